@@ -207,8 +207,8 @@ busy_lane=(Host.Tests Cli.Tests Grains.Tests dashboard-browser Traffic.Tests)
 quiet_lane=(Gateway.Tests Testing.Tests packages)
 
 # All other jobs give way, and form one queue. The longest come first, so that no core is idle at the end.
-queue=(chaos Settlement.Tests Simulation.Tests {Host,Testing,Cli,Gateway}.Tests-driven Execution.Tests eslint
-  Protocol.Tests invariants Differential.Tests Replica.Tests dashboard)
+queue=(chaos Host.Tests-driven Settlement.Tests {Cli,Testing,Gateway}.Tests-driven Simulation.Tests Execution.Tests
+  eslint Protocol.Tests invariants Differential.Tests Replica.Tests dashboard)
 for name in "${jobs[@]}"; do
   [[ " ${busy_lane[*]} ${quiet_lane[*]} " == *" $name "* ]] || queue+=("$name")
 done

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Text.Json;
 using Cloud.Harness;
 using Cloud.Protocol.Primitives;

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Globalization;
 using Cloud.Harness;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Genesis;

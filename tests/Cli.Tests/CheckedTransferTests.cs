@@ -8,6 +8,7 @@ namespace Cloud.Cli.Tests;
 
 /// <summary>Commands that move funds check both chains first, and follow the result.</summary>
 [Trait("Category", "EndToEnd")]
+[Trait("Time", "Driven")]
 public sealed class CheckedTransferTests(BridgeFixture bridge) : IClassFixture<BridgeFixture>
 {
     private const string Nobody = "0x00000000000000000000000000000000000000a7";

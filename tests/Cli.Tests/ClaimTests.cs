@@ -10,6 +10,7 @@ namespace Cloud.Cli.Tests;
 
 /// <summary>Money out of a chain that nobody runs any more.</summary>
 [Trait("Category", "EndToEnd")]
+[Trait("Time", "Driven")]
 public sealed class ClaimTests : IDisposable
 {
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(12);

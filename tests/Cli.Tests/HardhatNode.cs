@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Cloud.Harness;
 using Cloud.Settlement.JsonRpc;
 using Cloud.Settlement.L1;
 
@@ -41,7 +42,7 @@ internal sealed class HardhatNode : IDisposable
         Assert.SkipUnless(
             Directory.Exists(Path.Combine(folder, "node_modules")),
             "Hardhat is not installed; run npm ci in tests/amsterdam");
-        (_, string version, _) = await Host.Tests.Command.RunAsync(
+        (_, string version, _) = await Command.RunAsync(
             folder, new Dictionary<string, string?>(), node, ["-p", "process.versions.node"]);
         Assert.SkipUnless(
             Version.Parse(version.Trim()).Major >= 22,

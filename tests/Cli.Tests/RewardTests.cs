@@ -6,6 +6,7 @@ namespace Cloud.Cli.Tests;
 
 /// <summary><c>cloud reward</c> against contracts on a real L1.</summary>
 [Trait("Category", "EndToEnd")]
+[Trait("Time", "Driven")]
 public sealed class RewardTests : IDisposable
 {
     private static readonly Dictionary<string, string?> Payer = new() { ["PRECONF_L1_KEY"] = TestAccount.Of(0).PrivateKey, ["PRECONF_L1"] = null };

@@ -12,6 +12,7 @@ namespace Cloud.Cli.Tests;
 
 /// <summary>The commands that need an L1 or a gateway, against real ones.</summary>
 [Trait("Category", "EndToEnd")]
+[Trait("Time", "Driven")]
 public sealed class RollupTests : IDisposable
 {
     private static readonly Dictionary<string, string?> Payer = new() { ["PRECONF_L1_KEY"] = TestAccount.Of(0).PrivateKey, ["PRECONF_L1"] = null, ["PRECONF_LOAD_KEY"] = null, ["PRECONF_API_KEY"] = null };

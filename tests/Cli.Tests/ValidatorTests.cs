@@ -11,6 +11,7 @@ namespace Cloud.Cli.Tests;
 
 /// <summary><c>cloud validator</c> against contracts on a real L1.</summary>
 [Trait("Category", "EndToEnd")]
+[Trait("Time", "Driven")]
 public sealed class ValidatorTests : IDisposable
 {
     private const string Password = "a long sentence";

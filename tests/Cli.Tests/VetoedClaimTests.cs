@@ -14,6 +14,7 @@ namespace Cloud.Cli.Tests;
 
 /// <summary>Money out of a chain that has ended below its proven tip.</summary>
 [Trait("Category", "EndToEnd")]
+[Trait("Time", "Driven")]
 public sealed class VetoedClaimTests : IDisposable
 {
     private const int Days = 15 * 86_400;

@@ -8,7 +8,7 @@ internal sealed record Launch(string Program, IReadOnlyList<string> Arguments)
     /// <summary>The working folder; empty for that of this process.</summary>
     internal string Folder { get; init; } = "";
 
-    /// <summary>A file to which its output and errors are appended; null to keep them apart until its disposal.</summary>
+    /// <summary>A file to which its output and errors are appended; null for two temporary files.</summary>
     internal string? Log { get; init; }
 
     /// <summary>Whether it leads a process group and heeds Ctrl-C, as in a terminal.</summary>
@@ -41,6 +41,10 @@ internal sealed record Launch(string Program, IReadOnlyList<string> Arguments)
 
         return launch;
     }
+
+    /// <summary>The same with more variables.</summary>
+    internal Launch With(IEnumerable<(string Name, string Value)> variables) =>
+        With(variables.Select(static variable => KeyValuePair.Create(variable.Name, variable.Value)));
 
     internal RunningProgram Start() => new(this);
 

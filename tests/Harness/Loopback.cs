@@ -25,7 +25,7 @@ internal static class Loopback
         return server;
     }
 
-    /// <summary>Answers a request with what another server answers to the same method, body and authorisation.</summary>
+    /// <summary>Passes a request's method, body and authorisation to another server, and its answer back.</summary>
     internal static async Task ForwardAsync(HttpContext context, HttpClient client, Uri target)
     {
         using HttpRequestMessage request = new(HttpMethod.Parse(context.Request.Method), target);

@@ -26,6 +26,7 @@ namespace Cloud.Host.Tests;
 
 /// <summary>A node on a local L1, where a locked checkpoint is posted with one wrong byte.</summary>
 [Trait("Category", "EndToEnd")]
+[Trait("Time", "Driven")]
 public sealed class DamagedCheckpointTests : IDisposable
 {
     private const string RichKey = "0xac0974bec39a17e36ba4a6b4d238ff944bacb478cbed5efcae784d7bf4f2ff80";

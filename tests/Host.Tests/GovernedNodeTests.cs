@@ -14,6 +14,7 @@ namespace Cloud.Host.Tests;
 
 /// <summary>The short forms of <c>./load.sh committee</c> and <c>./load.sh governance</c>, on one node.</summary>
 [Trait("Category", "EndToEnd")]
+[Trait("Time", "Driven")]
 public sealed class GovernedNodeTests
 {
     [Fact]

@@ -2,7 +2,6 @@ using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 using System.Text.Json;
-using Cloud.Gateway.Tests.Status;
 using Cloud.Harness;
 using Cloud.Silo;
 using Cloud.Testing.L1;

@@ -13,6 +13,7 @@ namespace Cloud.Host.Tests;
 
 /// <summary>What hosted validators cost their host, on an L1 that mines to order. The set has one spare.</summary>
 [Trait("Category", "EndToEnd")]
+[Trait("Time", "Driven")]
 public sealed class HostedValidatorsTests : IAsyncLifetime
 {
     private const string Owner = "acme";

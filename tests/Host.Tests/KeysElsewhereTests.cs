@@ -17,6 +17,7 @@ using Microsoft.Extensions.Configuration;
 namespace Cloud.Host.Tests;
 
 /// <summary>Keys in a remote signer and in keystores, and those that others bring.</summary>
+[Trait("Time", "Driven")]
 public sealed class KeysElsewhereTests : IDisposable
 {
     private const string Password = "a long sentence";

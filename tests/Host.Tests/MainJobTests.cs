@@ -1,5 +1,4 @@
 using System.Text.Json;
-using Cloud.Gateway.Tests.Status;
 using Cloud.Harness;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
@@ -51,10 +50,15 @@ public sealed class MainJobTests : IDisposable
                     Path.Combine(root, "dashboard"), Nothing, "node", "--import", "tsx", "tests/gateway/ladder.ts", host.Address.ToString(), swap, Path.Combine(root, "artifacts/dashboard/main-job"));
             }
 
-            await MiddleOfASlotAsync(host);
             TestAccount account = TestAccount.Of(2);
             for (ulong nonce = 0; nonce < Transfers; nonce++)
             {
+                // Only the last ten follow the wait, so that the kill comes in that slot also on a busy machine.
+                if (nonce == Transfers - 10)
+                {
+                    await MiddleOfASlotAsync(host);
+                }
+
                 string hash = (await host.AskAsync(_client, "eth_sendRawTransaction", Transfer(account, nonce))).GetString()!;
                 blocks[hash] = "";
                 if (nonce % 10 == 9)

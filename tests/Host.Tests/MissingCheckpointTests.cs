@@ -19,6 +19,7 @@ namespace Cloud.Host.Tests;
 
 /// <summary>A node on a local L1 whose publisher has no ETH, so that its checkpoints miss their windows.</summary>
 [Trait("Category", "EndToEnd")]
+[Trait("Time", "Driven")]
 public sealed class MissingCheckpointTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("missing-").FullName;

@@ -1,4 +1,3 @@
-using Cloud.Gateway.Tests.Status;
 using Cloud.Harness;
 
 namespace Cloud.Host.Tests;

@@ -1,5 +1,4 @@
 using System.Globalization;
-using Cloud.Gateway.Tests.Status;
 using Cloud.Harness;
 using Cloud.Silo;
 using Cloud.Testing.L1;

@@ -1,6 +1,5 @@
 using System.Text.Json;
 using System.Text.RegularExpressions;
-using Cloud.Gateway.Tests.Status;
 using Cloud.Harness;
 using Cloud.Protocol.Inputs;
 using Cloud.Protocol.Time;

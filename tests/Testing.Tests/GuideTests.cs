@@ -1,6 +1,4 @@
-using System.Diagnostics;
 using System.Text.RegularExpressions;
-using Cloud.Gateway.Tests.Status;
 using Cloud.Harness;
 
 namespace Cloud.Testing.Tests;
@@ -37,8 +35,16 @@ public sealed partial class GuideTests : IDisposable
         _limit.CancelAfter(Limit);
         Directory.CreateSymbolicLink(Path.Combine(_folder, "node_modules"), Path.Combine(root, "tests/clients/node_modules"));
         File.CreateSymbolicLink(Path.Combine(_folder, "cloud"), Path.Combine(root, "cloud"));
+        Dictionary<string, string?> settings = new()
+        {
+            ["Gateway:Keys:OperatorKey"] = OperatorKey,
+
+            // A busy machine can miss the usual 4 s. Viem gives up after 10 s.
+            ["Gateway:Rpc:DefaultSyncWait"] = "00:00:09",
+            ["Gateway:Rpc:MaxSyncWait"] = "00:00:09",
+        };
         await using PreconfCloud cloud = await PreconfCloud.StartAsync(
-            new PreconfCloudOptions { Plan = PreconfCloudOptions.Quick, Configure = builder => builder.Configuration["Gateway:Keys:OperatorKey"] = OperatorKey }, _limit.Token);
+            new PreconfCloudOptions { Plan = PreconfCloudOptions.Quick, Settings = settings }, _limit.Token);
         Dictionary<string, string> variables = new()
         {
             ["PRECONF_URL"] = cloud.Address.ToString().TrimEnd('/'),

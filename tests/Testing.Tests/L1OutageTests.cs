@@ -13,6 +13,7 @@ namespace Cloud.Testing.Tests;
 /// A whole chain on an L1 with finality after 64 blocks and a real proof window, while L1 misbehaves.
 /// </summary>
 [Trait("Category", "EndToEnd")]
+[Trait("Time", "Driven")]
 public sealed class L1OutageTests : IAsyncLifetime
 {
     private readonly HttpClient _http = new();

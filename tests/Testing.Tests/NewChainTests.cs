@@ -10,6 +10,7 @@ namespace Cloud.Testing.Tests;
 
 /// <summary>What tools find on a chain that nobody has used yet.</summary>
 [Trait("Category", "EndToEnd")]
+[Trait("Time", "Driven")]
 public sealed class NewChainTests
 {
     [Fact]

@@ -10,6 +10,7 @@ namespace Cloud.Testing.Tests;
 
 /// <summary>A whole chain, used as a dApp's tests would use it: through its JSON-RPC.</summary>
 [Trait("Category", "EndToEnd")]
+[Trait("Time", "Driven")]
 public sealed class PreconfCloudTests(ITestOutputHelper output) : IDisposable
 {
     // Far above what it takes; a test that hangs ends with it.

@@ -11,6 +11,7 @@ namespace Cloud.Testing.Tests;
 
 /// <summary>A whole chain that is stopped, and started again on an L1 that has moved on.</summary>
 [Trait("Category", "EndToEnd")]
+[Trait("Time", "Driven")]
 public sealed class RestartTests : IDisposable
 {
     private const int HistoryBlocks = 60;

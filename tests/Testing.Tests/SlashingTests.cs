@@ -13,6 +13,7 @@ namespace Cloud.Testing.Tests;
 
 /// <summary>Evidence from the feed to the contract over a whole chain with a real L1.</summary>
 [Trait("Category", "EndToEnd")]
+[Trait("Time", "Driven")]
 public sealed class SlashingTests
 {
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(5);

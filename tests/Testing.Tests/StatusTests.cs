@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Cloud.Execution.State;
@@ -67,6 +66,7 @@ public sealed class StatusTests : IDisposable
     }
 
     [Fact]
+    [Trait("Time", "Driven")]
     public async Task Every_rung_is_proven_offline_and_the_checkpoint_shows_its_L1_transaction_blobs_attempts_and_cost()
     {
         _limit.CancelAfter(Limit);

@@ -19,7 +19,7 @@ const chain = defineChain({
 });
 const accounts = keys.map((key) => privateKeyToAccount(key));
 const [alice, bob, carol] = accounts;
-const client = createPublicClient({ chain, transport: httpTransport(http, { batch: true }), pollingInterval: 100 });
+const client = createPublicClient({ chain, transport: httpTransport(http, { batch: true }), pollingInterval: 100, cacheTime: 0 });
 const wallet = (account) => createWalletClient({ account, chain, transport: httpTransport(http), pollingInterval: 100 }).extend(publicActions);
 const receiptOf = (hash) => client.waitForTransactionReceipt({ hash, timeout: 60_000 });
 const deploy = async (artifact, args = []) => {
@@ -213,8 +213,9 @@ test('filters tell each block, log and pending transaction once', async () => {
 test('blocks are watched by polling and by subscription, without a gap', async () => {
   const socket = createPublicClient({ chain, transport: webSocket(ws) });
   for (const source of [client, socket]) {
+    // On a socket viem reads the first block apart from its subscription, and so may repeat or skip one.
     const numbers = [];
-    const stop = source.watchBlocks({ blockTag: 'latest', emitMissed: true, emitOnBegin: true, onBlock: (block) => numbers.push(block.number) });
+    const stop = source.watchBlocks({ blockTag: 'latest', emitMissed: true, emitOnBegin: source === client, onBlock: (block) => numbers.push(block.number) });
     await until(() => numbers.length >= 3, 'three blocks come');
     stop();
     numbers.forEach((number, index) => assert.equal(number, numbers[0] + BigInt(index)));

@@ -35,10 +35,13 @@ internal static class AnvilCalls
     }
 
     public static async Task<byte[]> CallContractAsync(
-        this AnvilProcess anvil, Address from, Address to, byte[] input, CancellationToken token) =>
-        Hex.Decode((await anvil.AskAsync("eth_call", [Request(from, to, input, CallGas), "latest"], token)).GetString());
+        this AnvilProcess anvil, Address from, Address to, byte[] input, CancellationToken token)
+    {
+        JsonElement output = await anvil.AskAsync("eth_call", [Request(from, to, input, CallGas), "latest"], token);
+        return Hex.Decode(output.GetString());
+    }
 
-    private static JsonNode Request(Address from, Address? to, byte[] input, ulong gas) => new JsonObject
+    private static JsonObject Request(Address from, Address? to, byte[] input, ulong gas) => new()
     {
         ["from"] = $"{from}",
         ["to"] = to?.ToString(),

@@ -5,7 +5,6 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using Cloud.Harness;
 using Cloud.Settlement.JsonRpc;
-using Cloud.Silo;
 using Cloud.Testing;
 
 namespace Cloud.Load.Age;

@@ -10,6 +10,7 @@ using Cloud.Testing.Load;
 using static System.FormattableString;
 using MainJob = Cloud.Testing.Load.LoadRun;
 using MainJobOptions = Cloud.Testing.Load.LoadOptions;
+using Command = System.CommandLine.Command;
 
 namespace Cloud.Load.Builders;
 

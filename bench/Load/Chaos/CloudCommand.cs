@@ -1,6 +1,4 @@
-using System.Diagnostics;
 using Cloud.Harness;
-using Cloud.Load.Age;
 using Cloud.Testing;
 
 namespace Cloud.Load.Chaos;

@@ -1,8 +1,5 @@
-using System.Diagnostics;
-using System.Runtime.InteropServices;
 using System.Text;
 using Cloud.Harness;
-using Cloud.Load.Age;
 using Cloud.Load.Operators;
 
 namespace Cloud.Load.Chaos;

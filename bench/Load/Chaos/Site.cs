@@ -1,6 +1,5 @@
 using System.Text.Json.Nodes;
 using Cloud.Harness;
-using Cloud.Load.Age;
 using Cloud.Load.Operators;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Deployment;

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Text.Json.Nodes;
 using Cloud.Harness;
 using Cloud.Protocol.Primitives;

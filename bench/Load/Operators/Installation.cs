@@ -1,8 +1,6 @@
-using System.Diagnostics;
 using System.Net.Http.Json;
 using System.Text.Json.Nodes;
 using Cloud.Harness;
-using Cloud.Load.Age;
 using Cloud.Settlement.Deployment;
 
 namespace Cloud.Load.Operators;
@@ -51,7 +49,7 @@ internal sealed class Installation : IDisposable
     internal void Start(Uri l1, string[] arguments, params (string Name, string Value)[] settings)
     {
         Launch launch = Launch.Node(["--data", Folder, "--l1", $"{l1}", "--listen", Url.OriginalString, .. arguments]);
-        Start(launch.With(settings.Select(static setting => KeyValuePair.Create(setting.Name, setting.Value))));
+        Start(launch.With(settings));
     }
 
     /// <summary>Starts a program that writes to its log.</summary>

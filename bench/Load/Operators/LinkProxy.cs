@@ -1,16 +1,12 @@
 using System.Diagnostics;
-using System.Net;
 using System.Net.WebSockets;
 using System.Threading.Channels;
-using Cloud.Gateway.Http;
 using Cloud.Harness;
 using Cloud.Network.Gossiping;
 using Cloud.Network.Links;
 using Cloud.Settlement.Joining;
 using Microsoft.AspNetCore.Builder;
-using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
-using Microsoft.Extensions.Logging;
 
 namespace Cloud.Load.Operators;
 

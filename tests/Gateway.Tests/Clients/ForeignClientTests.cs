@@ -12,6 +12,7 @@ namespace Cloud.Gateway.Tests.Clients;
 /// <c>GATEWAY_CLIENTS_ON=cloud</c> gives them a whole chain with committee, grains and L1, which needs a machine with time to spare.
 /// </summary>
 [Trait("Category", "EndToEnd")]
+[Trait("Time", "Driven")]
 public sealed class ForeignClientTests
 {
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(5);

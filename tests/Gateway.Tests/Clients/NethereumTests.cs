@@ -9,6 +9,7 @@ namespace Cloud.Gateway.Tests.Clients;
 
 /// <summary>Nethereum as .NET programs use it, unmodified, against a chain in real time.</summary>
 [Trait("Category", "EndToEnd")]
+[Trait("Time", "Driven")]
 public sealed class NethereumTests
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;

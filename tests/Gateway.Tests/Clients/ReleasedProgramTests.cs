@@ -14,6 +14,7 @@ namespace Cloud.Gateway.Tests.Clients;
 
 /// <summary>What the first release offered to programs: it goes on working. The .NET part is this program, which is to compile as it stands; the rest is recorded in <c>tests/clients/released.json</c>.</summary>
 [Trait("Category", "EndToEnd")]
+[Trait("Time", "Driven")]
 public sealed class ReleasedProgramTests
 {
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(12);

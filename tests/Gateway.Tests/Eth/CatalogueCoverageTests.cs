@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
-using Cloud.Gateway.Tests.Status;
 using Cloud.Harness;
 
 namespace Cloud.Gateway.Tests.Eth;

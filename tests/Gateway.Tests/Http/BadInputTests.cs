@@ -77,14 +77,18 @@ public sealed class BadInputTests
     [Fact]
     public async Task Headers_that_are_too_long_or_come_too_slowly_end_the_connection()
     {
-        await using TestChain chain = await TestChain.StartAsync(configure: builder => builder.Configuration["Gateway:Limits:HeaderTimeout"] = "00:00:01");
+        // Only the slow request meets the short timeout, which a busy machine could make the others miss too.
+        await using TestChain chain = await TestChain.StartAsync();
+        await using TestChain hasty = await TestChain.StartAsync(
+            configure: builder => builder.Configuration["Gateway:Limits:HeaderTimeout"] = "00:00:01");
         string answer = await SendRawAsync(chain, $"POST / HTTP/1.1\r\nHost: x\r\nX-Long: {new string('a', 40 << 10)}\r\n\r\n");
         Assert.StartsWith("HTTP/1.1 431", answer, StringComparison.Ordinal);
-        answer = await SendRawAsync(chain, "POST / HTTP/1.1\r\nHost: x\r\nX-Slow: ");
+        answer = await SendRawAsync(hasty, "POST / HTTP/1.1\r\nHost: x\r\nX-Slow: ");
         Assert.StartsWith("HTTP/1.1 408", answer, StringComparison.Ordinal);
         answer = await SendRawAsync(chain, "nonsense\r\n\r\n");
         Assert.StartsWith("HTTP/1.1 400", answer, StringComparison.Ordinal);
         Assert.Equal("0x385", (await chain.ResultAsync("eth_chainId")).GetString());
+        Assert.Equal("0x385", (await hasty.ResultAsync("eth_chainId")).GetString());
     }
 
     [Fact]

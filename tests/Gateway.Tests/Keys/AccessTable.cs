@@ -2,7 +2,6 @@ using System.Net;
 using System.Text;
 using System.Text.Json;
 using System.Text.RegularExpressions;
-using Cloud.Gateway.Tests.Status;
 using Cloud.Harness;
 using Microsoft.AspNetCore.Routing;
 

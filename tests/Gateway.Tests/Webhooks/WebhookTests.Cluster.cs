@@ -1,7 +1,6 @@
 using System.Text;
 using System.Text.Json;
 using Cloud.Gateway.Status;
-using Cloud.Gateway.Tests.Status;
 using Cloud.Gateway.Tests.Support;
 using Cloud.Harness;
 using Cloud.Tenants;

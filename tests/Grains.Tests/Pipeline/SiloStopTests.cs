@@ -7,6 +7,7 @@ namespace Cloud.Grains.Tests.Pipeline;
 
 /// <summary>A silo that ends in order, of three that share a storage.</summary>
 [Trait("Category", "EndToEnd")]
+[Trait("Time", "Driven")]
 public sealed class SiloStopTests
 {
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);

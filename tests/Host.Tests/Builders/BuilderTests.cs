@@ -1,10 +1,8 @@
 using System.Collections.Concurrent;
-using System.Diagnostics;
 using System.Net;
 using System.Net.Http.Json;
 using System.Text.Json.Nodes;
 using Cloud.Execution.Ordering;
-using Cloud.Gateway.Tests.Status;
 using Cloud.Harness;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
@@ -185,7 +183,7 @@ public sealed class BuilderTests : IAsyncLifetime
     /// <summary>Compiles the policy of docs/operate/builders.md into an assembly of its own.</summary>
     private async Task<string> CompileGuideAsync()
     {
-        string guide = await File.ReadAllTextAsync(Path.Combine(Checkout.Root, "docs", "operate", "builders.md"), Token);
+        string guide = await File.ReadAllTextAsync(Checkout.PathOf("docs/operate/builders.md"), Token);
         string folder = Directory.CreateDirectory(Path.Combine(_folder, "policy")).FullName;
         string code = guide.Split("```csharp")[1].Split("```")[0];
         await File.WriteAllTextAsync(Path.Combine(folder, "Policy.cs"), code, Token);

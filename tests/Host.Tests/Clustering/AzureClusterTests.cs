@@ -54,6 +54,7 @@ public sealed class AzureClusterTests
         {
             GrainStorage = GrainStorageKind.Azure,
             StorageConnection = connection,
+            StorageTimeout = TimeSpan.FromMinutes(1),
             AdvertisedAddress = "127.0.0.1",
             SiloPort = SiloPorts.FindFree(),
             ClientPort = SiloPorts.FindFree(),

@@ -114,6 +114,7 @@ public sealed class ClusterOperationTests : IDisposable
 
                 // No silo is evicted for a pause of this busy process.
                 ["Silo:ProbeInterval"] = "00:01:00",
+                ["Silo:StorageTimeout"] = "00:01:00",
                 ["Gateway:Keys:OperatorKey"] = HostApi.Key,
             };
             RollupHostOptions options = new()

@@ -1,5 +1,4 @@
 using System.Data.Common;
-using System.Diagnostics;
 using System.Net;
 using Cloud.Cli.Clustering;
 using Cloud.Harness;

@@ -1,4 +1,3 @@
-using Cloud.Gateway.Tests.Status;
 using Cloud.Harness;
 using Cloud.Host.Fleet;
 using Cloud.Testing.L1;

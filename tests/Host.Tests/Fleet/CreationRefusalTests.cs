@@ -11,6 +11,7 @@ namespace Cloud.Host.Tests.Fleet;
 
 /// <summary>On an L1 that makes no blocks by itself, so that a creation never gets past genesis.</summary>
 [Trait("Category", "EndToEnd")]
+[Trait("Time", "Driven")]
 public sealed class CreationRefusalTests : IAsyncLifetime
 {
     private const string Bakery = $"{HostApi.Rollups}/bakery";

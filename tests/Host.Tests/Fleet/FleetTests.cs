@@ -6,7 +6,6 @@ using System.Text.Json.Nodes;
 using Cloud.Cli.Clustering;
 using Cloud.Harness;
 using Cloud.Host.Fleet;
-using Cloud.Host.Tests.Clustering;
 using Cloud.Replica.Genesis;
 using Cloud.Settlement.Deployment;
 using Cloud.Settlement.L1;
@@ -47,6 +46,7 @@ public sealed partial class FleetTests : IAsyncLifetime, IDisposable
     public void Dispose() => _http.Dispose();
 
     [Fact]
+    [Trait("Time", "Driven")]
     public async Task Rollups_come_and_go_while_others_run_and_know_nothing_of_each_other()
     {
         byte[] bakery = await DeployAsync(
@@ -95,6 +95,7 @@ public sealed partial class FleetTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    [Trait("Time", "Driven")]
     public async Task A_rollup_that_cannot_start_keeps_no_other_from_running()
     {
         string folder = Path.Combine(_folder, "rollups");

@@ -3,6 +3,7 @@ using Cloud.Testing;
 namespace Cloud.Host.Tests.Health;
 
 [Trait("Category", "EndToEnd")]
+[Trait("Time", "Driven")]
 public sealed class EndpointAlarmTests
 {
     [Fact]

@@ -13,6 +13,7 @@ using Microsoft.Extensions.Logging;
 namespace Cloud.Host.Tests.Health;
 
 [Trait("Category", "EndToEnd")]
+[Trait("Time", "Driven")]
 public sealed class FailingDutyTests
 {
     [Fact]

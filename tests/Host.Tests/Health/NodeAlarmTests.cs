@@ -5,7 +5,6 @@ using Cloud.Gateway;
 using Cloud.Gateway.Health;
 using Cloud.Gateway.Http;
 using Cloud.Gateway.Operators;
-using Cloud.Gateway.Tests.Status;
 using Cloud.Harness;
 using Cloud.Protocol.Inputs;
 using Cloud.Protocol.Primitives;
@@ -20,6 +19,7 @@ namespace Cloud.Host.Tests.Health;
 
 /// <summary>Alarms of a whole node, as an operator meets them.</summary>
 [Trait("Category", "EndToEnd")]
+[Trait("Time", "Driven")]
 public sealed class NodeAlarmTests
 {
     [Fact]

@@ -16,6 +16,7 @@ namespace Cloud.Host.Tests.Health;
 
 /// <summary>A whole node among provers on other machines.</summary>
 [Trait("Category", "EndToEnd")]
+[Trait("Time", "Driven")]
 public sealed class NodeProvingTests : IDisposable
 {
     private static readonly UInt256 Funds = UInt256.Parse("10000000000000000000");

@@ -17,6 +17,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Cloud.Host.Tests.Health;
 
 [Trait("Category", "EndToEnd")]
+[Trait("Time", "Driven")]
 public sealed class SlashedOperatorTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("slashed-").FullName;

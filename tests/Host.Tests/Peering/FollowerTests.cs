@@ -17,6 +17,7 @@ using Cloud.Testing.L1;
 namespace Cloud.Host.Tests.Peering;
 
 [Trait("Category", "EndToEnd")]
+[Trait("Time", "Driven")]
 public sealed class FollowerTests : IAsyncLifetime
 {
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(100);
@@ -122,7 +123,6 @@ public sealed class FollowerTests : IAsyncLifetime
     }
 
     [Fact]
-    [Trait("Time", "Driven")]
     public async Task A_watchtower_posts_what_is_locked_and_has_a_proposer_slashed_that_signs_twice()
     {
         byte[] secret = RollupKeys.CreateKey();

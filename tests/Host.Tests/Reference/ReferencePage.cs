@@ -1,5 +1,4 @@
 using System.Text.RegularExpressions;
-using Cloud.Gateway.Tests.Status;
 using Cloud.Harness;
 
 namespace Cloud.Host.Tests.Reference;

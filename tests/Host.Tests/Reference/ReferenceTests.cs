@@ -6,7 +6,6 @@ using System.Text.Json;
 using System.Text.RegularExpressions;
 using Cloud.Cli;
 using Cloud.Cli.Commands;
-using Cloud.Gateway.Tests.Status;
 using Cloud.Harness;
 using Cloud.Settlement.Alarms;
 using Cloud.Silo.Hosting;

@@ -7,6 +7,7 @@ namespace Cloud.Host.Tests.StoredData;
 
 /// <summary>Stored folders that lack a part of their chain.</summary>
 [Trait("Category", "EndToEnd")]
+[Trait("Time", "Driven")]
 public sealed class HistoryTests : IDisposable
 {
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(5);

@@ -20,6 +20,7 @@ using Orleans.Serialization.Serializers;
 namespace Cloud.Host.Tests.StoredData;
 
 /// <summary>A data folder of format version 1: four validators, 13 blocks, checkpoints on L1.</summary>
+[Trait("Time", "Driven")]
 public sealed class Version1Tests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("version-1").FullName;

@@ -1,5 +1,4 @@
 using System.Text.Json;
-using Cloud.Gateway.Tests.Status;
 using Cloud.Harness;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.JsonRpc;
@@ -12,6 +11,7 @@ namespace Cloud.Host.Tests.StoredData;
 
 /// <summary>A data folder of format 3, whose rollup has contract version 2.</summary>
 [Trait("Category", "EndToEnd")]
+[Trait("Time", "Driven")]
 public sealed class Version3Tests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("version-3").FullName;

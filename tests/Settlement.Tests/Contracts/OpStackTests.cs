@@ -1,8 +1,6 @@
-using System.Diagnostics;
 using System.Text.Json;
 using Cloud.Harness;
 using Cloud.Settlement.Contracts;
-using Cloud.Settlement.Tests.Support;
 
 namespace Cloud.Settlement.Tests.Contracts;
 

@@ -9,6 +9,7 @@ namespace Cloud.Settlement.Tests.L1;
 /// <summary>Two providers of one L1, of which the first fails.</summary>
 [Collection(AnvilCollection.Name)]
 [Trait("Category", "EndToEnd")]
+[Trait("Time", "Driven")]
 public sealed class EndpointTests(Anvil anvil) : IAsyncLifetime
 {
     private const string Key = "0123456789abcdef";

@@ -11,6 +11,7 @@ namespace Cloud.Settlement.Tests.L1;
 
 /// <summary>An L1 of six blocks that has Amsterdam's headers from block 3, and an unknown field from block 5.</summary>
 [Trait("Category", "EndToEnd")]
+[Trait("Time", "Driven")]
 public sealed class ForkTests : IDisposable
 {
     private static readonly L1Habits Forks = new() { Forks = [3, 5] };
