@@ -3,12 +3,12 @@ using Cloud.Replica.Node;
 namespace Cloud.Gateway.Status;
 
 /// <summary>
-/// Lets a request wait until the status book has the events that the node has published. A transaction's status comes
+/// Lets a request wait until the status book has the events behind what the node shows. A transaction's status comes
 /// from the node and its proof from the book, so a client could otherwise be shown a status that has no proof yet.
 /// </summary>
 internal sealed class IndexGate(ReplicaNode node, TimeProvider time)
 {
-    /// <summary>A book that is further behind answers with what it has, so that health can still be read.</summary>
+    /// <summary>As long as JSON-RPC waits for a seal. A book that is further behind answers with what it has.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(4);
 
     private readonly Lock _gate = new();
@@ -28,7 +28,7 @@ internal sealed class IndexGate(ReplicaNode node, TimeProvider time)
 
     public async ValueTask CatchUpAsync(CancellationToken cancellationToken)
     {
-        long wanted = node.Events.Newest, begin = time.GetTimestamp();
+        long wanted = node.Events.Announced, begin = time.GetTimestamp();
         while (NextMoveBelow(wanted) is { } moved && !cancellationToken.IsCancellationRequested
             && Patience - time.GetElapsedTime(begin) is { Ticks: > 0 } left)
         {

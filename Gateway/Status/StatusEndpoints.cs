@@ -62,13 +62,13 @@ internal sealed class StatusEndpoints(
     public void Map(IEndpointRouteBuilder application)
     {
         Get(application, "overview", _ => Answer(book.Overview(network.Document, positions.Present, health.Present, book.Publishers(settlement.Alarms))));
-        Get(application, "network", _ => Answer(network.Document));
-        Get(application, "tips", _ => Answer(StatusBook.TipsOf(node.View)));
+        GetAtOnce(application, "network", _ => Answer(network.Document));
+        GetAtOnce(application, "tips", _ => Answer(StatusBook.TipsOf(node.View)));
         Get(application, "slots", context => Numbered(context, book.Slots));
         Get(application, "slots/{slot}", SlotAnswer);
         Get(application, "slots/{slot}/chunks/{chunk}", context => ChunkAnswer(context, book.Chunk));
         Get(application, "slots/{slot}/chunks/{chunk}/signatures", context => ChunkAnswer(context, book.Signatures));
-        Get(application, "blocks/{block}", BlockAnswer);
+        GetAtOnce(application, "blocks/{block}", BlockAnswer);
         Get(application, "transactions/{hash}", TransactionAnswer);
         Get(application, "transactions/{hash}/proof", ProofAnswer);
         Get(application, "transactions/{hash}/withdrawals", WithdrawalsAnswer);
@@ -86,9 +86,9 @@ internal sealed class StatusEndpoints(
         Get(application, "reorgs", context => Named(context, book.Reorgs));
         Get(application, "broken-promises", context => Named(context, book.BrokenPromises));
         Get(application, "evidence", context => Named(context, book.Evidences));
-        Get(application, "health", _ => Answer(health.Present));
+        GetAtOnce(application, "health", _ => Answer(health.Present));
         Get(application, "search", SearchAnswer);
-        Get(application, "openapi.json", _ => Answer(OpenApi.Value));
+        GetAtOnce(application, "openapi.json", _ => Answer(OpenApi.Value));
         application.MapGet($"{Root}/events", events.HandleSseAsync);
         application.MapGet($"{Root}/events/ws", events.HandleWebSocketAsync);
         application.MapFallback($"{Root}/{{**rest}}", context => Problems.WriteAsync(context, Problems.NotFound("There is no such resource; /api/v1/openapi.json names all of them.")));
@@ -99,7 +99,18 @@ internal sealed class StatusEndpoints(
 
     private static object Answer(object document) => document;
 
+    /// <summary>Maps a resource that is read from the book.</summary>
     private void Get(IEndpointRouteBuilder application, string path, Func<HttpContext, object> answer) =>
+        GetAtOnce(application, path, context => CatchUpAndAnswerAsync(context, answer));
+
+    private async Task<object> CatchUpAndAnswerAsync(HttpContext context, Func<HttpContext, object> answer)
+    {
+        await index.CatchUpAsync(context.RequestAborted).ConfigureAwait(false);
+        object document = answer(context);
+        return document is Task<object> late ? await late.ConfigureAwait(false) : document;
+    }
+
+    private void GetAtOnce(IEndpointRouteBuilder application, string path, Func<HttpContext, object> answer) =>
         application.MapGet($"{Root}/{path}", async context =>
         {
             if (!clients.TryResolve(context, out _, out ClientId client))
@@ -123,7 +134,6 @@ internal sealed class StatusEndpoints(
                 return;
             }
 
-            await index.CatchUpAsync(context.RequestAborted).ConfigureAwait(false);
             object document;
             try
             {
@@ -229,7 +239,7 @@ internal sealed class StatusEndpoints(
             _ => null,
         };
 
-        // The view may have a block that came after this request began, which must not be called pruned.
+        // After the view was read, so that the book has each of its blocks and calls no new one pruned.
         await index.CatchUpAsync(context.RequestAborted).ConfigureAwait(false);
         const string Tags = "pending, latest, attested, locked, safe, proven, finalized";
         return number is not { } wanted ? Problems.Invalid("block", $"A height, a hash, or one of {Tags} is expected.")

@@ -42,6 +42,13 @@ public sealed class ReplicaEvents
         }
     }
 
+    /// <summary>Sequence of the newest event whose effect readers may see. It is published in a moment.</summary>
+    internal long Announced
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    }
+
     /// <summary>Follows the events.</summary>
     /// <param name="after">Sequence of the last event that the caller knows; null for only those to come.</param>
     /// <param name="capacity">How many may wait for the reader, from 1; then it is too slow. Those that are kept and asked for come on top.</param>

@@ -81,6 +81,15 @@ internal sealed class NodeJournal(IJournal journal, string folder, ReplicaEvents
     /// <inheritdoc/>
     public Task FlushAsync() => _writer.FlushAsync();
 
+    /// <summary>Says which events will follow, before the view shows their effects.</summary>
+    internal void AnnounceEvents()
+    {
+        if (_unshown is [.., var last])
+        {
+            events.Announced = last.Sequence;
+        }
+    }
+
     /// <summary>Publishes the turn's events, once their records are durable.</summary>
     internal void ShowEvents()
     {

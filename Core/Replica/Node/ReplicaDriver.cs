@@ -56,6 +56,7 @@ internal sealed class ReplicaDriver(
     /// <summary>First the view, then the events, so that who hears of something can read it.</summary>
     public void Show()
     {
+        _journal.AnnounceEvents();
         terms.Show();
         proofs.Show();
         view.Show();

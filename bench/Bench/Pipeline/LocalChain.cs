@@ -34,6 +34,7 @@ internal sealed class LocalChain : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await _node.StopAsync(TimeSpan.FromMinutes(2));
+        await Console.Error.WriteAsync(_node.Errors);
         _node.Dispose();
         Directory.Delete(_folder, recursive: true);
     }

@@ -58,11 +58,11 @@ internal sealed class NodeProcess : IAsyncDisposable
     /// <summary>Runs a command of <c>cloud</c> with a key that pays on L1.</summary>
     internal static async Task RunCloudAsync(string log, TestAccount payer, string[] words, CancellationToken token)
     {
-        using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(token);
-        limit.CancelAfter(Patience);
-        Launch cloud = Launch.Cloud(words) with { Log = log };
-        cloud.Variables["PRECONF_L1_KEY"] = payer.PrivateKey;
-        if ((await cloud.RunAsync(limit.Token)).Code != 0)
+        Launch launch = Launch.Cloud(words) with { Log = log };
+        launch.Variables["PRECONF_L1_KEY"] = payer.PrivateKey;
+        using RunningProgram cloud = launch.Start();
+        await cloud.Process.WaitForExitAsync(token).WaitAsync(Patience, TimeProvider.System, token);
+        if (cloud.Process.ExitCode != 0)
         {
             throw new InvalidOperationException($"cloud {words[0]} failed; see {log}");
         }

@@ -36,6 +36,22 @@ public sealed class IndexGateTests
         Assert.True(answer.IsSuccessStatusCode);
     }
 
+    [Theory]
+    [InlineData("health")]
+    [InlineData("tips")]
+    public async Task What_is_not_read_from_the_book_does_not_wait_for_it(string resource)
+    {
+        await using TestChain chain = await TestChain.StartPatientAsync();
+        await chain.SealAsync();
+        IndexGate gate = chain.Services.GetRequiredService<IndexGate>();
+        await gate.CatchUpAsync(Token);
+        gate.Reach(chain.Node.Events.Newest - 1);
+
+        using HttpResponseMessage answer = await chain.Http.GetAsync($"/api/v1/{resource}", Token);
+
+        Assert.True(answer.IsSuccessStatusCode);
+    }
+
     [Fact]
     public async Task A_book_that_is_stuck_holds_a_request_for_four_seconds()
     {
