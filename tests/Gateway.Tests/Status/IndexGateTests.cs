@@ -17,8 +17,8 @@ public sealed class IndexGateTests
     public async Task A_request_waits_until_the_book_has_what_the_node_has_published(string resource)
     {
         WatchedTime time = new();
-        await using TestChain chain = await TestChain.StartAsync(configure: builder => builder.Services.AddSingleton(
-            services => ActivatorUtilities.CreateInstance<IndexGate>(services, time)));
+        await using TestChain chain =
+            await TestChain.StartAsync(configure: builder => builder.Services.AddSingleton<TimeProvider>(time));
         await chain.SealAsync();
         IndexGate gate = chain.Services.GetRequiredService<IndexGate>();
         await gate.CatchUpAsync(Token);
@@ -69,6 +69,7 @@ public sealed class IndexGateTests
         await waiting.WaitAsync(TimeSpan.FromMinutes(1), TimeProvider.System, Token);
     }
 
+    /// <summary>A clock that stands, and counts the timers of the gate.</summary>
     private sealed class WatchedTime : FakeTimeProvider
     {
         private int _timers;
@@ -77,7 +78,7 @@ public sealed class IndexGateTests
 
         public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
         {
-            Interlocked.Increment(ref _timers);
+            Interlocked.Add(ref _timers, dueTime == TimeSpan.FromSeconds(4) ? 1 : 0);
             return base.CreateTimer(callback, state, dueTime, period);
         }
     }
