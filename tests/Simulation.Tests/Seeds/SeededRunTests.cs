@@ -59,6 +59,17 @@ public sealed class SeededRunTests
     public void No_invariant_breaks_between_installations_with_cuts_and_a_member_that_signs_anything() =>
         Assert.Empty(Failures(1, 4, PipelineSetup.ForSeeds().On(SimulatedTransport.Peers).WithAllFaults(), 1, 12));
 
+    [Fact]
+    public void A_displaced_deposit_voids_a_lock_that_came_after_all_keys_were_restored() =>
+        Assert.Empty(Failures(46, 46, PipelineSetup.ForSeeds().On(SimulatedTransport.Local).WithAllFaults(), 1, 50));
+
+    [Fact]
+    public void The_chain_goes_on_after_a_prune_below_a_checkpoint_that_only_some_members_voted_to_lock() =>
+        ExpectedFailure.VotesWithoutALockOutliveAPrune.Check(
+            PipelineSimulation.Soak(slots: 50, transactionsPerSlot: 1),
+            PipelineSetup.ForSeeds().On(SimulatedTransport.Peers).WithAllFaults(),
+            seed: 8);
+
     [Theory]
     [InlineData(129)] // The checkpoint's parent settles.
     [InlineData(207)] // Its parent is a replaceable prefix, which never does.

@@ -21,6 +21,11 @@ internal sealed record ExpectedFailure(string Symptom, string Cause)
         "Lock protocol: a key skips a slot that it has voted to lock only once the end of that slot's window is "
         + "settled, also if L1 has pruned the slot's parent.");
 
+    internal static ExpectedFailure VotesWithoutALockOutliveAPrune { get; } = new(
+        "the backlog draining did not come to hold",
+        "Lock protocol: a checkpoint with some lock votes and no lock is never void, so after L1 has pruned its "
+        + "ancestors its voters block the view change until their votes expire.");
+
     /// <summary>Runs a scenario, and fails unless it ends with the symptom.</summary>
     internal void Check(Func<SimulatedPipeline, Task> scenario, PipelineSetup setup, ulong seed = 1)
     {

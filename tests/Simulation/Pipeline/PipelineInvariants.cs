@@ -25,6 +25,9 @@ public sealed class PipelineInvariants
     private readonly Dictionary<ulong, Hash256> _final = [];
     private readonly HashSet<Hash256> _landed = [];
     private readonly Dictionary<ulong, CheckpointHeader> _locked = [];
+
+    // Locks that came while the keys had forgotten their votes. They bind nobody, but L1 may rule them out too.
+    private readonly List<CheckpointHeader> _unbound = [];
     private readonly Dictionary<Hash256, CheckpointHeader> _parents = [];
     private readonly Dictionary<int, List<ReplicaEvent>> _events = [];
     private ulong? _forgottenThrough;
@@ -95,6 +98,7 @@ public sealed class PipelineInvariants
         Check();
         _accepted.Clear();
         _locked.Clear();
+        _unbound.Clear();
         _forgottenThrough = _pipeline.Timetable.FirstUnsignedSlotAt(_pipeline.Now);
     }
 
@@ -284,6 +288,10 @@ public sealed class PipelineInvariants
                 {
                     _locked[locked.Slot] = locked;
                 }
+                else
+                {
+                    _unbound.Add(locked);
+                }
 
                 _parents[locked.Hash] = locked;
                 CheckPostable(locked);
@@ -338,7 +346,7 @@ public sealed class PipelineInvariants
     private void Take(Watcher watcher, StatusChange change)
     {
         if (change.Broken is { } reason && watcher.Locked.Remove(change.Transaction, out ulong slot) && LocksHold
-            && !IsRuledOut(_locked.Values.Where(held => held.Slot >= slot).MinBy(static held => held.Slot)))
+            && !IsRuledOut(_locked.Values.Concat(_unbound).Where(held => held.Slot >= slot).MinBy(held => held.Slot)))
         {
             Break($"8: in silo {watcher.Silo} transaction {change.Transaction} was locked, and is given up: {reason}");
         }
