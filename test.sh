@@ -90,7 +90,8 @@ export DOTNET_ThreadPool_UnfairSemaphoreSpinLimit=0
 
 # run_project JOB: the tests of a .NET project. The job NAME-driven has those with the trait Time=Driven.
 run_project() {
-  local name=${1%-driven} assembly runner=() chosen=("${traits[@]}" -trait- Time=Driven)
+  local name=${1%-driven} assembly runner=() chosen=("${traits[@]}")
+  [[ " ${jobs[*]} " != *" $name-driven "* ]] || chosen+=(-trait- Time=Driven)
   assembly=$(program "$name")
   [[ " ${compiled[*]} " != *" $name "* ]] || assembly=${assembly/artifacts\/bin/artifacts/precompiled}
   [ "$name" = "$1" ] || runner=("$root/tests/driven/run.sh") chosen=(-trait Time=Driven)
