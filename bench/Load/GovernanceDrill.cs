@@ -2,7 +2,6 @@ using System.CommandLine;
 using System.Text.Json;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Statuses;
-using Cloud.Replica.Views;
 using Cloud.Settlement.Governance;
 using Cloud.Silo.Rollups;
 using Cloud.Testing;
@@ -94,13 +93,9 @@ internal static class GovernanceDrill
         await chain.UntilAsync("the node says that it has stopped", () => chain.HasAlarm("rules-unknown"));
         await CreateAsync(chain);
         await Task.Delay(Plan.Slot * 3, token);
-
-        // The jump in time can leave a block open that was begun before it.
-        ReplicaView view = chain.Cloud.Replica.View;
-        ulong newest = (view.Pending?.Header ?? view.Latest.Header).Timestamp;
         DrillChain.Check(
-            newest < unknown,
-            $"it builds no block under the unknown rules: the newest is of {GovernanceText.Time(newest)}");
+            chain.Cloud.Replica.View is { Pending: null } view && view.Latest.Header.Timestamp < unknown,
+            "it builds no block under the unknown rules");
         JsonElement config = (await chain.Rpc.CallAsync("eth_config", [], token)).Require();
         ulong since = config.GetProperty("current").GetProperty("activationTime").GetUInt64();
         DrillChain.Check(since == unknown - 3600, $"it serves reads, with Osaka since {GovernanceText.Time(since)}");

@@ -11,7 +11,6 @@ using Cloud.Testing.L1;
 namespace Cloud.Host.Tests.Fleet;
 
 [Trait("Category", "EndToEnd")]
-[Trait("Time", "Driven")]
 public sealed class FirstCustomerTests : IDisposable
 {
     private static readonly TestAccount User = TestAccount.Of(41);
