@@ -8,7 +8,7 @@ namespace Cloud.Gateway.Status;
 /// </summary>
 internal sealed class IndexGate(ReplicaNode node, TimeProvider time)
 {
-    /// <summary>As long as JSON-RPC waits for a seal. A book that is further behind answers with what it has.</summary>
+    /// <summary>As long as JSON-RPC waits for a seal.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(4);
 
     private readonly Lock _gate = new();
@@ -26,7 +26,8 @@ internal sealed class IndexGate(ReplicaNode node, TimeProvider time)
         }
     }
 
-    public async ValueTask CatchUpAsync(CancellationToken cancellationToken)
+    /// <returns>False if the book is still behind, so that what it lacks may exist.</returns>
+    public async ValueTask<bool> CatchUpAsync(CancellationToken cancellationToken)
     {
         long wanted = node.Events.Announced, begin = time.GetTimestamp();
         while (NextMoveBelow(wanted) is { } moved && !cancellationToken.IsCancellationRequested
@@ -34,6 +35,8 @@ internal sealed class IndexGate(ReplicaNode node, TimeProvider time)
         {
             await moved.WaitAsync(left, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
+
+        return NextMoveBelow(wanted) is null;
     }
 
     private Task? NextMoveBelow(long wanted)

@@ -105,9 +105,13 @@ internal sealed class StatusEndpoints(
 
     private async Task<object> CatchUpAndAnswerAsync(HttpContext context, Func<HttpContext, object> answer)
     {
-        await index.CatchUpAsync(context.RequestAborted).ConfigureAwait(false);
+        bool isCurrent = await index.CatchUpAsync(context.RequestAborted).ConfigureAwait(false);
         object document = answer(context);
-        return document is Task<object> late ? await late.ConfigureAwait(false) : document;
+        document = document is Task<object> late ? await late.ConfigureAwait(false) : document;
+        return !isCurrent
+            && document is ProblemDocument { Status: StatusCodes.Status404NotFound or StatusCodes.Status410Gone }
+                ? Problems.NotReady("The status index is behind the node, and may not have this yet.")
+                : document;
     }
 
     private void GetAtOnce(IEndpointRouteBuilder application, string path, Func<HttpContext, object> answer) =>
@@ -221,7 +225,7 @@ internal sealed class StatusEndpoints(
             : Problems.NotFound($"Slot {slot} has no chunk {chunk}.");
     }
 
-    private async Task<object> BlockAnswer(HttpContext context)
+    private Task<object> BlockAnswer(HttpContext context)
     {
         string text = RouteText(context, "block");
         ReplicaView view = node.View;
@@ -240,7 +244,11 @@ internal sealed class StatusEndpoints(
         };
 
         // After the view was read, so that the book has each of its blocks and calls no new one pruned.
-        await index.CatchUpAsync(context.RequestAborted).ConfigureAwait(false);
+        return CatchUpAndAnswerAsync(context, _ => BlockAnswer(view, number));
+    }
+
+    private object BlockAnswer(ReplicaView view, ulong? number)
+    {
         const string Tags = "pending, latest, attested, locked, safe, proven, finalized";
         return number is not { } wanted ? Problems.Invalid("block", $"A height, a hash, or one of {Tags} is expected.")
             : book.Chunk(wanted) is { } document ? document

@@ -52,6 +52,30 @@ public sealed class IndexGateTests
         Assert.True(answer.IsSuccessStatusCode);
     }
 
+    [Theory]
+    [InlineData("blocks/7")]
+    [InlineData("checkpoints/7")]
+    public async Task A_book_that_stays_behind_calls_nothing_missing(string resource)
+    {
+        WatchedTime time = new();
+        await using TestChain chain =
+            await TestChain.StartAsync(configure: builder => builder.Services.AddSingleton<TimeProvider>(time));
+        await chain.SealAsync();
+        using HttpResponseMessage current = await chain.Http.GetAsync($"/api/v1/{resource}", Token);
+        chain.Services.GetRequiredService<IndexGate>().Reach(chain.Node.Events.Newest - 1);
+        int timers = time.Timers;
+
+        Task<HttpResponseMessage> asking = chain.Http.GetAsync($"/api/v1/{resource}", Token);
+        await TestChain.UntilAsync(() =>
+        {
+            time.Advance(time.Timers > timers ? TimeSpan.FromSeconds(4) : TimeSpan.Zero);
+            return asking.IsCompleted;
+        });
+
+        using HttpResponseMessage behind = await asking;
+        Assert.Equal((404, 503), ((int)current.StatusCode, (int)behind.StatusCode));
+    }
+
     [Fact]
     public async Task A_book_that_is_stuck_holds_a_request_for_four_seconds()
     {
