@@ -4,7 +4,7 @@
 
 usage() {
   cat <<'TEXT'
-Usage: ./test.sh [unit|lint|conformance|sim|e2e|all|long] [--filter CLASS_OR_METHOD] [--no-build]
+Usage: ./test.sh [unit|lint|conformance|sim|model|e2e|all|long] [--filter CLASS_OR_METHOD] [--no-build]
                  [--require-tools]
 
   unit          the fast tests of every library, type checkers, and linters except ESLint; it starts no anvil
@@ -12,6 +12,7 @@ Usage: ./test.sh [unit|lint|conformance|sim|e2e|all|long] [--filter CLASS_OR_MET
   conformance   test vectors; VECTORS_DIR names their folder (default ../shared/vectors), absent ones are skipped;
                 EXECUTION_APIS_DIR a checkout of ethereum/execution-apis
   sim           the deterministic simulator
+  model         the model of the voting rules in Spin, and weakened rules planted in their class
   e2e           tests with real processes: contracts on anvil, whole systems, a browser; the contracts' invariants
   all           everything that CI runs (default)
   long          whole-system tests that take minutes each; the other groups have them only with --filter
@@ -26,7 +27,7 @@ TEXT
 group=all filter='' build=yes require_tools=no
 while [ $# -gt 0 ]; do
   case $1 in
-    unit|lint|conformance|sim|e2e|all|long) group=$1 ;;
+    unit|lint|conformance|sim|model|e2e|all|long) group=$1 ;;
     --filter) [ $# -ge 2 ] || fail "--filter needs a value" "see ./test.sh --help"; filter=$2; shift ;;
     --no-build) build=no ;;
     --require-tools) require_tools=yes ;;
@@ -49,13 +50,14 @@ for project in "$root"/tests/*.Tests; do
   ! is_wanted "$(basename "$project")" || projects+=("$(basename "$project")")
 done
 [ ${#projects[@]} -gt 0 ] || fail "no test matched" "see ./test.sh --help for the groups and the filter"
-[ "$group" != lint ] || projects=()
+[[ ! $group =~ ^(lint|model)$ ]] || projects=()
 
 if [ $build = yes ]; then
   install_all
   if [ -z "$filter" ]; then
     case $group in e2e|all|long) install_test_tools ;; esac
     case $group in unit|lint|all) install_linters ;; esac
+    case $group in model|all) install_model_checker ;; esac
     build_solution
   else
     for name in "${projects[@]}"; do build "$name" "$root/tests/$name"; done
@@ -73,7 +75,7 @@ case $group in
   sim) traits=(-trait Category=Simulation) ;;
   e2e) traits=(-trait Category=EndToEnd) ;;
   long) traits=(-trait Category=Long) ;;
-  lint|all) traits=() ;;
+  lint|model|all) traits=() ;;
 esac
 selection=()
 if [ -n "$filter" ]; then selection=(-method "$filter")
@@ -125,7 +127,7 @@ run_chaos() {
   tests/driven/run.sh dotnet "$(program Load)" chaos --seeds 6,11,18 --without large-calldata wrong-body
 }
 
-# run_check NAME: a linter, a type checker, the contracts' invariants, or the tests of a folder of TypeScript.
+# run_check NAME: a linter, a type checker, the contracts' invariants, a model, or the tests of a TypeScript folder.
 run_check() {
   local tools=scripts/lint/node_modules/.bin
   local solhint=("$tools/solhint" --disc --noPoster) bench=bench/Bench/Execution/Contracts
@@ -135,11 +137,13 @@ run_check() {
     tsc-verify) $tools/tsc --noEmit --project clients/verify ;;
     tsc-clients) $tools/tsc --noEmit --project tests/clients ;;
     tsc-replay) $tools/tsc --noEmit --project tests/replay ;;
-    shellcheck) shellcheck ./*.sh cloud .ci/run {scripts,native,infra,tests/driven,"$bench"}/*.sh ;;
+    shellcheck) shellcheck ./*.sh cloud .ci/run {scripts,native,infra,tests/{driven,model},"$bench"}/*.sh ;;
     line-width) lint_width ;;
     solhint) "${solhint[@]}" --max-warnings 0 --config contracts/.solhint.json 'contracts/{src,test}/**/*.sol' ;;
     solhint-bench) "${solhint[@]}" --quiet --config $bench/.solhint.json 'bench/Bench/**/*.sol' ;;
     invariants) node contracts/test/run.mjs --calls 100000 --seed 1 ;;
+    model) tests/model/check.sh ;;
+    weakenings) tests/model/weaken.sh "$(program Protocol)" ;;
     dashboard) node_tests dashboard tests/logic ;;
     verify) node_tests clients/verify tests ;;
     infra) node_tests infra tests ;;
@@ -169,6 +173,10 @@ if [ -z "$filter" ] && [[ $group =~ ^(unit|lint|all)$ ]]; then
   else
     skip_job line-width "this copy lacks the commit $last_release"
   fi
+fi
+if [ -z "$filter" ] && [[ $group =~ ^(model|all)$ ]]; then
+  if have spin && have gcc; then jobs+=(model); else skip_job model "spin or gcc is not installed"; fi
+  jobs+=(weakenings)
 fi
 if [ -z "$filter" ] && [[ $group =~ ^(e2e|all)$ ]]; then
   jobs+=(chaos dashboard-browser packages)
@@ -209,7 +217,7 @@ quiet_lane=(Gateway.Tests Testing.Tests packages)
 
 # All other jobs give way, and form one queue. The longest come first, so that no core is idle at the end.
 queue=(chaos Host.Tests-driven Settlement.Tests {Cli,Testing,Gateway}.Tests-driven Simulation.Tests Execution.Tests
-  eslint Protocol.Tests invariants Differential.Tests Replica.Tests dashboard)
+  eslint model Protocol.Tests weakenings invariants Differential.Tests Replica.Tests dashboard)
 for name in "${jobs[@]}"; do
   [[ " ${busy_lane[*]} ${quiet_lane[*]} " == *" $name "* ]] || queue+=("$name")
 done

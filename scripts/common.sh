@@ -107,6 +107,14 @@ run_vite() {
     || { tail -n 20 "$root/artifacts/dashboard.log" >&2; fail "the dashboard does not build" "the whole log is in artifacts/dashboard.log"; }
 }
 
+# Spin writes a model's checker in C, and calls the compiler as gcc.
+install_model_checker() {
+  local missing=()
+  have spin || missing+=(spin)
+  have gcc || missing+=(gcc libc6-dev)
+  install_debian "${missing[@]}"
+}
+
 # A browser for the tests of the dashboard, what checks the alert rules, and a database for clusters.
 install_test_tools() {
   local missing=()

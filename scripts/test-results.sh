@@ -29,6 +29,7 @@ judge() {
   case $1 in
     *.Tests*) judge_project "$@" ;;
     dashboard|dashboard-browser|verify|infra|packages) judge_node_tests "$@" ;;
+    model|weakenings) judge_cases "$@" ;;
     *) judge_check "$@" ;;
   esac
 }
@@ -62,6 +63,17 @@ judge_node_tests() {
   if [ "${bad:-0}" != 0 ]; then tail -n 120 "$log"; fi
   grep '^ *﹣ ' "$log" | tee "$results/$name.skips" || true
   count "$name" "${good:-0}" "${bad:-0}" "${left_out:-0}"
+}
+
+# The scripts of tests/model end with "N passed, N failed".
+judge_cases() {
+  local log="$results/$1.log" good=0 bad=0
+  if [[ $(tail -n 1 "$log") =~ ^([0-9]+)\ passed,\ ([0-9]+)\ failed$ ]]; then
+    good=${BASH_REMATCH[1]} bad=${BASH_REMATCH[2]}
+  fi
+  if [ "$bad" = 0 ] && { [ "$2" -ne 0 ] || [ "$good" = 0 ]; }; then bad=1; fi
+  [ "$bad" = 0 ] || head -n 200 "$log"
+  count "$1" "$good" "$bad" 0
 }
 
 # A linter or type checker counts as one test, which fails where it finds anything.

@@ -1,0 +1,77 @@
+#!/usr/bin/env bash
+# Checks consensus.pml with Spin and gcc. The last line is: N passed, N failed
+#   check.sh                   the rules hold, and each weakened rule is found
+#   check.sh long              larger cases
+#   check.sh holds ADOPTION    one case: the expected result, then the model's switches
+set -u
+model=$(cd "$(dirname "$0")" && pwd)/consensus.pml
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+passed=0 failed=0
+
+for tool in spin gcc; do
+  command -v $tool >/dev/null || { echo "$tool is missing (Debian: apt-get install spin gcc libc6-dev)"; exit 1; }
+done
+
+# Optimising takes longer than a small search does.
+optimise=-O0
+
+check() {
+  local expected=$1 result
+  shift
+  (cd "$work" && cp "$model" . && spin "${@/#/-D}" -a consensus.pml \
+    && gcc "$optimise" -w -DSAFETY -DNOREDUCE -DMEMLIM=6000 -o pan pan.c && ./pan -m10000 -w20 -n) >"$work/log" 2>&1
+  result=$(sed -n 's/^pan:1: assertion violated \([A-Za-z0-9]*\).*/\1/p' "$work/log")
+
+  # A search that was cut short proves nothing.
+  if [ -z "$result" ] && grep -q 'errors: 0' "$work/log" \
+    && ! grep -q -i 'not completed\|too small\|out of memory' "$work/log"; then
+    result=holds
+  fi
+
+  printf '%-42s %-10s %10s states %7s s\n' "$*" "${result:-error}" \
+    "$(awk '/states, stored/ { print $1 }' "$work/log")" "$(awk '/elapsed time/ { print $4 }' "$work/log")"
+  if [ "$result" = "$expected" ]; then
+    passed=$((passed + 1))
+  else
+    failed=$((failed + 1))
+    head -20 "$work/log"
+  fi
+}
+
+if [ "$*" = long ]; then
+  optimise=-O1
+  check holds ADOPTION EXPIRY SLOTS=3 CHUNKS=1
+  check holds ADOPTION F=0 RESTORED=1
+elif [ $# -gt 0 ]; then
+  check "$@"
+else
+  optimise=-O1 check holds ADOPTION EXPIRY
+  optimise=-O1 check holds F=0 RESTORED=1
+  check holds ADOPTION
+  check holds ADOPTION IDLE
+  check holds ADOPTION SLOTS=3 CHUNKS=1
+  check holds SLOTS=1 CHUNKS=3
+  check holds F=2 BLAME
+  check noFork F=2 SAFETY_ONLY
+  check noFork COMMIT_AND_SKIP SAFETY_ONLY
+  check noFork SKIP_FROM_FIRST_GAP SAFETY_ONLY
+  check noFork IGNORE_SKIPS SAFETY_ONLY
+  check noFork IGNORE_REST_OF_SLOT SAFETY_ONLY
+  check l1IsFinal EXTEND_LAST SAFETY_ONLY
+  check noFork VOTE_TWICE SAFETY_ONLY
+  check noFork SMALL_QUORUM SAFETY_ONLY
+  check noFork RESTORED=1 SAFETY_ONLY
+  check l1IsFinal L1_TAKES_VOTES SAFETY_ONLY
+  check l1IsFinal SIGN_OFF_PREFIXES SAFETY_ONLY
+  check l1IsFinal SIGN_OFF_ON_SKIP SAFETY_ONLY
+  check l1IsFinal ADOPTION ADOPT_AFTER_LAST SAFETY_ONLY
+  check progress COMMITTERS_NEVER_SKIP
+  check progress COMMIT_WITHOUT_STORING
+  check progress NO_EMPTY_PROPOSALS
+  check progress IDLE REST_WHEN_FINAL
+  check progress EXPIRY NO_RESTART
+fi
+
+echo "$passed passed, $failed failed"
+[ $failed = 0 ]

@@ -1,0 +1,444 @@
+/*
+ * The rules of docs/internals/protocol.md as a model for Spin. check.sh runs it.
+ *
+ * Honest members are interchangeable, so the model keeps their records in order, and counts votes. The F faulty members
+ * sign everything, and propose in every slot. A certificate exists as soon as enough honest members have signed, and
+ * the faulty ones may hide it for ever.
+ *
+ * Phase 1: the adversary takes any step in any order. That covers delay, loss, crashes and wrong clocks.
+ * Phase 2 is tried from every state of phase 1. The faulty members fall silent, and two honest proposers follow. The
+ * honest members have only the vote certificates that one of them has stored, and each one's newest skip. A new
+ * checkpoint must then be on L1.
+ *
+ * The model allows more than the rules in three places, so what holds here holds for them:
+ *   - A member may vote below its newest vote, and commit a view although it knows a newer certificate.
+ *   - Every closed checkpoint counts as locked, and can be extended like a proposal that ends its slot.
+ *   - In phase 1 a skip counts for ever, although nodes keep only each member's newest.
+ *
+ * It leaves out a change of committee (rule 1), two adoptions of one view and an empty proposal above index 0 (rule 3),
+ * the refusal of what conflicts with an attestation (rule 4), the condition on locks (rule 9), blobs (rule 10), and
+ * the timeouts of an hour (rules 11 and 12).
+ *
+ * ADOPTION lets index 0 adopt any chunks of up to two slots. EXPIRY lets L1 rule out any slot's checkpoint for good.
+ * IDLE gives phase 2 no transactions, and asks that every committed chunk reaches L1. BLAME allows forks, and asks that
+ * each leaves evidence. SAFETY_ONLY drops phase 2. Each other name that an #if tests weakens one rule.
+ */
+
+#ifndef SLOTS
+#define SLOTS 2                  /* slots of phase 1 */
+#endif
+#ifndef CHUNKS
+#define CHUNKS 2                 /* views in a slot; SLOTS * CHUNKS is at most 7 */
+#endif
+#define N 4                      /* members */
+#ifndef F
+#define F ((N - 1) / 3)          /* faulty members */
+#endif
+#ifndef RESTORED
+#define RESTORED 0               /* honest members that forget their commits, and stand in for their slots */
+#endif
+#if defined(SAFETY_ONLY) || defined(BLAME)
+#define HEALS 0                  /* without phase 2 it does not matter who has stored what */
+#else
+#define HEALS 1
+#endif
+#define BOUND 2                  /* the backlog's bound, in slots */
+#define H (N - F)
+#ifdef SMALL_QUORUM
+#define Q (2 * N / 3)
+#else
+#define Q (2 * N / 3 + 1)
+#endif
+
+/* View v is index v % CHUNKS of slot v / CHUNKS. It has two rival proposals, 2v and 2v + 1. Proposal 0 is genesis. */
+#define VIEWS ((SLOTS + 3) * CHUNKS)
+#define SIZE (2 * VIEWS)
+#define VIEW(p) ((p) / 2)
+#define SLOT(p) (VIEW(p) / CHUNKS)
+#define INDEX(p) (VIEW(p) % CHUNKS)
+#define FIRST(s) (2 * CHUNKS * (s))
+byte previous[SIZE];             /* the proposal that it extends */
+byte parent[SIZE];               /* the checkpoint that its slot builds on, named by its newest proposal */
+bit last[SIZE];                  /* it ends its slot */
+bit bare[SIZE];                  /* it is empty, so its slot has no checkpoint */
+bit adopted[SIZE];               /* it is no proposal, but an adopted chunk; a view has at most one, as 2v + 1 */
+bit voted[SIZE];                 /* it has a vote certificate */
+bit stored[SIZE];                /* an honest member has stored that certificate */
+byte commits[SIZE];              /* honest Commit messages */
+byte restored;                   /* keys that have been restored */
+bit blamed;                      /* evidence exists, and nothing can take it back */
+byte tip;                        /* L1's newest checkpoint */
+bit ruledOut[SLOTS + 3];         /* L1 takes no checkpoint of the slot */
+
+/* A member's record is two sets of views, with a bit for each view from slot 1 on. */
+byte spent[H];                   /* its newest commit, and all views below */
+short skipped[H];                /* what its skips cover */
+#define BIT(v) (1 << ((v) - CHUNKS))
+#define BEFORE(s) (BIT((s) * CHUNKS) - 1)
+#define HAS_SKIPPED(m, v) ((m) < H && (skipped[(m) % H] & BIT(v)) != 0)
+#define SKIPS(v) (HAS_SKIPPED(0, v) + HAS_SKIPPED(1, v) + HAS_SKIPPED(2, v) + HAS_SKIPPED(3, v))
+
+/* A certificate counts if it exists (phase 1), or if the honest members can show it alone (phase 2). */
+bit healed;
+#define HELP (healed -> 0 : F)
+#define VOTED(p) ((p) == 0 || stored[p] || (voted[p] && !healed))
+#define SKIPPED(v) (SKIPS(v) + HELP >= Q)
+#define COMMITTED(p) (voted[p] && commits[p] + HELP >= Q)
+
+/* A certificate takes Q - F honest votes. Votes that complete none only leave fewer, so they are left out. */
+#ifdef VOTE_TWICE
+#define MAY_VOTE(p) (!voted[p] && ((p) % 2 == 0 || voted[(p) - 1]))
+#else
+#define MAY_VOTE(p) (!voted[p] && ((p) % 2 == 0 || (voted[(p) - 1] && 2 * (Q - F) <= H)))
+#endif
+
+/* Rule 5: above the member's newest commit, and above all slots that it has skipped. */
+#define MAY_COMMIT(m, p) (spent[m] < BIT(VIEW(p)) && skipped[m] <= BEFORE(SLOT(p)))
+
+/* z can be the newest chunk that x adopts in a slot, on top of y. */
+#define MAY_ADOPT(x, y, z) (INDEX(x) == 0 && (z) % 2 == 1 && SLOT(z) > 0 && VIEW(z) > VIEW(y) \
+    && (SLOT(z) > SLOT(y) || !bare[y]))
+
+/* Scratch values. Each is written before it is read within one step. */
+hidden byte a, b, c, i, j, k, top, oldest, lost, owed, found, ok, fits, anchored;
+hidden byte noFork, l1IsFinal, lockHolds, evidence, progress;
+hidden short swap;
+
+/* found: x is y, or one of its ancestors. */
+inline isAncestor(x, y) {
+    i = y;
+    do
+    :: i > x -> i = previous[i]
+    :: else -> break
+    od;
+    found = (i == x)
+}
+
+/* i: the newest proposal of y's chain in slot s or below. */
+inline endOfSlot(s, y) {
+    i = y;
+    do
+    :: SLOT(i) > s -> i = previous[i]
+    :: else -> break
+    od;
+    skip
+}
+
+/* Rule 7. ok: x is final, and its slot is closed with it. */
+inline isClosed(x) {
+    ok = 0;
+    for (b : x .. SIZE - 1) {
+        if
+        :: COMMITTED(b) ->
+            endOfSlot(SLOT(x), b);
+#if defined(SIGN_OFF_PREFIXES)
+            ok = ok || i == x
+#elif defined(SIGN_OFF_ON_SKIP)
+            ok = ok || (i == x && (b != x || last[x] || SKIPPED(VIEW(x) + 1)))
+#else
+            ok = ok || (i == x && (b != x || last[x]))
+#endif
+        :: else
+        fi
+    };
+    skip
+}
+
+/* Rule 3: the chunks above top, up to z in z's slot. If isDone is 0, it only clears fits where a view is taken. */
+inline adopt(z, isDone) {
+    if
+    :: z != 0 ->
+        c = (SLOT(z) == SLOT(top) || bare[top] -> parent[top] : top);
+        for (k : (SLOT(z) == SLOT(top) -> VIEW(top) + 1 : SLOT(z) * CHUNKS) .. VIEW(z)) {
+            if
+            :: isDone -> adopted[2 * k + 1] = 1; previous[2 * k + 1] = top; parent[2 * k + 1] = c
+            :: else ->
+#ifndef ADOPT_AFTER_LAST
+                fits = fits && k >= j;
+#endif
+                fits = fits && !voted[2 * k + 1] && !adopted[2 * k + 1]
+            fi;
+            top = 2 * k + 1
+        };
+        skip
+    :: else
+    fi
+}
+
+/* oldest: the first checkpoint of c's chain that L1 lacks. lost: the first one that L1 can never take. */
+inline findBacklog() {
+    oldest = 0;
+    lost = 0;
+    i = c;
+    do
+    :: i > tip -> oldest = i; lost = (ruledOut[SLOT(i)] -> i : lost); i = parent[i]
+    :: else -> break
+    od;
+    skip
+}
+
+/* Rules 2 to 4: honest votes complete the certificate of x, which extends y, and adopts up to z1 and z2 unless 0. */
+inline certify(x, y, z1, z2, isLast, isEmpty) {
+    top = y;
+    anchored = 0;
+    if
+    :: INDEX(x) > 0 ->
+        fits = VOTED(y) && VIEW(y) + 1 == VIEW(x);
+#ifndef EXTEND_LAST
+        fits = fits && !last[y];
+#endif
+        c = parent[y];
+        found = bare[y]
+    :: else ->
+        isClosed(y);             /* rule 7: a checkpoint that is locked or on L1 ends its slot */
+        anchored = y == tip || (ok && !bare[y]);
+        fits = VOTED(y) || anchored;
+        j = VIEW(x);             /* the first view that needs a skip certificate */
+#if defined(IGNORE_REST_OF_SLOT)
+        j = (SLOT(y) + 1) * CHUNKS;
+#elif !defined(IGNORE_SKIPS)
+        j = (last[y] || anchored || y == 0 -> (SLOT(y) + 1) * CHUNKS : VIEW(y) + 1);
+#endif
+        for (i : j .. VIEW(x) - 1) { fits = fits && SKIPPED(i) };
+#ifdef ADOPTION
+        adopt(z1, 0);
+        adopt(z2, 0);
+        top = y;
+        if
+        :: fits -> adopt(z1, 1); adopt(z2, 1)
+        :: else
+        fi;
+#endif
+        c = (bare[top] -> parent[top] : top);
+        findBacklog();
+#if defined(EXPIRY) && !defined(NO_RESTART)
+        if                       /* rule 11: back to the newest checkpoint that is locked or on L1 */
+        :: lost != 0 ->
+            isClosed(parent[lost]);
+            c = (ok || parent[lost] == tip -> parent[lost] : c);
+            findBacklog()
+        :: else
+        fi;
+#endif
+        found = isEmpty || (oldest != 0 && SLOT(x) - SLOT(oldest) >= BOUND);
+#ifdef NO_EMPTY_PROPOSALS
+        fits = fits && !found;
+#endif
+        skip
+    fi;
+    if
+    :: fits ->
+        voted[x] = 1; previous[x] = top; parent[x] = c; bare[x] = found;
+        last[x] = isLast || found || INDEX(x) == CHUNKS - 1;
+        stored[y] = stored[y] || (HEALS && voted[y] && !anchored)
+    :: else
+    fi
+}
+
+inline sortMembers() {
+    for (i : 1 .. H - 1) {
+        for (j : 0 .. H - 1 - i) {
+            if
+            :: spent[j] > spent[j + 1] || (spent[j] == spent[j + 1] && skipped[j] > skipped[j + 1]) ->
+                swap = spent[j]; spent[j] = spent[j + 1]; spent[j + 1] = swap;
+                swap = skipped[j]; skipped[j] = skipped[j + 1]; skipped[j + 1] = swap
+            :: else
+            fi
+        }
+    };
+    skip
+}
+
+/* Rule 5. */
+inline commit(m, x) {
+#ifndef COMMIT_WITHOUT_STORING
+    stored[x] = HEALS;
+#endif
+#ifdef SKIP_FROM_FIRST_GAP
+    spent[m] = spent[m] | BIT(VIEW(x));
+#else
+    spent[m] = 2 * BIT(VIEW(x)) - 1;
+#endif
+    commits[x] = (commits[x] < Q -> commits[x] + 1 : Q)
+}
+
+/* Rule 6: the range from above the member's newest commit to the end of slot s. */
+#if defined(COMMIT_AND_SKIP)
+#define RANGE(m, s) BEFORE((s) + 1)
+#elif defined(SKIP_FROM_FIRST_GAP)
+#define RANGE(m, s) (BEFORE((s) + 1) & ~(spent[m] & ~(spent[m] + 1)))
+#else
+#define RANGE(m, s) (BEFORE((s) + 1) & ~spent[m])
+#endif
+
+/* Rules 9 and 10: L1 takes a checkpoint on its tip once the members have signed it off. */
+inline post(x) {
+    if
+    :: (voted[x] || adopted[x]) && !bare[x] && parent[x] == tip && !ruledOut[SLOT(x)] ->
+#ifdef L1_TAKES_VOTES
+        ok = VOTED(x) && last[x];
+#else
+        isClosed(x);
+#endif
+        tip = (ok -> x : tip)
+    :: else
+    fi
+}
+
+/* evidence: some view has two vote certificates, or a commit certificate and a skip certificate. */
+inline findEvidence() {
+    evidence = 0;
+    for (c : FIRST(1) .. SIZE - 1) {
+        evidence = evidence || (c % 2 == 1 && voted[c]) || (COMMITTED(c) && SKIPPED(VIEW(c)))
+    };
+    skip
+}
+
+inline checkSafety() {
+    for (a : FIRST(1) .. SIZE - 1) {
+        if
+        :: COMMITTED(a) && !blamed ->
+            for (b : a + 1 .. SIZE - 1) {
+                if
+                :: COMMITTED(b) -> isAncestor(a, b); noFork = found; assert(noFork)
+                :: else
+                fi
+            };
+
+            /* L1 has each committed chunk up to its newest slot, and ends that slot where the committee does. */
+            if
+            :: SLOT(a) <= SLOT(tip) -> isAncestor(a, tip)
+            :: else -> endOfSlot(SLOT(tip), a); found = (i == tip)
+            fi;
+            l1IsFinal = found; assert(l1IsFinal)
+        :: else
+        fi;
+
+        /* A proposal gives up a checkpoint of its own chain only if L1 can never take that one. */
+        if
+        :: voted[a] && INDEX(a) == 0 && parent[a] != (bare[previous[a]] -> parent[previous[a]] : previous[a]) ->
+            c = (bare[previous[a]] -> parent[previous[a]] : previous[a]);
+            do
+            :: parent[c] > parent[a] -> c = parent[c]
+            :: else -> break
+            od;
+            lockHolds = parent[c] == parent[a] && ruledOut[SLOT(c)]; assert(lockHolds)
+        :: else
+        fi
+    };
+    skip
+}
+
+inline heal() {
+    owed = 0;
+    for (p : FIRST(1) .. SIZE - 1) { owed = (COMMITTED(p) && !bare[p] -> SLOT(p) : owed) };
+    healed = 1;
+    for (q : 0 .. H - 1) {       /* rule 6: the deadlines have passed, and only the newest skip is left */
+        skipped[q] = RANGE(q, SLOTS);
+#ifdef COMMITTERS_NEVER_SKIP
+        for (p : 1 .. SLOTS) {
+            skipped[q] = (spent[q] > BEFORE(p) -> skipped[q] & ~BEFORE(p + 1) : skipped[q])
+        };
+#endif
+        skip
+    };
+    for (q : SLOTS + 1 .. SLOTS + 2) {
+        p = FIRST(q) - 1;        /* rule 2: extend the newest proposal with a vote certificate */
+        do
+        :: !VOTED(p) -> p--
+        :: else -> break
+        od;
+        a = FIRST(q);
+#if defined(REST_WHEN_FINAL)
+        if
+        :: COMMITTED(p) -> fits = 0
+        :: else -> certify(a, p, 0, 0, 1, 1)
+        fi;
+#elif defined(IDLE)
+        if
+        :: COMMITTED(p) && last[p] -> fits = 0
+        :: else -> certify(a, p, 0, 0, 1, 1)
+        fi;
+#else
+        certify(a, p, 0, 0, 1, 0);
+#endif
+        stored[a] = fits;
+        commits[a] = (fits -> H : 0);
+        for (p : 0 .. H - 1) { skipped[p] = (fits -> 0 : skipped[p] | (BEFORE(q + 1) & ~BEFORE(q))) };
+        for (p : FIRST(1) .. FIRST(q)) { post(p) }
+    };
+#ifdef IDLE
+    progress = SLOT(tip) >= owed;
+#else
+    progress = SLOT(tip) > SLOTS;
+#endif
+    assert(progress)
+}
+
+active proctype Committee() {
+    byte p, q, r, t;
+    do
+    :: atomic {                  /* phase 1 */
+        !blamed;
+        select(p : FIRST(1) .. FIRST(SLOTS + 1) - 1);
+        if
+        :: MAY_VOTE(p) ->
+            select(q : 0 .. 2 * VIEW(p) - 1);
+            if
+            :: VOTED(q) || adopted[q] ->
+#ifdef ADOPTION
+                select(r : 0 .. 2 * VIEW(p) - 1);
+                r = (MAY_ADOPT(p, q, r) -> r : 0);
+#if SLOTS > 2
+                select(t : 0 .. 2 * VIEW(p) - 1);
+                t = (r != 0 && SLOT(t) > SLOT(r) && MAY_ADOPT(p, r, t) -> t : 0);
+#endif
+#endif
+                if
+                :: d_step { certify(p, q, r, t, 0, 0) }
+                :: INDEX(p) < CHUNKS - 1 -> d_step { certify(p, q, r, t, 1, 0) }
+                fi
+            :: else
+            fi
+        :: HEALS && voted[p] && !stored[p] -> stored[p] = 1
+        :: voted[p] ->
+            select(q : 0 .. H - 1);
+            if
+            :: MAY_COMMIT(q, p) -> d_step { commit(q, p); sortMembers() }
+            :: else
+            fi
+        :: p == FIRST(SLOT(p)) ->
+            select(q : 0 .. H - 1);
+            if
+            :: d_step { skipped[q] = skipped[q] | RANGE(q, SLOT(p)); sortMembers() }
+            :: restored < RESTORED && spent[q] != 0 && spent[q] <= BEFORE(SLOT(p) + 1) ->       /* rule 12 */
+                d_step { restored++; spent[q] = 0; skipped[q] = skipped[q] | RANGE(q, SLOT(p)); sortMembers() }
+            fi
+        :: (voted[p] || adopted[p]) && parent[p] == tip -> d_step { post(p) }
+#ifdef EXPIRY
+        :: p == FIRST(SLOT(p)) && SLOT(p) > SLOT(tip) -> ruledOut[SLOT(p)] = 1
+#endif
+        :: else
+        fi;
+#ifdef BLAME
+        d_step { findEvidence(); blamed = evidence };
+#endif
+        p = 0; q = 0; r = 0; t = 0
+    }
+    :: d_step {                  /* safety, and then phase 2 */
+        checkSafety();
+#if HEALS
+        heal();
+#endif
+
+        /* All runs end in one state. */
+        for (p : 0 .. SIZE - 1) {
+            previous[p] = 0; parent[p] = 0; last[p] = 0; bare[p] = 0; voted[p] = 0; adopted[p] = 0; stored[p] = 0;
+            commits[p] = 0; ruledOut[SLOT(p)] = 0
+        };
+        for (p : 0 .. H - 1) { spent[p] = 0; skipped[p] = 0 };
+        tip = 0; restored = 0; blamed = 0; p = 0; q = 0
+    };
+    break
+    od
+}
