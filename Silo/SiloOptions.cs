@@ -81,7 +81,7 @@ public sealed class SiloOptions
     /// <summary>Whether this installation reports other parties' absent validators on L1, and removes them.</summary>
     public bool ReportsAbsent { get; set; } = true;
 
-    /// <summary>Whether this installation's validators refuse to sign what passes by a checkpoint that they have voted to lock, so that a locked checkpoint stays also when it misses its window. The same in all processes of the rollup. Without it the chain never waits for members who are silent, and what is locked can break.</summary>
+    /// <summary>Has no effect: what the committee has made final holds on every rollup whose contract allows it.</summary>
     public bool HoldsLocks { get; set; } = true;
 
     /// <summary>How long the chain may go without a block, and L1 without a checkpoint, where nobody uses it, up to a day; zero for a checkpoint in each slot. It goes on with the next transaction. An hour where a process hosts many rollups.</summary>

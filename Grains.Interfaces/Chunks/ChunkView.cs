@@ -20,9 +20,4 @@ public sealed record ChunkView(
     [property: Id(2)] int Signers,
     [property: Id(3)] int Quorum,
     [property: Id(4)] ImmutableArray<Address> Missing,
-    [property: Id(5)] ImmutableArray<Address> Late)
-{
-    /// <summary>The certificate of the slot's checkpoint up to this chunk.</summary>
-    [Id(6)]
-    public CheckpointCertificate? Prefix { get; init; }
-}
+    [property: Id(5)] ImmutableArray<Address> Late);

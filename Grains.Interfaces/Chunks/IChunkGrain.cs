@@ -25,6 +25,12 @@ public interface IChunkGrain : IGrainWithStringKey
     [Alias("Propose")]
     Task<MessageReply> Propose([Immutable] ChunkProposal proposal);
 
+    /// <summary>Stores a chunk that a node of this installation has executed and a proposal adopts.</summary>
+    /// <param name="chunk">The chunk, of any age. It has no signature if the nodes have sealed it.</param>
+    /// <returns>When it is stored.</returns>
+    [Alias("Keep")]
+    Task Keep(ChunkProposal chunk);
+
     /// <summary>Attestations, such as one silo sends for its validators.</summary>
     /// <param name="batch">At most <see cref="FeedLimits.MaxAttestations"/>.</param>
     /// <returns>What was done with each.</returns>

@@ -23,8 +23,8 @@ public static class FeedStreams
     /// <summary>Chunk proposals.</summary>
     public const string Chunks = "chunks";
 
-    /// <summary>Checkpoint proposals.</summary>
-    public const string Checkpoints = "checkpoints";
+    /// <summary>Messages of the agreement: skips on the stream, and what a slot's tally tells by direct call.</summary>
+    public const string Votes = "votes";
 
     /// <summary>Frames of the protocol between installations. They go by direct call.</summary>
     public const string Peers = "peers";

@@ -21,7 +21,14 @@ internal abstract class MessageConverter<T> : IConverter<T, Encoded>
 }
 
 [RegisterConverter]
-internal sealed class ChunkProposalConverter : MessageConverter<ChunkProposal>;
+internal sealed class ChunkProposalConverter : IConverter<ChunkProposal, Encoded>
+{
+    // An adopted chunk may lack its signature. Whoever needs one validates the chunk.
+    public ChunkProposal ConvertFromSurrogate(in Encoded surrogate) => ChunkProposal.DecodeStored(surrogate.Bytes)
+        ?? throw new InvalidDataException($"{surrogate.Bytes?.Length ?? 0} bytes are no {ChunkProposal.Kind}.");
+
+    public Encoded ConvertToSurrogate(in ChunkProposal value) => new() { Bytes = value.Encode() };
+}
 
 [RegisterConverter]
 internal sealed class CheckpointProposalConverter : MessageConverter<CheckpointProposal>;

@@ -50,6 +50,13 @@ public interface ISlotGrain : IGrainWithStringKey
     [Alias("Attest")]
     Task<BatchReply> Attest([Immutable] ImmutableArray<CheckpointAttestation> batch);
 
+    /// <summary>Counts votes, commits, sign-offs and lock votes, and keeps their certificates.</summary>
+    /// <param name="messages">The encoded messages. What is not valid is passed over.</param>
+    /// <param name="closed">The slot's final checkpoint, without a signature; null if the caller knows none.</param>
+    /// <returns>The encoded certificates of the same views and checkpoint, and the blobs that members sign.</returns>
+    [Alias("Count")]
+    Task<ImmutableArray<byte[]>> Count(ImmutableArray<byte[]> messages, CheckpointProposal? closed);
+
     /// <summary>Stores the checkpoint's certificate, unless there is one. Who publishes packs the stored one: after a crash it is still the same, and so are the blobs, which are signed once.</summary>
     /// <param name="certificate">The certificate as whoever asks has it.</param>
     /// <returns>The one that is stored; null where that fails.</returns>

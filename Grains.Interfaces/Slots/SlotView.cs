@@ -35,4 +35,8 @@ public sealed record SlotView(
     /// <summary>The silos that take part.</summary>
     [Id(9)]
     public ImmutableArray<SiloPeer> Silos { get; init; } = [];
+
+    /// <summary>The encoded certificates of the slot's views that are stored, and the proposals without one.</summary>
+    [Id(10)]
+    public ImmutableArray<byte[]> Votes { get; init; } = [];
 }

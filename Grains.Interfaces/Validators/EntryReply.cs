@@ -17,11 +17,4 @@ public sealed record EntryReply([property: Id(0)] ulong UnlockedFrom, [property:
     /// </summary>
     [Id(3)]
     public bool IsUnsigned { get; init; }
-
-    /// <summary>
-    /// One more than the newest earlier slot in which the member has voted to lock; 0 for none, and null from a silo of
-    /// an earlier release. It is not signed, and counts only in the cluster that runs the member.
-    /// </summary>
-    [Id(4)]
-    public ulong? VotedBefore { get; init; }
 }

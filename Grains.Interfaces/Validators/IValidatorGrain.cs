@@ -38,6 +38,12 @@ public interface IValidatorGrain : IGrainWithStringKey
     [AlwaysInterleave]
     Task<AttestReply<CheckpointAttestation>> Attest([Immutable] CheckpointToAttest checkpoint);
 
+    /// <summary>Votes, commits, skips and signs off by the voting rules, and by what its node knows.</summary>
+    /// <param name="valid">The hashes of the proposals and checkpoints that were executed for this validator.</param>
+    /// <returns>What it has signed that is still needed.</returns>
+    [Alias("Vote")]
+    Task<VoteReply> Vote(ImmutableArray<Hash256> valid);
+
     /// <summary>Votes to lock a checkpoint of which the silo has seen the quorum's attestations.</summary>
     /// <param name="proposal">The checkpoint, without the last chunk.</param>
     /// <returns>The vote, or why there is none.</returns>
@@ -53,13 +59,6 @@ public interface IValidatorGrain : IGrainWithStringKey
     [AlwaysInterleave]
     Task<AttestReply<CheckpointAttestation>> Lock(
         [Immutable] CheckpointProposal proposal, [Immutable] ImmutableArray<Hash256> blobs);
-
-    /// <summary>Whether the slashing-protection database has a lock vote of a slot.</summary>
-    /// <param name="slot">The slot.</param>
-    /// <returns>False also where the process lacks the key.</returns>
-    [Alias("HasVoted")]
-    [AlwaysInterleave]
-    Task<bool> HasVoted(ulong slot);
 
     /// <summary>Enters a slot, once no earlier one can get to L1 without a lock: the validator votes to lock nothing earlier from then on.</summary>
     /// <param name="slot">The slot.</param>

@@ -66,6 +66,15 @@ internal sealed class ChunkGrain(
             ? base.Propose(complete)
             : Task.FromResult(Replies.BodiesMissing);
 
+    public async Task Keep(ChunkProposal chunk)
+    {
+        if (await Tally() is { } tally)
+        {
+            _ = Take(tally, chunk, new Validity.Accepted(chunk.Header.Producer));
+            await LastStore;
+        }
+    }
+
     public async Task<MessageReply> Add(Flashblock flashblock)
     {
         if (await Tally() is not { } tally)
@@ -173,10 +182,7 @@ internal sealed class ChunkGrain(
             tally.Signers(AttestationKind.Executed),
             tally.Committee.Quorum,
             tally.Missing(AttestationKind.Executed),
-            [.. tally.AttendanceOf(AttestationKind.Executed).Where(member => member.Attendance == Attendance.Late).Select(member => member.Member)])
-        {
-            Prefix = FindPrefix(tally),
-        };
+            [.. tally.AttendanceOf(AttestationKind.Executed).Where(member => member.Attendance == Attendance.Late).Select(member => member.Member)]);
     }
 
     public async Task<ChunkView?> Pull(bool withBodies) => await Pull() is { } view
@@ -212,17 +218,11 @@ internal sealed class ChunkGrain(
         return hashes.IsDefaultOrEmpty ? [] : FeedAnswers.Bodies(hashes, hash => _bodies?.GetValueOrDefault(hash) ?? Bytes.Empty);
     }
 
-    private protected override ulong? NeedlessThrough(ReplicaView view) => view.CheckpointedSlot;
-
-    // The slot's tally decides: this silo's replica may be the one that still has to fetch the backlog.
-    private protected override async ValueTask<bool> MayBeInBacklog(bool mayCall) =>
-        !mayCall || await Grains.Slot(_slot).View() is not { Lock: null };
+    private protected override ChunkProposal? ReadProposal(byte[] encoded) => ChunkProposal.DecodeStored(encoded);
 
     private protected override AttestationKind KindOf(ChunkAttestation attestation) => attestation.Attestation;
 
     private protected override AttestationKind KindOf(ChunkCertificate certificate) => certificate.Attestation;
-
-    private protected override CheckpointCertificate? PrefixOf(ChunkTally tally) => tally.Prefix;
 
     private protected override ChunkTally New(Committee committee) => new(Rollup.Context, _slot, committee.ProposerAt(_slot), _index, committee, deadline: Rollup.Timetable.Consensus.AttestationDeadline(_slot));
 
@@ -236,7 +236,7 @@ internal sealed class ChunkGrain(
     {
         if (proposals.Count > 0)
         {
-            Keep(proposals[0]);
+            KeepBodies(proposals[0]);
         }
     }
 
@@ -250,7 +250,7 @@ internal sealed class ChunkGrain(
         Hash256 blockHash = proposal.Header.Block.ComputeHash();
         if (outcome is not ProposalOutcome.Equivocation && (_full is null || proposal.Header.Hash == _full.Header.Hash))
         {
-            Keep(proposal);
+            KeepBodies(proposal);
             Duties.Start(
                 DutyKind.Notify,
                 _slot,
@@ -282,7 +282,7 @@ internal sealed class ChunkGrain(
         return [.. recovered];
     }
 
-    private void Keep(ChunkProposal proposal)
+    private void KeepBodies(ChunkProposal proposal)
     {
         if (_full is { Bodies: not null })
         {

@@ -34,9 +34,9 @@ public sealed record LedgerState
     [Id(5)]
     public ulong Writes { get; set; }
 
-    /// <summary>By slot, the parents of the checkpoints that are attested above the lock; null for none.</summary>
-    [Id(6)]
-    public Dictionary<ulong, byte[]>? Parents { get; set; }
+    /// <summary>The key's newest vote, commit and skip; null in a record of the lock protocol, which used number 6.</summary>
+    [Id(7)]
+    public StoredVotes? Votes { get; set; }
 
     /// <summary>The watermarks.</summary>
     /// <returns>Slots by kind of duty.</returns>

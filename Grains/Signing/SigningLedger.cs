@@ -6,6 +6,7 @@ using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Signing;
+using Cloud.Protocol.Voting;
 using Microsoft.Extensions.Logging;
 
 namespace Cloud.Grains.Signing;
@@ -46,63 +47,36 @@ internal sealed partial class SigningLedger(
     private string? _fault;
 
     private SlashingProtection Protection => field ??= new SlashingProtection(
-        _domains, rollup.Committees, rollup.Timetable.Consensus.Timing.InclusionWindow, _flashblocks.FindRoot);
+        _domains, rollup.Timetable.Consensus.Timing.InclusionWindow, _flashblocks.FindRoot);
 
-    /// <summary>Signs, or says why not.</summary>
-    /// <param name="duty">What for.</param>
-    /// <param name="message">What is signed.</param>
-    /// <param name="ground">What a chunk or checkpoint stands on that is attested; null where a lock does not matter.</param>
-    public Task<LedgerOutcome> SignAsync(Duty duty, TypedMessage message, LockGround? ground = null) =>
-        SignAsync(new Request(duty, message, null, writes: true) { Ground = ground });
-
-    /// <inheritdoc/>
-    public Task<LedgerOutcome> SignLockedDataAsync(ulong slot, Hash256 checkpoint, LockedBlobs blobs)
+    public VotingState Voting
     {
-        Statement vote = new(Duty.CheckpointAttestation(slot, AttestationKind.Locked), checkpoint);
-        return SignAsync(new Request(vote.Duty, _domains.MessageOf(vote), null, writes: true)
+        get
         {
-            LockedData = blobs.MessageOf(_domains.Context, slot, checkpoint),
-        });
+            Load();
+            return Protection.Voting;
+        }
     }
+
+    public Task<LedgerOutcome> SignAsync(
+        Duty duty, TypedMessage message, Func<SlashingProtection, bool>? isAllowed = null) =>
+        SignAsync(new Request(duty, message, null, writes: true) { IsAllowed = isAllowed });
+
+    public async Task<VotingDecision?> DecideAsync(Func<VotingState, ulong, VotingDecision> decide)
+    {
+        VotingDecision? decision = null;
+        Request request = new(
+            default, default, rules => rules.Voting = (decision = decide(rules.Voting, rules.LockedBefore)).Store, false);
+        return await SignAsync(request) is LedgerOutcome.Signed ? decision : null;
+    }
+
+    public Task<LedgerOutcome> SignDecidedAsync(Duty duty, TypedMessage message) => signer is null
+        ? Task.FromResult<LedgerOutcome>(new LedgerOutcome.Refused(NoKey))
+        : SignWithKeyAsync(duty, message);
 
     /// <summary>Signs a batch of locked checkpoints. Two such signatures are no fault, so none is recorded.</summary>
-    public Task<LedgerOutcome> SignAsync(LockedBatch batch) => signer is null
-        ? Task.FromResult<LedgerOutcome>(new LedgerOutcome.Refused(NoKey))
-        : SignWithKeyAsync(Duty.LockedData(batch.Last.Header.Slot), batch.MessageOf(_domains.Context));
-
-    /// <summary>Enters a slot: the key signs no earlier checkpoint any more, and says up to where it has.</summary>
-    public async Task<(LedgerOutcome Outcome, ulong UnlockedFrom)> EnterAsync(ulong slot, LapsedSlots lapsed)
-    {
-        if (signer is null)
-        {
-            return (new LedgerOutcome.Refused(NoKey), 0);
-        }
-
-        Request request = new(Duty.SlotEntry(slot), default, null, writes: true) { Lapsed = lapsed };
-        _waiting.Enqueue(request);
-        Start();
-        return (await request.Done.Task, request.UnlockedFrom);
-    }
-
-    /// <summary>Whether the key is locked on something else than what a chunk or checkpoint stands on, as far as is known without asking the store. The signature is decided about again.</summary>
-    public LockRefusal? Refuse(LockGround? ground)
-    {
-        Load();
-        return ground is null ? null : Protection.Refuse(ground);
-    }
-
-    /// <inheritdoc/>
-    public ulong? VotedBefore(ulong slot) => _isLoaded ? Protection.VotedBefore(slot) : null;
-
-    /// <inheritdoc/>
-    public bool HasLeft(ulong slot, Hash256 checkpoint) => _isLoaded && Protection.HasLeft(slot, checkpoint);
-
-    /// <inheritdoc/>
-    public bool HasVoted(ulong slot)
-    {
-        Load();
-        return Protection.Records.ContainsKey(Duty.CheckpointAttestation(slot, AttestationKind.Locked));
-    }
+    public Task<LedgerOutcome> SignAsync(LockedBatch batch) =>
+        SignDecidedAsync(Duty.LockedData(batch.Last.Header.Slot), batch.MessageOf(_domains.Context));
 
     /// <inheritdoc/>
     public bool HasRecorded(Statement statement)
@@ -244,7 +218,7 @@ internal sealed partial class SigningLedger(
             }
         }
 
-        // A remote signer takes its time for each signature, and a chunk's attestation waits for that of its prefix.
+        // A remote signer takes its time for each signature, so no request waits for another.
         await Task.WhenAll(batch.Select(async request => request.Done.TrySetResult(await Answer(request))));
     }
 
@@ -260,7 +234,7 @@ internal sealed partial class SigningLedger(
     {
         if (request.Refusal is { } refusal)
         {
-            if (!request.IsOvertaken)
+            if (!request.IsOvertaken && !refusal.MayRetry)
             {
                 LogRefused(logger, refusal.Message);
             }
@@ -273,15 +247,7 @@ internal sealed partial class SigningLedger(
             return new LedgerOutcome.Signed(default);
         }
 
-        if (request.IsTerm
-            || (request.Duty.Kind == MessageKind.SlotEntry && !Protection.MaySignEntry(request.UnlockedFrom)))
-        {
-            return new LedgerOutcome.Recorded();
-        }
-
-        return await (request.LockedData is { } data
-            ? SignWithKeyAsync(Duty.LockedData(request.Duty.Slot), data)
-            : SignWithKeyAsync(request.Duty, request.Message));
+        return request.IsTerm ? new LedgerOutcome.Recorded() : await SignWithKeyAsync(request.Duty, request.Message);
     }
 
     private async Task<LedgerOutcome> SignWithKeyAsync(Duty duty, TypedMessage message)
@@ -325,21 +291,24 @@ internal sealed partial class SigningLedger(
             request.Refusal = null;
             if (request.Change is { } change)
             {
-                hasChanged |= request.Writes;
+                VotingState before = Protection.Voting;
                 change(Protection);
+                hasChanged |= request.Writes || Protection.Voting != before;
                 continue;
             }
 
-            if (request.Duty.Kind == MessageKind.SlotEntry)
+            if (request.IsAllowed?.Invoke(Protection) == false)
             {
-                // What it says depends on what was signed until now.
-                request.UnlockedFrom = Protection.UnlockedFromOf(request.Duty.Slot, request.Lapsed);
-                request.Message = _domains.MessageOf(SignedEntry.StatementOf(request.Duty.Slot, request.UnlockedFrom));
+                request.Refusal = new LedgerOutcome.Refused($"{request.Duty}: the voting rules do not allow it now.")
+                {
+                    MayRetry = true,
+                };
+                continue;
             }
 
             switch (request.IsTerm
                 ? Protection.TakeTerm(request.Duty.Slot)
-                : Protection.Decide(request.Duty, request.Digest, request.Ground))
+                : Protection.Decide(request.Duty, request.Digest))
             {
                 case ProtectionOutcome.Recorded:
                     if (request.Flashblock is { } flashblock)
@@ -368,9 +337,7 @@ internal sealed partial class SigningLedger(
                     [.. isShelved ? [] : _flashblocks.From(Protection.Watermarks.Flashblocks), .. flashblocks],
                 Terms = [.. Protection.Terms],
                 TermsFrom = Protection.Watermarks.Flashblocks,
-                Parents = Protection.Parents.Count == 0
-                    ? null
-                    : Protection.Parents.ToDictionary(static one => one.Key, static one => one.Value.ToArray()),
+                Votes = StoredVotes.Of(Protection.Voting),
             };
             store.State.Set(Protection.Fenced);
         }
@@ -392,7 +359,7 @@ internal sealed partial class SigningLedger(
             state.Signed.Select(static entry => entry.ToSigned()),
             _signFrom,
             state.Terms,
-            state.Parents?.Select(static one => (one.Key, new Hash256(one.Value))));
+            state.Votes?.ToState());
         _isLoaded = true;
     }
 
@@ -412,9 +379,7 @@ internal sealed partial class SigningLedger(
     {
         public Duty Duty { get; } = duty;
 
-        public TypedMessage Message { get; set; } = message;
-
-        public ulong UnlockedFrom { get; set; }
+        public TypedMessage Message { get; } = message;
 
         public Hash256 Digest => Message.Digest;
 
@@ -431,12 +396,7 @@ internal sealed partial class SigningLedger(
         /// <summary>A flashblock that the record keeps itself, since the cluster has no logs yet.</summary>
         public FlashblockPayload? Flashblock { get; init; }
 
-        public LockGround? Ground { get; init; }
-
-        /// <summary>What the key signs in place of the lock vote that is decided about and recorded.</summary>
-        public TypedMessage? LockedData { get; init; }
-
-        public LapsedSlots Lapsed { get; init; }
+        public Func<SlashingProtection, bool>? IsAllowed { get; init; }
 
         public LedgerOutcome.Refused? Refusal { get; set; }
 

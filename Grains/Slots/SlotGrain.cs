@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cloud.Consensus.Duties;
 using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
@@ -17,6 +18,7 @@ using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Tallies;
 using Cloud.Protocol.Time;
 using Cloud.Protocol.Validation;
+using Cloud.Protocol.Voting;
 using Cloud.Replica.Views;
 using Cloud.Replica.Work;
 using Microsoft.Extensions.DependencyInjection;
@@ -30,37 +32,48 @@ namespace Cloud.Grains.Slots;
 [Reentrant]
 [RandomPlacement]
 [CollectionAgeLimit(Minutes = 3)]
-internal sealed class SlotGrain(
+internal sealed partial class SlotGrain(
     [PersistentState(GrainStates.Tally, GrainStates.Storage)] IPersistentState<TallyState> state,
     RollupSettings rollup,
     PipelineOptions options,
     ICommittees committees,
     IWorkRunner work,
+    DutyRunner duties,
     TimeProvider time,
-    ILogger<SlotGrain> logger) : TallyGrain<SlotTally, CheckpointProposal, CheckpointAttestation, CheckpointCertificate>(state, rollup, committees, work, time, logger), ISlotGrain
+    ILogger<SlotGrain> logger) : Grain, ISlotGrain
 {
     /// <summary>A silo that has not entered for so long, several heartbeats, is not named to the others any more.</summary>
     private static readonly TimeSpan Presence = TimeSpan.FromSeconds(2);
 
-    private readonly IWorkRunner _work = work;
-    private readonly TimeProvider _time = time;
     private readonly Dictionary<string, (ISiloFeed Feed, DateTimeOffset EnteredAt)> _silos = new(StringComparer.Ordinal);
     private readonly SortedDictionary<uint, List<ChunkNotice>> _chunks = [];
     private readonly SortedDictionary<uint, ChunkCertificate> _certificates = [];
     private ulong _slot;
     private bool _isPosition;
+    private SlotTally? _tally;
+    private StoredSlot? _stored;
     private IGrainTimer? _end;
 
-    private protected override ulong Slot => _slot;
+    private RollupGrains Grains => field ??= new RollupGrains(GrainFactory, rollup.Context.Rollup);
 
-    private protected override bool IsPosition => _isPosition;
-
-    private protected override string Position => $"Slot {_slot}";
+    private DateTimeOffset Now => time.GetUtcNow();
 
     public override Task OnActivateAsync(CancellationToken cancellationToken)
     {
-        _isPosition = GrainKeys.TryReadNumber(this.GetPrimaryKeyString(), out Address of, out _slot) && of == Rollup.Context.Rollup && _slot <= long.MaxValue;
+        _isPosition = GrainKeys.TryReadNumber(this.GetPrimaryKeyString(), out Address of, out _slot) && of == rollup.Context.Rollup && _slot <= long.MaxValue;
         return Task.CompletedTask;
+    }
+
+    public override Task OnDeactivateAsync(DeactivationReason reason, CancellationToken cancellationToken) =>
+        reason.ReasonCode == DeactivationReasonCode.ActivationIdle ? ClearAsync(cancellationToken) : Task.CompletedTask;
+
+    public async Task Expire()
+    {
+        await ClearAsync(CancellationToken.None);
+        if (!state.RecordExists && !IsNeeded())
+        {
+            DeactivateOnIdle();
+        }
     }
 
     public async Task<SlotView?> Enter(string silo, ISiloFeed feed)
@@ -80,7 +93,7 @@ internal sealed class SlotGrain(
 
     public Task Announce(ChunkNotice notice)
     {
-        if (!_isPosition || notice.Slot != _slot || notice.Index >= (uint)Rollup.Timetable.Consensus.Timing.MaxChunksPerSlot)
+        if (!_isPosition || notice.Slot != _slot || notice.Index >= (uint)rollup.Timetable.Consensus.Timing.MaxChunksPerSlot)
         {
             return Task.CompletedTask;
         }
@@ -102,9 +115,9 @@ internal sealed class SlotGrain(
     public async Task Certified(ChunkCertificate certificate)
     {
         // Checked before it is kept: one that is none would keep the chunk's own out.
-        if (certificate.Slot == _slot && certificate.Index < (uint)Rollup.Timetable.Consensus.Timing.MaxChunksPerSlot && !_certificates.ContainsKey(certificate.Index)
+        if (certificate.Slot == _slot && certificate.Index < (uint)rollup.Timetable.Consensus.Timing.MaxChunksPerSlot && !_certificates.ContainsKey(certificate.Index)
             && await Tally() is { } tally && certificate.Producer == tally.Proposer
-            && await _work.Run(() => certificate.Check(Rollup.Domains, tally.Committee)) is CertificateCheck.Valid && _certificates.TryAdd(certificate.Index, certificate))
+            && await work.Run(() => certificate.Check(rollup.Domains, tally.Committee)) is CertificateCheck.Valid && _certificates.TryAdd(certificate.Index, certificate))
         {
             Tell(feed => feed.Certified(certificate));
         }
@@ -120,31 +133,6 @@ internal sealed class SlotGrain(
         return Task.CompletedTask;
     }
 
-    public async Task<CheckpointCertificate?> Keep(CheckpointCertificate certificate)
-    {
-        if (await StoredCertificate() is { } stored)
-        {
-            return stored;
-        }
-
-        return certificate.Slot == _slot && certificate.Attestation == AttestationKind.Executed
-            && await Tally() is { } tally
-            && await _work.Run(() => certificate.Check(Rollup.Domains, tally.Committee)) is CertificateCheck.Valid
-            ? await StoredCertificate(certificate)
-            : null;
-    }
-
-    public async Task Remind(CheckpointProposal proposal, CheckpointCertificate certificate)
-    {
-        // A quorum has signed it, so it came in time.
-        if (certificate.CheckpointHash == proposal.Header.Hash && await Keep(certificate) is not null && await Tally() is { } tally
-            && !tally.Proposals.Any(known => known.Header.Hash == proposal.Header.Hash))
-        {
-            DateTimeOffset now = Now;
-            Take(tally, proposal, await _work.Run(() => Rollup.Validator.Revalidate(proposal, tally.Committee, now)));
-        }
-    }
-
     public async Task<SlotView?> View()
     {
         if (await Tally() is not { } tally)
@@ -152,107 +140,107 @@ internal sealed class SlotGrain(
             return null;
         }
 
-        // The stored one comes first: it is in the blobs that a lock names.
-        CheckpointCertificate? certificate = Kept ?? tally.Certificate(AttestationKind.Executed);
+        // A write that has failed is repeated with the next heartbeat.
+        if (_stored!.IsBehind)
+        {
+            duties.Start(DutyKind.Tally, _slot, () => CountAsync(tally, [], null));
+        }
+
+        TellNews(tally);
+        ImmutableArray<MemberAttendance> members = tally.Attendance;
+        ImmutableArray<Address> missing =
+            [.. members.Where(one => one.Attendance is Attendance.Missed or Attendance.Other).Select(one => one.Member)];
         return new SlotView(
             _slot,
             tally.Proposer,
             [.. _chunks.Values.SelectMany(notices => notices)],
             [.. _certificates.Values],
-            tally.Proposals.FirstOrDefault(proposal => proposal.Header.Hash == certificate?.CheckpointHash) ?? tally.Proposal,
-            certificate,
-            tally.Signers(AttestationKind.Executed),
-            tally.Missing(AttestationKind.Executed))
+            tally.Checkpoint is { } closed ? new CheckpointProposal(rollup.Context, closed, default) : null,
+            tally.SignOff,
+            members.Length - missing.Length,
+            missing)
         {
-            Lock = LockOf(tally) ?? FindInBacklog(),
-            Silos = [.. _silos.Where(silo => Now - silo.Value.EnteredAt < Presence).Select(silo => new SiloPeer(silo.Key, silo.Value.Feed))],
+            Lock = tally.Lock ?? FindInBacklog(),
+            Votes = [.. _told.Where(static told => told.Key is Ballot or ViewCertificate).Select(told => told.Value)],
+            Silos =
+            [
+                .. _silos.Where(silo => Now - silo.Value.EnteredAt < Presence)
+                    .Select(silo => new SiloPeer(silo.Key, silo.Value.Feed)),
+            ],
         };
     }
 
-    public async Task<LockCertificate?> FindLock() => await Tally() is { } tally ? LockOf(tally) : null;
-
-    // After a reorg, lock votes and a late publication both need the stored certificate.
-    private protected override ulong? NeedlessThrough(ReplicaView view) => view.SettledSlot;
-
-    // Without the slot's committee the stored lock cannot be read.
-    private protected override async ValueTask<bool> MayBeInBacklog(bool mayCall) =>
-        await Tally() is null || FindInBacklog() is not null;
-
-    private protected override AttestationKind KindOf(CheckpointAttestation attestation) => attestation.Attestation;
-
-    private protected override AttestationKind KindOf(CheckpointCertificate certificate) => certificate.Attestation;
-
-    private protected override SlotTally New(Committee committee) => new(
-        Rollup.Context,
-        _slot,
-        committee.ProposerAt(_slot),
-        committee,
-        deadline: Rollup.Timetable.Consensus.AttestationDeadline(_slot))
+    /// <summary>The tally; null where the key is no slot, or its committee is not known now.</summary>
+    private async ValueTask<SlotTally?> Tally()
     {
-        LocksNameBlobs = Rollup.LocksNameBlobs,
-    };
-
-    private protected override Validity Validate(CheckpointProposal proposal, SlotCommittee committee, DateTimeOffset now) =>
-        proposal.IsClosing && committee is SlotCommittee.Known known
-            ? Rollup.Validator.Revalidate(proposal, known.Committee, now)
-            : Rollup.Validator.Validate(proposal, committee, now);
-
-    private protected override Validity Validate(CheckpointAttestation attestation, SlotCommittee committee, DateTimeOffset now) =>
-        Rollup.Validator.Validate(attestation, committee, now);
-
-    private protected override async ValueTask<MessageReply?> RefusalOf(CheckpointProposal proposal, Validity validity)
-    {
-        if (validity is not Validity.Accepted || proposal.LastChunk is not { } lastChunk || lastChunk.Header.Slot != _slot)
+        // Calls interleave: another one may make the tally while this one waits for the committee.
+        if (_tally is not null || !_isPosition || !rollup.IsNear(_slot, Now)
+            || await committees.OfSlot(_slot) is not Committee committee || _tally is not null)
         {
-            return null;
+            return _tally;
         }
 
-        // Its grain decides about the chunk; a second one of its position is evidence there.
-        MessageReply reply = await Grains.Chunk(_slot, lastChunk.Header.Index).Propose(lastChunk);
-        return reply.Outcome switch
+        DateTimeOffset deadline = rollup.Timetable.Consensus.AttestationDeadline(_slot);
+        SlotTally tally = new(rollup.Context, _slot, committee, deadline, rollup.LocksNameBlobs);
+        StoredSlot stored = new(state, tally, rollup.Context, time, logger);
+        stored.Restore();
+        if (deadline > Now)
         {
-            MessageOutcome.Equivocation => new MessageReply(MessageOutcome.Rejected, nameof(RejectReason.LastChunkEquivocates)),
-            MessageOutcome.OverCap => new MessageReply(MessageOutcome.Rejected, nameof(RejectReason.LastChunkOverCap)),
-            _ when reply == Replies.BodiesMissing => reply,
-            _ => null,
-        };
+            // When attesting is over, what became of the slot is noted. Its chunks are pulled until then.
+            _end = this.RegisterGrainTimer(
+                ReportAsync,
+                new GrainTimerCreationOptions(deadline - Now, Timeout.InfiniteTimeSpan) { Interleave = true, KeepAlive = true });
+        }
+
+        (_tally, _stored) = (tally, stored);
+        return tally;
     }
 
-    private protected override void Added(CheckpointProposal proposal, ProposalOutcome outcome)
+    private MessageReply Refusal() =>
+        _isPosition && rollup.IsNear(_slot, Now) ? Replies.CommitteeUnknown : Replies.NoSuchPosition;
+
+    // After a reorganisation, lock votes and a late publication both need the stored certificate.
+    private bool IsNeeded() =>
+        _isPosition && TallyRetention.IsNeeded(ServiceProvider, rollup, _slot, Now, static view => view.SettledSlot);
+
+    private async Task ClearAsync(CancellationToken cancellationToken)
     {
-        if (outcome is ProposalOutcome.Accepted or ProposalOutcome.Duplicate or ProposalOutcome.Equivocation)
+        try
         {
-            // A second one too: every silo shall know that the proposer signed two.
-            Tell(feed => feed.Proposed(proposal));
+            if (state.RecordExists && _isPosition && !IsNeeded())
+            {
+                await state.ClearStateAsync(cancellationToken);
+            }
+        }
+        catch (Exception exception)
+        {
+            // It stays, and costs its room.
+            LogNotCleared(logger, exception, _slot);
         }
     }
 
-    private protected override void Certified(SlotTally tally, CheckpointCertificate certificate)
+    /// <summary>Has the tallies of a slot and of its chunks clear what they no longer need.</summary>
+    private void ExpireAll(ulong slot)
     {
-        if (certificate.Attestation == AttestationKind.Executed)
+        duties.Start(DutyKind.Cleanup, slot, () => Grains.Slot(slot).Expire());
+        for (uint chunk = 0; chunk < (uint)rollup.Timetable.Consensus.Timing.MaxChunksPerSlot; chunk++)
         {
-            Tell(feed => feed.Certified(certificate));
-        }
-        else if (certificate.Attestation == AttestationKind.Locked && LockOf(tally) is { } held)
-        {
-            Tell(feed => feed.Locked(held));
+            duties.Start(DutyKind.Cleanup, slot, () => Grains.Chunk(slot, chunk).Expire());
         }
     }
 
-    private protected override void Restored(IReadOnlyList<CheckpointProposal> proposals)
+    private Task ExpireIfNeedless()
     {
-        // When attesting is over, what became of the slot is noted. Its chunks are pulled until then.
-        TimeSpan left = Rollup.Timetable.Consensus.AttestationDeadline(_slot) - Now;
-        if (left > TimeSpan.Zero)
+        if (!IsNeeded())
         {
-            _end = this.RegisterGrainTimer(ReportAsync, new GrainTimerCreationOptions(left, Timeout.InfiniteTimeSpan) { Interleave = true, KeepAlive = true });
+            ExpireAll(_slot);
         }
+
+        return Task.CompletedTask;
     }
 
-    private static LockCertificate? LockOf(SlotTally tally) =>
-        tally.Certificate(AttestationKind.Locked) is { } votes && tally.Proposals.FirstOrDefault(proposal => proposal.Header.Hash == votes.CheckpointHash) is { } proposal
-            ? new LockCertificate(votes.Context, proposal.Header, votes.Signers) { Data = votes.Data }
-            : null;
+    [LoggerMessage(3, LogLevel.Information, "What is stored of slot {Slot} could not be removed")]
+    private static partial void LogNotCleared(ILogger logger, Exception exception, ulong slot);
 
     /// <summary>The lock that this silo has heard of. A failed write may have kept it from the store.</summary>
     private LockCertificate? FindInBacklog() =>
@@ -264,15 +252,15 @@ internal sealed class SlotGrain(
     {
         foreach ((ISiloFeed silo, _) in _silos.Values)
         {
-            Duties.Start(DutyKind.Notify, _slot, () => call(silo));
+            duties.Start(DutyKind.Notify, _slot, () => call(silo));
         }
     }
 
     /// <summary>Positions that a silo held when it ended have nobody who forgets them.</summary>
     private async Task ExpireBefore(ulong slot)
     {
-        await Task.Delay(options.Stagger, _time);
-        while (slot > 0 && Now < Rollup.Timetable.Consensus.InclusionEnd(slot))
+        await Task.Delay(options.Stagger, time);
+        while (slot > 0 && Now < rollup.Timetable.Consensus.InclusionEnd(slot))
         {
             slot--;
         }
@@ -280,18 +268,12 @@ internal sealed class SlotGrain(
         // A slot's own tally outlives those of its chunks, until its checkpoint is settled.
         if (ServiceProvider.GetService<LocalReplica>()?.Node.View.SettledSlot is { } settled)
         {
-            Duties.Start(DutyKind.Cleanup, settled, () => Grains.Slot(settled).Expire());
+            duties.Start(DutyKind.Cleanup, settled, () => Grains.Slot(settled).Expire());
         }
 
-        // Once when its time on L1 is over, and once when nobody may post it late any more.
-        foreach (ulong over in (ulong[])[slot, slot - Math.Min(slot, ConsensusTimetable.LateSlots + 1)])
-        {
-            Duties.Start(DutyKind.Cleanup, over, () => Grains.Slot(over).Expire());
-            for (uint chunk = 0; chunk < (uint)Rollup.Timetable.Consensus.Timing.MaxChunksPerSlot; chunk++)
-            {
-                Duties.Start(DutyKind.Cleanup, over, () => Grains.Chunk(over, chunk).Expire());
-            }
-        }
+        // Once when its time on L1 is over, and once more for a slot that has got there late.
+        ExpireAll(slot);
+        ExpireAll(slot - Math.Min(slot, ConsensusTimetable.LateSlots + 1));
     }
 
     private async Task ReportAsync(CancellationToken cancellationToken)
@@ -303,30 +285,32 @@ internal sealed class SlotGrain(
             return;
         }
 
-        if (_chunks.Count == 0 && tally.Proposal is null && options.LongestRest > TimeSpan.Zero)
+        if (_chunks.Count == 0 && !tally.Views.Any() && options.LongestRest > TimeSpan.Zero)
         {
             // The chain rested, as it may: nobody has missed anything.
             return;
         }
 
-        Duties.Start(DutyKind.Cleanup, _slot, () => ExpireBefore(_slot));
-        if (tally.Proposal is not null)
+        duties.Start(DutyKind.Cleanup, _slot, () => ExpireBefore(_slot));
+        if (_chunks.Count > 0 || tally.Views.Any())
         {
             // The chain may rest after this slot, and then no later one clears it. The timer ends with the activation.
-            TimeSpan period = Rollup.Timetable.Consensus.Timing.Slot * ConsensusTimetable.LateSlots;
+            TimeSpan period = rollup.Timetable.Consensus.Timing.Slot * ConsensusTimetable.LateSlots;
             _ = this.RegisterGrainTimer(
-                Expire, new GrainTimerCreationOptions(period, period) { Interleave = true, KeepAlive = true });
+                ExpireIfNeedless, new GrainTimerCreationOptions(period, period) { Interleave = true, KeepAlive = true });
         }
 
-        SlotResult result = tally.Proposal is { IsClosing: true } ? SlotResult.CheckpointMissed
-            : tally.Certificate(AttestationKind.Executed) is not null ? SlotResult.CheckpointValid
-            : tally.Proposal is not null ? SlotResult.CheckpointUnvalidated
-            : _chunks.Count > 0 ? SlotResult.CheckpointMissed
+        // A slot that a later proposal had to close counts against its proposer.
+        bool isEnded = tally.Views.Select(static known => known.Proposal)
+            .Concat(tally.Offers.Select(static offer => offer.Proposal))
+            .Any(static one => one.IsLast && (one.View.Index > 0 || one.Checkpoints.Any(own => own.Slot == one.View.Slot)));
+        SlotResult result = isEnded ? (tally.SignOff is null ? SlotResult.CheckpointUnvalidated : SlotResult.CheckpointValid)
+            : _chunks.Count > 0 || tally.SignOff is not null ? SlotResult.CheckpointMissed
             : SlotResult.ChunksMissed;
         await Grains.Slasher().Note(new SlotReport(
             _slot,
             tally.Proposer,
             result,
-            [.. tally.AttendanceOf(AttestationKind.Executed).Select(member => new MemberReport(member.Member, member.Attendance, member.At))]));
+            [.. tally.Attendance.Select(member => new MemberReport(member.Member, member.Attendance, member.At))]));
     }
 }

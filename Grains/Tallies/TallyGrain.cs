@@ -34,7 +34,6 @@ internal abstract partial class TallyGrain<TTally, TProposal, TAttestation, TCer
     private TTally? _tally;
     private Task _lastStore = Task.CompletedTask;
     private byte[]? _storedCertificate;
-    private byte[]? _offeredCertificate;
 
     /// <summary>The position's slot; of no meaning where <see cref="IsPosition"/> is false.</summary>
     private protected abstract ulong Slot { get; }
@@ -62,26 +61,24 @@ internal abstract partial class TallyGrain<TTally, TProposal, TAttestation, TCer
         await _lastStore.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);
         if (reason.ReasonCode == DeactivationReasonCode.ActivationIdle)
         {
-            await ClearAsync(mayCall: false, cancellationToken);
+            await ClearAsync( cancellationToken);
         }
     }
 
     /// <summary>Clears what is stored where nobody did: it stays when a silo ends that holds the position.</summary>
     public async Task Expire()
     {
-        await ClearAsync(mayCall: true, CancellationToken.None);
+        await ClearAsync( CancellationToken.None);
 
-        // Votes for a lock are in memory only.
         if (!state.RecordExists)
         {
             DeactivateOnIdle();
         }
     }
 
-    private async Task ClearAsync(bool mayCall, CancellationToken cancellationToken)
+    private async Task ClearAsync( CancellationToken cancellationToken)
     {
-        if (!state.RecordExists || !IsPosition || Now < rollup.Timetable.Consensus.InclusionEnd(Slot)
-            || await IsAwaited(mayCall))
+        if (!state.RecordExists || !IsPosition || IsAwaited())
         {
             return;
         }
@@ -106,10 +103,6 @@ internal abstract partial class TallyGrain<TTally, TProposal, TAttestation, TCer
 
         DateTimeOffset now = Now;
         Validity validity = await work.Run(() => Validate(proposal, new SlotCommittee.Known(tally.Committee), now));
-        if (await RefusalOf(proposal, validity) is { } refused)
-        {
-            return refused;
-        }
 
         return Take(tally, proposal, validity);
     }
@@ -157,7 +150,6 @@ internal abstract partial class TallyGrain<TTally, TProposal, TAttestation, TCer
 
             return all;
         });
-        CheckpointCertificate? prefix = PrefixOf(tally);
         AttestationResult<TCertificate> result = tally.Add(validated, now);
         foreach (Evidence evidence in result.Evidence)
         {
@@ -166,37 +158,19 @@ internal abstract partial class TallyGrain<TTally, TProposal, TAttestation, TCer
 
         Certify(tally, result.Certificates);
 
-        // Usually one quorum completes both certificates, and one write stores them.
-        if (result.Certificates.IsEmpty && prefix is null && PrefixOf(tally) is not null)
-        {
-            Store(tally);
-        }
-
         AttestationKind kind = batch.IsEmpty ? AttestationKind.Executed : KindOf(batch[0]);
         return new BatchReply([.. result.Outcomes.Select(Replies.Of)], tally.Certificate(kind) is not null);
     }
 
-    /// <summary>Whether what is stored may be asked for although the slot's time on L1 is over.</summary>
-    /// <remarks>What a quorum attested can still be locked, and replicas that gave it up then fetch it here. A locked checkpoint is posted late, with attestations that nobody else has stored.</remarks>
-    private async ValueTask<bool> IsAwaited(bool mayCall)
-    {
-        if (ServiceProvider.GetService<LocalReplica>()?.Node is not { Options.Chain.Late: not null } replica)
-        {
-            return false;
-        }
+    /// <summary>Whether L1 can still take the slot, so that a proposal may adopt the chunk or a node may fetch it.</summary>
+    private bool IsAwaited() =>
+        TallyRetention.IsNeeded(ServiceProvider, rollup, Slot, Now, static view => view.CheckpointedSlot);
 
-        return !(NeedlessThrough(replica.View) >= Slot)
-            && (Now < rollup.Timetable.Consensus.InclusionEnd(Slot + ConsensusTimetable.LateSlots + 1)
-                || (await Tally())?.Certificate(AttestationKind.Locked) is not null
-                || (replica.Options.Chain.BacklogSlots > 0 && await MayBeInBacklog(mayCall)));
-    }
+    /// <summary>Decodes a proposal that is stored.</summary>
+    private protected abstract TProposal? ReadProposal(byte[] encoded);
 
-    /// <summary>Whether a locked checkpoint may need what is stored here, although the tally has no lock.</summary>
-    /// <param name="mayCall">False while the grain is deactivated.</param>
-    private protected abstract ValueTask<bool> MayBeInBacklog(bool mayCall);
-
-    /// <summary>The newest slot for which L1 has made such tallies needless; null for none.</summary>
-    private protected abstract ulong? NeedlessThrough(ReplicaView view);
+    /// <summary>The write that began last. It does not fail.</summary>
+    private protected Task LastStore => _lastStore;
 
     /// <summary>An empty tally of the position.</summary>
     private protected abstract TTally New(Committee committee);
@@ -209,18 +183,8 @@ internal abstract partial class TallyGrain<TTally, TProposal, TAttestation, TCer
 
     private protected abstract AttestationKind KindOf(TCertificate certificate);
 
-    /// <summary>The prefix certificate that the tally has completed in this activation; null for none.</summary>
-    private protected virtual CheckpointCertificate? PrefixOf(TTally tally) => null;
-
-    /// <summary>The prefix certificate of the position, also from an earlier activation; null for none.</summary>
-    private protected CheckpointCertificate? FindPrefix(TTally tally) =>
-        state.State.Prefix is { } stored ? Read<CheckpointCertificate>(stored) : PrefixOf(tally);
-
     /// <summary>What the tally is restored from, and what is stored of a proposal.</summary>
     private protected virtual TProposal Stored(TProposal proposal) => proposal;
-
-    /// <summary>A reason beyond the rules for one message not to take a proposal; null for none.</summary>
-    private protected virtual ValueTask<MessageReply?> RefusalOf(TProposal proposal, Validity validity) => default;
 
     /// <summary>The tally has decided about a proposal.</summary>
     private protected abstract void Added(TProposal proposal, ProposalOutcome outcome);
@@ -249,7 +213,11 @@ internal abstract partial class TallyGrain<TTally, TProposal, TAttestation, TCer
         if (_tally is null)
         {
             TTally tally = New(committee);
-            List<TProposal> proposals = [.. state.State.Proposals.Select(Read<TProposal>)];
+            List<TProposal> proposals =
+            [
+                .. state.State.Proposals.Select(encoded => ReadProposal(encoded)
+                    ?? throw new InvalidDataException($"The stored state of {Position} holds what is no proposal.")),
+            ];
             tally.Restore(proposals, state.State.Certificates.Select(Read<TCertificate>), Now);
             _storedCertificate = ReadStoredCertificate();
             _tally = tally;
@@ -258,28 +226,6 @@ internal abstract partial class TallyGrain<TTally, TProposal, TAttestation, TCer
 
         return _tally;
     }
-
-    /// <summary>The certificate that is stored, and will be the position's after any crash; null where there is none, or the store fails.</summary>
-    /// <param name="offered">One that whoever asks has, for where this grain has died before it stored its own; null for none.</param>
-    private protected async Task<TCertificate?> StoredCertificate(TCertificate? offered = null)
-    {
-        if (await Tally() is not { } tally)
-        {
-            return null;
-        }
-
-        await _lastStore.ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);
-        _offeredCertificate ??= offered?.Encode();
-        if (_storedCertificate is null && (_offeredCertificate is not null || tally.Certificate(AttestationKind.Executed) is not null))
-        {
-            await (_lastStore = StoreAsync(tally));
-        }
-
-        return Kept;
-    }
-
-    /// <summary>The certificate that is stored, also where it came from a silo; null for none.</summary>
-    private protected TCertificate? Kept => _storedCertificate is { } stored ? Read<TCertificate>(stored) : null;
 
     private protected MessageReply Refusal() => IsPosition && rollup.IsNear(Slot, Now) ? Replies.CommitteeUnknown : Replies.NoSuchPosition;
 
@@ -308,13 +254,8 @@ internal abstract partial class TallyGrain<TTally, TProposal, TAttestation, TCer
         state.State.Proposals = [.. tally.Proposals.Select(proposal => Stored(proposal).Encode())];
 
         // The first one that is stored stays: another activation may have a quorum of other members.
-        byte[]? certificate = _storedCertificate ?? tally.Certificate(AttestationKind.Executed)?.Encode() ?? _offeredCertificate;
+        byte[]? certificate = _storedCertificate ?? tally.Certificate(AttestationKind.Executed)?.Encode() ;
         state.State.Certificates = certificate is null ? [] : [certificate];
-        state.State.Prefix ??= PrefixOf(tally)?.Encode();
-        if (tally.Certificate(AttestationKind.Locked) is { } locked)
-        {
-            state.State.Certificates.Add(locked.Encode());
-        }
 
         try
         {

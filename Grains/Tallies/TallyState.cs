@@ -13,7 +13,7 @@ public sealed record TallyState
     [Id(1)]
     public List<byte[]> Certificates { get; set; } = [];
 
-    /// <summary>Of a chunk: the encoded certificate of the slot's checkpoint up to it; null for none.</summary>
-    [Id(2)]
-    public byte[]? Prefix { get; set; }
+    /// <summary>Of a slot: the encoded certificates of its views. Number 2 was a chunk's prefix certificate.</summary>
+    [Id(3)]
+    public List<byte[]>? Views { get; set; }
 }

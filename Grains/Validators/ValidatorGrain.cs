@@ -9,6 +9,7 @@ using Cloud.Consensus.Ports;
 using Cloud.Consensus.Proposing;
 using Cloud.Consensus.Settings;
 using Cloud.Consensus.Signing;
+using Cloud.Consensus.Voting;
 using Cloud.Duties;
 using Cloud.Grains.Hosting;
 using Cloud.Grains.Interfaces;
@@ -24,6 +25,7 @@ using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Proposing;
 using Cloud.Protocol.Signing;
+using Cloud.Protocol.Voting;
 using Cloud.Settlement.Contracts;
 using Cloud.Settlement.LatePublishing;
 using Microsoft.Extensions.DependencyInjection;
@@ -35,7 +37,7 @@ using Orleans.Runtime.Placement;
 namespace Cloud.Grains.Validators;
 
 /// <summary>
-/// Holds a <see cref="Member"/>, a <see cref="SigningLedger"/> and, in its own slots, a <see cref="ProposerDuty"/>.
+/// Holds a <see cref="Member"/>, a <see cref="Voter"/>, a <see cref="SigningLedger"/> and, in its own slots, a <see cref="ProposerDuty"/>.
 /// </summary>
 /// <remarks>In a cluster, <see cref="KeyFilterAttribute"/> keeps it on the silos that have its key.</remarks>
 [Reentrant]
@@ -57,12 +59,15 @@ internal sealed partial class ValidatorGrain(
     TimeProvider time,
     ILogger<ValidatorGrain> logger) : Grain, IValidatorGrain
 {
+    private const string ByVotingOnly = "A validator signs off and skips by the voting rules alone, when it is asked to vote.";
+
     private readonly SortedDictionary<ulong, ProposerDuty> _duties = [];
     private Address _self;
     private bool _isValidator;
     private bool _hasKey;
     private SigningLedger? _ledger;
     private Member? _member;
+    private Voter? _voter;
     private BatchSigner? _batchSigner;
     private BatchProducer? _batchProducer;
 
@@ -78,6 +83,7 @@ internal sealed partial class ValidatorGrain(
             _ledger = new SigningLedger(
                 ledgerState, shelf, keys.Find(_self), rollup, options.SignFrom, transport.Signing, logger);
             _member = node.NewMember(_self, _ledger);
+            _voter = options.Mode == AttestationMode.Fisherman ? null : node.NewVoter(_self, _ledger);
             if (keys.Find(_self) is { } key)
             {
                 node.Residents.Join(_self, validators.Find(_self));
@@ -180,22 +186,23 @@ internal sealed partial class ValidatorGrain(
         _member?.Attest(chunk.Proposal, chunk.BlockHash, chunk.Verdict).Map(ToReply)
         ?? Stranger<ChunkAttestation>(chunk.Proposal.Header.Slot, chunk.Proposal.Header.Index);
 
-    public Task<AttestReply<CheckpointAttestation>> Attest(CheckpointToAttest checkpoint)
+    public Task<AttestReply<CheckpointAttestation>> Attest(CheckpointToAttest checkpoint) =>
+        Task.FromResult(new AttestReply<CheckpointAttestation>(null, ByVotingOnly));
+
+    public async Task<VoteReply> Vote(ImmutableArray<Hash256> valid)
     {
         ForgetEndedDuties();
-        return _member?.Attest(checkpoint.Proposal, checkpoint.IsValid).Map(ToReply)
-            ?? Stranger<CheckpointAttestation>(checkpoint.Proposal.Header.Slot, 0);
+        return _voter is not null && await _voter.VoteAsync(valid) is var answer
+            ? new([.. answer.Messages.Select(VotingMessages.Encode)], answer.IsComplete, answer.CommittedSlot)
+            : new([], IsComplete: true, CommittedSlot: null);
     }
 
-    public Task<AttestReply<CheckpointAttestation>> Lock(CheckpointProposal proposal) => Vote(proposal, null);
+    public Task<AttestReply<CheckpointAttestation>> Lock(CheckpointProposal proposal) => VoteToLock(proposal, null);
 
     public Task<AttestReply<CheckpointAttestation>> Lock(CheckpointProposal proposal, ImmutableArray<Hash256> blobs) =>
-        Vote(proposal, new LockedBlobs(blobs));
+        VoteToLock(proposal, new LockedBlobs(blobs));
 
-    public Task<bool> HasVoted(ulong slot) => Task.FromResult(_hasKey && _ledger!.HasVoted(slot));
-
-    public Task<EntryReply> Enter(ulong slot) =>
-        _member?.Enter(slot).Map(ToReply) ?? Task.FromResult(new EntryReply(0, [], MemberOutcome.NoSuchPosition));
+    public Task<EntryReply> Enter(ulong slot) => Task.FromResult(new EntryReply(0, [], ByVotingOnly));
 
     public Task<SignReply> Attest(FlashblockToAttest flashblock) =>
         _member?.Attest(flashblock.ToPrefix())
@@ -301,13 +308,6 @@ internal sealed partial class ValidatorGrain(
     private static AttestReply<T> ToReply<T>(MemberAnswer<T> answer)
         where T : class => new(answer.Attestation, answer.Reason, answer.MayRetry);
 
-    private static EntryReply ToReply(EntryAnswer answer) =>
-        new(answer.UnlockedFrom, answer.Signature, answer.Reason)
-        {
-            IsUnsigned = answer.IsUnsigned,
-            VotedBefore = answer.VotedBefore,
-        };
-
     private static BatchSignature ToReply(BatchAnswer answer) =>
         answer.Refusal is { } refusal ? BatchSignature.Of(refusal) : new(answer.Signature, answer.Share);
 
@@ -318,8 +318,8 @@ internal sealed partial class ValidatorGrain(
         ? new AttestReply<T>(null, MemberOutcome.CommitteeUnknown, MayRetry: true)
         : new AttestReply<T>(null, MemberOutcome.NoSuchPosition));
 
-    private Task<AttestReply<CheckpointAttestation>> Vote(CheckpointProposal proposal, LockedBlobs? blobs) =>
-        _member?.Lock(proposal, blobs).Map(ToReply)
+    private Task<AttestReply<CheckpointAttestation>> VoteToLock(CheckpointProposal closed, LockedBlobs? blobs) =>
+        _voter?.LockAsync(closed.Header, blobs).Map(ToReply)
         ?? Task.FromResult(new AttestReply<CheckpointAttestation>(null, MemberOutcome.NoSuchPosition));
 
     private bool IsNear(ulong slot) => rollup.IsNear(slot, time.GetUtcNow());

@@ -23,6 +23,8 @@ internal sealed class GrainChunkTallies(RollupGrains grains) : IChunkTallies
     public Task<Delivery> Propose(ulong slot, uint chunk, ChunkProposal proposal) =>
         grains.Chunk(slot, chunk).Propose(proposal).Map(GrainCalls.ToDelivery);
 
+    public Task Keep(ChunkProposal chunk) => grains.Chunk(chunk.Header.Slot, chunk.Header.Index).Keep(chunk);
+
     public Task<TallyAnswer> Attest(ulong slot, uint chunk, ImmutableArray<ChunkAttestation> attestations) =>
         grains.Chunk(slot, chunk).Attest(attestations).Map(GrainCalls.ToAnswer);
 
@@ -42,5 +44,5 @@ internal sealed class GrainChunkTallies(RollupGrains grains) : IChunkTallies
         grains.Chunk(slot, chunk).PullBodies(hashes);
 
     private static ChunkSnapshot? ToSnapshot(ChunkView? view) =>
-        view is null ? null : new(view.Proposals, view.Certificate) { Prefix = view.Prefix };
+        view is null ? null : new(view.Proposals, view.Certificate);
 }

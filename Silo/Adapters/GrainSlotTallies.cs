@@ -1,15 +1,19 @@
 using System.Collections.Immutable;
 using Cloud.Consensus.Duties;
 using Cloud.Consensus.Ports;
+using Cloud.Consensus.Settings;
 using Cloud.Grains.Interfaces;
 using Cloud.Grains.Interfaces.Feed;
 using Cloud.Grains.Interfaces.Slots;
+using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
+using Cloud.Protocol.Voting;
 
 namespace Cloud.Silo.Adapters;
 
 /// <summary>The slots' grains.</summary>
-internal sealed class GrainSlotTallies(RollupGrains grains, ILocalSiloDetails silo) : ISlotTallies
+internal sealed class GrainSlotTallies(RollupGrains grains, RollupSettings rollup, ILocalSiloDetails silo)
+    : ISlotTallies
 {
     /// <summary>Where slots call this silo. It is set before the first slot is entered.</summary>
     internal ISiloFeed? Feed { get; set; }
@@ -18,21 +22,18 @@ internal sealed class GrainSlotTallies(RollupGrains grains, ILocalSiloDetails si
 
     public Task<SlotSnapshot?> View(ulong slot) => grains.Slot(slot).View().Map(ToSnapshot);
 
-    public Task<Delivery> Propose(ulong slot, CheckpointProposal proposal) =>
-        grains.Slot(slot).Propose(proposal).Map(GrainCalls.ToDelivery);
-
-    public Task<TallyAnswer> Attest(ulong slot, ImmutableArray<CheckpointAttestation> attestations) =>
-        grains.Slot(slot).Attest(attestations).Map(GrainCalls.ToAnswer);
+    public Task<IReadOnlyList<object>> Count(ulong slot, ImmutableArray<object> messages, CheckpointHeader? closed) =>
+        grains.Slot(slot)
+            .Count(
+                [.. messages.Select(VotingMessages.Encode)],
+                closed is null ? null : new CheckpointProposal(rollup.Context, closed, default))
+            .Map(static IReadOnlyList<object> (known) => GrainCalls.ToMessages(known));
 
     public Task<CheckpointCertificate?> Keep(ulong slot, CheckpointCertificate certificate) =>
         grains.Slot(slot).Keep(certificate);
 
-    public ValueTask<CheckpointCertificate> Choose(CheckpointCertificate stored, bool mayWait) => new(stored);
-
-    public ValueTask<bool> MayVote(ulong slot) => new(true);
-
-    public Task Remind(ulong slot, CheckpointProposal proposal, CheckpointCertificate certificate) =>
-        grains.Slot(slot).Remind(proposal, certificate);
+    // There is no other installation to ask. The blob store may have them all the same.
+    public Task<bool> PullBlobs(LockedBlobs blobs) => Task.FromResult(true);
 
     public async Task Expire(ulong slot, uint chunks)
     {
@@ -47,7 +48,7 @@ internal sealed class GrainSlotTallies(RollupGrains grains, ILocalSiloDetails si
     private SlotSnapshot? ToSnapshot(SlotView? view) => view is null ? null : new(
         [.. view.Chunks.Select(GrainCalls.ToAnnouncement)],
         view.Certificates,
-        view.Proposal,
+        GrainCalls.ToMessages(view.Votes),
         view.Certificate,
         view.Lock,
         [.. view.Silos.Select(peer => (peer.Name, (IPeer)new GrainPeer(peer.Feed, silo.Name)))]);

@@ -11,7 +11,7 @@ using Cloud.Protocol.Primitives;
 namespace Cloud.Silo.Adapters;
 
 /// <summary>A validator, reached through its grain.</summary>
-internal sealed class GrainValidator(Address address, IValidatorGrain grain) : IValidator
+internal sealed class GrainValidator(Address address, SigningContext context, IValidatorGrain grain) : IValidator
 {
     public Address Address => address;
 
@@ -21,22 +21,17 @@ internal sealed class GrainValidator(Address address, IValidatorGrain grain) : I
         ChunkProposal proposal, Hash256 blockHash, ChunkVerdict verdict) =>
         grain.Attest(new ChunkToAttest(proposal, blockHash, verdict)).Map(ToAnswer);
 
-    public Task<MemberAnswer<CheckpointAttestation>> Attest(CheckpointProposal proposal) =>
-        grain.Attest(new CheckpointToAttest(proposal, IsValid: true)).Map(ToAnswer);
+    public Task<VoteAnswer> Vote(ImmutableArray<Hash256> valid) => grain.Vote(valid)
+        .Map(static reply => new VoteAnswer(GrainCalls.ToMessages(reply.Messages), reply.IsComplete, reply.CommittedSlot));
 
     public Task<byte[]> Attest(FlashblockPrefix prefix) =>
         grain.Attest(ToRequest(prefix)).Map(static reply => reply.Signature);
 
-    public Task<MemberAnswer<CheckpointAttestation>> Lock(CheckpointProposal proposal, LockedBlobs? blobs) =>
-        (blobs is null ? grain.Lock(proposal) : grain.Lock(proposal, blobs.VersionedHashes)).Map(ToAnswer);
-
-    public async Task<MemberAnswer<CheckpointAttestation>> RepeatLock(
-        CheckpointProposal proposal, LockedBlobs? blobs) =>
-        await grain.HasVoted(proposal.Header.Slot)
-            ? await Lock(proposal, blobs)
-            : new(null, "The certificate has come too late for a first lock vote.", MayRetry: true);
-
-    public Task<EntryAnswer> Enter(ulong slot) => grain.Enter(slot).Map(ToAnswer);
+    public Task<MemberAnswer<CheckpointAttestation>> Lock(CheckpointHeader closed, LockedBlobs? blobs)
+    {
+        CheckpointProposal unsigned = new(context, closed, default);
+        return (blobs is null ? grain.Lock(unsigned) : grain.Lock(unsigned, blobs.VersionedHashes)).Map(ToAnswer);
+    }
 
     public Task Bundle(ImmutableArray<byte[]> transactions) => grain.Bundle(transactions);
 
@@ -58,9 +53,6 @@ internal sealed class GrainValidator(Address address, IValidatorGrain grain) : I
 
     private static MemberAnswer<T> ToAnswer<T>(AttestReply<T> reply)
         where T : class => new(reply.Attestation, reply.Reason, reply.MayRetry);
-
-    private static EntryAnswer ToAnswer(EntryReply reply) =>
-        new(reply.UnlockedFrom, reply.Signature, reply.Reason, reply.IsUnsigned) { VotedBefore = reply.VotedBefore };
 
     private static BatchAnswer ToAnswer(BatchSignature reply) => new(reply.Signature, reply.Share, reply.Refusal);
 }

@@ -1,11 +1,13 @@
 using Cloud.Consensus.Ports;
+using Cloud.Consensus.Settings;
 using Cloud.Grains.Interfaces;
 using Cloud.Protocol.Primitives;
 
 namespace Cloud.Silo.Adapters;
 
 /// <summary>The validators' grains.</summary>
-internal sealed class GrainValidators(RollupGrains grains) : IValidators
+internal sealed class GrainValidators(RollupGrains grains, RollupSettings rollup) : IValidators
 {
-    public IValidator Find(Address validator) => new GrainValidator(validator, grains.Validator(validator));
+    public IValidator Find(Address validator) =>
+        new GrainValidator(validator, rollup.Context, grains.Validator(validator));
 }

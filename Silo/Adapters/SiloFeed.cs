@@ -23,6 +23,7 @@ internal sealed class SiloFeed(FeedReceiver receiver, IMembership silos, LocalRe
         FeedStreams.ListedFlashblocks when receiver.HasBatches => receiver.TakeListed(item.Messages),
         FeedStreams.Batches when receiver.HasBatches => receiver.TakeBatch(item.Messages),
         FeedStreams.Peers when peers is not null => peers.ReceiveFromSilosAsync(item.Messages),
+        FeedStreams.Votes => receiver.TakeVotes(item.Messages),
         FeedStreams.Standby => NoteStandby(item),
         _ => Task.CompletedTask,
     };
@@ -45,21 +46,18 @@ internal sealed class SiloFeed(FeedReceiver receiver, IMembership silos, LocalRe
         return Task.CompletedTask;
     }
 
-    public Task Proposed(CheckpointProposal proposal)
-    {
-        receiver.Proposed(proposal);
-        return Task.CompletedTask;
-    }
+    // No checkpoint is proposed any more. It follows from its slot's final chunks.
+    public Task Proposed(CheckpointProposal proposal) => Task.CompletedTask;
 
     public Task Certified(CheckpointCertificate certificate)
     {
-        receiver.Certified(certificate);
+        receiver.Take([certificate]);
         return Task.CompletedTask;
     }
 
     public Task Locked(LockCertificate certificate)
     {
-        receiver.Locked(certificate);
+        receiver.Take([certificate]);
         return Task.CompletedTask;
     }
 

@@ -60,7 +60,7 @@ internal sealed class HostL1(RollupHostOptions options, TimeProvider? peerClock)
         }
 
         L1Check check = _check = new(Client) { HasSnapshots = hasSnapshots };
-        if (silo.HoldsLocks && await check.FindBearableOutageAsync(deployment, options.DataFolder, cancellationToken)
+        if (await check.FindBearableOutageAsync(deployment, options.DataFolder, cancellationToken)
             .ConfigureAwait(false) is { } outage)
         {
             options.Progress?.Invoke($"starting without L1, from what the data folder has of it: {outage}");

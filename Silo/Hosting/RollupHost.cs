@@ -306,7 +306,6 @@ public sealed class RollupHost : IAsyncDisposable
         Alarms = Alarms,
         Builder = _blockBuilder?.Open(Deployment.Genesis, Clock),
         Prover = prover,
-        HoldsLocks = silo.HoldsLocks,
         MaxPostDelay = PostDelay.Choose(
             silo.MaxPostDelay,
             Deployment.Genesis,

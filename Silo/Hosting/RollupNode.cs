@@ -123,7 +123,7 @@ public sealed class RollupNode : IAsyncDisposable
                 Feed = role.Feed,
 
                 // Contracts of version 1, which have no portal, take nothing late.
-                Chain = new ReplicaOptions().Chain with { Late = deployment.Portal is null || !options.HoldsLocks ? null : new LateInclusion(genesis.Committee.SlotsPerEpoch, deployment.ProofWindow) },
+                Chain = new ReplicaOptions().Chain with { Late = deployment.Portal is null ? null : new LateInclusion(genesis.Committee.SlotsPerEpoch, deployment.ProofWindow) },
             },
             new() { Time = time, Alarms = options.Alarms, Governance = governance, Builder = options.Builder })
             .ConfigureAwait(false);

@@ -99,7 +99,6 @@ public sealed partial class SiloNode : ILifecycleParticipant<ISiloLifecycle>, IA
             ? new ConcurrentExclusiveSchedulerPair().ExclusiveScheduler
             : TaskScheduler.Current;
         Duties.Local.Started = await _services.GetRequiredService<ReplicaOpener>()(_services, cancellationToken);
-        Replica.AwaitsPeers = () => _sync.AwaitsPeers;
         Replica.Trace(_services.GetRequiredService<Spans>());
         Duties.Turns.Open(turns);
         _runner.Failures.PublishZeros();

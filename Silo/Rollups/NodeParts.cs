@@ -50,7 +50,7 @@ internal sealed class NodeParts : IAsyncDisposable
         Timetable timetable = Timetable.Create(genesis.Timing, budgets).OrThrow();
         Settings = new RollupSettings(genesis.Context, timetable, genesis.Committee, batches: genesis.Batches)
         {
-            LocksNameBlobs = deployment.Version >= 3 && options.HoldsLocks,
+            LocksNameBlobs = deployment.Version >= 3,
         };
         Clock = new RollupClock(
             (ulong)genesis.Timing.Genesis.ToUnixTimeSeconds(),

@@ -159,7 +159,7 @@ internal sealed class ReplicaLocks(
         !needsData || held.Data is not null || replica.Options.Chain.Late is not null;
 
     /// <summary>Has the voters repeat their votes with the blobs; null without a quorum.</summary>
-    /// <remarks>A lock from before <c>HoldsLocks</c> was switched on names none, but binds its voters now.</remarks>
+    /// <remarks>An earlier release named none with <c>HoldsLocks</c> off. Its voters can still add them.</remarks>
     private async Task<LockCertificate?> NameBlobsAsync(
         LockCertificate locked, CheckpointProposal? proposal, LockedBlobs named, CancellationToken cancellationToken)
     {

@@ -105,7 +105,7 @@ public sealed record RollupNodeOptions
     /// <summary>How long checkpoints wait to save money, as <see cref="PostDelay.Of"/> gives it.</summary>
     public TimeSpan MaxPostDelay { get; init; }
 
-    /// <summary>Whether what is locked holds, see <see cref="SiloOptions.HoldsLocks"/>.</summary>
+    /// <summary>Has no effect, see <see cref="SiloOptions.HoldsLocks"/>.</summary>
     public bool HoldsLocks { get; init; }
 
     /// <summary>Adds the links, and the time that the network takes if the node has peers or the setting.</summary>

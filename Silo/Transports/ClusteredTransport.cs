@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cloud.Consensus.Cluster;
 using Cloud.Consensus.Duties;
 using Cloud.Consensus.Feed;
@@ -11,6 +12,7 @@ using Cloud.Protocol.Batches;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Voting;
 using Cloud.Replica.Events;
 using Cloud.Silo.Clustering;
 
@@ -165,7 +167,7 @@ internal sealed class ClusteredTransport : IGossip, ISyncStatus, IMembership, IH
 
     public void Announce(ChunkProposal proposal) => _relay.Send(proposal);
 
-    public void Announce(CheckpointProposal proposal) => _relay.Send(proposal);
+    public void Announce(ImmutableArray<Skip> skips) => _relay.Send(skips);
 
     public void Announce(BatchCertificate certificate, Batch batch, bool isRepeated) =>
         _relay.Send(certificate, batch, isRepeated);

@@ -34,7 +34,7 @@ internal sealed class FeedSender(
             _sequences[topic] = sequence = _sequences.GetValueOrDefault(topic) + 1;
         }
 
-        if (topic is not (FeedTopic.Chunks or FeedTopic.Checkpoints))
+        if (topic is not (FeedTopic.Chunks or FeedTopic.Votes))
         {
             // A stream polls, and stands still for seconds when the silo dies that hosts its queue.
             queues.Send(topic, sequence, messages);
@@ -52,7 +52,7 @@ internal sealed class FeedSender(
         (string Stream, Func<ImmutableArray<byte[]>, Task> Take)[] all =
         [
             (FeedStreams.Chunks, inbox.TakeChunks),
-            (FeedStreams.Checkpoints, inbox.TakeCheckpoints),
+            (FeedStreams.Votes, inbox.TakeVotes),
         ];
         foreach ((string stream, Func<ImmutableArray<byte[]>, Task> take) in all)
         {

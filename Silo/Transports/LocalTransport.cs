@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cloud.Consensus.Ports;
 using Cloud.Consensus.Proposing;
 using Cloud.Consensus.Signing;
@@ -6,6 +7,7 @@ using Cloud.Protocol.Batches;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Voting;
 using Cloud.Replica.Events;
 
 namespace Cloud.Silo.Transports;
@@ -47,7 +49,7 @@ internal sealed class LocalTransport(LocalReplica replica) : IGossip, ISyncStatu
     {
     }
 
-    public void Announce(CheckpointProposal proposal)
+    public void Announce(ImmutableArray<Skip> skips)
     {
     }
 

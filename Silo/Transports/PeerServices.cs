@@ -27,7 +27,6 @@ internal static class PeerServices
         services.AddSingleton(all => Create(all, options));
         services.AddSingleton<IPeerRouter>(static all => NetworkOf(all).Router);
         services.AddSingleton<IEvidenceListener>(static all => NetworkOf(all).Gossip);
-        services.AddSingleton<IValidators>(static all => NetworkOf(all).Validators);
         services.AddSingleton<IChunkTallies>(static all => NetworkOf(all).ChunkTallies);
         services.AddSingleton<ISlotTallies>(static all => NetworkOf(all).SlotTallies);
         services.AddSingleton<IArchive>(static all => NetworkOf(all).Archive);
@@ -42,6 +41,7 @@ internal static class PeerServices
             () => all.GetRequiredService<SiloDuties>().Receiver,
             NetworkOf(all),
             all.GetRequiredService<LocalReplica>(),
+            all.GetRequiredService<DutyRunner>(),
             all.GetRequiredService<TimeProvider>());
         return own with { Gossip = peers, Sync = peers };
     }
@@ -52,7 +52,7 @@ internal static class PeerServices
     {
         RollupGrains grains = all.GetRequiredService<RollupGrains>();
         OwnPorts own = new(
-            new GrainValidators(grains),
+            all.GetRequiredService<IValidators>(),
             new GrainChunkTallies(grains),
             all.GetRequiredService<GrainSlotTallies>(),
             ActivatorUtilities.CreateInstance<GrainArchive>(all),
@@ -67,7 +67,6 @@ internal static class PeerServices
             all.GetRequiredService<LocalReplica>(),
             all.GetRequiredService<IValidatorKeys>(),
             all.GetRequiredService<ICommittees>(),
-            all.GetRequiredService<IL1>(),
             all.GetRequiredService<SiloTurns>(),
             all.GetRequiredService<AlarmRegistry>(),
             SiloMeter.Of(all),

@@ -13,10 +13,9 @@ using Microsoft.Extensions.Logging;
 
 namespace Cloud.Consensus.Attesting;
 
-/// <summary>Certificates that reach a silo: each is checked once, kept while its slot is near, and told to the replica and to the proposers that are here. Reading is safe for several threads.</summary>
+/// <summary>Certificates that reach a silo: each is checked once, kept while its slot is near, and told to the replica or the agreement. Reading is safe for several threads.</summary>
 internal sealed partial class CertificateBook(
-    Residents residents,
-    LockVoter locks,
+    AgreementPulse pulse,
     IWorkRunner work,
     RollupSettings rollup,
     ILocal<IImportingReplica> replica,
@@ -24,13 +23,22 @@ internal sealed partial class CertificateBook(
     DutyScope scope)
 {
     private readonly ConcurrentDictionary<Hash256, ulong> _certified = new();
-    private readonly ConcurrentDictionary<Hash256, CheckpointCertificate> _checkpoints = new();
+    private readonly ConcurrentDictionary<Hash256, (CheckpointCertificate Certificate, DateTimeOffset At)>
+        _checkpoints = new();
 
     /// <summary>Whether a chunk or checkpoint has its certificate.</summary>
     internal bool Has(Hash256 payload) => _certified.ContainsKey(payload);
 
     /// <summary>The certificate of a checkpoint.</summary>
-    internal CheckpointCertificate? Find(Hash256 checkpoint) => _checkpoints.GetValueOrDefault(checkpoint);
+    internal CheckpointCertificate? Find(Hash256 checkpoint) => _checkpoints.GetValueOrDefault(checkpoint).Certificate;
+
+    /// <summary>The certificate of a slot's checkpoint.</summary>
+    internal CheckpointCertificate? OfSlot(ulong slot) =>
+        _checkpoints.Values.FirstOrDefault(known => known.Certificate.Slot == slot).Certificate;
+
+    /// <summary>When the certificate of a checkpoint came.</summary>
+    internal DateTimeOffset? ArrivedAt(Hash256 checkpoint) =>
+        _checkpoints.TryGetValue(checkpoint, out (CheckpointCertificate, DateTimeOffset At) known) ? known.At : null;
 
     internal async Task Take(ChunkCertificate certificate)
     {
@@ -40,11 +48,6 @@ internal sealed partial class CertificateBook(
             || !_certified.TryAdd(certificate.ChunkHash, certificate.Slot))
         {
             return;
-        }
-
-        foreach (IProposer duty in residents.Proposers)
-        {
-            duty.OnCertified(certificate);
         }
 
         await replica.Node.CertificateArrivedAsync(certificate);
@@ -58,11 +61,6 @@ internal sealed partial class CertificateBook(
             && IsValid(
                 nameof(FlashblockCertificate), await work.Run(() => certificate.Check(rollup.Domains, committee))))
         {
-            foreach (IProposer duty in residents.Proposers)
-            {
-                duty.OnCertified(certificate);
-            }
-
             await replica.Node.FlashblockCertifiedAsync(certificate);
         }
     }
@@ -78,17 +76,12 @@ internal sealed partial class CertificateBook(
             return;
         }
 
-        _checkpoints[certificate.CheckpointHash] = certificate;
-        locks.Begin(certificate);
-        foreach (IProposer duty in residents.Proposers)
-        {
-            duty.OnCertified(certificate);
-        }
+        _checkpoints[certificate.CheckpointHash] = (certificate, scope.Now);
+        pulse.Wake();
     }
 
     internal void ForgetBefore(ulong slot)
     {
-        locks.ForgetBefore(slot);
         foreach (Hash256 old in _certified.Where(entry => entry.Value < slot).Select(entry => entry.Key).ToArray())
         {
             _certified.TryRemove(old, out _);

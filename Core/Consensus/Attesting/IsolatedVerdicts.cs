@@ -1,17 +1,20 @@
 using System.Collections.Immutable;
 using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
+using Cloud.Duties;
 using Cloud.Grains.Hosting;
 using Cloud.Protocol.Attesting;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Time;
+using Cloud.Protocol.Voting;
 using Cloud.Replica.Node;
 
 namespace Cloud.Consensus.Attesting;
 
 /// <summary>What each validator's own execution of a chunk gave, see <see cref="PipelineOptions.Isolated"/>.</summary>
 /// <remarks>Runs in the silo's turns.</remarks>
-internal sealed class IsolatedVerdicts(RollupSettings rollup, ILocal<IVotingReplica> replica, CancellationToken stopped)
+internal sealed class IsolatedVerdicts(RollupSettings rollup, ILocal<IVotingReplica> replica, DutyScope scope)
 {
     private readonly Dictionary<(ulong Slot, Hash256 Chunk, Address Validator), Task<ChunkVerdict>> _verdicts = [];
 
@@ -38,6 +41,25 @@ internal sealed class IsolatedVerdicts(RollupSettings rollup, ILocal<IVotingRepl
         return ChunkVerdict.Valid;
     }
 
+    /// <summary>Of the proposals and checkpoints that the node has found valid, those that are for one validator.</summary>
+    internal async Task<ImmutableArray<Hash256>> CheckAsync(
+        IValidator validator, Situation now, ImmutableHashSet<Hash256> valid)
+    {
+        ImmutableHashSet<Hash256> own = valid;
+        IEnumerable<(Hash256 Hash, CheckpointHeader Header)> contents = now.Offers.Concat(VotingRules.Drafts(now))
+            .SelectMany(static proposal => proposal.Checkpoints, static (proposal, header) => (proposal.Hash, header))
+            .Concat(now.Chain.Closed.Select(static closed => (closed.Header.Hash, closed.Header)));
+        foreach ((Hash256 hash, CheckpointHeader header) in contents.Where(one => valid.Contains(one.Hash)))
+        {
+            own = replica.Node.View.FindChunks(header) is { } chunks
+                && await CheckAsync(validator, chunks) == ChunkVerdict.Valid
+                ? own
+                : own.Remove(hash);
+        }
+
+        return [.. own];
+    }
+
     internal void ForgetBefore(ulong slot)
     {
         foreach ((ulong, Hash256, Address) old in _verdicts.Keys.Where(key => key.Slot < slot).ToArray())
@@ -48,7 +70,10 @@ internal sealed class IsolatedVerdicts(RollupSettings rollup, ILocal<IVotingRepl
 
     private async Task<ChunkVerdict> ExecuteAsync(ChunkProposal chunk)
     {
-        DateTimeOffset deadline = rollup.Timetable.Consensus.AttestationDeadline(chunk.Header.Slot);
-        return (await replica.Node.ExecuteIsolatedAsync(chunk, deadline, stopped)).Verdict;
+        // An adopted chunk can be of any age.
+        ConsensusTimetable timetable = rollup.Timetable.Consensus;
+        DateTimeOffset deadline =
+            timetable.AttestationDeadline(Math.Max(chunk.Header.Slot, timetable.BuildingSlotAt(scope.Now) ?? 0));
+        return (await replica.Node.ExecuteIsolatedAsync(chunk, deadline, scope.Stopped)).Verdict;
     }
 }

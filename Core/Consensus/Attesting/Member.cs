@@ -16,18 +16,13 @@ namespace Cloud.Consensus.Attesting;
 internal sealed class Member(
     Address self,
     ISigningLedger ledger,
-    LockGrounds grounds,
     RollupSettings rollup,
     PipelineOptions options,
     ILocal<IVotingReplica> replica,
     ICommittees committees,
     DutyScope scope)
 {
-    private readonly MemberMachine _machine = new(self, rollup.Timetable.Consensus, options.Mode, scope.Now)
-    {
-        AttestsPrefixes = rollup.HasPrefixes,
-        IsIsolated = options.Isolated,
-    };
+    private readonly MemberMachine _machine = new(self, rollup.Timetable.Consensus, options.Mode);
 
     // Requests that have not ended, by number. The value is made when another request joins.
     private readonly Dictionary<long, TaskCompletionSource<MemberOutcome>?> _running = [];
@@ -41,65 +36,19 @@ internal sealed class Member(
             await RunAsync(new MemberRequest.Chunk(proposal, blockHash, verdict)),
             signed => new ChunkAttestation(
                 rollup.Context, header.Slot, header.Producer, header.Index, signed.Kind, header.Hash,
-                signed.Signature, proposal.Signature)
-            {
-                Prefix = signed.Prefix,
-            });
+                signed.Signature, proposal.Signature));
     }
-
-    internal async Task<MemberAnswer<CheckpointAttestation>> Attest(CheckpointProposal proposal, bool isValid) =>
-        ToAnswer(await RunAsync(new MemberRequest.Checkpoint(proposal, isValid)), proposal);
 
     internal async Task<MemberAnswer<byte[]>> Attest(FlashblockPrefix flashblock) =>
         ToAnswer(await RunAsync(new MemberRequest.Flashblock(flashblock)), static signed => signed.Signature.ToArray());
-
-    /// <summary>Votes to lock a checkpoint. A vote that has to name blobs is given with them or not at all.</summary>
-    internal async Task<MemberAnswer<CheckpointAttestation>> Lock(CheckpointProposal proposal, LockedBlobs? blobs)
-    {
-        if (rollup.LocksNameBlobs != (blobs is not null))
-        {
-            return new(null, "A lock vote names blobs if, and only if, the rollup's locks do.");
-        }
-
-        MemberAnswer<CheckpointAttestation> answer =
-            ToAnswer(await RunAsync(new MemberRequest.LockVote(proposal)), proposal);
-        if (blobs is null || answer.Attestation is not { } vote)
-        {
-            return answer;
-        }
-
-        return await ledger.SignLockedDataAsync(vote.Slot, vote.CheckpointHash, blobs) switch
-        {
-            LedgerOutcome.Signed signed => new(vote with { Data = new DataVote(blobs, signed.Signature) }, ""),
-            LedgerOutcome.Refused refused => new(null, refused.Message),
-            LedgerOutcome.Failed failed => new(null, failed.Message, MayRetry: true),
-            _ => throw new InvalidOperationException("An outcome of an unknown kind."),
-        };
-    }
-
-    internal async Task<EntryAnswer> Enter(ulong slot) => await RunAsync(new MemberRequest.Entry(slot)) switch
-    {
-        MemberOutcome.Entered entered => new EntryAnswer(
-            entered.UnlockedFrom, entered.Signature?.ToArray() ?? [], "", IsUnsigned: entered.Signature is null)
-        {
-            VotedBefore = ledger.VotedBefore(slot),
-        },
-        MemberOutcome.Declined declined => new EntryAnswer(0, [], declined.Reason),
-        _ => throw new InvalidOperationException("An attestation does not answer an entry."),
-    };
 
     private static MemberAnswer<T> ToAnswer<T>(MemberOutcome outcome, Func<MemberOutcome.Signed, T> message)
         where T : class => outcome switch
         {
             MemberOutcome.Signed signed => new MemberAnswer<T>(message(signed), ""),
             MemberOutcome.Declined declined => new MemberAnswer<T>(null, declined.Reason, declined.MayRetry),
-            _ => throw new InvalidOperationException("An entry does not answer a request to attest."),
+            _ => throw new InvalidOperationException("An outcome of an unknown kind."),
         };
-
-    private MemberAnswer<CheckpointAttestation> ToAnswer(MemberOutcome outcome, CheckpointProposal proposal) =>
-        ToAnswer(outcome, signed => new CheckpointAttestation(
-            rollup.Context, proposal.Header.Slot, signed.Kind, proposal.Header.Hash, signed.Signature,
-            proposal.Signature));
 
     private async Task<MemberOutcome> RunAsync(MemberRequest request)
     {
@@ -141,51 +90,16 @@ internal sealed class Member(
         {
             case MemberEffect.FindCommittee find:
                 return new MemberInput.CommitteeFound(await committees.OfSlot(find.Slot));
-            case MemberEffect.FindGround find:
-                LockGround? ground =
-                    await grounds.FindAsync(find.Slot, find.Block, find.IsCheckpoint, ledger, find.Chunk);
-                return new MemberInput.GroundFound(ground, ledger.Refuse(ground));
-            case MemberEffect.FindSkipped find:
-                LockGround? skipped = await grounds.FindSkippedAsync(find.Slot, find.Parent);
-                return new MemberInput.GroundFound(skipped, ledger.Refuse(skipped))
-                {
-                    IsBound = ledger.HasVoted(find.Slot)
-                        || replica.Node.View.Locks.Any(held => held.Checkpoint.Slot == find.Slot),
-                };
-            case MemberEffect.CheckParent parent:
-                return new MemberInput.ParentChecked(await replica.Node.IsHeldAsync(parent.Checkpoint));
             case MemberEffect.Compare compare:
                 (bool isOpen, bool agrees) = await replica.Node.CompareAsync(compare.Own, compare.Block);
                 return new MemberInput.Compared(compare.Own, isOpen, agrees);
-            case MemberEffect.CheckEarlierSlots check:
-                return new MemberInput.EarlierSlotsChecked(await grounds.IsLeftAsync(check.Slot, ledger));
             case MemberEffect.Sign sign:
-                return await SignAsync(sign);
-            case MemberEffect.SignEntry entry:
-                (LedgerOutcome outcome, ulong unlockedFrom) =
-                    await ledger.EnterAsync(entry.Slot, await replica.Node.FindLapsedSlotsAsync());
-                return new MemberInput.LedgerAnswered(outcome, unlockedFrom);
+                (Duty duty, TypedMessage message) = (sign.Statement.Duty, rollup.Domains.MessageOf(sign.Statement));
+                return new MemberInput.LedgerAnswered(await (sign.RetryUntil is { } deadline
+                    ? ledger.SignBefore(scope.Runner, deadline, duty, message)
+                    : ledger.SignAsync(duty, message)));
             default:
                 throw new InvalidOperationException($"{effect.GetType().Name} is no step.");
         }
-    }
-
-    /// <summary>Asks for a chunk and its prefix in one turn, so that they share the ledger's write.</summary>
-    private async Task<MemberInput> SignAsync(MemberEffect.Sign sign)
-    {
-        (Duty duty, TypedMessage message) = (sign.Statement.Duty, rollup.Domains.MessageOf(sign.Statement));
-        Task<LedgerOutcome> signing = sign.RetryUntil is { } deadline
-            ? ledger.SignBefore(scope.Runner, deadline, duty, message, ground: sign.Ground)
-            : ledger.SignAsync(duty, message, ground: sign.Ground);
-        if (sign.Prefix is not { } prefix)
-        {
-            return new MemberInput.LedgerAnswered(await signing);
-        }
-
-        LockGround ground = sign.Ground! with { IsPrefix = true };
-        LedgerOutcome? outcome = ledger.Refuse(ground) is null
-            ? await ledger.SignAsync(prefix.Duty, rollup.Domains.MessageOf(prefix), ground: ground)
-            : null;
-        return new MemberInput.LedgerAnswered(await signing) { Prefix = outcome };
     }
 }

@@ -15,15 +15,6 @@ internal abstract record MemberRequest
     public sealed record Chunk(ChunkProposal Proposal, Hash256 BlockHash, ChunkVerdict Verdict)
         : MemberRequest(Proposal.Header.Slot);
 
-    /// <summary>The attestation of a checkpoint.</summary>
-    public sealed record Checkpoint(CheckpointProposal Proposal, bool IsValid) : MemberRequest(Proposal.Header.Slot);
-
     /// <summary>The attestation of a chunk under construction.</summary>
     public sealed record Flashblock(FlashblockPrefix Prefix) : MemberRequest(Prefix.Slot);
-
-    /// <summary>The lock vote for a checkpoint that a quorum has attested.</summary>
-    public sealed record LockVote(CheckpointProposal Proposal) : MemberRequest(Proposal.Header.Slot);
-
-    /// <summary>The view-change message of a slot.</summary>
-    public sealed record Entry(ulong Entered) : MemberRequest(Entered);
 }

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cloud.Consensus.Duties;
 using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
@@ -6,6 +7,7 @@ using Cloud.Grains.Hosting;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Messages;
+using Cloud.Protocol.Voting;
 using Cloud.Replica.Node;
 
 namespace Cloud.Consensus.Cluster;
@@ -49,13 +51,8 @@ internal sealed class ProposalRelay(
     internal void Send(ChunkProposal proposal) =>
         streams.Publish(FeedTopic.Chunks, (options.InlineBodies ? proposal : proposal.WithoutBodies()).Encode());
 
-    internal void Send(CheckpointProposal proposal)
-    {
-        CheckpointProposal sent = proposal.LastChunk is { } last && !options.InlineBodies
-            ? new(proposal.Context, proposal.Header, proposal.Signature, last.WithoutBodies())
-            : proposal;
-        streams.Publish(FeedTopic.Checkpoints, sent.Encode());
-    }
+    internal void Send(ImmutableArray<Skip> skips) =>
+        streams.Publish(FeedTopic.Votes, [.. skips.Select(static skip => skip.Encode())]);
 
     /// <summary>
     /// Silos with members were asked to sign, and have fetched the batch. If it is still not built, its signers may

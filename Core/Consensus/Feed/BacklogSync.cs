@@ -2,6 +2,7 @@ using Cloud.Consensus.Attesting;
 using Cloud.Consensus.Duties;
 using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
+using Cloud.Consensus.Voting;
 using Cloud.Duties;
 using Cloud.Grains.Hosting;
 using Cloud.Protocol.Locks;
@@ -81,6 +82,9 @@ internal sealed class BacklogSync(
         DateTimeOffset now = scope.Now;
         _late.UnionWith(view.Locks.Select(static held => held.Checkpoint.Slot)
             .TakeWhile(slot => now >= Timetable.InclusionEnd(slot)));
+
+        _late.UnionWith(view.Views.All.Select(static known => known.View.Slot)
+            .TakeWhile(slot => now >= Timetable.InclusionEnd(slot) && slot > view.NeededFrom));
 
         // After a restart these also have the slots that are on L1 already.
         _late.UnionWith(view.Parked.Select(static chunk => chunk.Slot));

@@ -4,6 +4,7 @@ using Cloud.Consensus.Batches;
 using Cloud.Consensus.Duties;
 using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
+using Cloud.Consensus.Voting;
 using Cloud.Duties;
 using Cloud.Grains.Hosting;
 using Cloud.Protocol.Batches;
@@ -13,6 +14,7 @@ using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Tallies;
 using Cloud.Protocol.Validation;
+using Cloud.Protocol.Voting;
 using Cloud.Replica.Node;
 using Microsoft.Extensions.Logging;
 
@@ -25,7 +27,7 @@ namespace Cloud.Consensus.Feed;
 internal sealed partial class FeedReceiver(
     SiloAttester attester,
     CertificateBook certificates,
-    LockVoter locks,
+    VotingInbox votes,
     CertifiedBatches? batches,
     RollupSettings rollup,
     PipelineOptions options,
@@ -50,14 +52,15 @@ internal sealed partial class FeedReceiver(
     internal void Certified(FlashblockCertificate certificate) =>
         turns.StartInTurn(DutyKind.Import, certificate.Slot, () => certificates.Take(certificate));
 
-    internal void Proposed(CheckpointProposal proposal) =>
-        turns.StartInTurn(DutyKind.Import, proposal.Header.Slot, () => attester.Consider(proposal));
+    /// <summary>Takes messages of the agreement. A certificate of votes must come from its tally.</summary>
+    internal void Take(ImmutableArray<object> messages) =>
+        turns.StartInTurn(DutyKind.Import, null, () => votes.TakeAsync(messages));
 
-    internal void Certified(CheckpointCertificate certificate) =>
-        turns.StartInTurn(DutyKind.Import, certificate.Slot, () => certificates.Take(certificate));
-
-    internal void Locked(LockCertificate certificate) =>
-        turns.StartInTurn(DutyKind.Import, certificate.Checkpoint.Slot, () => locks.Take(certificate));
+    internal Task TakeVotes(ImmutableArray<byte[]> messages)
+    {
+        Take([.. messages.Select(static encoded => VotingMessages.Decode(encoded)).OfType<object>()]);
+        return Task.CompletedTask;
+    }
 
     internal Task TakeTransactions(ImmutableArray<byte[]> messages)
     {
@@ -142,19 +145,6 @@ internal sealed partial class FeedReceiver(
                 }
             }
         }
-    }
-
-    internal Task TakeCheckpoints(ImmutableArray<byte[]> messages)
-    {
-        foreach (byte[] encoded in messages)
-        {
-            if (Read<CheckpointProposal>(encoded) is { } proposal)
-            {
-                turns.StartInTurn(DutyKind.Import, proposal.Header.Slot, () => attester.Consider(proposal));
-            }
-        }
-
-        return Task.CompletedTask;
     }
 
     private T? Read<T>(byte[] encoded)

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Cloud.Consensus.Attesting;
 using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
+using Cloud.Consensus.Voting;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Messages;

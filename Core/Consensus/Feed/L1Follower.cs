@@ -31,9 +31,9 @@ internal sealed class L1Follower(Residents residents, IL1 l1, RollupSettings rol
     }
 
     /// <summary>What L1 has before a proposer's checkpoint; null until that is clear.</summary>
-    internal async Task<ParentStanding?> FindStanding(CheckpointHeader own, Hash256 parent, DateTimeOffset now)
+    internal async Task<ParentStanding?> FindStanding(CheckpointHeader own, DateTimeOffset now)
     {
-        ulong slot = own.Slot;
+        (ulong slot, Hash256 parent) = (own.Slot, own.Parent);
         L1Tip tip = await replica.Node.FindL1TipAsync();
         if (IsBacklogged(own, now))
         {

@@ -12,6 +12,7 @@ namespace Cloud.Consensus.Feed;
 /// <summary>Passes on what the silo's replica tells: own transactions, evidence, flashblocks to attest, tips.</summary>
 internal sealed class ReplicaFollower(
     Residents residents,
+    AgreementPulse pulse,
     Func<FlashblockAttester> newAttester,
     IGossip gossip,
     SiloBatches? batches,
@@ -75,6 +76,7 @@ internal sealed class ReplicaFollower(
             while (await subscription.Reader.WaitToReadAsync(cancellationToken))
             {
                 bool hasMoved = false;
+                bool hasBegun = false;
                 bool hasReturned = false;
                 while (subscription.Reader.TryRead(out ReplicaEvent? happened))
                 {
@@ -89,6 +91,7 @@ internal sealed class ReplicaFollower(
                             break;
                         case ReplicaEvent.FlashblockShown shown:
                             attester.Take(shown.Flashblock.Payload, shown.Pending);
+                            hasBegun |= shown.Flashblock.Payload is { Chunk: 0, Index: 0 };
                             break;
                         case ReplicaEvent.FlashblockCertified certified:
                             attester.Take(certified.Certificate);
@@ -110,6 +113,11 @@ internal sealed class ReplicaFollower(
                 if (hasReturned)
                 {
                     gossip.OfferPoolAgain();
+                }
+
+                if (hasMoved || hasBegun)
+                {
+                    pulse.Wake();
                 }
 
                 TimeSpan pause = gossip.Flush();

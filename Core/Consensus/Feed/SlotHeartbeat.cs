@@ -5,6 +5,7 @@ using Cloud.Consensus.Members;
 using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
 using Cloud.Consensus.Signing;
+using Cloud.Consensus.Voting;
 using Cloud.Duties;
 using Cloud.Grains.Hosting;
 using Cloud.Protocol.Committees;
@@ -12,7 +13,9 @@ using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
 using Cloud.Protocol.Validation;
+using Cloud.Protocol.Voting;
 using Cloud.Replica.Node;
+using Cloud.Replica.Views;
 
 namespace Cloud.Consensus.Feed;
 
@@ -21,7 +24,9 @@ internal sealed class SlotHeartbeat(
     Residents residents,
     SiloAttester attester,
     CertificateBook certificates,
-    LockVoter locks,
+    VotingInbox votes,
+    VoterCalls voters,
+    AgreementPulse pulse,
     IValidatorKeys keys,
     IGossip gossip,
     IMembership membership,
@@ -77,11 +82,7 @@ internal sealed class SlotHeartbeat(
 
             scope.Runner.Start(DutyKind.Heartbeat, slot, () => Compare(running));
 
-            // A slot that is not on L1 may have been locked without this silo hearing of it.
-            ulong missing = Math.Max(
-                replica.Node.LockableFrom, slot - Math.Min(slot, ConsensusTimetable.LateSlots));
-            missing = Math.Max(missing, replica.Node.RunAhead?.FirstUnlockedSlot ?? 0);
-            for (ulong late = missing; replica.Node.Options.Chain.Late is not null && late < oldest; late++)
+            foreach (ulong late in FindUndecided(slot).Where(late => late < oldest).Distinct())
             {
                 scope.Runner.Start(DutyKind.Heartbeat, late, () => Enter(late));
             }
@@ -112,6 +113,23 @@ internal sealed class SlotHeartbeat(
             Task waking = scope.Runner.RunAsync(DutyKind.Activate, slot, () => Wake(proposer, slot));
             await Task.WhenAny(waking, Task.Delay(options.Heartbeat / QuickBeats, scope.Time, cancellationToken));
         }
+    }
+
+    /// <summary>The earlier slots whose tallies may have a certificate or a lock that this silo lacks.</summary>
+    private IEnumerable<ulong> FindUndecided(ulong running)
+    {
+        ReplicaView view = replica.Node.View;
+        ulong first = Math.Max(view.CheckpointedSlot + 1 ?? 0, replica.Node.RunAhead?.FirstUnlockedSlot ?? 0);
+        first = Math.Max(first, running - Math.Min(running, ConsensusTimetable.LateSlots));
+        IEnumerable<ulong> recent = Enumerable.Range(0, (int)(running - Math.Min(first, running)))
+            .Select(offset => first + (ulong)offset);
+
+        // A silo with a new disk finds the chain from its validators' commits, and from each proposal the one before.
+        IEnumerable<ulong> linked = view.Views.All.Select(static known => known.Proposal.Previous).OfType<ViewId>()
+            .Where(previous => view.Views.Find(previous) is null).Select(static previous => previous.Slot)
+            .Concat(voters.CommittedSlots.Where(slot => !(view.Views.Newest?.View.Slot > slot)))
+            .Where(slot => slot > view.NeededFrom || view.NeededFrom == 0);
+        return recent.Concat(linked).Concat(pulse.Now?.Chain.Closed.Select(static closed => closed.Header.Slot) ?? []);
     }
 
     private async Task Compare(List<Task<bool>> running)
@@ -146,21 +164,7 @@ internal sealed class SlotHeartbeat(
             await certificates.Take(certificate);
         }
 
-        if (view.Proposal is { } proposal)
-        {
-            await attester.Consider(proposal);
-        }
-
-        if (view.Certificate is { } final)
-        {
-            await certificates.Take(final);
-        }
-
-        if (view.Lock is { } held)
-        {
-            await locks.Take(held);
-        }
-
+        await votes.TakeAsync(view.Votes.Concat(new object?[] { view.Certificate, view.Lock }.OfType<object>()));
         return isWhole;
     }
 

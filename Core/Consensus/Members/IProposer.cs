@@ -7,11 +7,10 @@ internal interface IProposer : IDisposable
 {
     ulong Slot { get; }
 
-    void OnCertified(ChunkCertificate certificate);
+    /// <summary>Whether it has built its chunks, and lacks the sign-off of its slot.</summary>
+    bool AwaitsCheckpoint { get; }
 
-    void OnCertified(FlashblockCertificate certificate);
-
-    void OnCertified(CheckpointCertificate certificate);
+    void OnCertified(CheckpointHeader header, CheckpointCertificate certificate);
 
     /// <summary>The number of pending transactions may have changed.</summary>
     void OnAvailable();

@@ -8,6 +8,7 @@ using Cloud.Consensus.Ports;
 using Cloud.Consensus.Proposing;
 using Cloud.Consensus.Settings;
 using Cloud.Consensus.Signing;
+using Cloud.Consensus.Voting;
 using Cloud.Duties;
 using Cloud.Grains.Hosting;
 using Cloud.Protocol.Batches;
@@ -34,8 +35,8 @@ internal sealed class SiloDuties : ITransportInbox
     private readonly DutyScope _scope;
     private readonly Requests _requests;
     private readonly DutyLoops _loops;
-    private readonly CertificateBook _certificates;
-    private readonly LockGrounds _grounds;
+    private readonly AgreementPulse _pulse;
+    private readonly Agreement _agreement;
     private readonly SiloAttester _attester;
     private readonly L1Follower _l1;
     private readonly ReplicaFollower _follower;
@@ -72,26 +73,34 @@ internal sealed class SiloDuties : ITransportInbox
         _requests = new Requests(options.CallTimeout, scope);
         _loops = new DutyLoops(scope);
 
-        LockPacker packer = new(l1, replica, chunkTallies, options, scope);
-        LockVoter locks =
-            new(residents, packer, work, rollup, replica, committees, slotTallies, slasher, _requests, scope);
-        _certificates = new CertificateBook(residents, locks, work, rollup, replica, committees, scope);
-        _grounds = new LockGrounds(
-            _certificates, locks, rollup, replica, committees, validators, slotTallies, _requests, scope);
+        _pulse = new AgreementPulse(scope.Time);
+        _source = new FeedSource(l1, replica, rollup, committees, chunkTallies, archive, scope.Time);
+        CertificateBook certificates = new(_pulse, work, rollup, replica, committees, scope);
+        IsolatedVerdicts? isolated = options.Isolated ? new IsolatedVerdicts(rollup, replica, scope) : null;
+        LockPacker packer = new(l1, replica, chunkTallies, slotTallies, options, scope);
+        LockVoter locks = new(
+            residents, certificates, packer, _pulse, work, rollup, replica, committees, slotTallies, _requests, scope);
+        VotingInbox votes = new(certificates, locks, _pulse, work, rollup, replica, committees, scope);
+        VoterCalls voters =
+            new(residents, votes, certificates, isolated, transport.Gossip, slotTallies, options, _requests, scope);
+        Adoptions adoptions = new(residents, _source, transport.Handover, chunkTallies, rollup, options, replica, scope);
+        _agreement = new Agreement(
+            votes, voters, locks, adoptions, new EpochCommittees(rollup, committees), certificates, residents, _pulse,
+            rollup, options, replica, scope);
         _attester = new SiloAttester(
-            residents, _certificates, work, rollup, options, replica, committees, chunkTallies, slotTallies, slasher,
-            turns, _requests, alarms, scope);
+            residents, certificates, isolated, _pulse, rollup, options, replica, chunkTallies, turns, _requests, alarms,
+            scope);
         _l1 = new L1Follower(residents, l1, rollup, replica);
         Batches = rollup.Batches is { } batches ? NewBatches(batches, work, slasher) : null;
         _follower = new ReplicaFollower(
-            residents, NewFlashblockAttester, transport.Gossip, Batches, options, replica, archive, slasher, scope);
+            residents, _pulse, NewFlashblockAttester, transport.Gossip, Batches, options, replica, archive, slasher,
+            scope);
         Receiver = new FeedReceiver(
-            _attester, _certificates, locks, Batches?.Certified, rollup, options, replica, committees, turns, scope);
-        _source = new FeedSource(l1, replica, rollup, committees, chunkTallies, archive, scope.Time);
+            _attester, certificates, votes, Batches?.Certified, rollup, options, replica, committees, turns, scope);
         _backlog = new BacklogSync(locks, rollup, options, replica, committees, slotTallies, _requests, scope);
         _heartbeat = new SlotHeartbeat(
-            residents, _attester, _certificates, locks, keys, transport.Gossip, transport.Membership, rollup, options,
-            replica, committees, validators, slotTallies, scope);
+            residents, _attester, certificates, votes, voters, _pulse, keys, transport.Gossip, transport.Membership,
+            rollup, options, replica, committees, validators, slotTallies, scope);
     }
 
     internal LocalReplica Local { get; }
@@ -108,7 +117,7 @@ internal sealed class SiloDuties : ITransportInbox
 
     public Task TakeChunks(ImmutableArray<byte[]> messages) => Receiver.TakeChunks(messages);
 
-    public Task TakeCheckpoints(ImmutableArray<byte[]> messages) => Receiver.TakeCheckpoints(messages);
+    public Task TakeVotes(ImmutableArray<byte[]> messages) => Receiver.TakeVotes(messages);
 
     public void OnPeerLost() => _heartbeat.Hurry();
 
@@ -120,6 +129,7 @@ internal sealed class SiloDuties : ITransportInbox
     {
         _transport.Gossip.Start(this, _loops);
         _loops.Start(DutyKind.Heartbeat, _heartbeat.RunAsync);
+        _loops.Start(DutyKind.Attest, _agreement.RunAsync);
         _loops.Start(DutyKind.FollowL1, _l1.RunAsync);
         _loops.Start(DutyKind.FollowReplica, _follower.RunAsync);
         if (Local.Node.Options.Chain.BacklogSlots > 0)
@@ -148,7 +158,9 @@ internal sealed class SiloDuties : ITransportInbox
     // What a validator's grain runs. Each is made in a turn of that grain, whose scheduler it keeps.
 
     internal Member NewMember(Address self, ISigningLedger ledger) =>
-        new(self, ledger, _grounds, _rollup, _options, Local, _committees, _scope);
+        new(self, ledger, _rollup, _options, Local, _committees, _scope);
+
+    internal Voter NewVoter(Address self, ISigningLedger ledger) => new(self, ledger, _pulse, _rollup);
 
     internal BatchSigner NewBatchSigner(SiloBatches batches, ISigningLedger ledger, IValidatorSigner key) =>
         new(batches, ledger, key, _rollup, _alarms, _scope.Stopped);
@@ -159,17 +171,16 @@ internal sealed class SiloDuties : ITransportInbox
     internal ProposerDuty NewProposer(Address self, ISigningLedger ledger, ulong slot)
     {
         ProposerMessages messages =
-            new(_transport.Gossip, _transport.Handover, slot, _rollup, _options, _chunkTallies, _slotTallies, _scope);
+            new(_transport.Gossip, _transport.Handover, slot, _rollup, _options, _chunkTallies, _scope);
         SlotPublication publication =
             new(ledger, _sender, slot, _rollup, _options, Local, _chunkTallies, _slotTallies, _scope);
-        ParentSearch parentSearch = new(slot, _rollup, Local, _scope.Time, _scope.Logger);
-        PrefixSearch prefixSearch = new(slot, _rollup, _options, _committees, _chunkTallies, _scope);
+        ParentSearch parentSearch = new(slot, self, _pulse, _rollup, Local, _scope.Time, _scope.Logger);
         ListProposer? lists = Batches is null ? null : new(
             slot, self, Batches, NewCertifier(Batches, ledger), ledger, _rollup, _options, Local, _committees,
             _validators, Turns, _requests, _scope);
         return new ProposerDuty(
             slot, self, ledger, messages, publication, lists, _transport.Handover, _transport.Sync, parentSearch,
-            prefixSearch, Residents, _attester, _certificates, _follower, _l1, _rollup, _options, Local, _scope);
+            _pulse, Residents, _attester, _follower, _l1, _rollup, _options, Local, _scope);
     }
 
     private BatchCertifier NewCertifier(SiloBatches batches, ISigningLedger ledger) =>

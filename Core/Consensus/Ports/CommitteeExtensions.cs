@@ -1,5 +1,7 @@
 using Cloud.Consensus.Settings;
 using Cloud.Protocol.Committees;
+using Cloud.Protocol.Validation;
+using Cloud.Protocol.Voting;
 
 namespace Cloud.Consensus.Ports;
 
@@ -10,4 +12,12 @@ internal static class CommitteeExtensions
     internal static ValueTask<Committee?> OfNearSlot(
         this ICommittees committees, RollupSettings rollup, TimeProvider time, ulong slot) =>
         rollup.IsNear(slot, time.GetUtcNow()) ? committees.OfSlot(slot) : default;
+
+    /// <summary>Checks a skip; null if its signer may be in a committee that is not known.</summary>
+    internal static async ValueTask<Validity?> ValidateAsync(
+        this ICommittees committees, Skip skip, RollupSettings rollup, DateTimeOffset now) => VotingMessages.Validate(
+        skip,
+        rollup.Domains,
+        await committees.OfSlot(skip.Range.To),
+        skip.Range.IsStandIn ? await committees.OfSlot(rollup.Timetable.Consensus.BuildingSlotAt(now) ?? 0) : null);
 }

@@ -1,7 +1,9 @@
+using System.Collections.Immutable;
 using Cloud.Duties;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Messages;
+using Cloud.Protocol.Voting;
 using Cloud.Replica.Events;
 
 namespace Cloud.Consensus.Ports;
@@ -22,8 +24,8 @@ internal interface IGossip
     /// <summary>Sends a sealed chunk, given as <see cref="IHandover.ForTally"/> returned it.</summary>
     void Announce(ChunkProposal proposal);
 
-    /// <summary>Sends a checkpoint, its last chunk given as <see cref="IHandover.ForTally"/> returned it.</summary>
-    void Announce(CheckpointProposal proposal);
+    /// <summary>Sends skips. They span slots, so each process counts them itself.</summary>
+    void Announce(ImmutableArray<Skip> skips);
 
     /// <summary>Sends a batch's certificate, and the batch to those who may lack it.</summary>
     void Announce(BatchCertificate certificate, Batch batch, bool isRepeated);

@@ -1,9 +1,10 @@
 using System.Collections.Immutable;
+using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 
 namespace Cloud.Consensus.Ports;
 
-/// <summary>The tallies that keep each slot's checkpoint and count its attestations and lock votes.</summary>
+/// <summary>The tallies that count each slot's votes, commits, sign-offs and lock votes.</summary>
 internal interface ISlotTallies
 {
     /// <summary>Subscribes this silo to a slot, or renews that. Null if the slot cannot be entered now.</summary>
@@ -12,29 +13,19 @@ internal interface ISlotTallies
     /// <summary>What a tally has; null if nothing can be known of the slot now.</summary>
     Task<SlotSnapshot?> View(ulong slot);
 
-    /// <summary>Submits the checkpoint.</summary>
-    Task<Delivery> Propose(ulong slot, CheckpointProposal proposal);
+    /// <summary>Submits signatures or certificates.</summary>
+    /// <param name="slot">Their slot.</param>
+    /// <param name="messages">Any of the agreement's messages but skips.</param>
+    /// <param name="closed">The slot's final checkpoint; null if this node knows none.</param>
+    /// <returns>What the tally has for the same views and checkpoint. It has stored the votes' certificates.</returns>
+    Task<IReadOnlyList<object>> Count(ulong slot, ImmutableArray<object> messages, CheckpointHeader? closed = null);
 
-    /// <summary>Submits attestations or lock votes.</summary>
-    Task<TallyAnswer> Attest(ulong slot, ImmutableArray<CheckpointAttestation> attestations);
-
-    /// <summary>Stores a certificate unless there is one. Returns the stored one, or null on failure.</summary>
+    /// <summary>Stores a sign-off's certificate unless there is one. Returns the stored one, or null on failure.</summary>
     Task<CheckpointCertificate?> Keep(ulong slot, CheckpointCertificate certificate);
 
-    /// <summary>The certificate for the blobs that lock votes name. It can change until the slot is locked.</summary>
-    /// <param name="stored">The valid certificate that <see cref="Keep"/> has returned.</param>
-    /// <param name="mayWait">Whether to wait briefly for another installation's choice.</param>
-    ValueTask<CheckpointCertificate> Choose(CheckpointCertificate stored, bool mayWait);
-
-    /// <summary>Whether a lock vote is safe now from leaving the committee split between voters and others.</summary>
-    ValueTask<bool> MayVote(ulong slot);
-
-    /// <summary>Gives a tally back what it may have lost and needs to count lock votes.</summary>
-    Task Remind(ulong slot, CheckpointProposal proposal, CheckpointCertificate certificate);
+    /// <summary>Gets the blobs that this process lacks from other installations; false if one is not to be had.</summary>
+    Task<bool> PullBlobs(LockedBlobs blobs);
 
     /// <summary>Has the tallies of a slot and of its first chunks delete what they no longer need.</summary>
     Task Expire(ulong slot, uint chunks);
-
-    /// <summary>Whether the validators here may need other installations for a slot's quorum.</summary>
-    bool LacksQuorum(ulong slot) => false;
 }

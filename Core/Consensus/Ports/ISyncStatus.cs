@@ -6,9 +6,6 @@ internal interface ISyncStatus
     /// <summary>Whether the replica has had, once since the start, what others know of the running slots.</summary>
     bool HasCaughtUp { get; }
 
-    /// <summary>Whether other installations may know of a slot's end, so that the replica must keep it.</summary>
-    bool AwaitsPeers => false;
-
     /// <summary>The latest time at which a client of any process may have waited for the next block.</summary>
     DateTimeOffset AwaitedAt { get; }
 }

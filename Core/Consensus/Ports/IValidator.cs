@@ -20,20 +20,14 @@ internal interface IValidator
     /// <summary>Attests a chunk, given the verdict of its re-execution.</summary>
     Task<MemberAnswer<ChunkAttestation>> Attest(ChunkProposal proposal, Hash256 blockHash, ChunkVerdict verdict);
 
-    /// <summary>Attests a checkpoint that the replica has found valid.</summary>
-    Task<MemberAnswer<CheckpointAttestation>> Attest(CheckpointProposal proposal);
+    /// <summary>Applies the voting rules to what its node knows, given the hashes of what is valid for it.</summary>
+    Task<VoteAnswer> Vote(ImmutableArray<Hash256> valid);
 
     /// <summary>Attests a chunk under construction. Returns the signature, which is empty if it refuses.</summary>
     Task<byte[]> Attest(FlashblockPrefix prefix);
 
-    /// <summary>Votes to lock a certified checkpoint, in these blobs if locks name them.</summary>
-    Task<MemberAnswer<CheckpointAttestation>> Lock(CheckpointProposal proposal, LockedBlobs? blobs);
-
-    /// <summary>The same, but only if it has voted in that slot before.</summary>
-    Task<MemberAnswer<CheckpointAttestation>> RepeatLock(CheckpointProposal proposal, LockedBlobs? blobs);
-
-    /// <summary>Asks for its view-change message.</summary>
-    Task<EntryAnswer> Enter(ulong slot);
+    /// <summary>Votes to lock a closed checkpoint, in these blobs if locks name them.</summary>
+    Task<MemberAnswer<CheckpointAttestation>> Lock(CheckpointHeader closed, LockedBlobs? blobs);
 
     /// <summary>Sends it transactions of the accounts that it bundles.</summary>
     Task Bundle(ImmutableArray<byte[]> transactions);

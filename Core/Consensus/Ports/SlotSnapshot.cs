@@ -5,10 +5,11 @@ using Cloud.Protocol.Messages;
 namespace Cloud.Consensus.Ports;
 
 /// <summary>What the tally of a slot has, and which silos take part in the slot.</summary>
+/// <remarks>The votes are the certificates of its views, and the proposals that have none.</remarks>
 internal sealed record SlotSnapshot(
     ImmutableArray<ChunkAnnouncement> Chunks,
     ImmutableArray<ChunkCertificate> Certificates,
-    CheckpointProposal? Proposal,
+    ImmutableArray<object> Votes,
     CheckpointCertificate? Certificate,
     LockCertificate? Lock,
     ImmutableArray<(string Name, IPeer Feed)> Silos);

@@ -1,8 +1,11 @@
+using Cloud.Consensus.Members;
 using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
 using Cloud.Consensus.Signing;
 using Cloud.Protocol.Locks;
+using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
+using Cloud.Protocol.Voting;
 using Cloud.Replica.Node;
 using Microsoft.Extensions.Logging;
 
@@ -13,7 +16,13 @@ namespace Cloud.Consensus.Proposing;
 /// its way.
 /// </summary>
 internal sealed partial class ParentSearch(
-    ulong slot, RollupSettings rollup, ILocal<IBuildingReplica> replica, TimeProvider time, ILogger logger)
+    ulong slot,
+    Address self,
+    AgreementPulse pulse,
+    RollupSettings rollup,
+    ILocal<IBuildingReplica> replica,
+    TimeProvider time,
+    ILogger logger)
 {
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(20);
 
@@ -39,8 +48,7 @@ internal sealed partial class ParentSearch(
         {
             switch (await replica.Node.ChooseParentAsync(slot))
             {
-                case ParentChoice.Chosen chosen
-                    when (time.GetUtcNow() >= patience || IsWhole(chosen)) && await MaySkipAsync(key, chosen):
+                case ParentChoice.Chosen chosen when MayBegin(key, chosen, isPatient: time.GetUtcNow() < patience):
                     LogParent(logger, slot, chosen.Block.Number, chosen.Slot ?? 0);
                     return chosen;
                 case ParentChoice.SlotTaken taken when taken.Slot > slot:
@@ -64,24 +72,17 @@ internal sealed partial class ParentSearch(
         return null;
     }
 
-    /// <summary>Whether the key could vote for a checkpoint on this parent.</summary>
-    /// <remarks>After a restore no key can for a while, and what was built then would only break promises.</remarks>
-    private async Task<bool> MaySkipAsync(ISigningLedger key, ParentChoice.Chosen parent)
+    /// <summary>Whether the voting rules let the slot begin on a block, as far as they have seen that block.</summary>
+    /// <param name="key">The proposer's key.</param>
+    /// <param name="parent">The block.</param>
+    /// <param name="isPatient">Whether the first flashblock of the slot before may still be on its way.</param>
+    private bool MayBegin(ISigningLedger key, ParentChoice.Chosen parent, bool isPatient)
     {
-        ulong from = parent.Slot + 1 ?? 0;
-        if (from >= slot || replica.Node.Options.Chain.Late is null)
-        {
-            return true;
-        }
-
-        LapsedSlots lapsed = await replica.Node.FindLapsedSlotsAsync();
-        return key.Refuse(new LockGround(slot, []) { IsLockVote = true, Skipped = new(from, slot, lapsed) }) is null;
+        bool endsSlot = replica.Node.View.EndsSlot(parent.Block.Hash, rollup.Timetable.ChunksPerSlot);
+        return pulse.Now is { } now && (!isPatient || (parent.Slot + 1 ?? 0) == slot)
+            && (now.Chain.Begun is [.., var newest] ? newest + 1 : now.Chain.Top.NextSlot) >= (parent.Slot + 1 ?? 0)
+            && new VotingRules(self, key.Voting, now).MayBegin(slot, endsSlot ? parent.Slot : null);
     }
-
-    /// <summary>Whether the slot before certainly ends there.</summary>
-    private bool IsWhole(ParentChoice.Chosen chosen) =>
-        chosen.Slot == slot - 1 ? replica.Node.View.EndsSlot(chosen.Block.Hash, rollup.Timetable.ChunksPerSlot)
-            : slot == 0;
 
     [LoggerMessage(1, LogLevel.Debug, "Slot {Slot} is built on block {Number} of slot {ParentSlot}")]
     private static partial void LogParent(ILogger logger, ulong slot, ulong number, ulong parentSlot);

@@ -35,10 +35,9 @@ internal sealed partial class ProposerDuty(
     IHandover handover,
     ISyncStatus sync,
     ParentSearch parentSearch,
-    PrefixSearch prefixSearch,
+    AgreementPulse pulse,
     Residents residents,
     SiloAttester attester,
-    CertificateBook certificates,
     ReplicaFollower follower,
     L1Follower l1,
     RollupSettings rollup,
@@ -50,13 +49,12 @@ internal sealed partial class ProposerDuty(
     /// <summary>Longer than the time between two questions of a client that polls.</summary>
     private static readonly TimeSpan Attention = TimeSpan.FromSeconds(30);
 
-    private readonly ProposerMachine _machine = NewMachine(rollup, options, slot);
+    private readonly ProposerMachine _machine = new(rollup.Context, rollup.Timetable, slot, options.Proposer);
     private readonly TaskScheduler _turns = TaskScheduler.Current;
     private readonly CancellationTokenSource _ended = new();
     private readonly List<ChunkProposal> _chunks = [];
     private Hash256 _parent;
-    private Hash256 _parentCheckpoint;
-    private CheckpointHeader? _proposed;
+    private volatile bool _awaitsCheckpoint;
     private DateTimeOffset? _wake;
     private int _available = -1;
     private bool _mayRest;
@@ -67,6 +65,8 @@ internal sealed partial class ProposerDuty(
     public ulong Slot => slot;
 
     public bool NeedsIntent => ledger.NeedsIntent;
+
+    public bool AwaitsCheckpoint => _awaitsCheckpoint;
 
     /// <summary>Whether it has stopped because another activation goes on with the slot.</summary>
     internal bool IsTakenOver { get; private set; }
@@ -115,19 +115,15 @@ internal sealed partial class ProposerDuty(
 
     // What others tell, from any thread.
 
-    public void OnCertified(ChunkCertificate certificate) =>
-        Post(() => Apply(new ProposerInput.ChunkCertified(certificate.ChunkHash)));
-
-    public void OnCertified(FlashblockCertificate certificate)
+    public void OnCertified(CheckpointHeader header, CheckpointCertificate certificate)
     {
-        if (certificate.Slot == Slot)
+        _awaitsCheckpoint = false;
+        Post(() =>
         {
-            Post(() => Apply(new ProposerInput.ChunkPartlyCertified(certificate.Chunk)));
-        }
+            Apply(new ProposerInput.CheckpointCertified(header, certificate));
+            Run(DutyKind.Propose, null, () => SyncParent(header));
+        });
     }
-
-    public void OnCertified(CheckpointCertificate certificate) =>
-        Post(() => Apply(new ProposerInput.CheckpointCertified(certificate)));
 
     /// <summary>How many transactions wait may have changed.</summary>
     public void OnAvailable()
@@ -184,11 +180,8 @@ internal sealed partial class ProposerDuty(
             ledger, () => _machine.State == ProposerState.Starting && !_ended.IsCancellationRequested, _ended.Token)
                 is { } parent)
         {
-            (_parent, _parentCheckpoint) = (parent.Block.Hash, parent.Checkpoint);
-
-            // A prefix is settled and proven only with a checkpoint on top of it.
-            _mayRest = MayRestOn(parent.Block.Number) && replica.Node.ReplaceablePrefix is null;
-            Apply(new ProposerInput.ParentChosen(_parent, _parentCheckpoint, _mayRest));
+            (_parent, _mayRest) = (parent.Block.Hash, MayRestOn(parent.Block.Number));
+            Apply(new ProposerInput.ParentChosen(_parent, _mayRest));
         }
     }
 
@@ -201,26 +194,16 @@ internal sealed partial class ProposerDuty(
     private void Resume(SlotResumption found)
     {
         LogResumed(scope.Logger, Slot, found.Chunks.Length, found.IsChunkOpen);
-        (_parent, _parentCheckpoint) = (found.Block, found.Checkpoint);
+        _parent = found.Block;
         _chunks.AddRange(found.Chunks);
         _hasChunks = _chunks.Count > 0;
 
-        // What was certified before this silo took over, or before its process started, is not told again.
-        Apply(new ProposerInput.Resumed(
-            found.Block,
-            found.Checkpoint,
-            found.Chunks,
-            found.IsChunkOpen,
-            found.Proposed,
-            [.. found.Certified, .. found.Chunks.Select(chunk => chunk.Header.Hash).Where(certificates.Has)])
+        Apply(new ProposerInput.Resumed(found.Block, found.Chunks, found.IsChunkOpen)
         {
+            IsEnded = found.Proposed is not null || replica.Node.View.Views.Newest?.Proposal.Next.Slot > Slot,
             IsChunkComplete = replica.Node.FindFlashblocks(Slot, (uint)found.Chunks.Length)
                 is [.., { Payload.IsLast: true }],
         });
-        if (found.Proposed is { } proposed && certificates.Find(proposed.Header.Hash) is { } certificate)
-        {
-            Apply(new ProposerInput.CheckpointCertified(certificate));
-        }
     }
 
     /// <summary>
@@ -235,15 +218,6 @@ internal sealed partial class ProposerDuty(
     }
 
     // The machine and its turns.
-
-    private static ProposerMachine NewMachine(RollupSettings rollup, PipelineOptions options, ulong slot)
-    {
-        bool expects = options.Proposer.ExpectsCertificates && options.Mode == AttestationMode.PerChunk;
-        return new(rollup.Context, rollup.Timetable, slot, options.Proposer with { ExpectsCertificates = expects })
-        {
-            PublishesPrefixes = rollup.HasPrefixes,
-        };
-    }
 
     private static async Task<T> Unwrap<T>(Task<Task<T>> task) => await await task;
 
@@ -269,15 +243,9 @@ internal sealed partial class ProposerDuty(
             return;
         }
 
-        ProposerState before = _machine.State;
         foreach (ProposerEffect effect in _machine.Apply(input, scope.Now))
         {
             Do(effect);
-        }
-
-        if (before != _machine.State && _machine.State is ProposerState.Collecting)
-        {
-            Run(DutyKind.Propose, null, SyncParent);
         }
     }
 
@@ -298,18 +266,12 @@ internal sealed partial class ProposerDuty(
                 // Also when the validator goes on in another silo, which may lack the chunk.
                 Run(DutyKind.Broadcast, effect, () => messages.Send(broadcast.Proposal, scope.Stopped));
                 break;
-            case ProposerEffect.StoreCheckpoint store:
-                Run(DutyKind.Store, effect, () => Store(store.Proposal));
-                break;
-            case ProposerEffect.SendCheckpoint send:
-                _proposed = send.Proposal.Header;
-                Run(DutyKind.Broadcast, effect, () => messages.Send(send.Proposal, scope.Stopped));
+            case ProposerEffect.EndSlot:
+                _awaitsCheckpoint = true;
+                pulse.OnBuilt(Slot);
                 break;
             case ProposerEffect.RequestPublish publish:
                 Run(DutyKind.Publish, effect, () => Publish(publish));
-                break;
-            case ProposerEffect.FindPrefix find:
-                Run(DutyKind.Publish, effect, () => FindPrefix(find));
                 break;
             case ProposerEffect.LeaveToBacklog:
                 residents.Leave(this);
@@ -448,7 +410,6 @@ internal sealed partial class ProposerDuty(
             _chunks.Add(proposal);
             _hasChunks = true;
             attester.OnOwn(proposal);
-            await RefreshParent();
             NoteAttention();
             Apply(new ProposerInput.Stored());
         }
@@ -459,38 +420,11 @@ internal sealed partial class ProposerDuty(
         }
     }
 
-    /// <summary>
-    /// The slot before may have ended otherwise than it looked when this one began on its last block.
-    /// </summary>
-    private async Task RefreshParent()
-    {
-        if (await replica.Node.FindCheckpointAsync(_parent) is { } checkpoint && checkpoint != _parentCheckpoint)
-        {
-            _parentCheckpoint = checkpoint;
-            Apply(new ProposerInput.ParentCheckpointChanged(checkpoint));
-        }
-    }
-
-    private async Task Store(CheckpointProposal proposal)
-    {
-        try
-        {
-            await replica.Node.CheckpointArrivedAsync(new(proposal, new Validity.Accepted(self)));
-            attester.OnOwn(proposal);
-            Apply(new ProposerInput.Stored());
-        }
-        catch (Exception exception)
-        {
-            ReportNotStored(exception.Message);
-            Apply(new ProposerInput.StorageFailed());
-        }
-    }
-
     private void ReportNotStored(string reason) => scope.Runner.Failures.Report(
         DutyKind.Store, Slot, $"a signed message could not be stored and does not go out: {reason}");
 
     /// <summary>Follows L1 until it is clear what it has before the slot.</summary>
-    private async Task SyncParent()
+    private async Task SyncParent(CheckpointHeader header)
     {
         // The machine has the deadline: it leaves the state when the time is over.
         RetryPolicy policy = new(DateTimeOffset.MaxValue) { Pause = options.ResendAfter };
@@ -503,7 +437,7 @@ internal sealed partial class ProposerDuty(
                 return true;
             }
 
-            if (await l1.FindStanding(_proposed!, _parentCheckpoint, scope.Now) is not { } standing)
+            if (await l1.FindStanding(header, scope.Now) is not { } standing)
             {
                 return false;
             }
@@ -511,17 +445,6 @@ internal sealed partial class ProposerDuty(
             Apply(new ProposerInput.ParentSynced(standing));
             return true;
         }
-    }
-
-    private async Task FindPrefix(ProposerEffect.FindPrefix find)
-    {
-        if (await prefixSearch.FindAsync(find.Prefixes, IsWanted, _ended.Token) is { } found && IsWanted())
-        {
-            LogPrefix(scope.Logger, Slot, found.Header.Chunks);
-            Apply(found);
-        }
-
-        bool IsWanted() => _machine.State == ProposerState.Collecting;
     }
 
     private async Task Publish(ProposerEffect.RequestPublish publish)
@@ -532,9 +455,6 @@ internal sealed partial class ProposerDuty(
 
     [LoggerMessage(1, LogLevel.Information, "Slot {Slot} resumes with {Chunks} chunks; one is open: {IsOpen}")]
     private static partial void LogResumed(ILogger logger, ulong slot, int chunks, bool isOpen);
-
-    [LoggerMessage(2, LogLevel.Warning, "Slot {Slot} lacks a quorum: only its first {Chunks} chunks are published")]
-    private static partial void LogPrefix(ILogger logger, ulong slot, uint chunks);
 
     [LoggerMessage(4, LogLevel.Warning, "Slot {Slot} is abandoned: {Reason}")]
     private static partial void LogAbandoned(ILogger logger, ulong slot, AbandonReason reason);

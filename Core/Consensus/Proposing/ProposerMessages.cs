@@ -19,7 +19,6 @@ internal sealed partial class ProposerMessages(
     RollupSettings rollup,
     PipelineOptions options,
     IChunkTallies chunkTallies,
-    ISlotTallies slotTallies,
     DutyScope scope)
 {
     internal void Send(Flashblock flashblock) => gossip.Announce(flashblock);
@@ -30,20 +29,6 @@ internal sealed partial class ProposerMessages(
         gossip.Announce(kept);
         return Deliver(
             attempt => chunkTallies.Propose(slot, proposal.Header.Index, Shorten(kept, attempt)), cancellationToken);
-    }
-
-    internal Task Send(CheckpointProposal proposal, CancellationToken cancellationToken)
-    {
-        CheckpointProposal kept = proposal.LastChunk is { } last
-            ? new(proposal.Context, proposal.Header, proposal.Signature, handover.ForTally(last))
-            : proposal;
-        gossip.Announce(kept);
-        return Deliver(
-            attempt => slotTallies.Propose(
-                slot,
-                kept.LastChunk is { } whole ? new(
-                    kept.Context, kept.Header, kept.Signature, Shorten(whole, attempt)) : kept),
-            cancellationToken);
     }
 
     /// <summary>

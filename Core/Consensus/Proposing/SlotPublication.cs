@@ -36,8 +36,8 @@ internal sealed class SlotPublication(
             await Task.Delay(options.Stagger, scope.Time, cancellationToken);
         }
 
-        // The slot's tally keeps the certificate that lock votes name. A prefix gets no votes.
-        CheckpointCertificate? certificate = publish.Certificate.Attestation.IsPrefix() ? publish.Certificate : null;
+        // The slot's tally keeps the certificate that goes into the blobs, so a successor packs the same ones.
+        CheckpointCertificate? certificate = null;
         RetryPolicy policy = new(publish.Expires) { RetriesExceptions = true };
         if (!await scope.Runner.RetryAsync(DutyKind.Publish, slot, policy, TryAsync, cancellationToken))
         {

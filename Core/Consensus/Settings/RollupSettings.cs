@@ -53,11 +53,8 @@ public sealed class RollupSettings
     /// <summary>Checks batches and their certificates; null where the rollup has none.</summary>
     public BatchValidator? Batches { get; }
 
-    /// <summary>Whether lock votes name the checkpoint's blobs: from contract version 3, where locks bind.</summary>
+    /// <summary>Whether lock votes name the checkpoint's blobs: from contract version 3.</summary>
     public bool LocksNameBlobs { get; init; }
-
-    /// <summary>Whether members attest prefixes. That needs the same contract, and locks to replace one.</summary>
-    internal bool HasPrefixes => LocksNameBlobs;
 
     /// <summary>The time between two flashblocks that members attest. Each round writes their ledgers.</summary>
     internal TimeSpan AttestationInterval =>

@@ -13,7 +13,7 @@ public abstract record LedgerOutcome
     /// <param name="Signature">The signature.</param>
     public sealed record Signed(Signature Signature) : LedgerOutcome;
 
-    /// <summary>The promise is durable, but the key does not sign it: an unknown past could contradict it.</summary>
+    /// <summary>The request is durable, and has asked for no signature.</summary>
     internal sealed record Recorded : LedgerOutcome;
 
     /// <summary>Signing would be equivocation, or nobody can tell that it would not.</summary>
@@ -22,6 +22,9 @@ public abstract record LedgerOutcome
     {
         /// <summary>Whether another activation of the key goes on with the slot.</summary>
         internal bool IsTakenOver { get; init; }
+
+        /// <summary>Whether the cause is a rule that may allow the signature later.</summary>
+        internal bool MayRetry { get; init; }
     }
 
     /// <summary>The record could not be made durable, or the key did not answer: asking again may help.</summary>

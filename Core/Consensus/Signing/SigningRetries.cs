@@ -13,8 +13,8 @@ internal static class SigningRetries
     /// </summary>
     internal static Task<LedgerOutcome> SignBefore(
         this ISigningLedger ledger, DutyRunner duties, DateTimeOffset deadline, Duty duty, TypedMessage message,
-        LockGround? ground = null, CancellationToken cancellationToken = default) =>
-        RetryAsync(duties, deadline, duty.Slot, () => ledger.SignAsync(duty, message, ground), cancellationToken);
+         CancellationToken cancellationToken = default) =>
+        RetryAsync(duties, deadline, duty.Slot, () => ledger.SignAsync(duty, message), cancellationToken);
 
     /// <summary>The same for a flashblock.</summary>
     internal static Task<LedgerOutcome> SignBefore(

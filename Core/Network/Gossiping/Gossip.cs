@@ -39,8 +39,7 @@ internal sealed class Gossip(
     internal void Publish(object message, bool isUrgent = true)
     {
         GossipItem item = GossipItem.Of(message);
-        if (!rules.IsCurrent(item.Key) || !pool.Wants(item)
-            || (message is CheckpointProposal { IsClosing: true } closing && !rules.IsCertified(closing.Header)))
+        if (!rules.IsCurrent(item.Key) || !pool.Wants(item))
         {
             return;
         }
@@ -60,12 +59,9 @@ internal sealed class Gossip(
             Publish(certificate, isUrgent: false);
         }
 
-        foreach (object? message in (object?[])[tally.Proposal?.WithoutLastChunk(), tally.Certificate, tally.Lock])
+        foreach (object message in new object?[] { tally.Certificate, tally.Lock }.OfType<object>())
         {
-            if (message is not null)
-            {
-                Publish(message, isUrgent: message is CheckpointProposal);
-            }
+            Publish(message, isUrgent: false);
         }
     }
 

@@ -3,6 +3,7 @@ using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Voting;
 
 namespace Cloud.Network.Gossiping;
 
@@ -19,7 +20,11 @@ internal sealed record GossipItem(GossipKey Key, Hash256 Subject, object Message
             Flashblock { Payload: var it } =>
                 (new GossipKey(GossipTopic.Flashblock, it.Slot, it.Chunk, it.Index), it.Hash),
             ChunkProposal { Header: var it } => (new(GossipTopic.Chunk, it.Slot, it.Index), it.Hash),
-            CheckpointProposal { Header: var it } => (new(GossipTopic.Checkpoint, it.Slot), it.Hash),
+            Ballot { Proposal: var it, IsCommit: var commits } =>
+                (new(GossipTopic.Ballot, it.View.Slot, it.View.Index, commits ? 1u : 0), it.Hash),
+            ViewCertificate { Proposal: var it, IsCommit: var commits } =>
+                (new(GossipTopic.ViewCertificate, it.View.Slot, it.View.Index, commits ? 1u : 0), it.Hash),
+            Skip { Range: var it } => (new(GossipTopic.Skip, it.To, 0, it.IsStandIn ? 1u : 0), Hash256.Zero),
             FlashblockVote it => (new(GossipTopic.FlashblockVote, it.Slot, it.Chunk, it.Index), it.BlockHash),
 
             // By its whole encoding, so that a copy without an optional item does not keep the whole one out.
@@ -54,7 +59,9 @@ internal sealed record GossipItem(GossipKey Key, Hash256 Subject, object Message
         {
             GossipTopic.Flashblock => Read<Flashblock>(encoded),
             GossipTopic.Chunk => ChunkProposal.DecodeStored(encoded),
-            GossipTopic.Checkpoint => Read<CheckpointProposal>(encoded),
+            GossipTopic.Ballot => Read<Ballot>(encoded),
+            GossipTopic.ViewCertificate => Read<ViewCertificate>(encoded),
+            GossipTopic.Skip => Read<Skip>(encoded),
             GossipTopic.FlashblockVote => FlashblockVote.Decode(encoded),
             GossipTopic.ChunkVote => Read<ChunkAttestation>(encoded),
             GossipTopic.CheckpointVote => Read<CheckpointAttestation>(encoded),
@@ -63,7 +70,7 @@ internal sealed record GossipItem(GossipKey Key, Hash256 Subject, object Message
             GossipTopic.Lock => Read<LockCertificate>(encoded),
             GossipTopic.Evidence => Read<Evidence>(encoded),
             GossipTopic.CertifiedBatch => CertifiedBatch.Decode(encoded),
-            >= GossipTopic.Choice and <= GossipTopic.BatchAnswer =>
+            GossipTopic.BatchRequest or GossipTopic.BatchAnswer =>
                 Read<PeerNote>(encoded) is { } note && note.Topic == wire[0] ? note : null,
             _ => null,
         };
@@ -80,7 +87,7 @@ internal sealed record GossipItem(GossipKey Key, Hash256 Subject, object Message
         {
             Flashblock it => it.Encode(),
             ChunkProposal it => it.Encode(),
-            CheckpointProposal it => it.Encode(),
+            Ballot or ViewCertificate or Skip => VotingMessages.Encode(Message),
             FlashblockVote it => it.Encode(),
             ChunkAttestation it => it.Encode(),
             CheckpointAttestation it => it.Encode(),

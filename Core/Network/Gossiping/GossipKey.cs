@@ -19,23 +19,24 @@ internal readonly record struct GossipKey(
         Topic is GossipTopic.Flashblock or GossipTopic.FlashblockVote or GossipTopic.CertifiedBatch;
 
     /// <summary>How many are kept. Two prove equivocation, and a lock vote may name new blobs in each round.</summary>
-    internal int Capacity => IsLockVote ? 32 : Topic <= GossipTopic.CheckpointVote ? 2 : 1;
+    internal int Capacity => IsLockVote ? 32 : Topic is <= GossipTopic.CheckpointVote or GossipTopic.Ballot ? 2 : 1;
+
+    /// <summary>Whether it is of the agreement and counts at any age, until a later checkpoint is locked.</summary>
+    internal bool IsAgeless => Topic is GossipTopic.CheckpointVote or GossipTopic.CheckpointCertificate
+        or GossipTopic.Lock or GossipTopic.ViewCertificate or GossipTopic.Skip;
 
     /// <summary>The position of the certificate that names a proposal here; null for other topics.</summary>
-    internal GossipKey? CertifiedBy => Topic switch
-    {
-        GossipTopic.Chunk => new GossipKey(GossipTopic.ChunkCertificate, Slot, Chunk),
-        GossipTopic.Checkpoint => CertificateOf(Slot),
-        _ => null,
-    };
+    internal GossipKey? CertifiedBy =>
+        Topic == GossipTopic.Chunk ? new GossipKey(GossipTopic.ChunkCertificate, Slot, Chunk) : null;
 
     /// <summary>The position of the message after which a peer needs this one no more; null for none.</summary>
     internal GossipKey? SupersededBy => Topic switch
     {
-        _ when IsLockVote || Topic == GossipTopic.Timeout => new GossipKey(GossipTopic.Lock, Slot),
-
-        // Until then the proposer may need a chunk's votes, for the certificate of a prefix.
-        GossipTopic.ChunkVote or GossipTopic.CheckpointVote => CertificateOf(Slot),
+        _ when IsLockVote => new GossipKey(GossipTopic.Lock, Slot),
+        GossipTopic.ChunkVote => new GossipKey(GossipTopic.ChunkCertificate, Slot, Chunk),
+        GossipTopic.CheckpointVote => CertificateOf(Slot),
+        GossipTopic.Ballot => new GossipKey(GossipTopic.ViewCertificate, Slot, Chunk, Index),
+        GossipTopic.ViewCertificate when Index == 0 => this with { Index = 1 },
         _ => null,
     };
 

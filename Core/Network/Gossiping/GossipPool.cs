@@ -7,7 +7,9 @@ namespace Cloud.Network.Gossiping;
 
 /// <summary>The valid messages of recent slots. None is relayed twice, and a peer gets those it lacks.</summary>
 /// <remarks>Thread-safe. Positions and their capacities bound its size, whatever members sign.</remarks>
-internal sealed class GossipPool(TimeProvider time)
+/// <param name="neededFrom">The first slot whose messages of the agreement anybody still needs.</param>
+/// <param name="time">The clock.</param>
+internal sealed class GossipPool(Func<ulong> neededFrom, TimeProvider time)
 {
     private readonly Lock _gate = new();
     private readonly Dictionary<GossipKey, List<Entry>> _positions = [];
@@ -70,7 +72,7 @@ internal sealed class GossipPool(TimeProvider time)
             }
         }
 
-        if (item.Key.Topic >= GossipTopic.Choice)
+        if (item.Key.Topic >= GossipTopic.BatchRequest)
         {
             Notes.Pulse();
         }
@@ -163,6 +165,7 @@ internal sealed class GossipPool(TimeProvider time)
     }
 
     private IEnumerable<Entry> Offered() => _slots.Values.SelectMany(static list => list)
+        .Where(entry => !entry.Item.Key.IsAgeless || entry.Item.Key.Slot >= neededFrom())
         .Where(entry => entry.Item.Key.SupersededBy is not { } better || !_positions.ContainsKey(better));
 
     /// <summary>A proposer may sign more proposals than are kept. The certified one always finds room.</summary>

@@ -9,12 +9,15 @@ using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
 using Cloud.Protocol.Validation;
+using Cloud.Protocol.Voting;
+using Cloud.Replica.Node;
+using Cloud.Replica.Views;
 
 namespace Cloud.Network.Gossiping;
 
 /// <summary>Which messages a node accepts from its peers, and for how long. Thread-safe.</summary>
 internal sealed class GossipRules(
-    RollupSettings rollup, ICommittees committees, NoteRules notes, GossipPool pool, TimeProvider time)
+    RollupSettings rollup, ICommittees committees, NoteRules notes, ILocal<IReplicaReader> replica, TimeProvider time)
 {
     private const ulong EvidenceSlots = 64;
 
@@ -23,55 +26,58 @@ internal sealed class GossipRules(
     /// <summary>Whether two signatures are all the proof. Each node finds other faults in its own chain.</summary>
     internal static bool Travels(Evidence evidence) => evidence is Evidence.Equivocation or Evidence.FalseEntry;
 
-    /// <summary>After this instant a message is neither accepted nor kept. Its slot must be near.</summary>
+    /// <summary>After this instant the pool forgets a message. Its slot must be near.</summary>
+    /// <remarks>Whoever has signed or stored one of the agreement offers it again while it is needed.</remarks>
     internal DateTimeOffset ExpiryOf(GossipKey key) => key.Topic switch
     {
+        _ when key.IsAgeless => time.GetUtcNow() + (Timetable.Timing.Slot * ConsensusTimetable.LateSlots),
         GossipTopic.Flashblock or GossipTopic.FlashblockVote => Timetable.ReceiveDeadline(key.Slot),
-        GossipTopic.ChunkVote or GossipTopic.ViewChange or GossipTopic.CertifiedBatch =>
-            Timetable.AttestationDeadline(key.Slot),
-        GossipTopic.Chunk or GossipTopic.BatchRequest or GossipTopic.BatchAnswer =>
-            Timetable.AttestationDeadline(key.Slot + 1),
+        GossipTopic.ChunkVote or GossipTopic.CertifiedBatch => Timetable.AttestationDeadline(key.Slot),
         GossipTopic.Evidence => Timetable.AttestationDeadline(key.Slot + EvidenceSlots),
-        _ => Timetable.LockWindow(key.Slot).End,
+        _ => Timetable.AttestationDeadline(key.Slot + 1),
     } + ConsensusTimetable.ClockTolerance;
 
-    internal bool IsCurrent(GossipKey key) =>
-        rollup.IsNear(key.Slot, time.GetUtcNow()) && time.GetUtcNow() <= ExpiryOf(key);
+    /// <summary>Whether a message is of use now. A member could sign one for each slot that there ever was.</summary>
+    internal bool IsCurrent(GossipKey key)
+    {
+        DateTimeOffset now = time.GetUtcNow();
+        if (!rollup.IsNear(key.Slot, now) || !key.IsAgeless)
+        {
+            return rollup.IsNear(key.Slot, now) && now <= ExpiryOf(key);
+        }
+
+        ReplicaView view = replica.Node.View;
+        ulong expired = replica.Node.Options.Chain.Late?.FirstOpen(Timetable.BuildingSlotAt(now) ?? 0) ?? 0;
+        return now <= Timetable.AttestationDeadline(key.Slot + 1)
+            || (key.Slot >= view.NeededFrom && key.Topic switch
+            {
+                GossipTopic.CheckpointVote => view.Views.All.Any(
+                    known => known.Proposal.Checkpoints.Any(header => header.Slot == key.Slot)),
+                GossipTopic.Skip => key.Slot >= expired,
+                _ => true,
+            });
+    }
 
     /// <summary>Whether a block belongs at its chunk's position. A proposer can sign any block into its slot.</summary>
     internal bool IsInPlace(ChunkHeader chunk) =>
         chunk.Block.Timestamp == Timetable.ChunkTimestamp(chunk.Slot, chunk.Index);
 
-    /// <summary>Whether a checkpoint has its certificate here. Nothing else proves a closing one.</summary>
-    internal bool IsCertified(CheckpointHeader header) =>
-        pool.At<CheckpointCertificate>(GossipKey.CertificateOf(header.Slot)) is [var certificate]
-        && certificate.CheckpointHash == header.Hash;
-
-    /// <summary>Whether a certified closing checkpoint ends with a chunk, which then needs no signature.</summary>
-    internal bool EndsClosing(ChunkHeader last) =>
-        pool.At<CheckpointProposal>(new(GossipTopic.Checkpoint, last.Slot)).Any(
-            known => known.IsClosing && known.Header.Chunks - 1 == last.Index && IsCertified(known.Header)
-                && known.Header.CommitsTo(
-                [
-                    .. pool.Find(GossipTopic.ChunkCertificate, last.Slot).Where(item => item.Key.Chunk < last.Index)
-                        .OrderBy(static item => item.Key.Chunk).Select(static item => item.Subject),
-                    last.Hash,
-                ]));
-
     /// <summary>Checks a message's signatures and form, however old it is.</summary>
     /// <returns>The message with its signer if it is valid. Neither that nor a fault if nobody is to blame.</returns>
     internal async ValueTask<(GossipItem? Valid, Validity.Rejected? Fault)> VerifyAsync(GossipItem item)
     {
-        if (await committees.OfNearSlot(rollup, time, item.Key.Slot) is not { } committee)
+        Committee? committee = await committees.OfNearSlot(rollup, time, item.Key.Slot);
+        if (committee is null && !(item.Message is Skip && rollup.IsNear(item.Key.Slot, time.GetUtcNow())))
         {
             return default;
         }
 
         Validity? validity = item.Message switch
         {
-            PeerNote note => await notes.VerifyAsync(note, committee),
-            Evidence evidence => Verify(evidence, committee),
-            _ => Verify(item.Message, committee),
+            Skip skip => await committees.ValidateAsync(skip, rollup, time.GetUtcNow()),
+            PeerNote note => await notes.VerifyAsync(note, committee!),
+            Evidence evidence => Verify(evidence, committee!),
+            _ => Verify(item.Message, committee!),
         };
         return validity switch
         {
@@ -79,7 +85,7 @@ internal sealed class GossipRules(
             {
                 GossipTopic.Evidence => OfOffence(item.By(signer)),
                 GossipTopic.FlashblockVote or GossipTopic.ChunkVote or GossipTopic.CheckpointVote
-                    or >= GossipTopic.Choice => item.By(signer),
+                    or GossipTopic.Ballot or >= GossipTopic.Skip => item.By(signer),
                 _ => item,
             }, null),
 
@@ -110,25 +116,18 @@ internal sealed class GossipRules(
         return message switch
         {
             Flashblock it => validator.Validate(it, known, InTime(it.Payload.Slot)),
-            // The certificate may be on its way, so nobody is to blame without it.
-            ChunkProposal { Bodies: null } it when it.Signature == default =>
-                EndsClosing(it.Header) ? new Validity.Accepted(default) : null,
-            CheckpointProposal { IsClosing: true, LastChunk: null } it =>
-                IsCertified(it.Header) ? validator.Revalidate(it, committee, time.GetUtcNow()) : null,
             ChunkProposal it => it.Bodies is { } bodies && bodies.Length != it.Header.Transactions.Length
                 ? Reject(RejectReason.Inconsistent)
                 : validator.Validate(it, known, InTime(it.Header.Slot)),
-            CheckpointProposal { LastChunk: null } it => validator.Validate(it, known, InTime(it.Header.Slot)),
+            Ballot it => VotingMessages.Validate(it, rollup.Domains, Timetable, committee, time.GetUtcNow()),
+            ViewCertificate it => Of(it.Check(rollup.Domains, committee)),
             FlashblockVote it => Verify(it, committee),
             ChunkAttestation { Attestation: AttestationKind.Executed } it when it.Index < chunks =>
                 validator.Validate(it, known, time.GetUtcNow()),
-            CheckpointAttestation { Attestation: AttestationKind.Locked } it =>
+            CheckpointAttestation { Attestation: not AttestationKind.Stored } it =>
                 validator.Validate(it, known, time.GetUtcNow()),
-
-            // No tally counts a late one, but it shows that a certificate may exist.
-            CheckpointAttestation it => validator.Validate(it, known, InTime(it.Slot)),
             ChunkCertificate { Attestation: AttestationKind.Executed } it => Of(it.Check(rollup.Domains, committee)),
-            CheckpointCertificate { Attestation: not AttestationKind.Locked } it =>
+            CheckpointCertificate { Attestation: AttestationKind.Executed } it =>
                 Of(it.Check(rollup.Domains, committee)),
 
             // A relay could cut off the blobs, and the rest would keep the whole lock out.

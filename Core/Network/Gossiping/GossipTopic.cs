@@ -1,11 +1,11 @@
 namespace Cloud.Network.Gossiping;
 
-/// <summary>The first byte of a gossiped message. From <see cref="Choice"/> on it is also a note's topic.</summary>
+/// <summary>The first byte of a gossiped message. From <see cref="BatchRequest"/> on it is also a note's topic.</summary>
 internal enum GossipTopic : byte
 {
     Flashblock = 1,
     Chunk = 2,
-    Checkpoint = 3,
+
     FlashblockVote = 4,
     ChunkVote = 5,
 
@@ -17,12 +17,14 @@ internal enum GossipTopic : byte
     Evidence = 10,
     CertifiedBatch = 11,
 
-    /// <summary>The certificate that goes into the blobs of a lock.</summary>
-    Choice = 16,
+    /// <summary>A member's vote or commit.</summary>
+    Ballot = 12,
 
-    /// <summary>The signer has seen no certificate for the slot in time. It binds nobody.</summary>
-    Timeout = 17,
-    ViewChange = 18,
+    ViewCertificate = 13,
+
+    /// <summary>A member's skip or stand-in.</summary>
+    Skip = 14,
+
     BatchRequest = 19,
     BatchAnswer = 20,
 }

@@ -10,28 +10,6 @@ namespace Cloud.Network.Gossiping;
 /// <summary>The encodings of what notes carry. Each reader gives null for bytes that are none.</summary>
 internal static class NoteBodies
 {
-    internal static Bytes Write(EntryAnswer entry)
-    {
-        using RlpWriter writer = RlpWriter.Rent();
-        writer.Write(entry.UnlockedFrom);
-        writer.Write(entry.VotedBefore ?? entry.UnlockedFrom);
-        writer.Write(entry.Signature.AsSpan());
-        return writer.ToArray();
-    }
-
-    /// <summary>An entry without a slashable signature counts as unsigned: the note's signature vouches.</summary>
-    internal static EntryAnswer? ReadEntry(Bytes body)
-    {
-        RlpReader fields = new(body.Span);
-        return fields.TryReadUInt64(out ulong unlockedFrom) && fields.TryReadUInt64(out ulong votedBefore)
-            && fields.TryReadBytes(Signature.EncodedLength, out Bytes signature) && fields.TryEnd()
-                ? new EntryAnswer(unlockedFrom, signature.ToArray(), "", signature.IsEmpty)
-                {
-                    VotedBefore = votedBefore,
-                }
-                : null;
-    }
-
     internal static Bytes Write(LockedBatch batch) => (byte[])
     [
         .. batch.Checkpoints[0].Header.Hash.ToArray(),

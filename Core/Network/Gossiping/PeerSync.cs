@@ -12,7 +12,6 @@ namespace Cloud.Network.Gossiping;
 internal sealed class PeerSync(
     PeerRouter router,
     GossipPool pool,
-    PeerContact contact,
     PeerOptions options,
     ILocal<IReplicaReader> replica,
     TimeProvider time)
@@ -77,7 +76,6 @@ internal sealed class PeerSync(
         if (peer.IsTrusted && hasLinks != 0)
         {
             peer.Status = new PeerStatus(head, hasCaughtUp != 0, lockedBefore);
-            contact.OnStatus(peer.Member, () => IsLevel(isStarting: false) && replica.Node.View.MissingLocked is null);
             if (!_hasCaughtUp && IsLevel(isStarting: time.GetUtcNow() - peer.Since < options.SyncInterval * StartUp))
             {
                 _hasCaughtUp = true;

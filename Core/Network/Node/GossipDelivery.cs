@@ -1,15 +1,16 @@
+using System.Collections.Immutable;
 using Cloud.Consensus.Feed;
 using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
 using Cloud.Duties;
 using Cloud.Network.Gossiping;
-using Cloud.Network.Voting;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
 using Cloud.Protocol.Validation;
+using Cloud.Protocol.Voting;
 using Cloud.Replica.Node;
 
 namespace Cloud.Network.Node;
@@ -19,7 +20,6 @@ namespace Cloud.Network.Node;
 internal sealed class GossipDelivery(
     FeedReceiver receiver,
     IHandover handover,
-    GossipPool pool,
     PeerBatchVotes batchVotes,
     RollupSettings rollup,
     ILocal<IImportingReplica> replica,
@@ -29,19 +29,18 @@ internal sealed class GossipDelivery(
     DutyScope scope)
 {
     /// <summary>Delivers new, verified messages.</summary>
-    /// <param name="items">The messages of one frame.</param>
-    /// <param name="isTallied">Whether another silo of the cluster has given them to the tallies.</param>
+    /// <param name="items">The messages.</param>
+    /// <param name="isTallied">Whether the silo with the link has given them to the tallies.</param>
     internal void Deliver(List<GossipItem> items, bool isTallied)
     {
         items.ForEach(ToProcess);
-        if (isTallied)
-        {
-            return;
-        }
 
-        // The votes of one position go to its tally in one call.
-        foreach (IGrouping<(GossipKey Key, Hash256?), GossipItem> position in items.GroupBy(static item =>
-            (item.Key with { Signer = default }, item.Message is ChunkAttestation ? (Hash256?)null : item.Subject)))
+        // The signatures of one position go to its tally in one call. A silo may not have entered the slot of an old
+        // certificate, so it hears from that tally only in the answer to its own call.
+        foreach (IGrouping<(GossipKey Key, Hash256?), GossipItem> position in items
+            .Where(item => !isTallied || item.Message is ViewCertificate)
+            .GroupBy(static item => (
+                item.Key with { Signer = default }, item.Message is FlashblockVote or ChunkProposal ? item.Subject : (Hash256?)null)))
         {
             scope.Runner.Start(DutyKind.Import, position.Key.Key.Slot, () => ToTallies([.. position]));
         }
@@ -63,17 +62,11 @@ internal sealed class GossipDelivery(
             case ChunkProposal chunk when IsTimely(slot):
                 scope.Runner.Start(DutyKind.Import, slot, () => receiver.TakeChunks([chunk.Encode()]));
                 break;
-            case CheckpointProposal checkpoint when IsTimely(slot):
-                scope.Runner.Start(DutyKind.Import, slot, () => receiver.TakeCheckpoints([checkpoint.Encode()]));
-                break;
             case ChunkCertificate certificate:
                 receiver.Certified(certificate);
                 break;
-            case CheckpointCertificate certificate:
-                receiver.Certified(certificate);
-                break;
-            case LockCertificate held:
-                receiver.Locked(held);
+            case Skip or CheckpointCertificate or LockCertificate:
+                receiver.Take([item.Message]);
                 break;
             case CertifiedBatch { Certificate: var certificate, Batch: var batch }:
                 scope.Runner.Start(
@@ -95,17 +88,13 @@ internal sealed class GossipDelivery(
         {
             case ChunkProposal proposal when IsTimely(slot):
                 return chunkTallies.Propose(slot, chunk, handover.ForTally(proposal));
-            case CheckpointProposal proposal when IsTimely(slot):
-                return slotTallies.Propose(slot, proposal);
-            case CheckpointProposal or CheckpointCertificate:
-                return KeepCertified(slot);
             case FlashblockVote { BlockHash: var block }:
                 return chunkTallies.Attest(
                     slot, chunk, index, block, [.. messages.Cast<FlashblockVote>().Select(static vote => vote.Signed)]);
             case ChunkAttestation:
                 return chunkTallies.Attest(slot, chunk, [.. messages.Cast<ChunkAttestation>()]);
-            case CheckpointAttestation:
-                return slotTallies.Attest(slot, [.. messages.Cast<CheckpointAttestation>()]);
+            case Ballot or ViewCertificate or CheckpointAttestation or CheckpointCertificate or LockCertificate:
+                return CountAsync(slot, [.. messages]);
             case Evidence:
                 messages.Cast<Evidence>().ToList().ForEach(slasher.Report);
                 return Task.CompletedTask;
@@ -114,11 +103,6 @@ internal sealed class GossipDelivery(
         }
     }
 
-    /// <summary>A quorum has signed the checkpoint, so it came in time, also if it is late here.</summary>
-    private Task KeepCertified(ulong slot) =>
-        pool.At<CheckpointCertificate>(GossipKey.CertificateOf(slot)) is not [var certificate] ? Task.CompletedTask
-        : pool.At<CheckpointProposal>(new(GossipTopic.Checkpoint, slot))
-            .FirstOrDefault(known => known.Header.Hash == certificate.CheckpointHash) is { } proposal
-            ? slotTallies.Remind(slot, proposal, certificate)
-        : slotTallies.Keep(slot, certificate);
+    private async Task CountAsync(ulong slot, ImmutableArray<object> messages) =>
+        receiver.Take([.. await slotTallies.Count(slot, messages)]);
 }

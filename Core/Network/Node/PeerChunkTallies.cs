@@ -39,6 +39,8 @@ internal sealed class PeerChunkTallies(
     public Task<Delivery> Propose(ulong slot, uint chunk, ChunkProposal proposal) =>
         inner.Propose(slot, chunk, proposal);
 
+    public Task Keep(ChunkProposal chunk) => inner.Keep(chunk);
+
     public Task<TallyAnswer> Attest(ulong slot, uint chunk, ImmutableArray<ChunkAttestation> attestations) =>
         router.IsActive ? AttestAsync(slot, chunk, attestations) : inner.Attest(slot, chunk, attestations);
 

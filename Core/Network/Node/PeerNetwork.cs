@@ -12,7 +12,6 @@ using Cloud.Network.Gossiping;
 using Cloud.Network.Links;
 using Cloud.Network.Ports;
 using Cloud.Network.Pulls;
-using Cloud.Network.Voting;
 using Cloud.Protocol.Locks;
 using Cloud.Replica.Chains;
 using Cloud.Replica.Views;
@@ -36,10 +35,6 @@ internal sealed class PeerNetwork : IFrameHandler
     private readonly PullServer _server;
     private readonly PeerPulls _pulls;
     private readonly PeerSync _sync;
-    private readonly PeerContact _contact;
-    private readonly SlotCloser _closer;
-    private readonly bool _closesSlots;
-    private readonly SlotTimeouts _timeouts;
     private readonly TransactionRelay _relay;
     private readonly LockedDataKeeper _keeper;
     private readonly PeerAlarms _alarms;
@@ -56,7 +51,6 @@ internal sealed class PeerNetwork : IFrameHandler
         LocalReplica replica,
         IValidatorKeys keys,
         ICommittees committees,
-        IL1 l1,
         SiloTurns turns,
         AlarmRegistry alarms,
         Meter? meter,
@@ -64,51 +58,37 @@ internal sealed class PeerNetwork : IFrameHandler
     {
         (_options, _replica, _turns, _scope) = (options, replica, turns, scope);
         TimeProvider time = scope.Time;
-        Requests requests = new(pipeline.CallTimeout, scope);
         PeerMetrics metrics = new(meter);
         Handshake handshake = new(rollup, options, keys, committees, scope);
         Router = new PeerRouter(handshake, options, metrics, scope);
-        Pool = new GossipPool(time);
+        Pool = new GossipPool(() => replica.Node.View.NeededFrom, time);
         metrics.Observe(Router, () => Pool.Count);
 
-        NoteRules noteRules = new(rollup, committees, time);
-        GossipRules rules = new(rollup, committees, noteRules, Pool, time);
+        NoteRules noteRules = new(rollup, committees);
+        GossipRules rules = new(rollup, committees, noteRules, replica, time);
         Gossip = new Gossip(Router, Pool, rules, metrics, scope);
         NoteSigner notes = new(Gossip, Pool, keys, rollup, scope);
-        _contact = new PeerContact(options, rollup, keys, committees, time);
-        _sync = new PeerSync(Router, Pool, _contact, options, replica, time);
+        _sync = new PeerSync(Router, Pool, options, replica, time);
 
-        // Only a lock that names its blobs takes a checkpoint to L1 without any signature of its proposer.
-        _closesSlots = rollup is { LocksNameBlobs: true, Batches: null };
-        _closer = new SlotCloser(Router, Pool, _contact, rollup, replica, own.SlotTallies, requests, time);
         _client = new PullClient(Router, pipeline, scope);
-        _server = new PullServer(Router, Pool, rules, replica, own.Blobs, scope);
+        _server = new PullServer(Router, Pool, replica, own.Blobs, scope);
         PeerPulls pulls = _pulls = new(_client, rules, own.Blobs, scope.Stopped);
 
-        _timeouts = new SlotTimeouts(
-            Pool, notes, Gossip, _closer, keys, rollup, replica, committees, own.SlotTallies, requests, time);
-        CertificateChoice choice = new(Router, Pool, noteRules, notes, rollup, committees, scope);
         BatchVotes = new PeerBatchVotes(
             own.BatchSigners, Router, Pool, notes, keys, rollup, replica, committees, scope);
-        Validators = new PeerValidators(
-            own.Validators, Router, Pool, notes, keys, rollup, pipeline, committees, requests, scope.Stopped);
         ChunkTallies = new PeerChunkTallies(own.ChunkTallies, Router, Gossip, Pool, pulls, rollup, committees, time);
-        LateVotes lateVotes = new(Pool, _contact, rollup.Timetable.Consensus, time);
-        SlotTallies = new PeerSlotTallies(
-            own.SlotTallies, Router, Gossip, Pool, rules, pulls, _timeouts, lateVotes, choice, keys, options,
-            committees);
+        SlotTallies = new PeerSlotTallies(own.SlotTallies, Router, Gossip, Pool, pulls, rollup, options, time);
         Archive = new PeerArchive(own.Archive, Router, pulls);
 
         _relay = new TransactionRelay(Router, replica, scope);
         PipelineOptions resending = pipeline.ResendTransactionsAfter > ShortestResend
             ? pipeline
             : pipeline with { ResendTransactionsAfter = ShortestResend };
-        Transactions = new TransactionGossip(_relay, resending, replica, Validators, scope);
-        LockPacker packer = new(l1, replica, ChunkTallies, pipeline, scope);
-        _keeper = new LockedDataKeeper(packer, choice, pulls, replica, own.Blobs);
+        Transactions = new TransactionGossip(_relay, resending, replica, own.Validators, scope);
+        _keeper = new LockedDataKeeper(pulls, replica);
         _alarms = new PeerAlarms(Router, Gossip, keys, rollup, options, committees, alarms, time);
         _newDelivery = (receiver, handover) => new GossipDelivery(
-            receiver, handover, Pool, BatchVotes, rollup, replica, own.ChunkTallies, own.SlotTallies, own.Slasher,
+            receiver, handover, BatchVotes, rollup, replica, own.ChunkTallies, own.SlotTallies, own.Slasher,
             scope);
     }
 
@@ -121,8 +101,6 @@ internal sealed class PeerNetwork : IFrameHandler
     internal TransactionGossip Transactions { get; }
 
     internal PeerBatchVotes BatchVotes { get; }
-
-    internal PeerValidators Validators { get; }
 
     internal PeerChunkTallies ChunkTallies { get; }
 
@@ -138,8 +116,6 @@ internal sealed class PeerNetwork : IFrameHandler
             ? heads[(heads.Length - 1) / 2]
             : null;
 
-    internal bool AwaitsPeers => _contact.IsBehind || _closer.IsDue;
-
     public void OnActive()
     {
         if (Interlocked.Exchange(ref _isRunning, 1) == 0)
@@ -147,13 +123,9 @@ internal sealed class PeerNetwork : IFrameHandler
             _turns.InTurn(DutyKind.Startup, null, () =>
             {
                 _loops!.Start(DutyKind.Heartbeat, stopped => RepeatAsync(SyncAsync, stopped));
-                _loops.Start(DutyKind.Notify, stopped => RepeatAsync(SignNotesAsync, stopped));
+                _loops.Start(DutyKind.Notify, stopped => RepeatAsync(_alarms.UpdateAsync, stopped));
                 _loops.Start(DutyKind.Import, stopped => RepeatAsync(KeepLockedDataAsync, stopped));
                 _loops.Start(DutyKind.Rebroadcast, Transactions.RunAsync);
-                if (_closesSlots)
-                {
-                    _loops.Start(DutyKind.Propose, _closer.RunAsync);
-                }
             });
         }
     }
@@ -236,19 +208,9 @@ internal sealed class PeerNetwork : IFrameHandler
             }
         }
 
-        foreach (LockCertificate held in view.Locks)
+        foreach (object certificate in view.Locks.Concat<object>(view.Views.All))
         {
-            Gossip.Publish(held, isUrgent: false);
-        }
-    }
-
-    private async Task SignNotesAsync()
-    {
-        await _alarms.UpdateAsync();
-        if (Router.IsActive)
-        {
-            await _timeouts.AnnounceAsync();
-            await Validators.JoinViewChangesAsync();
+            Gossip.Publish(certificate, isUrgent: false);
         }
     }
 
@@ -257,7 +219,7 @@ internal sealed class PeerNetwork : IFrameHandler
         if (Router.IsActive)
         {
             await PullNewestLocksAsync();
-            await _keeper.KeepAsync(_scope.Stopped);
+            await _keeper.KeepAsync();
         }
     }
 

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cloud.Consensus.Feed;
 using Cloud.Consensus.Ports;
 using Cloud.Duties;
@@ -6,6 +7,7 @@ using Cloud.Protocol.Batches;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Voting;
 using Cloud.Replica.Events;
 using Cloud.Replica.Node;
 
@@ -17,6 +19,7 @@ namespace Cloud.Network.Node;
 /// <param name="receiver">The duties' receiver, which is constructed after the transport.</param>
 /// <param name="network">The protocol between installations.</param>
 /// <param name="replica">This process's replica.</param>
+/// <param name="duties">Runs what is sent beside the caller.</param>
 /// <param name="time">The clock.</param>
 internal sealed class PeerTransport(
     TransportPorts own,
@@ -24,6 +27,7 @@ internal sealed class PeerTransport(
     Func<FeedReceiver> receiver,
     PeerNetwork network,
     ILocal<IReplicaReader> replica,
+    DutyRunner duties,
     TimeProvider time) : IGossip, ISyncStatus
 {
     // Under load this bounds the frames of transactions: a peer closes a link that sends too many.
@@ -32,8 +36,6 @@ internal sealed class PeerTransport(
     private bool _hasOffered;
 
     public bool HasCaughtUp => own.Sync.HasCaughtUp && network.HasCaughtUp;
-
-    public bool AwaitsPeers => network.AwaitsPeers;
 
     /// <summary>With peers it is now: clients ask them too, and this node does not hear of it.</summary>
     public DateTimeOffset AwaitedAt => network.Router.HasPeers ? time.GetUtcNow() : own.Sync.AwaitedAt;
@@ -61,13 +63,12 @@ internal sealed class PeerTransport(
         Publish(proposal);
     }
 
-    public void Announce(CheckpointProposal proposal)
+    public void Announce(ImmutableArray<Skip> skips)
     {
-        own.Gossip.Announce(proposal);
+        own.Gossip.Announce(skips);
         if (IsActive)
         {
-            Publish(proposal.LastChunk);
-            network.Gossip.Publish(proposal.WithoutLastChunk());
+            duties.Start(DutyKind.Broadcast, null, () => network.Gossip.PublishAsync(skips));
         }
     }
 

@@ -120,17 +120,24 @@ internal sealed class PeerPulls(PullClient client, GossipRules rules, IBlobShelf
         }
     }
 
-    /// <summary>Puts a blob from a peer into the blob store.</summary>
-    /// <returns>Whether one had it.</returns>
-    internal async Task<bool> PullBlobAsync(Hash256 versionedHash)
+    /// <summary>Puts the blobs that the blob store lacks into it; false if no peer has one of them.</summary>
+    internal async Task<bool> PullBlobsAsync(LockedBlobs named)
     {
-        bool isKept = false;
-        await client.AskAsync(new(RequestKind.Blob) { Hashes = [versionedHash] }, async items =>
+        foreach (Hash256 hash in named.VersionedHashes)
         {
-            isKept = items is [var blob] && await blobs.AddAsync(versionedHash, blob, stopped);
-            return isKept ? AnswerUse.Enough : items.IsEmpty ? AnswerUse.Partial : AnswerUse.Invalid;
-        });
-        return isKept;
+            bool isKept = await blobs.FindAsync(hash, stopped) is not null;
+            _ = isKept || await client.AskAsync(new(RequestKind.Blob) { Hashes = [hash] }, async items =>
+            {
+                isKept = items is [var blob] && await blobs.AddAsync(hash, blob, stopped);
+                return isKept ? AnswerUse.Enough : items.IsEmpty ? AnswerUse.Partial : AnswerUse.Invalid;
+            });
+            if (!isKept)
+            {
+                return false;
+            }
+        }
+
+        return true;
     }
 
     private static IEnumerable<T> Of<T>(List<GossipItem> items) =>
@@ -155,7 +162,11 @@ internal sealed class PeerPulls(PullClient client, GossipRules rules, IBlobShelf
             List<GossipItem> items = [];
             foreach (byte[] wire in wires.Take(maxItems))
             {
-                if (GossipItem.Decode(wire) is not { } item || await rules.VerifyAsync(item) is not (var valid, null))
+                // An adopted chunk may have no signature. Whoever uses one compares it with a checkpoint's header.
+                if (GossipItem.Decode(wire) is not { } item
+                    || (request.Kind == RequestKind.Chunk && item.Message is ChunkProposal { Bodies: null } chunk
+                        && chunk.Signature == default ? (item, null) : await rules.VerifyAsync(item))
+                    is not (var valid, null))
                 {
                     return AnswerUse.Invalid;
                 }

@@ -17,7 +17,6 @@ namespace Cloud.Network.Pulls;
 internal sealed class PullServer(
     PeerRouter router,
     GossipPool pool,
-    GossipRules rules,
     ILocal<IReplicaReader> replica,
     IBlobShelf blobs,
     DutyScope scope)
@@ -51,11 +50,8 @@ internal sealed class PullServer(
     private static IEnumerable<byte[]> Encode(IEnumerable<object?> messages) =>
         messages.OfType<object>().Select(static message => GossipItem.Of(message).Encode());
 
-    /// <summary>A chunk that was read from blobs lacks its signature, and proves nothing to a peer.</summary>
-    /// <remarks>The last chunk of a closing checkpoint has none either, but its certificate stands in.</remarks>
-    private IEnumerable<ChunkProposal> Signed(IEnumerable<ChunkProposal?> chunks) =>
-        chunks.OfType<ChunkProposal>().Where(chunk => chunk.Signature != default || rules.EndsClosing(chunk.Header))
-            .DistinctBy(static chunk => chunk.Header.Hash).Select(static chunk => chunk.WithoutBodies());
+    private static IEnumerable<ChunkProposal> Outlines(IEnumerable<ChunkProposal?> chunks) => chunks
+        .OfType<ChunkProposal>().DistinctBy(static chunk => chunk.Header.Hash).Select(static chunk => chunk.WithoutBodies());
 
     private async Task<IEnumerable<byte[]>> FindAsync(PeerRequest request)
     {
@@ -66,10 +62,11 @@ internal sealed class PullServer(
             { Kind: RequestKind.Chunk } => Encode(
             [
                 FindCertificate(view, slot, chunk),
-                .. Signed(
+                .. Outlines(
                     [FindChunk(view, slot, chunk), .. pool.At<ChunkProposal>(new(GossipTopic.Chunk, slot, chunk))]),
             ]),
-            { Kind: RequestKind.Block, Hashes: [var block] } => Encode(Signed([FindBlock(view, block)])),
+            { Kind: RequestKind.Block, Hashes: [var block] } =>
+                Encode(Outlines([FindBlock(view, block)]).Where(static found => found.Signature != default)),
             { Kind: RequestKind.Flashblocks } => Encode(replica.Node.FindFlashblocks(slot, chunk).Skip((int)from)),
             { Kind: RequestKind.Bodies } => FindBodies(view, request).Select(static body => body.ToArray()),
             { Kind: RequestKind.Lock } => Encode([await replica.Node.FindLockAsync(slot)]),
@@ -91,6 +88,14 @@ internal sealed class PullServer(
     /// <summary>With its transactions: from the chain in memory or on disk, or from an abandoned checkpoint.</summary>
     private ChunkProposal? FindChunk(ReplicaView view, ulong slot, uint index)
     {
+        // A checkpoint's last block can have another flag in it than here.
+        if (view.Views.All.SelectMany(static known => known.Proposal.Checkpoints)
+                .LastOrDefault(one => (one.Slot, one.Chunks) == (slot, index + 1)) is { } ending
+            && view.FindChunks(ending) is [.., var last])
+        {
+            return last;
+        }
+
         if (view.Recent.FirstOrDefault(block => block.Slot == slot && block.Proposal?.Header.Index == index)
             is { Proposal: { } recent })
         {
@@ -104,8 +109,8 @@ internal sealed class PullServer(
             return new(chunk.Context, chunk.Header, chunk.Signature, [.. transactions.Select(static one => one.Raw)]);
         }
 
-        return pool.At<LockCertificate>(new(GossipTopic.Lock, slot)).Select(static held => held.Checkpoint)
-            .Concat(pool.At<CheckpointProposal>(new(GossipTopic.Checkpoint, slot)).Select(static one => one.Header))
+        return view.Views.All.SelectMany(static known => known.Proposal.Checkpoints).Where(one => one.Slot == slot)
+            .Concat(pool.At<LockCertificate>(new(GossipTopic.Lock, slot)).Select(static held => held.Checkpoint))
             .Select(header => view.FindChunks(header)?.ElementAtOrDefault((int)index))
             .FirstOrDefault(static found => found is not null);
     }

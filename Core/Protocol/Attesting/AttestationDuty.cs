@@ -21,8 +21,6 @@ public sealed class AttestationDuty(Address member, ConsensusTimetable timetable
     private ulong _prefixSlot;
     private ulong? _newest;
     private uint _highest;
-    private ulong? _lastCheckpoint;
-    private uint _checkpointChunks;
 
     /// <summary>Hash of the block of the highest chunk that was signed, as long as it is neither on L1 nor given up.</summary>
     public Hash256? Own { get; private set; }
@@ -40,7 +38,7 @@ public sealed class AttestationDuty(Address member, ConsensusTimetable timetable
         ArgumentNullException.ThrowIfNull(chunk);
         NoneReason? reason = Common(chunk.Slot, verdict == ChunkVerdict.Valid, committee, now)
             ?? (mode == AttestationMode.CheckpointOnly ? NoneReason.CheckpointOnly
-                : chunk.Slot < _newest || IsLeftOut(chunk.Slot, chunk.Index) ? NoneReason.OlderSlot
+                : chunk.Slot < _newest ? NoneReason.OlderSlot
                 : chunk.Slot == _newest && _signed.Contains(chunk.Index) ? NoneReason.AlreadySigned
                 : (Own is not null && !agreesWithOwn) || Contradicts(chunk) ? NoneReason.ContradictsOwn
                 : null);
@@ -78,7 +76,7 @@ public sealed class AttestationDuty(Address member, ConsensusTimetable timetable
         FlashblockPrefix? known = prefix.Slot == _prefixSlot ? _prefixes.GetValueOrDefault(prefix.Chunk) : null;
         NoneReason? reason = Common(prefix.Slot, isValid: true, committee, now)
             ?? (mode == AttestationMode.CheckpointOnly ? NoneReason.CheckpointOnly
-                : prefix.Slot < _newest || prefix.Slot < _prefixSlot || IsLeftOut(prefix.Slot, prefix.Chunk) ? NoneReason.OlderSlot
+                : prefix.Slot < _newest || prefix.Slot < _prefixSlot ? NoneReason.OlderSlot
                 : (prefix.Slot == _newest && _signed.Contains(prefix.Chunk)) || known?.Index >= prefix.Index ? NoneReason.AlreadySigned
                 : (Own is not null && !agreesWithOwn) || (known is not null && (known.Producer, known.ParentHash) != (prefix.Producer, prefix.ParentHash)) ? NoneReason.ContradictsOwn
                 : null);
@@ -97,38 +95,6 @@ public sealed class AttestationDuty(Address member, ConsensusTimetable timetable
         return new DutyDecision.Attest(new Statement(Duty.FlashblockAttestation(prefix.Slot, prefix.Producer, prefix.Chunk, prefix.Index), prefix.BlockHash));
     }
 
-    /// <summary>Decides about a checkpoint.</summary>
-    /// <param name="checkpoint">The checkpoint.</param>
-    /// <param name="isValid">Whether all its chunks were executed here and <see cref="Checkpoints.CheckpointAssembly.Check"/> found no fault.</param>
-    /// <param name="agreesWithOwn">Whether its last block stands on <see cref="Own"/>, is it, or is below it; not looked at where that is null.</param>
-    /// <param name="committee">The committee of its epoch.</param>
-    /// <param name="now">The present.</param>
-    /// <returns>What to do. It counts as signed from now on.</returns>
-    public DutyDecision Decide(CheckpointHeader checkpoint, bool isValid, bool agreesWithOwn, Committee committee, DateTimeOffset now)
-    {
-        ArgumentNullException.ThrowIfNull(checkpoint);
-        NoneReason? reason = Common(checkpoint.Slot, isValid, committee, now)
-            ?? (_lastCheckpoint is { } last && checkpoint.Slot <= last ? (checkpoint.Slot == last ? NoneReason.AlreadySigned : NoneReason.OlderSlot)
-                : Own is not null && !agreesWithOwn ? NoneReason.ContradictsOwn
-                : null);
-        if (reason is { } given)
-        {
-            return new DutyDecision.None(given);
-        }
-
-        (_lastCheckpoint, _checkpointChunks) = (checkpoint.Slot, checkpoint.Chunks);
-        return new DutyDecision.Attest(new Statement(Duty.CheckpointAttestation(checkpoint.Slot, kind), checkpoint.Hash));
-    }
-
-    /// <summary>Whether it has decided to sign every chunk of a checkpoint in its newest slot.</summary>
-    /// <param name="checkpoint">The checkpoint.</param>
-    /// <returns>False also for chunks from before its start.</returns>
-    public bool HasSignedChunksOf(CheckpointHeader checkpoint)
-    {
-        ArgumentNullException.ThrowIfNull(checkpoint);
-        return checkpoint.Slot == _newest && _signed.Count(index => index < checkpoint.Chunks) == checkpoint.Chunks;
-    }
-
     /// <summary>A block is on L1, or was given up by the rules of the chain: it binds no longer.</summary>
     /// <param name="blockHash">Hash of the block.</param>
     public void Release(in Hash256 blockHash)
@@ -138,9 +104,6 @@ public sealed class AttestationDuty(Address member, ConsensusTimetable timetable
             Own = null;
         }
     }
-
-    /// <summary>Whether the slot's checkpoint was signed without a chunk: a certificate of it would promise what cannot come.</summary>
-    private bool IsLeftOut(ulong slot, uint chunk) => slot < _lastCheckpoint || (slot == _lastCheckpoint && chunk >= _checkpointChunks);
 
     /// <summary>Whether a chunk does not begin with what was signed of it while it was built.</summary>
     private bool Contradicts(ChunkHeader chunk) =>

@@ -7,41 +7,6 @@ namespace Cloud.Protocol.Checkpoints;
 /// <summary>Makes a slot's checkpoint from its chunks, and checks one. Both use the same function, so they cannot differ.</summary>
 public static class CheckpointAssembly
 {
-    /// <summary>Makes the checkpoint of the longest prefix of chunks that may be submitted: certified ones, and after them those for which a certificate can still be expected.</summary>
-    /// <remarks>The first chunk whose time for a certificate is over ends the checkpoint, for a checkpoint with it would lose also what is before it.</remarks>
-    /// <param name="timetable">The rollup's timetable.</param>
-    /// <param name="parent">Hash of the checkpoint below; zero for the first one.</param>
-    /// <param name="chunks">The slot's chunks from index 0.</param>
-    /// <param name="outHash">Root of the messages to L1, for a number of chunks; null for none ever.</param>
-    /// <param name="isCertificateNeeded">Whether chunks without a certificate are left out even where one can be expected.</param>
-    /// <returns>The checkpoint, or why there is none.</returns>
-    public static AssemblyResult Assemble(
-        ConsensusTimetable timetable, in Hash256 parent, ReadOnlySpan<CandidateChunk> chunks, Func<int, Hash256>? outHash = null, bool isCertificateNeeded = false)
-    {
-        if (chunks.IsEmpty)
-        {
-            return new AssemblyResult.NoChunks();
-        }
-
-        int count = 0;
-        for (; count < chunks.Length; count++)
-        {
-            if (chunks[count].Standing == ChunkStanding.Unlikely || (isCertificateNeeded && chunks[count].Standing != ChunkStanding.Certified))
-            {
-                break;
-            }
-
-            if (!Fits(chunks, count))
-            {
-                return new AssemblyResult.NoChain(count);
-            }
-        }
-
-        return count == 0
-            ? new AssemblyResult.NothingCertified(chunks[0].Standing)
-            : new AssemblyResult.Assembled(HeaderOf(timetable, parent, chunks[..count], outHash?.Invoke(count) ?? Hash256.Zero), chunks.Length - count);
-    }
-
     /// <summary>The header of a checkpoint with certain chunks.</summary>
     /// <param name="timetable">The rollup's timetable.</param>
     /// <param name="parent">Hash of the checkpoint below; zero for the first one.</param>
@@ -95,9 +60,8 @@ public static class CheckpointAssembly
             return CheckpointFault.TooManyChunks;
         }
 
-        // A chunk with a certificate must be in it: the committee's promise is not the proposer's to take back. One without may be left out.
         int count = (int)header.Chunks;
-        if (chunks.Length < count || (chunks.Length > count && chunks[count].Standing == ChunkStanding.Certified) || chunks[count - 1].BlockHash != header.BlockHash)
+        if (chunks.Length < count || chunks[count - 1].BlockHash != header.BlockHash)
         {
             return CheckpointFault.LastChunkMismatch;
         }
@@ -122,13 +86,6 @@ public static class CheckpointAssembly
             : header.FeeRecipient != expected.FeeRecipient ? CheckpointFault.FeeRecipientMismatch
             : header.GasUsed != expected.GasUsed ? CheckpointFault.GasMismatch
             : CheckpointFault.ChunksMismatch;
-    }
-
-    private static bool Fits(ReadOnlySpan<CandidateChunk> chunks, int index)
-    {
-        ChunkHeader chunk = chunks[index].Header;
-        return chunk.Index == (uint)index && chunk.Slot == chunks[0].Header.Slot && chunk.InHash == chunks[0].Header.InHash
-            && (index == 0 || (chunk.Block.ParentHash == chunks[index - 1].BlockHash && !chunks[index - 1].Header.IsLast));
     }
 
     private static ulong Add(ulong left, ulong right) => left > ulong.MaxValue - right ? ulong.MaxValue : left + right;

@@ -4,9 +4,9 @@ using Cloud.Protocol.Primitives;
 
 namespace Cloud.Protocol.Locks;
 
-/// <summary>What a chunk or a checkpoint stands on, for who may be locked on something else.</summary>
+/// <summary>What a chunk or checkpoint stood on in the lock protocol of earlier releases. No rule reads it.</summary>
 /// <param name="Slot">Its slot.</param>
-/// <param name="Below">The checkpoints below it, the nearest one first. The last one is on L1, or genesis; none where they are not known.</param>
+/// <param name="Below">The checkpoints below it, the nearest one first.</param>
 public sealed record LockGround(ulong Slot, ImmutableArray<LockStep> Below)
 {
     /// <summary>What committees have said about slots in between, see <see cref="LockProposal"/>.</summary>
@@ -30,7 +30,7 @@ public sealed record LockGround(ulong Slot, ImmutableArray<LockStep> Below)
     /// <summary>Hash of the nearest checkpoint below; null where it is not known, or L1 has the slot itself.</summary>
     public Hash256? Parent => Below is [{ Point: var point }, ..] && point.Rank.Slot < Slot ? point.Hash : null;
 
-    /// <summary>See <see cref="LockProposal.OpenFrom"/>.</summary>
+    /// <summary>See the first epoch that may have a lock.</summary>
     public ulong OpenFrom { get; init; }
 
     /// <summary>The first slot whose checkpoint L1 still takes without a lock.</summary>

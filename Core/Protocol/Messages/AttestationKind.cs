@@ -18,4 +18,10 @@ public enum AttestationKind : byte
 
     /// <summary>The proposer offers a list of certified batches in a round. It counts in no quorum.</summary>
     Listed = 5,
+
+    /// <summary>The member accepts the proposal of a view, and no other one.</summary>
+    Vote = 6,
+
+    /// <summary>The member has a quorum's votes for the proposal of a view, and will never skip that view.</summary>
+    Commit = 7,
 }

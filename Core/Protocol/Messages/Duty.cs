@@ -89,6 +89,10 @@ public readonly record struct Duty : IComparable<Duty>
     /// <returns>The duty.</returns>
     public static Duty LockedData(ulong slot) => new(MessageKind.LockedData, slot);
 
+    /// <summary>Skipping views up to the end of a slot. Two such signatures are no fault either.</summary>
+    internal static Duty Skip(ulong slot, bool isStandIn) =>
+        new(isStandIn ? MessageKind.StandIn : MessageKind.Skip, slot);
+
     /// <summary>Orders by kind, then by position.</summary>
     /// <param name="other">The other duty.</param>
     /// <returns>Negative, zero or positive.</returns>
@@ -109,6 +113,7 @@ public readonly record struct Duty : IComparable<Duty>
         MessageKind.FlashblockAttestation => $"FlashblockAttestation of slot {Slot}, producer {Producer}, chunk {Chunk}, index {Index}",
         MessageKind.SlotEntry => $"SlotEntry of slot {Slot}",
         MessageKind.LockedData => $"LockedData of slot {Slot}",
+        MessageKind.Skip or MessageKind.StandIn => $"{Kind} up to slot {Slot}",
         _ => "no duty",
     };
 

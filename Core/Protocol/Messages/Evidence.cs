@@ -180,7 +180,7 @@ public abstract record Evidence : IMessage<Evidence>
                     Address producer = position.Address("producer");
                     uint index = position.UInt32("index");
                     duty = Duty.ChunkAttestation(
-                        slot, producer, index, position.AttestationKind("attestation", mayBeOfList: true));
+                        slot, producer, index, position.AttestationKind("attestation", mayBeOfChunk: true));
                     break;
                 case MessageKind.CheckpointAttestation:
                     duty = Duty.CheckpointAttestation(slot, position.AttestationKind("attestation", mayBePrefix: true));

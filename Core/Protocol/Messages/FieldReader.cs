@@ -219,13 +219,13 @@ internal ref struct FieldReader
         return Failed ? Blocks.Bloom.Empty : Blocks.Bloom.FromBytes(bits);
     }
 
-    internal AttestationKind AttestationKind(string field, bool mayBePrefix = false, bool mayBeOfList = false)
+    internal AttestationKind AttestationKind(string field, bool mayBePrefix = false, bool mayBeOfChunk = false)
     {
         ulong value = UInt64(field);
         bool isPrefix = mayBePrefix && value <= byte.MaxValue && ((AttestationKind)value).IsPrefix();
-        bool isOfList = mayBeOfList
-            && value is (ulong)Messages.AttestationKind.Ordered or (ulong)Messages.AttestationKind.Listed;
-        if (!Failed && !isPrefix && !isOfList
+        bool isOfChunk = mayBeOfChunk
+            && value is >= (ulong)Messages.AttestationKind.Ordered and <= (ulong)Messages.AttestationKind.Commit;
+        if (!Failed && !isPrefix && !isOfChunk
             && value is < (ulong)Messages.AttestationKind.Stored or > (ulong)Messages.AttestationKind.Locked)
         {
             Refuse(new DecodeRefusal.OutOfRange(field, value));

@@ -60,6 +60,18 @@ public enum MessageKind : byte
     /// <summary>What a member signs with its lock vote to name the blobs. It travels inside that vote.</summary>
     LockedData = 19,
 
+    /// <summary>A member's vote or commit, with the proposal.</summary>
+    Ballot = 20,
+
+    /// <summary>A quorum's votes or commits, with the proposal.</summary>
+    ViewCertificate = 21,
+
+    /// <summary>A member's word that it commits nothing in a range of views.</summary>
+    Skip = 22,
+
+    /// <summary>What a member signs in place of a skip for views that it cannot know. It travels as a skip.</summary>
+    StandIn = 23,
+
     /// <summary>A <see cref="Messages.PeerNote"/>.</summary>
     PeerNote = 40,
 }

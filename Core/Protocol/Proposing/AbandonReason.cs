@@ -9,9 +9,6 @@ public enum AbandonReason
     /// <summary>The slot has no chunk.</summary>
     NoChunks,
 
-    /// <summary>No chunk has a certificate or can still get one.</summary>
-    NothingCertified,
-
     /// <summary>The signing ledger refused: another instance of the validator has signed. It has the slot.</summary>
     SigningRefused,
 

@@ -40,21 +40,8 @@ public abstract record ProposerEffect
     /// <param name="Proposal">The chunk.</param>
     public sealed record BroadcastChunk(ChunkProposal Proposal) : ProposerEffect;
 
-    /// <summary>Keep the last chunk: it travels in the checkpoint proposal.</summary>
-    /// <param name="Proposal">The chunk.</param>
-    public sealed record HoldLastChunk(ChunkProposal Proposal) : ProposerEffect;
-
-    /// <summary>Chunks that are not in the checkpoint: their transactions go back to the pool, and their promises are broken.</summary>
-    /// <param name="Chunks">The chunks.</param>
-    public sealed record LeaveOut(ImmutableArray<ChunkProposal> Chunks) : ProposerEffect;
-
-    /// <summary>Make the checkpoint durable.</summary>
-    /// <param name="Proposal">The checkpoint.</param>
-    public sealed record StoreCheckpoint(CheckpointProposal Proposal) : ProposerEffect;
-
-    /// <summary>Send the checkpoint out.</summary>
-    /// <param name="Proposal">The checkpoint.</param>
-    public sealed record SendCheckpoint(CheckpointProposal Proposal) : ProposerEffect;
+    /// <summary>No more chunks come: the voting rules may end the slot.</summary>
+    public sealed record EndSlot : ProposerEffect;
 
     /// <summary>Have the checkpoint posted.</summary>
     /// <param name="Header">The checkpoint.</param>
@@ -62,10 +49,6 @@ public abstract record ProposerEffect
     /// <param name="NotBefore">The earliest instant to send.</param>
     /// <param name="Expires">The last useful one.</param>
     public sealed record RequestPublish(CheckpointHeader Header, CheckpointCertificate Certificate, DateTimeOffset NotBefore, DateTimeOffset Expires) : ProposerEffect;
-
-    /// <summary>Look for the first with a certificate; answer <see cref="ProposerInput.PrefixCertified"/>.</summary>
-    /// <param name="Prefixes">The checkpoints of the slot's first chunks, the longest first.</param>
-    public sealed record FindPrefix(ImmutableArray<CheckpointHeader> Prefixes) : ProposerEffect;
 
     /// <summary>End the slot without a publication: whoever posts the backlog posts its locked checkpoint.</summary>
     public sealed record LeaveToBacklog : ProposerEffect;

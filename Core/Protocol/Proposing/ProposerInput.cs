@@ -17,9 +17,8 @@ public abstract record ProposerInput
 
     /// <summary>The block to build on is known.</summary>
     /// <param name="Block">Its hash.</param>
-    /// <param name="Checkpoint">Hash of the checkpoint that the slot's will stand on; zero for none.</param>
-    /// <param name="MayRest">Whether the block is so new that the slot needs none where there is nothing to build.</param>
-    public sealed record ParentChosen(Hash256 Block, Hash256 Checkpoint, bool MayRest = false) : ProposerInput;
+    /// <param name="MayRest">Whether a slot without transactions may stay without a chunk.</param>
+    public sealed record ParentChosen(Hash256 Block, bool MayRest = false) : ProposerInput;
 
     /// <summary>How many transactions could be in a chunk now.</summary>
     /// <param name="Count">The number.</param>
@@ -55,41 +54,26 @@ public abstract record ProposerInput
     /// <param name="Effect">The effect that it carried out; null for the search for the slot's parent.</param>
     public sealed record Faulted(ProposerEffect? Effect) : ProposerInput;
 
-    /// <summary>A chunk has its certificate.</summary>
-    /// <param name="ChunkHash">The chunk.</param>
-    public sealed record ChunkCertified(Hash256 ChunkHash) : ProposerInput;
-
-    /// <summary>A quorum has attested a chunk up to a flashblock, while it was built: it does not refuse the chunk.</summary>
-    /// <param name="Index">Index of the chunk.</param>
-    public sealed record ChunkPartlyCertified(uint Index) : ProposerInput;
-
-    /// <summary>The checkpoint has its certificate.</summary>
-    /// <param name="Certificate">The certificate, checked.</param>
-    public sealed record CheckpointCertified(CheckpointCertificate Certificate) : ProposerInput;
-
-    /// <summary>The answer to <see cref="ProposerEffect.FindPrefix"/>.</summary>
-    /// <param name="Header">One of the prefixes.</param>
-    /// <param name="Certificate">Its certificate, checked.</param>
-    public sealed record PrefixCertified(CheckpointHeader Header, CheckpointCertificate Certificate) : ProposerInput;
-
-    /// <summary>The checkpoint that ends with the parent block is another one than was expected when the slot began. Has no effect once the slot's own is made.</summary>
-    /// <param name="Checkpoint">Hash of its header.</param>
-    public sealed record ParentCheckpointChanged(Hash256 Checkpoint) : ProposerInput;
+    /// <summary>The committee has signed off the slot's checkpoint.</summary>
+    /// <param name="Header">The checkpoint.</param>
+    /// <param name="Certificate">Its certificate.</param>
+    public sealed record CheckpointCertified(CheckpointHeader Header, CheckpointCertificate Certificate)
+        : ProposerInput;
 
     /// <summary>L1 is followed through the slot before.</summary>
     /// <param name="Standing">What it has.</param>
     public sealed record ParentSynced(ParentStanding Standing) : ProposerInput;
 
-    /// <summary>A process takes the slot over from the journal. Comes first, instead of <see cref="ParentChosen"/>.</summary>
-    /// <param name="Block">Hash of the block on which the slot was built.</param>
-    /// <param name="Checkpoint">Hash of the checkpoint that the slot's stands on.</param>
-    /// <param name="Chunks">Chunks that were stored, in order.</param>
-    /// <param name="IsChunkOpen">Whether flashblocks of a chunk after them were stored: it is completed, whatever the time.</param>
-    /// <param name="Proposed">The checkpoint, if it was stored.</param>
-    /// <param name="Certified">Hashes of those of the chunks that are known to have a certificate.</param>
-    public sealed record Resumed(Hash256 Block, Hash256 Checkpoint, ImmutableArray<ChunkProposal> Chunks, bool IsChunkOpen, CheckpointProposal? Proposed, ImmutableArray<Hash256> Certified = default) : ProposerInput
+    /// <summary>A process takes the slot over from the journal, in place of <see cref="ParentChosen"/>.</summary>
+    /// <param name="Block">The block that the slot is built on.</param>
+    /// <param name="Chunks">The chunks that are signed and stored.</param>
+    /// <param name="IsChunkOpen">Whether flashblocks of the next chunk were shown.</param>
+    public sealed record Resumed(Hash256 Block, ImmutableArray<ChunkProposal> Chunks, bool IsChunkOpen) : ProposerInput
     {
         /// <summary>Whether the open chunk has its last flashblock already, and only has to be signed.</summary>
         public bool IsChunkComplete { get; init; }
+
+        /// <summary>Whether a proposal has ended the slot, or a skip.</summary>
+        public bool IsEnded { get; init; }
     }
 }

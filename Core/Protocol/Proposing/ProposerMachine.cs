@@ -6,7 +6,7 @@ using Cloud.Protocol.Time;
 
 namespace Cloud.Protocol.Proposing;
 
-/// <summary>A proposer's slot (building-in-chunks 3.1): chunks one after the other, each built, signed, stored and only then sent; then the checkpoint, the quorum, the publication.</summary>
+/// <summary>A proposer's slot (building-in-chunks 3.1): chunks one after the other, each built, signed, stored and only then sent; then the publication of the checkpoint that the committee has signed off.</summary>
 /// <remarks>A pure state machine, not safe for several threads. An input that does not belong to the state has no effect, so late answers do no harm.</remarks>
 public sealed class ProposerMachine
 {
@@ -14,12 +14,9 @@ public sealed class ProposerMachine
     private readonly Timetable _timetable;
     private readonly ProposerOptions _options;
     private readonly ProposerDeadlines _deadlines;
-    private readonly List<SealedChunk> _chunks = [];
-    private readonly HashSet<Hash256> _certified = [];
-    private readonly HashSet<uint> _partlyCertified = [];
+    private readonly List<CandidateChunk> _chunks = [];
     private ImmutableArray<ProposerEffect>.Builder _effects = ImmutableArray.CreateBuilder<ProposerEffect>();
     private Hash256? _parent;
-    private Hash256 _parentCheckpoint;
     private int _available;
     private DateTimeOffset? _newestAt;
     private int _subSlot = -1;
@@ -28,12 +25,9 @@ public sealed class ProposerMachine
     private bool _isSlotFull;
     private bool _isResumed;
     private bool _hasTurnedLast;
-    private bool _isLastHeld;
-    private bool _seeksPrefix;
     private ProposerInput.ChunkBuilt? _built;
     private ChunkProposal? _held;
     private CheckpointHeader? _header;
-    private CheckpointProposal? _checkpoint;
     private CheckpointCertificate? _certificate;
     private ParentStanding? _standing;
 
@@ -61,9 +55,6 @@ public sealed class ProposerMachine
     /// <summary>Chunks that are sealed and stored.</summary>
     public int Chunks => _chunks.Count;
 
-    /// <summary>Whether members attest prefixes, so that one can stand in for a checkpoint without a quorum.</summary>
-    public bool PublishesPrefixes { get; init; }
-
     /// <summary>Takes an input.</summary>
     /// <param name="input">What happened.</param>
     /// <param name="now">The present.</param>
@@ -78,7 +69,7 @@ public sealed class ProposerMachine
                 Continue(now);
                 break;
             case ProposerInput.ParentChosen parent when State == ProposerState.Starting:
-                (_parent, _parentCheckpoint, _mayRest) = (parent.Block, parent.Checkpoint, parent.MayRest);
+                (_parent, _mayRest) = (parent.Block, parent.MayRest);
                 Continue(now);
                 break;
             case ProposerInput.Resumed resumed when State == ProposerState.Starting && _chunks.Count == 0:
@@ -103,13 +94,7 @@ public sealed class ProposerMachine
                 _held = new ChunkProposal(_context, _built!.Header, signed.Signature);
                 _effects.Add(new ProposerEffect.StoreChunk(_held));
                 break;
-            case ProposerInput.Signed signed when State == ProposerState.SigningCheckpoint:
-                State = ProposerState.StoringCheckpoint;
-                bool holdsLast = _isLastHeld && _held is { } last && last.Header.IsLast && _header!.Chunks == last.Header.Index + 1;
-                _checkpoint = new CheckpointProposal(_context, _header!, signed.Signature, holdsLast ? _held : null);
-                _effects.Add(new ProposerEffect.StoreCheckpoint(_checkpoint));
-                break;
-            case ProposerInput.SigningRefused when State is ProposerState.SigningChunk or ProposerState.SigningCheckpoint:
+            case ProposerInput.SigningRefused when State == ProposerState.SigningChunk:
                 if (!_isResumed || !TryWhatWasSigned())
                 {
                     Abandon(AbandonReason.SigningRefused);
@@ -119,37 +104,17 @@ public sealed class ProposerMachine
             case ProposerInput.Stored when State == ProposerState.StoringChunk:
                 ChunkStored(now);
                 break;
-            case ProposerInput.Stored when State == ProposerState.StoringCheckpoint:
-                Collect(now);
-                break;
-            case ProposerInput.StorageFailed when State is ProposerState.Building or ProposerState.StoringChunk or ProposerState.StoringCheckpoint:
-                // No checkpoint without the chunk under construction is signed: parts of it were shown, and who goes on with the slot completes it.
+            case ProposerInput.StorageFailed when State is ProposerState.Building or ProposerState.StoringChunk:
+                // The slot is not ended without the chunk under construction: parts of it were shown, and who goes on with the slot completes it.
                 Abandon(AbandonReason.StorageFailed);
                 break;
             case ProposerInput.Faulted faulted when WaitsFor(faulted.Effect):
                 // As after a failed write, parts of the open chunk may be public: no checkpoint may leave them out.
                 Abandon(AbandonReason.Faulted);
                 break;
-            case ProposerInput.ChunkCertified certified:
-                if (_chunks.Exists(chunk => chunk.Proposal.Header.Hash == certified.ChunkHash))
-                {
-                    _certified.Add(certified.ChunkHash);
-                    Continue(now);
-                }
-
-                break;
-            case ProposerInput.ChunkPartlyCertified certified:
-                _partlyCertified.Add(certified.Index);
-                break;
-            case ProposerInput.CheckpointCertified certified when State == ProposerState.Collecting && certified.Certificate.CheckpointHash == _checkpoint!.Header.Hash:
-                _certificate = certified.Certificate;
+            case ProposerInput.CheckpointCertified certified when _header is null && certified.Header.Slot == Slot:
+                (_header, _certificate) = (certified.Header, certified.Certificate);
                 Publish(now);
-                break;
-            case ProposerInput.PrefixCertified prefix when State == ProposerState.Collecting && _seeksPrefix:
-                RequestPublish(prefix.Header, prefix.Certificate);
-                break;
-            case ProposerInput.ParentCheckpointChanged changed when _header is null && _parent is not null:
-                _parentCheckpoint = changed.Checkpoint;
                 break;
             case ProposerInput.ParentSynced synced when State < ProposerState.Done:
                 _standing = synced.Standing;
@@ -171,9 +136,8 @@ public sealed class ProposerMachine
     private bool WaitsFor(ProposerEffect? effect) => (effect, State)
         is (null, ProposerState.Starting)
         or (ProposerEffect.BuildChunk, ProposerState.Building)
-        or (ProposerEffect.Sign, ProposerState.SigningChunk or ProposerState.SigningCheckpoint)
-        or (ProposerEffect.StoreChunk, ProposerState.StoringChunk)
-        or (ProposerEffect.StoreCheckpoint, ProposerState.StoringCheckpoint);
+        or (ProposerEffect.Sign, ProposerState.SigningChunk)
+        or (ProposerEffect.StoreChunk, ProposerState.StoringChunk);
 
     private void Continue(DateTimeOffset now)
     {
@@ -184,9 +148,6 @@ public sealed class ProposerMachine
                 break;
             case ProposerState.Waiting:
                 Next(now);
-                break;
-            case ProposerState.Certifying:
-                Close(now);
                 break;
             case ProposerState.Collecting:
                 Publish(now);
@@ -200,6 +161,7 @@ public sealed class ProposerMachine
     {
         if (now > _deadlines.Start)
         {
+            _effects.Add(new ProposerEffect.EndSlot());
             Abandon(AbandonReason.TooLate);
         }
         else if (now < _deadlines.FrameStart)
@@ -267,126 +229,45 @@ public sealed class ProposerMachine
     private void ChunkStored(DateTimeOffset now)
     {
         ChunkProposal proposal = _held!;
-        _chunks.Add(new SealedChunk(proposal, _built!.BlockHash, now));
+        _chunks.Add(new CandidateChunk(proposal.Header, _built!.BlockHash));
         _isSlotFull = _built.IsSlotFull;
+        _effects.Add(new ProposerEffect.BroadcastChunk(proposal));
         if (proposal.Header.IsLast || _isLastWindow)
         {
-            _isLastHeld = now >= CertifiedBy;
-            _effects.Add(_isLastHeld ? new ProposerEffect.HoldLastChunk(proposal) : new ProposerEffect.BroadcastChunk(proposal));
             Close(now);
             return;
         }
 
-        _effects.Add(new ProposerEffect.BroadcastChunk(proposal));
         State = ProposerState.Waiting;
         Next(now);
     }
 
-    /// <summary>One way through the committee and back.</summary>
-    private TimeSpan Travel => 2 * _timetable.Budgets.Propagation;
-
-    /// <summary>
-    /// Until when the checkpoint waits for what the committee says of the last chunk: one with a chunk that it refuses would be refused as a whole, and a second one cannot be signed.
-    /// Not at all where the proposal has to be on its way, and where it may have been signed before.
-    /// </summary>
-    private DateTimeOffset CertifiedBy => !_options.ExpectsCertificates || _isResumed ? DateTimeOffset.MinValue : _timetable.Consensus.ReceiveDeadline(Slot) - Travel;
-
     private void Close(DateTimeOffset now)
     {
+        _effects.Add(new ProposerEffect.EndSlot());
         if (_chunks.Count == 0)
         {
             Abandon(AbandonReason.NoChunks);
             return;
         }
 
-        if (_certified.Count < _chunks.Count && CertifiedBy is var last && now < last)
-        {
-            State = ProposerState.Certifying;
-            _effects.Add(new ProposerEffect.WakeAt(last));
-            return;
-        }
-
-        if (now > _timetable.Consensus.ReceiveDeadline(Slot))
-        {
-            Abandon(AbandonReason.TooLate);
-            return;
-        }
-
-        CandidateChunk[] candidates = [.. _chunks.Select(chunk => new CandidateChunk(chunk.Proposal.Header, chunk.BlockHash, StandingOf(chunk, now)))];
-        if (CheckpointAssembly.Assemble(_timetable.Consensus, _parentCheckpoint, candidates) is not AssemblyResult.Assembled assembled)
-        {
-            Abandon(AbandonReason.NothingCertified);
-            return;
-        }
-
-        State = ProposerState.SigningCheckpoint;
-        SignCheckpoint(assembled.Header);
+        State = ProposerState.Collecting;
+        Publish(now);
     }
 
-    private void SignCheckpoint(CheckpointHeader header)
-    {
-        _header = header;
-        if (header.Chunks < (uint)_chunks.Count)
-        {
-            _effects.Add(new ProposerEffect.LeaveOut([.. _chunks.Skip((int)_header.Chunks).Select(chunk => chunk.Proposal)]));
-        }
-
-        _effects.Add(new ProposerEffect.Sign(_header.Statement));
-    }
-
-    /// <summary>
-    /// Who died between a signature and its storing finds other circumstances when it is back: the chunk's window is over and it would be the slot's last one, or chunks that were left out are
-    /// certified now. The ledger refuses that, and signs again what it has signed; so the few other things are tried that may have been said.
-    /// </summary>
+    /// <summary>Signs the chunk with its other flag, in case that was signed before a crash.</summary>
+    /// <remarks>After a restart the chunk's window can be over, which would make it the slot's last one.</remarks>
     private bool TryWhatWasSigned()
     {
-        if (State == ProposerState.SigningChunk)
-        {
-            if (_hasTurnedLast)
-            {
-                return false;
-            }
-
-            _hasTurnedLast = true;
-            _built = _built! with { Header = _built.Header.WithLast(!_built.Header.IsLast) };
-            _effects.Add(new ProposerEffect.Sign(_built.Header.Statement));
-            return true;
-        }
-
-        CandidateChunk[] fewer = [.. _chunks.Take((int)_header!.Chunks - 1).Select(chunk => new CandidateChunk(chunk.Proposal.Header, chunk.BlockHash, ChunkStanding.Expected))];
-        if (fewer.Length == 0)
+        if (_hasTurnedLast)
         {
             return false;
         }
 
-        SignCheckpoint(CheckpointAssembly.HeaderOf(_timetable.Consensus, _parentCheckpoint, fewer, Hash256.Zero));
+        _hasTurnedLast = true;
+        _built = _built! with { Header = _built.Header.WithLast(!_built.Header.IsLast) };
+        _effects.Add(new ProposerEffect.Sign(_built.Header.Statement));
         return true;
-    }
-
-    /// <summary>
-    /// A chunk may take as long for its certificate as it takes to reach the committee, to be re-executed, and to come back. A committee that certified others of the slot would have certified it
-    /// by then, or a part of it. One that has certified none is slow, and gets half of the time that attesting may still last; the other half is for the checkpoint's own attestations.
-    /// </summary>
-    private ChunkStanding StandingOf(SealedChunk chunk, DateTimeOffset now)
-    {
-        bool isSlow = _certified.Count == 0;
-        DateTimeOffset closed = _chunks[^1].SealedAt;
-        TimeSpan usual = _timetable.Consensus.Timing.Chunk + Travel;
-        TimeSpan half = (_timetable.Consensus.AttestationDeadline(Slot) - closed) / 2;
-        TimeSpan age = (isSlow ? closed : now) - chunk.SealedAt;
-        TimeSpan allowed = !isSlow ? (_timetable.Consensus.Timing.Chunk / 2) + Travel
-            : half > usual ? half
-            : usual;
-        return _certified.Contains(chunk.Proposal.Header.Hash) ? ChunkStanding.Certified
-            : !_options.ExpectsCertificates || _partlyCertified.Contains(chunk.Proposal.Header.Index) || age <= allowed ? ChunkStanding.Expected
-            : ChunkStanding.Unlikely;
-    }
-
-    private void Collect(DateTimeOffset now)
-    {
-        State = ProposerState.Collecting;
-        _effects.Add(new ProposerEffect.SendCheckpoint(_checkpoint!));
-        Publish(now);
     }
 
     private void Publish(DateTimeOffset now)
@@ -396,105 +277,59 @@ public sealed class ProposerMachine
             return;
         }
 
-        if (_standing is ParentStanding.Backlogged)
+        // Its signature on L1 vouches for each chunk, so a chunk that others have sealed goes there with the lock.
+        if (_standing is ParentStanding.Backlogged || (_header is not null && !IsOwn(_header)))
         {
             State = ProposerState.Done;
             _effects.Add(new ProposerEffect.LeaveToBacklog());
             return;
         }
 
-        DateTimeOffset attested = _timetable.Consensus.AttestationDeadline(Slot);
-        DateTimeOffset end = _timetable.Consensus.InclusionEnd(Slot);
-        AbandonReason? reason = _standing switch
+        ConsensusTimetable times = _timetable.Consensus;
+        DateTimeOffset deadline = _header is null ? times.AttestationDeadline(Slot) : times.InclusionEnd(Slot);
+        AbandonReason? reason = (_standing, _header?.Parent) switch
         {
-            ParentStanding.InvalidAttestations => AbandonReason.ParentInvalidAttestations,
-            ParentStanding.Nothing when !_parentCheckpoint.IsZero => AbandonReason.ParentNotOnL1,
-            ParentStanding.Landed when _parentCheckpoint.IsZero => AbandonReason.UnexpectedParentAppeared,
-            ParentStanding.Landed landed when landed.PayloadHash != _parentCheckpoint => AbandonReason.ParentHashMismatch,
-            _ when _certificate is null && now > attested => AbandonReason.AttestationTimeout,
-            null when now > end => AbandonReason.ParentSyncTimeout,
+            (_, null) => now > deadline ? AbandonReason.AttestationTimeout : null,
+            (ParentStanding.InvalidAttestations, _) => AbandonReason.ParentInvalidAttestations,
+            (ParentStanding.Nothing, { IsZero: false }) => AbandonReason.ParentNotOnL1,
+            (ParentStanding.Landed, { IsZero: true }) => AbandonReason.UnexpectedParentAppeared,
+            (ParentStanding.Landed landed, var parent) when landed.PayloadHash != parent =>
+                AbandonReason.ParentHashMismatch,
+            (null, _) when now > deadline => AbandonReason.ParentSyncTimeout,
             _ => null,
         };
         if (reason is { } given)
         {
             Abandon(given);
         }
-        else if (_certificate is not null && _standing is not null)
+        else if (_header is not null && _standing is not null)
         {
-            RequestPublish(_checkpoint!.Header, _certificate);
+            State = ProposerState.Done;
+            _effects.Add(new ProposerEffect.RequestPublish(
+                _header, _certificate!, times.EarliestL1Send(Slot), times.AttestationDeadline(Slot)));
         }
         else
         {
-            _effects.Add(new ProposerEffect.WakeAt((_certificate is null ? attested : end).AddTicks(1)));
-            SeekPrefix(now);
+            _effects.Add(new ProposerEffect.WakeAt(deadline.AddTicks(1)));
         }
     }
 
-    /// <summary>A prefix is the last resort: it may have fewer chunks, and it is never locked.</summary>
-    private void SeekPrefix(DateTimeOffset now)
-    {
-        if (!PublishesPrefixes || _seeksPrefix || _standing is null)
-        {
-            return;
-        }
-
-        DateTimeOffset from = _timetable.Consensus.PrefixDeadline(Slot);
-        if (now < from)
-        {
-            _effects.Add(new ProposerEffect.WakeAt(from));
-            return;
-        }
-
-        // Chunks that the proposal leaves out are abandoned, even if they have a certificate by now.
-        CheckpointHeader proposed = _checkpoint!.Header;
-        CandidateChunk[] chunks =
-        [
-            .. _chunks.Take((int)Math.Min(proposed.Chunks, PrefixKinds.MaxChunks))
-                .Select(chunk => new CandidateChunk(chunk.Proposal.Header, chunk.BlockHash, ChunkStanding.Expected)),
-        ];
-        _seeksPrefix = true;
-        _effects.Add(new ProposerEffect.FindPrefix(
-        [
-            .. Enumerable.Range(1, chunks.Length).Reverse().Select(count =>
-                CheckpointAssembly.HeaderOf(_timetable.Consensus, proposed.Parent, chunks.AsSpan(0, count), default)),
-        ]));
-    }
-
-    private void RequestPublish(CheckpointHeader header, CheckpointCertificate certificate)
-    {
-        ConsensusTimetable times = _timetable.Consensus;
-        State = ProposerState.Done;
-        _effects.Add(new ProposerEffect.RequestPublish(
-            header, certificate, times.EarliestL1Send(Slot), times.AttestationDeadline(Slot)));
-    }
+    private bool IsOwn(CheckpointHeader checkpoint) =>
+        checkpoint.CommitsTo([.. _chunks.Take((int)checkpoint.Chunks).Select(static chunk => chunk.Header.Hash)]);
 
     /// <summary>Goes on where the journal ends. What was sent is sent again: receivers ignore it.</summary>
     private void Resume(ProposerInput.Resumed resumed, DateTimeOffset now)
     {
-        (_parent, _parentCheckpoint, _isResumed) = (resumed.Block, resumed.Checkpoint, true);
+        (_parent, _isResumed) = (resumed.Block, true);
         foreach (ChunkProposal proposal in resumed.Chunks)
         {
-            _chunks.Add(new SealedChunk(proposal, proposal.Header.Block.ComputeHash(), now));
+            _chunks.Add(new CandidateChunk(proposal.Header, proposal.Header.Block.ComputeHash()));
             _held = proposal;
-            _isLastHeld = proposal.Header.IsLast;
-            _effects.Add(_isLastHeld ? new ProposerEffect.HoldLastChunk(proposal) : new ProposerEffect.BroadcastChunk(proposal));
-        }
-
-        if (!resumed.Certified.IsDefault)
-        {
-            _certified.UnionWith(resumed.Certified);
+            _effects.Add(new ProposerEffect.BroadcastChunk(proposal));
         }
 
         _subSlot = _chunks.Count - 1;
-        if (resumed.Proposed is { } checkpoint)
-        {
-            _checkpoint = checkpoint;
-            _header = checkpoint.Header;
-            Collect(now);
-            return;
-        }
-
-        if (_held is { Header.IsLast: true })
+        if (resumed.IsEnded || _held is { Header.IsLast: true })
         {
             Close(now);
             return;
@@ -526,6 +361,4 @@ public sealed class ProposerMachine
         State = ProposerState.Abandoned;
         _effects.Add(new ProposerEffect.Abandon(reason));
     }
-
-    private sealed record SealedChunk(ChunkProposal Proposal, Hash256 BlockHash, DateTimeOffset SealedAt);
 }

@@ -60,7 +60,7 @@ public sealed record SigningHistory(SigningContext Context, ImmutableArray<Valid
             }
         }
 
-        ulong? locked = MemberLocks.Of(signed).Locked;
+        ulong? locked = SlashingProtection.NewestLockOf(signed.Keys);
         return new ValidatorHistory(
             validator,
             watermarks,

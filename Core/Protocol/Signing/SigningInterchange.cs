@@ -222,6 +222,8 @@ public static class SigningInterchange
         AttestationKind.Executed => "executed",
         AttestationKind.Ordered => "ordered",
         AttestationKind.Listed => "listed",
+        AttestationKind.Vote => "vote",
+        AttestationKind.Commit => "commit",
         _ when kind.IsPrefix() => "prefix",
         _ => "locked",
     };
@@ -470,6 +472,8 @@ public static class SigningInterchange
             "locked" => AttestationKind.Locked,
             "ordered" => AttestationKind.Ordered,
             "listed" => AttestationKind.Listed,
+            "vote" => AttestationKind.Vote,
+            "commit" => AttestationKind.Commit,
             _ => default,
         };
         return kind != default;

@@ -41,12 +41,13 @@ public readonly record struct SigningWatermarks(
         return Max(new SigningWatermarks(slot, slot, slot, slot, promised, slot, slot, promised));
     }
 
-    /// <summary>Whether a record is still needed. A lock binds in later slots, so no watermark replaces it.</summary>
+    /// <summary>Whether a record is still needed. The newest lock vote, vote and commit bind in later slots.</summary>
     /// <param name="duty">The record's position.</param>
     /// <param name="locked">The slot of the key's newest lock vote; null for none.</param>
-    /// <returns>True at or above the watermark, and for checkpoint attestations from the lock on.</returns>
-    public bool Keeps(in Duty duty, ulong? locked) =>
-        duty.Slot >= Of(duty.Kind) || (duty.Kind == MessageKind.CheckpointAttestation && duty.Slot >= locked);
+    /// <returns>False where a watermark replaces it.</returns>
+    public bool Keeps(in Duty duty, ulong? locked) => duty.Slot >= Of(duty.Kind)
+        || duty.Attestation is AttestationKind.Vote or AttestationKind.Commit
+        || (duty.Kind == MessageKind.CheckpointAttestation && duty.Slot >= locked);
 
     /// <summary>The higher watermark of each kind.</summary>
     /// <param name="other">Other watermarks.</param>

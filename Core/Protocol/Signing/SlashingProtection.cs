@@ -2,6 +2,7 @@ using Cloud.Protocol.Committees;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Voting;
 
 namespace Cloud.Protocol.Signing;
 
@@ -12,31 +13,23 @@ namespace Cloud.Protocol.Signing;
 /// takes a term for the slot, and a log with one entry for each position decides about them from then on.
 /// </remarks>
 /// <param name="domains">The rollup's signing domains.</param>
-/// <param name="committees">The rules of committee selection.</param>
 /// <param name="inclusionWindow">Slots in which a checkpoint may be posted, from 1.</param>
 /// <param name="findFlashblock">The digest of a signed flashblock that the caller still has, or null.</param>
-public sealed class SlashingProtection(
-    SigningDomains domains, CommitteeRules committees, int inclusionWindow, Func<Duty, Hash256?> findFlashblock)
+public sealed class SlashingProtection(SigningDomains domains, int inclusionWindow, Func<Duty, Hash256?> findFlashblock)
 {
     /// <summary>Slots that are remembered below the newest one; older duties are refused by watermark.</summary>
     private const ulong SlotsKept = 4;
+
+    /// <summary>The same for the sign-offs of a key that locks nothing. No backlog is longer.</summary>
+    private const ulong SignOffsKept = BacklogRules.MostSlots;
 
     private readonly Dictionary<Duty, Hash256?> _signed = [];
 
     private readonly SortedSet<ulong> _terms = [];
 
-    private readonly SortedDictionary<ulong, Hash256> _parents = [];
-
     // Flashblocks, their attestations, prefixes, batches and lists are signed in order. The newest index of a series
     // rules out all earlier ones, which therefore need no records. The key is the duty at index 0.
     private readonly Dictionary<Duty, uint> _newest = [];
-
-    // See UnknownPast.MaySignEntry. It outlives Load, which only reads the same database again.
-    private ulong? _firstVote;
-
-    // The key may have voted in the slots below this one without a record here. Unlike a watermark it does not follow
-    // new signatures, which would keep a key without a lock waiting for L1 for ever.
-    private ulong _unknownBefore;
 
     /// <summary>The digest at each remembered position; null where it is unknown.</summary>
     public IReadOnlyDictionary<Duty, Hash256?> Records => _signed;
@@ -47,42 +40,56 @@ public sealed class SlashingProtection(
     /// <summary>The slots in which a log decides about the key's flashblocks.</summary>
     public IReadOnlySet<ulong> Terms => _terms;
 
-    /// <summary>By slot, the parents of the checkpoints that the key has attested above its lock.</summary>
-    public IReadOnlyDictionary<ulong, Hash256> Parents => _parents;
-
     /// <summary>The watermarks for a reader without the logs: it signs no flashblock in the slots of terms.</summary>
     public SigningWatermarks Fenced =>
         Watermarks with { Flashblocks = Math.Max(Watermarks.Flashblocks, _terms.Count == 0 ? 0 : _terms.Max + 1) };
 
-    private MemberLocks Promised => MemberLocks.Of(_signed);
+    /// <summary>Its newest vote, commit and skip. The voting rules decide about these, and the caller stores them.</summary>
+    internal VotingState Voting { get; set; } = VotingState.New;
+
+    /// <summary>One more than the slot of the key's newest lock vote; 0 for none.</summary>
+    internal ulong LockedBefore => NewestLockOf(_signed.Keys) + 1 ?? 0;
+
+    private IEnumerable<SignedDuty> VotingRecords => new[] { Voting.Voted, Voting.Committed }.OfType<Statement>()
+        .Select(statement => new SignedDuty(statement.Duty, domains.Digest(statement)));
+
+    /// <summary>The watermark of entries says which slots the key has left, and so does a skip.</summary>
+    private SigningWatermarks Exported =>
+        Fenced with { SlotEntries = Math.Max(Fenced.SlotEntries, Voting.SkippedBefore) };
+
+    /// <summary>The slot of the newest lock vote among some positions; null for none.</summary>
+    internal static ulong? NewestLockOf(IEnumerable<Duty> signed) => signed
+        .Where(static duty => duty is { Kind: MessageKind.CheckpointAttestation, Attestation: AttestationKind.Locked })
+        .Max(static duty => (ulong?)duty.Slot);
 
     /// <summary>Replaces the state with what is stored.</summary>
     /// <param name="watermarks">The stored watermarks.</param>
     /// <param name="records">The stored records.</param>
-    /// <param name="signFrom">The first slot that a restored key cannot have signed; 0 if its past is known.</param>
-    /// <param name="terms">The stored terms; null for none.</param>
-    /// <param name="parents">The stored <see cref="Parents"/>; without one, its attestation leaves all slots.</param>
-    public void Load(
+    /// <param name="signFrom">The first slot that the key cannot have signed without a record; 0 for no such gap.</param>
+    /// <param name="terms">The stored terms.</param>
+    /// <param name="voting">The stored votes; null for a new key, and for one that has signed by the lock protocol.</param>
+    internal void Load(
         SigningWatermarks watermarks,
         IEnumerable<SignedDuty> records,
         ulong signFrom,
         IEnumerable<ulong>? terms = null,
-        IEnumerable<(ulong Slot, Hash256 Parent)>? parents = null)
+        VotingState? voting = null)
     {
-        ArgumentNullException.ThrowIfNull(records);
         _signed.Clear();
-        SetWatermarks(UnknownPast.SitOut(watermarks, signFrom, inclusionWindow));
         foreach ((Duty duty, Hash256? root) in records)
         {
             _signed[duty] = root;
         }
 
-        _parents.Clear();
-        foreach ((ulong slot, Hash256 parent) in parents ?? [])
+        // What a key has signed by the lock protocol could contradict a sign-off or a lock vote in the same slots.
+        Voting = voting ?? VotingState.New with
         {
-            _parents[slot] = parent;
-        }
-
+            UnknownBefore = Math.Max(
+                _signed.Keys.Select(static duty => duty.Slot + 1).DefaultIfEmpty().Max(),
+                watermarks.CheckpointAttestations),
+        };
+        Watermarks = watermarks;
+        SitOut(signFrom);
         _terms.Clear();
         _terms.UnionWith(terms?.Where(slot => slot >= Watermarks.Flashblocks) ?? []);
         FindNewest();
@@ -124,13 +131,12 @@ public sealed class SlashingProtection(
     /// <summary>Decides about one signature, and records it if it is new and allowed.</summary>
     /// <param name="duty">The position.</param>
     /// <param name="digest">The digest to sign.</param>
-    /// <param name="ground">The ancestry of what is attested; null where locks do not matter.</param>
     /// <returns>The decision.</returns>
-    public ProtectionOutcome Decide(Duty duty, Hash256 digest, LockGround? ground = null)
+    public ProtectionOutcome Decide(Duty duty, Hash256 digest)
     {
         SignedDuty? existing = Find(duty);
 
-        // A key that sits out stays bound by its votes. They must be able to complete their locks, and are not new.
+        // A recorded lock vote is not new, and must be able to complete its lock whatever the watermark is.
         if (existing?.SigningRoot == digest && duty == Duty.CheckpointAttestation(duty.Slot, AttestationKind.Locked))
         {
             return new ProtectionOutcome.Repeated();
@@ -138,15 +144,8 @@ public sealed class SlashingProtection(
 
         switch (SigningRules.Decide(duty, digest, Fenced.Of(duty.Kind), existing))
         {
-            case SigningDecision.Sign
-                when duty is { Kind: MessageKind.CheckpointAttestation, Attestation: AttestationKind.Locked }
-                && RefuseVote(duty, digest) is { } left:
-                return new ProtectionOutcome.Refused($"{duty}: {left}.");
-            case SigningDecision.Sign when ground is not null && Refuse(ground) is { } locked:
-                return new ProtectionOutcome.Refused($"{duty}: {locked}.");
             case SigningDecision.Sign:
                 Record(duty, digest);
-                RecordParent(duty, ground);
                 return new ProtectionOutcome.Recorded();
             case SigningDecision.SameAgain:
                 return new ProtectionOutcome.Repeated();
@@ -162,66 +161,22 @@ public sealed class SlashingProtection(
         }
     }
 
-    /// <summary>Whether the key's lock, or its unknown past, forbids an attestation or a lock vote.</summary>
-    /// <param name="ground">The ancestry of what would be signed.</param>
-    /// <returns>Null if neither does.</returns>
-    public LockRefusal? Refuse(LockGround ground)
-    {
-        ArgumentNullException.ThrowIfNull(ground);
-        if (!ground.IsLockVote && Promised.RefuseAttestation(ground, committees, domains) is { } refusal)
-        {
-            return refusal;
-        }
-
-        // A recorded vote binds the key, so it must be able to complete its lock. The check below has allowed it, but
-        // asks for more as the watermark rises. Decide signs nothing else at that position.
-        if (ground.IsLockVote && _signed.ContainsKey(Duty.CheckpointAttestation(ground.Slot, AttestationKind.Locked)))
-        {
-            return null;
-        }
-
-        // Contract version 2 slashes a key that voted for a checkpoint which L1 has in time, and signed one that skips
-        // it. What other members say does not protect the key from that. Chunks are no evidence.
-        return (ground.IsCheckpoint || ground.IsPrefix || ground.IsLockVote)
-            && !ground.Skipped.HaveLapsedBelow(UnvotedFrom(ground.Slot))
-            ? LockRefusal.PassesOpenSlot
-            : null;
-    }
-
-    /// <summary>One more than the newest slot before another in which the key has a recorded lock vote.</summary>
-    /// <param name="slot">The other slot.</param>
-    /// <returns>0 for none.</returns>
-    public ulong VotedBefore(ulong slot) => SignedEntry.UnlockedFromOf(slot, _signed.Keys, new LapsedSlots(0, slot));
-
-    /// <summary>Whether the key has left a slot in which it holds no lock, and so never will.</summary>
-    /// <param name="slot">The slot.</param>
-    /// <param name="checkpoint">Hash of the slot's checkpoint.</param>
-    /// <returns>False for the slot of its lock: a voter waits for the other votes.</returns>
-    public bool HasLeft(ulong slot, Hash256 checkpoint)
-    {
-        Statement vote = new(Duty.CheckpointAttestation(slot, AttestationKind.Locked), checkpoint);
-        return Promised.Locked != slot && RefuseVote(vote.Duty, domains.Digest(vote)) is not null;
-    }
-
-    /// <summary>What the key's view-change message for a slot says. Once recorded, it never changes.</summary>
-    /// <param name="slot">The slot.</param>
-    /// <param name="lapsed">Slots whose inclusion window L1 has closed without a checkpoint.</param>
-    /// <returns>See <see cref="SignedEntry.UnlockedFrom"/>.</returns>
-    public ulong UnlockedFromOf(ulong slot, LapsedSlots lapsed) =>
-        SaidOnEntering(slot) ?? SignedEntry.UnlockedFromOf(slot, _signed.Keys, lapsed);
-
-    /// <summary>Whether no forgotten lock vote can contradict a view-change message.</summary>
-    /// <param name="unlockedFrom">What the message says.</param>
-    /// <returns>False if the message has to stay unsigned.</returns>
-    public bool MaySignEntry(ulong unlockedFrom) => UnknownPast.MaySignEntry(unlockedFrom, Watermarks, _firstVote);
+    /// <summary>Whether all that the key has signed off after a slot is among some checkpoints.</summary>
+    /// <remarks>Contract version 2 slashes a lock vote for what another sign-off of the key has passed.</remarks>
+    internal bool HasSignedOffOnly(ulong after, IEnumerable<CheckpointHeader> chain) => _signed.All(
+        one => one.Key.Kind != MessageKind.CheckpointAttestation || one.Key.Slot <= after
+            || chain.Any(header => one.Value == domains.Digest(new Statement(one.Key, header.Hash))));
 
     /// <summary>The key's history, with the positions that a later index rules out.</summary>
     /// <param name="validator">The key's address.</param>
     /// <returns>The history, ordered by position.</returns>
     public ValidatorHistory Export(Address validator) => new(
         validator,
-        Fenced,
-        [.. _signed.Select(pair => new SignedDuty(pair.Key, pair.Value)).Concat(Passed()).OrderBy(one => one.Duty)]);
+        Exported,
+        [
+            .. _signed.Select(pair => new SignedDuty(pair.Key, pair.Value)).Concat(Passed()).Concat(VotingRecords)
+                .OrderBy(one => one.Duty),
+        ]);
 
     /// <summary>Whether a history names slots so far ahead that importing it would silence the key.</summary>
     /// <param name="history">The history.</param>
@@ -240,19 +195,17 @@ public sealed class SlashingProtection(
         ArgumentNullException.ThrowIfNull(history);
 
         // Only a running process exports, so a key that has signed elsewhere may have gone on after the export.
-        if (Fenced.Max(history.Watermarks) != Fenced || history.Signed.Any(IsNew))
+        if (Exported.Max(history.Watermarks) != Exported || history.Signed.Any(IsNew))
         {
-            SetWatermarks(UnknownPast.SitOut(Watermarks, firstUnsigned, inclusionWindow));
-            SetWatermarks(Watermarks.Max(Fenced).Max(history.Watermarks));
-            _firstVote = null;
+            SitOut(firstUnsigned);
+            Watermarks = Watermarks.Max(Fenced).Max(history.Watermarks);
         }
 
-        foreach ((Duty duty, Hash256? root) in history.Signed)
+        foreach ((Duty duty, Hash256? root) in history.Signed.Where(static signed => !IsOfView(signed.Duty)))
         {
             if (!_signed.TryAdd(duty, root) && _signed[duty] != root)
             {
                 _signed[duty] = null;
-                _parents.Remove(duty.Slot);
             }
         }
 
@@ -280,54 +233,17 @@ public sealed class SlashingProtection(
         _ => duty.Index,
     };
 
-    private LockRefusal? RefuseVote(Duty vote, Hash256 digest) =>
-        (AttestedParents.AllDescendFrom(vote, digest, _signed, _parents, domains)
-            ? Promised with { Attested = null }
-            : Promised).RefuseVote(vote.Slot);
+    private static bool IsOfView(in Duty duty) => duty.Attestation is AttestationKind.Vote or AttestationKind.Commit;
 
-    private void RecordParent(Duty duty, LockGround? ground)
+    private void SitOut(ulong signFrom)
     {
-        if (duty.Kind != MessageKind.CheckpointAttestation)
-        {
-            return;
-        }
-
-        if (duty.Attestation == AttestationKind.Executed && ground is { IsCheckpoint: true, Parent: { } parent })
-        {
-            _parents[duty.Slot] = parent;
-        }
-
-        // The key never votes below its lock or its watermark.
-        ulong oldest = Math.Max(Promised.Locked ?? 0, Watermarks.CheckpointAttestations);
-        foreach (ulong slot in _parents.Keys.TakeWhile(slot => slot <= oldest).ToArray())
-        {
-            _parents.Remove(slot);
-        }
-    }
-
-    /// <summary>The first slot from which the key has certainly not voted, up to another slot.</summary>
-    /// <remarks>Only a key with a lock has had records of votes that its watermark can have removed.</remarks>
-    private ulong UnvotedFrom(ulong slot) => Math.Max(
-        VotedBefore(slot), Promised.Locked is null ? _unknownBefore : Watermarks.CheckpointAttestations);
-
-    /// <summary>Takes watermarks that do not come from this object's own records.</summary>
-    private void SetWatermarks(SigningWatermarks watermarks)
-    {
-        if (watermarks.CheckpointAttestations > Watermarks.CheckpointAttestations)
-        {
-            _unknownBefore = watermarks.CheckpointAttestations;
-        }
-
-        Watermarks = watermarks;
+        Watermarks = UnknownPast.SitOut(Watermarks, signFrom, inclusionWindow);
+        Voting = Voting with { UnknownBefore = Math.Max(Voting.UnknownBefore, signFrom) };
     }
 
     private void Record(Duty duty, Hash256 digest)
     {
         _signed.Add(duty, digest);
-        if (duty == Duty.CheckpointAttestation(duty.Slot, AttestationKind.Locked))
-        {
-            _firstVote ??= duty.Slot;
-        }
 
         if (At(in duty, 0) is { } first)
         {
@@ -347,7 +263,9 @@ public sealed class SlashingProtection(
     {
         if (newest > SlotsKept && newest - SlotsKept > Watermarks.Flashblocks)
         {
-            Watermarks = Watermarks.RaisedTo(newest - SlotsKept, Promised.Locked);
+            // A slot is signed off once it is closed, however late that is.
+            ulong open = Math.Max(NewestLockOf(_signed.Keys) ?? 0, newest - Math.Min(newest, SignOffsKept));
+            Watermarks = Watermarks.RaisedTo(newest - SlotsKept, open);
             RemoveBelowWatermarks();
         }
     }
@@ -357,29 +275,12 @@ public sealed class SlashingProtection(
         : IsPassed(duty) ? new SignedDuty(duty, findFlashblock(duty))
         : null;
 
-    /// <summary>Finds a recorded view-change message by its digest, since more slots may have lapsed by now.</summary>
-    private ulong? SaidOnEntering(ulong slot)
-    {
-        if (_signed.GetValueOrDefault(Duty.SlotEntry(slot)) is not { } digest)
-        {
-            return null;
-        }
-
-        IEnumerable<Duty> attested = _signed.Keys.Where(duty => duty.Kind == MessageKind.CheckpointAttestation);
-        foreach (ulong said in attested.Select(duty => duty.Slot + 1).Append(0UL))
-        {
-            if (domains.Digest(SignedEntry.StatementOf(slot, said)) == digest)
-            {
-                return said;
-            }
-        }
-
-        return null;
-    }
-
-    private bool IsNew(SignedDuty signed) =>
-        signed.Duty.Slot >= Watermarks.Of(signed.Duty.Kind)
-        && (_signed.TryGetValue(signed.Duty, out Hash256? root) ? root != signed.SigningRoot : !IsPassed(signed.Duty));
+    private bool IsNew(SignedDuty signed) => IsOfView(signed.Duty)
+        ? signed.Duty.Slot >= Voting.UnknownBefore && !VotingRecords.Contains(signed)
+        : signed.Duty.Slot >= Watermarks.Of(signed.Duty.Kind)
+            && (_signed.TryGetValue(signed.Duty, out Hash256? root)
+                ? root != signed.SigningRoot
+                : !IsPassed(signed.Duty));
 
     /// <summary>Whether a later index of the same series was signed.</summary>
     private bool IsPassed(in Duty duty) =>
@@ -415,7 +316,7 @@ public sealed class SlashingProtection(
     private void RemoveBelowWatermarks()
     {
         _terms.RemoveWhere(slot => slot < Watermarks.Flashblocks);
-        ulong? locked = Promised.Locked;
+        ulong? locked = NewestLockOf(_signed.Keys);
         foreach (Duty duty in _signed.Keys.ToArray())
         {
             if (!Watermarks.Keeps(duty, locked))

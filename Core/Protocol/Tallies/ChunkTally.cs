@@ -17,17 +17,11 @@ namespace Cloud.Protocol.Tallies;
 public sealed class ChunkTally(SigningContext context, ulong slot, Address producer, uint index, Committee committee, PoolCaps? caps = null, DateTimeOffset? deadline = null)
     : Tally<ChunkProposal, ChunkAttestation, ChunkCertificate>(context, producer, committee, caps, deadline)
 {
-    private AttestationTally? _prefixes;
-
     /// <summary>The slot.</summary>
     public ulong Slot => slot;
 
     /// <summary>Index of the chunk in the slot.</summary>
     public uint Index => index;
-
-    /// <summary>The certificate of the slot's checkpoint up to this chunk; null while there is none.</summary>
-    /// <remarks>It is counted apart, so that a member that leaves its part out cannot prevent it.</remarks>
-    public CheckpointCertificate? Prefix { get; private set; }
 
     private protected override Duty ProposalDuty => Duty.ChunkProposal(slot, index);
 
@@ -40,25 +34,6 @@ public sealed class ChunkTally(SigningContext context, ulong slot, Address produ
     private protected override AttestationParts Read(ChunkAttestation attestation) => new(attestation.Statement, attestation.Signature, attestation.ProposalSignature);
 
     private protected override (Statement Statement, SignerSet Signers) Read(ChunkCertificate certificate) => (certificate.Statement, certificate.Signers);
-
-    private protected override Evidence? CountPrefix(ChunkAttestation attestation, int position)
-    {
-        if (attestation.Prefix is not { } prefix)
-        {
-            return null;
-        }
-
-        Statement statement = prefix.StatementAt(slot, index);
-        _prefixes ??= new AttestationTally(Committee, PoolCaps.Default, DateTimeOffset.MaxValue);
-        AttestationOutcome outcome =
-            _prefixes.Add(attestation.Context, statement, prefix.Signature, position, isProposalKnown: true, default);
-        if (_prefixes.TryCertify(prefix.CheckpointHash) is { } signers)
-        {
-            Prefix = new(attestation.Context, slot, statement.Duty.Attestation, prefix.CheckpointHash, signers);
-        }
-
-        return (outcome as AttestationOutcome.Conflict)?.Evidence;
-    }
 
     private protected override ChunkCertificate Make(SigningContext context, AttestationKind kind, Hash256 payload, SignerSet signers) =>
         new(context, slot, Proposer, index, kind, payload, signers);

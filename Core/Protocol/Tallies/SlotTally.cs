@@ -1,72 +1,184 @@
+using System.Collections.Immutable;
 using Cloud.Protocol.Committees;
-using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Validation;
+using Cloud.Protocol.Voting;
 
 namespace Cloud.Protocol.Tallies;
 
-/// <summary>The tally of one slot's checkpoint.</summary>
+/// <summary>Counts one slot's votes, commits, sign-offs and lock votes. Not thread-safe.</summary>
+/// <remarks>It takes signatures that were checked. Each position keeps two for a member, whatever it signs.</remarks>
 /// <param name="context">The rollup.</param>
 /// <param name="slot">The slot.</param>
-/// <param name="proposer">The slot's proposer.</param>
-/// <param name="committee">The committee of the slot's epoch.</param>
-/// <param name="caps">How much is kept; null for <see cref="PoolCaps.Default"/>.</param>
-/// <param name="deadline">Who attests after it is late; null for never.</param>
-public sealed class SlotTally(SigningContext context, ulong slot, Address proposer, Committee committee, PoolCaps? caps = null, DateTimeOffset? deadline = null)
-    : Tally<CheckpointProposal, CheckpointAttestation, CheckpointCertificate>(context, proposer, committee, caps, deadline)
+/// <param name="committee">The slot's committee.</param>
+/// <param name="deadline">When a sign-off is late for the member's record. It counts all the same.</param>
+/// <param name="locksNameBlobs">Whether a lock needs a quorum that names the same blobs.</param>
+internal sealed class SlotTally(
+    SigningContext context, ulong slot, Committee committee, DateTimeOffset deadline, bool locksNameBlobs)
 {
+    // An honest member names its own blobs, and those of each round while the slot has no lock.
     private const int BlobsPerMember = 32;
 
-    // A member that packs again may name other blobs, which is no fault. All of its votes count, because they can
-    // arrive in any order.
-    private readonly List<(int Member, Hash256 Checkpoint, DataVote Vote)> _data = [];
+    private readonly Dictionary<Duty, AttestationTally> _tallies = [];
+    private readonly SortedDictionary<uint, ViewCertificate> _views = [];
+    private readonly List<Ballot> _offers = [];
+    private readonly List<(int Member, CheckpointAttestation Vote)> _named = [];
 
-    /// <summary>The slot.</summary>
-    public ulong Slot => slot;
+    internal Committee Committee => committee;
 
-    /// <summary>Whether a lock needs a quorum that names the same blobs.</summary>
-    public bool LocksNameBlobs { get; init; }
+    internal Address Proposer { get; } = committee.ProposerAt(slot);
 
-    private protected override Duty ProposalDuty => Duty.CheckpointProposal(slot);
+    /// <summary>For each view its commits, or else its votes.</summary>
+    internal IEnumerable<ViewCertificate> Views => _views.Values;
 
-    private protected override Duty AttestationDuty(AttestationKind kind) => Duty.CheckpointAttestation(slot, kind);
+    /// <summary>The proposer's votes in views that have no certificate.</summary>
+    internal IEnumerable<Ballot> Offers => _offers.Where(offer => !_views.ContainsKey(offer.Proposal.View.Index));
 
-    private protected override (Statement Statement, Signature Signature) Read(CheckpointProposal proposal) => (proposal.Header.Statement, proposal.Signature);
+    /// <summary>The slot's final checkpoint, as a node of this installation has named it; null until then.</summary>
+    internal CheckpointHeader? Checkpoint { get; set; }
 
-    private protected override CheckpointProposal Strip(CheckpointProposal proposal) => proposal.WithoutLastChunk();
+    /// <summary>The first quorum of sign-offs. It stays, because it is part of the blobs.</summary>
+    internal CheckpointCertificate? SignOff { get; private set; }
 
-    private protected override AttestationParts Read(CheckpointAttestation attestation) => new(attestation.Statement, attestation.Signature, attestation.ProposalSignature);
+    /// <summary>The first quorum of lock votes.</summary>
+    internal CheckpointCertificate? LockVotes { get; private set; }
 
-    private protected override (Statement Statement, SignerSet Signers) Read(CheckpointCertificate certificate) => (certificate.Statement, certificate.Signers);
+    internal LockCertificate? Lock => LockVotes is { } votes && Checkpoint?.Hash == votes.CheckpointHash
+        ? new LockCertificate(context, Checkpoint, votes.Signers) { Data = votes.Data }
+        : null;
 
-    private protected override CheckpointCertificate Make(SigningContext context, AttestationKind kind, Hash256 payload, SignerSet signers) =>
-        new(context, slot, kind, payload, signers) { Data = kind == AttestationKind.Locked ? FindData(payload) : null };
+    /// <summary>Who has signed off the slot's checkpoint, and when.</summary>
+    internal ImmutableArray<MemberAttendance> Attendance =>
+        TallyOf(Duty.CheckpointAttestation(slot, AttestationKind.Executed))
+            .Attendance(SignOff?.CheckpointHash ?? Checkpoint?.Hash);
 
-    private protected override void OnCounted(CheckpointAttestation attestation, int position)
+    /// <summary>The lock vote whose blobs all members sign in a round (rule 10); null for none yet.</summary>
+    /// <param name="round">In round 0 it is the proposer's. Each later round begins one member further on.</param>
+    internal CheckpointAttestation? FindNamed(ulong round)
     {
-        if (LocksNameBlobs && attestation is { Attestation: AttestationKind.Locked, Data: { } vote })
-        {
-            _data.RemoveAll(known => known.Member == position && known.Vote.Blobs == vote.Blobs);
-            if (_data.Count(known => known.Member == position) == BlobsPerMember)
-            {
-                _data.RemoveAt(_data.FindIndex(known => known.Member == position));
-            }
+        int size = committee.Size;
+        int first = (committee.IndexOf(Proposer) + (int)(round % (ulong)size)) % size;
+        return _named.Where(named => round > 0 || named.Member == first)
+            .OrderBy(named => (named.Member - first + size) % size)
+            .Select(static named => named.Vote).FirstOrDefault();
+    }
 
-            _data.Add((position, attestation.CheckpointHash, vote));
+    /// <summary>Counts a vote or a commit.</summary>
+    internal AttestationOutcome Add(Ballot ballot, Address signer, DateTimeOffset now)
+    {
+        Statement statement = ballot.Proposal.StatementOf(ballot.Attestation, Proposer);
+        if (statement.Duty.Slot != slot || committee.IndexOf(signer) is not (>= 0 and var member))
+        {
+            return Misplaced(statement.Duty, signer);
+        }
+
+        AttestationTally tally = TallyOf(statement.Duty);
+        AttestationOutcome outcome = tally.Add(context, statement, ballot.Signature, member, true, now);
+        if (signer == Proposer && !ballot.IsCommit
+            && outcome is not (AttestationOutcome.Duplicate or AttestationOutcome.OverCap))
+        {
+            _offers.Add(ballot);
+        }
+
+        if (tally.TryCertify(statement.PayloadHash) is { } signers)
+        {
+            Add(new ViewCertificate(context, ballot.IsCommit, ballot.Proposal, signers));
+        }
+
+        return outcome;
+    }
+
+    /// <summary>Counts a sign-off or a lock vote.</summary>
+    internal AttestationOutcome Add(CheckpointAttestation attestation, Address signer, DateTimeOffset now)
+    {
+        Statement statement = attestation.Statement;
+        if (attestation.Slot != slot || committee.IndexOf(signer) is not (>= 0 and var member)
+            || attestation.Attestation is not (AttestationKind.Executed or AttestationKind.Locked))
+        {
+            return Misplaced(statement.Duty, signer);
+        }
+
+        AttestationTally tally = TallyOf(statement.Duty);
+        AttestationOutcome outcome = tally.Add(context, statement, attestation.Signature, member, true, now);
+        if (outcome is AttestationOutcome.Conflict or AttestationOutcome.OverCap)
+        {
+            return outcome;
+        }
+
+        bool needsBlobs = locksNameBlobs && attestation.Attestation == AttestationKind.Locked;
+        DataCertificate? data = needsBlobs ? CountBlobs(attestation, member) : null;
+        if ((data is not null || !needsBlobs) && tally.TryCertify(statement.PayloadHash) is { } signers)
+        {
+            Add(new CheckpointCertificate(context, slot, attestation.Attestation, statement.PayloadHash, signers)
+            {
+                Data = data,
+            });
+        }
+
+        return outcome;
+    }
+
+    /// <summary>Keeps a certificate of this slot, unless one says as much.</summary>
+    internal void Add(ViewCertificate certificate)
+    {
+        if (_views.GetValueOrDefault(certificate.View.Index) is not { } known || (certificate.IsCommit && !known.IsCommit))
+        {
+            _views[certificate.View.Index] = certificate;
         }
     }
 
-    private protected override bool MayCertify(AttestationKind kind, Hash256 payload) =>
-        !LocksNameBlobs || kind != AttestationKind.Locked || FindData(payload) is not null;
+    /// <summary>Keeps a quorum of sign-offs or lock votes of this slot, unless it has one.</summary>
+    internal void Add(CheckpointCertificate certificate)
+    {
+        SignOff ??= certificate.Attestation == AttestationKind.Executed ? certificate : null;
+        LockVotes ??= certificate.Attestation == AttestationKind.Locked ? certificate : null;
+    }
 
-    private DataCertificate? FindData(Hash256 checkpoint) => _data
-        .Where(member => member.Checkpoint == checkpoint)
-        .GroupBy(
-            static member => member.Vote.Blobs,
-            static member => KeyValuePair.Create(member.Member, member.Vote.Signature))
-        .Where(voters => voters.Count() >= Committee.Quorum)
-        .Select(voters => new DataCertificate(voters.Key, SignerSet.Of(voters, Committee.Quorum)))
-        .FirstOrDefault();
+    /// <summary>Takes what is stored. It wins, because another activation may have had another quorum.</summary>
+    internal void Restore(CheckpointCertificate certificate, DateTimeOffset now)
+    {
+        if (certificate.Attestation == AttestationKind.Executed)
+        {
+            SignOff = certificate;
+            TallyOf(certificate.Statement.Duty).Restore(certificate.CheckpointHash, certificate.Signers, now);
+        }
+
+        Add(certificate);
+    }
+
+    private AttestationOutcome Misplaced(Duty duty, Address signer) => committee.IndexOf(signer) < 0
+        ? new AttestationOutcome.NotInCommittee(signer)
+        : new AttestationOutcome.WrongPosition(duty);
+
+    private AttestationTally TallyOf(Duty position) => _tallies.TryGetValue(position, out AttestationTally? tally)
+        ? tally
+        : _tallies[position] = new AttestationTally(committee, PoolCaps.Default, deadline);
+
+    /// <summary>Counts the blobs that a lock vote names, and gives their certificate once they have a quorum.</summary>
+    private DataCertificate? CountBlobs(CheckpointAttestation vote, int member)
+    {
+        if (vote.Data is not { Blobs: var blobs })
+        {
+            return null;
+        }
+
+        if (!_named.Exists(named => named.Member == member && named.Vote.Data!.Blobs == blobs))
+        {
+            if (_named.Count(named => named.Member == member) == BlobsPerMember)
+            {
+                _named.RemoveAt(_named.FindLastIndex(named => named.Member == member));
+            }
+
+            _named.Add((member, vote));
+        }
+
+        KeyValuePair<int, Crypto.Signature>[] alike =
+        [
+            .. _named.Where(named => named.Vote.CheckpointHash == vote.CheckpointHash && named.Vote.Data!.Blobs == blobs)
+                .Select(static named => KeyValuePair.Create(named.Member, named.Vote.Data!.Signature)),
+        ];
+        return alike.Length >= committee.Quorum ? new(blobs, SignerSet.Of(alike, committee.Quorum)) : null;
+    }
 }

@@ -106,8 +106,7 @@ public abstract class Tally<TProposal, TAttestation, TCertificate>
             outcomes.Add(outcome);
 
             // At once, so that what follows in the batch is late, as it would be in a batch of its own.
-            // A repeated lock vote may name other blobs, and so complete their quorum.
-            if (outcome is AttestationOutcome.Counted or AttestationOutcome.Duplicate)
+            if (outcome is AttestationOutcome.Counted)
             {
                 certificates.AddRange(Certify());
             }
@@ -152,18 +151,6 @@ public abstract class Tally<TProposal, TAttestation, TCertificate>
     private protected abstract (Statement Statement, SignerSet Signers) Read(TCertificate certificate);
 
     private protected abstract TCertificate Make(SigningContext context, AttestationKind kind, Hash256 payload, SignerSet signers);
-
-    /// <summary>A member's attestation counts, for the first time or again.</summary>
-    private protected virtual void OnCounted(TAttestation attestation, int position)
-    {
-    }
-
-    /// <summary>Counts the prefix that comes with a member's attestation.</summary>
-    /// <returns>Evidence if the member has signed another one of that length.</returns>
-    private protected virtual Evidence? CountPrefix(TAttestation attestation, int position) => null;
-
-    /// <summary>Whether a quorum's attestations are all that a certificate still needs.</summary>
-    private protected virtual bool MayCertify(AttestationKind kind, Hash256 payload) => true;
 
     private static bool IsKind(AttestationKind kind) => kind is >= AttestationKind.Stored and <= AttestationKind.Locked;
 
@@ -252,14 +239,6 @@ public abstract class Tally<TProposal, TAttestation, TCertificate>
         {
             evidence.Add(conflict.Evidence);
         }
-        else if (outcome is not AttestationOutcome.OverCap)
-        {
-            OnCounted(attestation.Message, position);
-            if (CountPrefix(attestation.Message, position) is { } twice)
-            {
-                evidence.Add(twice);
-            }
-        }
 
         return outcome;
     }
@@ -272,7 +251,7 @@ public abstract class Tally<TProposal, TAttestation, TCertificate>
             return null;
         }
 
-        // The proposer has not signed a closing checkpoint.
+        // The proposer has not signed a chunk that was ended at a flashblock for adoption.
         (Statement statement, Signature firstSignature) = Read(first);
         if (signature == default || firstSignature == default)
         {
@@ -296,9 +275,7 @@ public abstract class Tally<TProposal, TAttestation, TCertificate>
             foreach (TProposal proposal in _proposals)
             {
                 Hash256 payload = Read(proposal).Statement.PayloadHash;
-                if (tally.SignersOf(payload) >= Committee.Quorum
-                    && MayCertify(AttestationKind.Stored + (byte)index, payload)
-                    && tally.TryCertify(payload) is { } signers)
+                if (tally.SignersOf(payload) >= Committee.Quorum && tally.TryCertify(payload) is { } signers)
                 {
                     TCertificate certificate = Make(_context, AttestationKind.Stored + (byte)index, payload, signers);
                     _certificates[index] = certificate;

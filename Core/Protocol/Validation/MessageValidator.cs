@@ -117,8 +117,7 @@ public sealed class MessageValidator
     {
         ArgumentNullException.ThrowIfNull(attestation);
         return CheckContext(attestation.Context)
-            ?? CheckWindow(attestation.Attestation == AttestationKind.Locked ? _timetable.LockWindow(attestation.Slot) : _timetable.CheckpointAttestationWindow(attestation.Slot), now)
-            ?? (attestation.ProposalSignature == default ? CheckClosingTime(attestation.Slot, now) : null)
+            ?? CheckWindow(new TimeWindow(_timetable.FrameStart(attestation.Slot), DateTimeOffset.MaxValue), now)
             ?? CheckAttestation(attestation.Statement, attestation.Signature, attestation.ProposalStatement, attestation.ProposalSignature, committee, out Address attester)
             ?? CheckData(attestation, attester)
             ?? (Validity)new Validity.Accepted(attester);

@@ -11,28 +11,20 @@ using Cloud.Replica.Turns;
 
 namespace Cloud.Replica.Node;
 
-/// <summary>Proposed checkpoints and certified chunks: which checkpoint ends with a block, and whether a proposed one is what its chunks give.</summary>
+/// <summary>Which checkpoint ends with a block, and whether a header is what its chunks give.</summary>
 internal sealed class CheckpointBook(
     BlockTree tree, ConsensusTimetable timetable, GenesisConfig genesis, TurnQueue turns, SecondExecutions second)
 {
-    private readonly SortedDictionary<ulong, (CheckpointProposal Proposal, DateTimeOffset At)> _proposed = [];
-    private readonly Dictionary<Hash256, (ulong Slot, DateTimeOffset At)> _certified = [];
+    private readonly SortedDictionary<ulong, CheckpointProposal> _proposed = [];
     private readonly List<Waiter> _waiters = [];
 
-    internal void Add(CheckpointProposal proposal, DateTimeOffset now) => _proposed[proposal.Header.Slot] = (proposal, now);
+    internal void Add(CheckpointProposal proposal) => _proposed[proposal.Header.Slot] = proposal;
 
-    internal void Add(ChunkCertificate certificate, DateTimeOffset now) => _certified[certificate.ChunkHash] = (certificate.Slot, now);
-
-    internal CheckpointProposal? Find(ulong slot) => _proposed.GetValueOrDefault(slot).Proposal;
+    internal CheckpointProposal? Find(ulong slot) => _proposed.GetValueOrDefault(slot);
 
     /// <summary>Forgets what is settled.</summary>
     internal void ForgetThrough(ulong slot)
     {
-        foreach (Hash256 old in _certified.Where(entry => entry.Value.Slot <= slot).Select(entry => entry.Key).ToArray())
-        {
-            _certified.Remove(old);
-        }
-
         while (_proposed.Count > 0 && _proposed.First().Key is var oldest && oldest < slot)
         {
             _proposed.Remove(oldest);
@@ -68,7 +60,7 @@ internal sealed class CheckpointBook(
         for (int i = _waiters.Count - 1; i >= 0; i--)
         {
             Waiter waiter = _waiters[i];
-            CheckpointCheck? check = Check(waiter.Header)
+            CheckpointCheck? check = Check(waiter.Header, parent: null)
                 ?? (now > timetable.AttestationDeadline(waiter.Header.Slot) ? new CheckpointCheck.Unvalidated() : null);
             if (check is not null)
             {
@@ -86,8 +78,8 @@ internal sealed class CheckpointBook(
             return (tree.Tips.Restart.CheckpointHash, false);
         }
 
-        // A node that has fetched the backlog has no proposals, and the chunks below may be parked.
-        if (tree.Tips.FindLockedEndingWith(block.Hash) is { } locked)
+        // The chunks below may be parked.
+        if (tree.Tips.FindEndingWith(block.Hash) is { } locked)
         {
             return (locked.Hash, false);
         }
@@ -99,7 +91,7 @@ internal sealed class CheckpointBook(
 
         foreach (LandedCheckpoint landed in tree.Tips.Landed)
         {
-            if (landed.LastBlock == block.Id && landed.Skipped != SkipReason.Overruled)
+            if (landed.LastBlock == block.Id )
             {
                 return (landed.Header.Hash, false);
             }
@@ -112,75 +104,7 @@ internal sealed class CheckpointBook(
 
     /// <summary>The checkpoint that a slot's proposer will propose if this chunk, which stands on the given block, is its last.</summary>
     internal Hash256 EndingWith(ChunkHeader last, in Hash256 blockHash, ExecutedBlock parent) =>
-        Expect(last.Slot, parent, [new CandidateChunk(last, blockHash, ChunkStanding.Expected)]);
-
-    /// <summary>The checkpoints below a block, the nearest one first, down to L1's newest.</summary>
-    internal ImmutableArray<LockStep> Below(ExecutedBlock block, ulong slot)
-    {
-        ImmutableArray<LockStep>.Builder steps = ImmutableArray.CreateBuilder<LockStep>();
-        ulong? passed = slot;
-        for (ExecutedBlock? at = block; at is not null; at = tree.Find(at.Header.ParentHash))
-        {
-            if (at.Number <= tree.Tips.Tips.Checkpointed.Number || at.Proposal is null)
-            {
-                if (!tree.Tips.IsAncestor(at.Hash, tree.Tips.Tips.Checkpointed.Hash))
-                {
-                    // L1 has another block there.
-                    return [];
-                }
-
-                // Where the slot itself is on L1, all below it is settled.
-                ulong? own = at.Slot ?? tree.Tips.Restart.Slot;
-                LockRank rank = own is not { } known ? default : known >= slot ? new LockRank(slot, 0) : new LockRank(known, 1);
-                steps.Add(new LockStep(new LockPoint(rank, EndingWith(at).Hash), true)
-                {
-                    IsReplaceable = own < slot && tree.Tips.ReplaceablePrefix?.BlockHash == at.Hash,
-                });
-                break;
-            }
-
-            if (at.Slot != passed)
-            {
-                passed = at.Slot;
-                Hash256 hash = EndingWith(at).Hash;
-                steps.Add(new LockStep(new LockPoint(new LockRank(passed!.Value, 1), hash), tree.Tips.IsHeld(in hash)));
-            }
-        }
-
-        return steps.ToImmutable();
-    }
-
-    /// <summary>The checkpoint that ends with a chunk, if members may attest it now (docs/internals/protocol.md).</summary>
-    /// <remarks>It uses only what is known here, because the chunk's attestation waits for it.</remarks>
-    internal CheckpointHeader? FindPrefix(ExecutedBlock last)
-    {
-        // An attested prefix holds up a view change until L1 closes its window, which an absent L1 does not.
-        ChainTips tips = tree.Tips;
-        if (last.Proposal?.Header is not { Index: < PrefixKinds.MaxChunks, Slot: var slot }
-            || slot > tips.LandsFrom + (ulong)timetable.Timing.InclusionWindow + 1
-            || !second.IsAgreed(last) || !tips.IsAncestor(last.Hash, tips.Tips.Proposed.Hash)
-            || FindChunksUpTo(last) is not (var chunks, { } below))
-        {
-            return null;
-        }
-
-        // Attesting leaves all earlier slots, so none of them may still need a lock vote. A skipped one may have a
-        // checkpoint that this node has not heard of. A chunk's certificate shows that no quorum follows that one.
-        Hash256 parent = EndingWith(below).Hash;
-        ulong skippedFrom = (below.Slot ?? tips.Restart.Slot) + 1 ?? 0;
-        if (!tips.IsHeld(in parent) || (skippedFrom < slot && tips.Tips.Attested.Number <= below.Number)
-            || _proposed.Keys.Any(
-                other => other >= skippedFrom && other < slot && other + ConsensusTimetable.LateSlots >= slot))
-        {
-            return null;
-        }
-
-        CandidateChunk[] all = [.. chunks];
-        CheckpointHeader header = CheckpointAssembly.HeaderOf(timetable, in parent, all, Hash256.Zero);
-        return CheckpointAssembly.Check(timetable, header, in parent, all, Hash256.Zero, genesis.SlotLimits) is null
-            ? header
-            : null;
-    }
+        Expect(last.Slot, parent, [new CandidateChunk(last, blockHash)]);
 
     /// <summary>The chunks of a block's slot up to that block, and the block below them if that is here.</summary>
     private (List<CandidateChunk> Chunks, ExecutedBlock? Below) FindChunksUpTo(ExecutedBlock last)
@@ -189,7 +113,7 @@ internal sealed class CheckpointBook(
         ExecutedBlock? below = last;
         while (below?.Proposal is { } proposal && proposal.Header.Slot == last.Slot)
         {
-            chunks.Insert(0, new CandidateChunk(proposal.Header, below.Hash, StandingOf(proposal.Header)));
+            chunks.Insert(0, new CandidateChunk(proposal.Header, below.Hash));
             below = tree.Find(below.Header.ParentHash);
         }
 
@@ -202,7 +126,7 @@ internal sealed class CheckpointBook(
         ExecutedBlock below = top;
         while (below.Proposal is { } chunk && chunk.Header.Slot == slot)
         {
-            above.Insert(0, new CandidateChunk(chunk.Header, below.Hash, ChunkStanding.Expected));
+            above.Insert(0, new CandidateChunk(chunk.Header, below.Hash));
             if (tree.Find(below.Header.ParentHash) is not { } parent)
             {
                 return Hash256.Zero;
@@ -214,39 +138,34 @@ internal sealed class CheckpointBook(
         return CheckpointAssembly.HeaderOf(timetable, EndingWith(below).Hash, above.ToArray(), Hash256.Zero).Hash;
     }
 
+    /// <summary>Whether all chunks of a checkpoint were re-executed here on a block, and give its header.</summary>
+    internal bool IsValid(CheckpointHeader header, Hash256? parentBlock) =>
+        parentBlock is not null && Check(header, parentBlock) is CheckpointCheck.Valid;
+
     /// <summary>Compares a checkpoint with the chunks of its slot; null until all are here and re-executed.</summary>
-    private CheckpointCheck? Check(CheckpointHeader header)
+    /// <param name="header">The checkpoint.</param>
+    /// <param name="parent">The last block of the checkpoint that it names as its parent; null to look for one.</param>
+    private CheckpointCheck? Check(CheckpointHeader header, Hash256? parent)
     {
-        if (tree.Find(header.BlockHash) is not { } last || !second.IsAgreed(last))
+        if (tree.Find(header.BlockHash) is not { } last || !second.IsAgreed(last)
+            || FindChunksUpTo(last) is not ([.., var end] chunks, { } below))
         {
             return null;
         }
 
-        (List<CandidateChunk> chunks, ExecutedBlock? below) = FindChunksUpTo(last);
-        if (below is null)
+        // One block can end a slot as its proposer has sealed it, or as the nodes have, with another flag.
+        if (!header.CommitsTo([.. chunks.Select(static chunk => chunk.Header.Hash)]))
         {
-            return null;
+            chunks[^1] = end with { Header = end.Header.WithLast(!end.Header.IsLast) };
         }
 
-        // Later chunks of the slot that stand on it and have a certificate must not be left out.
-        ExecutedBlock top = last;
-        while (tree.Blocks.FirstOrDefault(block => block.Header.ParentHash == top.Hash && block.Slot == last.Slot) is { } next)
-        {
-            chunks.Add(new CandidateChunk(next.Proposal!.Header, next.Hash, StandingOf(next.Proposal.Header)));
-            top = next;
-        }
-
-        return CheckpointAssembly.Check(timetable, header, EndingWith(below).Hash, chunks.ToArray(), Hash256.Zero, genesis.SlotLimits) is { } fault
+        Hash256 expected = parent == below.Hash ? header.Parent : EndingWith(below).Hash;
+        return CheckpointAssembly.Check(timetable, header, expected, [.. chunks], Hash256.Zero, genesis.SlotLimits)
+            is { } fault
             ? new CheckpointCheck.Invalid(fault)
-            : CheckpointCheck.Valid.Instance;
+            : parent is null || parent == below.Hash ? CheckpointCheck.Valid.Instance
+            : new CheckpointCheck.Invalid(CheckpointFault.WrongParent);
     }
-
-    /// <summary>A certificate that came with the proposal, or after it, was not there for the proposer: it does not bind.</summary>
-    private ChunkStanding StandingOf(ChunkHeader header) =>
-        _certified.TryGetValue(header.Hash, out (ulong Slot, DateTimeOffset At) certified)
-        && (!_proposed.TryGetValue(header.Slot, out (CheckpointProposal Proposal, DateTimeOffset At) proposed) || certified.At + ConsensusTimetable.ClockTolerance <= proposed.At)
-            ? ChunkStanding.Certified
-            : ChunkStanding.Expected;
 
     private sealed record Waiter(CheckpointHeader Header, TaskCompletionSource<CheckpointCheck> Answer);
 }

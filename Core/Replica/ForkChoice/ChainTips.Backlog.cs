@@ -16,9 +16,9 @@ public sealed partial class ChainTips
 
     // The node asks for these after each flashblock, so they are kept until an input changes the chain.
     private Dictionary<Hash256, CheckpointHeader>? _anchored;
-    private ImmutableArray<CheckpointHeader>? _void;
+    private Dictionary<Hash256, CheckpointHeader>? _named;
+    private readonly Dictionary<Hash256, bool> _ruledOut = [];
     private ImmutableArray<LockCertificate>? _backlog;
-    private (bool IsKnown, DateTimeOffset? At) _deadline;
 
     /// <summary>The newest block that is settled or parked.</summary>
     internal BlockId Ground => (_parked ?? _root).Block;
@@ -28,7 +28,7 @@ public sealed partial class ChainTips
 
     /// <summary>Whether the committee has locked blocks above the head, so that a slot built here is lost.</summary>
     internal bool IsBehindLocks => _options.BacklogSlots > 0
-        && (_lacking is not null || HasLockFrom((_chain.Count > 0 ? _chain[^1].Slot : _rootSlot) + 1 ?? 0));
+        && (MissingLocked is not null || HasLockFrom((_chain.Count > 0 ? _chain[^1].Slot : _rootSlot) + 1 ?? 0));
 
     private ulong? GroundSlot => _parked?.Slot ?? _rootSlot;
 
@@ -44,12 +44,18 @@ public sealed partial class ChainTips
         }
     }
 
-    /// <summary>Most locks, and most proposals. A whole backlog can be landed and unsettled below a new one.</summary>
+    /// <summary>Most locks. A whole backlog can be landed and unsettled below a new one.</summary>
     private long MaxCheckpoints => _options.MaxProposals
         + (_options.BacklogSlots == 0 ? 0 : (long)((2 * _options.BacklogSlots) + SettlingSlots));
 
     /// <summary>The locked checkpoints that descend from the settled one through locked ones, by their hash.</summary>
     private Dictionary<Hash256, CheckpointHeader> Anchored => _anchored ??= FindAnchored();
+
+    /// <summary>The checkpoints that are locked or on L1, by their hash.</summary>
+    private Dictionary<Hash256, CheckpointHeader> Named => _named ??= _locks.Values
+        .Select(static held => held.Checkpoint)
+        .Concat(_landed.All.Where(static landed => landed.Skipped is null).Select(static landed => landed.Header))
+        .DistinctBy(static header => header.Hash).ToDictionary(static header => header.Hash);
 
     /// <summary>How far the locks are here; null while the node is behind L1, which may have them all.</summary>
     internal LockCoverage? FindLockCoverage()
@@ -60,13 +66,6 @@ public sealed partial class ChainTips
 
     /// <summary>The lock of a slot that is not settled; null for none.</summary>
     internal LockCertificate? FindLock(ulong slot) => _locks.GetValueOrDefault(slot);
-
-    /// <summary>The checkpoint of the backlog that ends with a block; null for none.</summary>
-    internal CheckpointHeader? FindLockedEndingWith(in Hash256 block) =>
-        _options.BacklogSlots > 0 && _held.Contains(block) && _nodes.GetValueOrDefault(block)?.Slot is { } slot
-        && FindLock(slot) is { } held && held.Checkpoint.BlockHash == block
-            ? held.Checkpoint
-            : null;
 
     /// <summary>Whether a block is parked.</summary>
     internal bool IsParked(in Hash256 block) =>
@@ -154,9 +153,13 @@ public sealed partial class ChainTips
         chain.ElementAtOrDefault((int)(node.Block.Number - _root.Block.Number) - 1) == node;
 
     private bool HasLockFrom(ulong slot) => _locks.Values.Any(
-        held => held.Checkpoint.Slot >= Math.Max(slot, _lockedFrom) && !VoidLocks.Contains(held.Checkpoint));
+        held => held.Checkpoint.Slot >= Math.Max(slot, _lockedFrom) && !IsRuledOut(held.Checkpoint.Hash));
 
-    private void ForgetDerived() => (_anchored, _void, _backlog, _deadline) = (null, null, null, default);
+    private void ForgetDerived()
+    {
+        (_anchored, _named, _backlog) = (null, null, null);
+        _ruledOut.Clear();
+    }
 
     private Dictionary<Hash256, CheckpointHeader> FindAnchored()
     {
@@ -172,13 +175,9 @@ public sealed partial class ChainTips
         return anchored;
     }
 
-    private ImmutableArray<LockCertificate> FindBacklog()
-    {
-        HashSet<ulong> voided = [.. VoidLocks.Select(static header => header.Slot)];
-        return
-        [
-            .. _locks.Values.Where(held => held.Checkpoint.FirstBlock > Tips.Checkpointed.Number
-                && LastBlockOf(held.Checkpoint) <= Tips.Locked.Number && !voided.Contains(held.Checkpoint.Slot)),
-        ];
-    }
+    private ImmutableArray<LockCertificate> FindBacklog() =>
+    [
+        .. _locks.Values.Where(held => held.Checkpoint.FirstBlock > Tips.Checkpointed.Number
+            && LastBlockOf(held.Checkpoint) <= Tips.Locked.Number && IsInChain(held.Checkpoint)),
+    ];
 }

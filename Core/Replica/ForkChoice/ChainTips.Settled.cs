@@ -4,24 +4,57 @@ using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.L1Events;
+using static Cloud.Protocol.Voting.ChainStanding;
 
 namespace Cloud.Replica.Chain;
 
-// What settled L1 blocks rule out for good: slots that have lapsed, and locks that are void.
+// What L1 rules out: checkpoints that it can never take, and slots whose windows a settled block has closed.
 public sealed partial class ChainTips
 {
     private readonly SettledL1 _settledL1;
-    private readonly LostCheckpoints _lost = new();
+    // Checkpoints that have expired or were pruned, with the L1 block that ended each. What builds on them is lost too.
+    private readonly List<(CheckpointHeader Header, ulong L1Block)> _lost = [];
 
     // Expired locks, with the L1 block that ended each: the block that replaces it must be able to end them again.
     private readonly List<(LockCertificate Lock, ulong L1Block)> _expired = [];
 
-    // Slots of locked checkpoints whose deposits a settled L1 block has displaced.
+    // Slots of checkpoints whose deposits a settled L1 block has displaced.
     private readonly HashSet<ulong> _displaced = [];
 
-    /// <summary>The locked checkpoints that L1 can never take, lowest first. They bind nobody.</summary>
-    internal ImmutableArray<CheckpointHeader> VoidLocks => _void ??=
-        [.. FindVoidLocks().Union(_lost.Newest is { } newest ? [newest] : []).OrderBy(static header => header.Slot)];
+    private Landmark SettledTip => new(_settled.CheckpointHash, _rootSlot + 1 ?? 0);
+
+    /// <summary>L1's newest checkpoint with good attestations and data. Its chunks may not be here.</summary>
+    private Landmark L1Tip => SoundTip is { } tip ? Landmark.Of(tip.Header) : SettledTip;
+
+    private LandedCheckpoint? SoundTip => _landed.All.LastOrDefault(static landed => landed.Skipped is null);
+
+    /// <summary>The first slot whose checkpoint L1 can still take, with a lock if its contract takes those.</summary>
+    private ulong PostableFrom => _options.Late is null ? LandsFrom : _lockedFrom;
+
+    /// <summary>Whether L1 can never take a checkpoint, or has gone beyond it. False where that is not known.</summary>
+    internal bool IsRuledOut(Hash256 checkpoint)
+    {
+        (Landmark tip, ulong next) = (L1Tip, (SoundTip?.LastBlock ?? _root.Block).Number + 1);
+        List<Hash256> asked = [];
+        bool isRuledOut;
+        for (Hash256 at = checkpoint; !_ruledOut.TryGetValue(at, out isRuledOut);)
+        {
+            asked.Add(at);
+            CheckpointHeader? header = FindHeader(at);
+            isRuledOut = at != tip.Hash && (header is null
+                ? at == _settled.CheckpointHash || _lost.Exists(lost => lost.Header.Hash == at)
+                : header.Slot < tip.NextSlot || IsLost(header) || (header.FirstBlock <= next && header.Parent != tip.Hash));
+            if (isRuledOut || header is null || at == tip.Hash)
+            {
+                break;
+            }
+
+            at = header.Parent;
+        }
+
+        asked.ForEach(hash => _ruledOut[hash] = isRuledOut);
+        return isRuledOut;
+    }
 
     /// <summary>The newest slots before one that L1 has passed for good without a checkpoint.</summary>
     /// <returns>None while L1 has a checkpoint that is not in this chain yet.</returns>
@@ -38,19 +71,22 @@ public sealed partial class ChainTips
         return new LapsedSlots(from, Math.Min(settled.LandsFrom, slot));
     }
 
-    /// <summary>The slots that the checkpoint of a slot skips.</summary>
-    /// <param name="slot">The slot.</param>
-    /// <param name="from">The first slot above its parent's; the slot itself will do for one that is on L1.</param>
-    internal SkippedSlots SkippedBy(ulong slot, ulong from) => new(
-        slot <= _checkpointedSlot ? Math.Min(from, TipSlotBefore(slot) + 1 ?? 0) : from, slot, LapsedBefore(slot));
+    /// <summary>The slots between a checkpoint and its parent; null if the parent is not known.</summary>
+    internal SkippedSlots? FindPassed(ulong slot, Hash256 parent) =>
+        (parent == _settled.CheckpointHash ? SettledTip.NextSlot : FindHeader(parent)?.Slot + 1) is { } from
+            ? new SkippedSlots(from, slot, _options.Late is null ? new LapsedSlots(0, slot) : LapsedBefore(slot))
+            : null;
 
-    /// <summary>The first slot above a checkpoint that is locked or settled.</summary>
-    /// <returns>0 for genesis; null for other checkpoints.</returns>
-    internal ulong? SlotAfter(Hash256 checkpoint) => checkpoint == _settled.CheckpointHash
-        ? _rootSlot + 1 ?? 0
-        : _locks.Values.FirstOrDefault(held => held.Checkpoint.Hash == checkpoint)?.Checkpoint.Slot + 1;
+    /// <summary>On an unknown parent, a checkpoint may pass any slot.</summary>
+    private SkippedSlots PassedBy(CheckpointHeader header) =>
+        FindPassed(header.Slot, header.Parent) ?? new SkippedSlots(0, header.Slot, default);
 
-    /// <summary>Finds a locked child of the settled checkpoint whose deposits a settled block has displaced.</summary>
+    private bool IsLost(CheckpointHeader header) => header.Slot < PostableFrom || _displaced.Contains(header.Slot);
+
+    internal bool IsLanded(Hash256 checkpoint) =>
+        _landed.All.Any(landed => landed.Skipped is null && landed.Header.Hash == checkpoint);
+
+    /// <summary>Finds a locked or certified child of the settled checkpoint whose deposits a settled block has displaced.</summary>
     /// <param name="firstChunkOf">The executed first chunk of a checkpoint; null where it is not here.</param>
     /// <returns>What to give to <see cref="Displace"/>; null for none.</returns>
     internal BreakReason.DepositsReorged? FindDisplaced(Func<CheckpointHeader, ChunkHeader?> firstChunkOf)
@@ -60,7 +96,8 @@ public sealed partial class ChainTips
             return null;
         }
 
-        foreach (CheckpointHeader header in _locks.Values.Select(static held => held.Checkpoint))
+        foreach (CheckpointHeader header in _locks.Values.Select(static held => held.Checkpoint)
+            .Concat(Lineage(Views.Newest?.Proposal.Head ?? default)))
         {
             if (header.Parent == _settled.CheckpointHash && header.InHash != _settled.InHash
                 && !_displaced.Contains(header.Slot)
@@ -74,7 +111,7 @@ public sealed partial class ChainTips
         return null;
     }
 
-    /// <summary>Voids a lock, and abandons its chunks with all that builds on them.</summary>
+    /// <summary>Rules out a checkpoint, and abandons its chunks with all that builds on them.</summary>
     internal ChainStep Displace(BreakReason.DepositsReorged reason)
     {
         _displaced.Add(reason.Slot);
@@ -92,7 +129,7 @@ public sealed partial class ChainTips
     {
         if (pruned is [var first, ..] && first.Header.Slot < _lockedFrom)
         {
-            Array.ForEach(pruned, landed => _lost.Add(landed.Header, landed.Skipped is null, block.Number));
+            _lost.AddRange(pruned.Select(landed => (landed.Header, block.Number)));
         }
     }
 
@@ -103,38 +140,20 @@ public sealed partial class ChainTips
         CheckpointHeader header = expired.Checkpoint;
         if (header.FirstBlock > _root.Block.Number && !_landed.All.Any(landed => landed.Header == header))
         {
-            _lost.Add(header, binds: false, block.Number);
+            _lost.Add((header, block.Number));
         }
     }
 
     /// <summary>Takes back the losses and the expiries of the L1 blocks above one.</summary>
     private void RewindLosses(ulong l1Block)
     {
-        _lost.Rewind(l1Block);
+        _lost.RemoveAll(one => one.L1Block > l1Block);
         foreach ((LockCertificate expired, _) in _expired.Where(one => one.L1Block > l1Block))
         {
             _locks.TryAdd(expired.Checkpoint.Slot, expired);
         }
 
         _expired.RemoveAll(one => one.L1Block > l1Block);
-    }
-
-    private IEnumerable<CheckpointHeader> FindVoidLocks()
-    {
-        HashSet<Hash256> found = [.. _lost.Hashes];
-        foreach (CheckpointHeader header in _locks.Values.Select(static held => held.Checkpoint))
-        {
-            // A start without a slot is genesis, or stored blocks whose checkpoint is not known.
-            bool skipsSettled = header.Slot > _rootSlot
-                && header.FirstBlock <= _root.Block.Number + 1
-                && header.Parent != _settled.CheckpointHash;
-            if (skipsSettled || _displaced.Contains(header.Slot) || found.Contains(header.Hash)
-                || found.Contains(header.Parent))
-            {
-                found.Add(header.Hash);
-                yield return header;
-            }
-        }
     }
 
     private ulong? TipSlotBefore(ulong slot) =>

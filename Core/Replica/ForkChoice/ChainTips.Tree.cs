@@ -8,7 +8,7 @@ namespace Cloud.Replica.Chain;
 
 public sealed partial class ChainTips
 {
-    private ChainOutcome TryAdd(ChainChunk chunk, DateTimeOffset now)
+    private ChainOutcome TryAdd(ChainChunk chunk)
     {
         if (_nodes.ContainsKey(chunk.Block.Hash))
         {
@@ -16,8 +16,7 @@ public sealed partial class ChainTips
         }
 
         bool isAwaited = IsAwaited(chunk.Slot);
-        if (chunk.Block.Number <= Math.Max(Tips.Checkpointed.Number, Ground.Number) || IsOver(chunk.Slot)
-            || (!isAwaited && IsOverdue(chunk, now)))
+        if (chunk.Block.Number <= Math.Max(Tips.Checkpointed.Number, Ground.Number) || IsOver(chunk.Slot))
         {
             return new ChainOutcome.Ignored(ChainIgnoreReason.SlotOver);
         }
@@ -71,11 +70,10 @@ public sealed partial class ChainTips
     }
 
     /// <summary>Chooses the chain from what is known, and reports the difference to what it was.</summary>
-    /// <param name="reason">Why chunks are lost; null where the input cannot cost any.</param>
+    /// <param name="reason">Why chunks are lost; null where only a lock or a certified proposal can cost any.</param>
     private void Choose(BreakReason? reason)
     {
         ForgetDerived();
-        Overrule();
         if (_root.Block.Number > Math.Max(Tips.Finalized.Number, _start.Number) && !_landed.All.Any(checkpoint => checkpoint.Skipped is null && checkpoint.LastBlock == _root.Block))
         {
             // Memory starts at a checkpoint that L1 has no longer.
@@ -147,57 +145,6 @@ public sealed partial class ChainTips
         }
 
         return locked;
-    }
-
-    /// <summary>Follows the locked checkpoints that can come next on L1: whatever else was built, the chain goes on from them.</summary>
-    private ChainNode Hold(ChainNode top, int checkpoints)
-    {
-        _held.Clear();
-        (_lacking, _heldBy) = (null, null);
-        if (_options.Late is null || _waiting is not null)
-        {
-            return top;
-        }
-
-        Hash256 tip = checkpoints > 0 ? _landed.All[checkpoints - 1].Header.Hash : _settled.CheckpointHash;
-        foreach (LockCertificate held in _locks.Values)
-        {
-            CheckpointHeader header = held.Checkpoint;
-            if (header.Parent != tip || header.Slot < _lockedFrom || header.FirstBlock != top.Block.Number + 1
-                || _displaced.Contains(header.Slot))
-            {
-                continue;
-            }
-
-            if (!_nodes.TryGetValue(header.BlockHash, out ChainNode? last))
-            {
-                _lacking = header;
-                if (_fetched != header.Hash)
-                {
-                    _fetched = header.Hash;
-                    _effects.Add(new ChainEffect.FetchCheckpoint(null, header));
-                }
-
-                break;
-            }
-
-            List<ChainNode> path = PathTo(last, top);
-            if (path.Count == 0 || path[0].Parent != top)
-            {
-                continue;
-            }
-
-            foreach (ChainNode step in path)
-            {
-                _held.Add(step.Block.Hash);
-                step.Parent!.Children.Remove(step);
-                step.Parent.Children.Insert(0, step);
-            }
-
-            (top, tip, _heldBy) = (last, header.Hash, new BreakReason.LockedOtherwise(held));
-        }
-
-        return top;
     }
 
     /// <summary>Walks along the checkpoints on L1 as far as their chunks are here, and removes what contradicts them.</summary>
@@ -365,7 +312,7 @@ public sealed partial class ChainTips
             foreach (IGrouping<ulong?, ChainNode> slot in before.Skip(common).GroupBy(node => node.Slot))
             {
                 ImmutableArray<ChainChunk> chunks = [.. slot.Select(node => node.Chunk!)];
-                _effects.Add(new ChainEffect.Pruned(slot.Key!.Value, chunks, Required(reason))
+                _effects.Add(new ChainEffect.Pruned(slot.Key!.Value, chunks, ReasonFor(chunks, reason))
                 {
                     IsFirstResealed = IsResealed(chunks[0]),
                 });
@@ -401,14 +348,16 @@ public sealed partial class ChainTips
         }
     }
 
-    /// <summary>Whether the locked or landed checkpoint of a chunk's slot ends with a rival of that chunk.</summary>
+    /// <summary>Whether the certified, locked or landed checkpoint of a chunk's slot ends with a rival of that chunk.</summary>
     private bool IsResealed(ChainChunk chunk) =>
         (_landed.All.LastOrDefault(landed => landed.Skipped is null && landed.Header.Slot == chunk.Slot)?.Header
-            ?? FindLock(chunk.Slot)?.Checkpoint) is { } header
+            ?? FindLock(chunk.Slot)?.Checkpoint
+            ?? Lineage(Views.Newest?.Proposal.Head ?? default).FirstOrDefault(one => one.Slot == chunk.Slot)) is { } header
         && LastBlockOf(header) == chunk.Block.Number && header.BlockHash != chunk.Block.Hash;
 
-    private static BreakReason Required(BreakReason? reason) =>
-        reason ?? throw new InvalidOperationException("An input that cannot cause a reorg reverted a block.");
+    /// <summary>Without another reason, a certified proposal has passed the chunks.</summary>
+    private BreakReason ReasonFor(ImmutableArray<ChainChunk> chunks, BreakReason? reason) =>
+        reason ?? new BreakReason.CheckpointMissing(chunks[0].Slot, _timetable.Consensus.SyncedDeadline(chunks[0].Slot));
 
     /// <summary>Chunks that keep their place but lose a view, and are still in the view below it: those that lost that one too are reported there.</summary>
     private void ReportFall(Tip tip, ulong from, ulong to, ulong below, ulong fork, BreakReason? reason)
@@ -416,7 +365,7 @@ public sealed partial class ChainTips
         ImmutableArray<ChainChunk> chunks = Between(to, Math.Min(Math.Min(from, below), fork));
         if (!chunks.IsEmpty)
         {
-            _effects.Add(new ChainEffect.FellBack(tip, chunks, Required(reason)));
+            _effects.Add(new ChainEffect.FellBack(tip, chunks, ReasonFor(chunks, reason)));
         }
     }
 
@@ -530,37 +479,10 @@ public sealed partial class ChainTips
         return view;
     }
 
-    /// <summary>Whether a checkpoint of the slot is on L1 whose chunks are still to come.</summary>
+    /// <summary>Whether the slot has a checkpoint on L1, a lock or a certified proposal whose chunks are still to come.</summary>
     private bool IsAwaited(ulong slot) =>
-        _lacking?.Slot == slot
+        _awaited.Contains(slot)
         || (_waiting is { } waiting && _landed.All.Any(checkpoint => checkpoint.Skipped is null && checkpoint.Number >= waiting.Number && checkpoint.Header.Slot == slot));
-
-    private bool IsOver(ulong slot) =>
-        !IsAwaited(slot) && (slot <= _checkpointedSlot || slot <= _overThrough || slot <= _parked?.Slot);
-
-    /// <summary>Whether a checkpoint that is proposed and executed here, or awaited from L1, holds the chunk.</summary>
-    private bool IsCovered(ChainChunk chunk) =>
-        IsAwaited(chunk.Slot)
-        || _held.Contains(chunk.Block.Hash)
-        || (_proposals.TryGetValue(chunk.Slot, out CheckpointHeader? header) && _nodes.ContainsKey(header.BlockHash) && IsAncestor(chunk.Block.Hash, header.BlockHash));
-
-    private (DateTimeOffset Deadline, BreakReason Reason) GiveUpAfter(ulong slot)
-    {
-        if (_proposals.TryGetValue(slot, out CheckpointHeader? header) && !_nodes.ContainsKey(header.BlockHash))
-        {
-            DateTimeOffset synced = _closed.Contains(slot)
-                ? _timetable.Consensus.AttestationDeadline(slot)
-                : _timetable.Consensus.SyncedDeadline(slot);
-            return (synced, new BreakReason.CheckpointNotSynced(slot, header.Hash, synced));
-        }
-
-        BreakReason.CheckpointMissing missing = Orphaned(slot);
-        return (missing.Deadline, missing);
-    }
-
-    private bool IsOverdue(ChainChunk chunk, DateTimeOffset now) => now > GiveUpAfter(chunk.Slot).Deadline && !IsCovered(chunk);
-
-    private ChainNode? LowestOverdue(DateTimeOffset now) => LowestAbove(Tips.Checkpointed.Number, chunk => IsOverdue(chunk, now));
 
     private ChainNode? LowestAbove(ulong number, Func<ChainChunk, bool> condition)
     {

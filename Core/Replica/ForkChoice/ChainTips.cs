@@ -10,10 +10,9 @@ namespace Cloud.Replica.Chain;
 
 /// <summary>The chain between the last settled block and the newest one, and its tips (building-in-chunks 4). A pure state machine: not safe for several threads, no clock, no I/O.</summary>
 /// <remarks>
-/// <para>Chunks form a tree. Which branch is the chain follows from what is known, in this order: checkpoints on L1; certificates; which chunk came first. Every input changes the tree or
+/// <para>Chunks form a tree. Which branch is the chain follows from what is known, in this order: checkpoints on L1; locks; the newest certified proposal; certificates of chunks; which chunk came first. Every input changes the tree or
 /// the list of checkpoints, then the chain is chosen anew, and what was lost and won is the difference. So no rule can forget an effect, and the chain cannot have a gap.</para>
-/// <para>A checkpoint whose chunks are here is taken over without reading its data again. Chunks are given up by the rules of building-in-chunks 4.3 and 4.4; whatever stands
-/// on them goes with them.</para>
+/// <para>A checkpoint whose chunks are here is taken over without reading its data again. Whatever stands on a lost chunk goes with it.</para>
 /// </remarks>
 public sealed partial class ChainTips
 {
@@ -24,16 +23,9 @@ public sealed partial class ChainTips
     private readonly Dictionary<Hash256, ChainNode> _byChunk = [];
     private readonly Dictionary<Hash256, ChunkCertificate> _earlyCertificates = [];
     private readonly Queue<Hash256> _earlyOrder = [];
-    private readonly SortedDictionary<ulong, CheckpointHeader> _proposals = [];
     private readonly SortedDictionary<ulong, LockCertificate> _locks = [];
     private readonly HashSet<Hash256> _announced = [];
-    private readonly HashSet<ulong> _closed = [];
 
-    // Blocks above L1's that are in the chain for good: a quorum has locked them.
-    private readonly HashSet<Hash256> _held = [];
-    private BreakReason.LockedOtherwise? _heldBy;
-    private CheckpointHeader? _lacking;
-    private Hash256 _fetched;
     private ulong _lockedFrom;
     private List<ChainNode> _chain = [];
     private ChainNode _root;
@@ -65,6 +57,7 @@ public sealed partial class ChainTips
         _settled = start;
         _start = start.Block;
         _startProven = start.Proven ?? start.Block;
+        (_ground, _top, _topNumber) = (SettledTip, SettledTip, start.Block.Number);
         Tips = new TipSet(start.Block, start.Block, start.Block, start.Proven ?? start.Block, start.Finalized ?? start.Block) { Locked = start.Block };
     }
 
@@ -93,7 +86,8 @@ public sealed partial class ChainTips
     public IEnumerable<LockCertificate> Unpublished => Backlog;
 
     /// <summary>The locked checkpoint that comes next, while its blocks are not here; null for none.</summary>
-    internal CheckpointHeader? MissingLocked => _lacking;
+    internal CheckpointHeader? MissingLocked =>
+        _lacking is { } header && FindLock(header.Slot)?.Checkpoint == header ? header : null;
 
     /// <summary>Slot of the newest checkpoint on L1; null for none.</summary>
     public ulong? CheckpointedSlot => _checkpointedSlot;
@@ -113,10 +107,10 @@ public sealed partial class ChainTips
     /// <summary>Different slots of the chain that are not on L1.</summary>
     public int UnpublishedSlots => _chain.Where(node => node.Block.Number > Tips.Checkpointed.Number).Select(node => node.Slot).Distinct().Count();
 
-    /// <summary>Whether the chain still lacks a checkpoint that L1 has under a number, or that is locked.</summary>
+    /// <summary>Whether the chain still lacks a checkpoint that L1 has under a number, or that is locked or certified.</summary>
     internal bool Lacks(ulong? number, CheckpointHeader header) => LastBlockOf(header) > Tips.Checkpointed.Number
         && (number is null
-            ? FindLock(header.Slot)?.Checkpoint == header && !_nodes.ContainsKey(header.BlockHash)
+            ? _lacking == header
             : _landed.All.Any(landed => landed.Number == number && landed.Skipped is null && landed.Header == header));
 
     /// <summary>Whether a block stands on another, or is it.</summary>
@@ -147,48 +141,19 @@ public sealed partial class ChainTips
     public bool IsHeld(in Hash256 checkpoint) =>
         _options.Late is null || checkpoint == _settled.CheckpointHash || Anchored.ContainsKey(checkpoint);
 
-    /// <summary>Whether a checkpoint is on L1, and lacks only depth. A replaceable prefix never settles.</summary>
-    internal bool IsSettling(Hash256 checkpoint) => _landed.All.Any(
-        landed => landed.Skipped is null && landed.LastBlock.Number > _root.Block.Number
-            && landed.Header.Hash == checkpoint && landed.Number != FindOpenTip()?.Number);
-
     /// <summary>The block on which a chunk would stand, for the rules about positions; also one on a side branch.</summary>
     /// <param name="blockHash">Hash of the block.</param>
     /// <returns>Null where it is not in memory.</returns>
     public ChunkParent? FindParent(in Hash256 blockHash) =>
         _nodes.TryGetValue(blockHash, out ChainNode? node) ? new ChunkParent(node.Block.Number, node.Block.Hash, node.Slot ?? _rootSlot, node.Chunk?.Header) : null;
 
-    /// <summary>When <see cref="Tick(DateTimeOffset)"/> has something to do at the earliest, strictly after it.</summary>
-    /// <returns>Null where nothing can become overdue.</returns>
-    public DateTimeOffset? NextDeadline()
-    {
-        if (_deadline.IsKnown)
-        {
-            return _deadline.At;
-        }
-
-        DateTimeOffset? earliest = null;
-        foreach (ChainNode node in _nodes.Values)
-        {
-            if (node.Chunk is { } chunk && node.Block.Number > Tips.Checkpointed.Number && !IsCovered(chunk))
-            {
-                DateTimeOffset deadline = GiveUpAfter(chunk.Slot).Deadline;
-                earliest = earliest is { } known && known <= deadline ? known : deadline;
-            }
-        }
-
-        _deadline = (true, earliest);
-        return earliest;
-    }
-
     /// <summary>A chunk was re-executed and gave the block that its header names.</summary>
     /// <param name="chunk">The chunk.</param>
-    /// <param name="now">The present.</param>
     /// <returns>What was done, and what follows.</returns>
-    public ChainStep Executed(ChainChunk chunk, DateTimeOffset now)
+    public ChainStep Executed(ChainChunk chunk)
     {
         ArgumentNullException.ThrowIfNull(chunk);
-        ChainOutcome outcome = TryAdd(chunk, now);
+        ChainOutcome outcome = TryAdd(chunk);
         if (outcome is ChainOutcome.Accepted)
         {
             Choose(
@@ -199,6 +164,21 @@ public sealed partial class ChainTips
         }
 
         return Step(outcome);
+    }
+
+    /// <summary>Takes blocks back, with all that stands on them, as the journal of an earlier release says.</summary>
+    internal ChainStep GiveUp(IEnumerable<Hash256> blocks)
+    {
+        foreach (Hash256 block in blocks)
+        {
+            if (_nodes.TryGetValue(block, out ChainNode? node) && node.Chunk is { Slot: var slot })
+            {
+                Remove(node);
+                Choose(new BreakReason.CheckpointMissing(slot, _timetable.Deadlines(slot).Orphaned));
+            }
+        }
+
+        return Step(ChainOutcome.Accepted.Instance);
     }
 
     /// <summary>A chunk has a certificate. Only that of <see cref="AttestationKind.Executed"/> moves a tip.</summary>
@@ -243,39 +223,6 @@ public sealed partial class ChainTips
         return Step(ChainOutcome.Accepted.Instance);
     }
 
-    /// <summary>A slot's checkpoint was proposed. Keeps the slot's chunks from being given up as orphans.</summary>
-    /// <param name="header">The header of a proposal that validation accepted; the first of its slot.</param>
-    /// <returns>What was done, and what follows.</returns>
-    public ChainStep CheckpointProposed(CheckpointHeader header) => CheckpointProposed(header, isClosing: false);
-
-    /// <summary>The same. A closing checkpoint is made late, and has until the attestation deadline.</summary>
-    internal ChainStep CheckpointProposed(CheckpointHeader header, bool isClosing)
-    {
-        ArgumentNullException.ThrowIfNull(header);
-        if (IsOver(header.Slot))
-        {
-            return Step(new ChainOutcome.Ignored(ChainIgnoreReason.SlotOver));
-        }
-
-        if (_proposals.TryGetValue(header.Slot, out CheckpointHeader? known))
-        {
-            return Step(new ChainOutcome.Ignored(known == header ? ChainIgnoreReason.Duplicate : ChainIgnoreReason.ProposalKnown));
-        }
-
-        if (_proposals.Count >= MaxCheckpoints)
-        {
-            return Step(new ChainOutcome.LimitReached(nameof(ChainOptions.MaxProposals)));
-        }
-
-        _proposals.Add(header.Slot, header);
-        if (isClosing)
-        {
-            _closed.Add(header.Slot);
-        }
-
-        return Step(ChainOutcome.Accepted.Instance);
-    }
-
     /// <summary>A slot's checkpoint is locked.</summary>
     /// <param name="certificate">A certificate that was checked.</param>
     /// <returns>What was done, and what follows.</returns>
@@ -283,7 +230,7 @@ public sealed partial class ChainTips
     {
         ArgumentNullException.ThrowIfNull(certificate);
         ulong slot = certificate.Checkpoint.Slot;
-        if (slot <= _rootSlot)
+        if (slot <= _rootSlot || IsPassed(certificate.Checkpoint))
         {
             return Step(new ChainOutcome.Ignored(ChainIgnoreReason.SlotOver));
         }
@@ -305,18 +252,18 @@ public sealed partial class ChainTips
             _locks.Remove(oldest);
         }
 
-        bool wasOpen = FindOpenTip() is not null;
         _locks.Add(slot, certificate);
-        Choose(wasOpen || FindOpenTip() is not null ? new BreakReason.LockedOtherwise(certificate) : null);
+        Choose(null);
+        ForgetViews();
         return Step(ChainOutcome.Accepted.Instance);
     }
 
     /// <summary>L1 moved.</summary>
     /// <param name="update">What happened.</param>
     /// <returns>What was done, and what follows.</returns>
-    public ChainStep Observe(L1Update update) => Observe(update, keepsUnpublished: false);
+    public ChainStep Observe(L1Update update) => Observe(update, keepsUnpublished: _options.Late is not null);
 
-    /// <summary>The same. A node that may have missed a lock keeps the slots that have missed their window.</summary>
+    /// <summary>The same from a journal. Earlier releases gave up what had missed its window without a lock.</summary>
     internal ChainStep Observe(L1Update update, bool keepsUnpublished) => update switch
     {
         L1Update.Block block => ObserveBlock(block, keepsUnpublished),
@@ -342,27 +289,21 @@ public sealed partial class ChainTips
         ConsensusTiming timing = _timetable.Consensus.Timing;
         ulong? next = _timetable.Consensus.SlotAt(block.Timestamp + timing.L1Slot);
         _lockedFrom = _options.Late?.FirstOpen(next ?? 0) ?? 0;
-        ulong current = _timetable.Consensus.SlotAt(block.Timestamp) ?? 0;
-        _landed.Begin(block.Id, openFrom: current - Math.Min(current, (ulong)timing.InclusionWindow - 1));
+        _landed.Begin(block.Id);
         foreach (RollupChange change in block.Changes)
         {
             Apply(block.Id, change);
         }
 
-        // What could not be had of a locked checkpoint is asked for again.
-        _fetched = default;
         ForgetExpiredLocks(block.Id);
-        if (next >= (ulong)timing.InclusionWindow)
+        _overThrough = next >= (ulong)timing.InclusionWindow ? next - (ulong)timing.InclusionWindow : null;
+        GiveUpBefore(keepsUnpublished ? _lockedFrom : LandsFrom, block.Id);
+
+        // What could not be had of a checkpoint is asked for again, unless this block has ruled it out.
+        _fetched = default;
+        if (_lacking is not null)
         {
-            _overThrough = next - (ulong)timing.InclusionWindow;
-            if (!keepsUnpublished)
-            {
-                GiveUpUnpublished(block.Id);
-            }
-        }
-        else
-        {
-            _overThrough = null;
+            Choose(null);
         }
 
         RecordHead(block);
@@ -445,7 +386,6 @@ public sealed partial class ChainTips
         switch (change)
         {
             case RollupChange.CheckpointLanded landed:
-                Overrule();
                 if (_landed.All.Count > 0 && _landed.All[^1] is { Skipped: { } skipped } last && last.Number == landed.Number)
                 {
                     _effects.Add(new ChainEffect.CheckpointSkipped(last.Number, last.Header, skipped));
@@ -463,21 +403,19 @@ public sealed partial class ChainTips
                 Choose(new BreakReason.EpochUnproven(pruned.ProvenNumber, block));
                 break;
             default:
-                // A proof or a certified child ends the overruling of a checkpoint.
-                Choose(before.FirstOrDefault(static one => one.Skipped == SkipReason.Overruled) is { } tip
-                    ? new BreakReason.L1Mismatch(tip.Number, tip.Header.Hash, block)
-                    : null);
+                Choose(null);
                 break;
         }
     }
 
-    /// <summary>What L1 removed cannot be posted again, since its slot is over, unless it is locked.</summary>
+    /// <summary>What L1 has removed can be posted again only with a lock, which a certified checkpoint can get.</summary>
     private void RemoveFrom(ImmutableArray<LandedCheckpoint> before, ulong number)
     {
-        LandedCheckpoint? first = before.FirstOrDefault(checkpoint => checkpoint.Number >= number && checkpoint.Skipped is null);
-        bool isLocked = first is not null && _options.Late is not null && first.Header.Slot >= _lockedFrom
-            && _locks.TryGetValue(first.Header.Slot, out LockCertificate? held) && held.Checkpoint == first.Header;
-        if (first is not null && !isLocked && first.LastBlock.Number <= Tips.Checkpointed.Number && _chain.Find(node => node.Block.Number == first.Header.FirstBlock) is { } node)
+        ForgetDerived();
+        if (before.FirstOrDefault(landed => landed.Number >= number && landed.Skipped is null) is { } first
+            && (_options.Late is null || IsLost(first.Header) || FindHeader(first.Header.Hash) is null)
+            && first.LastBlock.Number <= Tips.Checkpointed.Number
+            && _chain.Find(node => node.Block.Number == first.Header.FirstBlock) is { } node)
         {
             Remove(node);
         }
@@ -493,14 +431,17 @@ public sealed partial class ChainTips
         }
     }
 
-    private void GiveUpUnpublished(L1BlockRef block)
+    /// <summary>Takes back the chunks of the slots before one that L1 does not have, and will not get.</summary>
+    private void GiveUpBefore(ulong slot, L1BlockRef block)
     {
-        while (LowestAbove(Tips.Checkpointed.Number, chunk => chunk.Slot <= _overThrough && !IsAwaited(chunk.Slot) && !_held.Contains(chunk.Block.Hash)) is { } node)
+        while (LowestAbove(Tips.Checkpointed.Number, IsGivenUp) is { } node)
         {
-            BreakReason reason = new BreakReason.SlotUnpublished(node.Chunk!.Slot, block);
             Remove(node);
-            Choose(reason);
+            Choose(new BreakReason.SlotUnpublished(node.Chunk!.Slot, block));
         }
+
+        bool IsGivenUp(ChainChunk chunk) => chunk.Slot < slot && !IsAwaited(chunk.Slot)
+            && (chunk.Slot < PostableFrom || !_held.Contains(chunk.Block.Hash));
     }
 
     /// <summary>Settles checkpoints that are as deep in L1 as the options say.</summary>
@@ -512,11 +453,10 @@ public sealed partial class ChainTips
         }
 
         LandedCheckpoint? last = null;
-        ulong? open = FindOpenTip()?.Number;
         foreach (LandedCheckpoint checkpoint in _landed.All)
         {
             if (checkpoint.Skipped is not null || checkpoint.Block.Number > head.Number - depth
-                || checkpoint.LastBlock.Number > Tips.Checkpointed.Number || checkpoint.Number == open)
+                || checkpoint.LastBlock.Number > Tips.Checkpointed.Number)
             {
                 break;
             }
@@ -544,20 +484,16 @@ public sealed partial class ChainTips
 
     private void Forget()
     {
-        while (_proposals.Count > 0 && _proposals.First().Key is var slot && IsOver(slot))
-        {
-            _proposals.Remove(slot);
-            _closed.Remove(slot);
-        }
-
         while (_locks.Count > 0 && _locks.First().Key is var settled && settled <= _rootSlot)
         {
             _locks.Remove(settled);
         }
 
         _displaced.RemoveWhere(displaced => displaced <= _rootSlot);
-        _lost.ForgetThrough(_rootSlot);
+        _lost.RemoveAll(one => one.Header.Slot <= _rootSlot);
         _expired.RemoveAll(one => one.Lock.Checkpoint.Slot <= _rootSlot);
+        ForgetDerived();
+        ForgetViews();
     }
 
     private ChainStep Step(ChainOutcome outcome)

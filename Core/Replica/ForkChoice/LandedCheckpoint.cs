@@ -14,11 +14,5 @@ public sealed record LandedCheckpoint(ulong Number, CheckpointHeader Header, L1B
     /// <summary>Its last block.</summary>
     public BlockId LastBlock => new(Header.FirstBlock + Header.Chunks - 1, Header.BlockHash);
 
-    /// <summary>Whether it came with a prefix certificate.</summary>
-    public bool IsPrefix { get; init; }
-
-    /// <summary>Whether it landed after its inclusion window, which takes a lock.</summary>
-    internal bool IsLate { get; init; }
-
     internal L1Proof Landed => new(Number, Header.Hash, LastBlock.Number, Block);
 }

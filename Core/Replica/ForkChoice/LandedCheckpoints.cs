@@ -25,34 +25,12 @@ internal sealed class LandedCheckpoints(ulong settled, L1BlockRef? start, int ma
     /// <summary>The block below which nothing can be taken back.</summary>
     internal L1BlockRef? Floor => _folded;
 
-    /// <summary>The newest checkpoint whose attestations and data are good, unless its child is certified.</summary>
-    /// <remarks>Only the first unsound checkpoint keeps its own reason, and unreadable data implies a quorum.</remarks>
-    internal LandedCheckpoint? SoundTip => _current.Exists(static landed => landed.Skipped == SkipReason.UnreadableData)
-        ? null
-        : _current.FindLast(IsSound);
-
-    /// <summary>Skips the checkpoint with a number as overruled, and no other one.</summary>
-    /// <param name="number">Null for none.</param>
-    internal void Overrule(ulong? number)
-    {
-        for (int i = 0; i < _current.Count; i++)
-        {
-            SkipReason? skipped = _current[i].Number == number ? SkipReason.Overruled : null;
-            if (IsSound(_current[i]) && _current[i].Skipped != skipped)
-            {
-                _current[i] = _current[i] with { Skipped = skipped };
-            }
-        }
-    }
-
     /// <summary>Whether a block is the next one, as far as can be told.</summary>
     internal bool Follows(L1Update.Block block) => Head is not { } head || (block.IsAfterGap ? block.Id.Number > head.Number : block.Id.Number == head.Number + 1 && block.ParentHash == head.Hash);
 
-    /// <param name="block">The next block.</param>
-    /// <param name="openFrom">The first slot whose inclusion window is open in it.</param>
-    internal void Begin(L1BlockRef block, ulong openFrom)
+    internal void Begin(L1BlockRef block)
     {
-        _blocks.Add(new Block(block, openFrom, []));
+        _blocks.Add(new Block(block, []));
         if (_blocks.Count > maxBlocks)
         {
             Fold(1);
@@ -116,8 +94,6 @@ internal sealed class LandedCheckpoints(ulong settled, L1BlockRef? start, int ma
         _current.RemoveAll(checkpoint => checkpoint.Number <= number);
     }
 
-    private static bool IsSound(LandedCheckpoint landed) => landed.Skipped is null or SkipReason.Overruled;
-
     private void Fold(int count)
     {
         for (int i = 0; i < count; i++)
@@ -151,7 +127,7 @@ internal sealed class LandedCheckpoints(ulong settled, L1BlockRef? start, int ma
 
                 // A lower number than the next one: removals were missed. What is on L1 now is what counts.
                 Truncate(list, landed.Number);
-                SkipReason? skipped = list.Count > 0 && !IsSound(list[^1]) ? SkipReason.DescendantOfSkipped
+                SkipReason? skipped = list.Count > 0 && list[^1].Skipped is not null ? SkipReason.DescendantOfSkipped
                     : landed.Verdict switch
                     {
                         AttestationVerdict.Valid => null,
@@ -159,11 +135,7 @@ internal sealed class LandedCheckpoints(ulong settled, L1BlockRef? start, int ma
                         AttestationVerdict.Unreadable => SkipReason.UnreadableData,
                         _ => SkipReason.IncorrectAttestations,
                     };
-                list.Add(new LandedCheckpoint(landed.Number, landed.Header, block.Id, skipped, null)
-                {
-                    IsPrefix = landed.IsPrefix,
-                    IsLate = landed.Header.Slot < block.OpenFrom,
-                });
+                list.Add(new LandedCheckpoint(landed.Number, landed.Header, block.Id, skipped, null));
                 return true;
             case RollupChange.UnreadableLanded unreadable:
                 AttestationVerdict verdict =
@@ -196,5 +168,5 @@ internal sealed class LandedCheckpoints(ulong settled, L1BlockRef? start, int ma
         list.RemoveRange(keep, list.Count - keep);
     }
 
-    private readonly record struct Block(L1BlockRef Id, ulong OpenFrom, ImmutableArray<RollupChange> Changes);
+    private readonly record struct Block(L1BlockRef Id,  ImmutableArray<RollupChange> Changes);
 }

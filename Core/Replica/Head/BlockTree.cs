@@ -96,11 +96,11 @@ internal sealed class BlockTree
     internal static ChunkLimits UsedInSlot(ExecutedBlock block, ulong slot) => block.Slot == slot ? block.UsedInSlot : default;
 
     /// <summary>Takes an executed block, where the chain does.</summary>
-    internal ChainStep Add(ExecutedBlock block, DateTimeOffset now)
+    internal ChainStep Add(ExecutedBlock block)
     {
         Abandoned = Abandoned.WithoutSlotsBefore(Tips.Restart.Slot + 1 ?? 0);
         bool isNew = _executed.TryAdd(block.Hash, block);
-        ChainStep step = Tips.Executed(new ChainChunk(block.Proposal!.Header, block.Id), now);
+        ChainStep step = Tips.Executed(new ChainChunk(block.Proposal!.Header, block.Id));
         if (isNew && step.Outcome is not ChainOutcome.Accepted)
         {
             _executed.Remove(block.Hash);
@@ -132,7 +132,7 @@ internal sealed class BlockTree
     /// <returns>Whether it is gone.</returns>
     internal bool Remove(ExecutedBlock block)
     {
-        // A slot can be locked during its inclusion window and the late slots after it.
+        // A certified proposal that has passed it may be skipped, and a later one can then adopt it.
         ulong slot = block.Slot!.Value;
         ulong lockable = (ulong)_timetable.Consensus.Timing.InclusionWindow + ConsensusTimetable.LateSlots + 1;
         Abandoned = Abandoned.WithoutSlotsBefore(slot - Math.Min(slot, lockable)).With(block);

@@ -17,9 +17,6 @@ internal sealed class CurrentView(IChainStorage storage, BlockTree tree, Pending
     /// <summary>Messages from L1 that the next slot would consume.</summary>
     internal int WaitingDeposits { get; private set; }
 
-    /// <summary>The prefix at the checkpointed tip that a lock can still replace; null for none.</summary>
-    internal CheckpointHeader? ReplaceablePrefix { get; private set; }
-
     /// <summary>Whether flashblocks of the newest chunk are missing.</summary>
     internal bool IsDegraded { get; set; }
 
@@ -30,7 +27,6 @@ internal sealed class CurrentView(IChainStorage storage, BlockTree tree, Pending
         if (_isStale)
         {
             _isStale = false;
-            ReplaceablePrefix = tree.Tips.ReplaceablePrefix;
             Volatile.Write(ref _view, new ReplicaView(
                 storage,
                 tree.Index,
@@ -42,6 +38,8 @@ internal sealed class CurrentView(IChainStorage storage, BlockTree tree, Pending
                 journal.LastSequence,
                 IsDegraded)
             {
+                Views = tree.Tips.Views,
+                NeededFrom = tree.Tips.NeededFrom,
                 Locks = tree.Tips.Backlog,
                 Parked = tree.Parked,
                 MissingLocked = tree.Tips.MissingLocked,

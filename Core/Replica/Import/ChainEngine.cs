@@ -262,7 +262,7 @@ internal sealed class ChainEngine
     internal ChainOutcome Add(
         ExecutedBlock block, DateTimeOffset now, ChunkWork? work = null, NodeRecord? record = null)
     {
-        ChainStep step = _tree.Add(block, now);
+        ChainStep step = _tree.Add(block);
         if (step.Outcome is not ChainOutcome.Accepted)
         {
             return step.Outcome;
@@ -288,6 +288,12 @@ internal sealed class ChainEngine
         _checkpoints.Answer(now);
         return step.Outcome;
     }
+
+    /// <summary>Whether a block waits for its execution, or is executed now.</summary>
+    internal bool IsUnderWay(Hash256 block) => _chunks.Find(in block) is { State: not ChunkWorkState.Done };
+
+    /// <summary>Whether a block was tried, and has not joined the chain.</summary>
+    internal bool HasFailed(Hash256 block) => _chunks.Find(in block) is { State: ChunkWorkState.Done };
 
     /// <summary>Moves the backlog up to a slot to the storage.</summary>
     internal void Park(ulong slot, DateTimeOffset now)
@@ -336,7 +342,9 @@ internal sealed class ChainEngine
                     _journal.Raise(change, now);
                     break;
                 case ChainEffect.FetchCheckpoint fetch:
-                    _fetches.Begin(fetch.Number, fetch.Header, now);
+                    // A certificate often overtakes the execution of its chunk, which the feed brings.
+                    bool isFed = fetch.Number is null && _tree.Tips.MissingLocked is null;
+                    _fetches.Begin(fetch.Number, fetch.Header, now, isFed ? IsUnderWay : null);
                     break;
                 case ChainEffect.Settled settled:
                     _settled.Settle(settled.Chunks, now);

@@ -5,6 +5,7 @@ using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Voting;
 using Cloud.Replica.Chain;
 using Cloud.Settlement.L1Events;
 
@@ -72,6 +73,9 @@ internal abstract record NodeRecord(DateTimeOffset At)
     internal sealed record FlashblockCertified(DateTimeOffset At, FlashblockCertificate Certificate) : NodeRecord(At);
 
     internal sealed record Locked(DateTimeOffset At, LockCertificate Certificate) : NodeRecord(At);
+
+    /// <summary>A proposal has a quorum's votes or commits.</summary>
+    internal sealed record Agreed(DateTimeOffset At, ViewCertificate Certificate) : NodeRecord(At);
 
     /// <summary>A lock is void. A replay cannot find that again, since the journal does not keep the inbox.</summary>
     internal sealed record Displaced(DateTimeOffset At, BreakReason.DepositsReorged Reason) : NodeRecord(At);

@@ -7,6 +7,7 @@ using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Rlp;
+using Cloud.Protocol.Voting;
 using Cloud.Replica.Chain;
 using Cloud.Settlement.L1Events;
 using static Cloud.Replica.Journaling.NodeRecord;
@@ -98,6 +99,9 @@ internal static class NodeRecordCodec
                 break;
             case FlashblockCertified certified:
                 writer.Write(certified.Certificate.Encode());
+                break;
+            case Agreed agreed:
+                writer.Write(agreed.Certificate.Encode());
                 break;
             case Locked locked:
                 writer.Write(locked.Certificate.Encode());
@@ -191,6 +195,7 @@ internal static class NodeRecordCodec
             11 => fields.TryReadString(out ReadOnlySpan<byte> payload) && FlashblockPayload.Decode(payload) is Decoded<FlashblockPayload>.Ok ok
                 && Complete(ok.Value, ref fields, submittedBefore) is { } whole ? new Intended(at, whole) : null,
             12 => Message<FlashblockCertificate>(ref fields) is { } certificate ? new FlashblockCertified(at, certificate) : null,
+            40 => Message<ViewCertificate>(ref fields) is { } agreed ? new Agreed(at, agreed) : null,
             13 => Message<LockCertificate>(ref fields) is { } certificate ? new Locked(at, certificate) : null,
             14 => Message<Batch>(ref fields) is { } batch ? new BatchStored(at, batch) : null,
             15 => Message<BatchCertificate>(ref fields) is { } certificate ? new BatchCertified(at, certificate) : null,
@@ -245,6 +250,7 @@ internal static class NodeRecordCodec
         Outlined => 23,
         Parked => 24,
         Term => 30,
+        Agreed => 40,
         _ => throw new ArgumentOutOfRangeException(nameof(record)),
     };
 

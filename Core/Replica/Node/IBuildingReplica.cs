@@ -24,16 +24,10 @@ internal interface IBuildingReplica : IReplicaReader
 
     Task<SlotResumption?> FindResumptionAsync(ulong slot, Address producer);
 
-    Task<Hash256?> FindCheckpointAsync(Hash256 block);
-
     Task<BuildOutcome> BuildAsync(
         BuildRequest request, IFlashblockPublisher publisher, CancellationToken cancellationToken);
 
     Task<AdoptOutcome> AdoptAsync(ChunkProposal proposal);
-
-    Task<ChainOutcome> CheckpointArrivedAsync(Validated<CheckpointProposal> proposal);
-
-    Task<CheckpointProposal?> CloseSlotAsync(ulong slot);
 
     Task<BatchRefusal?> StoreBatchAsync(Batch batch);
 }

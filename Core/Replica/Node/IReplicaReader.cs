@@ -27,17 +27,11 @@ internal interface IReplicaReader
 
     RunAheadGuard? RunAhead { get; }
 
-    CheckpointHeader? ReplaceablePrefix { get; }
-
-    ulong LockableFrom { get; }
-
     ImmutableArray<Flashblock> FindFlashblocks(ulong slot, uint chunk);
 
     ImmutableArray<Bytes> FindTransactions(ReadOnlySpan<Hash256> hashes);
 
     Task<LockCertificate?> FindLockAsync(ulong slot);
-
-    Task<LapsedSlots> FindLapsedSlotsAsync();
 
     Task<L1Tip> FindL1TipAsync();
 }

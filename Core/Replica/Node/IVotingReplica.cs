@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Locks;
@@ -5,6 +6,7 @@ using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Proposing;
 using Cloud.Protocol.Tallies;
+using Cloud.Protocol.Voting;
 using Cloud.Replica.Chain;
 using Cloud.Replica.Feed;
 
@@ -15,8 +17,6 @@ internal interface IVotingReplica : IReplicaReader
 {
     Task<FeedOutcome> ChunkAnnouncedAsync(ulong slot, uint index, Hash256 blockHash);
 
-    Task<ChainOutcome> CheckpointArrivedAsync(Validated<CheckpointProposal> proposal);
-
     Task<BatchRefusal?> StoreBatchAsync(Batch batch);
 
     Task<bool> WaitForReexecutionAsync(FlashblockPayload flashblock);
@@ -26,25 +26,27 @@ internal interface IVotingReplica : IReplicaReader
     Task<ChunkCheck> ExecuteIsolatedAsync(
         ChunkProposal proposal, DateTimeOffset deadline, CancellationToken cancellationToken);
 
-    Task<CheckpointCheck> WaitForCheckpointAsync(CheckpointHeader header, CancellationToken cancellationToken);
-
     Task<OrderVerdict> CheckOrderAsync(ulong slot, Hash256 block);
-
-    Task<RunAheadStop?> CheckRunAheadAsync(CheckpointHeader header);
 
     Task<(bool IsOpen, bool Agrees)> CompareAsync(Hash256 own, Hash256 other);
 
-    Task<LockGround> FindGroundAsync(ulong slot, Hash256 block, Hash256? chunk);
+    /// <summary>Takes a certificate that was checked. It is durable when this completes.</summary>
+    Task<ChainOutcome> AgreedAsync(ViewCertificate certificate);
 
-    Task<SkippedSlots?> FindSkippedSlotsAsync(ulong slot, Hash256 parent);
+    /// <param name="maySeal">Whether L1 takes a chunk that ends at a flashblock, without its proposer.</param>
+    Task<ChainStanding> FindStandingAsync(bool maySeal);
+
+    /// <summary>Ends the chunk under construction of a skipped view at its newest flashblock.</summary>
+    Task SealAsync(ViewId view);
+
+    /// <summary>Executes chunks that a proposal adopts, whatever their age.</summary>
+    Task ImportAsync(ImmutableArray<ChunkProposal> chunks);
+
+    /// <summary>The hashes of those proposals and closed checkpoints whose content a member may sign for now.</summary>
+    Task<ImmutableArray<Hash256>> FindValidAsync(
+        ImmutableArray<Proposal> proposals, ImmutableArray<CheckpointHeader> closed, ulong overdueBefore);
 
     Task<CheckpointProposal?> FindProposalAsync(ulong slot, Hash256 checkpoint);
-
-    Task<bool> IsHeldAsync(Hash256 checkpoint);
-
-    Task<bool> IsHeldOrSettlingAsync(Hash256 checkpoint);
-
-    Task<bool> IsVoidAsync(Hash256 checkpoint);
 
     Task<ChainOutcome> LockArrivedAsync(LockCertificate certificate, DateTimeOffset? attestedAt);
 }

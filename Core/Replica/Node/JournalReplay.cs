@@ -136,6 +136,9 @@ internal sealed class JournalReplay(
             case NodeRecord.CheckpointProposed proposed:
                 driver.HandleCheckpoint(new Validated<CheckpointProposal>(proposed.Proposal, new Validity.Accepted(default)), at);
                 break;
+            case NodeRecord.Agreed agreed:
+                driver.HandleAgreed(agreed.Certificate, at);
+                break;
             case NodeRecord.Locked locked:
                 driver.HandleLock(locked.Certificate, null, at);
                 break;
@@ -159,7 +162,7 @@ internal sealed class JournalReplay(
                 break;
             case NodeRecord.GaveUp { Blocks: var blocks }:
                 journal.Record(record);
-                engine.Apply((blocks.IsEmpty ? tree.Tips.Tick(at) : tree.Tips.GiveUpAgain(blocks, at)).Effects, at);
+                engine.Apply(tree.Tips.GiveUp(blocks.IsEmpty ? driver.FindOrphans(at) : blocks).Effects, at);
                 break;
             case NodeRecord.PromiseLost lost:
                 promises.Break(lost.Transaction, at);

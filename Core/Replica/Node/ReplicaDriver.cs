@@ -6,6 +6,7 @@ using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Tallies;
 using Cloud.Protocol.Time;
 using Cloud.Protocol.Validation;
+using Cloud.Protocol.Voting;
 using Cloud.Replica.Chain;
 using Cloud.Replica.Events;
 using Cloud.Replica.Genesis;
@@ -34,10 +35,8 @@ internal sealed class ReplicaDriver(
     ConditionChecks conditions,
     OwnTerms terms,
     StoredBatches? batches,
-    Func<bool> awaitsPeers) : ITurnHandler
+    bool postsLate) : ITurnHandler
 {
-    private static readonly TimeSpan PeerPoll = TimeSpan.FromMilliseconds(200);
-
     private readonly NodeJournal _journal = journal;
     private readonly BlockTree _tree = tree;
 
@@ -76,8 +75,7 @@ internal sealed class ReplicaDriver(
     {
         // What has no deadline of its own: forgetting old slots and finished work, expiry in the pool.
         DateTimeOffset latest = turns.Now + TimeSpan.FromSeconds(5);
-        DateTimeOffset? givesUp = ChainEngine.Earlier(_tree.Tips.NextDeadline()?.AddTicks(1),
-            batches?.NextDeadline(turns.Now));
+        DateTimeOffset? givesUp = batches?.NextDeadline(turns.Now);
         DateTimeOffset? next = ChainEngine.Earlier(givesUp < _mayGiveUpFrom ? _mayGiveUpFrom : givesUp, engine.NextDeadline());
         return next < latest ? next.Value : latest;
     }
@@ -85,21 +83,10 @@ internal sealed class ReplicaDriver(
     public void Tick(DateTimeOffset now)
     {
         engine.TickFeed(now);
-        if (now >= _mayGiveUpFrom && _tree.Tips.NextDeadline() < now && awaitsPeers())
-        {
-            batches?.Follow(now);
-            _mayGiveUpFrom = now + PeerPoll;
-        }
 
         if (now >= _mayGiveUpFrom)
         {
             batches?.Follow(now);
-            ChainStep step = _tree.Tips.Tick(now, out ImmutableArray<Hash256> blocks);
-            if (step.Outcome is ChainOutcome.Accepted)
-            {
-                _journal.Record(new NodeRecord.GaveUp(now, blocks));
-                engine.Apply(step.Effects, now);
-            }
         }
 
         engine.TickChunks(now);
@@ -119,7 +106,6 @@ internal sealed class ReplicaDriver(
         if (step.Outcome is ChainOutcome.Accepted)
         {
             _journal.Record(new NodeRecord.Certified(now, certificate));
-            checkpoints.Add(certificate, now);
             proofs.Add(certificate);
             _journal.Raise(new ReplicaEvent.ChunkCertified(certificate), now);
             engine.Apply(step.Effects, now);
@@ -134,8 +120,10 @@ internal sealed class ReplicaDriver(
         return step.Outcome;
     }
 
+    /// <summary>Takes a checkpoint that its proposer has signed, as earlier releases did. It moves no tip.</summary>
     internal ChainOutcome HandleCheckpoint(Validated<CheckpointProposal> proposal, DateTimeOffset now)
     {
+        CheckpointProposal kept = proposal.Message.WithoutLastChunk();
         if (proposal.Validity is not Validity.Accepted accepted)
         {
             return new ChainOutcome.Ignored(ChainIgnoreReason.OtherKind);
@@ -146,29 +134,45 @@ internal sealed class ReplicaDriver(
             engine.HandleChunk(new Validated<ChunkProposal>(last, accepted), now);
         }
 
-        CheckpointHeader header = proposal.Message.Header;
-        ChainStep step = _tree.Tips.CheckpointProposed(header, proposal.Message.IsClosing);
+        if (checkpoints.Find(kept.Header.Slot) is { } known)
+        {
+            return new ChainOutcome.Ignored(
+                known.Header == kept.Header ? ChainIgnoreReason.Duplicate : ChainIgnoreReason.ProposalKnown);
+        }
+
+        _journal.Record(new NodeRecord.CheckpointProposed(now, kept));
+        Note(kept, now);
+        return ChainOutcome.Accepted.Instance;
+    }
+
+    internal ChainOutcome HandleAgreed(ViewCertificate certificate, DateTimeOffset now)
+    {
+        ChainStep step = _tree.Tips.Agreed(certificate);
         if (step.Outcome is ChainOutcome.Accepted)
         {
-            CheckpointProposal kept = proposal.Message.WithoutLastChunk();
-            _journal.Record(new NodeRecord.CheckpointProposed(now, kept));
-            checkpoints.Add(kept, now);
-            proofs.Add(header, kept.IsClosing ? null : kept.Signature);
-            _journal.Raise(new ReplicaEvent.CheckpointProposed(header), now);
+            _journal.Record(new NodeRecord.Agreed(now, certificate));
+            foreach (CheckpointHeader closed in _tree.Tips.Closed)
+            {
+                Note(new CheckpointProposal(genesis.Context, closed, default), now);
+            }
+
             engine.Apply(step.Effects, now);
-            checkpoints.Answer(now);
-        }
-        else if (step.Outcome is ChainOutcome.Ignored { Reason: ChainIgnoreReason.ProposalKnown }
-            && !proposal.Message.IsClosing && checkpoints.Find(header.Slot) is { IsClosing: false } known)
-        {
-            _journal.Raise(
-                new ReplicaEvent.EvidenceFound(new Evidence.Equivocation(
-                    genesis.Context, header.Statement.Duty, known.Header.Hash, known.Signature, header.Hash, proposal.Message.Signature)),
-                now);
+            view.Change();
         }
 
         return step.Outcome;
     }
+
+    /// <summary>The blocks that no proposed checkpoint had at a time. The oldest journals do not name them.</summary>
+    internal Hash256[] FindOrphans(DateTimeOffset at) =>
+    [
+        .. _tree.Blocks
+            .Where(block => block.Number > _tree.Tips.Tips.Locked.Number && block.Slot is { } slot
+                && at > timetable.Deadlines(slot).Orphaned
+                && !(checkpoints.Find(slot) is { } proposed
+                    && _tree.Tips.IsAncestor(block.Hash, proposed.Header.BlockHash)))
+            .OrderBy(static block => block.Number).Select(static block => block.Hash),
+    ];
 
     internal ChainOutcome HandleLock(LockCertificate certificate, DateTimeOffset? attestedAt, DateTimeOffset now)
     {
@@ -176,6 +180,7 @@ internal sealed class ReplicaDriver(
         if (step.Outcome is ChainOutcome.Accepted)
         {
             _journal.Record(new NodeRecord.Locked(now, certificate));
+            Note(new CheckpointProposal(genesis.Context, certificate.Checkpoint, default), now);
             _journal.Raise(new ReplicaEvent.CheckpointLocked(certificate, attestedAt), now);
             engine.Apply(step.Effects, now);
             view.Change();
@@ -185,7 +190,7 @@ internal sealed class ReplicaDriver(
     }
 
     internal ChainOutcome HandleL1(L1Update update, DateTimeOffset now) =>
-        HandleL1(new NodeRecord.L1Moved(now, update, KeepsUnpublished: update is L1Update.Block && awaitsPeers()));
+        HandleL1(new NodeRecord.L1Moved(now, update, KeepsUnpublished: update is L1Update.Block && postsLate));
 
     internal ChainOutcome HandleL1(NodeRecord.L1Moved moved)
     {
@@ -261,6 +266,17 @@ internal sealed class ReplicaDriver(
             CanBeInvalidated = _tree.Tips.Landed.FirstOrDefault(static landed => landed.Skipped is not null)?.Skipped
                 is SkipReason.InsufficientAttestations or SkipReason.IncorrectAttestations,
         };
+    }
+
+    /// <summary>Tells proofs and subscribers a slot's checkpoint, once.</summary>
+    private void Note(CheckpointProposal checkpoint, DateTimeOffset now)
+    {
+        if (checkpoints.Find(checkpoint.Header.Slot)?.Header != checkpoint.Header)
+        {
+            checkpoints.Add(checkpoint);
+            proofs.Add(checkpoint.Header, checkpoint.IsClosing ? null : checkpoint.Signature);
+            _journal.Raise(new ReplicaEvent.CheckpointProposed(checkpoint.Header), now);
+        }
     }
 
     private void OnInboxMoved(DateTimeOffset now)

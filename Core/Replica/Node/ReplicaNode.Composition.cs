@@ -41,6 +41,7 @@ public sealed partial class ReplicaNode
     private readonly FlashblockNews _news;
     private readonly ChainEngine _engine;
     private readonly ProposerFees _fees;
+    private readonly PendingChunks _pending;
     private readonly OwnChunks _own;
     private readonly OwnTerms _terms;
     private readonly TermFile? _termFile;
@@ -97,7 +98,7 @@ public sealed partial class ReplicaNode
         RunAheadRule? runAhead =
             genesis.Backlog is { } bounds && options.Chain.Late is not null ? new(bounds, consensus) : null;
         L1Inbox inbox = new(options.DepositDepth, consensus.Timing.L1Slot, runAhead);
-        PendingChunks pending = new(_tree, inbox, storage, Rules, _verifier, _journal);
+        PendingChunks pending = _pending = new(_tree, inbox, storage, Rules, _verifier, _journal);
         _proofs = new ProofBook();
         AttestedFlashblocks attested = new(_proofs);
         _view = new CurrentView(storage, _tree, pending, inbox, _journal);
@@ -123,7 +124,7 @@ public sealed partial class ReplicaNode
 
         _own = new OwnChunks(
             _tree, pending, inbox, _checkpoints, storage, Rules, _fees, timetable, options, genesis.Context, RunAhead,
-            _order, () => AwaitsPeers());
+            _order);
         _termFile = options.TermPath is { } termFile ? new TermFile(termFile) : null;
         _terms = new OwnTerms(_journal, _termFile);
         JournalCompaction compaction = new(
@@ -165,7 +166,7 @@ public sealed partial class ReplicaNode
 
         _driver = new ReplicaDriver(
             genesis, timetable, _turns, _journal, Events, _tree, _view, inbox, _proofs, _checkpoints, _engine, Pool,
-            intake, conditions, _terms, _storedBatches, () => AwaitsPeers());
+            intake, conditions, _terms, _storedBatches, postsLate: options.Chain.Late is not null);
         _newReplay = () => new JournalReplay(
             options.DataFolder, storage, _turns, _journal, _tree, pending, _view, poolFollower, statuses, Senders,
             _engine, _news, _own, _terms, _production, _ingress, _storedBatches, _promises, _driver, terms);

@@ -117,7 +117,7 @@ public sealed partial class ReplicaNode
             // Also those on L1: until they settle, a lock on top of them counts only through theirs.
             _ = _driver.HandleLock(locked, null, now);
             CheckpointHeader header = locked.Checkpoint;
-            if (header.Parent != tip || _tree.Tips.VoidLocks.Contains(header))
+            if (header.Parent != tip || _tree.Tips.IsRuledOut(header.Hash))
             {
                 continue;
             }

@@ -333,35 +333,12 @@ public sealed partial class ReplicaNode : IBuildingReplica, IVotingReplica, IImp
     public Task<Hash256?> FindCheckpointAsync(Hash256 block) =>
         _turns.AskAsync(_ => _tree.Find(in block) is { } executed ? _checkpoints.EndingWith(executed).Hash : (Hash256?)null);
 
-    /// <summary>Finds what a block of a slot stands on, down to L1's newest checkpoint.</summary>
-    /// <param name="slot">The slot.</param>
-    /// <param name="block">The last block that counts; those of the slot itself are passed over.</param>
-    /// <param name="chunk">The block of a sealed chunk on that one, whose prefix is wanted; null for none.</param>
-    /// <returns>No checkpoints where the block is not in memory. Those that are locked or on L1 are certified.</returns>
-    public Task<LockGround> FindGroundAsync(ulong slot, Hash256 block, Hash256? chunk = null) => _turns.AskAsync(_ =>
-    {
-        LockGround ground = new(slot, _tree.Find(in block) is { } executed ? _checkpoints.Below(executed, slot) : []);
-        return ground with
-        {
-            Prefix = chunk is { } last ? FindPrefix(in last) : null,
-            LandsFrom = _tree.Tips.LandsFrom,
-            Skipped = _tree.Tips.SkippedBy(slot, ground.AfterParent),
-            NewestVoid = _tree.Tips.VoidLocks.LastOrDefault(header => header.Slot < slot)?.Slot,
-        };
-    });
-
-    /// <summary>Finds the slots that a checkpoint skips.</summary>
-    /// <param name="slot">Its slot.</param>
-    /// <param name="parent">Hash of its parent's header.</param>
-    /// <returns>Null where the parent is neither locked nor the newest settled checkpoint.</returns>
-    public Task<SkippedSlots?> FindSkippedSlotsAsync(ulong slot, Hash256 parent) => _turns.AskAsync(_ =>
-        _tree.Tips.SlotAfter(parent) is { } from ? _tree.Tips.SkippedBy(slot, from) : default(SkippedSlots?));
-
-    /// <summary>Whether a locked checkpoint can never get to L1, so that its lock binds nobody.</summary>
+    /// <summary>Whether a checkpoint can never get to L1.</summary>
     /// <param name="checkpoint">Hash of its header.</param>
-    /// <returns>False also for one whose lock is not here.</returns>
-    public Task<bool> IsVoidAsync(Hash256 checkpoint) =>
-        _turns.AskAsync(_ => _tree.Tips.VoidLocks.Any(header => header.Hash == checkpoint));
+    /// <returns>False also for one that is there, or that is not known.</returns>
+    public Task<bool> IsVoidAsync(Hash256 checkpoint) => _turns.AskAsync(
+        _ => _tree.Tips.IsRuledOut(checkpoint) && !_tree.Tips.IsLanded(checkpoint)
+            && checkpoint != _tree.Tips.Restart.CheckpointHash);
 
     /// <summary>Finds the slots that settled L1 blocks have passed without a checkpoint.</summary>
     /// <returns>None where the replica is behind L1.</returns>

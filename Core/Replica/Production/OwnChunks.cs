@@ -25,9 +25,11 @@ internal sealed class OwnChunks(
     ReplicaOptions options,
     SigningContext context,
     RunAheadGuard? runAhead,
-    AcceptedOrder? order,
-    Func<bool> awaitsPeers)
+    AcceptedOrder? order)
 {
+    /// <summary>Final slots without a lock stay in memory, and are given up if they never get one.</summary>
+    private const int MaxUnlockedSlots = 8;
+
     private static readonly int MaxFlashblocks = ProposalLimits.Default.MaxFlashblocksPerChunk;
 
     private readonly Dictionary<Hash256, Built> _built = [];
@@ -194,9 +196,9 @@ internal sealed class OwnChunks(
             return new ParentChoice.NotSynced(obstacle);
         }
 
-        // Only the slot before may still be lost, so that a lost slot takes at most one other with it. Where the
-        // chain runs ahead of L1, a lock is as good as L1.
-        int limit = timetable.Consensus.Timing.Profile == TimingProfile.Sequential ? 0 : 1;
+        // Where the chain runs ahead of L1, a lock is as good as L1.
+        int limit = runAhead is not null ? MaxUnlockedSlots
+            : timetable.Consensus.Timing.Profile == TimingProfile.Sequential ? 0 : 1;
         ulong locked = tree.Tips.Tips.Locked.Number;
         int openSlots = runAhead is null
             ? tree.Tips.UnpublishedSlots
@@ -208,7 +210,7 @@ internal sealed class OwnChunks(
 
         // The newest chunk may be complete by its flashblocks, and still on its way; but not for ever, or a producer that died before it signed the chunk would stop all who come after.
         PendingBlock? open = pending.FindSoundOn(head.Hash);
-        if (open is not null && open.Slot < slot && MayBeSealed(open, now))
+        if (open is not null && open.Slot < slot && now <= timetable.Deadlines(open.Slot).Orphaned)
         {
             if (!open.IsComplete || pending.FindSoundOn(open.Hash) is not null || LastHeaderOf(open) is not { } last)
             {
@@ -235,53 +237,12 @@ internal sealed class OwnChunks(
         return new ParentChoice.Chosen(head.Id, headSlot, checkpoint, isExpected, tree.Tips.FirstSkipped);
     }
 
-    private bool MayBeSealed(PendingBlock open, DateTimeOffset now) =>
-        now <= timetable.Deadlines(open.Slot).Orphaned || awaitsPeers()
-        || (checkpoints.Find(open.Slot) is { IsClosing: true }
-            && now <= timetable.Consensus.AttestationDeadline(open.Slot));
-
-    /// <summary>The checkpoint that closes a slot without its proposer; null if it has one, or no chunk.</summary>
-    /// <param name="slot">The slot.</param>
-    /// <param name="isCertified">Whether a chunk has its certificate.</param>
-    /// <returns>The checkpoint, with the open chunk sealed at its newest flashblock if there is one.</returns>
-    internal CheckpointProposal? FindClosing(ulong slot, Func<Hash256, bool> isCertified)
-    {
-        List<CandidateChunk> chunks =
-        [
-            .. tree.Chain.Where(block => block.Slot == slot)
-                .TakeWhile(block => isCertified(block.Proposal!.Header.Hash))
-                .Select(static one => new CandidateChunk(one.Proposal!.Header, one.Hash, ChunkStanding.Certified)),
-        ];
-        ChunkProposal? last = null;
-        if (pending.FindSoundOn(tree.Head.Hash) is { } open && (open.Slot, open.Chunk) == (slot, (uint)chunks.Count)
-            && chunks is not [.., { Header.IsLast: true }])
-        {
-            if (LastHeaderOf(open) is not { } closed)
-            {
-                return null;
-            }
-
-            last = new(context, closed, default, [.. open.Transactions.Select(static one => one.Raw)]);
-            chunks.Add(new CandidateChunk(last.Header, open.Hash, ChunkStanding.Expected));
-        }
-
-        if (checkpoints.Find(slot) is not null || chunks.Count == 0
-            || tree.Find(chunks[0].Header.Block.ParentHash) is not { } below)
-        {
-            return null;
-        }
-
-        // Flashblocks are not checked for this. Validators would refuse the checkpoint, so nobody must build on it.
-        ulong? parentSlot = below.Slot ?? tree.Tips.Restart.Slot;
-        if (inbox.FindLeftBehind(parentSlot, tree.InHashOf(below), chunks[0].Header.InHash) is not null)
-        {
-            return null;
-        }
-
-        Hash256 parent = checkpoints.EndingWith(below).Hash;
-        CheckpointHeader header = CheckpointAssembly.HeaderOf(timetable.Consensus, parent, [.. chunks], default);
-        return new CheckpointProposal(context, header, default, last);
-    }
+    /// <summary>The chunk under construction on the head, as it is if it ends at its newest flashblock.</summary>
+    /// <returns>The chunk, which nobody has signed; null for none.</returns>
+    internal ChunkProposal? FindOpen() =>
+        pending.FindSoundOn(tree.Head.Hash) is { } open && !tree.Tips.IsOver(open.Slot) && LastHeaderOf(open) is { } last
+            ? new(context, last.WithLast(false), default, [.. open.Transactions.Select(static one => one.Raw)])
+            : null;
 
     /// <summary>What is here of a slot that was being built when the process ended.</summary>
     internal SlotResumption? FindResumption(ulong slot, Address producer, Func<Hash256, bool> isCertified)

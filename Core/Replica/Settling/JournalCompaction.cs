@@ -98,6 +98,8 @@ internal sealed class JournalCompaction(
             NodeRecord.BatchStored stored => batches?.Find(stored.Batch.Header.Hash).Batch is not null,
             NodeRecord.BatchCertified certified => batches?.Find(certified.Certificate.Header.Hash).Batch is not null,
             NodeRecord.BatchReleased released => batches?.Find(released.Batch).Batch is not null,
+            NodeRecord.Agreed { Certificate: var agreed } =>
+                tree.Tips.Views.Find(agreed.View)?.IsCommit == agreed.IsCommit,
             NodeRecord.Locked held => !(held.Certificate.Checkpoint.Slot <= start.Slot),
             NodeRecord.Displaced displaced => !(displaced.Reason.Slot <= start.Slot),
             NodeRecord.CheckpointProposed proposed => !(proposed.Proposal.Header.Slot <= start.Slot),

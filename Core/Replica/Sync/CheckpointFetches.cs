@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Cloud.Protocol.Messages;
+using Cloud.Protocol.Primitives;
 using Cloud.Replica.Feed;
 using Cloud.Settlement.Alarms;
 using Cloud.Settlement.Following;
@@ -23,6 +24,9 @@ internal sealed class CheckpointFetches(
     // Many blobs from a slow beacon node take longer than a pull. The timeout doubles with each attempt, so often.
     private const int MaxDoublings = 6;
 
+    // A fetch brings all chunks of a slot, so the feed and its pulls of single chunks come first.
+    private static readonly TimeSpan FeedPatience = TimeSpan.FromMilliseconds(500);
+
     // A locked checkpoint that is missing has an alarm of its own.
     private readonly CheckpointWait _wait = new(alarms, "fetching");
 
@@ -30,15 +34,25 @@ internal sealed class CheckpointFetches(
     private readonly SortedDictionary<ulong, Fetch> _fetches = [];
     private int _running;
 
-    internal void Begin(ulong? number, CheckpointHeader header, DateTimeOffset now)
+    /// <param name="number">Its number on L1; null if it is not there.</param>
+    /// <param name="header">The checkpoint.</param>
+    /// <param name="now">The present.</param>
+    /// <param name="isUnderWay">Whether its last block comes another way; null to fetch it at once.</param>
+    internal void Begin(
+        ulong? number, CheckpointHeader header, DateTimeOffset now, Func<Hash256, bool>? isUnderWay = null)
     {
         ulong key = number ?? Locked;
-        if (_fetches.TryGetValue(key, out Fetch? known) && known.Header == header)
+        if (_fetches.TryGetValue(key, out Fetch? known) && known.Header == header
+            && (known.IsUnderWay is null || isUnderWay is not null))
         {
             return;
         }
 
-        _fetches[key] = new Fetch(header);
+        _fetches[key] = new Fetch(header)
+        {
+            IsUnderWay = isUnderWay,
+            NextAt = isUnderWay is null ? default : now + FeedPatience,
+        };
         Tick(now);
     }
 
@@ -57,7 +71,11 @@ internal sealed class CheckpointFetches(
                 continue;
             }
 
-            if (fetch.Attempts == 0 || isLacking(number == Locked ? null : number, fetch.Header))
+            if (fetch.IsUnderWay?.Invoke(fetch.Header.BlockHash) == true)
+            {
+                fetch.NextAt = now + FeedPatience;
+            }
+            else if (fetch is { Attempts: 0, IsUnderWay: null } || isLacking(number == Locked ? null : number, fetch.Header))
             {
                 Start(number, fetch, now);
             }
@@ -147,6 +165,8 @@ internal sealed class CheckpointFetches(
     private sealed class Fetch(CheckpointHeader header)
     {
         internal CheckpointHeader Header => header;
+
+        internal Func<Hash256, bool>? IsUnderWay { get; init; }
 
         internal bool IsRunning { get; set; }
 

@@ -6,6 +6,7 @@ using Cloud.Protocol.Deposits;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Voting;
 using Cloud.Replica.Chain;
 using Cloud.Replica.Chains;
 using Cloud.Settlement.L1Events;
@@ -102,6 +103,12 @@ public sealed class ReplicaView
     /// <returns>Null where that block is settled, or in memory.</returns>
     public ParkedChunk? FindParked(ulong number) => ParkedChunk.Find(Parked, number);
 
+    /// <summary>The certified proposals that are not below a locked or settled checkpoint.</summary>
+    internal CertifiedViews Views { get; init; } = CertifiedViews.None;
+
+    /// <summary>The messages of the agreement for earlier slots are needless.</summary>
+    internal ulong NeededFrom { get; init; }
+
     /// <summary>The chunks of a checkpoint with their transactions, also if the chain has abandoned them.</summary>
     /// <param name="header">The checkpoint.</param>
     /// <returns>Null unless all of them are in memory, or parked.</returns>
@@ -118,7 +125,17 @@ public sealed class ReplicaView
             wanted = found.Header.Block.ParentHash;
         }
 
-        return header.CommitsTo([.. chunks.Select(chunk => chunk.Header.Hash)]) ? [.. chunks] : null;
+        // The last block may have been sealed with another flag for adoption, which its proposer has not signed.
+        ImmutableArray<ChunkProposal> all = [.. chunks];
+        return Fits(all) ? all
+            : all is [.. var first, var last] && first.Add(Resealed(last)) is var other && Fits(other) ? other
+            : null;
+
+        bool Fits(ImmutableArray<ChunkProposal> found) =>
+            header.CommitsTo([.. found.Select(static chunk => chunk.Header.Hash)]);
+
+        static ChunkProposal Resealed(ChunkProposal chunk) =>
+            new(chunk.Context, chunk.Header.WithLast(!chunk.Header.IsLast), default, chunk.Bodies);
     }
 
     /// <summary>Whether a block is executed, as a whole or as far as it was shown.</summary>

@@ -78,6 +78,16 @@ public sealed class PublicationPacker(CheckpointReader reader, RollupClock clock
             new PublicationRequest(payload, CheckpointRecord.HashOfBlobs(hashes.AsSpan()), clock.StartOf(header.Slot), Math.Min(clock.DeadlineOf(header.Slot), expires)), hashes);
     }
 
+    /// <summary>Whether blobs that somebody else has packed decode to a checkpoint, with its sign-off.</summary>
+    internal bool IsDataOf(CheckpointHeader header, ImmutableArray<Bytes> blobs, RollupState state) =>
+        state.Committees.TryGetValue(clock.EpochOf(header.Slot), out Committee? committee)
+        && Calls?.Refuse(state, header.Slot, header.Hash, header.Parent) is null
+        && BlobFrame.KindOf(blobs[0].Span) == AttestationKind.Executed
+        && AttestationCheck.Find(reader.Domains, committee, new(header.Hash, default, header.Slot, 0), blobs[0].Span) is null
+        && BlobFrame.Decode(blobs).TryGet(out BlobFrame? frame, out _)
+        && CheckpointBatch.Decode(frame).TryGet(out ImmutableArray<CheckpointData> all, out _)
+        && all is [var data] && data.Header == header;
+
     /// <summary>The proposer and the lock voters of a process ask at the same time, and share the work.</summary>
     private Task<Blobs> BlobsOfAsync(CheckpointPublication publication)
     {

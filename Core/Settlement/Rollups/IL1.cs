@@ -30,6 +30,15 @@ public interface IL1
         LockedBlobs blobs, CancellationToken cancellationToken = default) =>
         Task.FromResult<ImmutableArray<ChunkProposal>?>(null);
 
+    /// <summary>Whether stored blobs are a checkpoint with good attestations, in a form that L1 takes.</summary>
+    /// <param name="header">The checkpoint.</param>
+    /// <param name="blobs">The blobs that another member has named.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    /// <returns>False also if one is not stored here.</returns>
+    Task<bool> IsDataOfAsync(
+        CheckpointHeader header, LockedBlobs blobs, CancellationToken cancellationToken = default) =>
+        Task.FromResult(false);
+
     /// <summary>Packs a certified checkpoint as the rollup's contract takes it, all but the signature, and keeps its blobs.</summary>
     /// <param name="publication">The checkpoint.</param>
     /// <param name="cancellationToken">Ends the wait.</param>

@@ -266,6 +266,19 @@ public sealed class RollupL1 : IL1, IDisposable
                 : null;
     }
 
+    /// <inheritdoc/>
+    public async Task<bool> IsDataOfAsync(
+        CheckpointHeader header, LockedBlobs blobs, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(header);
+        ArgumentNullException.ThrowIfNull(blobs);
+        ImmutableArray<Hash256> hashes = blobs.VersionedHashes;
+        return View is { State: var state } && hashes.Length <= BlobFrame.MaxBlobs
+            && await _blobs.FindAsync(hashes, cancellationToken).ConfigureAwait(false) is { } stored
+            && await BackgroundWork.RunAsync(() => _packer.IsDataOf(header, stored, state)).ConfigureAwait(false)
+            && (hashes.Length == 1 || await _blobs.KeepListAsync(hashes, cancellationToken).ConfigureAwait(false));
+    }
+
     /// <summary>Reads the checkpoint of a slot of any age from its blobs. Its attestations are not checked.</summary>
     /// <param name="slot">The slot.</param>
     /// <param name="cancellationToken">Ends the wait.</param>

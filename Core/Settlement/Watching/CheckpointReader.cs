@@ -170,6 +170,8 @@ public sealed class CheckpointReader(IL1Client client, IBlobSource blobs, Signin
         return new BlobReading.Found(all.ToImmutable());
     }
 
+    internal SigningDomains Domains => domains;
+
     private CheckpointReading Read(PostedCheckpoint posted, PostedCheckpoint parent, Committee committee, PostingRecord posting, ImmutableArray<Bytes> blobs, bool wantsChunks)
     {
         ReadOnlySpan<byte> first = blobs[0].Span;

@@ -32,6 +32,7 @@ public sealed class SimulatedL1Adapter(SimulatedL1 l1, ConsensusTimetable timeta
     private readonly List<L1Update> _log = [];
     private readonly Dictionary<Protocol.Primitives.Hash256, ImmutableArray<ChunkProposal>> _data = [];
     private readonly Dictionary<Hash256, LockedBlobs> _blobs = [];
+    private readonly HashSet<(Hash256 Checkpoint, Hash256 Blob)> _packed = [];
 
     // In real time everybody goes on alone: who stands still, as in a silo that is killed, must not stop L1. In a simulation the order is the scheduler's.
     private readonly TaskCreationOptions _waking = time == TimeProvider.System ? TaskCreationOptions.RunContinuationsAsynchronously : TaskCreationOptions.None;
@@ -189,12 +190,23 @@ public sealed class SimulatedL1Adapter(SimulatedL1 l1, ConsensusTimetable timeta
         lock (_gate)
         {
             _blobs[publication.Header.Hash] = new LockedBlobs([hash]);
+            _packed.Add((publication.Header.Hash, hash));
         }
 
         ulong slot = publication.Header.Slot;
         PublicationRequest request = new(
             payload, hash, (ulong)timetable.EarliestL1Send(slot).ToUnixTimeSeconds(), (ulong)timetable.AttestationDeadline(slot).ToUnixTimeSeconds());
         return Task.FromResult<PackingOutcome>(new PackingOutcome.Packed(request, [hash]));
+    }
+
+    /// <inheritdoc/>
+    public Task<bool> IsDataOfAsync(
+        CheckpointHeader header, LockedBlobs blobs, CancellationToken cancellationToken = default)
+    {
+        lock (_gate)
+        {
+            return Task.FromResult(blobs.VersionedHashes is [var blob] && _packed.Contains((header.Hash, blob)));
+        }
     }
 
     /// <summary>The blobs in which a checkpoint was packed last.</summary>

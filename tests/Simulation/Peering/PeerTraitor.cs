@@ -22,7 +22,6 @@ internal sealed class PeerTraitor(SimulatedPipeline pipeline, Address self)
 
     private readonly ScriptedPeer?[] _peers = new ScriptedPeer?[pipeline.Setup.Silos];
     private readonly HashSet<Hash256> _sent = [];
-    private readonly HashSet<(int Silo, ulong Slot)> _chosen = [];
 
     private Random Random => pipeline.Context.Random;
 
@@ -35,12 +34,7 @@ internal sealed class PeerTraitor(SimulatedPipeline pipeline, Address self)
             if (building >= next)
             {
                 next = building + 1;
-                BeginSlot(building);
-            }
-
-            for (ulong slot = building - Math.Min(building, 2); slot <= building; slot++)
-            {
-                Choose(slot);
+                BeginSlot();
             }
         }
 
@@ -80,34 +74,9 @@ internal sealed class PeerTraitor(SimulatedPipeline pipeline, Address self)
         }
     }
 
-    private void BeginSlot(ulong slot)
+    private void BeginSlot()
     {
-        // While its installation signs no notes, only the lies below are heard.
+        // While its installation signs no notes, it helps with no posting batch.
         _ = Random.Next(2) == 0 ? pipeline.Keys.WithoutNotes.Add(self) : pipeline.Keys.WithoutNotes.Remove(self);
-        Spread(Note(GossipTopic.Timeout, slot, 0, Bytes.Empty));
-        Spread(Note(GossipTopic.ViewChange, slot, 0, NoteBodies.Write(new EntryAnswer(0, [], "", IsUnsigned: true))));
-    }
-
-    /// <summary>Gives each silo its own certificate back as the choice, so that all pack other blobs.</summary>
-    private void Choose(ulong slot)
-    {
-        Committee committee = pipeline.CommitteeOf(slot);
-        for (int silo = 0; committee.ProposerAt(slot) == self && silo < _peers.Length; silo++)
-        {
-            if (_peers[silo] is { IsOpen: true } peer
-                && pipeline.Context.Silos[silo].Services.GetRequiredService<PeerNetwork>().Pool
-                    .At<CheckpointCertificate>(GossipKey.CertificateOf(slot)) is [var certificate]
-                && _chosen.Add((silo, slot)))
-            {
-                peer.Gossip(Note(GossipTopic.Choice, slot, 0, certificate.Encode()));
-            }
-        }
-    }
-
-    private PeerNote Note(GossipTopic topic, ulong slot, uint round, Bytes body)
-    {
-        ulong epoch = pipeline.Genesis.Committee.EpochOf(slot);
-        PeerNote note = new(pipeline.Genesis.Context, (byte)topic, slot, epoch, round, body);
-        return note with { Signature = SimulatedSignatures.Sign(self, note.ToMessage().Digest) };
     }
 }

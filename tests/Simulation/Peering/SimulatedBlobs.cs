@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Cloud.Network.Ports;
 using Cloud.Protocol.Crypto;
+using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.L1Events;
@@ -30,6 +31,12 @@ internal sealed class SimulatedBlobs(IL1 l1, Dictionary<Hash256, Bytes> disk) : 
 
         return outcome;
     }
+
+    public Task<bool> IsDataOfAsync(
+        CheckpointHeader header, LockedBlobs blobs, CancellationToken cancellationToken = default) =>
+        blobs.VersionedHashes.All(disk.ContainsKey)
+            ? l1.IsDataOfAsync(header, blobs, cancellationToken)
+            : Task.FromResult(false);
 
     public Task<Bytes?> FindAsync(Hash256 versionedHash, CancellationToken cancellationToken) =>
         Task.FromResult(disk.TryGetValue(versionedHash, out Bytes blob) ? blob : (Bytes?)null);

@@ -1,6 +1,7 @@
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Voting;
 using Cloud.Simulation.Doubles;
 
 namespace Cloud.Simulation.Pipeline;
@@ -13,6 +14,7 @@ namespace Cloud.Simulation.Pipeline;
 internal sealed class EvidenceJudge(SigningDomains domains)
 {
     private readonly Dictionary<Address, Key> _keys = [];
+    private readonly Dictionary<Hash256, ViewId> _skipsFrom = [];
     private readonly Dictionary<Hash256, CheckpointHeader> _headers = [];
 
     // A signer shows only digests: these are those of attestations and lock votes.
@@ -46,24 +48,27 @@ internal sealed class EvidenceJudge(SigningDomains domains)
         {
             // A voter may name other blobs for the same checkpoint: the contract knows no such equivocation.
             Pairs++;
-            bool isSame = key.Signed[duty] == digest || duty.Kind == MessageKind.LockedData;
+            bool isSame = key.Signed[duty] == digest 
+                || duty.Kind is MessageKind.LockedData or MessageKind.Skip or MessageKind.StandIn;
             return isSame ? null : $"1: {validator} signed two things: {duty}";
         }
 
-        if (duty.Kind == MessageKind.SlotEntry)
+        // Pair 2: a commit, and a skip that covers its view.
+        if (duty.Kind == MessageKind.Skip)
         {
-            (ulong, ulong) entry = (duty.Slot, UnlockedFromOf(duty.Slot, digest));
-            key.Entries.Add(entry);
-            return FirstFault(key.Votes.Select(vote => CheckEntry(validator, vote, entry)));
+            key.Skips.Add((duty.Slot, digest));
+            return FirstFault(key.Commits.Select(commit => CheckSkip(validator, commit, (duty.Slot, digest))));
         }
 
-        if (duty == VoteIn(duty.Slot))
+        if (duty.Attestation == AttestationKind.Commit)
         {
-            key.Votes.Add(duty.Slot);
-            return FirstFault(key.Entries.Select(entry => CheckEntry(validator, duty.Slot, entry)));
+            key.Commits.Add(new ViewId(duty.Slot, duty.Chunk));
+            return FirstFault(key.Skips.Select(skip => CheckSkip(validator, key.Commits[^1], skip)));
         }
 
-        return null;
+        return duty.Kind is MessageKind.SlotEntry or MessageKind.CheckpointProposal || duty.Attestation.IsPrefix()
+            ? $"1: {validator} signs a message of the lock protocol: {duty}"
+            : null;
     }
 
     /// <summary>Judges what depends on L1's chain: broken locks and withholding.</summary>
@@ -83,13 +88,25 @@ internal sealed class EvidenceJudge(SigningDomains domains)
     private static string? FirstFault(IEnumerable<string?> faults) =>
         faults.FirstOrDefault(static fault => fault is not null);
 
-    /// <summary>slashFalseEntry of version 2. Version 3 accepts only some of these pairs.</summary>
-    private string? CheckEntry(Address validator, ulong vote, (ulong Slot, ulong UnlockedFrom) entry)
+    /// <summary>A signer shows only digests, so the skip's first view is searched among the views above the commit.</summary>
+    private string? CheckSkip(Address validator, ViewId commit, (ulong To, Hash256 Digest) skip)
     {
+        if (commit.Slot > skip.To)
+        {
+            return null;
+        }
+
         Pairs++;
-        return vote >= entry.UnlockedFrom && vote < entry.Slot
-            ? $"8: {validator} denies its lock vote of slot {vote} in its entry of slot {entry.Slot}"
-            : null;
+        if (!_skipsFrom.TryGetValue(skip.Digest, out ViewId from))
+        {
+            // An honest skip begins after one of its key's commits, or with a slot. Any other counts as from genesis.
+            from = _skipsFrom[skip.Digest] = _keys[validator].Commits.Select(static one => one with { Index = one.Index + 1 })
+                .Reverse().Concat(Enumerable.Range(0, (int)skip.To + 1).Select(static slot => new ViewId((ulong)slot, 0)))
+                .FirstOrDefault(
+                    one => new SkipRange(one, skip.To, IsStandIn: false).MessageOf(domains.Context).Digest == skip.Digest);
+        }
+
+        return from <= commit ? $"8: {validator} commits {commit}, and skips from {from} to slot {skip.To}" : null;
     }
 
     /// <summary>slashBrokenLock of version 2.</summary>
@@ -98,8 +115,7 @@ internal sealed class EvidenceJudge(SigningDomains domains)
         CheckpointHeader[] voted = Array.FindAll(inTime, locked => HasVoted(key, locked));
         foreach ((Duty duty, Hash256 digest) in key.Signed)
         {
-            // Version 2 knows no prefixes, and there no key signs one.
-            if (duty.Kind != MessageKind.CheckpointAttestation || duty.Attestation.IsPrefix())
+            if (duty.Kind != MessageKind.CheckpointAttestation)
             {
                 continue;
             }
@@ -145,24 +161,12 @@ internal sealed class EvidenceJudge(SigningDomains domains)
     private Hash256 DigestOf(CheckpointHeader header, AttestationKind kind) =>
         domains.Digest(new Statement(Duty.CheckpointAttestation(header.Slot, kind), header.Hash));
 
-    /// <summary>Finds what an entry says by its digest. One that is not found denies everything.</summary>
-    private ulong UnlockedFromOf(ulong slot, Hash256 digest)
-    {
-        ulong said = slot;
-        while (said > 0 && domains.Digest(SignedEntry.StatementOf(slot, said)) != digest)
-        {
-            said--;
-        }
-
-        return said;
-    }
-
     private sealed class Key
     {
         public Dictionary<Duty, Hash256> Signed { get; } = [];
 
-        public List<ulong> Votes { get; } = [];
+        public List<ViewId> Commits { get; } = [];
 
-        public List<(ulong Slot, ulong UnlockedFrom)> Entries { get; } = [];
+        public List<(ulong To, Hash256 Digest)> Skips { get; } = [];
     }
 }

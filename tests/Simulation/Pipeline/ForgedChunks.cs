@@ -42,7 +42,7 @@ internal static class ForgedChunks
     /// <param name="below">That checkpoint; null for genesis.</param>
     /// <param name="pipeline">The cluster.</param>
     /// <param name="slot">The slot.</param>
-    internal static CheckpointProposal SlotOn(
+    internal static (CheckpointHeader Header, ChunkProposal Chunk) SlotOn(
         ExecutedBlock parent, CheckpointHeader? below, SimulatedPipeline pipeline, ulong slot)
     {
         ChunkProposal chunk = On(
@@ -50,8 +50,8 @@ internal static class ForgedChunks
         CheckpointHeader header = CheckpointAssembly.HeaderOf(
             pipeline.Timetable,
             below?.Hash ?? default,
-            [new CandidateChunk(chunk.Header, chunk.Header.Block.ComputeHash(), ChunkStanding.Certified)],
+            [new CandidateChunk(chunk.Header, chunk.Header.Block.ComputeHash())],
             Hash256.Zero);
-        return new(pipeline.Genesis.Context, header, pipeline.Sign(chunk.Header.Producer, header.Statement), chunk);
+        return (header, chunk);
     }
 }

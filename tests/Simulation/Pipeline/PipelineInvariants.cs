@@ -78,15 +78,11 @@ public sealed class PipelineInvariants
         Signatures++;
         NewestLockVote = Math.Max(NewestLockVote, duty.Attestation == AttestationKind.Locked ? duty.Slot : 0);
         _broken ??= Judge.Add(validator, duty, digest);
-        if (duty.Attestation.IsPrefix() && !_pipeline.Settings.LocksNameBlobs)
-        {
-            Break($"1: {validator} signs a prefix, which this contract would invalidate: {duty}");
-        }
     }
 
     internal void OnSent(SimulatedMessage message)
     {
-        if (message.Argument(0) is CheckpointProposal proposal)
+        if ((message.Argument(0) as CheckpointProposal ?? message.Argument(1) as CheckpointProposal) is { } proposal)
         {
             Judge.Learn(proposal.Header);
         }
@@ -297,8 +293,7 @@ public sealed class PipelineInvariants
                 CheckPostable(locked);
                 break;
             case ReplicaEvent.CheckpointLanded { Skipped: null, Header: var landed }
-                when _locked.TryGetValue(landed.Slot, out CheckpointHeader? held) && held != landed
-                && !IsPrefix(landed):
+                when _locked.TryGetValue(landed.Slot, out CheckpointHeader? held) && held != landed:
                 Break($"8: L1 has {landed.Hash} of slot {landed.Slot}, where {held.Hash} is locked");
                 break;
             case ReplicaEvent.CheckpointLanded { Header: var landed }:
@@ -456,11 +451,6 @@ public sealed class PipelineInvariants
             }
         }
     }
-
-    /// <summary>A prefix may land beside a lock that a node has not heard of, and is replaced later.</summary>
-    private bool IsPrefix(CheckpointHeader header) => _pipeline.L1.Log.OfType<L1Update.Block>()
-        .SelectMany(static block => block.Changes)
-        .Any(change => change is RollupChange.CheckpointLanded { IsPrefix: true } landed && landed.Header == header);
 
     /// <summary>Rule 8: the rule of forced inclusion keeps nothing from L1 that is locked.</summary>
     private void CheckPostable(CheckpointHeader locked)

@@ -36,9 +36,6 @@ internal sealed class SimulatedKeys : IValidatorKeys
     /// <summary>Slots in which a validator's own grain proposes nothing.</summary>
     internal HashSet<(Address Validator, ulong Slot)> Silent { get; } = [];
 
-    /// <summary>Slots whose proposer builds chunks, and proposes no checkpoint.</summary>
-    internal HashSet<ulong> WithoutCheckpoint { get; } = [];
-
     public IValidatorSigner? Find(Address validator) => _signers.GetValueOrDefault(validator);
 
     private sealed class Signer(SimulatedKeys keys, Address address, Action<Address, Duty, Hash256> signed) : IValidatorSigner
@@ -50,8 +47,9 @@ internal sealed class SimulatedKeys : IValidatorKeys
         public async ValueTask<Signature> SignAsync(Duty duty, TypedMessage message, CancellationToken cancellationToken = default)
         {
             if (keys.Refuse?.Invoke(address, duty) == true
-                || (duty.Kind == MessageKind.CheckpointProposal && keys.WithoutCheckpoint.Contains(duty.Slot))
-                || (keys.Silent.Contains((address, duty.Slot)) && duty.Kind is MessageKind.Flashblock or MessageKind.ChunkProposal or MessageKind.CheckpointProposal))
+                || (keys.Silent.Contains((address, duty.Slot))
+                    && (duty.Kind is MessageKind.Flashblock or MessageKind.ChunkProposal
+                        || duty.Attestation == AttestationKind.Vote)))
             {
                 throw new TimeoutException("The signer does not answer.");
             }

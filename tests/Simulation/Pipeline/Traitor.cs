@@ -6,22 +6,32 @@ using Cloud.Protocol.Batches;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Voting;
 using Cloud.Replica.Chains;
+using Cloud.Replica.Views;
 using Cloud.Settlement.L1Events;
 using Cloud.Settlement.Publishing;
 
 namespace Cloud.Simulation.Pipeline;
 
-/// <summary>A validator whose key signs anything: it attests whatever is proposed and votes to lock it, contradictions included, and in its own slots it passes the newest checkpoints by.</summary>
+/// <summary>A member that signs everything, beside its honest grain.</summary>
+/// <remarks>
+/// It votes for and commits every proposal, skips every view, and signs off and locks every header that it hears of. In
+/// its own slots it proposes rivals on old parents, and shows each message to some installations only.
+/// </remarks>
+/// <param name="pipeline">The rollup.</param>
+/// <param name="self">Its key.</param>
+/// <param name="spread">Sends a message to some other installation; null where there is none.</param>
 internal sealed class Traitor(SimulatedPipeline pipeline, Address self, Action<object>? spread = null)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
 
-    private readonly SortedDictionary<ulong, (CheckpointProposal Checkpoint, ChunkProposal Chunk)> _forged = [];
+    private readonly SortedDictionary<ulong, (Proposal Proposal, ChunkProposal? Chunk)> _forged = [];
     private readonly HashSet<ulong> _posted = [];
 
-    // Own slots that its grain builds undisturbed, each with the length of the prefix that it publishes past the grain.
-    private readonly Dictionary<ulong, int> _prefixes = [];
+    private Random Random => pipeline.Context.Random;
+
+    private SigningContext Context => pipeline.Genesis.Context;
 
     internal async Task RunAsync(Func<bool> hasEnded)
     {
@@ -30,91 +40,80 @@ internal sealed class Traitor(SimulatedPipeline pipeline, Address self, Action<o
             await pipeline.Delay(Pause);
             ulong building = pipeline.Timetable.BuildingSlotAt(pipeline.Now) ?? 0;
             if (building > 0 && pipeline.ProposerOf(building) == self && !_forged.ContainsKey(building)
-                && !_prefixes.ContainsKey(building))
+                && Random.Next(3) == 0)
             {
-                if (pipeline.Settings.LocksNameBlobs && pipeline.Context.Random.Next(2) == 0)
-                {
-                    _prefixes[building] =
-                        pipeline.Context.Random.Next(1, pipeline.Settings.Timetable.ChunksPerSlot + 1);
-                    if (pipeline.Context.Random.Next(3) == 0)
-                    {
-                        pipeline.Keys.WithoutCheckpoint.Add(building);
-                    }
-                }
-                else
-                {
-                    await Forge(building);
-                }
+                Forge(building);
             }
 
-            if (pipeline.Setup.Batches is not null && pipeline.Context.Random.Next(6) == 0)
+            if (pipeline.Setup.Batches is not null && Random.Next(6) == 0)
             {
                 await SplitRound();
             }
 
+            await SkipAll(building);
             for (ulong slot = building > 2 ? building - 2 : 0; slot <= building; slot++)
             {
-                await PostPrefix(slot);
                 await SignAll(slot);
             }
         }
     }
 
-    /// <summary>Builds a slot without deposits, on a block that need not be the newest.</summary>
-    private async Task Forge(ulong slot)
+    /// <summary>Makes a rival for its slot: a chunk on one of the last slots, or an early end.</summary>
+    private void Forge(ulong slot)
     {
-        Random random = pipeline.Context.Random;
-        int silo = random.Next(pipeline.Setup.Silos);
+        int silo = Random.Next(pipeline.Setup.Silos);
         if (!pipeline.Context.Silos[silo].IsAlive)
         {
             return;
         }
 
-        ImmutableArray<ExecutedBlock> chain = pipeline.Replica(silo).View.Recent;
-        ExecutedBlock[] ends = [.. chain.Where((block, place) => block.Slot < slot && (place + 1 == chain.Length || chain[place + 1].Slot != block.Slot)).TakeLast(3)];
-        if (ends.Length == 0)
+        ReplicaView view = pipeline.Replica(silo).View;
+        Proposal[] known = [.. view.Views.All.Select(static one => one.Proposal).TakeLast(8)];
+        if (known.Length == 0)
         {
             return;
         }
 
-        ExecutedBlock parent = ends[random.Next(ends.Length)];
-        CheckpointHeader? below = parent.Number == 0 ? null : await FindCheckpoint(parent);
-        if (below is null && parent.Number > 0)
+        Proposal previous = Random.Next(2) == 0 ? known[^1] : known[Random.Next(known.Length)];
+        CheckpointHeader? below = view.Views.FindHeader(previous.Head);
+        if (previous.View.Slot < slot && below is not null && view.FindRecent(below.BlockHash) is { } parent
+            && Random.Next(4) > 0)
         {
-            return;
+            (CheckpointHeader header, ChunkProposal chunk) = ForgedChunks.SlotOn(parent, below, pipeline, slot);
+            _forged[slot] = (Proposal.Of(new ViewId(slot, 0), previous.View, [header], isLast: true), chunk);
+            pipeline.Invariants.Censoring += pipeline.Chain.FindLeftBehind(header, below) is null ? 0 : 1;
         }
-
-        CheckpointProposal forged = ForgedChunks.SlotOn(parent, below, pipeline, slot);
-        _forged[slot] = (forged, forged.LastChunk!);
-        pipeline.Invariants.Censoring += pipeline.Chain.FindLeftBehind(forged.Header, below) is null ? 0 : 1;
+        else if (ViewId.Max(previous.Next, new ViewId(slot, 0)) is var next && next.Slot == slot)
+        {
+            _forged[slot] = (Proposal.Empty(next, previous.View, previous.Head), null);
+        }
 
         // With its own grain it contradicts itself; without it, it looks as honest as any.
-        if (random.Next(2) == 0)
+        if (Random.Next(2) == 0)
         {
             pipeline.Keys.Silent.Add((self, slot));
         }
     }
 
-    /// <summary>The checkpoint that ends with a block: as it was proposed, or as L1 has it.</summary>
-    private async Task<CheckpointHeader?> FindCheckpoint(ExecutedBlock block)
+    private async Task SkipAll(ulong building)
     {
-        if (pipeline.L1.Blocks.SelectMany(mined => mined.Changes).OfType<RollupChange.CheckpointLanded>().FirstOrDefault(landed => landed.Header.BlockHash == block.Hash) is { } landed)
+        SkipRange range = new(default, building + (ulong)Random.Next(2), IsStandIn: Random.Next(2) == 0);
+        Skip skip = new(Context, range, SimulatedSignatures.Sign(self, range.MessageOf(Context).Digest));
+        spread?.Invoke(skip);
+        if (await pipeline.Ask(pipeline.Grains.Slot(building).View()) is { Silos: [_, ..] silos })
         {
-            return landed.Header;
+            _ = silos[Random.Next(silos.Length)].Feed.Take(FeedStreams.Votes, new FeedItem("", 0, [skip.Encode()]))
+                .ContinueWith(static done => done.Exception, TaskScheduler.Current);
         }
-
-        SlotView? view = block.Slot is { } slot ? await pipeline.Ask(pipeline.Grains.Slot(slot).View()) : null;
-        return view?.Proposal?.Header is { } header && header.BlockHash == block.Hash ? header : null;
     }
 
     private async Task SignAll(ulong slot)
     {
-        if (_forged.TryGetValue(slot, out (CheckpointProposal Checkpoint, ChunkProposal Chunk) forged))
+        (Proposal? forged, ChunkProposal? chunk) = _forged.GetValueOrDefault(slot);
+        if (chunk is not null)
         {
-            await pipeline.Ask(pipeline.Grains.Chunk(slot, 0).Propose(forged.Chunk));
-            await pipeline.Ask(pipeline.Grains.Slot(slot).Propose(forged.Checkpoint));
-            spread?.Invoke(forged.Chunk);
-            spread?.Invoke(forged.Checkpoint.WithoutLastChunk());
+            await pipeline.Ask(pipeline.Grains.Chunk(slot, 0).Propose(chunk));
+            spread?.Invoke(chunk);
         }
 
         if (await pipeline.Ask(pipeline.Grains.Slot(slot).View()) is not { } view)
@@ -122,35 +121,54 @@ internal sealed class Traitor(SimulatedPipeline pipeline, Address self, Action<o
             return;
         }
 
-        List<CheckpointAttestation> votes = [];
-        foreach (CheckpointProposal proposal in new[] { view.Proposal, forged.Checkpoint }.OfType<CheckpointProposal>().DistinctBy(proposal => proposal.Header.Hash))
+        Proposal[] proposals =
+        [
+            .. view.Votes.Select(static encoded => VotingMessages.Decode(encoded))
+                .Where(static known => known is not ViewCertificate { IsCommit: true, Proposal.IsLast: false })
+                .Select(static known => (known as Ballot)?.Proposal ?? (known as ViewCertificate)?.Proposal)
+                .Append(forged).OfType<Proposal>(),
+        ];
+        List<object> signed = [];
+        foreach (Proposal proposal in proposals)
         {
-            foreach (AttestationKind kind in (AttestationKind[])[AttestationKind.Executed, AttestationKind.Locked])
-            {
-                Statement statement = new(Duty.CheckpointAttestation(slot, kind), proposal.Header.Hash);
-                votes.Add(new CheckpointAttestation(pipeline.Genesis.Context, slot, kind, proposal.Header.Hash, pipeline.Sign(self, statement), proposal.Signature));
-            }
+            signed.AddRange([BallotFor(proposal, AttestationKind.Vote), BallotFor(proposal, AttestationKind.Commit)]);
         }
 
-        if (pipeline.Settings.LocksNameBlobs)
+        foreach (CheckpointHeader header in proposals.SelectMany(static proposal => proposal.Checkpoints)
+            .Append(view.Proposal?.Header).OfType<CheckpointHeader>().Where(one => one.Slot == slot).Distinct().Reverse())
         {
-            // It names the blobs that the honest members name, or it could complete no lock.
-            votes = [.. votes.Select(WithData)];
+            signed.AddRange([AttestationOf(header, AttestationKind.Executed), AttestationOf(header, AttestationKind.Locked)]);
         }
 
-        // One kind at a time, as the tally answers for the first.
-        foreach (CheckpointAttestation vote in votes)
-        {
-            spread?.Invoke(vote);
-            await pipeline.Ask(pipeline.Grains.Slot(slot).Attest([vote]));
-        }
-
+        signed.ForEach(message => spread?.Invoke(message));
+        await pipeline.Ask(pipeline.Grains.Slot(slot).Count([.. signed.Select(VotingMessages.Encode)], null));
         foreach (ChunkNotice notice in view.Chunks)
         {
             await Attest(notice);
         }
 
-        Post(view, forged);
+        if (forged is { Checkpoints: [var own] } && view.Certificate is { } certificate
+            && certificate.CheckpointHash == own.Hash && _posted.Add(slot))
+        {
+            _ = pipeline.L1.PublishAsync(new CheckpointPublication(
+                own, certificate, [chunk!], pipeline.Timetable.EarliestL1Send(slot),
+                pipeline.Timetable.AttestationDeadline(slot)));
+        }
+    }
+
+    private Ballot BallotFor(Proposal proposal, AttestationKind kind) => new(
+        Context,
+        kind == AttestationKind.Commit,
+        proposal,
+        pipeline.Sign(self, proposal.StatementOf(kind, pipeline.ProposerOf(proposal.View.Slot))));
+
+    private CheckpointAttestation AttestationOf(CheckpointHeader header, AttestationKind kind)
+    {
+        Statement statement = new(Duty.CheckpointAttestation(header.Slot, kind), header.Hash);
+        CheckpointAttestation vote = new(Context, header.Slot, kind, header.Hash, pipeline.Sign(self, statement), default);
+
+        // It names the blobs that the honest members name, or it could complete no lock.
+        return pipeline.Settings.LocksNameBlobs ? WithData(vote) : vote;
     }
 
     private CheckpointAttestation WithData(CheckpointAttestation vote)
@@ -176,36 +194,6 @@ internal sealed class Traitor(SimulatedPipeline pipeline, Address self, Action<o
                 header.Hash, pipeline.Sign(self, statement), proposal.Signature);
             spread?.Invoke(vote);
             await pipeline.Ask(grain.Attest([vote]));
-        }
-    }
-
-    /// <summary>Races its own checkpoint to L1 with a prefix, now and then with blobs that lack the data.</summary>
-    private async Task PostPrefix(ulong slot)
-    {
-        Random random = pipeline.Context.Random;
-        int length = _prefixes.GetValueOrDefault(slot, _forged.ContainsKey(slot) ? 1 : 0);
-        if (pipeline.Settings.LocksNameBlobs && length > 0 && !_posted.Contains(slot)
-            && pipeline.Now >= pipeline.Timetable.EarliestL1Send(slot) - Pause
-            && await CertifiedPrefixes.FindAsync(pipeline, random.Next(pipeline.Setup.Silos), slot, length)
-                is { } found)
-        {
-            _posted.Add(slot);
-
-            // Wrong blobs under a header that gets a certified child can stop the chain, with or without prefixes.
-            // Between installations the committee closes the slot, so its prefix can get such a child too.
-            bool isReadable = !pipeline.Keys.WithoutCheckpoint.Contains(slot) || random.Next(2) == 0
-                || pipeline.Setup.Peers is not null;
-            pipeline.L1.SendFromOutside(found, isReadable);
-        }
-    }
-
-    /// <summary>Puts what a quorum attested of its own on L1, whatever is locked below.</summary>
-    private void Post(SlotView view, (CheckpointProposal Checkpoint, ChunkProposal Chunk) forged)
-    {
-        if (forged.Checkpoint is { } own && view.Certificate is { } certificate && certificate.CheckpointHash == own.Header.Hash && _posted.Add(view.Slot))
-        {
-            _ = pipeline.L1.PublishAsync(new CheckpointPublication(
-                own.Header, certificate, [forged.Chunk], pipeline.Timetable.EarliestL1Send(view.Slot), pipeline.Timetable.AttestationDeadline(view.Slot)));
         }
     }
 

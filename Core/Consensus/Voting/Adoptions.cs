@@ -1,0 +1,142 @@
+using System.Collections.Immutable;
+using Cloud.Consensus.Duties;
+using Cloud.Consensus.Members;
+using Cloud.Consensus.Ports;
+using Cloud.Consensus.Settings;
+using Cloud.Duties;
+using Cloud.Grains.Hosting;
+using Cloud.Protocol.Committees;
+using Cloud.Protocol.Crypto;
+using Cloud.Protocol.Flashblocks;
+using Cloud.Protocol.Messages;
+using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Voting;
+using Cloud.Replica.Node;
+
+namespace Cloud.Consensus.Voting;
+
+/// <summary>Provides the chunks that a proposal adopts from skipped views (rule 3). Runs in the silo's turns.</summary>
+internal sealed class Adoptions(
+    Residents residents,
+    IFeedSource source,
+    IHandover handover,
+    IChunkTallies chunkTallies,
+    RollupSettings rollup,
+    PipelineOptions options,
+    ILocal<IVotingReplica> replica,
+    DutyScope scope)
+{
+    private readonly HashSet<Hash256> _running = [];
+    private readonly HashSet<Hash256> _begun = [];
+    private readonly HashSet<Hash256> _kept = [];
+
+    internal void Step(Situation now, ImmutableHashSet<Hash256> valid, bool isBeat)
+    {
+        if (now.Chain.Open is { } open && VotingRules.IsOpenSkipped(now))
+        {
+            scope.Runner.Start(DutyKind.Import, open.Slot, () => replica.Node.SealAsync(open));
+        }
+
+        // A process with a quorum of keys has the certificate before it has looked at the proposal.
+        Proposal[] adopting =
+        [
+            .. now.Offers.Concat(now.Chain.Views.All.Select(static known => known.Proposal))
+                .Where(static one => one.Checkpoints.Any(header => header.Slot < one.View.Slot)),
+        ];
+        _begun.IntersectWith(adopting.Select(static one => one.Hash));
+        _kept.IntersectWith(_begun);
+        foreach (Proposal proposal in adopting.Where(one => _begun.Add(one.Hash) || isBeat))
+        {
+            bool isOwn = now.CommitteeOf(proposal.View.Slot) is { } committee
+                && residents.Validators.ContainsKey(committee.ProposerAt(proposal.View.Slot));
+            bool isWanted = isOwn
+                ? !_kept.Contains(proposal.Hash)
+                : now.Offers.Contains(proposal) && !valid.Contains(proposal.Hash) && !residents.Validators.IsEmpty;
+            if (isWanted && _running.Add(proposal.Hash))
+            {
+                scope.Runner.Start(DutyKind.Import, proposal.View.Slot, () => ProvideAsync(now, proposal, isOwn));
+            }
+        }
+    }
+
+    private async Task ProvideAsync(Situation now, Proposal proposal, bool isOwn)
+    {
+        try
+        {
+            foreach (CheckpointHeader header in proposal.Checkpoints.Where(one => one.Slot < proposal.View.Slot))
+            {
+                await (isOwn ? KeepAsync(header) : FetchAsync(header, now.CommitteeOf(header.Slot)))
+                    .Within(options.CallTimeout * (header.Chunks + 1), scope);
+            }
+
+            _kept.Add(proposal.Hash);
+        }
+        finally
+        {
+            _running.Remove(proposal.Hash);
+        }
+    }
+
+    /// <summary>The tallies may have refused these chunks as late, and never saw one that the nodes have sealed.</summary>
+    private async Task KeepAsync(CheckpointHeader header)
+    {
+        foreach (ChunkProposal chunk in replica.Node.View.FindChunks(header) ?? [])
+        {
+            await chunkTallies.Keep(handover.ForTally(chunk));
+        }
+    }
+
+    /// <summary>No quorum vouches for the header yet, so the slot's proposer must have signed each new block.</summary>
+    private async Task FetchAsync(CheckpointHeader header, Committee? committee)
+    {
+        if (committee is null || replica.Node.View.FindRecent(header.BlockHash) is not null
+            || await source.ReadCheckpointAsync(null, header, scope.Stopped) is not { } chunks)
+        {
+            return;
+        }
+
+        foreach (ChunkProposal chunk in chunks)
+        {
+            if (!await IsSignedAsync(chunk, committee.ProposerAt(header.Slot)))
+            {
+                return;
+            }
+        }
+
+        await replica.Node.ImportAsync(chunks);
+    }
+
+    private async Task<bool> IsSignedAsync(ChunkProposal chunk, Address proposer)
+    {
+        ChunkHeader header = chunk.Header;
+        Hash256 block = header.Block.ComputeHash();
+        if (header.Producer != proposer || chunk.Signature != default)
+        {
+            return header.Producer == proposer && IsBy(header.Statement, chunk.Signature);
+        }
+
+        if (replica.Node.View.FindRecent(block) is not null || !rollup.LocksNameBlobs)
+        {
+            return replica.Node.View.FindRecent(block) is not null;
+        }
+
+        // An answer has a bounded number of flashblocks. The chunk ends at the one that gives its block.
+        ImmutableArray<Flashblock> known = replica.Node.FindFlashblocks(header.Slot, header.Index);
+        for (uint from = (uint)known.Length; !known.Any(EndsThere); from += (uint)known.Length)
+        {
+            if ((known = await chunkTallies.PullFlashblocks(header.Slot, header.Index, from)).IsEmpty)
+            {
+                return false;
+            }
+        }
+
+        return true;
+
+        bool EndsThere(Flashblock shown) => shown.Payload.Diff.BlockHash == block
+            && (shown.Payload.Slot, shown.Payload.Chunk) == (header.Slot, header.Index)
+            && IsBy(shown.Payload.Statement, shown.Signature);
+
+        bool IsBy(Statement statement, Signature signature) =>
+            rollup.Domains.TryRecover(statement, signature, out Address signer) && signer == proposer;
+    }
+}

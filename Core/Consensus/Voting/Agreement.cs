@@ -1,0 +1,133 @@
+using System.Collections.Immutable;
+using Cloud.Consensus.Attesting;
+using Cloud.Consensus.Members;
+using Cloud.Consensus.Ports;
+using Cloud.Consensus.Settings;
+using Cloud.Duties;
+using Cloud.Grains.Hosting;
+using Cloud.Protocol.Messages;
+using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Time;
+using Cloud.Protocol.Voting;
+using Cloud.Replica.Node;
+
+namespace Cloud.Consensus.Voting;
+
+/// <summary>Keeps a process's validators voting: it gathers what the node knows, and has each decide anew.</summary>
+/// <remarks>
+/// It holds no rule, and runs in the silo's turns. A step follows each message, each change of the chain, and each
+/// heartbeat, so nothing is lost if one of these is.
+/// </remarks>
+internal sealed class Agreement(
+    VotingInbox inbox,
+    VoterCalls voters,
+    LockVoter locks,
+    Adoptions adoptions,
+    EpochCommittees epochs,
+    CertificateBook certificates,
+    Residents residents,
+    AgreementPulse pulse,
+    RollupSettings rollup,
+    PipelineOptions options,
+    ILocal<IVotingReplica> replica,
+    DutyScope scope)
+{
+    private ImmutableHashSet<Hash256> _valid = [];
+    private ulong? _listensSince;
+
+    private ConsensusTimetable Timetable => rollup.Timetable.Consensus;
+
+    internal async Task RunAsync(CancellationToken cancellationToken)
+    {
+        for (long beatAt = 0; ;)
+        {
+            Task woken = pulse.Next();
+            bool isBeat = beatAt == 0 || scope.Time.GetElapsedTime(beatAt) >= options.Heartbeat;
+            beatAt = isBeat ? scope.Time.GetTimestamp() : beatAt;
+            await StepAsync(isBeat);
+            await pulse.WaitAsync(woken, options.Heartbeat - scope.Time.GetElapsedTime(beatAt), cancellationToken);
+        }
+    }
+
+    private async Task StepAsync(bool isBeat)
+    {
+        Situation now = await ObserveAsync(isBeat);
+        ImmutableHashSet<Hash256> valid = residents.Validators.IsEmpty ? [] : await JudgeAsync(now);
+        bool isNew = pulse.Now?.IsSameAs(now) != true || !valid.SetEquals(_valid);
+        (pulse.Now, _valid) = (now, valid);
+        voters.Ask(now, valid, isNew, isBeat);
+        locks.Step(now, isBeat);
+        adoptions.Step(now, valid, isBeat);
+        foreach (IProposer proposer in residents.Proposers.Where(static proposer => proposer.AwaitsCheckpoint))
+        {
+            if (certificates.OfSlot(proposer.Slot) is { } certificate
+                && await replica.Node.FindProposalAsync(proposer.Slot, certificate.CheckpointHash) is { } closed)
+            {
+                proposer.OnCertified(closed.Header, certificate);
+            }
+        }
+    }
+
+    private async Task<Situation> ObserveAsync(bool isBeat)
+    {
+        // Only contract version 3 takes a checkpoint without any signature of its proposer, and only a proposer can
+        // tell how far a chunk has come in the order of certified batches.
+        ChainStanding chain = await replica.Node.FindStandingAsync(rollup is { LocksNameBlobs: true, Batches: null });
+        DateTimeOffset time = scope.Now;
+        ulong building = Timetable.BuildingSlotAt(time + ConsensusTimetable.ClockTolerance) ?? 0;
+        ulong overdueBefore = building + 1;
+        while (overdueBefore > 0 && time <= Timetable.SyncedDeadline(overdueBefore - 1))
+        {
+            overdueBefore--;
+        }
+
+        inbox.Forget(chain, overdueBefore);
+        ulong window = (ulong)Timetable.Timing.InclusionWindow + ConsensusTimetable.LateSlots;
+        Situation now = new(Timetable, (ulong)rollup.Committees.SlotsPerEpoch)
+        {
+            Chain = chain,
+            Skips = inbox.Skips,
+            Offers = inbox.Offers,
+            Building = building,
+            OverdueBefore = overdueBefore,
+            ExpiredBefore = replica.Node.Options.Chain.Late?.FirstOpen(building) ?? building - Math.Min(building, window),
+            ListensSince = _listensSince ??= building,
+            Built = pulse.Built,
+        };
+        ulong first = chain.Closed.Select(static closed => closed.Header.Slot).Append(chain.NeededFrom).Min();
+        return now with { Committees = await epochs.FindAsync(Math.Max(first, now.ExpiredBefore), building, isBeat) };
+    }
+
+    /// <summary>The proposals and closed checkpoints whose content is valid here. A verdict for them stays.</summary>
+    private async Task<ImmutableHashSet<Hash256>> JudgeAsync(Situation now)
+    {
+        Proposal[] proposals =
+        [
+            .. now.Offers,
+            .. VotingRules.Drafts(now).Where(draft => now.CommitteeOf(draft.View.Slot) is { } committee
+                && residents.Validators.ContainsKey(committee.ProposerAt(draft.View.Slot))),
+        ];
+        CheckpointHeader[] closed = [.. now.Chain.Closed.Select(static one => one.Header)];
+        ImmutableHashSet<Hash256> valid = _valid.Intersect(
+            proposals.Select(static one => one.Hash).Concat(closed.Select(static one => one.Hash)));
+        ImmutableArray<Proposal> open = [.. proposals.Where(one => !valid.Contains(one.Hash))];
+        ImmutableArray<CheckpointHeader> unsigned = [.. closed.Where(one => !valid.Contains(one.Hash))];
+        if (open.IsEmpty && unsigned.IsEmpty)
+        {
+            return valid;
+        }
+
+        valid = valid.Union(await replica.Node.FindValidAsync(open, unsigned, now.OverdueBefore));
+        foreach (Proposal proposal in open.Where(one => rollup.Batches is not null && valid.Contains(one.Hash)))
+        {
+            foreach (CheckpointHeader header in proposal.Checkpoints)
+            {
+                valid = await replica.Node.CheckOrderAsync(header.Slot, header.BlockHash) is OrderVerdict.Follows
+                    ? valid
+                    : valid.Remove(proposal.Hash);
+            }
+        }
+
+        return valid;
+    }
+}

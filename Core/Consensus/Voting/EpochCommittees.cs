@@ -1,0 +1,46 @@
+using System.Collections.Immutable;
+using Cloud.Consensus.Ports;
+using Cloud.Consensus.Settings;
+using Cloud.Protocol.Committees;
+
+namespace Cloud.Consensus.Voting;
+
+/// <summary>The committees of all epochs that have an undecided or unlocked slot. Not thread-safe.</summary>
+internal sealed class EpochCommittees(RollupSettings rollup, ICommittees committees)
+{
+    private ImmutableDictionary<ulong, Committee?> _known = [];
+
+    /// <summary>By epoch; null for one without a committee. It is the same object until something changes.</summary>
+    /// <param name="from">The first slot that matters.</param>
+    /// <param name="through">The running slot.</param>
+    /// <param name="asksForAll">Whether to ask again for old epochs that were unknown, which takes a call each.</param>
+    internal async ValueTask<ImmutableDictionary<ulong, Committee?>> FindAsync(
+        ulong from, ulong through, bool asksForAll)
+    {
+        (ulong first, ulong last) = (rollup.Committees.EpochOf(from), rollup.Committees.EpochOf(through));
+        if (_known.Keys.Any(epoch => epoch < first))
+        {
+            _known = _known.RemoveRange(_known.Keys.Where(epoch => epoch < first));
+        }
+
+        for (ulong epoch = asksForAll ? first : last; epoch <= last; epoch++)
+        {
+            ulong slot = epoch * (ulong)rollup.Committees.SlotsPerEpoch;
+            if (_known.ContainsKey(epoch))
+            {
+                continue;
+            }
+
+            if (await committees.IsSkipped(slot))
+            {
+                _known = _known.Add(epoch, null);
+            }
+            else if (await committees.OfSlot(slot) is { } committee)
+            {
+                _known = _known.Add(epoch, committee);
+            }
+        }
+
+        return _known;
+    }
+}

@@ -1,0 +1,150 @@
+using System.Collections.Immutable;
+using Cloud.Consensus.Attesting;
+using Cloud.Consensus.Duties;
+using Cloud.Consensus.Members;
+using Cloud.Consensus.Ports;
+using Cloud.Duties;
+using Cloud.Grains.Hosting;
+using Cloud.Protocol.Attesting;
+using Cloud.Protocol.Messages;
+using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Voting;
+
+namespace Cloud.Consensus.Voting;
+
+/// <summary>Asks the local validators what they sign, and sends that until it is no longer needed (rule 8).</summary>
+/// <remarks>It runs in the silo's turns. No validator waits for another, whose signer may be away.</remarks>
+internal sealed class VoterCalls(
+    Residents residents,
+    VotingInbox inbox,
+    CertificateBook certificates,
+    IsolatedVerdicts? isolated,
+    IGossip gossip,
+    ISlotTallies slotTallies,
+    PipelineOptions options,
+    Requests requests,
+    DutyScope scope)
+{
+    private readonly Dictionary<Address, Calls> _voters = [];
+    private readonly List<object> _outbox = [];
+    private (Situation Now, ImmutableHashSet<Hash256> Valid)? _newest;
+    private bool _isSending;
+
+    /// <summary>The slots of the local validators' newest commits.</summary>
+    internal IEnumerable<ulong> CommittedSlots =>
+        _voters.Values.Select(static voter => voter.Answer?.CommittedSlot).OfType<ulong>();
+
+    /// <param name="now">What the node knows.</param>
+    /// <param name="valid">What the node's execution has found valid.</param>
+    /// <param name="isNew">Whether either has changed since the last call.</param>
+    /// <param name="isBeat">Whether it is time to repeat what has failed, and what lacks its certificate.</param>
+    internal void Ask(Situation now, ImmutableHashSet<Hash256> valid, bool isNew, bool isBeat)
+    {
+        _newest = (now, valid);
+        foreach (Address gone in _voters.Keys.Where(key => !residents.Validators.ContainsKey(key)).ToArray())
+        {
+            _voters.Remove(gone);
+        }
+
+        foreach ((Address key, IValidator validator) in residents.Validators.Where(
+            _ => options.Mode != AttestationMode.Fisherman))
+        {
+            Calls voter = _voters.TryGetValue(key, out Calls? known) ? known : _voters[key] = new Calls();
+            voter.IsDue |= isNew || known is null || (isBeat && voter.Answer?.IsComplete != true);
+            if (voter is { IsDue: true, IsRunning: false })
+            {
+                voter.IsRunning = true;
+                scope.Runner.Start(DutyKind.Attest, now.Building, () => AskAsync(validator, voter));
+            }
+
+            Send(isBeat && voter.Answer is { } answer ? answer.Messages.Where(LacksCertificate) : []);
+        }
+    }
+
+    // The rules themselves leave out a vote, a commit or a skip that is no longer needed.
+    private bool LacksCertificate(object message) => message is not CheckpointAttestation signOff
+        || (!certificates.Has(signOff.CheckpointHash)
+            && _newest!.Value.Now.Chain.Closed.Any(closed => closed.Header.Slot == signOff.Slot && !closed.IsLocked));
+
+    private async Task AskAsync(IValidator validator, Calls voter)
+    {
+        try
+        {
+            while (voter.IsDue)
+            {
+                voter.IsDue = false;
+                (Situation now, ImmutableHashSet<Hash256> valid) = _newest!.Value;
+                ImmutableArray<Hash256> own = isolated is null
+                    ? [.. valid]
+                    : await isolated.CheckAsync(validator, now, valid);
+                ImmutableArray<object> before = voter.Answer?.Messages ?? [];
+                voter.Answer = await requests.Ask(validator.Vote(own));
+                Send(voter.Answer?.Messages.Where(message => !before.Any(sent => IsSame(sent, message))) ?? []);
+                voter.Answer = own.Length < valid.Count && voter.Answer is { } partial
+                    ? partial with { IsComplete = false }
+                    : voter.Answer;
+            }
+        }
+        finally
+        {
+            voter.IsRunning = false;
+        }
+
+        static bool IsSame(object one, object other) =>
+            one is Ballot ballot ? other is Ballot same && same.Signature == ballot.Signature : one.Equals(other);
+    }
+
+    private void Send(IEnumerable<object> messages)
+    {
+        _outbox.AddRange(messages.Where(message => !_outbox.Contains(message)).ToArray());
+        if (_outbox.Count > 0 && !_isSending)
+        {
+            _isSending = true;
+            scope.Runner.Start(DutyKind.Attest, null, SendAsync);
+        }
+    }
+
+    /// <summary>What the validators sign while one call to a tally runs goes in the next.</summary>
+    private async Task SendAsync()
+    {
+        try
+        {
+            while (_outbox.Count > 0)
+            {
+                object[] all = [.. _outbox];
+                _outbox.Clear();
+                if (all.OfType<Skip>().ToImmutableArray() is { IsEmpty: false } skips)
+                {
+                    gossip.Announce(skips);
+                    await inbox.TakeAsync(skips);
+                }
+
+                await Task.WhenAll(
+                    all.Where(static message => message is not Skip).GroupBy(VotingMessages.SlotOf).Select(CountAsync));
+            }
+        }
+        finally
+        {
+            _isSending = false;
+        }
+    }
+
+    private async Task CountAsync(IGrouping<ulong, object> ofSlot)
+    {
+        CheckpointHeader? closed = _newest!.Value.Now.Chain.Closed
+            .FirstOrDefault(one => one.Header.Slot == ofSlot.Key)?.Header;
+        if (await requests.Ask(slotTallies.Count(ofSlot.Key, [.. ofSlot], closed)) is { } counted)
+        {
+            scope.Runner.Start(DutyKind.Import, ofSlot.Key, () => inbox.TakeAsync(counted));
+        }
+    }
+
+    private sealed class Calls
+    {
+        public VoteAnswer? Answer { get; set; }
+
+        public bool IsDue { get; set; }
+
+        public bool IsRunning { get; set; }
+    }
+}

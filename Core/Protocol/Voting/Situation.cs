@@ -1,0 +1,63 @@
+using System.Collections.Immutable;
+using Cloud.Protocol.Committees;
+using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Time;
+
+namespace Cloud.Protocol.Voting;
+
+/// <summary>All that a node knows of the agreement at one instant: messages, deadlines and its chain.</summary>
+/// <param name="Timetable">The rollup's timetable.</param>
+/// <param name="SlotsPerEpoch">The slots that one committee decides.</param>
+internal sealed record Situation(ConsensusTimetable Timetable, ulong SlotsPerEpoch)
+{
+    internal ChainStanding Chain { get; init; } = new();
+
+    internal SkipBook Skips { get; init; } = SkipBook.Empty;
+
+    /// <summary>The proposals that their proposers have voted for, and that lack a certificate; oldest first.</summary>
+    internal ImmutableArray<Proposal> Offers { get; init; } = [];
+
+    /// <summary>By epoch. An epoch that has ended without a committee has null, and an unknown one no entry.</summary>
+    internal ImmutableDictionary<ulong, Committee?> Committees { get; init; } = [];
+
+    /// <summary>The slot whose frame is running.</summary>
+    internal ulong Building { get; init; }
+
+    /// <summary>The sync deadlines of the slots before this one have passed.</summary>
+    internal ulong OverdueBefore { get; init; }
+
+    /// <summary>L1 takes no checkpoint of the slots before this one any more.</summary>
+    internal ulong ExpiredBefore { get; init; }
+
+    /// <summary>The slot that was being built when the node began to listen.</summary>
+    internal ulong ListensSince { get; init; }
+
+    /// <summary>The newest slot whose proposer is on this node and builds no more; null for none.</summary>
+    internal ulong? Built { get; init; }
+
+    /// <summary>The newest certified proposal; null if the anchor is newer.</summary>
+    internal Proposal? Tip => Chain.Views.Newest?.Proposal is { } newest && (newest.View.Slot >= Chain.Anchor.NextSlot
+        || (newest.IsLast && newest.Head == Chain.Anchor.Hash))
+        ? newest
+        : null;
+
+    /// <summary>The checkpoint that the next proposal extends.</summary>
+    internal Hash256 Head => Tip?.Head ?? Chain.Anchor.Hash;
+
+    /// <summary>The first view that the next proposal has to fill or to pass.</summary>
+    internal ViewId Undecided => Tip?.Next ?? new ViewId(Chain.Anchor.NextSlot, 0);
+
+    /// <summary>The undecided slots of which the node has seen anything, in order.</summary>
+    internal IEnumerable<ulong> Begun => Chain.Begun.Concat(Offers.Select(static offer => offer.View.Slot))
+        .Concat(Undecided.Index > 0 ? [Undecided.Slot] : [])
+        .Where(slot => slot >= Undecided.Slot).Distinct().Order();
+
+    internal Committee? CommitteeOf(ulong slot) => Committees.GetValueOrDefault(slot / SlotsPerEpoch);
+
+    internal bool IsMember(Address key, ulong slot) => CommitteeOf(slot)?.IndexOf(key) >= 0;
+
+    internal bool IsSameAs(Situation other) =>
+        (Skips, Committees, Building, OverdueBefore, Built)
+        == (other.Skips, other.Committees, other.Building, other.OverdueBefore, other.Built)
+        && Offers.SequenceEqual(other.Offers) && Chain.IsSameAs(other.Chain);
+}

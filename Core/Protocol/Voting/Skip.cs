@@ -1,0 +1,38 @@
+using Cloud.Protocol.Crypto;
+using Cloud.Protocol.Messages;
+using Cloud.Protocol.Rlp;
+
+namespace Cloud.Protocol.Voting;
+
+/// <summary>One member's signed skip or stand-in. Ranges differ, so a quorum of them stays a set of messages.</summary>
+internal sealed record Skip(SigningContext Context, SkipRange Range, Signature Signature) : IMessage<Skip>
+{
+    public static MessageKind Kind => MessageKind.Skip;
+
+    public static int MaxLength => MessageLimits.MaxAttestationLength;
+
+    public static Decoded<Skip> Decode(ReadOnlySpan<byte> encoded) => FieldReader.Decode(encoded, MaxLength, Read);
+
+    public byte[] Encode() => MessageWriting.ToArray(Write);
+
+    private static Skip? Read(ref FieldReader outer)
+    {
+        FieldReader fields = outer.Message(Kind, out SigningContext context);
+        ViewId from = new(fields.UInt64("slot"), fields.UInt32("index"));
+        SkipRange range = new(from, fields.UInt64("toSlot"), fields.Boolean("standIn"));
+        Signature signature = fields.Signature("signature");
+        fields.End("message");
+        return fields.Failed ? null : new Skip(context, range, signature);
+    }
+
+    private void Write(RlpWriter writer)
+    {
+        int message = writer.BeginMessage(Kind, Context);
+        writer.Write(Range.From.Slot);
+        writer.Write((ulong)Range.From.Index);
+        writer.Write(Range.To);
+        writer.Write(Range.IsStandIn ? 1UL : 0UL);
+        writer.Write(Signature);
+        writer.EndList(message);
+    }
+}

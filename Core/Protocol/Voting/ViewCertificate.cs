@@ -1,0 +1,50 @@
+using Cloud.Protocol.Committees;
+using Cloud.Protocol.Messages;
+using Cloud.Protocol.Rlp;
+
+namespace Cloud.Protocol.Voting;
+
+/// <summary>A quorum's votes or commits for a proposal.</summary>
+/// <remarks>A member commits only what has its votes, so a certificate of commits also serves as one of votes.</remarks>
+internal sealed record ViewCertificate(SigningContext Context, bool IsCommit, Proposal Proposal, SignerSet Signers)
+    : IMessage<ViewCertificate>
+{
+    public static MessageKind Kind => MessageKind.ViewCertificate;
+
+    public static int MaxLength => MessageLimits.MaxCertificateLength;
+
+    internal ViewId View => Proposal.View;
+
+    public static Decoded<ViewCertificate> Decode(ReadOnlySpan<byte> encoded) =>
+        FieldReader.Decode(encoded, MaxLength, Read);
+
+    public byte[] Encode() => MessageWriting.ToArray(Write);
+
+    /// <summary>Checks the signatures against the committee of its slot.</summary>
+    internal CertificateCheck Check(SigningDomains domains, Committee committee)
+    {
+        AttestationKind kind = IsCommit ? AttestationKind.Commit : AttestationKind.Vote;
+        return Context != domains.Context
+            ? new CertificateCheck.ForeignContext(Context)
+            : Signers.Check(domains, Proposal.StatementOf(kind, committee.ProposerAt(View.Slot)), committee);
+    }
+
+    private static ViewCertificate? Read(ref FieldReader outer)
+    {
+        FieldReader fields = outer.Message(Kind, out SigningContext context);
+        bool isCommit = fields.Boolean("commit");
+        Proposal? proposal = Proposal.Read(ref fields);
+        SignerSet? signers = SignerSet.Read(ref fields);
+        fields.End("message");
+        return fields.Failed ? null : new ViewCertificate(context, isCommit, proposal!, signers!);
+    }
+
+    private void Write(RlpWriter writer)
+    {
+        int message = writer.BeginMessage(Kind, Context);
+        writer.Write(IsCommit ? 1UL : 0UL);
+        Proposal.Write(writer);
+        Signers.Write(writer);
+        writer.EndList(message);
+    }
+}

@@ -1,0 +1,99 @@
+using Cloud.Protocol.Committees;
+using Cloud.Protocol.Locks;
+using Cloud.Protocol.Messages;
+using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Rlp;
+using Cloud.Protocol.Time;
+using Cloud.Protocol.Validation;
+
+namespace Cloud.Protocol.Voting;
+
+/// <summary>Encodes, decodes and checks the messages of the agreement, which all take the same ways.</summary>
+/// <remarks>None of them expires, so only a message that is too early depends on the time.</remarks>
+internal static class VotingMessages
+{
+    private static readonly Validity.Rejected Forged = new(RejectReason.InvalidSignature, PeerPenalty.MidTolerance);
+
+    private static readonly Validity.Rejected Early = new(RejectReason.OutsideWindow, PeerPenalty.HighTolerance);
+
+    private static readonly Validity.Rejected Malformed = new(RejectReason.Inconsistent, PeerPenalty.MidTolerance);
+
+    /// <summary>The slot whose committee signs a message.</summary>
+    internal static ulong SlotOf(object message) => message switch
+    {
+        Ballot ballot => ballot.Proposal.View.Slot,
+        ViewCertificate certificate => certificate.View.Slot,
+        Skip skip => skip.Range.To,
+        CheckpointAttestation attestation => attestation.Slot,
+        CheckpointCertificate certificate => certificate.Slot,
+        LockCertificate held => held.Checkpoint.Slot,
+        _ => throw Foreign(message),
+    };
+
+    internal static byte[] Encode(object message) => message switch
+    {
+        Ballot ballot => ballot.Encode(),
+        ViewCertificate certificate => certificate.Encode(),
+        Skip skip => skip.Encode(),
+        CheckpointAttestation attestation => attestation.Encode(),
+        CheckpointCertificate certificate => certificate.Encode(),
+        LockCertificate held => held.Encode(),
+        _ => throw Foreign(message),
+    };
+
+    /// <summary>Null if the bytes are none of these messages.</summary>
+    internal static object? Decode(ReadOnlySpan<byte> encoded) =>
+        !new RlpReader(encoded).TryReadList(out RlpReader fields) || !fields.TryReadUInt64(out ulong kind)
+            ? null
+            : kind switch
+            {
+                (ulong)MessageKind.Ballot => Read<Ballot>(encoded),
+                (ulong)MessageKind.ViewCertificate => Read<ViewCertificate>(encoded),
+                (ulong)MessageKind.Skip => Read<Skip>(encoded),
+                (ulong)MessageKind.CheckpointAttestation => Read<CheckpointAttestation>(encoded),
+                (ulong)MessageKind.CheckpointCertificate => Read<CheckpointCertificate>(encoded),
+                (ulong)MessageKind.LockCertificate => Read<LockCertificate>(encoded),
+                _ => null,
+            };
+
+    /// <summary>Checks a vote or a commit against the committee of its slot.</summary>
+    internal static Validity Validate(
+        Ballot ballot, SigningDomains domains, ConsensusTimetable timetable, Committee committee, DateTimeOffset now)
+    {
+        ViewId view = ballot.Proposal.View;
+        Statement statement = ballot.Proposal.StatementOf(ballot.Attestation, committee.ProposerAt(view.Slot));
+
+        // A proposal without a chunk follows a slot's last chunk.
+        return ballot.Context != domains.Context || view.Index > (uint)timetable.Timing.MaxChunksPerSlot ? Malformed
+            : now + ConsensusTimetable.ClockTolerance < timetable.FrameStart(view.Slot) ? Early
+            : domains.TryRecover(statement, ballot.Signature, out Address signer) && committee.IndexOf(signer) >= 0
+                ? new Validity.Accepted(signer)
+            : Forged;
+    }
+
+    /// <summary>Checks a skip against the committee of its last slot. The running one may also stand in.</summary>
+    /// <returns>Null if the signer may be in a committee that is not known.</returns>
+    internal static Validity? Validate(Skip skip, SigningDomains domains, Committee? own, Committee? running)
+    {
+        if (skip.Context != domains.Context || skip.Range.From.Slot > skip.Range.To)
+        {
+            return Malformed;
+        }
+
+        if (!domains.TryRecover(skip.Range.MessageOf(skip.Context).Digest, skip.Signature, out Address signer))
+        {
+            return Forged;
+        }
+
+        // A stand-in can come from the committee that was running a moment ago.
+        return own?.IndexOf(signer) >= 0 || (skip.Range.IsStandIn && running?.IndexOf(signer) >= 0)
+            ? new Validity.Accepted(signer)
+            : own is null || skip.Range.IsStandIn ? null : Forged;
+    }
+
+    private static T? Read<T>(ReadOnlySpan<byte> encoded)
+        where T : class, IMessage<T> => (T.Decode(encoded) as Decoded<T>.Ok)?.Value;
+
+    private static ArgumentException Foreign(object message) =>
+        new($"A {message.GetType().Name} is no message of the agreement.", nameof(message));
+}

@@ -1,0 +1,295 @@
+using System.Collections.Immutable;
+using Cloud.Protocol.Checkpoints;
+using Cloud.Protocol.Committees;
+using Cloud.Protocol.Messages;
+using Cloud.Protocol.Primitives;
+
+namespace Cloud.Protocol.Voting;
+
+/// <summary>Decides what one member votes for, commits, skips and signs off. It has no I/O and no clock.</summary>
+/// <remarks>
+/// The decision follows from what is known, not from what has just happened. Asking again is therefore always safe, and
+/// is how a signature is repeated. The numbers are those of the rules in docs/internals/protocol.md.
+/// </remarks>
+/// <param name="self">The member.</param>
+/// <param name="state">What it has stored.</param>
+/// <param name="now">What its node knows.</param>
+internal sealed class VotingRules(Address self, VotingState state, Situation now)
+{
+    /// <summary>Slots for which rules 11 and 12 wait before they give anything up: an hour on Ethereum.</summary>
+    internal const ulong Patience = 50;
+
+    private ChainStanding Chain => now.Chain;
+
+    /// <summary>Whether any chunk is neither locked nor on L1, so that the chain must not rest (rule 8).</summary>
+    private bool IsUnfinished => now.Begun.Any()
+        || (now.Head != Chain.Ground.Hash && !Chain.RuledOut.Contains(now.Head));
+
+    /// <summary>Decides.</summary>
+    /// <param name="valid">The proposals and checkpoints whose content the member has executed and stored (rule 3).</param>
+    /// <param name="lockedBefore">One more than the slot of its newest lock vote; 0 for none.</param>
+    internal VotingDecision Decide(IReadOnlySet<Hash256> valid, ulong lockedBefore)
+    {
+        Proposal? vote = FindVote(valid);
+        Proposal? commit = FindCommit();
+        VotingState next = state with
+        {
+            Voted = StatementOf(vote, AttestationKind.Vote) ?? state.Voted,
+            Committed = StatementOf(commit, AttestationKind.Commit) ?? state.Committed,
+        };
+        SkipRange? skip = FindSkip(next.Uncommitted);
+        SkipRange? standIn = FindStandIn();
+        ulong skippedBefore = Math.Max(skip?.To + 1 ?? 0, standIn?.To + 1 ?? 0);
+        return new VotingDecision(next with { SkippedBefore = Math.Max(state.SkippedBefore, skippedBefore) })
+        {
+            Vote = vote,
+            Commit = commit,
+            Skip = skip,
+            StandIn = standIn,
+            SignOffs =
+            [
+                .. Chain.Closed
+                    .Where(closed => valid.Contains(closed.Header.Hash) && MaySignOff(closed, lockedBefore))
+                    .Select(static closed => closed.Header),
+            ],
+        };
+    }
+
+    /// <summary>Rule 9: whether the member may sign off a closed checkpoint, or vote to lock it.</summary>
+    /// <remarks>
+    /// Contract version 2 slashes a key that passes a checkpoint which it has locked, if L1 has that one in time.
+    /// </remarks>
+    internal bool MaySignOff(ChainStanding.ClosedCheckpoint closed, ulong lockedBefore) =>
+        now.IsMember(self, closed.Header.Slot) && closed.Header.Slot >= state.UnknownBefore
+        && closed.Header.Slot + 1 >= lockedBefore
+        && (closed.Header.Slot + 1 == lockedBefore
+            || closed.Passed.HaveLapsedBelow(Math.Max(lockedBefore, state.UnknownBefore)));
+
+    /// <summary>Rule 2: whether the member, as a slot's proposer, may begin to build on the node's chain.</summary>
+    /// <param name="slot">Its slot.</param>
+    /// <param name="ended">The slot of the block that it would build on, if that is marked as the slot's last.</param>
+    internal bool MayBegin(ulong slot, ulong? ended)
+    {
+        ulong[] begun = [.. now.Begun];
+        if (now.Undecided > new ViewId(slot, 0) || begun.Any(other => other >= slot)
+            || Chain.Top.Hash != FindBase() || MustPass(slot))
+        {
+            return false;
+        }
+
+        // Other members skip an unseen slot as soon as this one has begun. A restored key cannot.
+        ulong awaited = Math.Max(begun is [.., var newest] ? newest + 1 : 0, Math.Min(state.UnknownBefore, slot));
+        return (IsPassed(now.Undecided, awaited, slot) && !IsSealing(slot))
+            || (begun is [var only] && only >= state.UnknownBefore
+                && (only == ended || now.Offers.Any(static offer => offer.IsLast)));
+    }
+
+    /// <summary>Rule 2: the proposals with chunks that the proposers of the running slots would make now.</summary>
+    internal static IEnumerable<Proposal> Drafts(Situation now) =>
+        RunningSlots(now).Select(new VotingRules(default, VotingState.New, now).Draft).OfType<Proposal>();
+
+    /// <summary>Rule 3: whether the open chunk's view is skipped, so that the node seals it for adoption.</summary>
+    internal static bool IsOpenSkipped(Situation now) => now.Chain.Open is { } open
+        && new VotingRules(default, VotingState.New, now).IsPassed(now.Undecided, open.Slot + 1, now.Building);
+
+    private static IEnumerable<ulong> RunningSlots(Situation now)
+    {
+        for (ulong slot = Math.Max(now.OverdueBefore, now.Undecided.Slot); slot <= now.Building; slot++)
+        {
+            yield return slot;
+        }
+    }
+
+    // Rule 4: one vote in a view, until the slot's sync deadline.
+    private Proposal? FindVote(IReadOnlySet<Hash256> valid) => now.Offers.Where(offer => valid.Contains(offer.Hash))
+        .Concat(RunningSlots(now).Where(IsProposer).Select(slot => Propose(slot, valid)).OfType<Proposal>())
+        .Where(offer => offer.View.Slot >= now.OverdueBefore && now.IsMember(self, offer.View.Slot)
+            && !(Chain.Views.Newest?.View >= offer.View)
+            && (offer.View >= state.Unvoted || StatementOf(offer, AttestationKind.Vote) == state.Voted)
+            && IsJustified(offer))
+        .MaxBy(static offer => offer.View);
+
+    // Rule 5: the node has stored the certificate. Committing the newest one commits all that it extends.
+    private Proposal? FindCommit() => Chain.Views.Newest is { IsCommit: false, Proposal: var certified }
+        && now.IsMember(self, certified.View.Slot)
+        && ((certified.View >= state.Uncommitted && certified.View.Slot >= state.SkippedBefore)
+            || StatementOf(certified, AttestationKind.Commit) == state.Committed)
+        ? certified
+        : null;
+
+    // Rule 6: one range above the member's commits, up to the newest slot that is due and has this member.
+    private SkipRange? FindSkip(ViewId uncommitted)
+    {
+        ulong first = Math.Max(Math.Max(now.Undecided.Slot, uncommitted.Slot), now.ExpiredBefore);
+        for (ulong before = Math.Max(FindSkipsDue(), state.SkippedBefore); before > first;)
+        {
+            if (now.IsMember(self, before - 1))
+            {
+                return new SkipRange(uncommitted, before - 1, IsStandIn: false);
+            }
+
+            before = (before - 1) / now.SlotsPerEpoch * now.SlotsPerEpoch;
+        }
+
+        return null;
+    }
+
+    /// <summary>The slot before which the member has a reason to skip all that is undecided.</summary>
+    private ulong FindSkipsDue()
+    {
+        // A slot that has begun gets its time. The slots before it have had theirs, or nothing was seen of them.
+        IEnumerable<ulong> wanted = now.Built is { } built && IsUnfinished && built >= now.Undecided.Slot
+            ? now.Begun.Append(built)
+            : now.Begun;
+        if (wanted.Where(slot => slot >= now.OverdueBefore).Min(static slot => (ulong?)slot) is { } running)
+        {
+            return running;
+        }
+
+        // A chain at rest signs nothing. But nobody may wait for a member whose epoch is over.
+        ulong known = Math.Max(now.Begun.Max(static slot => (ulong?)slot) + 1 ?? 0, now.Skips.Newest + 1 ?? 0);
+        ulong left = now.IsMember(self, now.Building) ? 0 : now.OverdueBefore / now.SlotsPerEpoch * now.SlotsPerEpoch;
+        return Math.Min(Math.Max(known, left), now.OverdueBefore);
+    }
+
+    // Rule 12.
+    private SkipRange? FindStandIn()
+    {
+        // A restored key's own checkpoints can no longer land in time.
+        ulong before = Chain.LapsedBefore >= state.UnknownBefore ? state.UnknownBefore : 0;
+
+        // The committee of an earlier epoch has had its time to answer this node.
+        if (now.Begun.Any(begun => Math.Max(begun, now.ListensSince) + Patience <= now.Building)
+            && now.IsMember(self, now.Building))
+        {
+            before = Math.Max(before, (now.Building - Patience) / now.SlotsPerEpoch * now.SlotsPerEpoch);
+        }
+
+        return before > now.Undecided.Slot && (now.IsMember(self, now.Building) || now.IsMember(self, before - 1))
+            ? new SkipRange(now.Undecided, before - 1, IsStandIn: true)
+            : null;
+    }
+
+    // Rule 4: the proposal extends a certified one, and passes only what cannot be final.
+    private bool IsJustified(Proposal offer)
+    {
+        Proposal? previous = offer.Previous is { } view ? Chain.Views.Find(view)?.Proposal : null;
+        if (previous is null && offer.Previous is not null)
+        {
+            return false;
+        }
+
+        // Rule 7: a checkpoint that is locked or on L1 is extended like a proposal that ends its slot.
+        Hash256 head = previous?.Head ?? Chain.Anchor.Hash;
+        ViewId next = previous?.Next ?? new ViewId(Chain.Anchor.NextSlot, 0);
+        if (next > offer.View || (offer.View.Index > 0 ? next != offer.View : !IsPassed(next, offer.View.Slot)))
+        {
+            return false;
+        }
+
+        // Rule 3: new chunks are of the proposal's own view, or of views that it passes.
+        if (offer.Checkpoints is [var first, ..] && new ViewId(first.Slot, 0) < next)
+        {
+            return previous is { IsLast: false, Checkpoints: [.., var shorter] }
+                && (first.Slot, first.Parent) == (shorter.Slot, shorter.Parent) && first.Chunks > shorter.Chunks;
+        }
+
+        return offer.Base == head || (offer.View.Index == 0 && offer.Base == Chain.Ground.Hash && MayGiveUp(head));
+    }
+
+    /// <summary>Whether the views from one on, and before a slot, are skipped.</summary>
+    private bool IsPassed(ViewId from, ulong before, ulong? by = null)
+    {
+        // Rule 1: each committee decides its own epoch. What has expired can no longer be anything but given up.
+        for (from = ViewId.Max(from, new ViewId(now.ExpiredBefore, 0)); from.Slot < before;)
+        {
+            ulong epoch = from.Slot / now.SlotsPerEpoch;
+            ulong last = Math.Min((epoch + 1) * now.SlotsPerEpoch, before) - 1;
+            bool isSkipped = now.Committees.TryGetValue(epoch, out Committee? own)
+                && (own is null || now.Skips.AreSkipped(own, from, last));
+            if (!isSkipped && !(now.CommitteeOf(by ?? before) is { } later && now.Skips.AreStoodIn(later, from, last)))
+            {
+                return false;
+            }
+
+            from = new ViewId(last + 1, 0);
+        }
+
+        return true;
+    }
+
+    // Rule 11.
+    private bool MayGiveUp(Hash256 head) => Chain.RuledOut.Contains(head) || (head == now.Head && IsStalled());
+
+    /// <summary>Rule 11, second case: the certified chain gets neither a lock nor its data, and cannot land.</summary>
+    /// <remarks>
+    /// The time counts in final proposals without a chunk. It therefore stands still while the quorum is away.
+    /// </remarks>
+    private bool IsStalled() => Chain.Unposted is var (first, last) && Chain.LapsedBefore > last
+        && ((first < state.UnknownBefore && Chain.Anchor == Chain.Ground)
+            || (ulong)Chain.Views.All.Count(
+                known => known is { IsCommit: true, Proposal.Checkpoints: [] } && known.Proposal.Head == now.Head)
+            >= Patience);
+
+    /// <summary>The checkpoint that a proposal at index 0 builds on.</summary>
+    private Hash256 FindBase() => MayGiveUp(now.Head) ? Chain.Ground.Hash : now.Head;
+
+    /// <summary>Rule 3: whether the node's uncertified chunks cannot be adopted, so that a proposal must end them.</summary>
+    private bool MustPass(ulong slot) => IsStalled()
+        || Chain.Begun.Count(begun => begun < slot) > Proposal.MaxAdopted
+        || Chain.Begun.Any(begun => begun < state.UnknownBefore);
+
+    /// <summary>Whether the open chunk of an earlier slot has yet to be sealed for adoption.</summary>
+    private bool IsSealing(ulong slot) => Chain.Open?.Slot < slot;
+
+    // Rule 2: the proposer's own vote is its proposal.
+    private Proposal? Propose(ulong slot, IReadOnlySet<Hash256> valid)
+    {
+        ViewId view = ViewId.Max(now.Undecided, new ViewId(slot, 0));
+        Proposal? draft = Draft(slot) is { } made && valid.Contains(made.Hash) ? made : null;
+        if (Chain.Begun.Contains(slot))
+        {
+            return draft;
+        }
+
+        // Rule 8: a proposal without a chunk ends the slot, and closes all slots before it.
+        Proposal empty = Proposal.Empty(view, now.Tip?.View, view.Index == 0 ? FindBase() : now.Head);
+        return view.Index == 0 && MustPass(slot) ? empty
+            : now.Built == slot && IsUnfinished && !IsSealing(slot) ? draft ?? empty
+            : null;
+    }
+
+    /// <summary>The proposal of a slot's next view with all the chunks that it can have; null if it has none.</summary>
+    private Proposal? Draft(ulong slot)
+    {
+        ViewId view = ViewId.Max(now.Undecided, new ViewId(slot, 0));
+        CandidateChunk[] chunks = [.. Chain.Chunks.TakeWhile(chunk => ViewOf(chunk) <= view)];
+        bool hasOwn = chunks is [.., var newest] && ViewOf(newest) == view;
+        if (Chain.Top.Hash != (view.Index == 0 ? FindBase() : now.Head)
+            || !(hasOwn || (now.Built == slot && !Chain.Begun.Contains(slot) && view.Index == 0 && chunks.Length > 0)))
+        {
+            return null;
+        }
+
+        Hash256 parent = chunks[0].Header.Slot < Chain.Top.NextSlot && now.Tip is { } tip
+            ? tip.Checkpoints.LastOrDefault()?.Parent ?? default
+            : Chain.Top.Hash;
+        ImmutableArray<CheckpointHeader>.Builder headers = ImmutableArray.CreateBuilder<CheckpointHeader>();
+        foreach (IGrouping<ulong, CandidateChunk> ofSlot in chunks.GroupBy(static chunk => chunk.Header.Slot))
+        {
+            headers.Add(CheckpointAssembly.HeaderOf(now.Timetable, parent, [.. ofSlot], Hash256.Zero));
+            parent = headers[^1].Hash;
+        }
+
+        return headers.Count > Proposal.MaxAdopted + 1
+            ? null
+            : Proposal.Of(view, now.Tip?.View, headers.ToImmutable(), isLast: !hasOwn || chunks[^1].Header.IsLast);
+
+        static ViewId ViewOf(CandidateChunk chunk) => new(chunk.Header.Slot, chunk.Header.Index);
+    }
+
+    private bool IsProposer(ulong slot) => now.CommitteeOf(slot)?.ProposerAt(slot) == self;
+
+    private Statement? StatementOf(Proposal? proposal, AttestationKind kind) =>
+        proposal?.StatementOf(kind, now.CommitteeOf(proposal.View.Slot)!.ProposerAt(proposal.View.Slot));
+}

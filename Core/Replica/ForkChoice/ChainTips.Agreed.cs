@@ -1,0 +1,260 @@
+using System.Collections.Immutable;
+using Cloud.Protocol.Checkpoints;
+using Cloud.Protocol.Locks;
+using Cloud.Protocol.Messages;
+using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Voting;
+using static Cloud.Protocol.Voting.ChainStanding;
+
+namespace Cloud.Replica.Chain;
+
+// The chain above L1: first the locked checkpoints, and then those of the newest certified proposal. No deadline takes a
+// chunk back. Only a certificate that passes it does, or L1.
+public sealed partial class ChainTips
+{
+    // The blocks above L1's that a lock or a certified proposal has, and the slots of those that are still to come.
+    private readonly HashSet<Hash256> _held = [];
+    private readonly HashSet<ulong> _awaited = [];
+    private BreakReason.LockedOtherwise? _heldBy;
+    private CheckpointHeader? _lacking;
+    private Hash256 _fetched;
+    private Landmark _ground;
+    private Landmark _top;
+    private ulong _topNumber;
+
+    // No chunk of an earlier slot can join the chain any more.
+    private ulong _passedBefore;
+
+    /// <summary>The certified proposals that are not below a locked or settled checkpoint.</summary>
+    internal CertifiedViews Views { get; private set; } = CertifiedViews.None;
+
+    /// <summary>The newest block that is final, locked or on L1. Where L1 takes nothing late, only L1 counts.</summary>
+    internal BlockId Committed => _options.Late is null ? Tips.Checkpointed
+        : Views.All.Where(static known => known.IsCommit).Reverse()
+            .Select(known => FindHeader(known.Proposal.Head)).OfType<CheckpointHeader>()
+            .FirstOrDefault(IsInChain) is { } final && LastBlockOf(final) > Tips.Locked.Number
+            ? new BlockId(LastBlockOf(final), final.BlockHash)
+            : Tips.Locked;
+
+    /// <summary>The closed checkpoints that are neither locked nor settled, oldest first.</summary>
+    internal IEnumerable<CheckpointHeader> Closed => Views.NewestCommit?.Proposal is { } final
+        ? Lineage(final.Head).TakeWhile(header => !Anchored.ContainsKey(header.Hash))
+            .Where(header => header.Slot < final.Next.Slot && FindLock(header.Slot)?.Checkpoint != header
+                && (IsLanded(header.Hash) || !IsRuledOut(header.Hash)))
+            .Reverse()
+        : [];
+
+    /// <summary>Messages of earlier slots are needless, because a checkpoint of this one is locked or settled.</summary>
+    internal ulong NeededFrom =>
+        Anchored.Values.Select(static header => header.Slot).Append(_rootSlot ?? 0).Max();
+
+    /// <summary>A proposal has a quorum's votes or commits.</summary>
+    /// <param name="certificate">A certificate that was checked.</param>
+    internal ChainStep Agreed(ViewCertificate certificate)
+    {
+        if (certificate.View.Slot < NeededFrom || !Views.Lacks(certificate))
+        {
+            return Step(new ChainOutcome.Ignored(
+                certificate.View.Slot < NeededFrom ? ChainIgnoreReason.SlotOver : ChainIgnoreReason.Duplicate));
+        }
+
+        Views = Views.With(certificate);
+        foreach (ulong slot in _locks.Where(held => IsPassed(held.Value.Checkpoint)).Select(held => held.Key).ToArray())
+        {
+            _locks.Remove(slot);
+        }
+
+        Choose(null);
+        Forget();
+        return Step(ChainOutcome.Accepted.Instance);
+    }
+
+    /// <summary>What the chain contributes to the voting rules.</summary>
+    /// <param name="pending">The slots of the chunks under construction above the head.</param>
+    /// <param name="recent">The first slot in which a sign-off still counts for a member's record.</param>
+    internal ChainStanding FindStanding(IEnumerable<ulong> pending, ulong recent)
+    {
+        // The chunks of the top checkpoint count too where its slot goes on, because its next header has them all.
+        ImmutableArray<ChainChunk> above = ChunksAbove(_topNumber);
+        ImmutableArray<ChainChunk> chunks =
+            above is [{ Index: > 0 and var index }, ..] ? ChunksAbove(_topNumber - index) : above;
+        Landmark anchor = _locks.Values.Select(static held => held.Checkpoint).LastOrDefault(
+            header => _options.Late is not null && header.Slot >= L1Tip.NextSlot && !IsRuledOut(header.Hash))
+            is { } locked
+            ? Landmark.Of(locked)
+            : L1Tip;
+        Proposal? newest = Views.Newest?.Proposal is { } known && known.View.Slot >= anchor.NextSlot ? known : null;
+        Hash256 head = newest?.Head ?? anchor.Hash;
+        ulong[] unposted =
+            [.. Lineage(head).Select(static header => header.Slot).TakeWhile(slot => slot >= _ground.NextSlot)];
+        return new ChainStanding
+        {
+            Views = Views,
+            Anchor = anchor,
+            Ground = _ground,
+            Top = _top,
+            Chunks = [.. chunks.Select(static chunk => new CandidateChunk(chunk.Header, chunk.Block.Hash))],
+            Begun =
+            [
+                .. above.Select(static chunk => chunk.Slot).Concat(pending).Where(slot => !IsOver(slot)).Distinct(),
+            ],
+            Closed =
+            [
+                .. _locks.Values.TakeLast(1).Select(static held => held.Checkpoint)
+                    .Where(header => header.Slot >= recent && Views.FindHeader(header.Hash) is not null)
+                    .Select(header => new ClosedCheckpoint(header, PassedBy(header)) { IsLocked = true }),
+                .. Closed.Select(
+                    header => new ClosedCheckpoint(header, PassedBy(header)) { AwaitsLock = IsHeld(header.Parent) }),
+            ],
+            RuledOut = [.. Views.All.Select(static one => one.Proposal.Head).Distinct().Where(IsRuledOut)],
+            Unposted = head == _ground.Hash || IsRuledOut(head) || IsBehindL1 ? null
+                : unposted is [var last, ..] ? (unposted[^1], last)
+                : (_ground.NextSlot, _ground.NextSlot),
+            LapsedBefore = IsBehindL1 ? 0 : _options.Late is null ? LandsFrom : _settledL1.Newest?.LandsFrom ?? 0,
+            NeededFrom = NeededFrom,
+        };
+    }
+
+    /// <summary>The last block of a checkpoint that is settled, on L1, locked or certified; null for another.</summary>
+    internal Hash256? FindLastBlock(Hash256 checkpoint) =>
+        checkpoint == _settled.CheckpointHash ? _root.Block.Hash : FindHeader(checkpoint)?.BlockHash;
+
+    /// <summary>The locked or certified checkpoint that ends with a block; null for none.</summary>
+    internal CheckpointHeader? FindEndingWith(Hash256 block) =>
+        _nodes.GetValueOrDefault(block)?.Slot is { } slot && FindLock(slot)?.Checkpoint is { } locked
+        && locked.BlockHash == block
+            ? locked
+            : Views.All.SelectMany(static known => known.Proposal.Checkpoints)
+                .LastOrDefault(header => header.BlockHash == block);
+
+    /// <summary>Whether no chunk of a slot can join the chain any more.</summary>
+    internal bool IsOver(ulong slot) => !IsAwaited(slot)
+        && (slot <= _checkpointedSlot || slot <= _parked?.Slot || slot < _passedBefore || slot < PostableFrom);
+
+    private CheckpointHeader? FindHeader(Hash256 checkpoint) =>
+        Views.FindHeader(checkpoint) ?? Named.GetValueOrDefault(checkpoint);
+
+    /// <summary>A checkpoint and its ancestors above the settled one, as far as their headers are known.</summary>
+    private IEnumerable<CheckpointHeader> Lineage(Hash256 head)
+    {
+        for (CheckpointHeader? header = FindHeader(head);
+            header is not null && !(header.Slot <= _rootSlot);
+            header = FindHeader(header.Parent))
+        {
+            yield return header;
+        }
+    }
+
+    private bool IsInChain(CheckpointHeader checkpoint) =>
+        _nodes.TryGetValue(checkpoint.BlockHash, out ChainNode? last) && IsIn(_chain, last);
+
+    /// <summary>Whether a final proposal has given up a locked checkpoint (rule 11).</summary>
+    private bool IsPassed(CheckpointHeader locked)
+    {
+        if (Views.NewestCommit?.Proposal is not { } final || final.Next.Slot <= locked.Slot)
+        {
+            return false;
+        }
+
+        // The final chain's newest checkpoint up to that slot. It is not known below a gap.
+        Hash256 at = final.Head;
+        while (FindHeader(at) is { } header && header.Slot > locked.Slot)
+        {
+            at = header.Parent;
+        }
+
+        return at != locked.Hash && (at == _settled.CheckpointHash || FindHeader(at) is not null);
+    }
+
+    /// <summary>Follows the checkpoints that can come next on L1, and removes the chunks that they have passed.</summary>
+    /// <param name="top">The last block that L1 has.</param>
+    /// <param name="checkpoints">How many of L1's checkpoints are here.</param>
+    private ChainNode Hold(ChainNode top, int checkpoints)
+    {
+        _held.Clear();
+        _awaited.Clear();
+        (_lacking, _heldBy, _passedBefore, _topNumber) = (null, null, 0, top.Block.Number);
+        _ground = _top = checkpoints > 0 ? Landmark.Of(_landed.All[checkpoints - 1].Header) : SettledTip;
+        if (_waiting is not null)
+        {
+            return top;
+        }
+
+        // Of two locks on one parent the later one counts: the committee has given up the other.
+        Proposal? newest = Views.Newest?.Proposal;
+        Dictionary<Hash256, CheckpointHeader> children = Lineage(newest?.Head ?? default)
+            .TakeWhile(header => header.Slot >= _top.NextSlot).ToDictionary(static header => header.Parent);
+        foreach (LockCertificate held in _locks.Values.Where(
+            held => _options.Late is not null && !IsLost(held.Checkpoint)))
+        {
+            children[held.Checkpoint.Parent] = held.Checkpoint;
+        }
+
+        while (children.GetValueOrDefault(_top.Hash) is { } header && !IsLost(header)
+            && header.FirstBlock == top.Block.Number + 1)
+        {
+            if (!_nodes.TryGetValue(header.BlockHash, out ChainNode? last))
+            {
+                Await(header, children);
+                return top;
+            }
+
+            List<ChainNode> path = PathTo(last, top);
+            if (path is not [var first, ..] || first.Parent != top)
+            {
+                return top;
+            }
+
+            foreach (ChainNode step in path)
+            {
+                _held.Add(step.Block.Hash);
+                step.Parent!.Children.Remove(step);
+                step.Parent.Children.Insert(0, step);
+            }
+
+            LockCertificate? own = _options.Late is not null && FindLock(header.Slot) is { } held
+                && held.Checkpoint == header
+                ? held
+                : null;
+            _heldBy = own is null ? null : new BreakReason.LockedOtherwise(own);
+            _ground = own is not null && _ground == _top ? Landmark.Of(header) : _ground;
+            (top, _top, _topNumber) = (last, Landmark.Of(header), last.Block.Number);
+        }
+
+        // A slot is over with its lock, and with a certified proposal that ends it or is of a later slot.
+        _passedBefore = _ground.NextSlot;
+        if (newest is not null && newest.Next.Slot > _passedBefore
+            && (newest.Head == _top.Hash || IsRuledOut(newest.Head)))
+        {
+            (_passedBefore, _heldBy) = (newest.Next.Slot, null);
+        }
+
+        top.Children.FindAll(child => child.Slot < _passedBefore).ForEach(Remove);
+        return top;
+    }
+
+    private void Await(CheckpointHeader lacking, Dictionary<Hash256, CheckpointHeader> children)
+    {
+        _lacking = lacking;
+        for (CheckpointHeader? header = lacking; header is not null; header = children.GetValueOrDefault(header.Hash))
+        {
+            _awaited.Add(header.Slot);
+        }
+
+        if (_fetched != lacking.Hash)
+        {
+            _fetched = lacking.Hash;
+            _effects.Add(new ChainEffect.FetchCheckpoint(null, lacking));
+        }
+    }
+
+    /// <summary>Forgets the certificates that no rule asks for any more.</summary>
+    private void ForgetViews()
+    {
+        // A stalled chain adds a proposal without a chunk in each slot, of which rule 11 counts only so many.
+        (ulong needed, ulong newest) = (NeededFrom, Views.Newest?.View.Slot ?? 0);
+        Views = Views.Without(known => known.View.Slot < needed
+            || (known.View.Slot + (4 * VotingRules.Patience) < newest
+                && (known.Proposal.Checkpoints.IsEmpty || IsRuledOut(known.Proposal.Head))));
+    }
+}

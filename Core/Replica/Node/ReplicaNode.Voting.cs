@@ -1,0 +1,98 @@
+using System.Collections.Immutable;
+using Cloud.Protocol.Messages;
+using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Voting;
+using Cloud.Replica.Chain;
+
+namespace Cloud.Replica.Node;
+
+// The node's part in the agreement: it stores certificates, says where its chain stands, and judges content.
+public sealed partial class ReplicaNode
+{
+    Task<ChainOutcome> IVotingReplica.AgreedAsync(ViewCertificate certificate) =>
+        _turns.AskAsync(now => _driver.HandleAgreed(certificate, now), OverloadedChain);
+
+    Task<ChainStanding> IVotingReplica.FindStandingAsync(bool maySeal) => _turns.AskAsync(now =>
+    {
+        ulong building = Timetable.Consensus.BuildingSlotAt(now) ?? 0;
+        ulong recent = building - Math.Min(building, (ulong)Timetable.Consensus.Timing.InclusionWindow);
+        return _tree.Tips.FindStanding(_pending.Above(_tree.Head.Hash).Select(static block => block.Slot), recent) with
+        {
+            Open = maySeal && FindSealable() is { Header: var open } ? new ViewId(open.Slot, open.Index) : null,
+        };
+    });
+
+    Task IVotingReplica.SealAsync(ViewId view) => _turns.AskAsync(now =>
+    {
+        if (FindSealable() is { } chunk && new ViewId(chunk.Header.Slot, chunk.Header.Index) == view)
+        {
+            _engine.Begin(chunk, isFromL1: true, now);
+        }
+
+        return true;
+    });
+
+    Task IVotingReplica.ImportAsync(ImmutableArray<ChunkProposal> chunks) => _turns.AskAsync(now =>
+    {
+        foreach (ChunkProposal chunk in chunks)
+        {
+            _engine.Begin(chunk, isFromL1: true, now);
+        }
+
+        return true;
+    });
+
+    Task<ImmutableArray<Hash256>> IVotingReplica.FindValidAsync(
+        ImmutableArray<Proposal> proposals, ImmutableArray<CheckpointHeader> closed, ulong overdueBefore) =>
+        _turns.AskAsync<ImmutableArray<Hash256>>(_ =>
+        [
+            .. proposals.Where(proposal => HasValidContent(proposal) && !Conflicts(proposal, overdueBefore))
+                .Select(static proposal => proposal.Hash),
+            .. closed.Where(header => _checkpoints.IsValid(header, _tree.Tips.FindLastBlock(header.Parent)))
+                .Select(static header => header.Hash),
+        ]);
+
+    private ChunkProposal? FindSealable() =>
+        _own.FindOpen() is { } chunk && !_engine.HasFailed(chunk.Header.Block.ComputeHash()) ? chunk : null;
+
+    // Rule 3: each chunk leaves its slot a valid checkpoint. Deposits and the backlog are checked with the first.
+    private bool HasValidContent(Proposal proposal)
+    {
+        // A verdict stays, so it waits for the proposal whose chunks this one must keep.
+        Proposal? previous = proposal.Previous is { } view ? _tree.Tips.Views.Find(view)?.Proposal : null;
+        if (previous is null && proposal.Previous is not null)
+        {
+            return false;
+        }
+
+        CheckpointHeader? shorter = previous?.Checkpoints.LastOrDefault();
+        Hash256? below = _tree.Tips.FindLastBlock(proposal.Base);
+        foreach (CheckpointHeader header in proposal.Checkpoints)
+        {
+            if (!_checkpoints.IsValid(header, below) || _tree.Tips.IsOver(header.Slot) || !(header.Slot == shorter?.Slot
+                ? _tree.Tips.IsAncestor(shorter.BlockHash, header.BlockHash)
+                : RunAhead?.CheckProposed(header) is null))
+            {
+                return false;
+            }
+
+            below = header.BlockHash;
+        }
+
+        return true;
+    }
+
+    // Rule 4: until a slot's sync deadline, no proposal may leave out what the node shows of that slot.
+    private bool Conflicts(Proposal proposal, ulong overdueBefore)
+    {
+        Hash256 head = proposal.Checkpoints.LastOrDefault()?.BlockHash
+            ?? _tree.Tips.FindLastBlock(proposal.Base) ?? default;
+        return _tree.Chain.Any(block => block is { Proposal.Header: var chunk }
+                && block.Number > _tree.Tips.Tips.Locked.Number && IsDecided(chunk.Slot, chunk.Index)
+                && !_tree.Tips.IsAncestor(block.Hash, head))
+            || _pending.Above(_tree.Head.Hash).Any(block => IsDecided(block.Slot, block.Chunk));
+
+        bool IsDecided(ulong slot, uint index) =>
+            slot >= overdueBefore && new ViewId(slot, index) < proposal.Next && !_tree.Tips.IsOver(slot);
+    }
+}
