@@ -1,15 +1,14 @@
-using Cloud.Protocol.Checkpoints;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
-using Cloud.Replica.Chains;
+using Cloud.Protocol.Voting;
 using Cloud.Simulation.Pipeline;
 
 namespace Cloud.Simulation.Tests.Support;
 
-/// <summary>Proposers in whose place a test proposes.</summary>
+/// <summary>Members in whose place a test signs.</summary>
 internal static class Withholding
 {
-    /// <summary>A slot's proposer signs nothing of its own accord: the test proposes in its place.</summary>
+    /// <summary>A slot's proposer proposes nothing of its own accord: the test proposes in its place.</summary>
     internal static Address Withhold(this SimulatedPipeline pipeline, ulong slot)
     {
         Address proposer = pipeline.ProposerOf(slot);
@@ -17,25 +16,27 @@ internal static class Withholding
         // What the test signs is not in its ledger: signing itself again later, it contradicts that.
         pipeline.Invariants.Misbehaving.Add(proposer);
         pipeline.RefuseToSign = (validator, duty) => validator == proposer && duty.Slot == slot
-            && duty.Kind is MessageKind.Flashblock or MessageKind.ChunkProposal or MessageKind.CheckpointProposal;
+            && (duty.Kind is MessageKind.Flashblock or MessageKind.ChunkProposal
+                || duty.Attestation == AttestationKind.Vote);
         return proposer;
     }
 
-    /// <summary>Slot 3 is built, and its proposer does not sign the checkpoint: what it would have signed, and the chunk that it held back for it.</summary>
-    internal static async Task<(CheckpointHeader Header, ChunkProposal Last)> WithholdCheckpoint(this SimulatedPipeline pipeline)
+    /// <summary>A key's vote or commit, signed past its ledger.</summary>
+    internal static Ballot BallotOf(
+        this SimulatedPipeline pipeline, Address key, Proposal proposal, bool isCommit = false)
     {
-        Address bad = pipeline.ProposerOf(3);
-        pipeline.Invariants.Misbehaving.Add(bad);
-        pipeline.RefuseToSign = static (_, duty) => duty == Duty.CheckpointProposal(3);
-        pipeline.Load(18);
-        await pipeline.UntilSlot(3, TimeSpan.FromSeconds(1));
-        int home = (await pipeline.Grains.Validator(bad).Wake(3)).Silo[^1] - '0';
-        await pipeline.UntilSlot(4, TimeSpan.FromMilliseconds(300));
-        ExecutedBlock[] chunks = [.. pipeline.Chunks(home, 3)];
-        Assert.True(chunks.Length >= 2 && chunks[^1].Proposal!.Header.IsLast, pipeline.Describe());
-        CheckpointHeader parent = (await pipeline.Grains.Slot(2).View())!.Proposal!.Header;
-        CheckpointHeader header = CheckpointAssembly.HeaderOf(
-            pipeline.Timetable, parent.Hash, [.. chunks.Select(chunk => new CandidateChunk(chunk.Proposal!.Header, chunk.Hash, ChunkStanding.Certified))], Hash256.Zero);
-        return (header, chunks[^1].Proposal!);
+        AttestationKind kind = isCommit ? AttestationKind.Commit : AttestationKind.Vote;
+        Statement statement = proposal.StatementOf(kind, pipeline.ProposerOf(proposal.View.Slot));
+        return new Ballot(pipeline.Genesis.Context, isCommit, proposal, pipeline.Sign(key, statement));
+    }
+
+    /// <summary>Gives the tallies a slot of one chunk, with its proposer's vote.</summary>
+    internal static async Task ProposeAsync(
+        this SimulatedPipeline pipeline, CheckpointHeader header, ChunkProposal chunk, ViewId? previous)
+    {
+        Proposal proposal = Proposal.Of(new ViewId(header.Slot, 0), previous, [header], isLast: true);
+        await pipeline.Grains.Chunk(header.Slot, 0).Propose(chunk);
+        await pipeline.Grains.Slot(header.Slot)
+            .Count([pipeline.BallotOf(pipeline.ProposerOf(header.Slot), proposal).Encode()], null);
     }
 }
