@@ -6,7 +6,7 @@ using Orleans.Concurrency;
 
 namespace Cloud.Grains.Interfaces.Slots;
 
-/// <summary>One slot: announces its chunks to the silos, and tallies its checkpoint. Keyed by the slot's number.</summary>
+/// <summary>One slot: announces its chunks to the silos, and counts its votes. Keyed by the slot's number.</summary>
 [Alias("ISlotGrain")]
 public interface ISlotGrain : IGrainWithStringKey
 {
@@ -38,13 +38,13 @@ public interface ISlotGrain : IGrainWithStringKey
     [AlwaysInterleave]
     Task Certified([Immutable] FlashblockCertificate certificate);
 
-    /// <summary>The slot's checkpoint, with the last chunk where it was held.</summary>
+    /// <summary>Always refuses: a slot's checkpoint follows from its final chunks.</summary>
     /// <param name="proposal">The proposal.</param>
-    /// <returns>What was done.</returns>
+    /// <returns>The refusal.</returns>
     [Alias("Propose")]
     Task<MessageReply> Propose([Immutable] CheckpointProposal proposal);
 
-    /// <summary>Attestations of the checkpoint, such as one silo sends for its validators.</summary>
+    /// <summary>Counts sign-offs of the checkpoint, or votes to lock it.</summary>
     /// <param name="batch">At most <see cref="FeedLimits.MaxAttestations"/>.</param>
     /// <returns>What was done with each.</returns>
     [Alias("Attest")]
@@ -64,7 +64,7 @@ public interface ISlotGrain : IGrainWithStringKey
     [AlwaysInterleave]
     Task<CheckpointCertificate?> Keep([Immutable] CheckpointCertificate certificate);
 
-    /// <summary>Gives the slot back what it may have lost with an activation, or a silo: without it votes to lock the checkpoint come to nothing.</summary>
+    /// <summary>Gives the slot its signed-off checkpoint, without which lock votes make no lock.</summary>
     /// <param name="proposal">The checkpoint.</param>
     /// <param name="certificate">Its certificate.</param>
     /// <returns>When it has both, or takes neither.</returns>
@@ -78,7 +78,7 @@ public interface ISlotGrain : IGrainWithStringKey
     [AlwaysInterleave]
     Task<LockCertificate?> FindLock();
 
-    /// <summary>The slot can no longer get to L1: what is stored of this position goes, unless it is posted late.</summary>
+    /// <summary>Removes what is stored of the slot, unless its certificates are still needed.</summary>
     /// <returns>When it is gone, or stays.</returns>
     [Alias("Expire")]
     Task Expire();

@@ -11,9 +11,9 @@ namespace Cloud.Grains.Interfaces.Slots;
 /// <param name="Proposer">Who may propose; null while the committee is not known.</param>
 /// <param name="Chunks">Chunks that were announced, by index; of an equivocating proposer also two of one index.</param>
 /// <param name="Certificates">Certificates of chunks.</param>
-/// <param name="Proposal">The checkpoint that has the certificate, or else came first.</param>
-/// <param name="Certificate">The checkpoint's certificate.</param>
-/// <param name="Signers">How many have attested the checkpoint.</param>
+/// <param name="Proposal">The closed slot's checkpoint, without a signature; null while it is not known.</param>
+/// <param name="Certificate">The certificate of its sign-offs.</param>
+/// <param name="Signers">How many have signed off the checkpoint.</param>
 /// <param name="Missing">Who has not.</param>
 [GenerateSerializer]
 [Immutable]

@@ -31,9 +31,9 @@ public interface IValidatorGrain : IGrainWithStringKey
     [AlwaysInterleave]
     Task<AttestReply<ChunkAttestation>> Attest([Immutable] ChunkToAttest chunk);
 
-    /// <summary>Attests a checkpoint that the silo's replica has checked.</summary>
+    /// <summary>Always refuses: a validator signs off checkpoints in <see cref="Vote"/>.</summary>
     /// <param name="checkpoint">The checkpoint and what checking it gave.</param>
-    /// <returns>The attestation, or why there is none.</returns>
+    /// <returns>The refusal.</returns>
     [Alias("AttestCheckpoint")]
     [AlwaysInterleave]
     Task<AttestReply<CheckpointAttestation>> Attest([Immutable] CheckpointToAttest checkpoint);
@@ -44,7 +44,7 @@ public interface IValidatorGrain : IGrainWithStringKey
     [Alias("Vote")]
     Task<VoteReply> Vote(ImmutableArray<Hash256> valid);
 
-    /// <summary>Votes to lock a checkpoint of which the silo has seen the quorum's attestations.</summary>
+    /// <summary>Votes to lock a closed checkpoint that a quorum has signed off.</summary>
     /// <param name="proposal">The checkpoint, without the last chunk.</param>
     /// <returns>The vote, or why there is none.</returns>
     [Alias("Lock")]
@@ -60,9 +60,9 @@ public interface IValidatorGrain : IGrainWithStringKey
     Task<AttestReply<CheckpointAttestation>> Lock(
         [Immutable] CheckpointProposal proposal, [Immutable] ImmutableArray<Hash256> blobs);
 
-    /// <summary>Enters a slot, once no earlier one can get to L1 without a lock: the validator votes to lock nothing earlier from then on.</summary>
+    /// <summary>Always refuses: a validator skips slots in <see cref="Vote"/>.</summary>
     /// <param name="slot">The slot.</param>
-    /// <returns>Its word, or why there is none.</returns>
+    /// <returns>The refusal.</returns>
     [Alias("Enter")]
     [AlwaysInterleave]
     Task<EntryReply> Enter(ulong slot);

@@ -19,8 +19,8 @@ internal static class NodeAlarms
     public static AlarmKind LockedBlockMissing { get; } = new(
         "locked-block-missing",
         AlarmSeverity.Degraded,
-        "Start a silo that has the blocks. If none has, the chain waits until the lock expires with the proof window. "
-        + "To give the locked blocks up, make a new data folder with cloud backup and cloud restore.");
+        "Start a silo that has the blocks. If none has, the committee gives them up after 50 slots. "
+        + "To give them up sooner, make a new data folder with cloud backup and cloud restore.");
 
     public static AlarmKind DutiesMissed { get; } = new(
         "duties-missed",

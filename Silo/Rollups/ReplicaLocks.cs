@@ -60,7 +60,7 @@ internal sealed class ReplicaLocks(
         Hash256 checkpoint = found.Checkpoint.Hash;
         if (replica.Options.Chain.Late is null)
         {
-            // Without locks the replica abandons a checkpoint one L1 block after its publisher has. A late post would
+            // On contract version 1 the replica gives a checkpoint up once its window is over. A late post would
             // race with that, and could bring back blocks that the chain has already replaced.
             return ledger.Queue.Any(queued => queued.Job.Checkpoint == checkpoint)
                 || ledger.History.Any(ended => ended.Job.Checkpoint == checkpoint) ? null : found;

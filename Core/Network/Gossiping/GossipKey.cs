@@ -18,7 +18,7 @@ internal readonly record struct GossipKey(
     internal bool IsTransient =>
         Topic is GossipTopic.Flashblock or GossipTopic.FlashblockVote or GossipTopic.CertifiedBatch;
 
-    /// <summary>How many are kept. Two prove equivocation, and a lock vote may name new blobs in each round.</summary>
+    /// <summary>How many are kept. Two prove equivocation, and a lock vote may name new blobs in each slot.</summary>
     internal int Capacity => IsLockVote ? 32 : Topic is <= GossipTopic.CheckpointVote or GossipTopic.Ballot ? 2 : 1;
 
     /// <summary>Whether it is of the agreement and counts at any age, until a later checkpoint is locked.</summary>

@@ -85,7 +85,7 @@ internal sealed class PullServer(
         ?? pool.Find(GossipTopic.Chunk).Select(static item => (ChunkProposal)item.Message)
             .FirstOrDefault(chunk => chunk.Header.Block.ComputeHash() == block);
 
-    /// <summary>With its transactions: from the chain in memory or on disk, or from an abandoned checkpoint.</summary>
+    /// <summary>With its transactions: from the chain in memory or on disk, or from a certified checkpoint.</summary>
     private ChunkProposal? FindChunk(ReplicaView view, ulong slot, uint index)
     {
         // A checkpoint's last block can have another flag in it than here.
