@@ -53,7 +53,7 @@ public sealed class SiloOptions
     /// <summary>Most that a unit of gas may cost on L1, in gwei, for evidence against validators that contradict themselves; 0 sends none. Above it the evidence waits.</summary>
     public uint EvidenceMaxGwei { get; set; } = 100;
 
-    /// <summary>Most that a unit of gas may cost on L1, in gwei, for checkpoints. Above it they wait, and are lost with the end of their slot's time.</summary>
+    /// <summary>Most that a unit of gas may cost on L1, in gwei, for checkpoints. Above it they wait.</summary>
     public uint CheckpointMaxGwei { get; set; } = 2000;
 
     /// <summary>Most that a unit of blob gas may cost on L1, in gwei, for checkpoints.</summary>

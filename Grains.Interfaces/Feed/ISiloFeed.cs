@@ -37,13 +37,13 @@ public interface ISiloFeed : IGrainObserver
     [Alias("FlashblockCertified")]
     Task Certified([Immutable] FlashblockCertificate certificate);
 
-    /// <summary>A slot's checkpoint is proposed.</summary>
-    /// <param name="proposal">The proposal, with the last chunk where it travels in it.</param>
-    /// <returns>When it is noted.</returns>
+    /// <summary>Does nothing: a slot's checkpoint follows from its final chunks.</summary>
+    /// <param name="proposal">The proposal.</param>
+    /// <returns>A completed task.</returns>
     [Alias("Proposed")]
     Task Proposed([Immutable] CheckpointProposal proposal);
 
-    /// <summary>A slot's checkpoint is certified.</summary>
+    /// <summary>A quorum has signed off a slot's checkpoint.</summary>
     /// <param name="certificate">The certificate; checked again here.</param>
     /// <returns>When it is noted.</returns>
     [Alias("CheckpointCertified")]

@@ -2,7 +2,7 @@ using Cloud.Protocol.Messages;
 
 namespace Cloud.Grains.Interfaces.Validators;
 
-/// <summary>A checkpoint as the silo's replica found it.</summary>
+/// <summary>The argument of a released call that always refuses.</summary>
 /// <param name="Proposal">The checkpoint, without the last chunk.</param>
 /// <param name="IsValid">Whether its chunks were executed and give the header.</param>
 [GenerateSerializer]
