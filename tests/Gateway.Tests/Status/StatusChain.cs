@@ -82,7 +82,7 @@ internal sealed class StatusChain : TestChain
     /// <summary>Proposes the checkpoint of the slot with the chunks that are there.</summary>
     public async Task<CheckpointHeader> ProposeCheckpointAsync()
     {
-        CandidateChunk[] chunks = [.. Node.View.Recent.Where(block => block.Slot == Slot).Select(block => new CandidateChunk(block.Proposal!.Header, block.Hash, ChunkStanding.Certified))];
+        CandidateChunk[] chunks = [.. Node.View.Recent.Where(block => block.Slot == Slot).Select(block => new CandidateChunk(block.Proposal!.Header, block.Hash))];
         CheckpointHeader header = CheckpointAssembly.HeaderOf(Node.Timetable.Consensus, _parentCheckpoint, chunks, Hash256.Zero);
         CheckpointProposal proposal = new(Genesis.Context, header, Sign(header.Statement));
         _parentCheckpoint = header.Hash;
