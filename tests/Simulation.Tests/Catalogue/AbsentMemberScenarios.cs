@@ -1,5 +1,4 @@
 using Cloud.Protocol.Locks;
-using Cloud.Protocol.Messages;
 using Cloud.Replica.Events;
 using Cloud.Simulation.Peering;
 using Cloud.Simulation.Pipeline;
@@ -54,7 +53,7 @@ public sealed class AbsentMemberScenarios
         Four);
 
     [Fact]
-    public void A_proposer_names_the_same_blobs_as_those_who_have_closed_its_slot_with_the_same_chunks() =>
+    public void A_slot_is_locked_although_its_proposer_is_cut_off_at_its_end_and_no_member_is_spare() =>
         PipelineTest.Run(
             static async pipeline =>
             {
@@ -67,9 +66,6 @@ public sealed class AbsentMemberScenarios
                 await pipeline.UntilSlot(1, TimeSpan.FromSeconds(5.5));
                 pipeline.Links.Separate(TimeSpan.FromSeconds(4), proposer);
                 await pipeline.UntilSlot(2, TimeSpan.FromSeconds(3.4));
-                ChunkProposal signed = pipeline.Chunks(proposer, 1)[^1].Proposal!;
-                ChunkProposal closed = pipeline.Chunks(others[1], 1)[^1].Proposal!;
-                Assert.Equal((signed.Header, default), (closed.Header, closed.Signature));
 
                 await pipeline.Until(
                     () => pipeline.Events(others[1])
@@ -80,17 +76,17 @@ public sealed class AbsentMemberScenarios
             Installations.Of(new PeerLayout()));
 
     [Fact]
-    public void A_member_that_stays_cut_off_reports_the_lost_slot_once_nobody_can_lock_it() => PipelineTest.Run(
+    public void A_member_that_is_left_alone_keeps_its_promises_until_the_others_return() => PipelineTest.Run(
         async pipeline =>
         {
             int cut = Enumerable.Range(0, 4).First(silo => silo != pipeline.ProposerHome(1));
             pipeline.Load(12);
             await pipeline.UntilSlot(1, TimeSpan.FromSeconds(5.5));
             Enumerable.Range(0, 4).Except([cut]).ToList().ForEach(pipeline.Kill);
-            await pipeline.UntilSlot(10);
-            Assert.Equal(0, pipeline.AttestedPromises(cut).Broken);
             await pipeline.UntilSlot(12);
-            Assert.NotEqual(0, pipeline.AttestedPromises(cut).Broken);
+            Assert.Equal(0, pipeline.AttestedPromises(cut).Broken);
+
+            await AssertKept(pipeline, 1);
         },
         Four);
 

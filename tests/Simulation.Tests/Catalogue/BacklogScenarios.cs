@@ -1,4 +1,3 @@
-using Cloud.Grains.Interfaces.Slots;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
@@ -186,8 +185,7 @@ public sealed class BacklogScenarios
             ulong slot = pipeline.Timetable.BuildingSlotAt(pipeline.Now)!.Value;
             await pipeline.Until(() => pipeline.Replica(0).RunAhead!.FirstUnlockedSlot == slot);
 
-            Assert.Null((await ForgeAsync(pipeline, slot)).Certificate);
-            Assert.Contains(pipeline.Log, static line => line.Contains("BacklogFull", StringComparison.Ordinal));
+            Assert.IsType<RunAheadStop.BacklogFull>(await ForgeAsync(pipeline, slot));
             await pipeline.SettleAsync();
         },
         Short);
@@ -203,7 +201,7 @@ public sealed class BacklogScenarios
             RunAheadGuard guard = pipeline.Replica(0).RunAhead!;
             Assert.Equal(20UL, guard.OldestSlot);
             Assert.Null(guard.FindStop());
-            Assert.Null((await ForgeAsync(pipeline, 21)).Certificate);
+            Assert.NotNull(await ForgeAsync(pipeline, 21));
             await pipeline.UntilSlot(25);
             guard.FindStop();
             await pipeline.UntilSlot(27);
@@ -218,8 +216,7 @@ public sealed class BacklogScenarios
     public void Validators_refuse_a_slot_that_leaves_out_a_forced_message() => PipelineTest.Run(
         async pipeline =>
         {
-            Assert.Null((await CensorAsync(pipeline)).Certificate);
-            Assert.Contains(pipeline.Log, static line => line.Contains("out message 1", StringComparison.Ordinal));
+            Assert.Contains("out message 1", (await CensorAsync(pipeline))?.Cause, StringComparison.Ordinal);
 
             await pipeline.SettleAsync();
             Assert.Equal(pipeline.Chain.Inbox.InHash, pipeline.Landed().Last().Header.InHash);
@@ -266,26 +263,34 @@ public sealed class BacklogScenarios
     }
 
     /// <summary>Two proposers in a row leave a deposit out. The contract allows that only to the first.</summary>
-    /// <returns>The tally of the second.</returns>
-    private static async Task<SlotView> CensorAsync(SimulatedPipeline pipeline)
+    /// <returns>Why the members refuse the second.</returns>
+    private static async Task<RunAheadStop?> CensorAsync(SimulatedPipeline pipeline)
     {
         await RestUntilAsync(pipeline, 20, static () => { });
         pipeline.Keys.Silent.Add((pipeline.ProposerOf(21), 21));
-        Assert.NotNull((await ForgeAsync(pipeline, 20)).Lock);
+        Assert.Null(await ForgeAsync(pipeline, 20));
+        await pipeline.Until(() => pipeline.Replica(0).View.Locks.Any(static held => held.Checkpoint.Slot == 20)
+            || pipeline.Chain.Tip?.Slot == 20, pipeline.Setup.Chunk);
         return await ForgeAsync(pipeline, 21);
     }
 
     /// <summary>Proposes a slot without deposits on the newest block, past the proposer's own rules.</summary>
-    /// <returns>Its tally at the end of its frame.</returns>
-    private static async Task<SlotView> ForgeAsync(SimulatedPipeline pipeline, ulong slot)
+    /// <returns>Why no member has voted for it by the end of its frame; null if one has.</returns>
+    private static async Task<RunAheadStop?> ForgeAsync(SimulatedPipeline pipeline, ulong slot)
     {
         pipeline.Keys.Silent.Add((pipeline.ProposerOf(slot), slot));
         await pipeline.UntilSlot(slot, TimeSpan.FromSeconds(1));
         CheckpointHeader below =
             pipeline.Replica(0).View.Locks.LastOrDefault()?.Checkpoint ?? pipeline.Landed().Last().Header;
-        CheckpointProposal forged = ForgedChunks.SlotOn(pipeline.Replica(0).View.Latest, below, pipeline, slot);
-        Assert.True((await pipeline.Grains.Slot(slot).Propose(forged)).IsHere);
+        (CheckpointHeader header, ChunkProposal chunk) =
+            ForgedChunks.SlotOn(pipeline.Replica(0).View.Latest, below, pipeline, slot);
+        await pipeline.ProposeAsync(header, chunk, pipeline.Replica(0).View.Views.Newest?.View);
+        await pipeline.Delay(TimeSpan.FromSeconds(1));
+        RunAheadStop? stop = await pipeline.Replica(0).CheckRunAheadAsync(header);
         await pipeline.UntilSlot(slot + 1);
-        return (await pipeline.Grains.Slot(slot).View())!;
+        Assert.Equal(
+            stop is null,
+            pipeline.Signed.Any(one => one.Duty.Slot == slot && one.Duty.Attestation == AttestationKind.Vote));
+        return stop;
     }
 }

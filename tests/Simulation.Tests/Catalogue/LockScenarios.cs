@@ -7,6 +7,7 @@ using Cloud.Protocol.Attesting;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Voting;
 using Cloud.Replica.Chain;
 using Cloud.Replica.Chains;
 using Cloud.Replica.Events;
@@ -23,34 +24,18 @@ namespace Cloud.Simulation.Tests.Catalogue;
 public sealed class LockScenarios
 {
     [Fact]
-    public void Of_six_chunks_the_three_that_are_certified_get_to_L1_where_two_of_four_members_refuse_the_rest() => PipelineTest.Run(
+    public void All_six_chunks_get_to_L1_although_two_of_four_members_refuse_the_last_three() => PipelineTest.Run(
         async pipeline =>
         {
-            Address[] refusing = [.. pipeline.Validators.Where(validator => validator != pipeline.ProposerOf(2)).Take(2)];
-            bool IsTooMuch(Duty duty) => duty.Kind == MessageKind.CheckpointAttestation
-                ? pipeline.Events(0).OfType<ReplicaEvent.CheckpointProposed>().Any(proposed => proposed.Header is { Slot: 2, Chunks: > 3 })
-                : duty.Kind is MessageKind.ChunkAttestation && duty.Chunk >= 3;
-            pipeline.RefuseToSign = (validator, duty) => duty.Slot == 2 && refusing.Contains(validator) && IsTooMuch(duty);
+            Address[] refusing = [.. pipeline.Validators.Remove(pipeline.ProposerOf(2)).Take(2)];
+            pipeline.RefuseToSign = (validator, duty) =>
+                refusing.Contains(validator) && duty is { Kind: MessageKind.ChunkAttestation, Slot: 2, Chunk: >= 3 };
             pipeline.Load(24);
-            await pipeline.UntilSlot(4);
-            CheckpointHeader landed = Assert.Single(pipeline.Landed(), landed => landed.Header.Slot == 2).Header;
-            Assert.Equal(3U, landed.Chunks);
+            await pipeline.UntilSlot(5);
 
-            // What was attested got there; what was only proposed or shown is told as broken, and gets there later.
-            for (int silo = 0; silo < pipeline.Setup.Silos; silo++)
-            {
-                Dictionary<Hash256, TransactionStatus> before = [];
-                foreach (ReplicaEvent.StatusChanged changed in pipeline.Events(silo).OfType<ReplicaEvent.StatusChanged>())
-                {
-                    StatusChange change = changed.Change;
-                    Assert.False(change.Broken is not null && before.GetValueOrDefault(change.Transaction)?.Order >= 8, $"{change.Transaction} was {before.GetValueOrDefault(change.Transaction)}: {change.Broken}");
-                    before[change.Transaction] = change.Status;
-                }
-
-                Assert.Contains(pipeline.Events(silo), happened => happened is ReplicaEvent.StatusChanged { Change.Broken: not null });
-            }
-
+            Assert.Equal(6U, Assert.Single(pipeline.Landed(), landed => landed.Header.Slot == 2).Header.Chunks);
             await pipeline.SettleAsync();
+            AssertKept(pipeline);
         },
         new PipelineSetup { Chunk = TimeSpan.FromSeconds(2), L1Slot = TimeSpan.FromSeconds(2) });
 
@@ -89,39 +74,41 @@ public sealed class LockScenarios
     });
 
     [Fact]
-    public void What_is_locked_after_it_was_given_up_lands_from_those_who_attested_it_where_its_grains_have_lost_it() => PipelineTest.Run(async pipeline =>
-    {
-        pipeline.Load(8);
-        bool isGivenUp = false;
-        pipeline.Lose = message => message switch
+    public void What_is_locked_late_lands_from_those_who_executed_it_where_its_grains_have_lost_it() =>
+        PipelineTest.Run(async pipeline =>
         {
-            { Interface: nameof(IPublisherGrain), Method: nameof(IPublisherGrain.Queue) } => message.Argument(0) is CheckpointCertificate { Slot: 2 },
-            { Interface: nameof(IValidatorGrain), Method: nameof(IValidatorGrain.Lock) } => !isGivenUp && message.Argument(0) is CheckpointProposal { Header.Slot: 2 },
-            { Interface: nameof(IChunkGrain), Method: nameof(IChunkGrain.Pull) } => isGivenUp,
-            _ => false,
-        };
-        await pipeline.Until(
-            () => Enumerable.Range(0, 3).All(silo => pipeline.Events(silo).Any(static happened => happened is ReplicaEvent.Pruned { Slot: 2 })), TimeSpan.FromMinutes(2), "slot 2 given up");
-        isGivenUp = true;
-        await pipeline.Until(() => pipeline.Landed().Any(static landed => landed.Header.Slot == 2), TimeSpan.FromMinutes(2), "slot 2 on L1");
-        await pipeline.SettleAsync();
-    });
+            pipeline.Load(8);
+            bool isLate = false;
+            pipeline.Lose = message => IsPublicationOf(2, message) || message switch
+            {
+                { Interface: nameof(IValidatorGrain), Method: nameof(IValidatorGrain.Lock) } =>
+                    !isLate && message.Argument(0) is CheckpointProposal { Header.Slot: 2 },
+                { Interface: nameof(IChunkGrain), Method: nameof(IChunkGrain.Pull) } => isLate,
+                _ => false,
+            };
+            await pipeline.UntilSlot(6);
+            isLate = true;
+
+            await pipeline.Until(() => pipeline.Landed().Any(static landed => landed.Header.Slot == 2));
+            await pipeline.SettleAsync();
+            AssertKept(pipeline);
+        });
 
     [Fact]
-    public void A_member_that_alone_attested_a_checkpoint_does_not_hold_up_the_next_epoch() => PipelineTest.Run(
+    public void A_checkpoint_that_one_member_alone_signs_off_in_its_epoch_lands_in_the_next() => PipelineTest.Run(
         async pipeline =>
         {
             pipeline.Load(10);
-            Address alone = pipeline.ProposerOf(3);
-            pipeline.Lose = message => IsPublicationOf(3, message)
-                || (message is { Interface: nameof(IValidatorGrain), Method: nameof(IValidatorGrain.Attest) }
-                    && message.Argument(0) is CheckpointToAttest { Proposal.Header.Slot: 3 }
-                    && !message.Target.ToString().EndsWith(alone.ToString(), StringComparison.Ordinal));
+            pipeline.RefuseToSign = (key, duty) =>
+                key != pipeline.ProposerOf(3) && duty == Duty.CheckpointAttestation(3, AttestationKind.Executed);
+            await pipeline.UntilSlot(6);
+            pipeline.RefuseToSign = null;
             await pipeline.UntilSlot(9);
-            ulong[] landed = [.. pipeline.Landed().Select(checkpoint => checkpoint.Header.Slot)];
-            Assert.DoesNotContain(3UL, landed);
-            Assert.Contains(6UL, landed);
+
+            Assert.Contains(pipeline.Landed(), static landed => landed.Header.Slot == 3);
+            Assert.Contains(pipeline.Landed(), static landed => landed.Header.Slot == 6);
             await pipeline.SettleAsync();
+            AssertKept(pipeline);
         },
         new PipelineSetup { EpochSlots = 4 });
 
@@ -130,47 +117,35 @@ public sealed class LockScenarios
     [InlineData(2, 2, 4UL)]
     [InlineData(2, 4, 3UL)]
     [InlineData(2, 32, 3UL)]
-    public void A_checkpoint_that_all_attested_and_nobody_counted_holds_up_nothing_once_L1_takes_it_no_more(int window, int epochSlots, ulong lost) => PipelineTest.Run(
+    public void A_checkpoint_whose_sign_offs_nobody_counts_during_its_window_lands_late(
+        int window, int epochSlots, ulong lost) => PipelineTest.Run(
         async pipeline =>
         {
             pipeline.Load(10);
-            pipeline.Lose = AttestationsOf(lost);
+            pipeline.Lose = message => message is { Interface: nameof(ISlotGrain), Method: nameof(ISlotGrain.Count) }
+                && ((ImmutableArray<byte[]>)message.Argument(0)!)
+                .Any(one => VotingMessages.Decode(one) is CheckpointAttestation signOff && signOff.Slot == lost);
+            await pipeline.Delay(pipeline.Timetable.InclusionEnd(lost) - pipeline.Now);
+            Assert.DoesNotContain(pipeline.Landed(), landed => landed.Header.Slot == lost);
+            pipeline.Lose = null;
             await pipeline.UntilSlot(lost + 7);
-            Assert.Equal(pipeline.Validators.Length, pipeline.Signed.Count(signed => signed.Duty == Duty.CheckpointAttestation(lost, AttestationKind.Executed)));
-            ulong[] landed = [.. pipeline.Landed().Select(checkpoint => checkpoint.Header.Slot)];
-            Assert.DoesNotContain(lost, landed);
-            Assert.Contains(lost + 3, landed);
-            Assert.Contains(lost + 4, landed);
+
+            Assert.Superset(
+                new HashSet<ulong> { lost, lost + 3, lost + 4 },
+                pipeline.Landed().Select(static landed => landed.Header.Slot).ToHashSet());
             await pipeline.SettleAsync();
+            AssertKept(pipeline);
         },
         new PipelineSetup { InclusionWindow = window, EpochSlots = epochSlots });
-
-    [Fact]
-    public void A_member_says_the_same_of_a_slot_that_it_has_entered_when_its_attestation_has_lapsed() => PipelineTest.Run(async pipeline =>
-    {
-        pipeline.Load(10);
-        pipeline.Lose = AttestationsOf(3);
-        IValidatorGrain member = pipeline.Grains.Validator(pipeline.Validators[0]);
-        await pipeline.Delay(pipeline.Settings.Timetable.Consensus.AttestationDeadline(3) - pipeline.Now + TimeSpan.FromMilliseconds(1));
-        EntryReply first = await member.Enter(4);
-        Assert.Equal((4UL, ""), (first.UnlockedFrom, first.Reason));
-
-        await pipeline.UntilSlot(6);
-        EntryReply again = await member.Enter(4);
-        Assert.Equal(first.UnlockedFrom, again.UnlockedFrom);
-        Assert.Equal(first.Signature, again.Signature);
-    });
 
     [Fact]
     public void A_member_whose_answer_came_too_late_gives_it_again_although_the_next_slot_has_begun() => PipelineTest.Run(async pipeline =>
     {
         pipeline.Load(8);
         await pipeline.Until(() => pipeline.Signed.Count(static signed => signed.Duty is { Slot: 3, Kind: MessageKind.ChunkAttestation }) >= pipeline.Validators.Length, TimeSpan.FromMinutes(2));
-        CheckpointProposal checkpoint = (await pipeline.Grains.Slot(2).View())!.Proposal!;
         ExecutedBlock last = pipeline.Chunks(0, 2)[^1];
         foreach (IValidatorGrain member in pipeline.Validators.Select(address => pipeline.Grains.Validator(address)))
         {
-            Assert.Equal(checkpoint.Header.Hash, (await member.Attest(new CheckpointToAttest(checkpoint, IsValid: true))).Attestation?.CheckpointHash);
             Assert.Equal(last.Proposal!.Header.Hash, (await member.Attest(new ChunkToAttest(last.Proposal, last.Hash, ChunkVerdict.Valid))).Attestation?.ChunkHash);
         }
     });
@@ -218,41 +193,23 @@ public sealed class LockScenarios
     public void Members_refuse_what_passes_their_lock_by() => PipelineTest.Run(async pipeline =>
     {
         pipeline.Load(8);
+        pipeline.Withhold(3);
         await pipeline.UntilSlot(3, pipeline.Setup.Chunk);
         await pipeline.Until(() => pipeline.Events(0).OfType<ReplicaEvent.CheckpointLocked>().Any(held => held.Certificate.Checkpoint.Slot == 2), what: "the lock on slot 2");
-        Address bad = pipeline.ProposerOf(3);
-        pipeline.Invariants.Misbehaving.Add(bad);
+
         ExecutedBlock below = pipeline.Replica(0).View.Recent.Last(block => block.Slot == 1);
-        ChunkProposal chunk = ForgedChunks.On(below, pipeline, 3, static header => header, isLast: true);
-        foreach (Address member in pipeline.Validators)
-        {
-            AttestReply<ChunkAttestation> reply = await pipeline.Grains.Validator(member).Attest(new ChunkToAttest(chunk, chunk.Header.Block.ComputeHash(), ChunkVerdict.Valid));
-            Assert.Equal((null, nameof(LockRefusal.BelowLock)), (reply.Attestation, reply.Reason));
-        }
+        CheckpointHeader parent = pipeline.Landed().Single(static landed => landed.Header.Slot == 1).Header;
+        (CheckpointHeader header, ChunkProposal chunk) = ForgedChunks.SlotOn(below, parent, pipeline, 3);
+        await pipeline.ProposeAsync(header, chunk, previous: null);
+        await pipeline.ProposeAsync(header, chunk, new ViewId(1, parent.Chunks - 1));
+        await pipeline.UntilSlot(5);
+
+        Assert.DoesNotContain(pipeline.Signed, static one => one.Duty is { Slot: 3, Kind: MessageKind.ChunkAttestation });
+        await pipeline.SettleAsync();
     });
 
     [Fact]
-    public void A_checkpoint_that_comes_early_waits_for_the_lock_on_its_parent_for_half_a_slot() => PipelineTest.Run(async pipeline =>
-    {
-        pipeline.Load(8);
-        await pipeline.UntilSlot(2, pipeline.Setup.Slot / 2);
-        pipeline.Lose = static message => message is { Interface: nameof(IValidatorGrain), Method: nameof(IValidatorGrain.Lock) } or { Interface: nameof(IPublisherGrain), Method: nameof(IPublisherGrain.Queue) };
-        await pipeline.UntilSlot(3, pipeline.Setup.Slot / 3);
-        CheckpointProposal parent = (await pipeline.Grains.Slot(2).View())!.Proposal!;
-        CheckpointHeader below = parent.Header;
-        CheckpointHeader header = new(
-            3, below.Hash, below.FirstBlock, below.Chunks, below.ChunksHash, below.BlockHash, below.StateRoot, below.InHash, below.OutHash, below.Timestamp, below.FeeRecipient, below.GasUsed);
-
-        // Not valid, so that it is never signed: the reason tells how far it came.
-        CheckpointToAttest early = new(new CheckpointProposal(parent.Context, header, parent.Signature, null), IsValid: false);
-        IValidatorGrain member = pipeline.Grains.Validator(pipeline.Validators[0]);
-        Assert.Equal(nameof(LockRefusal.TooEarly), (await member.Attest(early)).Reason);
-        await pipeline.UntilSlot(3, pipeline.Setup.Slot * 0.6);
-        Assert.NotEqual(nameof(LockRefusal.TooEarly), (await member.Attest(early)).Reason);
-    });
-
-    [Fact]
-    public void A_slot_that_all_have_left_without_a_lock_vote_does_not_hold_up_the_chain() => PipelineTest.Run(
+    public void Slots_whose_lock_votes_come_after_their_windows_all_land() => PipelineTest.Run(
         async pipeline =>
         {
             pipeline.Load(8);
@@ -266,8 +223,8 @@ public sealed class LockScenarios
             pipeline.Lose = null;
             await pipeline.Until(() => pipeline.Landed().Any(landed => landed.Header.Slot > 3), what: "a later slot");
 
-            // The close of the window is settled when slot 7 begins, which is in the window of slot 6.
-            Assert.InRange(pipeline.Landed().First(landed => landed.Header.Slot > 3).Header.Slot, 6UL, 8UL);
+            Assert.Equal<ulong>([0, 1, 2, 3, 4], pipeline.Landed().Select(static one => one.Header.Slot).Take(5));
+            AssertKept(pipeline);
         });
 
     private static void AssertKept(SimulatedPipeline pipeline)
@@ -277,11 +234,6 @@ public sealed class LockScenarios
             Assert.DoesNotContain(pipeline.Events(silo), happened => happened is ReplicaEvent.Pruned or ReplicaEvent.StatusChanged { Change.Broken: not null });
         }
     }
-
-    /// <summary>The attestations of a slot's checkpoint, and the prefix that would land in its place.</summary>
-    private static Func<SimulatedMessage, bool> AttestationsOf(ulong slot) => message => IsPublicationOf(slot, message)
-        || (message is { Interface: nameof(ISlotGrain), Method: nameof(ISlotGrain.Attest) }
-            && message.Argument(0) is ImmutableArray<CheckpointAttestation> and [var first, ..] && first.Slot == slot);
 
     private static bool IsPublicationOf(ulong slot, SimulatedMessage message) =>
         message is { Interface: nameof(IPublisherGrain), Method: nameof(IPublisherGrain.Queue) }

@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using Cloud.Grains.Interfaces.Faults;
-using Cloud.Network.Gossiping;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
@@ -121,21 +120,29 @@ public sealed class PeerScenarios
         },
         Installations.Of(new PeerLayout { Installations = [0, 1, 2, 3, 4] }));
 
-    [Fact]
-    public void A_slot_is_locked_although_its_proposer_chooses_no_certificate() => PipelineTest.Run(
-        async pipeline =>
-        {
-            await pipeline.UntilSlot(1);
-            pipeline.Keys.WithoutNotes.Add(pipeline.ProposerOf(1));
-            await pipeline.Until(() => Enumerable.Range(0, 4).All(silo => pipeline.Events(silo)
-                .Any(static seen => seen is ReplicaEvent.CheckpointLocked { Certificate.Checkpoint.Slot: 1 })));
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Members_that_compress_differently_lock_a_slot_even_if_its_proposer_names_no_blobs(bool isSilent) =>
+        PipelineTest.Run(
+            async pipeline =>
+            {
+                pipeline.RefuseToSign =
+                    (key, duty) => isSilent && key == pipeline.ProposerOf(1) && duty == Duty.LockedData(1);
+                pipeline.Load(2);
+                pipeline.Chain.IsCongested = true;
+                await pipeline.UntilSlot(isSilent ? 4UL : 3UL);
 
-            // If a quorum has the same certificate by chance, nobody packs again and no later round is needed.
-            UnsuitableSeedException.ThrowUnless(
-                pipeline.Signed.Count(static one => one.Duty == Duty.LockedData(1)) > 4);
-            Assert.Equal(1u, pipeline.Network(0).Pool.Find(GossipTopic.Choice, 1).Min(static one => one.Key.Index));
-        },
-        Four);
+                Assert.All(Enumerable.Range(0, 4), silo =>
+                {
+                    LockCertificate held =
+                        Assert.Single(pipeline.Replica(silo).View.Locks, static one => one.Checkpoint.Slot == 1);
+                    Assert.Contains(held.Data!.Blobs.VersionedHashes[0], pipeline.BlobsOf(silo).Keys);
+                });
+                await pipeline.SettleAsync();
+                Assert.Equal(0, pipeline.Invariants.Broken);
+            },
+            Four with { CompressesAlike = false });
 
     [Fact]
     public void A_line_of_members_and_a_cluster_with_one_linked_silo_make_a_chain() => PipelineTest.Run(

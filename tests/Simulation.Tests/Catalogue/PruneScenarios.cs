@@ -27,7 +27,7 @@ public sealed class PruneScenarios
 
     [Fact]
     public void A_running_chain_builds_within_two_slots_of_the_prune_itself() =>
-        ExpectedFailure.PrunedLocksMustLapse.Check(
+        PipelineTest.Run(
             static async pipeline =>
             {
                 pipeline.Load(2);

@@ -40,24 +40,24 @@ public sealed class PublicationScenarios
     [Fact]
     public void A_certificate_that_its_slots_grain_could_not_store_before_it_died_is_published_all_the_same()
     {
-        bool isDown = false;
+        Func<bool> isDown = static () => false;
         PipelineTest.Run(
             async pipeline =>
             {
                 pipeline.Load(12);
                 await pipeline.UntilSlot(2, TimeSpan.FromSeconds(1));
                 pipeline.Lose = static message => message is { Interface: nameof(ISlotGrain), Method: nameof(ISlotGrain.Keep) };
-                await pipeline.Until(() => pipeline.Signed.Any(signed => signed.Duty == Duty.CheckpointProposal(2)), TimeSpan.FromSeconds(20), "the checkpoint's proposal");
-                isDown = true;
+                Duty signOff = Duty.CheckpointAttestation(2, AttestationKind.Executed);
+                isDown = () => pipeline.Signed.Any(signed => signed.Duty == signOff);
                 while ((await pipeline.Grains.Slot(2).View())?.Certificate is null)
                 {
                     await pipeline.Delay(TimeSpan.FromMilliseconds(50));
                 }
 
-                // All silos know it, and nobody attests again.
+                // No silo knows it, so the members repeat their sign-offs.
                 await pipeline.Delay(TimeSpan.FromSeconds(1));
                 pipeline.Context.Kill(pipeline.Grains.Slot(2));
-                isDown = false;
+                isDown = static () => false;
                 pipeline.Lose = null;
                 await LandsOnce(pipeline, 2);
             },
@@ -66,7 +66,7 @@ public sealed class PublicationScenarios
                 StorageOf = (services, inner) => new SlowlyFailingStorage(
                     inner,
                     GrainStates.Tally,
-                    () => isDown,
+                    () => isDown(),
                     TimeSpan.FromMilliseconds(100),
                     services.GetRequiredService<TimeProvider>()),
             });

@@ -28,30 +28,6 @@ public sealed class ReorgScenarios
 
     private static readonly PipelineSetup Version2 = Setup with { ContractVersion = 2 };
 
-    [Fact]
-    public void An_entry_leaves_out_an_attestation_only_once_the_close_of_its_window_is_settled() => PipelineTest.Run(
-        async pipeline =>
-        {
-            // Neither the checkpoint of slot 3 nor a prefix of it reaches L1.
-            pipeline.Lose = static message => message.Method switch
-            {
-                nameof(ISlotGrain.Attest) =>
-                    message.Argument(0) is ImmutableArray<CheckpointAttestation> and [{ Slot: 3 }, ..],
-                nameof(IPublisherGrain.Queue) => message.Argument(0) is CheckpointCertificate { Slot: 3 },
-                _ => false,
-            };
-            pipeline.RefuseToSign = static (_, duty) => duty is { Kind: MessageKind.CheckpointProposal, Slot: > 3 };
-            IValidatorGrain member = pipeline.Grains.Validator(pipeline.Validators[0]);
-
-            await pipeline.UntilSlot(7);
-            Assert.True(pipeline.L1.Blocks[^1].Timestamp >= pipeline.Timetable.InclusionEnd(3));
-            Assert.Equal(4UL, (await member.Enter(6)).UnlockedFrom);
-
-            await pipeline.UntilSlot(10);
-            Assert.Equal(3UL, (await member.Enter(9)).UnlockedFrom);
-        },
-        Setup);
-
     /// <summary>Only version 2 takes stake for that.</summary>
     [Fact]
     public void Restored_keys_do_not_skip_a_forgotten_lock_that_a_reorganisation_brings_into_its_window() =>
@@ -77,7 +53,7 @@ public sealed class ReorgScenarios
             AttestReply<CheckpointAttestation> reply = await pipeline.Grains.Validator(pipeline.Validators[0])
                 .Lock(new CheckpointProposal(proposal.Context, sibling, proposal.Signature, null), [Hash256.Zero]);
 
-            Assert.Equal((nameof(LockRefusal.PassesOpenSlot), true), (reply.Reason, reply.MayRetry));
+            Assert.Equal((null, true), (reply.Attestation, reply.MayRetry));
             await pipeline.SettleAsync();
         },
         Setup);
@@ -104,9 +80,7 @@ public sealed class ReorgScenarios
                 await RestartAsync();
                 await pipeline.SettleAsync();
 
-                Assert.All(
-                    Broken(pipeline).Where(reason => version < 3 || !IsOfOpenSlot(reason, locked)),
-                    static reason => Assert.IsType<BreakReason.DepositsReorged>(reason));
+                Assert.All(Broken(pipeline), static reason => Assert.IsType<BreakReason.DepositsReorged>(reason));
                 Assert.DoesNotContain(pipeline.Landed(), landed => landed.Header == locked);
                 Assert.Equal(pipeline.Chain.Inbox.InHash, pipeline.Landed().Last().Header.InHash);
                 Assert.Empty(await pipeline.Grains.Slasher().Faults());
@@ -124,11 +98,11 @@ public sealed class ReorgScenarios
 
     [Fact]
     public void A_lock_holds_while_its_deposit_can_be_mined_again() =>
-        ExpectedFailure.DelayedDepositCostsTheOpenSlot.Check(MineDepositAgainAsync, Setup);
+        PipelineTest.Run(MineDepositAgainAsync, Setup);
 
     [Fact]
     public void The_chain_goes_on_when_a_locked_deposit_is_never_mined_again() =>
-        ExpectedFailure.MissingDepositHaltsTheChain.Check(
+        PipelineTest.Run(
             static async pipeline =>
             {
                 await LoseLockedDepositAsync(pipeline);
@@ -207,10 +181,6 @@ public sealed class ReorgScenarios
         Assert.Equal(pays, outcome.Describe().Contains("withholds the called slot 3", StringComparison.Ordinal));
     }
 
-    /// <summary>Whether the slot that was being built on a lock has missed its window.</summary>
-    private static bool IsOfOpenSlot(BreakReason reason, CheckpointHeader locked) =>
-        reason is BreakReason.SlotUnpublished { Slot: var slot } && slot == locked.Slot + 1;
-
     /// <summary>Why transactions have left the chain.</summary>
     private static IEnumerable<BreakReason> Broken(SimulatedPipeline pipeline) => pipeline.Events(0)
         .OfType<ReplicaEvent.StatusChanged>()
@@ -251,8 +221,7 @@ public sealed class ReorgScenarios
         await pipeline.SettleAsync();
         pipeline.Invariants.CheckNow();
         Assert.Contains(pipeline.Landed(), landed => landed.Header == locked);
-        Assert.All(Broken(pipeline), reason => Assert.True(IsOfOpenSlot(reason, locked), reason.ToString()));
-        Assert.False(Broken(pipeline).Any(), "the open slot is lost");
+        Assert.Empty(Broken(pipeline));
     }
 
     /// <summary>Slot 3 is locked with a deposit of 1 wei, and L1 takes that deposit back.</summary>

@@ -33,15 +33,12 @@ public sealed class RestoreScenarios
             // L1 takes two slots to settle the close of the last window in which a forgotten vote can be.
             ulong first = _signFrom + (ulong)window - 1 + 2;
             await pipeline.UntilSlot(first + 4);
-            Assert.Equal(first, pipeline.Signed.First(signed => signed.Duty.Slot >= _signFrom).Duty.Slot);
+            Assert.Equal(
+                first,
+                pipeline.Signed.First(
+                    one => one.Duty.Slot >= _signFrom && one.Duty.Kind == MessageKind.ChunkProposal).Duty.Slot);
             Assert.Contains(pipeline.Landed(), landed => landed.Header.Slot == first);
             Assert.Contains(pipeline.Landed(), landed => landed.Header.Slot == first + 1);
-
-            // With lock votes of its own since the restore, a member signs its entries again.
-            await pipeline.Delay(pipeline.Timetable.AttestationDeadline(first + 3) - pipeline.Now);
-            pipeline.RefuseToSign = (_, duty) => duty.Kind == MessageKind.CheckpointProposal;
-            await pipeline.UntilSlot(first + 9);
-            Assert.NotEmpty((await pipeline.Grains.Validator(pipeline.Validators[0]).Enter(first + 8)).Signature);
         },
         Setup with { InclusionWindow = window, EpochSlots = epochSlots });
 
@@ -89,7 +86,9 @@ public sealed class RestoreScenarios
             int before = pipeline.Signed.Count;
             pipeline.RefuseToSign = null;
             await pipeline.UntilSlot(13);
-            Assert.All(pipeline.Signed.Skip(before), static signed => Assert.True(signed.Duty.Slot >= 8));
+            Assert.All(
+                pipeline.Signed.Skip(before).Where(static signed => signed.Duty.Kind != MessageKind.StandIn),
+                static signed => Assert.True(signed.Duty.Slot >= 8, signed.Duty.ToString()));
             Assert.Contains(pipeline.Landed(), static landed => landed.Header.Slot >= 8);
         },
         Setup);

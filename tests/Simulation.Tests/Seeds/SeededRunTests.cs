@@ -64,19 +64,15 @@ public sealed class SeededRunTests
         Assert.Empty(Failures(46, 46, PipelineSetup.ForSeeds().On(SimulatedTransport.Local).WithAllFaults(), 1, 50));
 
     [Fact]
-    public void The_chain_goes_on_after_a_prune_below_a_checkpoint_that_only_some_members_voted_to_lock() =>
-        ExpectedFailure.VotesWithoutALockOutliveAPrune.Check(
-            PipelineSimulation.Soak(slots: 50, transactionsPerSlot: 1),
-            PipelineSetup.ForSeeds().On(SimulatedTransport.Peers).WithAllFaults(),
-            seed: 8);
+    public void The_chain_goes_on_after_a_prune_between_installations_with_all_faults() =>
+        Assert.Empty(Failures(8, 8, PipelineSetup.ForSeeds().On(SimulatedTransport.Peers).WithAllFaults(), 1, 50));
 
     [Theory]
-    [InlineData(129)] // The checkpoint's parent settles.
-    [InlineData(207)] // Its parent is a replaceable prefix, which never does.
-    [InlineData(605)] // It lands as a prefix.
-    public void A_view_change_beside_a_certified_checkpoint_does_not_halt_the_chain(ulong seed)
+    [InlineData(129)]
+    [InlineData(207)]
+    [InlineData(605)]
+    public void No_invariant_breaks_between_installations_with_a_window_of_one_slot(ulong seed)
     {
-        // With another window these seeds are other runs.
         PipelineSetup setup = PipelineSetup.ForSeeds() with { InclusionWindow = 1 };
         Assert.Empty(Failures(seed, seed, setup.On(SimulatedTransport.Peers).WithAllFaults(), 1, 12));
     }

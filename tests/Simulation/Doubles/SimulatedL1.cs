@@ -432,10 +432,7 @@ public sealed class SimulatedL1
             contract = contract with { Withheld = contract.Withheld.Add((call.Header, header)) };
         }
 
-        RollupChange.CheckpointLanded landed = new((tip?.Number ?? 0) + 1, header, pending.Verdict)
-        {
-            IsPrefix = pending.Publication.Certificate?.Attestation.IsPrefix() == true,
-        };
+        RollupChange.CheckpointLanded landed = new((tip?.Number ?? 0) + 1, header, pending.Verdict);
         contract = contract with
         {
             Landed = contract.Landed.Add(landed),
@@ -491,11 +488,11 @@ public sealed class SimulatedL1
         header.Parent == (contract.Landed.IsEmpty ? _genesis : contract.Landed[^1].Header.Hash)
         && contract.Inbox.CountAt(header.InHash) is not null;
 
-    /// <summary>The tip, if it is a prefix beside a lock, or came without a lock in a slot that one skips.</summary>
+    /// <summary>The tip, if it came without a lock in a slot that one skips.</summary>
     private static RollupChange.CheckpointLanded? FindRival(
         Contract contract, CheckpointHeader locked, bool namesBlobs) =>
         contract.Landed is [.., var tip] && tip.Header.Parent == locked.Parent
-        && (tip.IsPrefix || (namesBlobs && tip.Header.Slot < locked.Slot && !contract.Late.Contains(tip.Header.Hash)))
+        && namesBlobs && tip.Header.Slot < locked.Slot && !contract.Late.Contains(tip.Header.Hash)
             ? tip
             : null;
 
@@ -512,8 +509,7 @@ public sealed class SimulatedL1
                 break;
             }
 
-            // Provers wait for hours with a prefix that nothing stands on, which is longer than any run.
-            through = landed.IsPrefix ? through : Math.Max(through, landed.Number);
+            through = Math.Max(through, landed.Number);
         }
 
         return through;

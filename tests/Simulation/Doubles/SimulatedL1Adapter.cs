@@ -155,7 +155,12 @@ public sealed class SimulatedL1Adapter(SimulatedL1 l1, ConsensusTimetable timeta
 
     /// <inheritdoc/>
     /// <remarks>Certificate and chunks stand for the blobs. Like these, they lack the proposer's signatures.</remarks>
-    public Task<PackingOutcome> PackAsync(CheckpointPublication publication, CancellationToken cancellationToken = default)
+    public Task<PackingOutcome> PackAsync(
+        CheckpointPublication publication, CancellationToken cancellationToken = default) =>
+        PackAsync(publication, padding: 0);
+
+    /// <summary>Packs with so many bytes after the data, which stands for another compressor.</summary>
+    internal Task<PackingOutcome> PackAsync(CheckpointPublication publication, int padding)
     {
         ArgumentNullException.ThrowIfNull(publication);
         if (!publication.Header.CommitsTo([.. publication.Chunks.Select(chunk => chunk.Header.Hash)]) || publication.Chunks.Any(chunk => chunk.Bodies is null))
@@ -180,7 +185,7 @@ public sealed class SimulatedL1Adapter(SimulatedL1 l1, ConsensusTimetable timeta
         }
 
         writer.EndList(list);
-        byte[] data = writer.ToArray();
+        byte[] data = [.. writer.WrittenSpan, .. new byte[padding]];
         ImmutableArray<Bytes> blobs = [.. data.Chunk(BlobSidecar.BlobLength).Select(part => new Bytes(part))];
         PublicationPayload payload = new(publication.Header, default, default, 0, blobs, publication.InvalidateFirst)
         {
@@ -220,7 +225,7 @@ public sealed class SimulatedL1Adapter(SimulatedL1 l1, ConsensusTimetable timeta
         }
     }
 
-    /// <summary>Posts what <see cref="PackAsync"/> gave.</summary>
+    /// <summary>Posts what <c>PackAsync</c> gave.</summary>
     /// <param name="payload">The packed checkpoint.</param>
     /// <param name="cancellationToken">Ends the wait; it may still land.</param>
     /// <returns>Whether it landed.</returns>
@@ -295,20 +300,6 @@ public sealed class SimulatedL1Adapter(SimulatedL1 l1, ConsensusTimetable timeta
             }
 
             await changed.WaitAsync(cancellationToken);
-        }
-    }
-
-    /// <summary>Sends a checkpoint once, through an L1 provider that the nodes do not use.</summary>
-    /// <param name="publication">The checkpoint.</param>
-    /// <param name="isReadable">Whether its blobs have its data.</param>
-    public void SendFromOutside(CheckpointPublication publication, bool isReadable = true)
-    {
-        ArgumentNullException.ThrowIfNull(publication);
-        lock (_gate)
-        {
-            _data[publication.Header.Hash] = publication.Chunks;
-            AttestationVerdict found = verdict?.Invoke(publication) ?? AttestationVerdict.Valid;
-            l1.Send(publication, isReadable ? found : AttestationVerdict.Unreadable);
         }
     }
 

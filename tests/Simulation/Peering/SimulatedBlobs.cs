@@ -6,12 +6,14 @@ using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.L1Events;
 using Cloud.Settlement.Publishing;
+using Cloud.Simulation.Doubles;
 
 namespace Cloud.Simulation.Peering;
 
 /// <summary>L1 as one silo uses it, with the silo's own blob store. The store keeps what the silo packs.</summary>
 /// <remarks>All data of a checkpoint stands for one blob, and its Keccak-256 for the versioned hash.</remarks>
-internal sealed class SimulatedBlobs(IL1 l1, Dictionary<Hash256, Bytes> disk) : IL1, IBlobShelf
+internal sealed class SimulatedBlobs(SimulatedL1Adapter l1, Dictionary<Hash256, Bytes> disk, int padding)
+    : IL1, IBlobShelf
 {
     public IAsyncEnumerable<L1Update> FollowAsync(L1BlockRef? after, CancellationToken cancellationToken = default) =>
         l1.FollowAsync(after, cancellationToken);
@@ -23,7 +25,7 @@ internal sealed class SimulatedBlobs(IL1 l1, Dictionary<Hash256, Bytes> disk) : 
     public async Task<PackingOutcome> PackAsync(
         CheckpointPublication publication, CancellationToken cancellationToken = default)
     {
-        PackingOutcome outcome = await l1.PackAsync(publication, cancellationToken);
+        PackingOutcome outcome = await l1.PackAsync(publication, padding);
         if (outcome is PackingOutcome.Packed { VersionedHashes: [var hash], Request.Payload.Blobs: var parts })
         {
             disk[hash] = parts.SelectMany(static part => part.ToArray()).ToArray();

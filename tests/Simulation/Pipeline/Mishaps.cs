@@ -60,7 +60,6 @@ internal sealed class Mishaps(SimulatedPipeline pipeline)
         ("rebuilds", pipeline.Restores.Rebuilds),
         ("forged slots that censor", pipeline.Invariants.Censoring),
         ("calls", pipeline.Chain.Calls),
-        ("prefixes on L1", Changes.Count(static change => change is RollupChange.CheckpointLanded { IsPrefix: true })),
         ("of them replaced", Changes.Count(static change => change is RollupChange.CheckpointInvalidated)),
         ("signatures", pipeline.Invariants.Signatures),
         ("judged pairs", pipeline.Invariants.Judge.Pairs),

@@ -125,6 +125,9 @@ public sealed record PipelineSetup
     /// <summary>Whether the keys are in their processes, by seed. Otherwise they are with a remote signer.</summary>
     public Func<ulong, bool> HasKeysInProcess { get; init; } = static seed => seed % 3 != 0;
 
+    /// <summary>Whether all installations pack the same data into the same blobs.</summary>
+    public bool CompressesAlike { get; init; } = true;
+
     /// <summary>A planted defect.</summary>
     public PlantedDefect Defect { get; init; }
 

@@ -40,7 +40,8 @@ public sealed partial class SimulatedPipeline
             // Some cuts and pauses are shorter, and some longer.
             Timeout = Setup.Slot,
         };
-        silo.Services.AddSingleton(services => new SimulatedBlobs(OpenL1(services), BlobsOf(number)));
+        silo.Services.AddSingleton(services =>
+            new SimulatedBlobs(OpenL1(services), BlobsOf(number), Setup.CompressesAlike ? 0 : installation));
         silo.Services.AddSingleton<IBlobShelf>(static services => services.GetRequiredService<SimulatedBlobs>());
         silo.AddPipeline(
             Settings,

@@ -1,0 +1,257 @@
+using Cloud.Grains.State;
+using Cloud.Protocol.Locks;
+using Cloud.Protocol.Messages;
+using Cloud.Protocol.Primitives;
+using Cloud.Replica.Events;
+using Cloud.Simulation.Pipeline;
+using Cloud.Simulation.Tests.Support;
+
+namespace Cloud.Simulation.Tests.Catalogue;
+
+/// <summary>Faults at the worst moments of a slot. After each the chain builds again within a bounded time.</summary>
+/// <remarks>Ten slots are twelve minutes on Ethereum. The invariants find a promise that breaks silently.</remarks>
+[Trait("Category", "Simulation")]
+public sealed class HaltScenarios
+{
+    private const ulong Slot = 2;
+    private const ulong End = Slot + 11;
+
+    // The slots for which the committee waits before it gives anything up: an hour on Ethereum.
+    private const ulong Hour = 50;
+
+    private static readonly PipelineSetup Setup =
+        PipelineSetup.ForSeeds() with { Backlog = new BacklogRules(30, 32), MaxTime = TimeSpan.FromMinutes(30) };
+
+    private static readonly PipelineSetup One = Setup.On(SimulatedTransport.Local);
+    private static readonly PipelineSetup Four = Setup.On(SimulatedTransport.Peers);
+    private static readonly Duty SignOff = Duty.CheckpointAttestation(Slot, AttestationKind.Executed);
+    private static readonly Duty LockVote = Duty.CheckpointAttestation(Slot, AttestationKind.Locked);
+
+    [Theory]
+    [InlineData(SimulatedTransport.Local, true)]
+    [InlineData(SimulatedTransport.Local, false)]
+    [InlineData(SimulatedTransport.Clustered, true)]
+    public void All_processes_or_signers_fail_between_the_write_of_a_lock_vote_and_its_count(
+        SimulatedTransport transport, bool isKilled) => PipelineTest.Run(
+        async pipeline =>
+        {
+            await BeginAsync(pipeline);
+            bool hasFailed = false;
+            pipeline.RefuseToSign = (_, duty) => hasFailed |= duty == LockVote;
+            await pipeline.Until(() => hasFailed);
+            int[] killed = isKilled ? [.. Enumerable.Range(0, pipeline.Setup.Silos)] : [];
+            Array.ForEach(killed, pipeline.Kill);
+            await pipeline.UntilSlot(End);
+            pipeline.RefuseToSign = null;
+            foreach (int silo in killed)
+            {
+                await pipeline.Restart(silo);
+            }
+
+            await AssertGoesOnAsync(pipeline);
+        },
+        Setup.On(transport));
+
+    [Fact]
+    public void The_network_splits_at_a_lock_vote_and_the_checkpoint_misses_its_window() => PipelineTest.Run(
+        static async pipeline =>
+        {
+            await BeginAsync(pipeline);
+            pipeline.RefuseToSign = (_, duty) =>
+            {
+                if (duty == LockVote)
+                {
+                    pipeline.RefuseToSign = null;
+                    pipeline.Links.Separate(pipeline.Timetable.FrameStart(End) - pipeline.Now, 0, 1);
+                }
+
+                return false;
+            };
+            await pipeline.UntilSlot(End);
+            await AssertGoesOnAsync(pipeline);
+        },
+        Four);
+
+    [Theory]
+    [InlineData(2)]
+    [InlineData(3)]
+    public void Two_members_vote_to_lock_and_the_others_only_ten_slots_later(int version) => PipelineTest.Run(
+        static async pipeline =>
+        {
+            await BeginAsync(pipeline);
+            pipeline.RefuseToSign = (key, duty) => duty == LockVote && pipeline.Validators.IndexOf(key) >= 2;
+            await pipeline.UntilSlot(End);
+            pipeline.RefuseToSign = null;
+            await AssertGoesOnAsync(pipeline);
+        },
+        One with { ContractVersion = version });
+
+    [Fact]
+    public void A_key_is_restored_between_two_lock_votes_and_no_member_is_spare() => PipelineTest.Run(
+        static async pipeline =>
+        {
+            await BeginAsync(pipeline);
+            Address[] others = [.. pipeline.Validators.Remove(pipeline.ProposerOf(Slot))];
+            (Address gone, Address restored) = (others[0], others[1]);
+            pipeline.RefuseToSign = (key, duty) => key == gone || (key == restored && duty == LockVote);
+            await pipeline.Until(() => pipeline.Signed.Any(static one => one.Duty == LockVote));
+            pipeline.Restores.RestoreKey(restored, backup: 0);
+            pipeline.RefuseToSign = (key, _) => key == gone;
+            await pipeline.UntilSlot(Slot + 5);
+            pipeline.EndL1Faults();
+
+            // No quorum can lock the slot any more. The member that is gone proposes in a quarter of the slots.
+            await pipeline.Until(
+                () => pipeline.Chain.Tip?.Slot > Slot, pipeline.Setup.Slot * (Hour + 3 + 8), "a later checkpoint");
+            await pipeline.SettleAsync();
+        },
+        One);
+
+    [Fact]
+    public void No_two_members_compress_alike_and_the_window_is_missed() => PipelineTest.Run(
+        static async pipeline =>
+        {
+            await BeginAsync(pipeline);
+            await pipeline.UntilSlot(End);
+            await AssertGoesOnAsync(pipeline);
+        },
+        Four with { CompressesAlike = false });
+
+    [Fact]
+    public void A_checkpoint_has_some_lock_votes_and_its_proposer_does_not_post_it() => PipelineTest.Run(
+        static async pipeline =>
+        {
+            pipeline.Load(4);
+            pipeline.RefuseToSign = (key, duty) => duty == Duty.CheckpointPublication(Slot)
+                || (duty == LockVote && pipeline.Validators.IndexOf(key) >= 2);
+            await pipeline.UntilSlot(End);
+            pipeline.RefuseToSign = null;
+            await AssertGoesOnAsync(pipeline);
+            Assert.Equal(3U, pipeline.Landed().Single(static one => one.Header.Slot == Slot).Header.Chunks);
+        },
+        One);
+
+    [Fact]
+    public void A_faulty_member_completes_a_certificate_late_while_another_member_is_away() => PipelineTest.Run(
+        static async pipeline =>
+        {
+            await BeginAsync(pipeline);
+            Address[] others = [.. pipeline.Validators.Remove(pipeline.ProposerOf(Slot))];
+            (Address bad, Address away) = (others[0], others[1]);
+            pipeline.RefuseToSign = (key, duty) => duty == SignOff && (key == bad || key == away);
+            await pipeline.Until(() => pipeline.Signed.Any(static one => one.Duty == SignOff));
+            pipeline.Kill(pipeline.HomeOf(away));
+            await pipeline.UntilSlot(Slot + 2);
+
+            // Its sign-off is the last thing that it signs.
+            pipeline.RefuseToSign = (key, duty) => key == bad && duty != SignOff && duty != default;
+            await pipeline.UntilSlot(End);
+            await pipeline.Restart(pipeline.HomeOf(away));
+            await AssertGoesOnAsync(pipeline);
+        },
+        Four);
+
+    [Theory]
+    [InlineData(false, 3)]
+    [InlineData(true, Hour + 3 + 8)]
+    public void A_lone_node_loses_a_locked_block(bool losesTallies, ulong slots)
+    {
+        string suffix = "";
+        PipelineTest.Run(
+            async pipeline =>
+            {
+                suffix = "";
+                await BeginAsync(pipeline);
+                await pipeline.Until(() => pipeline.Replica(0).View.Locks.Any(held => held.Checkpoint.Slot == Slot));
+                pipeline.Kill(0);
+                pipeline.LoseDisk(0);
+                pipeline.Invariants.ForgetPromises();
+                suffix = losesTallies ? " after the loss" : "";
+                await pipeline.UntilSlot(Slot + 5);
+                await pipeline.Restart(0);
+                await AssertBuildsAsync(pipeline, slots);
+            },
+            One with { StorageOf = (_, inner) => new RenamedStorage(inner, suffix, GrainStates.Tally) });
+    }
+
+    [Fact]
+    public void A_slot_is_attested_but_not_locked_while_L1_is_away() => PipelineTest.Run(
+        static async pipeline =>
+        {
+            await BeginAsync(pipeline);
+            pipeline.L1.IsUnreachable = true;
+            pipeline.RefuseToSign = static (_, duty) => duty == LockVote;
+            await pipeline.UntilSlot(End);
+            pipeline.RefuseToSign = null;
+            await pipeline.Until(
+                () => pipeline.Replica(0).View.Locks.Any(static held => held.Checkpoint.Slot >= End),
+                pipeline.Setup.Slot * 3,
+                "a new lock without L1");
+            await AssertGoesOnAsync(pipeline);
+        },
+        One);
+
+    [Fact]
+    public void Half_of_a_committee_is_gone_for_good_and_a_later_committee_goes_on() => PipelineTest.Run(
+        static async pipeline =>
+        {
+            pipeline.Load(1);
+            await pipeline.UntilSlot(Slot, pipeline.Setup.Slot / 2);
+            pipeline.RefuseToSign = (key, _) => pipeline.Validators.IndexOf(key) >= 2;
+            pipeline.Registry.Change(Slot, pipeline.Validators[..2]);
+            await AssertBuildsAsync(pipeline, 3 * Hour);
+        },
+        One);
+
+    [Theory]
+    [InlineData(0.5)]
+    [InlineData(2.05)]
+    [InlineData(3.5)]
+    [InlineData(5.9)]
+    public void An_installation_that_is_killed_in_its_own_slot_breaks_no_attested_promise(double seconds) =>
+        PipelineTest.Run(
+            async pipeline =>
+            {
+                pipeline.Load(24);
+                await pipeline.UntilSlot(Slot, TimeSpan.FromSeconds(seconds));
+                pipeline.Kill(pipeline.ProposerHome(Slot));
+                await pipeline.Until(() => pipeline.Chain.Tip?.Slot > Slot, what: "a later checkpoint");
+                await pipeline.SettleAsync();
+                AssertKept(pipeline);
+            },
+            Four);
+
+    /// <summary>L1 has the slots before <see cref="Slot"/>, and takes no more.</summary>
+    private static async Task BeginAsync(SimulatedPipeline pipeline)
+    {
+        pipeline.Load(4);
+        await pipeline.Until(() => pipeline.Chain.Tip?.Slot == Slot - 1);
+        pipeline.Chain.IsCongested = true;
+    }
+
+    private static async Task AssertGoesOnAsync(SimulatedPipeline pipeline)
+    {
+        await AssertBuildsAsync(pipeline, slots: 3);
+        Assert.Contains(pipeline.Landed(), static landed => landed.Header.Slot == Slot);
+        AssertKept(pipeline);
+    }
+
+    /// <summary>L1 works again. A slot that is built within so many slots lands, while the other faults last.</summary>
+    private static async Task AssertBuildsAsync(SimulatedPipeline pipeline, ulong slots)
+    {
+        pipeline.EndL1Faults();
+        ulong from = pipeline.Timetable.BuildingSlotAt(pipeline.Now)!.Value + 1;
+        await pipeline.Until(
+            () => pipeline.Chain.Tip?.Slot >= from, pipeline.Setup.Slot * (slots + 4), "a new checkpoint");
+        Assert.InRange(pipeline.Landed().First(landed => landed.Header.Slot >= from).Header.Slot, from, from + slots - 1);
+        await pipeline.SettleAsync();
+    }
+
+    private static void AssertKept(SimulatedPipeline pipeline) => Assert.All(
+        Enumerable.Range(0, pipeline.Setup.Silos),
+        silo =>
+        {
+            Assert.True(pipeline.AttestedPromises(silo) is ( > 0, 0), $"{pipeline.AttestedPromises(silo)}");
+            Assert.DoesNotContain(pipeline.Events(silo), static seen => seen is ReplicaEvent.EvidenceFound);
+        });
+}
