@@ -5,6 +5,7 @@ using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
 using Cloud.Duties;
 using Cloud.Grains.Hosting;
+using Cloud.Protocol.Checkpoints;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
@@ -34,6 +35,7 @@ internal sealed class Agreement(
 {
     private ImmutableHashSet<Hash256> _valid = [];
     private ulong? _listensSince;
+    private ((Hash256 Ground, Hash256 Head, bool HasLapsed) Chain, ulong Since)? _unchanged;
 
     private ConsensusTimetable Timetable => rollup.Timetable.Consensus;
 
@@ -93,9 +95,29 @@ internal sealed class Agreement(
             ExpiredBefore = replica.Node.Options.Chain.Late?.FirstOpen(building) ?? building - Math.Min(building, window),
             ListensSince = _listensSince ??= building,
             Built = pulse.Built,
+            OutOfOrder = rollup.Batches is null ? null : await FindOutOfOrderAsync(chain),
         };
+        (Hash256, Hash256, bool) seen = (chain.Ground.Hash, now.Head, chain.LapsedBefore > chain.Unposted?.Last);
+        _unchanged = _unchanged?.Chain == seen ? _unchanged : (seen, building);
         ulong first = chain.Closed.Select(static closed => closed.Header.Slot).Append(chain.NeededFrom).Min();
-        return now with { Committees = await epochs.FindAsync(Math.Max(first, now.ExpiredBefore), building, isBeat) };
+        return now with
+        {
+            UnchangedSince = _unchanged!.Value.Since,
+            Committees = await epochs.FindAsync(Math.Max(first, now.ExpiredBefore), building, isBeat),
+        };
+    }
+
+    private async Task<ulong?> FindOutOfOrderAsync(ChainStanding chain)
+    {
+        foreach (IGrouping<ulong, CandidateChunk> slot in chain.Chunks.GroupBy(static chunk => chunk.Header.Slot))
+        {
+            if (await replica.Node.CheckOrderAsync(slot.Key, slot.Last().BlockHash) is OrderVerdict.Omits)
+            {
+                return slot.Key;
+            }
+        }
+
+        return null;
     }
 
     /// <summary>The proposals and closed checkpoints whose content is valid here. A verdict for them stays.</summary>

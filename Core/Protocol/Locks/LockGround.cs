@@ -9,7 +9,7 @@ namespace Cloud.Protocol.Locks;
 /// <param name="Below">The checkpoints below it, the nearest one first.</param>
 public sealed record LockGround(ulong Slot, ImmutableArray<LockStep> Below)
 {
-    /// <summary>What committees have said about slots in between, see <see cref="LockProposal"/>.</summary>
+    /// <summary>What committees have said about slots in between.</summary>
     public ImmutableArray<SlotEntries> Entries { get; init; } = [];
 
     /// <summary>What earlier committees have said about their lock votes alone. It closes no window.</summary>

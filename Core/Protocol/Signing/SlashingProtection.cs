@@ -20,8 +20,8 @@ public sealed class SlashingProtection(SigningDomains domains, int inclusionWind
     /// <summary>Slots that are remembered below the newest one; older duties are refused by watermark.</summary>
     private const ulong SlotsKept = 4;
 
-    /// <summary>The same for the sign-offs of a key that locks nothing. No backlog is longer.</summary>
-    private const ulong SignOffsKept = BacklogRules.MostSlots;
+    /// <summary>Sign-offs that are remembered of a key that locks nothing. No backlog has more.</summary>
+    private const int SignOffsKept = (int)BacklogRules.MostSlots;
 
     private readonly Dictionary<Duty, Hash256?> _signed = [];
 
@@ -264,7 +264,10 @@ public sealed class SlashingProtection(SigningDomains domains, int inclusionWind
         if (newest > SlotsKept && newest - SlotsKept > Watermarks.Flashblocks)
         {
             // A slot is signed off once it is closed, however late that is.
-            ulong open = Math.Max(NewestLockOf(_signed.Keys) ?? 0, newest - Math.Min(newest, SignOffsKept));
+            ulong open = Math.Max(
+                NewestLockOf(_signed.Keys) ?? 0,
+                _signed.Keys.Where(static duty => duty.Kind == MessageKind.CheckpointAttestation)
+                    .Select(static duty => duty.Slot).OrderDescending().ElementAtOrDefault(SignOffsKept));
             Watermarks = Watermarks.RaisedTo(newest - SlotsKept, open);
             RemoveBelowWatermarks();
         }

@@ -32,6 +32,12 @@ internal sealed record Situation(ConsensusTimetable Timetable, ulong SlotsPerEpo
     /// <summary>The slot that was being built when the node began to listen.</summary>
     internal ulong ListensSince { get; init; }
 
+    /// <summary>The slot since which the node has seen the same ground, head and lapsed windows (rule 11).</summary>
+    internal ulong UnchangedSince { get; init; }
+
+    /// <summary>The first slot with an uncertified chunk that breaks the order of certified batches; null for none.</summary>
+    internal ulong? OutOfOrder { get; init; }
+
     /// <summary>The newest slot whose proposer is on this node and builds no more; null for none.</summary>
     internal ulong? Built { get; init; }
 
@@ -57,7 +63,7 @@ internal sealed record Situation(ConsensusTimetable Timetable, ulong SlotsPerEpo
     internal bool IsMember(Address key, ulong slot) => CommitteeOf(slot)?.IndexOf(key) >= 0;
 
     internal bool IsSameAs(Situation other) =>
-        (Skips, Committees, Building, OverdueBefore, Built)
-        == (other.Skips, other.Committees, other.Building, other.OverdueBefore, other.Built)
+        (Skips, Committees, Building, OverdueBefore, Built, OutOfOrder)
+        == (other.Skips, other.Committees, other.Building, other.OverdueBefore, other.Built, other.OutOfOrder)
         && Offers.SequenceEqual(other.Offers) && Chain.IsSameAs(other.Chain);
 }

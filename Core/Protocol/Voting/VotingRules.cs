@@ -57,10 +57,11 @@ internal sealed class VotingRules(Address self, VotingState state, Situation now
 
     /// <summary>Rule 9: whether the member may sign off a closed checkpoint, or vote to lock it.</summary>
     /// <remarks>
-    /// Contract version 2 slashes a key that passes a checkpoint which it has locked, if L1 has that one in time.
+    /// Contract version 2 slashes a key that passes a checkpoint which it has locked, if L1 has that one in time. A
+    /// member that would vote for a restart helps with no lock that the restart would break.
     /// </remarks>
     internal bool MaySignOff(ChainStanding.ClosedCheckpoint closed, ulong lockedBefore) =>
-        now.IsMember(self, closed.Header.Slot) && closed.Header.Slot >= state.UnknownBefore
+        now.IsMember(self, closed.Header.Slot) && closed.Header.Slot >= state.UnknownBefore && !IsStalled()
         && closed.Header.Slot + 1 >= lockedBefore
         && (closed.Header.Slot + 1 == lockedBefore
             || closed.Passed.HaveLapsedBelow(Math.Max(lockedBefore, state.UnknownBefore)));
@@ -159,7 +160,8 @@ internal sealed class VotingRules(Address self, VotingState state, Situation now
         ulong before = Chain.LapsedBefore >= state.UnknownBefore ? state.UnknownBefore : 0;
 
         // The committee of an earlier epoch has had its time to answer this node.
-        if (now.Begun.Any(begun => Math.Max(begun, now.ListensSince) + Patience <= now.Building)
+        IEnumerable<ulong> awaited = Chain.Unposted is null ? now.Begun : [now.Undecided.Slot];
+        if (awaited.Any(slot => Math.Max(slot, now.ListensSince) + Patience <= now.Building)
             && now.IsMember(self, now.Building))
         {
             before = Math.Max(before, (now.Building - Patience) / now.SlotsPerEpoch * now.SlotsPerEpoch);
@@ -183,6 +185,12 @@ internal sealed class VotingRules(Address self, VotingState state, Situation now
         Hash256 head = previous?.Head ?? Chain.Anchor.Hash;
         ViewId next = previous?.Next ?? new ViewId(Chain.Anchor.NextSlot, 0);
         if (next > offer.View || (offer.View.Index > 0 ? next != offer.View : !IsPassed(next, offer.View.Slot)))
+        {
+            return false;
+        }
+
+        // Stand-ins can cover what is final. No member passes that once it knows.
+        if (next <= Chain.Views.NewestCommit?.View || next.Slot < Chain.Anchor.NextSlot)
         {
             return false;
         }
@@ -223,19 +231,20 @@ internal sealed class VotingRules(Address self, VotingState state, Situation now
 
     /// <summary>Rule 11, second case: the certified chain gets neither a lock nor its data, and cannot land.</summary>
     /// <remarks>
-    /// The time counts in final proposals without a chunk. It therefore stands still while the quorum is away.
+    /// The time counts in final proposals without a chunk, so it stands still while the quorum is away. Nobody waits if
+    /// too many keys have forgotten the chain's first slot for a quorum to sign it off.
     /// </remarks>
     private bool IsStalled() => Chain.Unposted is var (first, last) && Chain.LapsedBefore > last
-        && ((first < state.UnknownBefore && Chain.Anchor == Chain.Ground)
-            || (ulong)Chain.Views.All.Count(
-                known => known is { IsCommit: true, Proposal.Checkpoints: [] } && known.Proposal.Head == now.Head)
+        && ((Chain.Anchor == Chain.Ground && now.CommitteeOf(first) is { } own && now.Skips.IsForgotten(own, first))
+            || (ulong)Chain.Views.All.Count(known =>
+                known is { IsCommit: true, Proposal.Checkpoints: [] } && known.View.Slot > now.UnchangedSince)
             >= Patience);
 
     /// <summary>The checkpoint that a proposal at index 0 builds on.</summary>
     private Hash256 FindBase() => MayGiveUp(now.Head) ? Chain.Ground.Hash : now.Head;
 
     /// <summary>Rule 3: whether the node's uncertified chunks cannot be adopted, so that a proposal must end them.</summary>
-    private bool MustPass(ulong slot) => IsStalled()
+    private bool MustPass(ulong slot) => IsStalled() || now.OutOfOrder < slot
         || Chain.Begun.Count(begun => begun < slot) > Proposal.MaxAdopted
         || Chain.Begun.Any(begun => begun < state.UnknownBefore);
 

@@ -3,6 +3,7 @@ using Cloud.Protocol.Checkpoints;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Time;
 using Cloud.Protocol.Voting;
 using static Cloud.Protocol.Voting.ChainStanding;
 
@@ -44,9 +45,10 @@ public sealed partial class ChainTips
             .Reverse()
         : [];
 
-    /// <summary>Messages of earlier slots are needless, because a checkpoint of this one is locked or settled.</summary>
-    internal ulong NeededFrom =>
-        Anchored.Values.Select(static header => header.Slot).Append(_rootSlot ?? 0).Max();
+    /// <summary>Messages of earlier slots are needless: they are below a lock or a settled checkpoint, or expired.</summary>
+    /// <remarks>The margin keeps an expired view until every member counts it as skipped by its own clock.</remarks>
+    internal ulong NeededFrom => Anchored.Values.Select(static header => header.Slot).Append(_rootSlot ?? 0)
+        .Append(PostableFrom - Math.Min(PostableFrom, 2 * ConsensusTimetable.LateSlots)).Max();
 
     /// <summary>A proposal has a quorum's votes or commits.</summary>
     /// <param name="certificate">A certificate that was checked.</param>
@@ -248,13 +250,9 @@ public sealed partial class ChainTips
         }
     }
 
-    /// <summary>Forgets the certificates that no rule asks for any more.</summary>
     private void ForgetViews()
     {
-        // A stalled chain adds a proposal without a chunk in each slot, of which rule 11 counts only so many.
-        (ulong needed, ulong newest) = (NeededFrom, Views.Newest?.View.Slot ?? 0);
-        Views = Views.Without(known => known.View.Slot < needed
-            || (known.View.Slot + (4 * VotingRules.Patience) < newest
-                && (known.Proposal.Checkpoints.IsEmpty || IsRuledOut(known.Proposal.Head))));
+        ulong needed = NeededFrom;
+        Views = Views.Without(known => known.View.Slot < needed);
     }
 }

@@ -71,7 +71,7 @@ public sealed partial class ReplicaNode
         {
             if (!_checkpoints.IsValid(header, below) || _tree.Tips.IsOver(header.Slot) || !(header.Slot == shorter?.Slot
                 ? _tree.Tips.IsAncestor(shorter.BlockHash, header.BlockHash)
-                : RunAhead?.CheckProposed(header) is null))
+                : RunAhead?.CheckProposed(header) is null && CountUnlockedBefore(header) <= OwnChunks.MaxUnlockedSlots))
             {
                 return false;
             }
@@ -81,6 +81,10 @@ public sealed partial class ReplicaNode
 
         return true;
     }
+
+    private int CountUnlockedBefore(CheckpointHeader header) => _tree.Chain
+        .Where(block => block.Number > _tree.Tips.Tips.Locked.Number && block.Number < header.FirstBlock)
+        .Select(static block => block.Slot).Distinct().Count();
 
     // Rule 4: until a slot's sync deadline, no proposal may leave out what the node shows of that slot.
     private bool Conflicts(Proposal proposal, ulong overdueBefore)

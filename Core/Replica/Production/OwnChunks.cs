@@ -28,7 +28,7 @@ internal sealed class OwnChunks(
     AcceptedOrder? order)
 {
     /// <summary>Final slots without a lock stay in memory, and are given up if they never get one.</summary>
-    private const int MaxUnlockedSlots = 8;
+    internal const int MaxUnlockedSlots = 8;
 
     private static readonly int MaxFlashblocks = ProposalLimits.Default.MaxFlashblocksPerChunk;
 

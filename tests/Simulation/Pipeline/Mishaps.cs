@@ -101,8 +101,6 @@ internal sealed class Mishaps(SimulatedPipeline pipeline)
 
     private T OneOf<T>(ImmutableArray<T> all) => all[_random.Next(all.Length)];
 
-    private bool HasSpareMember(ulong slot) => pipeline.CommitteeOf(slot) is var all && all.Size > all.Quorum;
-
     private int SmallSlots() => Enumerable.Range(0, (int)_slot)
         .Count(slot => pipeline.CommitteeOf((ulong)slot).Size < pipeline.Setup.Validators);
 
@@ -207,10 +205,6 @@ internal sealed class Mishaps(SimulatedPipeline pipeline)
         int backup = _random.Next(pipeline.Restores.Backups);
         switch (_random.Next(3))
         {
-            // A restored key cannot complete a lock that others have voted for. Without a spare member the chain
-            // then waits for the next committee: see "Liveness" in docs/internals/protocol.md.
-            case 0 when !HasSpareMember(_slot) || !HasSpareMember(_slot + 1):
-                break;
             case 0:
                 _restores.Keys++;
                 pipeline.Restores.RestoreKey(OneOf(pipeline.Keys.Validators), backup);
