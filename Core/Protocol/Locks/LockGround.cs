@@ -30,7 +30,7 @@ public sealed record LockGround(ulong Slot, ImmutableArray<LockStep> Below)
     /// <summary>Hash of the nearest checkpoint below; null where it is not known, or L1 has the slot itself.</summary>
     public Hash256? Parent => Below is [{ Point: var point }, ..] && point.Rank.Slot < Slot ? point.Hash : null;
 
-    /// <summary>See the first epoch that may have a lock.</summary>
+    /// <summary>The first epoch that may have a lock.</summary>
     public ulong OpenFrom { get; init; }
 
     /// <summary>The first slot whose checkpoint L1 still takes without a lock.</summary>

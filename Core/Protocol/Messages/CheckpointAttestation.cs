@@ -11,7 +11,7 @@ namespace Cloud.Protocol.Messages;
 /// <param name="Attestation">What the signature says.</param>
 /// <param name="CheckpointHash">The checkpoint, <see cref="CheckpointHeader.Hash"/>.</param>
 /// <param name="Signature">The member's signature over <see cref="Statement"/>.</param>
-/// <param name="ProposalSignature">The proposer's signature on the checkpoint, which shows that the attestation speaks of a genuine proposal. Empty for a closing checkpoint.</param>
+/// <param name="ProposalSignature">The proposer's signature, which earlier releases have sent; else empty.</param>
 public sealed record CheckpointAttestation(
     SigningContext Context,
     ulong Slot,

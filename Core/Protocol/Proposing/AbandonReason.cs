@@ -3,7 +3,7 @@ namespace Cloud.Protocol.Proposing;
 /// <summary>Why a proposer ends a slot without a publication. None of them is an offence.</summary>
 public enum AbandonReason
 {
-    /// <summary>The slot was entered after the last instant to start, or closed after the last one to propose.</summary>
+    /// <summary>The slot was entered after the last instant to start.</summary>
     TooLate,
 
     /// <summary>The slot has no chunk.</summary>

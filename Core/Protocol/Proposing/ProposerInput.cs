@@ -47,7 +47,7 @@ public abstract record ProposerInput
     /// <summary>What was to be stored is durable.</summary>
     public sealed record Stored : ProposerInput;
 
-    /// <summary>What was to be stored is not: a chunk, a checkpoint, or a flashblock of the chunk under construction.</summary>
+    /// <summary>What was to be stored is not: a chunk, or a flashblock of the chunk under construction.</summary>
     public sealed record StorageFailed : ProposerInput;
 
     /// <summary>Work for the slot ended in an unexpected exception, so its answer will never come.</summary>

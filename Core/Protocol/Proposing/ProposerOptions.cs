@@ -12,6 +12,6 @@ public sealed record ProposerOptions
     /// <summary>Whether a slot without transactions gets one empty chunk at its end, and so a checkpoint, unless the chain may rest.</summary>
     public bool BuildCheckpointIfEmpty { get; init; } = true;
 
-    /// <summary>Whether the committee attests chunks by themselves. Otherwise no chunk ever has a certificate, and the checkpoint's quorum speaks for all of them.</summary>
+    /// <summary>Has no effect: a proposer waits for no certificate of a chunk.</summary>
     public bool ExpectsCertificates { get; init; } = true;
 }

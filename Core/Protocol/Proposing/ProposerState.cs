@@ -18,13 +18,13 @@ public enum ProposerState
     /// <summary>The journal, for a chunk.</summary>
     StoringChunk,
 
-    /// <summary>Certificates of the last chunks, or the end of the time for them.</summary>
+    /// <summary>Not used: a proposer waits for no certificate of a chunk.</summary>
     Certifying,
 
-    /// <summary>The signature of the checkpoint.</summary>
+    /// <summary>Not used: a proposer signs no checkpoint proposal.</summary>
     SigningCheckpoint,
 
-    /// <summary>The journal, for the checkpoint.</summary>
+    /// <summary>Not used: a proposer stores no checkpoint proposal.</summary>
     StoringCheckpoint,
 
     /// <summary>A quorum, and the parent on L1.</summary>

@@ -136,12 +136,12 @@ public sealed class ConsensusTimetable
     /// <returns>The window without the clock tolerance.</returns>
     public TimeWindow ChunkAttestationWindow(ulong slot, uint index) => new(ChunkOpening(slot, index), AttestationDeadline(slot));
 
-    /// <summary>When an attestation of a checkpoint may arrive.</summary>
+    /// <summary>When a sign-off is on time. A later one counts all the same.</summary>
     /// <param name="slot">Any slot number.</param>
     /// <returns>The window without the clock tolerance.</returns>
     public TimeWindow CheckpointAttestationWindow(ulong slot) => new(FrameStart(slot), AttestationDeadline(slot));
 
-    /// <summary>When a vote to lock a checkpoint may arrive: also some slots after its own window, since it can still land then.</summary>
+    /// <summary>When earlier releases took a lock vote. No rule reads it.</summary>
     /// <param name="slot">Any slot number.</param>
     /// <returns>The window without the clock tolerance.</returns>
     public TimeWindow LockWindow(ulong slot)
@@ -160,7 +160,7 @@ public sealed class ConsensusTimetable
     /// <returns>The instant.</returns>
     public DateTimeOffset AttestationDeadline(ulong slot) => At(slot, AttestationDeadlineOffset);
 
-    /// <summary>When a proposer whose checkpoint has no certificate turns to a certified prefix.</summary>
+    /// <summary>When a proposer of an earlier release turned to a prefix. No rule reads it.</summary>
     /// <param name="slot">The slot.</param>
     /// <returns>Three L1 blocks before the attestation deadline, but no earlier than half way to it.</returns>
     public DateTimeOffset PrefixDeadline(ulong slot)

@@ -21,7 +21,7 @@ public sealed record LocalBudgets
     /// <summary>Sequential only: from sending to L1 to the end of the slot.</summary>
     public required TimeSpan L1Publishing { get; init; }
 
-    /// <summary>How long after the receive deadline chunks without a checkpoint proposal are kept.</summary>
+    /// <summary>How long after the receive deadline a node still waits for a slot's open chunk or lists.</summary>
     public TimeSpan OrphanTolerance { get; init; } = TimeSpan.FromSeconds(1);
 
     /// <summary>Time between flashblocks, from 10 ms to a chunk.</summary>

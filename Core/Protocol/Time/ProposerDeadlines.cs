@@ -10,7 +10,7 @@ namespace Cloud.Protocol.Time;
 /// <param name="L1Send">The checkpoint is sent to L1.</param>
 /// <param name="CollectBy">Collecting attestations that starts later cannot end in time.</param>
 /// <param name="PublishBy">The last instant to send to L1.</param>
-/// <param name="Orphaned">After it, chunks of the slot that no checkpoint proposal covers are given up.</param>
+/// <param name="Orphaned">After it, a node waits no longer for the slot's open chunk or lists.</param>
 public readonly record struct ProposerDeadlines(
     DateTimeOffset FrameStart,
     DateTimeOffset Start,

@@ -77,7 +77,7 @@ public sealed class MessageValidator
     }
 
     /// <summary>Checks a checkpoint that this installation has accepted or made before, however long ago.</summary>
-    /// <param name="proposal">The message. A closing one proves nothing, and must not come from a stranger.</param>
+    /// <param name="proposal">The message. An unsigned one proves nothing, and must not come from a stranger.</param>
     /// <param name="committee">The committee of its slot.</param>
     /// <param name="now">The present.</param>
     /// <returns>The outcome.</returns>

@@ -18,12 +18,12 @@ public abstract record BreakReason
     /// <param name="Block">The L1 block that came in its stead.</param>
     public sealed record SlotUnpublished(ulong Slot, L1BlockRef Block) : BreakReason;
 
-    /// <summary>No checkpoint proposal of the slot came in time.</summary>
+    /// <summary>A certified proposal has passed the chunks of the slot.</summary>
     /// <param name="Slot">The slot.</param>
-    /// <param name="Deadline">Until when.</param>
+    /// <param name="Deadline">Until when members that had the chunks voted for no such proposal.</param>
     public sealed record CheckpointMissing(ulong Slot, DateTimeOffset Deadline) : BreakReason;
 
-    /// <summary>A checkpoint was proposed, but its chunks could not be had and re-executed in time.</summary>
+    /// <summary>Only in records of earlier releases: a checkpoint's chunks were not re-executed in time.</summary>
     /// <param name="Slot">The slot.</param>
     /// <param name="PayloadHash">Hash of the checkpoint's header.</param>
     /// <param name="Deadline">Until when.</param>

@@ -14,13 +14,13 @@ public sealed record ChainOptions
     /// <summary>Most certificates that are kept for chunks which are not executed yet.</summary>
     public int MaxEarlyCertificates { get; init; } = 1024;
 
-    /// <summary>Most slots for which a checkpoint proposal is kept.</summary>
+    /// <summary>Most slots for which a lock is kept, beside those of the backlog.</summary>
     public int MaxProposals { get; init; } = 16;
 
     /// <summary>L1 blocks on top of that with a checkpoint after which its chunks are settled, so that they leave memory; null for only where they are final.</summary>
     public ulong? SettleDepth { get; init; }
 
-    /// <summary>Until when L1 takes a locked checkpoint whose window is over: so long its blocks stay in the chain. Null where it takes none, as contracts of version 1, or where validators hold no locks.</summary>
+    /// <summary>Until when L1 takes a locked checkpoint after its window; null on contract version 1.</summary>
     public LateInclusion? Late { get; init; }
 
     /// <summary>Slots that the chain may be ahead of L1 on locked checkpoints; 0 where it may not.</summary>

@@ -15,6 +15,6 @@ public enum SkipReason
     /// <summary>Its blobs do not hold the chunks that its header names.</summary>
     UnreadableData,
 
-    /// <summary>It came without a lock, and the committee has locked another checkpoint in its place.</summary>
+    /// <summary>Only in records of earlier releases: a lock was to replace it.</summary>
     Overruled,
 }
