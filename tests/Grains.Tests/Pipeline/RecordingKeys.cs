@@ -33,7 +33,10 @@ internal sealed class RecordingKeys(IValidatorKeys keys) : IValidatorKeys
         public ValueTask<Signature> SignAsync(Duty duty, TypedMessage message, CancellationToken cancellationToken = default)
         {
             Hash256 first = keys._signed.GetOrAdd((Address, duty), message.Digest);
-            if (first != message.Digest)
+
+            // Two skips or two lists of blobs in one slot are no fault.
+            if (first != message.Digest
+                && duty.Kind is not (MessageKind.Skip or MessageKind.StandIn or MessageKind.LockedData))
             {
                 keys._double.Enqueue($"{Address} {duty}: {first} and {message.Digest}");
             }

@@ -65,7 +65,7 @@ public sealed class SiloStopTests
         });
         node.Replica.Abort();
         await Until(() => !node.Duties.Residents.Proposers.Contains(duty!));
-        Assert.False(pipeline.Keys.HasSigned(Duty.CheckpointProposal(duty!.Slot)));
+        Assert.False(pipeline.Keys.HasSigned(Duty.CheckpointAttestation(duty!.Slot, AttestationKind.Executed)));
     }
 
     private static SiloNode? HostOf(RealTimePipeline pipeline, Address validator) => pipeline.Nodes.FirstOrDefault(node => node.Duties.Residents.Validators.ContainsKey(validator));

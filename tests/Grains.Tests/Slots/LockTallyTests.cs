@@ -21,8 +21,9 @@ public sealed class LockTallyTests(PipelineCluster cluster) : IClassFixture<Pipe
         // A vote that comes before the checkpoint counts with it; one that somebody forged, or sent twice, never does.
         CheckpointAttestation forged = Vote(1) with { Signature = rollup.Sign(rollup.Outsider, Vote(1).Statement) };
         BatchReply early = await slot.Attest([Vote(0), forged, Vote(0)]);
-        Assert.Equal([MessageOutcome.Early, MessageOutcome.Rejected, MessageOutcome.Duplicate], early.Replies.Select(reply => reply.Outcome));
-        await slot.Propose(rollup.ProposeCheckpoint([rollup.Propose(0, isLast: true)]));
+        Assert.Equal([MessageOutcome.Accepted, MessageOutcome.Rejected, MessageOutcome.Duplicate],
+            early.Replies.Select(reply => reply.Outcome));
+        await slot.Count([], rollup.ProposeCheckpoint([rollup.Propose(0, isLast: true)]));
         await slot.Attest([.. members.Select(member => rollup.Attest(member, header))]);
         Assert.False((await slot.Attest([Vote(1)])).IsCertified);
         Assert.Null(await slot.FindLock());

@@ -8,6 +8,7 @@ using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Voting;
 
 namespace Cloud.Grains.Tests.Slots;
 
@@ -18,7 +19,7 @@ public sealed class SlotGrainTests(PipelineCluster cluster) : IClassFixture<Pipe
     private ISlotGrain Grain => cluster.Grains.Slot(TestRollup.Slot);
 
     [Fact]
-    public async Task A_silo_is_told_of_chunks_certificates_and_the_checkpoint_and_a_late_one_is_shown_them()
+    public async Task A_silo_is_told_of_chunks_certificates_and_the_sign_off_and_a_late_one_is_shown_them()
     {
         Silo silo = new();
         ISiloFeed feed = cluster.Client.CreateObjectReference<ISiloFeed>(silo);
@@ -27,24 +28,20 @@ public sealed class SlotGrainTests(PipelineCluster cluster) : IClassFixture<Pipe
         ChunkProposal last = _rollup.Propose(1, isLast: true);
         await cluster.Grains.Chunk(TestRollup.Slot, 0).Propose(first);
         await cluster.Grains.Chunk(TestRollup.Slot, 0).Attest([.. _rollup.Committee.Members.Select(member => _rollup.Attest(member, first.Header))]);
-        CheckpointProposal checkpoint = _rollup.ProposeCheckpoint([first, last], holdsLast: true);
-        Assert.Equal(MessageOutcome.Accepted, (await Grain.Propose(checkpoint)).Outcome);
+        await cluster.Grains.Chunk(TestRollup.Slot, 1).Propose(last);
+        CheckpointProposal checkpoint = _rollup.ProposeCheckpoint([first, last]);
         BatchReply reply = await Grain.Attest([.. _rollup.Committee.Members.Take(3).Select(member => _rollup.Attest(member, checkpoint.Header))]);
         Assert.True(reply.IsCertified);
-        await ChunkGrainTests.Until(() => Task.FromResult(silo.Notes.Distinct().Count() >= 5));
+        await ChunkGrainTests.Until(() => Task.FromResult(silo.Notes.Distinct().Count() >= 4));
         Assert.Equal(
-            ["certified 0", "checkpoint", "checkpoint certified", "chunk 0", "chunk 1"], silo.Notes.Distinct().Order(StringComparer.Ordinal));
+            [nameof(CheckpointCertificate), "certified 0", "chunk 0", "chunk 1"],
+            silo.Notes.Distinct().Order(StringComparer.Ordinal));
         SlotView view = (await Grain.Enter("two", feed))!;
         Assert.Equal([first.Header.Hash, last.Header.Hash], view.Chunks.Select(notice => notice.ChunkHash));
         Assert.Equal(first.Header.Hash, view.Certificates.Single().ChunkHash);
         Assert.IsType<CertificateCheck.Valid>(view.Certificate!.Check(_rollup.Settings.Domains, _rollup.Committee));
         Assert.Equal([_rollup.Committee.Members[3]], view.Missing);
         Assert.Equal(MessageOutcome.Late, (await Grain.Attest([_rollup.Attest(_rollup.Committee.Members[3], checkpoint.Header)])).Replies[0].Outcome);
-
-        // The last chunk travelled in the checkpoint, and its grain has it.
-        Assert.Equal(last, (await cluster.Grains.Chunk(TestRollup.Slot, 1).Pull())!.Proposals.Single());
-        Assert.Equal(MessageOutcome.Equivocation, (await Grain.Propose(_rollup.ProposeCheckpoint([first, last], "other"))).Outcome);
-        await ChunkGrainTests.Until(async () => (await cluster.Grains.Slasher().Faults()).Any(fault => fault.Offence == Offence.DuplicateCheckpointProposal));
         GC.KeepAlive(silo);
     }
 
@@ -59,8 +56,22 @@ public sealed class SlotGrainTests(PipelineCluster cluster) : IClassFixture<Pipe
         ISlotGrain grain = cluster.Client.GetGrain<ISlotGrain>($"{_rollup.Settings.Context.Rollup}/{slot}");
         Assert.Null(await grain.Enter("one", cluster.Client.CreateObjectReference<ISiloFeed>(silo)));
         Assert.Null(await grain.View());
-        Assert.Equal(MessageOutcome.NoSuchPosition, (await grain.Propose(_rollup.ProposeCheckpoint([_rollup.Propose(0)]))).Outcome);
+        CheckpointHeader header = _rollup.ProposeCheckpoint([_rollup.Propose(0)]).Header;
+        BatchReply reply = await grain.Attest([_rollup.Attest(_rollup.Proposer, header)]);
+        Assert.Equal(MessageOutcome.NoSuchPosition, reply.Replies.Single().Outcome);
         GC.KeepAlive(silo);
+    }
+
+    [Fact]
+    public async Task Two_votes_in_one_view_are_reported_as_a_fault()
+    {
+        Address member = _rollup.Committee.Members.First(one => one != _rollup.Proposer);
+        await Grain.Count([VoteOn("one"), VoteOn("other")], null);
+        await ChunkGrainTests.Until(async () => (await cluster.Grains.Slasher().Faults(member))
+            .Any(static fault => fault.Offence == Offence.DuplicateChunkAttestation));
+
+        byte[] VoteOn(string head) =>
+            _rollup.Vote(member, Proposal.Empty(new ViewId(TestRollup.Slot, 0), null, TestRollup.Digest(head)));
     }
 
     [Fact]
@@ -106,11 +117,12 @@ public sealed class SlotGrainTests(PipelineCluster cluster) : IClassFixture<Pipe
         GC.KeepAlive(again);
     }
 
-    private sealed class Silo : ISiloFeed
+    internal sealed class Silo : ISiloFeed
     {
         public ConcurrentQueue<string> Notes { get; } = new();
 
-        public Task Take(string feed, FeedItem item) => Note(feed);
+        public Task Take(string feed, FeedItem item) =>
+            Task.WhenAll(item.Messages.Select(encoded => Note(VotingMessages.Decode(encoded)!.GetType().Name)));
 
         public Task Announce(ChunkNotice notice) => Note($"chunk {notice.Index}");
 

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Cloud.Consensus.Ports;
 using Cloud.Consensus.Signing;
 using Cloud.Grains.Committees;
@@ -10,6 +11,8 @@ using Cloud.Replica.Work;
 using Cloud.Settlement.Alarms;
 using Cloud.Silo.Adapters;
 using Microsoft.Extensions.DependencyInjection;
+using Orleans.Serialization;
+using Orleans.Storage;
 using Orleans.TestingHost;
 
 namespace Cloud.Grains.Tests.Support;
@@ -28,6 +31,10 @@ public sealed class PipelineCluster : IAsyncLifetime
 
     internal TestRollup Rollup { get; }
 
+    internal ConcurrentDictionary<(string State, GrainId Grain), SharedGrainStorage.Record> Records { get; } = new();
+
+    internal Func<Task> BeforeWrite { get; set; } = static () => Task.CompletedTask;
+
     internal InProcessTestCluster Cluster => _cluster!;
 
     internal IClusterClient Client => Cluster.Client;
@@ -40,7 +47,11 @@ public sealed class PipelineCluster : IAsyncLifetime
         builder.Options.ConfigureFileLogging = false;
         builder.ConfigureSilo((_, silo) =>
         {
-            silo.AddMemoryGrainStorage(GrainStates.Storage);
+            silo.Services.AddKeyedSingleton<IGrainStorage>(GrainStates.Storage, (services, _) =>
+                new SharedGrainStorage(Records, services.GetRequiredService<Serializer>())
+                {
+                    BeforeWrite = () => BeforeWrite(),
+                });
             silo.Services.AddSingleton(Rollup.Settings);
             silo.Services.AddSingleton(Rollup.Source);
             silo.Services.AddSingleton<IValidatorKeys>(Rollup.Keys);

@@ -7,6 +7,9 @@ namespace Cloud.Grains.Tests.Support;
 /// <summary>A storage that silos share and that outlives them, as a database does: the memory storage of Orleans lives in grains, and dies with their silo.</summary>
 internal sealed class SharedGrainStorage(ConcurrentDictionary<(string State, GrainId Grain), SharedGrainStorage.Record> records, Serializer serializer) : IGrainStorage
 {
+    /// <summary>Can hold a write back, or fail it.</summary>
+    internal Func<Task> BeforeWrite { get; init; } = static () => Task.CompletedTask;
+
     public Task ReadStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState)
     {
         Record? record = records.GetValueOrDefault((stateName, grainId));
@@ -16,17 +19,17 @@ internal sealed class SharedGrainStorage(ConcurrentDictionary<(string State, Gra
         return Task.CompletedTask;
     }
 
-    public Task WriteStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState)
+    public async Task WriteStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState)
     {
         Record next = new(serializer.SerializeToArray(grainState.State), Guid.NewGuid().ToString("N"));
         string? expected = grainState.ETag;
+        await BeforeWrite();
         records.AddOrUpdate(
             (stateName, grainId),
             _ => expected is null ? next : throw Conflict(null, expected),
             (_, stored) => stored.Etag == expected ? next : throw Conflict(stored.Etag, expected));
         grainState.ETag = next.Etag;
         grainState.RecordExists = true;
-        return Task.CompletedTask;
     }
 
     public Task ClearStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState)

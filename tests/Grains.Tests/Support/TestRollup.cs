@@ -12,6 +12,7 @@ using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
 using Cloud.Protocol.Validation;
+using Cloud.Protocol.Voting;
 using Cloud.Simulation.Doubles;
 
 namespace Cloud.Grains.Tests.Support;
@@ -23,11 +24,12 @@ internal sealed class TestRollup
 
     private readonly Dictionary<Address, byte[]> _keys = [];
 
-    internal TestRollup(int members = 4, ProposalLimits? limits = null, bool isCommitteeKnown = true)
+    internal TestRollup(
+        int members = 4, ProposalLimits? limits = null, bool isCommitteeKnown = true, TimeSpan age = default)
     {
         // Slots of half an hour: the real clock stays inside one, whatever the machine does.
         DateTimeOffset now = TimeProvider.System.GetUtcNow();
-        DateTimeOffset genesis = new(now.Ticks - (now.Ticks % TimeSpan.TicksPerSecond), TimeSpan.Zero);
+        DateTimeOffset genesis = new(now.Ticks - (now.Ticks % TimeSpan.TicksPerSecond) - age.Ticks, TimeSpan.Zero);
         ConsensusTiming timing = ConsensusTiming.WithDefaults(
             TimingProfile.Sequential, genesis - TimeSpan.FromMinutes(35), TimeSpan.FromMinutes(30), TimeSpan.FromSeconds(12), TimeSpan.FromSeconds(6));
         Settings = new RollupSettings(
@@ -146,6 +148,14 @@ internal sealed class TestRollup
         Statement statement = new(Duty.CheckpointAttestation(header.Slot, kind), header.Hash);
         return new CheckpointAttestation(
             Settings.Context, header.Slot, kind, header.Hash, Sign(member, statement), Sign(Committee.ProposerAt(header.Slot), header.Statement));
+    }
+
+    /// <summary>The encoded vote or commit of a member.</summary>
+    internal byte[] Vote(Address member, Proposal proposal, bool isCommit = false)
+    {
+        Statement statement = proposal.StatementOf(
+            isCommit ? AttestationKind.Commit : AttestationKind.Vote, Committee.ProposerAt(proposal.View.Slot));
+        return new Ballot(Settings.Context, isCommit, proposal, Sign(member, statement)).Encode();
     }
 
     private static Signature FindUnrecoverable()

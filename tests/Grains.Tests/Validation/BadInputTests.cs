@@ -9,6 +9,7 @@ using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Validation;
+using Cloud.Protocol.Voting;
 
 namespace Cloud.Grains.Tests.Validation;
 
@@ -115,60 +116,28 @@ public sealed class BadInputTests : IClassFixture<PipelineCluster>
         Assert.Equal(MessageOutcome.Accepted, (await Chunk.Attest([good])).Replies[0].Outcome);
     }
 
-    [Theory]
-    [InlineData(RejectReason.ForeignContext)]
-    [InlineData(RejectReason.InvalidSignature)]
-    [InlineData(RejectReason.WrongProposer)]
-    [InlineData(RejectReason.TooManyChunks)]
-    [InlineData(RejectReason.LastChunkMismatch)]
-    [InlineData(RejectReason.LastChunkEquivocates)]
-    public async Task A_checkpoint_proposal_is_refused_by_rule(RejectReason reason)
+    [Fact]
+    public async Task A_checkpoint_proposal_of_an_earlier_release_is_refused_with_its_last_chunk()
     {
-        // The chunk that the honest checkpoint of this test ends with.
-        ChunkProposal last = _rollup.Propose(_index);
-        CheckpointProposal good = _rollup.ProposeCheckpoint([last], count: _index + 1, holdsLast: true);
-        CheckpointProposal bad;
-        switch (reason)
-        {
-            case RejectReason.ForeignContext:
-                bad = new CheckpointProposal(Foreign, good.Header, good.Signature, last);
-                break;
-            case RejectReason.InvalidSignature:
-                bad = new CheckpointProposal(good.Context, good.Header, TestRollup.Unrecoverable, last);
-                break;
-            case RejectReason.WrongProposer:
-                bad = new CheckpointProposal(good.Context, good.Header, _rollup.Sign(OtherMember, good.Header.Statement), last);
-                break;
-            case RejectReason.TooManyChunks:
-                bad = _rollup.ProposeCheckpoint([last], count: 1_000);
-                break;
-            case RejectReason.LastChunkMismatch:
-                bad = _rollup.ProposeCheckpoint([last], count: _index, holdsLast: true);
-                break;
-            case RejectReason.LastChunkEquivocates:
-                await Chunk.Propose(_rollup.Propose(_index, "first"));
-                bad = good;
-                break;
-            default:
-                throw new ArgumentOutOfRangeException(nameof(reason));
-        }
-
+        CheckpointProposal old =
+            _rollup.ProposeCheckpoint([_rollup.Propose(_index)], count: _index + 1, holdsLast: true);
         ISlotGrain slot = _cluster.Grains.Slot(TestRollup.Slot);
-        Assert.Equal(new MessageReply(MessageOutcome.Rejected, reason.ToString()), await slot.Propose(bad));
+        Assert.Equal(MessageOutcome.Rejected, (await slot.Propose(old)).Outcome);
         Assert.Null((await slot.View())!.Proposal);
+        Assert.Empty((await Chunk.Pull())!.Proposals);
     }
 
     [Fact]
-    public async Task A_checkpoint_and_its_attestation_outside_their_slot_s_window_are_refused()
+    public async Task A_sign_off_and_a_vote_before_their_slot_are_refused()
     {
         ChunkProposal last = _rollup.Propose(_index, slot: TestRollup.Slot + 1);
         CheckpointProposal early = _rollup.ProposeCheckpoint([last], count: _index + 1, holdsLast: true);
         ISlotGrain next = _cluster.Grains.Slot(TestRollup.Slot + 1);
         MessageReply refused = new(MessageOutcome.Rejected, nameof(RejectReason.OutsideWindow));
-        Assert.Equal(refused, await next.Propose(early));
         Assert.Equal([refused], (await next.Attest([_rollup.Attest(OtherMember, early.Header)])).Replies);
-        Assert.Null((await next.View())!.Proposal);
-        Assert.Empty((await Early.Pull())!.Proposals);
+        Proposal empty = Proposal.Empty(new ViewId(TestRollup.Slot + 1, 0), null, default);
+        await next.Count([.. _rollup.Committee.Members.Select(member => _rollup.Vote(member, empty))], null);
+        Assert.Empty((await next.View())!.Votes);
     }
 
     [Fact]
@@ -183,16 +152,6 @@ public sealed class BadInputTests : IClassFixture<PipelineCluster>
         Assert.Equal(MessageOutcome.WrongPosition, (await Chunk.Add(_rollup.Flashblock(beyond, 0))).Outcome);
         Assert.Empty((await Chunk.Pull())!.Proposals);
         Assert.Equal(MessageOutcome.Accepted, (await Chunk.Propose(_rollup.Propose(_index))).Outcome);
-    }
-
-    [Fact]
-    public async Task A_last_chunk_of_another_than_the_slots_proposer_refuses_the_checkpoint()
-    {
-        // By the rule for chunks: with a known committee the two signers can only differ where one of them is not the proposer.
-        CheckpointProposal good = _rollup.ProposeCheckpoint([_rollup.Propose(_index)], count: _index + 1);
-        CheckpointProposal bad = new(good.Context, good.Header, good.Signature, _rollup.Propose(_index, signer: OtherMember));
-        Assert.Equal(new MessageReply(MessageOutcome.Rejected, nameof(RejectReason.WrongProposer)), await _cluster.Grains.Slot(TestRollup.Slot).Propose(bad));
-        Assert.Empty((await Chunk.Pull())!.Proposals);
     }
 
     [Theory]

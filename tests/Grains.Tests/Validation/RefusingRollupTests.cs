@@ -14,7 +14,7 @@ public sealed class RefusingRollupTests
     [Theory]
     [InlineData(RejectReason.BodiesNotPermitted)]
     [InlineData(RejectReason.TooManyTransactions)]
-    public async Task What_the_rollup_does_not_permit_is_refused_also_inside_a_checkpoint(RejectReason reason)
+    public async Task What_the_rollup_does_not_permit_is_refused(RejectReason reason)
     {
         TestRollup rollup = new(limits: new ProposalLimits(MaxTransactionsPerChunk: 1, BodiesPermitted: false, MaxFlashblocksPerChunk: 10));
         await using PipelineCluster cluster = new(rollup);
@@ -26,7 +26,6 @@ public sealed class RefusingRollupTests
 
         IChunkGrain chunk = cluster.Grains.Chunk(TestRollup.Slot, 0);
         Assert.Equal(refused, await chunk.Propose(bad));
-        Assert.Equal(refused, await cluster.Grains.Slot(TestRollup.Slot).Propose(rollup.ProposeCheckpoint([bad], holdsLast: true)));
         Assert.Empty((await chunk.Pull())!.Proposals);
         Assert.Equal(MessageOutcome.Accepted, (await chunk.Propose(good)).Outcome);
     }
@@ -46,10 +45,9 @@ public sealed class RefusingRollupTests
             (await chunk.Propose(proposal)).Outcome,
             (await chunk.Add(rollup.Flashblock(0, 0))).Outcome,
             .. (await chunk.Attest([rollup.Attest(member, proposal.Header)])).Replies.Select(reply => reply.Outcome),
-            (await cluster.Grains.Slot(TestRollup.Slot).Propose(checkpoint)).Outcome,
             .. (await cluster.Grains.Slot(TestRollup.Slot).Attest([rollup.Attest(member, checkpoint.Header)])).Replies.Select(reply => reply.Outcome),
         ];
-        Assert.Equal(Enumerable.Repeat(MessageOutcome.CommitteeUnknown, 5), outcomes);
+        Assert.Equal(Enumerable.Repeat(MessageOutcome.CommitteeUnknown, 4), outcomes);
         Assert.Null(await chunk.Pull());
     }
 

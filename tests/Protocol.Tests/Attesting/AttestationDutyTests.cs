@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using Cloud.Protocol.Attesting;
-using Cloud.Protocol.Checkpoints;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Tests.Support;
@@ -75,10 +74,6 @@ public sealed class AttestationDutyTests
     {
         Assert.IsType<DutyDecision.Attest>(Decide(_rollup.Header(2, 0)));
         Assert.Equal(new DutyDecision.None(NoneReason.OlderSlot), Decide(_rollup.Header(1, 5)));
-        CheckpointHeader checkpoint = Checkpoint(2);
-        Assert.IsType<DutyDecision.Attest>(_duty.Decide(checkpoint, true, true, _rollup.Committee, _now));
-        Assert.Equal(new DutyDecision.None(NoneReason.AlreadySigned), _duty.Decide(checkpoint, true, true, _rollup.Committee, _now));
-        Assert.Equal(new DutyDecision.None(NoneReason.OlderSlot), _duty.Decide(Checkpoint(1), true, true, _rollup.Committee, _now));
 
         AttestationDuty fisherman = new(Me, _rollup.Timetable.Consensus, AttestationMode.Fisherman);
         Assert.Equal(new DutyDecision.None(NoneReason.Fisherman), Decide(_rollup.Header(1, 0), duty: fisherman));
@@ -86,7 +81,6 @@ public sealed class AttestationDutyTests
         Assert.Equal(new DutyDecision.None(NoneReason.NotInCommittee), Decide(_rollup.Header(1, 0), duty: outsider));
         AttestationDuty lazy = new(Me, _rollup.Timetable.Consensus, AttestationMode.CheckpointOnly);
         Assert.Equal(new DutyDecision.None(NoneReason.CheckpointOnly), Decide(_rollup.Header(1, 0), duty: lazy));
-        Assert.IsType<DutyDecision.Attest>(lazy.Decide(Checkpoint(1), true, true, _rollup.Committee, _now));
     }
 
     [Fact]
@@ -106,7 +100,6 @@ public sealed class AttestationDutyTests
         Decide(one[1]);
         ChunkHeader beside = _rollup.Header(2, 0, one[0].Block);
         Assert.Equal(new DutyDecision.None(NoneReason.ContradictsOwn), Decide(beside, agreesWithOwn: false));
-        Assert.Equal(new DutyDecision.None(NoneReason.ContradictsOwn), _duty.Decide(Checkpoint(2), true, false, _rollup.Committee, _now));
         _duty.Release(one[0].Block.ComputeHash());
         Assert.NotNull(_duty.Own);
         _duty.Release(one[1].Block.ComputeHash());
@@ -156,10 +149,6 @@ public sealed class AttestationDutyTests
     }
 
     [Fact]
-    public void Case_41_an_invalid_checkpoint_is_not_attested() =>
-        Assert.Equal(new DutyDecision.None(NoneReason.NotValid), _duty.Decide(Checkpoint(1), false, true, _rollup.Committee, _now));
-
-    [Fact]
     public void Case_40_each_rule_about_a_chunks_place()
     {
         ImmutableArray<ChunkHeader> chunks = _rollup.Chunks(1, 3);
@@ -182,13 +171,6 @@ public sealed class AttestationDutyTests
         Assert.Equal(ChunkLinkFault.InHashDiffers, Check(first, With(chunks[1], inHash: TestRollup.Digest("x"))));
         Assert.Equal(ChunkLinkFault.FeeRecipientDiffers, Check(first, With(chunks[1], block: header => header with { FeeRecipient = _rollup.Outsider })));
         Assert.Equal(ChunkLinkFault.WrongTimestamp, Check(first, With(chunks[1], block: header => header with { Timestamp = 1 })));
-    }
-
-    private CheckpointHeader Checkpoint(ulong slot)
-    {
-        ChunkHeader chunk = _rollup.Header(slot, 0);
-        return CheckpointAssembly.HeaderOf(
-            _rollup.Timetable.Consensus, Hash256.Zero, [new CandidateChunk(chunk, chunk.Block.ComputeHash(), ChunkStanding.Certified)], Hash256.Zero);
     }
 
     private DutyDecision Decide(ChunkHeader chunk, ChunkVerdict verdict = ChunkVerdict.Valid, bool agreesWithOwn = true, AttestationDuty? duty = null) =>

@@ -19,9 +19,7 @@ public sealed class CheckpointAssemblyTests
     public void The_header_names_first_and_last_chunk_sums_the_gas_and_starts_with_the_slot()
     {
         ImmutableArray<ChunkHeader> chunks = _rollup.Chunks(5, 4);
-        AssemblyResult.Assembled result = Assert.IsType<AssemblyResult.Assembled>(Assemble(chunks, "cccc"));
-        CheckpointHeader header = result.Header;
-        Assert.Equal(0, result.LeftOut);
+        CheckpointHeader header = _rollup.Checkpoint(chunks, Parent);
         Assert.Equal((5UL, Parent, 1UL, 4U), (header.Slot, header.Parent, header.FirstBlock, header.Chunks));
         Assert.Equal(chunks[3].Block.ComputeHash(), header.BlockHash);
         Assert.Equal(chunks[3].Block.StateRoot, header.StateRoot);
@@ -30,49 +28,11 @@ public sealed class CheckpointAssemblyTests
         Assert.Equal(CheckpointHeader.HashOfChunks([.. chunks.Select(chunk => chunk.Hash)]), header.ChunksHash);
     }
 
-    [Theory]
-    [InlineData("cccc", 4)]
-    [InlineData("ccee", 4)]
-    [InlineData("ccue", 2)]
-    [InlineData("cucc", 1)]
-    [InlineData("ecuc", 2)]
-    public void The_checkpoint_is_the_longest_prefix_that_can_have_certificates(string standings, int expected)
-    {
-        AssemblyResult.Assembled result = Assert.IsType<AssemblyResult.Assembled>(Assemble(_rollup.Chunks(5, 4), standings));
-        Assert.Equal((uint)expected, result.Header.Chunks);
-        Assert.Equal(4 - expected, result.LeftOut);
-    }
-
-    [Theory]
-    [InlineData("ccec", 2)]
-    [InlineData("cccc", 4)]
-    public void Where_certificates_are_needed_the_first_one_missing_ends_the_checkpoint(string standings, int expected)
-    {
-        AssemblyResult result = CheckpointAssembly.Assemble(Timetable, Parent, Candidates(_rollup.Chunks(5, 4), standings), isCertificateNeeded: true);
-        Assert.Equal((uint)expected, Assert.IsType<AssemblyResult.Assembled>(result).Header.Chunks);
-    }
-
-    [Fact]
-    public void Without_a_chunk_to_submit_there_is_no_checkpoint()
-    {
-        Assert.IsType<AssemblyResult.NoChunks>(CheckpointAssembly.Assemble(Timetable, Parent, []));
-        Assert.Equal(new AssemblyResult.NothingCertified(ChunkStanding.Unlikely), Assemble(_rollup.Chunks(5, 2), "uc"));
-    }
-
-    [Fact]
-    public void Chunks_that_are_no_chain_are_told()
-    {
-        ImmutableArray<ChunkHeader> chunks = _rollup.Chunks(5, 4);
-        Assert.Equal(new AssemblyResult.NoChain(2), Assemble([chunks[0], chunks[1], chunks[3]], "ccc"));
-        Assert.Equal(new AssemblyResult.NoChain(0), Assemble([chunks[1], chunks[2]], "cc"));
-        Assert.Equal(new AssemblyResult.NoChain(1), Assemble([chunks[0], _rollup.Header(5, 1, variant: "other")], "cc"));
-    }
-
     [Fact]
     public void Case_41_each_field_of_a_proposed_header_is_compared()
     {
         ImmutableArray<ChunkHeader> chunks = _rollup.Chunks(5, 3);
-        CandidateChunk[] candidates = Candidates(chunks, "ccc");
+        CandidateChunk[] candidates = Candidates(chunks);
         CheckpointHeader good = CheckpointAssembly.HeaderOf(Timetable, Parent, candidates, Hash256.Zero);
         CheckpointFault? Check(CheckpointHeader header) => CheckpointAssembly.Check(Timetable, header, Parent, candidates, Hash256.Zero, SlotLimits.None);
         CheckpointHeader With(
@@ -101,25 +61,15 @@ public sealed class CheckpointAssemblyTests
             CheckpointFault.LimitExceeded, CheckpointAssembly.Check(Timetable, good, Parent, candidates, Hash256.Zero, new SlotLimits(good.GasUsed, 0, 5)));
     }
 
-    [Theory]
-    [InlineData("ccc", CheckpointFault.LastChunkMismatch)]
-    [InlineData("cce", null)]
-    [InlineData("ccu", null)]
-    public void Case_22_a_checkpoint_that_ends_below_a_certified_chunk_of_its_proposer_is_refused(string standings, CheckpointFault? expected)
+    [Fact]
+    public void A_header_of_the_first_chunks_is_valid_while_its_slot_goes_on()
     {
         ImmutableArray<ChunkHeader> chunks = _rollup.Chunks(5, 3);
-        CheckpointHeader truncated = CheckpointAssembly.HeaderOf(Timetable, Parent, Candidates(chunks, "ccc").AsSpan(0, 2), Hash256.Zero);
-        Assert.Equal(expected, CheckpointAssembly.Check(Timetable, truncated, Parent, Candidates(chunks, standings), Hash256.Zero, SlotLimits.None));
+        CheckpointHeader shorter = _rollup.Checkpoint(chunks[..2], Parent);
+        Assert.Null(
+            CheckpointAssembly.Check(Timetable, shorter, Parent, Candidates(chunks), Hash256.Zero, SlotLimits.None));
     }
 
-    private AssemblyResult Assemble(ImmutableArray<ChunkHeader> chunks, string standings) =>
-        CheckpointAssembly.Assemble(Timetable, Parent, Candidates(chunks, standings));
-
-    private static CandidateChunk[] Candidates(ImmutableArray<ChunkHeader> chunks, string standings) =>
-        [.. chunks.Zip(standings, (chunk, standing) => new CandidateChunk(chunk, chunk.Block.ComputeHash(), standing switch
-        {
-            'c' => ChunkStanding.Certified,
-            'e' => ChunkStanding.Expected,
-            _ => ChunkStanding.Unlikely,
-        }))];
+    private static CandidateChunk[] Candidates(ImmutableArray<ChunkHeader> chunks) =>
+        [.. chunks.Select(static chunk => new CandidateChunk(chunk, chunk.Block.ComputeHash()))];
 }

@@ -41,21 +41,20 @@ public sealed class ProposerMachineTests
             Assert.Equal(((uint)i, i, i == 5), (build.Index, build.SubSlot, build.IsLast));
             Assert.Equal(_rollup.Timetable.BuildWindow(Slot, i).End, build.Deadline);
             _now = build.Deadline;
-            ChunkProposal proposal = Build();
-            Apply(new ProposerInput.ChunkCertified(proposal.Header.Hash));
+            Build();
         }
 
-        CheckpointProposal checkpoint = SignAndStoreCheckpoint();
-        Assert.Equal(6U, checkpoint.Header.Chunks);
-        Assert.Null(checkpoint.LastChunk);
+        CheckpointHeader checkpoint = Ended();
+        Assert.Equal(6U, checkpoint.Chunks);
         Assert.Equal(6, _effects.OfType<ProposerEffect.BroadcastChunk>().Count());
-        CheckpointCertificate certificate = _rollup.Certify(checkpoint.Header);
-        Apply(new ProposerInput.CheckpointCertified(certificate));
+        CheckpointCertificate certificate = _rollup.Certify(checkpoint);
+        Apply(new ProposerInput.CheckpointCertified(checkpoint, certificate));
         Assert.Equal(ProposerState.Collecting, _machine.State);
         Apply(new ProposerInput.ParentSynced(new ParentStanding.Landed(ParentCheckpoint)));
         ConsensusTimetable timetable = _rollup.Timetable.Consensus;
         Assert.Equal(
-            new ProposerEffect.RequestPublish(checkpoint.Header, certificate, timetable.EarliestL1Send(Slot), timetable.AttestationDeadline(Slot)), Last);
+            new ProposerEffect.RequestPublish(checkpoint,
+                certificate, timetable.EarliestL1Send(Slot), timetable.AttestationDeadline(Slot)), Last);
         Assert.Equal(ProposerState.Done, _machine.State);
     }
 
@@ -67,19 +66,6 @@ public sealed class ProposerMachineTests
         Assert.Equal(
             [typeof(ProposerEffect.OpenFork), typeof(ProposerEffect.BuildChunk), typeof(ProposerEffect.Sign), typeof(ProposerEffect.StoreChunk), typeof(ProposerEffect.BroadcastChunk)],
             _effects.Where(effect => effect is not ProposerEffect.WakeAt).Take(5).Select(effect => effect.GetType()));
-    }
-
-    [Fact]
-    public void Case_30_a_last_chunk_that_is_too_late_for_a_certificate_of_its_own_is_held_for_the_checkpoint()
-    {
-        _now = _rollup.Timetable.BuildWindow(Slot, 5).Start;
-        Start();
-        Assert.True(Assert.IsType<ProposerEffect.BuildChunk>(Last).IsLast);
-        _now = _rollup.Timetable.Consensus.ReceiveDeadline(Slot);
-        Build();
-        Assert.DoesNotContain(_effects, effect => effect is ProposerEffect.BroadcastChunk);
-        Assert.Contains(_effects, effect => effect is ProposerEffect.HoldLastChunk);
-        Assert.NotNull(SignAndStoreCheckpoint().LastChunk);
     }
 
     [Fact]
@@ -127,18 +113,16 @@ public sealed class ProposerMachineTests
     }
 
     [Fact]
-    public void Case_31_no_chunk_but_the_first_may_be_empty_and_one_that_was_sent_already_is_not_in_the_proposal_again()
+    public void Case_31_no_chunk_but_the_first_may_be_empty()
     {
         _machine = new ProposerMachine(_rollup.Context, _rollup.Timetable, Slot, new ProposerOptions { MinTransactions = 0 });
         Start(available: 0);
         Assert.Equal(0, Assert.IsType<ProposerEffect.BuildChunk>(Last).MinTransactions);
-        ChunkProposal proposal = Build();
-        Apply(new ProposerInput.ChunkCertified(proposal.Header.Hash));
+        Build();
         RunUntilBuild();
         Assert.Equal(5, _effects.OfType<ProposerEffect.SkipSubSlot>().Count());
-        CheckpointProposal checkpoint = SignAndStoreCheckpoint();
-        Assert.Equal(1U, checkpoint.Header.Chunks);
-        Assert.Null(checkpoint.LastChunk);
+        CheckpointHeader checkpoint = Ended();
+        Assert.Equal(1U, checkpoint.Chunks);
     }
 
     [Fact]
@@ -146,7 +130,7 @@ public sealed class ProposerMachineTests
     {
         _machine = new ProposerMachine(_rollup.Context, _rollup.Timetable, Slot, new ProposerOptions { StaysAwakeFor = 2 * _rollup.Timetable.Consensus.Timing.Chunk });
         Apply(new ProposerInput.TransactionsAvailable(0, _now));
-        Apply(new ProposerInput.ParentChosen(Parent, ParentCheckpoint));
+        Apply(new ProposerInput.ParentChosen(Parent));
         Assert.Equal((0, 0), Last is ProposerEffect.BuildChunk first ? (first.SubSlot, first.MinTransactions) : default);
         Build();
         RunUntilBuild();
@@ -185,7 +169,7 @@ public sealed class ProposerMachineTests
     public void A_slot_that_is_entered_too_late_is_abandoned()
     {
         _now = _rollup.Timetable.Deadlines(Slot).Start.AddTicks(1);
-        Apply(new ProposerInput.ParentChosen(Parent, ParentCheckpoint));
+        Apply(new ProposerInput.ParentChosen(Parent));
         Assert.Equal(new ProposerEffect.Abandon(AbandonReason.TooLate), Last);
     }
 
@@ -193,7 +177,7 @@ public sealed class ProposerMachineTests
     public void Nothing_starts_before_the_frame()
     {
         _now = _rollup.Timetable.Consensus.FrameStart(Slot).AddTicks(-1);
-        Apply(new ProposerInput.ParentChosen(Parent, ParentCheckpoint));
+        Apply(new ProposerInput.ParentChosen(Parent));
         Assert.Equal([new ProposerEffect.WakeAt(_rollup.Timetable.Consensus.FrameStart(Slot))], _effects);
     }
 
@@ -203,9 +187,8 @@ public sealed class ProposerMachineTests
         Start();
         Build();
         RunUntilBuild();
-        Apply(new ProposerInput.ChunkCertified(_built[0].Hash));
         Apply(new ProposerInput.BuildFailed());
-        Assert.Equal(1U, SignAndStoreCheckpoint().Header.Chunks);
+        Assert.Equal(1U, Ended().Chunks);
     }
 
     [Fact]
@@ -213,82 +196,7 @@ public sealed class ProposerMachineTests
     {
         Start();
         Build(isSlotFull: true);
-        Assert.Equal(1U, SignAndStoreCheckpoint().Header.Chunks);
-    }
-
-    [Fact]
-    public void A_chunk_that_the_committee_did_not_certify_in_its_time_ends_the_checkpoint_before_it()
-    {
-        Start();
-        for (int i = 0; i < 6; i++)
-        {
-            _now = Assert.IsType<ProposerEffect.BuildChunk>(Last).Deadline;
-            ChunkProposal proposal = Build();
-            if (i < 2)
-            {
-                Apply(new ProposerInput.ChunkCertified(proposal.Header.Hash));
-            }
-        }
-
-        CheckpointProposal checkpoint = SignAndStoreCheckpoint();
-        Assert.Equal(_built.Skip(2), Assert.Single(_effects.OfType<ProposerEffect.LeaveOut>()).Chunks.Select(chunk => chunk.Header));
-        Assert.Equal(2U, checkpoint.Header.Chunks);
-        Assert.Null(checkpoint.LastChunk);
-    }
-
-    [Fact]
-    public void A_last_chunk_that_the_committee_refuses_does_not_take_the_others_with_it()
-    {
-        Start();
-        for (int i = 0; i < 6; i++)
-        {
-            _now = Assert.IsType<ProposerEffect.BuildChunk>(Last).Deadline;
-            ChunkProposal proposal = Build();
-            if (i < 5)
-            {
-                Apply(new ProposerInput.ChunkCertified(proposal.Header.Hash));
-            }
-        }
-
-        Assert.Equal(ProposerState.Certifying, _machine.State);
-        CheckpointProposal checkpoint = SignAndStoreCheckpoint();
-        Assert.Equal(5U, checkpoint.Header.Chunks);
-        Assert.True(_now < _rollup.Timetable.Consensus.ReceiveDeadline(Slot));
-    }
-
-    [Fact]
-    public void A_last_chunk_of_which_the_committee_has_attested_a_part_is_not_left_out_for_want_of_the_rest()
-    {
-        Start();
-        for (int i = 0; i < 6; i++)
-        {
-            _now = Assert.IsType<ProposerEffect.BuildChunk>(Last).Deadline;
-            Apply(new ProposerInput.ChunkPartlyCertified((uint)i));
-            ChunkProposal proposal = Build();
-            if (i < 5)
-            {
-                Apply(new ProposerInput.ChunkCertified(proposal.Header.Hash));
-            }
-        }
-
-        Assert.Equal(6U, SignAndStoreCheckpoint().Header.Chunks);
-    }
-
-    [Fact]
-    public void A_slow_committee_gets_half_of_the_time_that_attesting_still_lasts()
-    {
-        _rollup = new TestRollup(timetable: Wide);
-        Reset();
-        Start();
-        for (int i = 0; i < 6; i++)
-        {
-            _now = Assert.IsType<ProposerEffect.BuildChunk>(Last).Deadline;
-            Build();
-        }
-
-        // The first chunk was sealed 30 s ago, and 60 s are left to attest.
-        Assert.Equal(6U, SignAndStoreCheckpoint().Header.Chunks);
-        Assert.DoesNotContain(_effects, effect => effect is ProposerEffect.LeaveOut);
+        Assert.Equal(1U, Ended().Chunks);
     }
 
     [Fact]
@@ -296,37 +204,40 @@ public sealed class ProposerMachineTests
     {
         _rollup = new TestRollup(timetable: Wide);
         Reset();
-        CheckpointProposal checkpoint = Collect();
+        CheckpointHeader checkpoint = Collect();
         ConsensusTimetable timetable = _rollup.Timetable.Consensus;
         _now = timetable.AttestationDeadline(Slot);
         Assert.True(_now > timetable.SlotStart(Slot + 1));
-        CheckpointCertificate certificate = _rollup.Certify(checkpoint.Header);
-        Apply(new ProposerInput.CheckpointCertified(certificate));
+        CheckpointCertificate certificate = _rollup.Certify(checkpoint);
+        Apply(new ProposerInput.CheckpointCertified(checkpoint, certificate));
         _now = timetable.InclusionEnd(Slot);
         Apply(new ProposerInput.Tick());
         Assert.Equal(ProposerState.Collecting, _machine.State);
         Apply(new ProposerInput.ParentSynced(new ParentStanding.Landed(ParentCheckpoint)));
-        Assert.Equal(new ProposerEffect.RequestPublish(checkpoint.Header, certificate, timetable.EarliestL1Send(Slot), timetable.AttestationDeadline(Slot)), Last);
+        Assert.Equal(new ProposerEffect.RequestPublish(checkpoint,
+            certificate, timetable.EarliestL1Send(Slot), timetable.AttestationDeadline(Slot)), Last);
     }
 
     [Fact]
-    public void A_parent_that_ended_otherwise_than_expected_is_named_by_the_checkpoint_as_it_ended()
+    public void A_checkpoint_of_the_first_chunks_is_published_and_the_first_sign_off_stays()
     {
-        Hash256 other = TestRollup.Digest("as it ended");
         Start();
-        Apply(new ProposerInput.ParentCheckpointChanged(other));
         Build();
-        Apply(new ProposerInput.ChunkCertified(_built[0].Hash));
         RunUntilBuild();
-        Apply(new ProposerInput.BuildFailed());
-        CheckpointProposal checkpoint = SignAndStoreCheckpoint();
-        Assert.Equal(other, checkpoint.Header.Parent);
+        Build(isSlotFull: true);
+        CheckpointHeader shorter = _rollup.Checkpoint(_built.Take(1), ParentCheckpoint);
+        SignOff(shorter);
+        SignOff(Ended());
+        Apply(new ProposerInput.ParentSynced(new ParentStanding.Landed(ParentCheckpoint)));
+        Assert.Equal(shorter, Assert.IsType<ProposerEffect.RequestPublish>(Last).Header);
+    }
 
-        // Once it is signed it stays as it is.
-        Apply(new ProposerInput.ParentCheckpointChanged(ParentCheckpoint));
-        Apply(new ProposerInput.CheckpointCertified(_rollup.Certify(checkpoint.Header)));
-        Apply(new ProposerInput.ParentSynced(new ParentStanding.Landed(other)));
-        Assert.IsType<ProposerEffect.RequestPublish>(Last);
+    [Fact]
+    public void A_checkpoint_with_a_chunk_that_others_have_sealed_is_left_to_the_backlog()
+    {
+        Collect();
+        SignOff(_rollup.Checkpoint([_rollup.Header(Slot, 0, variant: "sealed")], ParentCheckpoint));
+        Assert.IsType<ProposerEffect.LeaveToBacklog>(Last);
     }
 
     [Fact]
@@ -354,21 +265,21 @@ public sealed class ProposerMachineTests
         foreach ((ParentStanding standing, AbandonReason reason) in cases)
         {
             Reset();
-            CheckpointProposal checkpoint = Collect();
-            Apply(new ProposerInput.CheckpointCertified(_rollup.Certify(checkpoint.Header)));
+            CheckpointHeader checkpoint = Collect();
+            SignOff(checkpoint);
             Apply(new ProposerInput.ParentSynced(standing));
             Assert.Equal(new ProposerEffect.Abandon(reason), Last);
         }
 
         Reset();
-        CheckpointProposal first = Collect(parent: Hash256.Zero);
-        Apply(new ProposerInput.CheckpointCertified(_rollup.Certify(first.Header)));
+        CheckpointHeader first = Collect(parent: Hash256.Zero);
+        SignOff(first);
         Apply(new ProposerInput.ParentSynced(new ParentStanding.Landed(ParentCheckpoint)));
         Assert.Equal(new ProposerEffect.Abandon(AbandonReason.UnexpectedParentAppeared), Last);
 
         Reset();
-        CheckpointProposal waiting = Collect();
-        Apply(new ProposerInput.CheckpointCertified(_rollup.Certify(waiting.Header)));
+        CheckpointHeader waiting = Collect();
+        SignOff(waiting);
         _now = _rollup.Timetable.Consensus.SlotStart(Slot + 1).AddTicks(1);
         Apply(new ProposerInput.Tick());
         Assert.Equal(new ProposerEffect.Abandon(AbandonReason.ParentSyncTimeout), Last);
@@ -379,7 +290,7 @@ public sealed class ProposerMachineTests
     {
         ImmutableArray<ChunkProposal> stored = [_rollup.Propose(_rollup.Header(Slot, 0))];
         _now = _rollup.Timetable.BuildWindow(Slot, 5).End;
-        Apply(new ProposerInput.Resumed(Parent, ParentCheckpoint, stored, IsChunkOpen: true, null));
+        Apply(new ProposerInput.Resumed(Parent, stored, IsChunkOpen: true));
         Assert.Equal(new ProposerEffect.BroadcastChunk(stored[0]), _effects[0]);
         ProposerEffect.BuildChunk build = Assert.IsType<ProposerEffect.BuildChunk>(Last);
         Assert.Equal((1U, true, 0, true), (build.Index, build.IsResumed, build.MinTransactions, build.IsLast));
@@ -390,7 +301,7 @@ public sealed class ProposerMachineTests
     public void Case_43_a_chunk_that_was_signed_and_not_stored_is_signed_again_as_it_was_though_it_would_be_the_slot_s_last_one_by_now()
     {
         _now = _rollup.Timetable.BuildWindow(Slot, 5).End;
-        Apply(new ProposerInput.Resumed(Parent, ParentCheckpoint, [], IsChunkOpen: true, null));
+        Apply(new ProposerInput.Resumed(Parent, [], IsChunkOpen: true));
         ChunkHeader late = Seal();
         Assert.True(late.IsLast);
         Apply(new ProposerInput.SigningRefused());
@@ -401,10 +312,10 @@ public sealed class ProposerMachineTests
         Assert.Equal(signed, Assert.IsType<ProposerEffect.StoreChunk>(Last).Proposal.Header);
         Apply(new ProposerInput.Stored());
 
-        // No window is left for another one: the checkpoint follows.
-        CheckpointProposal checkpoint = SignAndStoreCheckpoint();
-        Assert.Equal(1U, checkpoint.Header.Chunks);
-        Assert.Null(checkpoint.LastChunk);
+        // No window is left for another one: the slot ends.
+        _built.Add(signed);
+        CheckpointHeader checkpoint = Ended();
+        Assert.Equal(1U, checkpoint.Chunks);
     }
 
     [Theory]
@@ -413,7 +324,7 @@ public sealed class ProposerMachineTests
     public void A_chunk_that_is_taken_over_complete_leaves_the_present_window_to_the_next_one(int window)
     {
         _now = _rollup.Timetable.BuildWindow(Slot, window - 1).End.AddMilliseconds(300);
-        Apply(new ProposerInput.Resumed(Parent, ParentCheckpoint, [], IsChunkOpen: true, null) { IsChunkComplete = true });
+        Apply(new ProposerInput.Resumed(Parent, [], IsChunkOpen: true) { IsChunkComplete = true });
         Apply(new ProposerInput.TransactionsAvailable(1));
         ChunkHeader complete = Seal();
         Assert.False(complete.IsLast);
@@ -428,27 +339,11 @@ public sealed class ProposerMachineTests
     public void Case_43_a_chunk_of_which_neither_form_was_signed_ends_the_slot()
     {
         _now = _rollup.Timetable.BuildWindow(Slot, 5).End;
-        Apply(new ProposerInput.Resumed(Parent, ParentCheckpoint, [], IsChunkOpen: true, null));
+        Apply(new ProposerInput.Resumed(Parent, [], IsChunkOpen: true));
         Seal();
         Apply(new ProposerInput.SigningRefused());
         Apply(new ProposerInput.SigningRefused());
         Assert.Equal(new ProposerEffect.Abandon(AbandonReason.SigningRefused), Last);
-    }
-
-    [Fact]
-    public void Case_43_a_checkpoint_that_was_signed_with_fewer_chunks_and_not_stored_is_found_again()
-    {
-        ChunkHeader first = _rollup.Header(Slot, 0);
-        ChunkHeader second = _rollup.Header(Slot, 1, first.Block);
-        ChunkHeader third = _rollup.Header(Slot, 2, second.Block, isLast: true);
-        Apply(new ProposerInput.Resumed(Parent, ParentCheckpoint, [_rollup.Propose(first), _rollup.Propose(second), _rollup.Propose(third)], IsChunkOpen: false, null));
-        Statement all = Assert.IsType<ProposerEffect.Sign>(Last).Statement;
-        Apply(new ProposerInput.SigningRefused());
-        Statement two = Assert.IsType<ProposerEffect.Sign>(Last).Statement;
-        Apply(new ProposerInput.SigningRefused());
-        Assert.Equal(3, new HashSet<Statement> { all, two, Assert.IsType<ProposerEffect.Sign>(Last).Statement }.Count);
-        Assert.Equal(2, Assert.IsType<ProposerEffect.LeaveOut>(_effects[^2]).Chunks.Length);
-        Assert.Equal(1U, SignAndStoreCheckpoint().Header.Chunks);
     }
 
     [Fact]
@@ -481,15 +376,16 @@ public sealed class ProposerMachineTests
     }
 
     [Fact]
-    public void Case_43_a_stored_checkpoint_is_sent_again_as_it_is()
+    public void Case_43_who_takes_over_an_ended_slot_builds_nothing_and_publishes_its_checkpoint()
     {
-        CheckpointProposal checkpoint = Collect();
+        CheckpointHeader checkpoint = Collect();
         _machine = new ProposerMachine(_rollup.Context, _rollup.Timetable, Slot);
         _effects.Clear();
-        Apply(new ProposerInput.Resumed(Parent, ParentCheckpoint, [_rollup.Propose(_built[0])], false, checkpoint));
-        Assert.Contains(new ProposerEffect.SendCheckpoint(checkpoint), _effects);
-        Assert.DoesNotContain(_effects, effect => effect is ProposerEffect.Sign);
-        Assert.Equal(ProposerState.Collecting, _machine.State);
+        Apply(new ProposerInput.Resumed(Parent, [_rollup.Propose(_built[0])], IsChunkOpen: false) { IsEnded = true });
+        SignOff(checkpoint);
+        Apply(new ProposerInput.ParentSynced(new ParentStanding.Landed(ParentCheckpoint)));
+        Assert.DoesNotContain(_effects, effect => effect is ProposerEffect.Sign or ProposerEffect.BuildChunk);
+        Assert.Equal(checkpoint, Assert.IsType<ProposerEffect.RequestPublish>(Last).Header);
     }
 
     private void Reset()
@@ -500,17 +396,17 @@ public sealed class ProposerMachineTests
         _now = _rollup.Timetable.Consensus.FrameStart(Slot);
     }
 
-    private void Start(int available = 10, Hash256? parent = null)
+    private void Start(int available = 10)
     {
         Apply(new ProposerInput.TransactionsAvailable(available));
-        Apply(new ProposerInput.ParentChosen(Parent, parent ?? ParentCheckpoint));
+        Apply(new ProposerInput.ParentChosen(Parent));
     }
 
-    private CheckpointProposal Collect(Hash256? parent = null)
+    private CheckpointHeader Collect(Hash256? parent = null)
     {
-        Start(parent: parent);
+        Start();
         Build(isSlotFull: true);
-        return SignAndStoreCheckpoint();
+        return Ended(parent);
     }
 
     private ChunkHeader Seal(bool isSlotFull = false)
@@ -532,28 +428,20 @@ public sealed class ProposerMachineTests
         return proposal;
     }
 
-    private CheckpointProposal SignAndStoreCheckpoint()
+    /// <summary>The checkpoint of all chunks of a slot that the machine has ended.</summary>
+    private CheckpointHeader Ended(Hash256? parent = null)
     {
-        if (_machine.State == ProposerState.Certifying)
-        {
-            // What has no certificate by now gets none.
-            _now = Assert.IsType<ProposerEffect.WakeAt>(Last).At;
-            Apply(new ProposerInput.Tick());
-        }
-
-        Statement statement = Assert.IsType<ProposerEffect.Sign>(Last).Statement;
-        Assert.Equal(Duty.CheckpointProposal(Slot), statement.Duty);
-        Apply(new ProposerInput.Signed(_rollup.Sign(_rollup.ProposerOf(Slot), statement)));
-        CheckpointProposal proposal = Assert.IsType<ProposerEffect.StoreCheckpoint>(Last).Proposal;
-        Assert.DoesNotContain(_effects, effect => effect is ProposerEffect.SendCheckpoint);
-        Apply(new ProposerInput.Stored());
-        Assert.Contains(new ProposerEffect.SendCheckpoint(proposal), _effects);
-        return proposal;
+        Assert.Single(_effects.OfType<ProposerEffect.EndSlot>());
+        Assert.Equal((ProposerState.Collecting, _built.Count), (_machine.State, _machine.Chunks));
+        return _rollup.Checkpoint(_built, parent ?? ParentCheckpoint);
     }
+
+    private void SignOff(CheckpointHeader header) =>
+        Apply(new ProposerInput.CheckpointCertified(header, _rollup.Certify(header)));
 
     private void RunUntilBuild()
     {
-        while (Last is ProposerEffect.WakeAt wake)
+        while (Last is ProposerEffect.WakeAt wake && _machine.State != ProposerState.Collecting)
         {
             _now = wake.At;
             Apply(new ProposerInput.Tick());

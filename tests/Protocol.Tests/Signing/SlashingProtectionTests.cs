@@ -1,9 +1,9 @@
-using Cloud.Protocol.Committees;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Signing;
+using Cloud.Protocol.Voting;
 
 namespace Cloud.Protocol.Tests.Signing;
 
@@ -14,6 +14,12 @@ public sealed class SlashingProtectionTests
     private static readonly Hash256 One = Keccak256.Hash("one"u8);
     private static readonly Hash256 Two = Keccak256.Hash("two"u8);
     private static readonly Hash256 Three = Keccak256.Hash("three"u8);
+
+    private static readonly VotingState Voted = new(
+        new Statement(Duty.ChunkAttestation(5, Key, 2, AttestationKind.Vote), Two),
+        new Statement(Duty.ChunkAttestation(5, Key, 1, AttestationKind.Commit), One),
+        SkippedBefore: 4,
+        UnknownBefore: 0);
 
     private readonly SlashingProtection _key = Open();
 
@@ -83,159 +89,104 @@ public sealed class SlashingProtectionTests
     }
 
     [Fact]
-    public void A_slot_is_left_by_a_later_entry_unless_it_holds_the_lock()
+    public void A_new_key_has_no_unknown_past_and_a_restart_keeps_its_votes()
     {
-        _key.Decide(Vote(4), One);
-        _key.Decide(Duty.SlotEntry(6), One);
-        Assert.Equal((false, true, false), (_key.HasLeft(4, One), _key.HasLeft(5, One), _key.HasLeft(6, One)));
-    }
+        _key.Load(default, [], 0);
+        Assert.Equal(VotingState.New, _key.Voting);
 
-    [Fact]
-    public void A_key_that_has_attested_only_descendants_still_votes_also_after_a_restart()
-    {
-        AttestCheckpoint(6, Two, parentSlot: 5, One);
-        AttestCheckpoint(7, Three, parentSlot: 6, Two);
-        SlashingProtection restarted = Open();
-        restarted.Load(
-            _key.Watermarks, Stored(), 0, parents: _key.Parents.Select(static one => (one.Key, one.Value)));
-        Assert.All([_key, restarted], key =>
-        {
-            Assert.False(key.HasLeft(5, One));
-            Assert.IsType<ProtectionOutcome.Recorded>(VoteFor(key, 5, One));
-            Assert.IsType<ProtectionOutcome.Recorded>(VoteFor(key, 6, Two));
-            Assert.Equal([7UL], key.Parents.Keys);
-        });
+        _key.Decide(Duty.ChunkProposal(20, 0), One);
+        _key.Load(_key.Watermarks, Stored(), 0, voting: Voted);
+        Assert.Equal(Voted, _key.Voting);
     }
 
     [Theory]
-    [InlineData(4UL)] // It skips the slot.
-    [InlineData(5UL)] // It builds on a prefix of the slot.
-    [InlineData(6UL)] // The key does not know what its parent builds on.
-    public void A_key_that_has_attested_what_may_not_descend_does_not_vote(ulong parentSlot)
+    [InlineData(0UL, 7UL)]
+    [InlineData(9UL, 9UL)]
+    public void A_ledger_of_the_lock_protocol_starts_as_restored_above_all_its_records(ulong watermark, ulong unknown)
     {
-        AttestCheckpoint(7, Three, parentSlot, Two);
-        Assert.True(_key.HasLeft(5, One));
-        Assert.IsType<ProtectionOutcome.Refused>(VoteFor(_key, 5, One));
+        SignedDuty[] records = [new(Vote(4), One), new(Duty.SlotEntry(6), Two)];
+        _key.Load(default(SigningWatermarks).RaisedTo(watermark), records, 0);
+        Assert.Equal(VotingState.New with { UnknownBefore = unknown }, _key.Voting);
+        Assert.Equal(5UL, _key.LockedBefore);
     }
 
     [Fact]
-    public void A_descendant_does_not_make_up_for_a_view_change_a_prefix_or_a_later_vote()
+    public void A_restore_makes_the_past_unknown_and_a_later_start_does_not_undo_that()
     {
-        Duty[] later = [Duty.SlotEntry(7), Duty.CheckpointAttestation(7, PrefixKinds.EndingWith(0)), Vote(6)];
-        Assert.All(later, duty =>
-        {
-            _key.Load(default, [], 0);
-            AttestCheckpoint(6, Two, parentSlot: 5, One);
-            Assert.IsType<ProtectionOutcome.Recorded>(_key.Decide(duty, Three));
-            Assert.IsType<ProtectionOutcome.Refused>(VoteFor(_key, 5, One));
-        });
-    }
+        _key.Load(default, [], signFrom: 20, voting: Voted);
+        Assert.Equal(Voted with { UnknownBefore = 20 }, _key.Voting);
 
-    [Fact]
-    public void A_stored_attestation_without_its_parent_leaves_all_earlier_slots()
-    {
-        AttestCheckpoint(6, Two, parentSlot: 5, One);
-        _key.Load(_key.Watermarks, Stored(), 0);
-        Assert.IsType<ProtectionOutcome.Refused>(VoteFor(_key, 5, One));
-    }
-
-    [Fact]
-    public void A_key_does_not_vote_in_a_slot_that_it_has_left()
-    {
-        _key.Decide(Duty.SlotEntry(6), One);
-        Assert.IsType<ProtectionOutcome.Refused>(_key.Decide(Vote(5), One));
-        Assert.IsType<ProtectionOutcome.Recorded>(_key.Decide(Vote(6), One));
-    }
-
-    [Fact]
-    public void An_attestation_that_skips_the_lock_is_refused_and_not_recorded()
-    {
-        _key.Decide(Vote(5), One);
-        LockGround ground = new(6, [new LockStep(new LockPoint(new LockRank(4, 1), Two), true)]);
-        Duty duty = Duty.ChunkAttestation(6, Key, 0, AttestationKind.Executed);
-        Assert.Equal(LockRefusal.BelowLock, _key.Refuse(ground));
-        Assert.IsType<ProtectionOutcome.Refused>(_key.Decide(duty, One, ground));
-        Assert.DoesNotContain(duty, _key.Records.Keys);
+        _key.Load(_key.Watermarks, [], signFrom: 10, voting: _key.Voting);
+        Assert.Equal((new ViewId(20, 0), new ViewId(20, 0)), (_key.Voting.Unvoted, _key.Voting.Uncommitted));
     }
 
     [Theory]
-    [InlineData(18UL, 19UL, false)]
-    [InlineData(18UL, 20UL, true)]
-    [InlineData(20UL, 0UL, true)]
-    public void A_restored_key_skips_forgotten_slots_only_once_they_have_lapsed(
-        ulong from, ulong lapsedBefore, bool isSigned)
+    [InlineData(true, false, 0UL)]
+    [InlineData(false, true, 0UL)]
+    [InlineData(false, false, 7UL)]
+    [InlineData(true, true, 7UL)]
+    public void A_vote_a_commit_or_a_skip_in_an_export_makes_another_database_sit_out_but_not_its_own(
+        bool hasVoted, bool hasCommitted, ulong skippedBefore)
     {
-        _key.Load(default, [], signFrom: 20);
-        LockStep parent = new(new LockPoint(new LockRank(from - 1, 1), Two), true);
-        LockGround ground = new(30, [parent]) { LandsFrom = 30, Skipped = new(from, 30, new(from, lapsedBefore)) };
-        Assert.Null(_key.Refuse(ground));
-        Assert.Equal(isSigned, _key.Refuse(ground with { IsCheckpoint = true }) is null);
-        Assert.Equal(isSigned, _key.Refuse(ground with { IsLockVote = true }) is null);
-    }
+        VotingState state = new(hasVoted ? Voted.Voted : null, hasCommitted ? Voted.Committed : null, skippedBefore, 0);
+        _key.Voting = state;
+        byte[] file = SigningInterchange.Write(SigningHistory.Of(Domains.Context, [_key.Export(Key)]));
+        ValidatorHistory history =
+            Assert.IsType<InterchangeReading.Ok>(SigningInterchange.Read(file)).History.Validators.Single();
+        Assert.Equal(
+            new[] { state.Voted, state.Committed }.OfType<Statement>()
+                .Select(static one => new SignedDuty(one.Duty, Domains.Digest(one))).OrderBy(static one => one.Duty),
+            history.Signed);
 
-    [Theory]
-    [InlineData(5UL, 5UL, false)]
-    [InlineData(6UL, 9UL, false)]
-    [InlineData(5UL, 6UL, true)]
-    public void A_lock_vote_skips_an_own_vote_only_once_its_slot_has_lapsed(ulong from, ulong before, bool isSigned)
-    {
-        _key.Decide(Vote(5), One);
-        LockGround ground = new(9, []) { IsLockVote = true, Skipped = new(5, 9, new LapsedSlots(from, before)) };
-        Assert.Equal(isSigned, _key.Decide(Vote(9), Two, ground) is ProtectionOutcome.Recorded);
-    }
-
-    [Theory]
-    [InlineData(0UL)]
-    [InlineData(40UL)]
-    public void A_recorded_lock_vote_is_repeated_although_the_skipped_slots_have_not_lapsed(ulong signFrom)
-    {
-        // L1 is away, so no slot lapses while the watermark rises.
-        LockGround ground = new(30, []) { IsLockVote = true, Skipped = new(1, 30, default) };
-        Assert.IsType<ProtectionOutcome.Recorded>(_key.Decide(Vote(30), One, ground));
-        _key.Decide(Duty.SlotEntry(32), One);
-        _key.Load(_key.Watermarks, [.. _key.Records.Select(pair => new SignedDuty(pair.Key, pair.Value))], signFrom);
-
-        Assert.Null(_key.Refuse(ground));
-        Assert.IsType<ProtectionOutcome.Repeated>(_key.Decide(Vote(30), One, ground));
-        Assert.IsType<ProtectionOutcome.Refused>(_key.Decide(Vote(30), Two, ground));
-        LockGround later = new(41, []) { IsLockVote = true, Skipped = new(1, 41, default) };
-        Assert.Equal(LockRefusal.PassesOpenSlot, _key.Refuse(later));
+        SlashingProtection moved = Open();
+        Assert.Null(moved.RefuseImport(history, 9));
+        moved.Import(history, 9);
+        moved.Import(history, 30);
+        _key.Import(history, 9);
+        Assert.Equal(VotingState.New with { UnknownBefore = 9 }, moved.Voting);
+        Assert.Equal(state, _key.Voting);
     }
 
     [Fact]
-    public void A_later_lock_does_not_free_a_key_to_attest_past_an_earlier_one()
+    public void An_export_keeps_a_vote_and_a_commit_below_the_watermarks()
     {
-        _key.Decide(Vote(3), One);
-        _key.Decide(Vote(6), One);
-        LockStep parent = new(new LockPoint(new LockRank(2, 1), Two), true);
-        LockGround ground = new(5, [parent]) { IsCheckpoint = true, LandsFrom = 5, Skipped = new(3, 5, default) };
-        Assert.Equal(LockRefusal.PassesOpenSlot, _key.Refuse(ground));
+        _key.Voting = Voted;
+        _key.Decide(Duty.ChunkProposal(40, 0), One);
+        ValidatorHistory history = SigningHistory.Of(Domains.Context, [_key.Export(Key)]).Validators.Single();
+        Assert.Equal(2, history.Signed.Count(static one => one.Duty.Slot == 5));
     }
 
     [Fact]
-    public void A_key_that_has_never_voted_does_not_wait_for_its_own_watermark()
+    public void An_old_slot_is_signed_off_once_however_late_it_closes_unless_the_key_has_locked_beyond_it()
     {
-        _key.Decide(Duty.CheckpointProposal(20), One);
-        _key.Load(_key.Watermarks, [], 0);
-        Assert.Null(_key.Refuse(new LockGround(20, []) { IsLockVote = true, Skipped = new(0, 20, default) }));
+        _key.Decide(Vote(2), One);
+        _key.Decide(Duty.ChunkProposal(40, 0), One);
+        Assert.IsType<ProtectionOutcome.Refused>(_key.Decide(SignOff(1), One));
+        Assert.IsType<ProtectionOutcome.Recorded>(_key.Decide(SignOff(3), One));
+
+        _key.Decide(Duty.ChunkProposal(50, 0), One);
+        Assert.IsType<ProtectionOutcome.Repeated>(_key.Decide(SignOff(3), One));
+        Assert.IsType<ProtectionOutcome.Refused>(_key.Decide(SignOff(3), Two));
+        Assert.IsType<ProtectionOutcome.Recorded>(_key.Decide(Vote(3), One));
     }
 
     [Fact]
-    public void A_view_change_message_stays_the_same_when_more_slots_lapse()
+    public void A_key_that_locks_nothing_keeps_its_sign_offs_no_longer_than_the_longest_backlog()
     {
-        _key.Decide(Duty.CheckpointAttestation(5, AttestationKind.Executed), One);
-        LapsedSlots lapsed = new(5, 6);
-        Assert.Equal((6UL, 0UL), (_key.UnlockedFromOf(7, default), _key.UnlockedFromOf(7, lapsed)));
-        _key.Decide(Duty.SlotEntry(7), Domains.Digest(SignedEntry.StatementOf(7, 6)));
-        Assert.Equal(6UL, _key.UnlockedFromOf(7, lapsed));
+        _key.Decide(SignOff(3), One);
+        _key.Decide(Duty.ChunkProposal(BacklogRules.MostSlots + 4, 0), One);
+        Assert.DoesNotContain(SignOff(3), _key.Records.Keys);
+        Assert.IsType<ProtectionOutcome.Refused>(_key.Decide(SignOff(3), Two));
     }
 
     [Fact]
-    public void A_view_change_message_is_signed_only_if_it_covers_a_vote_since_the_start()
+    public void A_sign_off_of_a_later_slot_counts_against_a_chain_that_lacks_it()
     {
-        Assert.False(_key.MaySignEntry(6));
-        _key.Decide(Vote(5), One);
-        Assert.Equal((false, true), (_key.MaySignEntry(5), _key.MaySignEntry(6)));
+        CheckpointHeader child = new(6, One, 1, 1, Three, Three, Three, default, default, 0, Key, 0);
+        _key.Decide(SignOff(6), Domains.Digest(new Statement(SignOff(6), child.Hash)));
+        Assert.True(_key.HasSignedOffOnly(5, [child]));
+        Assert.False(_key.HasSignedOffOnly(5, []));
+        Assert.True(_key.HasSignedOffOnly(6, []));
     }
 
     [Fact]
@@ -247,7 +198,7 @@ public sealed class SlashingProtectionTests
         Assert.Equal(before, _key.Watermarks);
         _key.Import(new ValidatorHistory(Key, default, [new SignedDuty(Duty.CheckpointProposal(6), One)]), 8);
         Assert.Equal((8UL, 9UL), (_key.Watermarks.CheckpointAttestations, _key.Watermarks.Checkpoints));
-        Assert.False(_key.MaySignEntry(9));
+        Assert.Equal(8UL, _key.Voting.UnknownBefore);
     }
 
     [Fact]
@@ -258,21 +209,12 @@ public sealed class SlashingProtectionTests
         Assert.Null(_key.RefuseImport(history, 101));
     }
 
+    private static Duty SignOff(ulong slot) => Duty.CheckpointAttestation(slot, AttestationKind.Executed);
+
     private static Duty Vote(ulong slot) => Duty.CheckpointAttestation(slot, AttestationKind.Locked);
 
     private static SlashingProtection Open(Hash256? kept = null) =>
-        new(Domains, new CommitteeRules(32, 4, 2, 2), inclusionWindow: 2, _ => kept);
-
-    private static ProtectionOutcome VoteFor(SlashingProtection key, ulong slot, Hash256 checkpoint) =>
-        key.Decide(Vote(slot), Domains.Digest(new Statement(Vote(slot), checkpoint)));
+        new(Domains, inclusionWindow: 2, _ => kept);
 
     private SignedDuty[] Stored() => [.. _key.Records.Select(static pair => new SignedDuty(pair.Key, pair.Value))];
-
-    private void AttestCheckpoint(ulong slot, Hash256 checkpoint, ulong parentSlot, Hash256 parent)
-    {
-        Statement statement = new(Duty.CheckpointAttestation(slot, AttestationKind.Executed), checkpoint);
-        LockStep below = new(new LockPoint(new LockRank(parentSlot, 1), parent), true);
-        LockGround ground = new(slot, [below]) { IsCheckpoint = true, LandsFrom = slot };
-        Assert.IsType<ProtectionOutcome.Recorded>(_key.Decide(statement.Duty, Domains.Digest(statement), ground));
-    }
 }

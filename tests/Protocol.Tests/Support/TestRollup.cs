@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Collections.Immutable;
 using Cloud.Protocol.Blocks;
+using Cloud.Protocol.Checkpoints;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Locks;
@@ -9,6 +10,7 @@ using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Tallies;
 using Cloud.Protocol.Time;
 using Cloud.Protocol.Validation;
+using Cloud.Protocol.Voting;
 
 namespace Cloud.Protocol.Tests.Support;
 
@@ -125,6 +127,19 @@ internal sealed class TestRollup
     internal LockCertificate Lock(CheckpointHeader header) =>
         new(Context, header, Signers(new Statement(Duty.CheckpointAttestation(header.Slot, AttestationKind.Locked), header.Hash)));
 
+    internal CheckpointHeader Checkpoint(IEnumerable<ChunkHeader> chunks, Hash256 parent = default) =>
+        CheckpointAssembly.HeaderOf(
+            Timetable.Consensus,
+            parent,
+            [.. chunks.Select(static chunk => new CandidateChunk(chunk, chunk.Block.ComputeHash()))],
+            Hash256.Zero);
+
+    internal Ballot Vote(Address member, Proposal proposal, bool isCommit = false) =>
+        new(Context, isCommit, proposal, Sign(member, StatementOf(proposal, isCommit)));
+
+    internal ViewCertificate Certify(Proposal proposal, bool isCommit = false) =>
+        new(Context, isCommit, proposal, Signers(StatementOf(proposal, isCommit)));
+
     /// <summary>In the middle of a slot's receive windows.</summary>
     internal DateTimeOffset During(ulong slot, uint index = 0) => Timetable.Consensus.ChunkWindow(slot, index).Start.AddSeconds(1);
 
@@ -139,6 +154,9 @@ internal sealed class TestRollup
 
     internal Validated<CheckpointAttestation> Validate(CheckpointAttestation attestation) =>
         new(attestation, Validator.Validate(attestation, new SlotCommittee.Known(Committee), During(attestation.Slot)));
+
+    private Statement StatementOf(Proposal proposal, bool isCommit) =>
+        proposal.StatementOf(isCommit ? AttestationKind.Commit : AttestationKind.Vote, ProposerOf(proposal.View.Slot));
 
     private SignerSet Signers(Statement statement) =>
         SignerSet.Of(Committee.Members.Take(Committee.Quorum).Select((member, i) => KeyValuePair.Create(i, Sign(member, statement))));

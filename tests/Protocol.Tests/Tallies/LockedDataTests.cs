@@ -5,6 +5,7 @@ using Cloud.Protocol.Proofs;
 using Cloud.Protocol.Tallies;
 using Cloud.Protocol.Tests.Proofs;
 using Cloud.Protocol.Tests.Support;
+using Cloud.Protocol.Validation;
 
 namespace Cloud.Protocol.Tests.Tallies;
 
@@ -23,13 +24,11 @@ public sealed class LockedDataTests
     public void A_lock_needs_a_quorum_that_names_the_same_blobs_and_a_member_may_name_others_later()
     {
         SlotTally tally = NewTally();
-        AttestationResult<CheckpointCertificate> split =
-            Add(tally, Vote(0, Blobs), Vote(1, Blobs), Vote(2, Others), Vote(3, Blobs) with { Data = null });
-        Assert.Empty(split.Certificates);
+        Assert.Null(Add(tally, Vote(0, Blobs), Vote(1, Blobs), Vote(2, Others), Vote(3, Blobs) with { Data = null }));
 
-        AttestationResult<CheckpointCertificate> agreed = Add(tally, Vote(2, Blobs));
-        Assert.Empty(agreed.Evidence);
-        CheckpointCertificate locked = Assert.Single(agreed.Certificates);
+        Assert.IsType<AttestationOutcome.Duplicate>(
+            tally.Add(Vote(2, Blobs), _rollup.Committee.Members[2], TestRollup.Genesis));
+        CheckpointCertificate locked = tally.LockVotes!;
         Assert.Equal(Blobs, locked.Data!.Blobs);
         Assert.Equal(new CertificateCheck.Valid(3), locked.Check(_rollup.Domains, _rollup.Committee));
     }
@@ -38,8 +37,32 @@ public sealed class LockedDataTests
     public void An_older_vote_that_arrives_late_does_not_displace_the_newer_one()
     {
         SlotTally tally = NewTally();
-        Assert.Empty(Add(tally, Vote(0, Blobs), Vote(0, Others), Vote(1, Blobs)).Certificates);
-        Assert.Equal(Blobs, Assert.Single(Add(tally, Vote(2, Blobs)).Certificates).Data!.Blobs);
+        Assert.Null(Add(tally, Vote(0, Blobs), Vote(0, Others), Vote(1, Blobs)));
+        Assert.Equal(Blobs, Add(tally, Vote(2, Blobs))!.Data!.Blobs);
+    }
+
+    [Fact]
+    public void The_blobs_of_the_proposer_are_named_first_and_those_of_each_other_member_in_a_later_round()
+    {
+        int proposer = _rollup.Committee.IndexOf(_rollup.ProposerOf(Slot));
+        CheckpointAttestation[] votes = [.. Enumerable.Range(0, 4).Select(
+            place => Vote((proposer + place) % 4, new LockedBlobs([TestRollup.Digest($"blob of {place}")])))];
+        SlotTally tally = NewTally();
+        Add(tally, votes[1..]);
+        Assert.Null(tally.FindNamed(0));
+        Assert.Equal(votes[1], tally.FindNamed(4));
+
+        Add(tally, votes[0]);
+        Assert.Equal(votes, Enumerable.Range(0, 4).Select(round => tally.FindNamed((ulong)round)));
+    }
+
+    [Fact]
+    public void A_member_that_names_ever_new_blobs_displaces_nobody_and_counts_for_its_newest()
+    {
+        SlotTally tally = NewTally();
+        Add(tally, Vote(0, Blobs), Vote(1, Blobs));
+        Add(tally, [.. Enumerable.Range(0, 40).Select(i => Vote(2, new LockedBlobs([TestRollup.Digest($"{i}")])))]);
+        Assert.Equal(Blobs, Add(tally, Vote(2, Blobs))!.Data!.Blobs);
     }
 
     [Fact]
@@ -47,8 +70,7 @@ public sealed class LockedDataTests
     {
         CheckpointAttestation borrowed = Vote(0, Blobs) with { Data = Vote(1, Blobs).Data };
         CheckpointAttestation swapped = Vote(0, Blobs) with { Data = Vote(0, Others).Data! with { Blobs = Blobs } };
-        Assert.All(
-            Add(NewTally(), borrowed, swapped).Outcomes, outcome => Assert.IsType<AttestationOutcome.Invalid>(outcome));
+        Assert.All([borrowed, swapped], vote => Assert.IsType<Validity.Rejected>(_rollup.Validate(vote).Validity));
     }
 
     [Fact]
@@ -67,9 +89,9 @@ public sealed class LockedDataTests
         Assert.Equal(Blobs.VersionedHashes, RoundTrip(Lock()).Data!.Blobs.VersionedHashes.AsEnumerable());
         Assert.Equal(Lock(), RoundTrip(Lock()));
 
-        SlotTally restarted = new(_rollup.Context, Slot, _rollup.ProposerOf(Slot), _rollup.Committee);
-        restarted.Restore([_rollup.Propose(_header)], [RoundTrip(Certify())], TestRollup.Genesis);
-        Assert.Equal(Certify(), restarted.Certificate(AttestationKind.Locked));
+        SlotTally restarted = NewTally();
+        restarted.Restore(RoundTrip(Certify()), TestRollup.Genesis);
+        Assert.Equal(Lock(), restarted.Lock);
 
         // Only lock votes have that part.
         byte[] executed = (Vote(0, Blobs) with { Attestation = AttestationKind.Executed }).Encode();
@@ -97,18 +119,22 @@ public sealed class LockedDataTests
     private static T RoundTrip<T>(T message)
         where T : IMessage<T> => Assert.IsType<Decoded<T>.Ok>(T.Decode(message.Encode())).Value;
 
-    private SlotTally NewTally()
-    {
-        SlotTally tally = new(_rollup.Context, Slot, _rollup.ProposerOf(Slot), _rollup.Committee)
+    private SlotTally NewTally() =>
+        new(_rollup.Context, Slot, _rollup.Committee, TestRollup.Genesis, locksNameBlobs: true)
         {
-            LocksNameBlobs = true,
+            Checkpoint = _header,
         };
-        tally.Add(_rollup.Validate(_rollup.Propose(_header)));
-        return tally;
-    }
 
-    private AttestationResult<CheckpointCertificate> Add(SlotTally tally, params CheckpointAttestation[] votes) =>
-        tally.Add([.. votes.Select(vote => _rollup.Validate(vote))], TestRollup.Genesis);
+    private CheckpointCertificate? Add(SlotTally tally, params CheckpointAttestation[] votes)
+    {
+        foreach (CheckpointAttestation vote in votes)
+        {
+            Address signer = Assert.IsType<Validity.Accepted>(_rollup.Validate(vote).Validity).Signer;
+            tally.Add(vote, signer, TestRollup.Genesis);
+        }
+
+        return tally.LockVotes;
+    }
 
     private CheckpointAttestation Vote(int member, LockedBlobs blobs)
     {
@@ -118,7 +144,7 @@ public sealed class LockedDataTests
     }
 
     private CheckpointCertificate Certify() =>
-        Assert.Single(Add(NewTally(), Vote(0, Blobs), Vote(1, Blobs), Vote(2, Blobs)).Certificates);
+        Add(NewTally(), Vote(0, Blobs), Vote(1, Blobs), Vote(2, Blobs))!;
 
     private LockCertificate Lock() => new(_rollup.Context, _header, Certify().Signers) { Data = Certify().Data };
 }

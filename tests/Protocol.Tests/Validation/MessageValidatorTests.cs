@@ -97,7 +97,17 @@ public sealed class MessageValidatorTests
         AssertWindow(inside, Validator.Validate(Flashblock(Payload()), Known, received));
         AssertWindow(inside, Validator.Validate(Checkpoint(CheckpointHeader(Header())), Known, received));
         AssertWindow(inside, Validator.Validate(Attest(Header(), OtherMember), Known, attested));
-        AssertWindow(inside, Validator.Validate(Attest(CheckpointHeader(Header()), OtherMember), Known, attested));
+    }
+
+    [Theory]
+    [InlineData(AttestationKind.Executed)]
+    [InlineData(AttestationKind.Locked)]
+    public void A_sign_off_and_a_lock_vote_are_never_too_late(AttestationKind kind)
+    {
+        CheckpointAttestation any = Attest(CheckpointHeader(Header()), OtherMember) with { Attestation = kind };
+        CheckpointAttestation late =
+            any with { Signature = Sign(OtherMember, any.Statement), ProposalSignature = default };
+        Assert.Equal(new Validity.Accepted(OtherMember), Validator.Validate(late, Known, Now.AddYears(3)));
     }
 
     [Theory]
@@ -120,7 +130,6 @@ public sealed class MessageValidatorTests
             _ => new Validity.Rejected(RejectReason.OutsideWindow, PeerPenalty.HighTolerance),
         };
         Assert.Equal(expected, validator.Validate(Attest(Header(), OtherMember), Known, now));
-        Assert.Equal(expected, validator.Validate(Attest(CheckpointHeader(Header()), OtherMember), Known, now));
     }
 
     [Fact]

@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
-using Cloud.Protocol.Checkpoints;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Tests.Support;
+using Cloud.Protocol.Voting;
 using Cloud.Replica.Chain;
 using Cloud.Settlement.L1Events;
 
@@ -44,7 +44,7 @@ internal sealed class ChainDriver
         foreach (ChainChunk chunk in chunks)
         {
             Now = Max(Now, Rollup.During(chunk.Slot, chunk.Index));
-            Assert.IsType<ChainOutcome.Accepted>(Apply(tips => tips.Executed(chunk, Now)));
+            Assert.IsType<ChainOutcome.Accepted>(Apply(tips => tips.Executed(chunk)));
         }
     }
 
@@ -58,23 +58,23 @@ internal sealed class ChainDriver
 
     internal void Lock(CheckpointHeader header) => Apply(tips => tips.Locked(Rollup.Lock(header)));
 
-    internal CheckpointHeader Checkpoint(ReadOnlySpan<ChainChunk> chunks, Hash256 parent = default)
-    {
-        List<CandidateChunk> candidates = [];
-        foreach (ChainChunk chunk in chunks)
-        {
-            candidates.Add(new CandidateChunk(chunk.Header, chunk.Block.Hash, ChunkStanding.Certified));
-        }
+    internal CheckpointHeader Checkpoint(ReadOnlySpan<ChainChunk> chunks, Hash256 parent = default) =>
+        Rollup.Checkpoint(chunks.ToArray().Select(static chunk => chunk.Header), parent);
 
-        return CheckpointAssembly.HeaderOf(Rollup.Timetable.Consensus, parent, candidates.ToArray(), Hash256.Zero);
-    }
-
-    internal CheckpointHeader Propose(ReadOnlySpan<ChainChunk> chunks, Hash256 parent = default)
+    /// <summary>Makes the chunks final, with a proposal that ends their slot.</summary>
+    internal CheckpointHeader Close(ReadOnlySpan<ChainChunk> chunks, Hash256 parent = default)
     {
         CheckpointHeader header = Checkpoint(chunks, parent);
-        Assert.IsType<ChainOutcome.Accepted>(Apply(tips => tips.CheckpointProposed(header)));
+        Agree(Proposal.Of(new ViewId(header.Slot, header.Chunks - 1), null, [header], isLast: true), isCommit: true);
         return header;
     }
+
+    /// <summary>Ends a slot on a checkpoint, without the chunks above that.</summary>
+    internal void Pass(ulong slot, Hash256 head = default, bool isCommit = true) =>
+        Agree(Proposal.Empty(new ViewId(slot, 0), null, head), isCommit);
+
+    internal void Agree(Proposal proposal, bool isCommit = false) =>
+        Assert.IsType<ChainOutcome.Accepted>(Apply(tips => tips.Agreed(Rollup.Certify(proposal, isCommit))));
 
     /// <summary>Adds an L1 block at a time after genesis.</summary>
     internal L1BlockRef L1(double seconds, params ImmutableArray<RollupChange> changes)
@@ -106,8 +106,6 @@ internal sealed class ChainDriver
         CheckInvariants();
         return step.Outcome;
     }
-
-    internal ChainOutcome Tick() => Apply(tips => tips.Tick(Now));
 
     internal void CheckInvariants()
     {

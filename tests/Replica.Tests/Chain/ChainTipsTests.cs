@@ -21,7 +21,7 @@ public sealed class ChainTipsTests
         Assert.Equal(chunks[2].Block, _d.Tips.Tips.Proposed);
         _d.Certify(chunks.AsSpan());
         Assert.Equal(chunks[2].Block, _d.Tips.Tips.Attested);
-        CheckpointHeader header = _d.Propose(chunks.AsSpan());
+        CheckpointHeader header = _d.Close(chunks.AsSpan());
         _d.Lock(header);
         Assert.Equal(chunks[2].Block, _d.Tips.Tips.Locked);
         Assert.Equal(header, Assert.Single(_d.Tips.Unpublished).Checkpoint);
@@ -75,16 +75,16 @@ public sealed class ChainTipsTests
         ImmutableArray<ChainChunk> one = _d.Slot(1, 2);
         _d.Execute(one.AsSpan());
         _d.Certify(one.AsSpan());
-        CheckpointHeader first = _d.Propose(one.AsSpan());
+        CheckpointHeader first = _d.Close(one.AsSpan());
         _d.L1(36, ChainDriver.Landed(1, first));
         ImmutableArray<ChainChunk> two = _d.Slot(2, 2, one[1]);
         ImmutableArray<ChainChunk> three = _d.Slot(3, 2, two[1]);
         _d.Execute(two.AsSpan());
         _d.Certify(two.AsSpan());
-        CheckpointHeader second = _d.Propose(two.AsSpan(), first.Hash);
+        CheckpointHeader second = _d.Close(two.AsSpan(), first.Hash);
         _d.L1(72);
         _d.Execute(three.AsSpan());
-        _d.Propose(three.AsSpan(), second.Hash);
+        _d.Close(three.AsSpan(), second.Hash);
         _d.L1(84);
         Assert.Equal(three[1].Block, _d.Tips.Tips.Proposed);
         Assert.Empty(_d.Pruned);
@@ -100,28 +100,28 @@ public sealed class ChainTipsTests
         ImmutableArray<ChainChunk> four = _d.Slot(4, 2, one[1]);
         _d.Execute(four.AsSpan());
         _d.Certify(four.AsSpan());
-        _d.L1(144, ChainDriver.Landed(2, _d.Propose(four.AsSpan(), first.Hash)));
+        _d.L1(144, ChainDriver.Landed(2, _d.Close(four.AsSpan(), first.Hash)));
         Assert.Equal(four[1].Block, _d.Tips.Tips.Checkpointed);
         Assert.Equal(2, _d.Pruned.Count());
         Assert.Equal(
-            new ChainOutcome.Ignored(ChainIgnoreReason.SlotOver), _d.Apply(tips => tips.Executed(two[0], _d.Now)));
+            new ChainOutcome.Ignored(ChainIgnoreReason.SlotOver), _d.Apply(tips => tips.Executed(two[0])));
     }
 
     [Fact]
-    public void Case_12_chunks_without_a_checkpoint_proposal_are_given_up_and_another_checkpoint_lands()
+    public void Case_12_chunks_that_a_certified_proposal_passes_are_given_up_and_another_checkpoint_lands()
     {
         ImmutableArray<ChainChunk> one = _d.Slot(1, 3);
         _d.Execute(one.AsSpan());
-        _d.Now = _d.Rollup.Timetable.Deadlines(1).Orphaned.AddTicks(1);
-        Assert.IsType<ChainOutcome.Accepted>(_d.Tick());
+        _d.Pass(1);
         Assert.Equal(0UL, _d.Tips.Tips.Proposed.Number);
         ChainEffect.Pruned pruned = Assert.Single(_d.Pruned);
-        Assert.Equal(new BreakReason.CheckpointMissing(1, _d.Rollup.Timetable.Deadlines(1).Orphaned), pruned.Reason);
-        Assert.Equal(new ChainOutcome.Ignored(ChainIgnoreReason.SlotOver), _d.Apply(tips => tips.Executed(one[0], _d.Now)));
+        Assert.Equal(new BreakReason.CheckpointMissing(1, _d.Rollup.Timetable.Consensus.SyncedDeadline(1)),
+            pruned.Reason);
+        Assert.Equal(new ChainOutcome.Ignored(ChainIgnoreReason.SlotOver), _d.Apply(tips => tips.Executed(one[0])));
 
         ImmutableArray<ChainChunk> two = _d.Slot(2, 2);
         _d.Execute(two.AsSpan());
-        _d.L1(72, ChainDriver.Landed(1, _d.Propose(two.AsSpan())));
+        _d.L1(72, ChainDriver.Landed(1, _d.Close(two.AsSpan())));
         Assert.Equal(two[1].Block, _d.Tips.Tips.Checkpointed);
     }
 
@@ -131,13 +131,13 @@ public sealed class ChainTipsTests
         ImmutableArray<ChainChunk> one = _d.Slot(1, 2);
         ImmutableArray<ChainChunk> two = _d.Slot(2, 2, one[1]);
         _d.Execute(one.AsSpan());
-        _d.Propose(one.AsSpan());
+        _d.Close(one.AsSpan());
         _d.L1(36);
         _d.L1(48);
         _d.Execute(two[0]);
         _d.L1(60);
         Assert.Equal([1UL, 2UL], _d.Pruned.Select(pruned => pruned.Slot));
-        Assert.IsType<ChainOutcome.ParentUnknown>(_d.Apply(tips => tips.Executed(two[1], _d.Now)));
+        Assert.IsType<ChainOutcome.ParentUnknown>(_d.Apply(tips => tips.Executed(two[1])));
         ImmutableArray<ChainChunk> again = _d.Slot(3, 4);
         _d.Execute(again.AsSpan());
         Assert.Equal(again[3].Block, _d.Tips.Tips.Proposed);
@@ -145,14 +145,13 @@ public sealed class ChainTipsTests
     }
 
     [Fact]
-    public void Case_14_a_checkpoint_on_L1_beats_another_one_that_was_only_proposed()
+    public void Case_14_a_checkpoint_on_L1_beats_another_one_that_was_only_certified()
     {
         ImmutableArray<ChainChunk> gossip = _d.Slot(1, 2, variant: "gossip");
         ImmutableArray<ChainChunk> posted = _d.Slot(1, 2, variant: "posted");
         _d.Execute(gossip.AsSpan());
         _d.Certify(gossip.AsSpan());
-        _d.Propose(gossip.AsSpan());
-        Assert.Equal(new ChainOutcome.Ignored(ChainIgnoreReason.ProposalKnown), _d.Apply(tips => tips.CheckpointProposed(_d.Checkpoint(posted.AsSpan()))));
+        _d.Close(gossip.AsSpan());
         CheckpointHeader header = _d.Checkpoint(posted.AsSpan());
         L1BlockRef block = _d.L1(36, ChainDriver.Landed(1, header));
 
@@ -178,7 +177,8 @@ public sealed class ChainTipsTests
 
         ImmutableArray<ChainChunk> good = _d.Slot(2, 2);
         _d.Execute(good.AsSpan());
-        _d.L1(72, new RollupChange.CheckpointInvalidated(1, badHeader.Hash), ChainDriver.Landed(1, _d.Propose(good.AsSpan())));
+        _d.L1(72,
+            new RollupChange.CheckpointInvalidated(1, badHeader.Hash), ChainDriver.Landed(1, _d.Close(good.AsSpan())));
         Assert.Equal(good[1].Block, _d.Tips.Tips.Checkpointed);
         Assert.Null(_d.Tips.FirstSkipped);
         Assert.Single(_d.Pruned);
@@ -207,7 +207,8 @@ public sealed class ChainTipsTests
         Assert.Equal([1UL, 1UL], _d.Effects.OfType<ChainEffect.CheckpointSkipped>().Select(effect => effect.Number));
         ImmutableArray<ChainChunk> good = _d.Slot(3, 2);
         _d.Execute(good.AsSpan());
-        _d.L1(108, new RollupChange.CheckpointInvalidated(1, second.Hash), ChainDriver.Landed(1, _d.Propose(good.AsSpan())));
+        _d.L1(108,
+            new RollupChange.CheckpointInvalidated(1, second.Hash), ChainDriver.Landed(1, _d.Close(good.AsSpan())));
         Assert.Equal(good[1].Block, _d.Tips.Tips.Checkpointed);
     }
 
@@ -224,7 +225,8 @@ public sealed class ChainTipsTests
             [SkipReason.InsufficientAttestations, SkipReason.DescendantOfSkipped], _d.Effects.OfType<ChainEffect.CheckpointSkipped>().Select(effect => effect.Reason));
         ImmutableArray<ChainChunk> good = _d.Slot(3, 2);
         _d.Execute(good.AsSpan());
-        _d.L1(108, new RollupChange.CheckpointInvalidated(1, first.Hash), ChainDriver.Landed(1, _d.Propose(good.AsSpan())));
+        _d.L1(108,
+            new RollupChange.CheckpointInvalidated(1, first.Hash), ChainDriver.Landed(1, _d.Close(good.AsSpan())));
         Assert.Equal(good[1].Block, _d.Tips.Tips.Checkpointed);
         Assert.Single(_d.Tips.Landed);
     }
@@ -249,7 +251,7 @@ public sealed class ChainTipsTests
     {
         ImmutableArray<ChainChunk> one = _d.Slot(1, 2);
         _d.Execute(one.AsSpan());
-        CheckpointHeader header = _d.Propose(one.AsSpan());
+        CheckpointHeader header = _d.Close(one.AsSpan());
         _d.Lock(header);
         Assert.Equal((one[1].Block, one[1].Block), (_d.Tips.Tips.Locked, _d.Tips.Tips.Attested));
         _d.L1(24);
@@ -267,7 +269,7 @@ public sealed class ChainTipsTests
         ImmutableArray<ChainChunk> one = _d.Slot(1, 2);
         _d.Execute(one.AsSpan());
         _d.Certify(one[0]);
-        CheckpointHeader header = _d.Propose(one.AsSpan());
+        CheckpointHeader header = _d.Close(one.AsSpan());
         L1BlockRef before = _d.L1(24);
         _d.L1(36, ChainDriver.Landed(1, header));
         Assert.Equal(one[1].Block, _d.Tips.Tips.Attested);
@@ -289,7 +291,7 @@ public sealed class ChainTipsTests
     {
         ImmutableArray<ChainChunk> one = _d.Slot(1, 2);
         _d.Execute(one.AsSpan());
-        CheckpointHeader header = _d.Propose(one.AsSpan());
+        CheckpointHeader header = _d.Close(one.AsSpan());
         _d.L1(48);
         _d.L1(60, ChainDriver.Landed(1, header));
         _d.Reorg(1);
@@ -300,12 +302,12 @@ public sealed class ChainTipsTests
     [Fact]
     public void Case_48_a_slot_that_was_over_in_the_blocks_that_L1_took_back_is_open_again()
     {
-        CheckpointHeader header = _d.Checkpoint(_d.Slot(1, 2).AsSpan());
+        ChainChunk chunk = _d.Slot(1, 2)[0];
         _d.L1(48);
         _d.L1(60);
-        Assert.Equal(new ChainOutcome.Ignored(ChainIgnoreReason.SlotOver), _d.Apply(tips => tips.CheckpointProposed(header)));
+        Assert.Equal(new ChainOutcome.Ignored(ChainIgnoreReason.SlotOver), _d.Apply(tips => tips.Executed(chunk)));
         _d.Reorg(1);
-        Assert.IsType<ChainOutcome.Accepted>(_d.Apply(tips => tips.CheckpointProposed(header)));
+        _d.Execute(chunk);
     }
 
     [Fact]
@@ -313,7 +315,7 @@ public sealed class ChainTipsTests
     {
         ImmutableArray<ChainChunk> one = _d.Slot(1, 2);
         _d.Execute(one.AsSpan());
-        CheckpointHeader header = _d.Propose(one.AsSpan());
+        CheckpointHeader header = _d.Checkpoint(one.AsSpan());
         _d.L1(36, ChainDriver.Landed(1, header));
         _d.L1(48, new RollupChange.CheckpointInvalidated(1, header.Hash));
         Assert.Equal(0UL, _d.Tips.Tips.Proposed.Number);
@@ -331,8 +333,8 @@ public sealed class ChainTipsTests
         ImmutableArray<ChainChunk> two = _d.Slot(2, 1, one[0]);
         ImmutableArray<ChainChunk> three = _d.Slot(3, 1, two[0]);
         _d.Execute(one[0], two[0]);
-        CheckpointHeader first = _d.Propose(one.AsSpan());
-        CheckpointHeader second = _d.Propose(two.AsSpan(), first.Hash);
+        CheckpointHeader first = _d.Close(one.AsSpan());
+        CheckpointHeader second = _d.Close(two.AsSpan(), first.Hash);
         _d.L1(36, ChainDriver.Landed(1, first), new RollupChange.EpochProven(1));
         _d.L1(72, ChainDriver.Landed(2, second));
         _d.Execute(three[0]);
@@ -348,7 +350,7 @@ public sealed class ChainTipsTests
     {
         ImmutableArray<ChainChunk> one = _d.Slot(1, 1);
         _d.Execute(one[0]);
-        CheckpointHeader header = _d.Propose(one.AsSpan());
+        CheckpointHeader header = _d.Close(one.AsSpan());
         _d.L1(36, ChainDriver.Landed(1, header));
         _d.L1(48, new RollupChange.EpochProven(1));
         _d.Reorg(1);
@@ -388,7 +390,7 @@ public sealed class ChainTipsTests
         CheckpointHeader header = _d.Checkpoint(posted.AsSpan());
         _d.L1(60, ChainDriver.Landed(1, header));
         Assert.Equal(local, Assert.Single(_d.Pruned).Chunks);
-        Assert.IsType<ChainOutcome.ContradictsL1>(_d.Apply(tips => tips.Executed(local[0], _d.Now)));
+        Assert.IsType<ChainOutcome.ContradictsL1>(_d.Apply(tips => tips.Executed(local[0])));
         _d.Execute(posted.AsSpan());
         Assert.Equal(posted[1].Block, _d.Tips.Tips.Checkpointed);
     }
@@ -401,71 +403,9 @@ public sealed class ChainTipsTests
         CheckpointHeader header = _d.Checkpoint(one.AsSpan());
         _d.L1(36, ChainDriver.Landed(1, header));
         Assert.Empty(_d.Effects.OfType<ChainEffect.FetchCheckpoint>());
-        Assert.Equal(new ChainOutcome.Ignored(ChainIgnoreReason.Duplicate), _d.Apply(tips => tips.Executed(one[0], _d.Now)));
-        Assert.Equal(new ChainOutcome.Ignored(ChainIgnoreReason.SlotOver), _d.Apply(tips => tips.Executed(_d.Slot(1, 1, variant: "late")[0], _d.Rollup.During(1, 0))));
-        Assert.Equal(new ChainOutcome.Ignored(ChainIgnoreReason.SlotOver), _d.Apply(tips => tips.CheckpointProposed(header)));
-    }
-
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void Case_50_orphans_are_kept_before_and_at_the_deadline_and_given_up_after_it(bool isProposed)
-    {
-        ImmutableArray<ChainChunk> one = _d.Slot(1, 3);
-        _d.Execute(one[0], one[1]);
-        DateTimeOffset deadline = _d.Rollup.Timetable.Deadlines(1).Orphaned;
-        if (isProposed)
-        {
-            _d.Propose(one.AsSpan());
-            deadline = _d.Rollup.Timetable.Consensus.SyncedDeadline(1);
-            Assert.True(deadline > _d.Rollup.Timetable.Deadlines(1).Orphaned);
-        }
-
-        Assert.Equal(deadline, _d.Tips.NextDeadline());
-        foreach (DateTimeOffset kept in new[] { deadline.AddSeconds(-1), deadline })
-        {
-            _d.Now = kept;
-            Assert.Equal(new ChainOutcome.Ignored(ChainIgnoreReason.NothingDue), _d.Tick());
-        }
-
-        Assert.Equal(one[1].Block, _d.Tips.Tips.Proposed);
-        _d.Now = deadline.AddTicks(1);
-        Assert.IsType<ChainOutcome.Accepted>(_d.Tick());
-        Assert.Equal(0UL, _d.Tips.Tips.Proposed.Number);
-        Assert.Equal(isProposed, Assert.Single(_d.Pruned).Reason is BreakReason.CheckpointNotSynced);
-        Assert.Null(_d.Tips.NextDeadline());
-    }
-
-    [Fact]
-    public void A_replay_without_the_rival_that_a_checkpoint_names_gives_up_the_same_chunks()
-    {
-        ChainDriver replay = new();
-        ImmutableArray<ChainChunk> own = _d.Slot(1, 1);
-        ImmutableArray<ChainChunk> rival = _d.Slot(1, 1, variant: "rival");
-        _d.Execute(own[0], rival[0]);
-        replay.Execute(own[0]);
-        _d.Propose(rival.AsSpan());
-        replay.Propose(rival.AsSpan());
-        DateTimeOffset at = _d.Rollup.Timetable.Deadlines(1).Orphaned.AddTicks(1);
-
-        ImmutableArray<Hash256> blocks = [];
-        _d.Apply(tips => tips.Tick(at, out blocks));
-        Assert.IsType<ChainOutcome.Ignored>(replay.Apply(tips => tips.Tick(at)));
-        replay.Apply(tips => tips.GiveUpAgain(blocks, at));
-
-        Assert.Equal(own[0].Block, Assert.Single(Assert.Single(replay.Pruned).Chunks).Block);
-        Assert.Equal(Assert.Single(_d.Pruned).Reason, replay.Pruned.Single().Reason);
-    }
-
-    [Fact]
-    public void Case_50_a_checkpoint_that_is_complete_here_waits_for_L1()
-    {
-        ImmutableArray<ChainChunk> one = _d.Slot(1, 2);
-        _d.Execute(one.AsSpan());
-        _d.Propose(one.AsSpan());
-        Assert.Null(_d.Tips.NextDeadline());
-        _d.Now = _d.Rollup.Timetable.Consensus.SyncedDeadline(1).AddSeconds(10);
-        Assert.Equal(new ChainOutcome.Ignored(ChainIgnoreReason.NothingDue), _d.Tick());
+        Assert.Equal(new ChainOutcome.Ignored(ChainIgnoreReason.Duplicate), _d.Apply(tips => tips.Executed(one[0])));
+        Assert.Equal(new ChainOutcome.Ignored(ChainIgnoreReason.SlotOver),
+            _d.Apply(tips => tips.Executed(_d.Slot(1, 1, variant: "late")[0])));
     }
 
     [Fact]
@@ -544,10 +484,11 @@ public sealed class ChainTipsTests
         ChainDriver driver = new(new ChainOptions { MaxChunks = 4, MaxBranches = 2 });
         ImmutableArray<ChainChunk> one = driver.Slot(1, 3);
         driver.Execute(one.AsSpan());
-        CheckpointHeader header = driver.Propose(one.AsSpan());
+        CheckpointHeader header = driver.Checkpoint(one.AsSpan());
         driver.Execute(driver.Slot(1, 1, variant: "b")[0]);
         Assert.Equal(
-            new ChainOutcome.LimitReached(nameof(ChainOptions.MaxBranches)), driver.Apply(tips => tips.Executed(driver.Slot(1, 1, variant: "c")[0], driver.Now)));
+            new ChainOutcome.LimitReached(nameof(ChainOptions.MaxBranches)),
+            driver.Apply(tips => tips.Executed(driver.Slot(1, 1, variant: "c")[0])));
         driver.L1(36, ChainDriver.Landed(1, header));
         ImmutableArray<ChainChunk> two = driver.Slot(2, 4, one[2]);
         driver.Execute(two.AsSpan());
@@ -555,7 +496,7 @@ public sealed class ChainTipsTests
         Assert.Equal(one, Assert.Single(driver.Effects.OfType<ChainEffect.Settled>()).Chunks);
         Assert.Equal(
             new ChainOutcome.LimitReached(nameof(ChainOptions.MaxChunks)),
-            driver.Apply(tips => tips.Executed(ChainChunk.Of(driver.Rollup.Header(3, 0, two[3].Header.Block)), driver.Rollup.During(3))));
+            driver.Apply(tips => tips.Executed(ChainChunk.Of(driver.Rollup.Header(3, 0, two[3].Header.Block)))));
 
         // The checkpoint at which memory starts is taken back.
         Assert.Equal(0UL, driver.Tips.Tips.Finalized.Number);
@@ -570,7 +511,7 @@ public sealed class ChainTipsTests
     {
         ImmutableArray<ChainChunk> one = _d.Slot(1, 2);
         _d.Execute(one[0]);
-        ChainOutcome Try(ChunkHeader header) => _d.Apply(tips => tips.Executed(ChainChunk.Of(header), _d.Now));
+        ChainOutcome Try(ChunkHeader header) => _d.Apply(tips => tips.Executed(ChainChunk.Of(header)));
         Assert.Equal(new ChainOutcome.WrongLink(ChunkLinkFault.IndexNotNext), Try(_d.Rollup.Header(1, 2, one[0].Header.Block)));
         Assert.Equal(new ChainOutcome.WrongLink(ChunkLinkFault.FirstIndexNotZero), Try(_d.Rollup.Header(2, 1, one[0].Header.Block)));
         Assert.IsType<ChainOutcome.ParentUnknown>(Try(_d.Rollup.Header(1, 2, one[1].Header.Block)));
@@ -581,7 +522,7 @@ public sealed class ChainTipsTests
     {
         ImmutableArray<ChainChunk> chunks = _d.Slot(slot, 2);
         _d.Execute(chunks.AsSpan());
-        CheckpointHeader header = _d.Propose(chunks.AsSpan());
+        CheckpointHeader header = _d.Close(chunks.AsSpan());
         _d.L1(36 * slot, ChainDriver.Landed(1, header, verdict));
         Assert.Equal(0UL, _d.Tips.Tips.Checkpointed.Number);
         return (chunks, header);
@@ -592,8 +533,7 @@ public sealed class ChainTipsTests
         ChainOutcome outcome = ChainOutcome.Accepted.Instance;
         foreach (ChainChunk chunk in chunks)
         {
-            _d.Now = _d.Rollup.During(chunk.Slot, chunk.Index);
-            outcome = _d.Apply(tips => tips.Executed(chunk, _d.Now));
+            outcome = _d.Apply(tips => tips.Executed(chunk));
         }
 
         return outcome;

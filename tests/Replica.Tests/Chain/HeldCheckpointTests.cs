@@ -14,19 +14,19 @@ public sealed class HeldCheckpointTests
     private const int SlotsPerEpoch = 4;
 
     [Fact]
-    public void A_locked_slot_outlives_its_window_with_what_is_locked_on_it_and_nothing_else()
+    public void A_locked_slot_outlives_its_window_and_a_proposal_that_passes_the_next_slot()
     {
         ImmutableArray<ChainChunk> one = _d.Slot(1, 2);
         ImmutableArray<ChainChunk> two = _d.Slot(2, 2, one[1]);
         _d.Execute(one.AsSpan());
         _d.Execute(two.AsSpan());
-        CheckpointHeader first = _d.Propose(one.AsSpan());
-        _d.Propose(two.AsSpan(), first.Hash);
+        CheckpointHeader first = _d.Close(one.AsSpan());
         _d.Lock(first);
-        L1BlockRef block = _d.L1((36 * 3) - 12);
+        _d.L1((36 * 3) - 12);
+        _d.Pass(3, first.Hash);
         Assert.Equal(one[1].Block, _d.Tips.Tips.Proposed);
         Assert.Equal(one[1].Block, _d.Tips.Tips.Locked);
-        Assert.Equal(new BreakReason.SlotUnpublished(2, block), Assert.Single(_d.Pruned).Reason);
+        Assert.Equal(2UL, Assert.IsType<BreakReason.CheckpointMissing>(Assert.Single(_d.Pruned).Reason).Slot);
         Assert.Equal(first, Assert.Single(_d.Tips.Unpublished).Checkpoint);
 
         // Late, and on top of it.
@@ -41,7 +41,7 @@ public sealed class HeldCheckpointTests
     {
         ImmutableArray<ChainChunk> one = _d.Slot(1, 1);
         _d.Execute(one.AsSpan());
-        _d.Lock(_d.Propose(one.AsSpan()));
+        _d.Lock(_d.Close(one.AsSpan()));
         _d.L1((36 * 2 * SlotsPerEpoch) - 24);
         Assert.Empty(_d.Pruned);
         L1BlockRef block = _d.L1((36 * 2 * SlotsPerEpoch) - 12);
@@ -73,7 +73,7 @@ public sealed class HeldCheckpointTests
     {
         ImmutableArray<ChainChunk> one = _d.Slot(1, 1);
         _d.Execute(one.AsSpan());
-        CheckpointHeader first = _d.Propose(one.AsSpan());
+        CheckpointHeader first = _d.Close(one.AsSpan());
         _d.Lock(first);
         _d.L1(36);
         _d.L1(48, ChainDriver.Landed(1, first));

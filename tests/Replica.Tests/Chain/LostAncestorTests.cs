@@ -28,38 +28,29 @@ public sealed class LostAncestorTests
     }
 
     [Fact]
-    public void A_prune_voids_what_it_removes_and_the_locks_on_top_of_that()
+    public void A_prune_rules_out_what_it_removes_and_the_locks_on_top_of_that()
     {
         _d.L1(Slot, ChainDriver.Landed(1, _first));
         _d.L1(5 * Slot, ChainDriver.Landed(2, _second));
         _d.L1(8 * Slot, new RollupChange.ChainPruned(0));
-        Assert.Equal(_second, _d.Tips.VoidLocks.LastOrDefault());
+        Assert.True(_d.Tips.IsRuledOut(_second.Hash));
 
         _d.Lock(_third);
-        Assert.Equal(_third, _d.Tips.VoidLocks[^1]);
+        Assert.True(_d.Tips.IsRuledOut(_third.Hash));
 
         _d.Reorg(1);
-        Assert.Empty(_d.Tips.VoidLocks);
-    }
-
-    [Fact]
-    public void A_pruned_checkpoint_without_a_quorum_frees_nobody()
-    {
-        _d.L1(Slot, ChainDriver.Landed(1, _first));
-        _d.L1(5 * Slot, ChainDriver.Landed(2, _second, AttestationVerdict.Insufficient));
-        _d.L1(8 * Slot, new RollupChange.ChainPruned(0));
-        Assert.DoesNotContain(_second, _d.Tips.VoidLocks);
+        Assert.DoesNotContain([_second.Hash, _third.Hash], _d.Tips.IsRuledOut);
     }
 
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void A_lock_that_expires_voids_those_on_top_of_it_unless_L1_has_its_checkpoint(bool isPosted)
+    public void A_lock_that_expires_rules_out_those_on_top_of_it_unless_L1_has_its_checkpoint(bool isPosted)
     {
         Array.ForEach([_first, _second, _third], _d.Lock);
         _d.L1(Slot, isPosted ? [ChainDriver.Landed(1, _first)] : []);
         _d.L1(8 * Slot);
-        Assert.Equal(isPosted ? null : _third, _d.Tips.VoidLocks.LastOrDefault());
+        Assert.Equal(!isPosted, _d.Tips.IsRuledOut(_third.Hash));
     }
 
     [Theory]
@@ -75,7 +66,7 @@ public sealed class LostAncestorTests
 
         _d.Reorg(1);
         _d.L1((8 * Slot) - 1, isPosted ? [ChainDriver.Landed(1, _first)] : []);
-        Assert.Equal(isPosted ? null : _third, _d.Tips.VoidLocks.LastOrDefault());
+        Assert.Equal(!isPosted, _d.Tips.IsRuledOut(_third.Hash));
     }
 
     [Fact]

@@ -33,7 +33,6 @@ public sealed class ParkedCheckpointTests
         Assert.Equal(_locked, _d.Tips.Unpublished.Select(static held => held.Checkpoint));
         Assert.Equal(_chunks[^1].Block, _d.Tips.Tips.Locked);
         Assert.All(_locked, header => Assert.True(_d.Tips.IsHeld(header.Hash)));
-        Assert.Null(_d.Tips.NextDeadline());
     }
 
     [Fact]
@@ -116,7 +115,7 @@ public sealed class ParkedCheckpointTests
         ChainChunk rival = _d.Slot(11, 1, _chunks[1])[0];
 
         Assert.Equal(
-            new ChainOutcome.Ignored(ChainIgnoreReason.SlotOver), _d.Apply(tips => tips.Executed(rival, _d.Now)));
+            new ChainOutcome.Ignored(ChainIgnoreReason.SlotOver), _d.Apply(tips => tips.Executed(rival)));
     }
 
     [Fact]
@@ -151,7 +150,7 @@ public sealed class ParkedCheckpointTests
             ImmutableArray<ChainChunk> chunks = driver.Slot(slot, 2, _chunks.LastOrDefault());
             driver.Execute(chunks.AsSpan());
             _chunks.AddRange(chunks);
-            _locked.Add(driver.Propose(chunks.AsSpan(), _locked.LastOrDefault()?.Hash ?? default));
+            _locked.Add(driver.Close(chunks.AsSpan(), _locked.LastOrDefault()?.Hash ?? default));
             driver.Lock(_locked[^1]);
             if (driver.Tips.FindParkable(null) is { } through)
             {

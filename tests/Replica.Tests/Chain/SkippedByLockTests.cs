@@ -29,38 +29,11 @@ public sealed class SkippedByLockTests
         _d.Execute(_three.AsSpan());
     }
 
-    [Fact]
-    public void A_checkpoint_that_a_reorganisation_brings_into_its_window_gives_way_to_the_lock()
-    {
-        Lock(namesBlobs: true);
-        Land(InWindow);
-        Sink();
-        Assert.Equal((SkipReason.Overruled, 0UL), (Assert.Single(_d.Tips.Landed).Skipped, _d.Tips.Floor.Number));
-        Assert.Equal(_locked, Assert.Single(_d.Tips.Unpublished).Checkpoint);
-        Assert.Empty(_d.Tips.VoidLocks);
-
-        _d.L1(_seconds++, new RollupChange.CheckpointInvalidated(1, _skipped.Hash), ChainDriver.Landed(1, _locked));
-        Assert.Equal(_three[0].Block, _d.Tips.Tips.Checkpointed);
-        Assert.Empty(_d.Pruned);
-    }
-
-    [Fact]
-    public void A_lock_that_arrives_before_the_checkpoint_has_settled_takes_it_back()
-    {
-        Land(InWindow);
-        _d.Execute(_one.AsSpan());
-        Assert.Equal(_one[1].Block, _d.Tips.Tips.Checkpointed);
-
-        Lock(namesBlobs: true);
-        Sink();
-        Assert.Equal((1UL, 0UL), (_d.Tips.FirstSkipped, _d.Tips.Tips.Checkpointed.Number));
-        Assert.Equal(_locked, _d.Tips.MissingLocked);
-    }
-
     [Theory]
     [InlineData(false, InWindow)]
+    [InlineData(true, InWindow)]
     [InlineData(true, AfterWindow)]
-    public void A_checkpoint_that_the_contract_does_not_replace_settles_and_voids_the_lock(bool namesBlobs, double at)
+    public void The_checkpoint_settles_and_rules_out_the_lock(bool namesBlobs, double at)
     {
         Lock(namesBlobs);
         Land(at);
@@ -68,7 +41,8 @@ public sealed class SkippedByLockTests
         Sink();
 
         Assert.Equal(_one[1].Block, _d.Tips.Floor);
-        Assert.Equal(_locked, Assert.Single(_d.Tips.VoidLocks));
+        Assert.True(_d.Tips.IsRuledOut(_locked.Hash));
+        Assert.Empty(_d.Tips.Unpublished);
     }
 
     [Fact]

@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
-using Cloud.Protocol.Checkpoints;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Tests.Support;
+using Cloud.Protocol.Voting;
 using Cloud.Replica.Chain;
 using Cloud.Replica.Statuses;
 using Cloud.Settlement.L1Events;
@@ -124,7 +124,7 @@ public sealed class ChainModelTests
                 bool isLost = _random.Next(25) == 0;
                 if (!isLost)
                 {
-                    Take(_tips.Executed(chunks[^1], _now));
+                    Take(_tips.Executed(chunks[^1]));
                 }
 
                 if (_random.Next(12) == 0)
@@ -145,22 +145,25 @@ public sealed class ChainModelTests
         {
             ChunkHeader twin = _rollup.Header(slot, index, parent?.Header.Block, "twin", transactions: 1);
             Note(_statuses.Accepted(twin.Transactions[0], _now).Changes);
-            Take(_tips.Executed(ChainChunk.Of(twin), _now));
+            Take(_tips.Executed(ChainChunk.Of(twin)));
             Take(_tips.Certified(_rollup.Certify(twin)));
         }
 
         private void Publish(ulong slot, List<ChainChunk> chunks)
         {
+            Hash256 below = _published
+                .Where(published => published.Value[^1].Block.Hash == chunks[0].Header.Block.ParentHash)
+                .Select(published => published.Key).FirstOrDefault();
             if (_random.Next(8) == 0)
             {
+                Take(_tips.Agreed(_rollup.Certify(Proposal.Empty(new ViewId(slot, 0), null, below))));
                 return;
             }
 
-            CandidateChunk[] candidates = [.. chunks.Select(chunk => new CandidateChunk(chunk.Header, chunk.Block.Hash, ChunkStanding.Certified))];
-            Hash256 below = _published.Where(published => published.Value[^1].Block.Hash == chunks[0].Header.Block.ParentHash).Select(published => published.Key).FirstOrDefault();
-            CheckpointHeader header = CheckpointAssembly.HeaderOf(_rollup.Timetable.Consensus, below, candidates, Hash256.Zero);
+            CheckpointHeader header = _rollup.Checkpoint(chunks.Select(static chunk => chunk.Header), below);
             _published[header.Hash] = [.. chunks];
-            Take(_tips.CheckpointProposed(header));
+            Proposal closing = Proposal.Of(new ViewId(slot, header.Chunks - 1), null, [header], isLast: true);
+            Take(_tips.Agreed(_rollup.Certify(closing, isCommit: true)));
             if (_random.Next(8) != 0)
             {
                 DateTimeOffset start = _rollup.Timetable.Consensus.SlotStart(slot);
@@ -179,7 +182,6 @@ public sealed class ChainModelTests
                     Take(_tips.Observe(update));
                 }
 
-                Take(_tips.Tick(_now));
                 if (_tips.FirstSkipped is { } bad && _random.Next(2) == 0)
                 {
                     _l1.Invalidate(bad);
@@ -187,7 +189,6 @@ public sealed class ChainModelTests
             }
 
             _now = Max(_now, until);
-            Take(_tips.Tick(_now));
         }
 
         private void Take(ChainStep step)
@@ -223,7 +224,7 @@ public sealed class ChainModelTests
             {
                 foreach (ChainChunk chunk in _published[fetch.Header.Hash])
                 {
-                    Take(_tips.Executed(chunk, _now));
+                    Take(_tips.Executed(chunk));
                 }
             }
         }

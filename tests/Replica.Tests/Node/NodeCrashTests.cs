@@ -116,7 +116,11 @@ public sealed class NodeCrashTests
 
     private static async Task LandAsync(ReplicaNode node, NodeRollup rollup, ulong slot, Hash256 parent)
     {
-        CandidateChunk[] chunks = [.. node.View.Recent.Where(block => block.Slot == slot).Select(block => new CandidateChunk(block.Proposal!.Header, block.Hash, ChunkStanding.Certified))];
+        CandidateChunk[] chunks =
+        [
+            .. node.View.Recent.Where(block => block.Slot == slot)
+                .Select(block => new CandidateChunk(block.Proposal!.Header, block.Hash)),
+        ];
         CheckpointHeader checkpoint = CheckpointAssembly.HeaderOf(rollup.Timetable.Consensus, in parent, chunks, Hash256.Zero);
         await node.CheckpointArrivedAsync(NodeRollup.Valid(rollup.Propose(checkpoint)));
         ulong l1 = node.View.L1Head?.Number ?? 0;

@@ -9,6 +9,7 @@ using Cloud.Protocol.Tallies;
 using Cloud.Protocol.Time;
 using Cloud.Protocol.Transactions;
 using Cloud.Protocol.Validation;
+using Cloud.Protocol.Voting;
 using Cloud.Replica.Genesis;
 using Cloud.Settlement.L1Events;
 
@@ -74,6 +75,15 @@ internal sealed class NodeRollup
         Statement statement = new(Duty.ChunkAttestation(header.Slot, header.Producer, header.Index, AttestationKind.Executed), header.Hash);
         SignerSet signers = SignerSet.Of(Committee.Members.Take(Committee.Quorum).Select((member, i) => KeyValuePair.Create(i, Sign(member, statement))));
         return new ChunkCertificate(Genesis.Context, header.Slot, header.Producer, header.Index, AttestationKind.Executed, header.Hash, signers);
+    }
+
+    public ViewCertificate Certify(Proposal proposal, bool isCommit = false)
+    {
+        Statement statement = proposal.StatementOf(
+            isCommit ? AttestationKind.Commit : AttestationKind.Vote, Committee.ProposerAt(proposal.View.Slot));
+        SignerSet signers = SignerSet.Of(Committee.Members.Take(Committee.Quorum)
+            .Select((member, i) => KeyValuePair.Create(i, Sign(member, statement))));
+        return new ViewCertificate(Genesis.Context, isCommit, proposal, signers);
     }
 
     public static Validated<T> Valid<T>(T message) => new(message, new Validity.Accepted(default));

@@ -137,7 +137,7 @@ public sealed class RecoveryTests : IDisposable
         ChunkHeader built = (await honest.BuildAsync(1, 0, isLast: true)).Header;
         BlockHeader block = built.Block with { StateRoot = NodeRollup.Digest("another root") };
         ChunkHeader wrong = new(1, built.Producer, 0, true, built.InHash, block, []);
-        CandidateChunk[] chunks = [new(wrong, block.ComputeHash(), ChunkStanding.Certified)];
+        CandidateChunk[] chunks = [new(wrong, block.ComputeHash())];
         CheckpointHeader posted =
             CheckpointAssembly.HeaderOf(_rollup.Timetable.Consensus, Hash256.Zero, chunks, default);
 

@@ -6,6 +6,7 @@ using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
+using Cloud.Protocol.Voting;
 using Cloud.Replica.Chain;
 using Cloud.Replica.Chains;
 using Cloud.Replica.Events;
@@ -537,11 +538,11 @@ public sealed class ReplicaNodeTests
         await follower.Node.CertificateArrivedAsync(_rollup.Certify(second.Header));
         Assert.Equal((2UL, 0), (follower.Node.View.Latest.Number, follower.Node.OpenForks));
 
-        // A part of one, and then L1 takes the slot below it away.
+        // A part of one, and then the committee passes the slot below it.
         await proposer.SubmitAsync(_rollup.Send(_rollup.Accounts[0], 2));
         await proposer.BuildAsync(2, 0);
         Assert.Equal(1, follower.Node.OpenForks);
-        await Task.Delay(_rollup.Timetable.Deadlines(1).Orphaned + TimeSpan.FromSeconds(1) - _time.GetUtcNow(), _time);
+        await follower.PassAsync(1);
         Assert.Equal((0UL, 0), (follower.Node.View.Latest.Number, follower.Node.OpenForks));
     });
 
@@ -680,15 +681,14 @@ public sealed class ReplicaNodeTests
             ChunkProposal chunk = await node.BuildAsync(slot, 0, isLast: true);
             if (i % 3 == 2)
             {
-                // Nobody proposes its checkpoint.
-                await Task.Delay(_rollup.Timetable.Deadlines(slot).Orphaned + TimeSpan.FromSeconds(1) - _time.GetUtcNow(), _time);
+                await node.PassAsync(slot, parent);
                 Assert.Equal(before, node.Node.View.Latest.Number);
             }
             else
             {
                 await node.Node.CertificateArrivedAsync(_rollup.Certify(chunk.Header));
                 CheckpointHeader checkpoint = node.Checkpoint(slot, parent);
-                await node.Node.CheckpointArrivedAsync(NodeRollup.Valid(_rollup.Propose(checkpoint)));
+                await node.AgreeAsync(Proposal.Of(new ViewId(slot, 0), null, [checkpoint], true), isCommit: true);
                 parent = checkpoint.Hash;
                 checkpoints++;
                 DateTimeOffset now = _time.GetUtcNow();
@@ -748,7 +748,7 @@ public sealed class ReplicaNodeTests
         Hash256 lost = await node.SubmitAsync(_rollup.Send(_rollup.Accounts[0], 0));
         await node.BuildAsync(2, 0, isLast: true);
         await node.Node.L1MovedAsync(NodeRollup.L1(100, 26, "", new RollupChange.CheckpointLanded(1, checkpoint, AttestationVerdict.Valid)));
-        await Task.Delay(_rollup.Timetable.Deadlines(2).Orphaned + TimeSpan.FromSeconds(1) - _time.GetUtcNow(), _time);
+        await node.PassAsync(2, checkpoint.Hash);
         Assert.IsType<TransactionStatus.Pending>(node.StatusOf(lost));
         await node.Node.L1MovedAsync(NodeRollup.L1(101, 28));
         await node.Node.L1MovedAsync(NodeRollup.L1(102, 30));
@@ -778,7 +778,7 @@ public sealed class ReplicaNodeTests
         CheckpointHeader second = node.Checkpoint(2, first.Hash);
         await node.Node.L1MovedAsync(
             NodeRollup.L1(100, 26, "", new RollupChange.CheckpointLanded(1, first, AttestationVerdict.Valid)));
-        await Task.Delay(_rollup.Timetable.Deadlines(2).Orphaned + TimeSpan.FromSeconds(1) - _time.GetUtcNow(), _time);
+        await node.PassAsync(2, first.Hash);
         await node.Node.L1MovedAsync(NodeRollup.L1(101, 28));
         await node.Node.L1MovedAsync(NodeRollup.L1(102, 30));
         Assert.True(node.Journal.FirstSequence > 0, "the journal was not compacted");
@@ -811,7 +811,7 @@ public sealed class ReplicaNodeTests
 
         // The node heard of the first only.
         await node.Node.L1MovedAsync(NodeRollup.L1(100, 26, "", new RollupChange.CheckpointLanded(1, first, AttestationVerdict.Valid)));
-        await Task.Delay(_rollup.Timetable.Deadlines(2).Orphaned + TimeSpan.FromSeconds(1) - _time.GetUtcNow(), _time);
+        await node.PassAsync(2, first.Hash);
         Assert.Equal(6UL, node.Node.View.Latest.Number);
         await node.Node.L1MovedAsync(NodeRollup.L1(101, 28, "", new RollupChange.CheckpointLanded(2, second, AttestationVerdict.Valid)));
         await Task.Delay(TimeSpan.FromSeconds(1), _time);
@@ -847,7 +847,7 @@ public sealed class ReplicaNodeTests
         CheckpointHeader checkpoint = other.Checkpoint(1);
         BlockId last = other.Node.View.Latest.Id;
         await other.Node.CheckpointArrivedAsync(NodeRollup.Valid(_rollup.Propose(checkpoint)));
-        await Task.Delay(_rollup.Timetable.Deadlines(1).Orphaned + TimeSpan.FromSeconds(1) - _time.GetUtcNow(), _time);
+        await node.PassAsync(1);
         Assert.Equal(0UL, node.Node.View.Latest.Number);
         await node.Node.L1MovedAsync(NodeRollup.L1(100, 14, "", new RollupChange.CheckpointLanded(1, checkpoint, AttestationVerdict.Valid)));
         await Task.Delay(TimeSpan.FromSeconds(1), _time);

@@ -5,6 +5,8 @@ using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
+using Cloud.Protocol.Voting;
+using Cloud.Replica.Chain;
 using Cloud.Replica.Chains;
 using Cloud.Replica.Events;
 using Cloud.Replica.Feed;
@@ -40,6 +42,8 @@ internal sealed class TestNode : IFlashblockPublisher
     public IJournal Journal { get; }
 
     public ReplicaNode Node { get; }
+
+    public IVotingReplica Voting => Node;
 
     public EventSubscription Subscription { get; }
 
@@ -109,9 +113,20 @@ internal sealed class TestNode : IFlashblockPublisher
 
     public CheckpointHeader Checkpoint(ulong slot, Hash256 parent = default)
     {
-        CandidateChunk[] chunks = [.. Node.View.Recent.Where(block => block.Slot == slot).Select(block => new CandidateChunk(block.Proposal!.Header, block.Hash, ChunkStanding.Certified))];
+        CandidateChunk[] chunks =
+        [
+            .. Node.View.Recent.Where(block => block.Slot == slot)
+                .Select(block => new CandidateChunk(block.Proposal!.Header, block.Hash)),
+        ];
         return CheckpointAssembly.HeaderOf(Rollup.Timetable.Consensus, in parent, chunks, Hash256.Zero);
     }
+
+    public async Task AgreeAsync(Proposal proposal, bool isCommit = false) =>
+        Assert.IsType<ChainOutcome.Accepted>(await Voting.AgreedAsync(Rollup.Certify(proposal, isCommit)));
+
+    /// <summary>Ends a slot on a checkpoint, without the chunks above that.</summary>
+    public Task PassAsync(ulong slot, Hash256 head = default) =>
+        AgreeAsync(Proposal.Empty(new ViewId(slot, 0), null, head));
 
     public TransactionStatus StatusOf(Hash256 hash) => Node.FindReport(in hash)!.Status;
 

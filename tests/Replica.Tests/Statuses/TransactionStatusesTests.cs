@@ -31,7 +31,7 @@ public sealed class TransactionStatusesTests
         Assert.IsType<TransactionStatus.Proposed>(Follow(transaction));
         _d.Certify(one[0]);
         Assert.Equal(new TransactionPlace(1, 0, one[0].Header.Hash, one[0].Block), Assert.IsType<TransactionStatus.Attested>(Follow(transaction)).Place);
-        CheckpointHeader header = _d.Propose(one.AsSpan());
+        CheckpointHeader header = _d.Close(one.AsSpan());
         L1BlockRef landed = _d.L1(36, ChainDriver.Landed(1, header));
         Assert.Equal(new L1Proof(1, header.Hash, 1, landed), Assert.IsType<TransactionStatus.Checkpointed>(Follow(transaction)).Proof);
         L1BlockRef proven = _d.L1(48, new RollupChange.EpochProven(1));
@@ -50,7 +50,7 @@ public sealed class TransactionStatusesTests
         ImmutableArray<ChainChunk> two = _d.Slot(2, 1, one[1]);
         _d.Execute(one.AsSpan());
         _d.Certify(one.AsSpan());
-        _d.Propose(one.AsSpan());
+        _d.Close(one.AsSpan());
         _d.L1(36);
         _d.L1(48);
         _d.Execute(two[0]);
@@ -73,7 +73,7 @@ public sealed class TransactionStatusesTests
         ImmutableArray<ChainChunk> one = _d.Slot(1, 1);
         Hash256 transaction = one[0].Transactions[0];
         _d.Execute(one[0]);
-        CheckpointHeader header = _d.Propose(one.AsSpan());
+        CheckpointHeader header = _d.Close(one.AsSpan());
         _d.L1(36);
         _d.L1(48, ChainDriver.Landed(1, header), new RollupChange.EpochProven(1));
         Assert.IsType<TransactionStatus.Proven>(Follow(transaction));
@@ -88,7 +88,7 @@ public sealed class TransactionStatusesTests
     {
         ImmutableArray<ChainChunk> one = _d.Slot(1, 1);
         _d.Execute(one[0]);
-        CheckpointHeader header = _d.Propose(one.AsSpan());
+        CheckpointHeader header = _d.Close(one.AsSpan());
         L1BlockRef landed = _d.L1(36, ChainDriver.Landed(1, header));
         _d.L1(48, new RollupChange.EpochProven(1));
         _d.Reorg(1);

@@ -1,0 +1,218 @@
+using System.Collections.Immutable;
+using Cloud.Protocol.Locks;
+using Cloud.Protocol.Messages;
+using Cloud.Protocol.Voting;
+using Cloud.Replica.Chain;
+using Cloud.Settlement.L1Events;
+
+namespace Cloud.Replica.Tests.Chain;
+
+/// <summary>The three chunks of slot 1 are executed, and its proof window ends with slot 7.</summary>
+public sealed class AgreedChainTests
+{
+    private const double SlotSeconds = 36;
+
+    private readonly ChainDriver _d = new(new ChainOptions { Late = new LateInclusion(4, 1), SettleDepth = 2 });
+    private readonly ImmutableArray<ChainChunk> _one;
+
+    public AgreedChainTests()
+    {
+        _one = _d.Slot(1, 3);
+        _d.Execute(_one.AsSpan());
+    }
+
+    private ChainStanding Standing => _d.Tips.FindStanding([], recent: 0);
+
+    [Fact]
+    public void No_deadline_and_no_closed_window_takes_a_chunk_back()
+    {
+        _d.L1(5 * SlotSeconds);
+        Assert.Equal(_one[2].Block, _d.Tips.Tips.Proposed);
+        Assert.Equal(_one.Select(static chunk => chunk.Header), Standing.Chunks.Select(static chunk => chunk.Header));
+    }
+
+    [Fact]
+    public void The_committed_tip_follows_commits_and_a_slot_is_closed_only_by_its_last_one()
+    {
+        _d.Agree(Own(2));
+        Assert.Equal(0UL, _d.Tips.Committed.Number);
+
+        _d.Agree(Own(2), isCommit: true);
+        _d.Agree(Own(3));
+        Assert.Equal(_one[1].Block, _d.Tips.Committed);
+        Assert.Empty(Standing.Closed);
+
+        _d.Agree(Own(3), isCommit: true);
+        Assert.Equal((_one[2].Block, 0UL), (_d.Tips.Committed, _d.Tips.Tips.Locked.Number));
+        Assert.Equal((First(3), true), Standing.Closed.Select(static one => (one.Header, one.AwaitsLock)).Single());
+        Assert.Equal(
+            new ChainOutcome.Ignored(ChainIgnoreReason.Duplicate),
+            _d.Apply(tips => tips.Agreed(_d.Rollup.Certify(Own(3)))));
+    }
+
+    [Fact]
+    public void Where_L1_takes_nothing_late_only_L1_commits()
+    {
+        ChainDriver plain = new();
+        plain.Execute(_one.AsSpan());
+        CheckpointHeader header = plain.Close(_one.AsSpan());
+        Assert.Equal(0UL, plain.Tips.Committed.Number);
+
+        plain.L1(SlotSeconds, ChainDriver.Landed(1, header));
+        Assert.Equal(_one[2].Block, plain.Tips.Committed);
+    }
+
+    [Theory]
+    [InlineData(2)]
+    [InlineData(3)]
+    public void The_next_slot_adopts_chunks_and_only_those_that_it_leaves_out_are_lost(int adopted)
+    {
+        _d.Agree(Own(1));
+        ImmutableArray<ChainChunk> two = _d.Slot(2, 1, _one[adopted - 1]);
+        _d.Execute(two.AsSpan());
+        CheckpointHeader second = _d.Checkpoint(two.AsSpan(), First(adopted).Hash);
+        _d.Agree(Proposal.Of(new ViewId(2, 0), Own(1).View, [First(adopted), second], false), isCommit: true);
+
+        Assert.Equal((two[0].Block, two[0].Block), (_d.Tips.Tips.Proposed, _d.Tips.Committed));
+        Assert.Equal(_one.Skip(adopted), _d.Pruned.SelectMany(static pruned => pruned.Chunks));
+        Assert.Equal([First(adopted)], _d.Tips.Closed);
+    }
+
+    [Fact]
+    public void An_empty_proposal_passes_the_chunks_above_the_certified_ones_and_ends_their_slot()
+    {
+        _d.Agree(Own(1));
+        _d.Agree(Proposal.Empty(new ViewId(2, 0), Own(1).View, First(1).Hash));
+
+        ChainEffect.Pruned pruned = Assert.Single(_d.Pruned);
+        Assert.Equal(_one.Skip(1), pruned.Chunks);
+        Assert.IsType<BreakReason.CheckpointMissing>(pruned.Reason);
+        Assert.Equal(new ChainOutcome.Ignored(ChainIgnoreReason.SlotOver), _d.Apply(tips => tips.Executed(_one[1])));
+    }
+
+    [Fact]
+    public void Chunks_that_were_passed_without_a_commit_come_back_with_a_later_certificate()
+    {
+        _d.Pass(2, isCommit: false);
+        Assert.Equal(0UL, _d.Tips.Tips.Proposed.Number);
+
+        _d.Agree(Proposal.Of(new ViewId(3, 0), null, [First(3)], isLast: true), isCommit: true);
+        Assert.Equal(First(3), Assert.Single(_d.Effects.OfType<ChainEffect.FetchCheckpoint>()).Header);
+        _d.Execute(_one.AsSpan());
+        Assert.Equal(_one[2].Block, _d.Tips.Committed);
+    }
+
+    [Fact]
+    public void An_older_certificate_that_arrives_late_changes_nothing()
+    {
+        _d.Agree(Proposal.Of(new ViewId(3, 0), null, [First(3)], isLast: true), isCommit: true);
+        _d.Pass(2, isCommit: false);
+        Assert.Equal(_one[2].Block, _d.Tips.Committed);
+        Assert.Empty(_d.Pruned);
+    }
+
+    [Fact]
+    public void A_certified_rival_is_fetched_and_replaces_what_came_first()
+    {
+        ImmutableArray<ChainChunk> rival = _d.Slot(1, 2, variant: "rival");
+        CheckpointHeader header = _d.Close(rival.AsSpan());
+        Assert.Equal(header, Assert.Single(_d.Effects.OfType<ChainEffect.FetchCheckpoint>()).Header);
+        Assert.Equal(0UL, _d.Tips.Committed.Number);
+
+        _d.Execute(rival.AsSpan());
+        Assert.Equal((rival[1].Block, rival[1].Block), (_d.Tips.Tips.Proposed, _d.Tips.Committed));
+        Assert.Equal(_one, Assert.Single(_d.Pruned).Chunks);
+    }
+
+    [Fact]
+    public void An_expired_chain_is_ruled_out_and_a_restart_builds_on_L1()
+    {
+        CheckpointHeader expired = _d.Close(_one.AsSpan());
+        Assert.Equal((1UL, 1UL), Standing.Unposted);
+
+        L1BlockRef block = _d.L1(8 * SlotSeconds);
+        Assert.Equal(new BreakReason.SlotUnpublished(1, block), Assert.Single(_d.Pruned).Reason);
+        Assert.Equal([expired.Hash], Standing.RuledOut);
+        Assert.Empty(Standing.Closed);
+        Assert.Equal(0UL, _d.Tips.Committed.Number);
+
+        ImmutableArray<ChainChunk> again = _d.Slot(9, 1);
+        _d.Execute(again.AsSpan());
+        CheckpointHeader header = _d.Close(again.AsSpan());
+        Assert.Equal(again[0].Block, _d.Tips.Committed);
+        Assert.Equal([header], _d.Tips.Closed);
+    }
+
+    [Fact]
+    public void Another_checkpoint_on_L1_rules_out_the_certified_one_until_L1_takes_it_back()
+    {
+        CheckpointHeader header = _d.Close(_one.AsSpan());
+        _d.L1(SlotSeconds - 12);
+        _d.L1(SlotSeconds, ChainDriver.Landed(1, First(2)));
+        Assert.Equal([header.Hash], Standing.RuledOut);
+        Assert.Equal(_one[1].Block, _d.Tips.Committed);
+
+        _d.Reorg(1);
+        Assert.Empty(Standing.RuledOut);
+        _d.Execute(_one[2]);
+        Assert.Equal(_one[2].Block, _d.Tips.Committed);
+    }
+
+    [Fact]
+    public void Only_a_final_proposal_gives_up_a_lock_and_then_the_lock_is_not_taken_again()
+    {
+        _d.Lock(_d.Close(_one.AsSpan()));
+        _d.Pass(5, isCommit: false);
+        Assert.Equal(_one[2].Block, _d.Tips.Tips.Locked);
+
+        _d.Pass(5);
+        Assert.Equal(0UL, _d.Tips.Tips.Proposed.Number);
+        Assert.Empty(_d.Tips.Unpublished);
+        Assert.Equal(
+            new ChainOutcome.Ignored(ChainIgnoreReason.SlotOver),
+            _d.Apply(tips => tips.Locked(_d.Rollup.Lock(First(3)))));
+    }
+
+    [Fact]
+    public void A_final_proposal_on_a_checkpoint_that_is_not_known_gives_up_no_lock()
+    {
+        _d.Lock(First(3));
+        _d.Pass(5, _d.Checkpoint(_d.Slot(2, 1, _one[2]).AsSpan(), First(3).Hash).Hash);
+        Assert.Equal(_one[2].Block, _d.Tips.Tips.Locked);
+    }
+
+    [Fact]
+    public void Certificates_below_a_lock_are_forgotten_and_not_taken_again()
+    {
+        _d.Lock(_d.Close(_one.AsSpan()));
+        ImmutableArray<ChainChunk> two = _d.Slot(2, 1, _one[2]);
+        _d.Execute(two.AsSpan());
+        _d.Lock(_d.Close(two.AsSpan(), First(3).Hash));
+
+        Assert.Equal(new ViewId(2, 0), Assert.Single(_d.Tips.Views.All).View);
+        Assert.Equal(
+            new ChainOutcome.Ignored(ChainIgnoreReason.SlotOver),
+            _d.Apply(tips => tips.Agreed(_d.Rollup.Certify(Own(1)))));
+    }
+
+    [Fact]
+    public void A_stalled_chain_keeps_its_final_chunks_and_a_bounded_number_of_empty_proposals()
+    {
+        CheckpointHeader header = _d.Close(_one.AsSpan());
+        for (ulong slot = 2; slot < 5 * VotingRules.Patience; slot++)
+        {
+            _d.Pass(slot, header.Hash);
+        }
+
+        Assert.Equal((4 * (int)VotingRules.Patience) + 2, _d.Tips.Views.All.Count());
+        Assert.Equal([header], _d.Tips.Closed);
+    }
+
+    private CheckpointHeader First(int chunks) => _d.Checkpoint(_one.AsSpan()[..chunks]);
+
+    private Proposal Own(int chunks) => Proposal.Of(
+        new ViewId(1, (uint)chunks - 1),
+        chunks == 1 ? null : new ViewId(1, (uint)chunks - 2),
+        [First(chunks)],
+        isLast: chunks == _one.Length);
+}
