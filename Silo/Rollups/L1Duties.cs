@@ -1,5 +1,6 @@
 using Cloud.Duties;
 using Cloud.Protocol.Primitives;
+using Cloud.Replica.Node;
 using Cloud.Settlement.Alarms;
 using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Following;
@@ -20,6 +21,7 @@ public sealed partial class L1Duties : HostedDuties
 {
     private readonly Prover _prover;
     private readonly Keeper _keeper;
+    private readonly ReplicaNode _replica;
     private readonly EvidenceDuty _evidence;
     private readonly LockDuties? _locks;
     private readonly RewardCollector? _rewards;
@@ -33,6 +35,7 @@ public sealed partial class L1Duties : HostedDuties
     internal L1Duties(
         Prover prover,
         Keeper keeper,
+        ReplicaNode replica,
         EvidenceDuty evidence,
         LockDuties? locks,
         RewardCollector? rewards,
@@ -48,6 +51,7 @@ public sealed partial class L1Duties : HostedDuties
     {
         _prover = prover;
         _keeper = keeper;
+        _replica = replica;
         _evidence = evidence;
         _locks = locks;
         _rewards = rewards;
@@ -129,7 +133,14 @@ public sealed partial class L1Duties : HostedDuties
             return;
         }
 
-        foreach (KeeperAction action in await _keeper.TickAsync(view, cancellationToken).ConfigureAwait(false))
+        List<KeeperAction> actions = [.. await _keeper.TickAsync(view, cancellationToken).ConfigureAwait(false)];
+        if (await _replica.FindAwaitingDepositAsync(view.State.Inbox).ConfigureAwait(false) is { } waiting
+            && await _keeper.DisplaceAsync(view, waiting.Hash, cancellationToken).ConfigureAwait(false) is { } deposit)
+        {
+            actions.Add(deposit);
+        }
+
+        foreach (KeeperAction action in actions)
         {
             if (action.Outcome is SenderOutcome.Mined)
             {

@@ -111,6 +111,7 @@ internal sealed class NodeDuties(NodeParts node, SiloOptions silo, IL1Signer kee
         return new L1Duties(
             node.Proving.OpenProver(follower, _senders, node.Clock, isPublisher, node.Time),
             new Keeper(_senders.Keeper, deployment.Genesis.Rollup, node.Clock),
+            node.Replica,
             OpenEvidence(services),
             OpenLockDuties(services, TurnsOf(services), postsLate: node.Posting.Backlog is null),
             OpenRewards(watcher.Client),

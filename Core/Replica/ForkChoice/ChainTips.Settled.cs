@@ -83,33 +83,44 @@ public sealed partial class ChainTips
 
     private bool IsLost(CheckpointHeader header) => header.Slot < PostableFrom || _displaced.Contains(header.Slot);
 
+    /// <summary>Whether a checkpoint's parent is L1's tip with a wrong body, which its lock can replace.</summary>
+    /// <remarks>Contract version 3 replaces only the tip. A child on L1 would keep it there until the prune.</remarks>
+    internal bool WouldBuryWrongBody(CheckpointHeader header) => _options.BacklogSlots > 0
+        && _landed.All is [.., { Skipped: SkipReason.UnreadableData }]
+        && FindHeader(header.Parent)?.Parent == L1Tip.Hash;
+
     internal bool IsLanded(Hash256 checkpoint) =>
         _landed.All.Any(landed => landed.Skipped is null && landed.Header.Hash == checkpoint);
 
     /// <summary>Finds a locked or certified child of the settled checkpoint whose deposits a settled block has displaced.</summary>
     /// <param name="firstChunkOf">The executed first chunk of a checkpoint; null where it is not here.</param>
     /// <returns>What to give to <see cref="Displace"/>; null for none.</returns>
-    internal BreakReason.DepositsReorged? FindDisplaced(Func<CheckpointHeader, ChunkHeader?> firstChunkOf)
-    {
-        if (_options.Late is null || _settledL1.Newest is not { } settled)
-        {
-            return null;
-        }
+    internal BreakReason.DepositsReorged? FindDisplaced(Func<CheckpointHeader, ChunkHeader?> firstChunkOf) =>
+        _settledL1.Newest is { } settled
+        && NextWithDeposits().FirstOrDefault(header => IsDisplacedIn(settled.Inbox, header, firstChunkOf)) is { } found
+            ? new BreakReason.DepositsReorged(found.Slot, settled.Block)
+            : null;
 
-        foreach (CheckpointHeader header in _locks.Values.Select(static held => held.Checkpoint)
-            .Concat(Lineage(Views.Newest?.Proposal.Head ?? default)))
-        {
-            if (header.Parent == _settled.CheckpointHash && header.InHash != _settled.InHash
-                && !_displaced.Contains(header.Slot)
-                && DisplacedDeposits.Exist(
-                    settled.Inbox, _settled.InHash, header.InHash, firstChunkOf(header)?.Transactions))
-            {
-                return new BreakReason.DepositsReorged(header.Slot, settled.Block);
-            }
-        }
+    /// <summary>Finds such a child that L1 can neither take nor rule out, because its inbox is too short.</summary>
+    /// <remarks>A message that is only late has had until a settled block closed the checkpoint's window.</remarks>
+    /// <param name="inbox">The inbox at L1's head.</param>
+    /// <param name="firstChunkOf">The executed first chunk of a checkpoint; null where it is not here.</param>
+    internal CheckpointHeader? FindAwaitingDeposit(Inbox inbox, Func<CheckpointHeader, ChunkHeader?> firstChunkOf) =>
+        _settledL1.Newest is { } settled && inbox.CountAt(_settled.InHash) is not null
+            ? NextWithDeposits().FirstOrDefault(header => header.Slot < settled.LandsFrom && !IsRuledOut(header.Hash)
+                && settled.Inbox.CountAt(header.InHash) is null && inbox.CountAt(header.InHash) is null
+                && !IsDisplacedIn(inbox, header, firstChunkOf))
+            : null;
 
-        return null;
-    }
+    private IEnumerable<CheckpointHeader> NextWithDeposits() => _options.Late is null
+        ? []
+        : _locks.Values.Select(static held => held.Checkpoint).Concat(Lineage(Views.Newest?.Proposal.Head ?? default))
+            .Where(header => header.Parent == _settled.CheckpointHash && header.InHash != _settled.InHash
+                && !_displaced.Contains(header.Slot));
+
+    private bool IsDisplacedIn(
+        Inbox inbox, CheckpointHeader header, Func<CheckpointHeader, ChunkHeader?> firstChunkOf) =>
+        DisplacedDeposits.Exist(inbox, _settled.InHash, header.InHash, firstChunkOf(header)?.Transactions);
 
     /// <summary>Rules out a checkpoint, and abandons its chunks with all that builds on them.</summary>
     internal ChainStep Displace(BreakReason.DepositsReorged reason)

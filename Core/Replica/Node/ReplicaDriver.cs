@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Cloud.Execution.Pool;
+using Cloud.Protocol.Deposits;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
@@ -252,6 +253,9 @@ internal sealed class ReplicaDriver(
     }
 
     /// <summary>The last checkpoint on L1, for who builds on it.</summary>
+    internal CheckpointHeader? FindAwaitingDeposit(Inbox inbox) =>
+        _tree.Tips.FindAwaitingDeposit(inbox, FindFirstChunk);
+
     internal L1Tip FindL1Tip()
     {
         Hash256 settled = _tree.Tips.Restart.CheckpointHash;

@@ -1,5 +1,7 @@
 using Cloud.Execution.State;
+using Cloud.Protocol.Deposits;
 using Cloud.Protocol.Locks;
+using Cloud.Protocol.Messages;
 using Cloud.Replica.Chain;
 using Cloud.Replica.Genesis;
 using Cloud.Settlement.L1Events;
@@ -26,6 +28,12 @@ public sealed partial class ReplicaNode
         ArgumentNullException.ThrowIfNull(head);
         return _turns.AskAsync(now => _driver.RecallInbox(head, now));
     }
+
+    /// <summary>The chain's next checkpoint, if it consumes a message that L1 has lost and not replaced.</summary>
+    /// <param name="inbox">The inbox at L1's head.</param>
+    /// <returns>Null for none. Otherwise the chain waits until anybody sends a deposit.</returns>
+    public Task<CheckpointHeader?> FindAwaitingDepositAsync(Inbox inbox) =>
+        _turns.AskAsync(_ => _driver.FindAwaitingDeposit(inbox));
 
     /// <summary>The options with room for the rollup's backlog, where locks bind.</summary>
     private static ReplicaOptions WithBacklog(ReplicaOptions options, GenesisConfig genesis)

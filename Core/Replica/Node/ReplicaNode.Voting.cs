@@ -48,7 +48,8 @@ public sealed partial class ReplicaNode
         [
             .. proposals.Where(proposal => HasValidContent(proposal) && !Conflicts(proposal, overdueBefore))
                 .Select(static proposal => proposal.Hash),
-            .. closed.Where(header => _checkpoints.IsValid(header, _tree.Tips.FindLastBlock(header.Parent)))
+            .. closed.Where(header => _checkpoints.IsValid(header, _tree.Tips.FindLastBlock(header.Parent))
+                    && !_tree.Tips.WouldBuryWrongBody(header))
                 .Select(static header => header.Hash),
         ]);
 

@@ -14,12 +14,16 @@ namespace Cloud.Settlement.Keeping;
 /// other transactions of a key that posts blobs. Anybody may run one; a duty that somebody else has done costs nothing. One thread may tick while another calls <see cref="Learn"/>.</summary>
 public sealed class Keeper
 {
+    // The inbox's minimum, which is that of a transfer.
+    private const ulong DepositGas = 21_000;
+
     private readonly L1Sender _sender;
     private readonly Address _rollup;
     private readonly RollupClock _clock;
     private readonly ConcurrentDictionary<ulong, Accusation> _accusations = [];
     private ulong? _setUp;
     private Hash256? _refusedAt;
+    private Displacement? _displaced;
 
     /// <summary>Makes a keeper.</summary>
     /// <param name="sender">Who pays.</param>
@@ -123,4 +127,31 @@ public sealed class Keeper
             }
         }
     }
+
+    /// <summary>Deposits 1 wei in the place of a message that L1 has lost, so that the chain can give it up.</summary>
+    /// <param name="view">L1 as a watcher saw it last.</param>
+    /// <param name="checkpoint">The checkpoint that consumes the message.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    /// <returns>Null if it was done for that checkpoint, and L1 has not lost that deposit too.</returns>
+    internal async Task<KeeperAction?> DisplaceAsync(
+        WatcherView view, Hash256 checkpoint, CancellationToken cancellationToken)
+    {
+        ulong messages = view.State.Inbox.Count;
+        if (_displaced is { } done && done.Checkpoint == checkpoint
+            && (view.Head.Number < done.MinedIn || messages > done.Messages))
+        {
+            return null;
+        }
+
+        L1Request deposit = new(_rollup, RollupCalls.Deposit(_sender.Address, DepositGas, []), Value: 1);
+        SenderOutcome outcome = await _sender.SendAsync(deposit, cancellationToken).ConfigureAwait(false);
+        if (outcome is SenderOutcome.Mined mined)
+        {
+            _displaced = new Displacement(checkpoint, messages, mined.Receipt.BlockNumber);
+        }
+
+        return new KeeperAction($"deposit in the place of message {messages + 1}", outcome);
+    }
+
+    private sealed record Displacement(Hash256 Checkpoint, ulong Messages, ulong MinedIn);
 }

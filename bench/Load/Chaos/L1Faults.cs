@@ -42,7 +42,7 @@ internal sealed class L1Faults(Run run, PublicL1 l1, Site site, Mishaps mishaps)
         run.Say($"the first provider stays at block {first.NewestBlock}");
     }
 
-    /// <summary>Another deposit takes the place of one that the rollup may have executed.</summary>
+    /// <summary>L1 loses a deposit that the rollup may have executed. The keeper replaces it if no user does.</summary>
     private async Task DisplaceDepositAsync(Random random)
     {
         L1Account sender = new(l1, TestAccount.Of(24));
@@ -54,7 +54,10 @@ internal sealed class L1Faults(Run run, PublicL1 l1, Site site, Mishaps mishaps)
             await Task.Delay(Run.L1Slot * random.Next(1, 12), run.Token);
             await l1.ReorganiseAsync(receipt.BlockNumber, run.Token);
             run.Say($"L1 has replaced its blocks from {receipt.BlockNumber} to {await l1.HeightAsync()}");
-            await sender.SendAsync(site.Rollup, deposit, L1Account.Ether * 2);
+            if (random.Next(2) == 0)
+            {
+                await sender.SendAsync(site.Rollup, deposit, L1Account.Ether * 2);
+            }
         }
     }
 }

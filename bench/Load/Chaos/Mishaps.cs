@@ -33,7 +33,7 @@ internal sealed class Mishaps(Run run, Site site, CloudCommand cloud) : IDisposa
         _ => Task.CompletedTask,
     };
 
-    /// <summary>Most faults last up to three slots. One in five outlasts the window for lock votes.</summary>
+    /// <summary>Most faults last up to three slots. One in five outlasts a checkpoint's window by far.</summary>
     internal static double SlotsOf(Random random) =>
         random.Next(5) == 0 ? 11 + (random.NextDouble() * 2) : random.NextDouble() * 3;
 
