@@ -8,4 +8,8 @@ namespace Cloud.Silo.Health;
 /// <param name="ProofAge">Time since the end of the oldest epoch that is not proven; zero if there is none.</param>
 /// <param name="MissingLocked">The slot of a locked checkpoint whose blocks the node lacks; null for none.</param>
 internal readonly record struct ChainObservation(
-    ulong Slot, ulong Attested, bool IsBlockDue, bool? HasCommittee, TimeSpan ProofAge, ulong? MissingLocked = null);
+    ulong Slot, ulong Attested, bool IsBlockDue, bool? HasCommittee, TimeSpan ProofAge, ulong? MissingLocked = null)
+{
+    /// <summary>Gives what the committee waits for, see <see cref="VotingWaits"/>. Asked only for a stall.</summary>
+    public Func<string?>? FindWait { get; init; }
+}

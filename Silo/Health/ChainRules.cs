@@ -58,6 +58,7 @@ internal sealed class ChainRules(RollupClock clock, AlarmRegistry alarms)
             NodeAlarms.ChainStalled,
             stalled > StalledSlots
                 ? Invariant($"No block was attested for {stalled - 1} slots; the newest is block {chain.Attested}.")
+                    + (chain.FindWait?.Invoke() is { } wait ? $" {wait}" : "")
                 : null);
 
         alarms.Update(

@@ -99,7 +99,10 @@ internal sealed class NodeWatch(
             bool? hasCommittee = l1.View?.State.Committees.ContainsKey(clock.EpochOf(slot));
             bool isBlockDue = sync.IsBlockDue(slot) ?? IsBlockDue(view);
             _rules.Observe(new ChainObservation(
-                slot, view.Tips.Attested.Number, isBlockDue, hasCommittee, ProofAge, view.MissingLocked?.Slot));
+                slot, view.Tips.Attested.Number, isBlockDue, hasCommittee, ProofAge, view.MissingLocked?.Slot)
+            {
+                FindWait = node.FindWait,
+            });
             RunAheadStop? stop = Replica.RunAhead?.FindStop();
             _backlog?.Observe(slot, Replica.RunAhead!.Slots, stop);
             if (stop is not null)

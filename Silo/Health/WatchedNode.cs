@@ -12,7 +12,9 @@ namespace Cloud.Silo.Health;
 /// <param name="Alarms">Where faults are reported.</param>
 /// <param name="Keys">The validators' keys.</param>
 /// <param name="Wait">How long checkpoints wait to save money.</param>
-internal sealed record WatchedNode(ReplicaNode Replica, AlarmRegistry Alarms, SiloValidatorKeys Keys, WaitRule Wait)
+/// <param name="FindWait">Gives what the committee waits for; null for nothing.</param>
+internal sealed record WatchedNode(
+    ReplicaNode Replica, AlarmRegistry Alarms, SiloValidatorKeys Keys, WaitRule Wait, Func<string?> FindWait)
 {
     /// <inheritdoc cref="SiloValidatorKeys.Known"/>
     public ImmutableArray<Address> Validators => Keys.Known;

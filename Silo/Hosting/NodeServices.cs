@@ -1,3 +1,4 @@
+using Cloud.Consensus.Node;
 using Cloud.Duties;
 using Cloud.Gateway.Status;
 using Cloud.Grains.Hosting;
@@ -162,7 +163,11 @@ internal sealed class NodeServices(NodeParts node, NodeRole role, SiloOptions si
     {
         Func<bool> isPublisher = node.IsPublisher(services);
         Func<ulong?> runway = () => isPublisher() ? node.Publisher?.Keys.Min(static key => key.Runway) : null;
-        WatchedNode watched = new(node.Replica, node.Alarms, node.Keys, node.Posting.Wait);
+        WatchedNode watched = new(node.Replica, node.Alarms, node.Keys, node.Posting.Wait, FindWait);
         return ActivatorUtilities.CreateInstance<NodeWatch>(services, watched, node.Clock, balances, runway);
+
+        string? FindWait() => services.GetRequiredService<SiloDuties>().Pulse is { Now: { } now } pulse
+            ? VotingWaits.Describe(now, pulse.UnknownBefore)
+            : null;
     }
 }

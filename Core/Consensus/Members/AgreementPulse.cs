@@ -12,6 +12,7 @@ internal sealed class AgreementPulse(TimeProvider time)
     private TaskCompletionSource _woken = new();
     private volatile Situation? _now;
     private long _built = None;
+    private ulong _unknownBefore;
 
     /// <summary>What the node knew at the loop's newest step; null before the first.</summary>
     internal Situation? Now
@@ -22,6 +23,13 @@ internal sealed class AgreementPulse(TimeProvider time)
 
     /// <summary>The newest slot whose proposer is here and builds no more; null for none.</summary>
     internal ulong? Built => Interlocked.Read(ref _built) is not None and var slot ? (ulong)slot : null;
+
+    /// <summary>A key here may have signed anything in the slots before this one. Only health reads it.</summary>
+    internal ulong UnknownBefore => Volatile.Read(ref _unknownBefore);
+
+    /// <summary>A validator has decided. Each does so again and again, so a write that is overtaken returns.</summary>
+    internal void OnDecided(VotingState state) =>
+        Volatile.Write(ref _unknownBefore, Math.Max(UnknownBefore, state.UnknownBefore));
 
     /// <summary>Something has changed that the voting rules may depend on.</summary>
     internal void Wake() => Volatile.Read(ref _woken).TrySetResult();

@@ -109,6 +109,8 @@ internal sealed class SiloDuties : ITransportInbox
 
     internal SiloTurns Turns { get; }
 
+    internal AgreementPulse Pulse => _pulse;
+
     /// <summary>Takes what tallies and peers send.</summary>
     internal FeedReceiver Receiver { get; }
 

@@ -29,6 +29,7 @@ internal sealed class Voter(Address self, ISigningLedger ledger, AgreementPulse 
             return new VoteAnswer([], IsComplete: false, CommittedSlot: null);
         }
 
+        pulse.OnDecided(decided.Store);
         Dictionary<Hash256, Signature> signed = [];
         bool isComplete = true;
         SigningContext context = rollup.Context;

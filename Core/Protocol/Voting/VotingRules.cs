@@ -93,6 +93,10 @@ internal sealed class VotingRules(Address self, VotingState state, Situation now
     internal static bool IsOpenSkipped(Situation now) => now.Chain.Open is { } open
         && new VotingRules(default, VotingState.New, now).IsPassed(now.Undecided, open.Slot + 1, now.Building);
 
+    /// <summary>Whether a proposal of the running slot may pass all undecided views before a slot.</summary>
+    internal static bool AreSkippedBefore(Situation now, ulong slot) =>
+        new VotingRules(default, VotingState.New, now).IsPassed(now.Undecided, slot, now.Building);
+
     private static IEnumerable<ulong> RunningSlots(Situation now)
     {
         for (ulong slot = Math.Max(now.OverdueBefore, now.Undecided.Slot); slot <= now.Building; slot++)
