@@ -37,7 +37,7 @@ internal sealed class ReplicaLocks(
 
     /// <inheritdoc/>
     public ulong? LastSlot => l1.View is { } view && clock.SlotAt(view.Head.Timestamp) is { } current
-        ? replica.View.Locks.LastOrDefault(held => held.Checkpoint.Slot <= current && IsPostable(held))?.Checkpoint.Slot
+        ? replica.View.Locks.LastOrDefault(held => held.Checkpoint.Slot <= current)?.Checkpoint.Slot
         : null;
 
     /// <inheritdoc/>
@@ -58,13 +58,6 @@ internal sealed class ReplicaLocks(
 
         PublicationLedger ledger = await queue.ReadAsync(cancellationToken).ConfigureAwait(false);
         Hash256 checkpoint = found.Checkpoint.Hash;
-        if (replica.Options.Chain.Late is null)
-        {
-            // On contract version 1 the replica gives a checkpoint up once its window is over. A late post would
-            // race with that, and could bring back blocks that the chain has already replaced.
-            return ledger.Queue.Any(queued => queued.Job.Checkpoint == checkpoint)
-                || ledger.History.Any(ended => ended.Job.Checkpoint == checkpoint) ? null : found;
-        }
 
         // The queue keeps an expired publication until L1 is final, which takes a quarter of an hour on Ethereum.
         return ledger.Queue.Any(
@@ -120,7 +113,7 @@ internal sealed class ReplicaLocks(
             ?? (unposted is [{ Data: not null } next, ..] && next.Checkpoint.Parent != tip.Record.PayloadHash
                 ? next
                 : null);
-        return locked is not null && IsPostable(locked)
+        return locked is not null
             && await replica.FindL1TipAsync().ConfigureAwait(false) is var seen && seen.FirstSkipped == tip.Number
             && (own is not null || !seen.CanBeInvalidated)
                 ? locked
@@ -152,11 +145,8 @@ internal sealed class ReplicaLocks(
         ImmutableArray<LockCertificate> unposted = replica.View.Locks;
         return unposted.Any(held => held.Checkpoint.Hash == tip)
             ? null
-            : unposted.FirstOrDefault(held => held.Checkpoint.Parent == tip && IsPostable(held));
+            : unposted.FirstOrDefault(held => held.Checkpoint.Parent == tip);
     }
-
-    private bool IsPostable(LockCertificate held) =>
-        !needsData || held.Data is not null || replica.Options.Chain.Late is not null;
 
     /// <summary>Has the voters repeat their votes with the blobs; null without a quorum.</summary>
     /// <remarks>An earlier release named none with <c>HoldsLocks</c> off. Its voters can still add them.</remarks>

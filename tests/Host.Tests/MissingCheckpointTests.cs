@@ -35,26 +35,26 @@ public sealed class MissingCheckpointTests : IDisposable
     }
 
     [Fact]
-    public async Task A_lock_from_before_locks_were_switched_on_lands_and_a_call_for_an_unknown_one_raises_an_alarm()
+    public async Task A_lock_lands_after_a_long_stop_and_a_call_for_an_unknown_one_raises_an_alarm()
     {
         _limit.CancelAfter(TimeSpan.FromMinutes(8));
         CheckpointHeader missed;
-        await using (RollupHost host = await StartAsync(holdsLocks: false))
+        await using (RollupHost host = await StartAsync())
         {
             await SetBalanceAsync(host, Keys.Publisher.Address, "0x0");
             ulong unsent = host.Replica.Timetable.Consensus.BuildingSlotAt(host.Clock.GetUtcNow()) ?? 0;
             LockCertificate locked = await FindAsync(
                 () => host.Replica.View.Locks.FirstOrDefault(held => held.Checkpoint.Slot >= unsent));
-            Assert.Null(locked.Data);
+            Assert.NotNull(locked.Data);
             missed = locked.Checkpoint;
         }
 
-        // The node is down for longer than lock votes are accepted.
+        // The node is down for longer than the checkpoint's window.
         string clock = Path.Combine(_folder, "clock");
         long stopped = BitConverter.ToInt64(await File.ReadAllBytesAsync(clock, _limit.Token));
         await File.WriteAllBytesAsync(
             clock, BitConverter.GetBytes(stopped + (5 * TimeSpan.TicksPerMinute)), _limit.Token);
-        await using RollupHost restarted = await StartAsync(holdsLocks: true);
+        await using RollupHost restarted = await StartAsync();
         RollupL1 l1 = restarted.Services.GetRequiredService<RollupL1>();
         await SetBalanceAsync(restarted, Keys.Publisher.Address, "0x8ac7230489e80000");
         await FindAsync(() => l1.View?.State.Find(missed.Hash));
@@ -116,12 +116,10 @@ public sealed class MissingCheckpointTests : IDisposable
 
     private Task PollAsync() => Task.Delay(TimeSpan.FromMilliseconds(50), TimeProvider.System, _limit.Token);
 
-    private Task<RollupHost> StartAsync(bool holdsLocks) => RollupHost.StartAsync(
+    private Task<RollupHost> StartAsync() => RollupHost.StartAsync(
         new RollupHostOptions
         {
             DataFolder = _folder,
-
-            // The first node stops well within the window, before it would abandon the checkpoint.
             Plan = PreconfCloudOptions.Quick with
             {
                 CommitteeSize = 4,
@@ -131,8 +129,10 @@ public sealed class MissingCheckpointTests : IDisposable
             Payer = LocalL1.Rich,
             OwnL1 = new DevNetL1(static _ => { }),
             Listen = "http://127.0.0.1:0",
+
+            // The setting is accepted, and has no effect.
             Settings = new ConfigurationBuilder()
-                .AddInMemoryCollection([new("Silo:HoldsLocks", holdsLocks ? "true" : "false")])
+                .AddInMemoryCollection([new("Silo:HoldsLocks", "false")])
                 .Build(),
         },
         _limit.Token);

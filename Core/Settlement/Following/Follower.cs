@@ -409,11 +409,8 @@ public sealed class Follower
         }
 
         // The state on disk cannot go back, and a prune removes every checkpoint that is not proven.
-        // A bookmark has no attestations, and a prover must know after a restart that the tip is a prefix.
-        FollowedCheckpoint? prefix = checkpoint.Attestations?.Kind.IsPrefix() == true ? checkpoint : null;
         int firm = _chain.FindLastIndex(final - Math.Max(keep, 0), followed => followed.Posted.Number <= _provenForGood
-            || (followed.LastBlock.Number + _options.MaxUnprovenBlocks <= checkpoint.LastBlock.Number
-                && !ReferenceEquals(followed, prefix)));
+            || followed.LastBlock.Number + _options.MaxUnprovenBlocks <= checkpoint.LastBlock.Number);
         if (_options.Flatten && firm >= 0 && _chain[firm].State is { IsFlattened: false } layer)
         {
             Flatten(_chain[..(firm + 1)], layer);

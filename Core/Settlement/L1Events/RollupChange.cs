@@ -17,7 +17,7 @@ public abstract record RollupChange
     public sealed record CheckpointLanded(ulong Number, CheckpointHeader Header, AttestationVerdict Verdict)
         : RollupChange
     {
-        /// <summary>Whether it came with a prefix certificate, so that its slot may have another one locked.</summary>
+        /// <summary>Whether it came with a prefix certificate, as earlier releases posted them.</summary>
         public bool IsPrefix { get; init; }
     }
 

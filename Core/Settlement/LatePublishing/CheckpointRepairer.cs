@@ -7,7 +7,7 @@ using Cloud.Settlement.Work;
 
 namespace Cloud.Settlement.LatePublishing;
 
-/// <summary>Puts a locked checkpoint in the place of L1's tip: wrong blobs, or a prefix. Not thread-safe.</summary>
+/// <summary>Puts a locked checkpoint in the place of L1's tip, which has wrong blobs. Not thread-safe.</summary>
 /// <remarks>
 /// The contract allows it only while the checkpoint is the tip. Version 3 takes the blobs that the lock names from any
 /// key. Version 2 wants a key without stake to have signed the wrong blobs, and a validator to sign the right ones. In

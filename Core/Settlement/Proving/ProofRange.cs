@@ -30,13 +30,6 @@ public static class ProofRange
             count--;
         }
 
-        // A proof would make it final, and provers know no locks. Whoever has one gets time to replace a prefix.
-        if (count > from + 1 && chain[count - 1] is var tip && tip.Attestations?.Kind.IsPrefix() == true
-            && !IsOver(clock.EpochOf(tip.Posted.Record.Slot) + (clock.ProofWindow / 4)))
-        {
-            count--;
-        }
-
         if (count == from + 1)
         {
             return null;

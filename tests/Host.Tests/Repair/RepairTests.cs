@@ -30,8 +30,6 @@ public sealed class RepairTests(StoppedChain chain, ITestOutputHelper output)
         "grains", "blobs", "promises", "status", "replica/addresses",
     ];
 
-    private static readonly Dictionary<string, string?> WithLocks = new() { ["Silo:HoldsLocks"] = "true" };
-
     [Fact]
     public async Task A_deleted_state_and_a_halved_block_file_are_both_repaired()
     {
@@ -74,7 +72,7 @@ public sealed class RepairTests(StoppedChain chain, ITestOutputHelper output)
                 host.Replica.View.FindTransaction(probe)!.Block.Header.Timestamp,
                 timetable.ChunkTimestamp(slot, 0),
                 ulong.MaxValue);
-        }, WithLocks);
+        });
 
         Assert.Equal(2, said.Count(line => line.StartsWith("repair:", StringComparison.Ordinal)));
         Assert.Equal(0, (await CloudAsync(folder, "doctor", "--verify", "--data", folder)).Code);
@@ -240,7 +238,7 @@ public sealed class RepairTests(StoppedChain chain, ITestOutputHelper output)
     private async Task<string> SurviveAsync(string folder)
     {
         HashSet<Hash256> broken = [];
-        List<string> said = await StoppedChain.RunAsync(folder, host => CheckAsync(host, broken), WithLocks);
+        List<string> said = await StoppedChain.RunAsync(folder, host => CheckAsync(host, broken));
         return said.Exists(line => line.StartsWith("repair:", StringComparison.Ordinal)) ? "repaired" : "right";
     }
 

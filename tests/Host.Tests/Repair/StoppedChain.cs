@@ -15,7 +15,6 @@ using Cloud.Silo.Rollups;
 using Cloud.Storage;
 using Cloud.Testing;
 using Cloud.Testing.L1;
-using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Logging;
 
 namespace Cloud.Host.Tests.Repair;
@@ -235,9 +234,6 @@ public sealed class StoppedChain : IAsyncLifetime
         Payer = LocalL1.Rich,
         OwnL1 = new DevNetL1(),
         Listen = "http://127.0.0.1:0",
-
-        // A lone node that loses the only copy of a locked block waits for the lock to expire. Some tests delete all.
-        Settings = new ConfigurationBuilder().AddInMemoryCollection([new("Silo:HoldsLocks", "false")]).Build(),
         LogLevel = LogLevel.Error,
     };
 

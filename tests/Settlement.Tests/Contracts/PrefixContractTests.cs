@@ -17,7 +17,7 @@ namespace Cloud.Settlement.Tests.Contracts;
 public sealed class PrefixContractTests(Anvil anvil) : IClassFixture<Anvil>
 {
     [Fact]
-    public async Task A_prefix_is_accepted_cannot_be_invalidated_is_derived_and_is_proven_after_a_wait()
+    public async Task A_prefix_is_accepted_cannot_be_invalidated_is_derived_and_is_proven()
     {
         using ProvingScene scene = await ProvingScene.StartAsync(anvil, proofWindow: 4);
         TestRollup rollup = scene.Rollup;
@@ -32,19 +32,15 @@ public sealed class PrefixContractTests(Anvil anvil) : IClassFixture<Anvil>
         Accusation accusation = rollup.Accuse(1, sidecar, new AttestationFault.BadSignature(0, 0));
         Assert.Equal("AttestationIsGood", (await rollup.RevertAsync(RollupCalls.Invalidate(accusation))).Name);
 
-        // Its epoch is over, and a lock still has a quarter of the proof window to replace it.
         Prover[] provers = [scene.Open(0, sharesFolder: true), scene.Open(1, sharesFolder: true)];
         await rollup.SetUpAtAsync(ProvingScene.EpochSlots + 2);
-        Assert.Null((await ProvingScene.StepAsync(provers[0])).Statement);
-        Assert.Equal(data.Header.BlockHash, provers[0].Follower.Tip.BlockHash);
-
-        await rollup.SetUpAtAsync((2 * ProvingScene.EpochSlots) + 2);
         for (int turn = 0; turn < 6 && (await rollup.TipsAsync()).ProvenNumber == 0; turn++)
         {
             await ProvingScene.StepAsync(provers[turn % 2]);
             scene.PassTurn();
         }
 
+        Assert.Equal(data.Header.BlockHash, provers[0].Follower.Tip.BlockHash);
         Assert.Equal(1UL, (await rollup.TipsAsync()).ProvenNumber);
     }
 

@@ -31,10 +31,7 @@ public sealed class ProofRangeTests
     [InlineData("1+ 8 12+w 15", 21, 15)]
     [InlineData("1+w 8 12+ 15", 41, 15)]
     [InlineData("1+ 8 11 12 21", 21, 12)]
-    [InlineData("1 2p", 11, 1)]
-    [InlineData("1 2p 10", 11, 2)]
-    [InlineData("2p", 130, null)]
-    [InlineData("2p", 131, 2)]
+    [InlineData("1 2p", 11, 2)]
     public void A_proof_ends_with_an_epoch_or_its_last_batch_and_waits_while_the_chain_is_quiet(
         string chain, ulong now, int? end)
     {

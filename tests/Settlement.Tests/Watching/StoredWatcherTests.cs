@@ -197,22 +197,6 @@ public sealed class StoredWatcherTests : IAsyncLifetime
         Assert.Equal((1UL, _chain.HeadHash), (_follower.Tip.Posted.Number, _follower.Tip.BlockHash));
     }
 
-    [Fact]
-    public async Task A_restart_does_not_forget_that_the_tip_is_a_prefix()
-    {
-        Restart(maxUnprovenBlocks: 0);
-        await PostAsync(1);
-        await PostAsync(2, isPrefix: true);
-        await _anvil.AskAsync("anvil_mine", FinalityBlocks);
-        await CatchUpAsync();
-        Restart(maxUnprovenBlocks: 0);
-        await CatchUpAsync();
-
-        // Only the checkpoint below the prefix was on disk.
-        Assert.Equal((2UL, 1UL), (_follower.Tip.Posted.Number, _follower.Progress.Chunks));
-        Assert.True(_follower.Tip.Attestations?.Kind.IsPrefix());
-    }
-
     private static void AssertSame(WatcherView expected, WatcherView actual)
     {
         Assert.Equal(expected.Blocks.AsEnumerable(), actual.Blocks);
@@ -224,7 +208,7 @@ public sealed class StoredWatcherTests : IAsyncLifetime
             actual.State.Committees.Select(static each => (each.Key, each.Value.Commitment())));
     }
 
-    private async Task PostAsync(ulong slot, bool keepsEpoch = false, bool isPrefix = false)
+    private async Task PostAsync(ulong slot, bool keepsEpoch = false)
     {
         await _rollup.GoToSlotAsync(slot);
         if (!keepsEpoch && slot % _rollup.Parameters.EpochSlots == 0)
@@ -234,7 +218,7 @@ public sealed class StoredWatcherTests : IAsyncLifetime
 
         CheckpointData data =
             _chain.Build(slot, _rollup.Tip.PayloadHash, _rollup.CommitteeOf(slot).ProposerAt(slot), 1, 1);
-        BlobAttestations attestations = isPrefix ? _rollup.AttestPrefix(data.Header) : _rollup.Attest(data.Header);
+        BlobAttestations attestations = _rollup.Attest(data.Header);
         Assert.True(data.ToFrame(attestations).Encode().TryGet(out ImmutableArray<Bytes> blobs, out _));
         BlobSidecar sidecar = BlobSidecarBuilder.Build(blobs);
         await _blobs.PutAsync(sidecar.VersionedHashes[0], sidecar.Blobs[0], Cancel);
