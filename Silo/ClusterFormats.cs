@@ -1,9 +1,9 @@
 namespace Cloud.Silo;
 
-/// <summary>The formats of what the processes of a cluster share. A release knows its own and the one before.</summary>
+/// <summary>The formats of what the processes of a cluster share.</summary>
 /// <remarks>
-/// Whatever the release before could not read, in the store or in a message, needs a new format. Code uses it only
-/// when <c>ClusterGuard.Format</c> has reached that number. A call needs none if its caller can do without it.
+/// Whatever the release before could not read, in the store or in a message, needs a new format. This release reads
+/// what all earlier formats have stored, and runs only beside processes of its own.
 /// </remarks>
 internal static class ClusterFormats
 {
@@ -14,7 +14,10 @@ internal static class ClusterFormats
     /// <remarks>In PostgreSQL rows have tails. On Azure the records are in a table.</remarks>
     internal const int Logs = 4;
 
+    /// <summary>The committee decides each chunk by votes and commits, which records and tallies hold.</summary>
+    internal const int Votes = 5;
+
     internal const int Oldest = Records;
 
-    internal const int Newest = Logs;
+    internal const int Newest = Votes;
 }

@@ -32,7 +32,7 @@ public sealed class SiloOptions
     /// <summary>Whether to use a PostgreSQL database that can lose writes which it has acknowledged.</summary>
     public bool AcceptsLostWrites { get; set; }
 
-    /// <summary>The newest format that this process lets its cluster start: this release's or the one before.</summary>
+    /// <summary>Has no effect: this release starts its own format at once, and runs beside no earlier one.</summary>
     public int ClusterFormat { get; set; } = ClusterFormats.Newest;
 
     /// <summary>The TCP port between silos, 1 to 65535; by default 11111 in a cluster, and a free one on loopback where there is one process only.</summary>

@@ -36,7 +36,7 @@ public sealed class SiloOptionsValidator : IValidateOptions<SiloOptions>
             failures,
             options.ClusterFormat is >= ClusterFormats.Oldest and <= ClusterFormats.Newest,
             nameof(options.ClusterFormat),
-            $"must be {ClusterFormats.Oldest} or {ClusterFormats.Newest}: a release knows two neighbouring formats");
+            $"must be from {ClusterFormats.Oldest} to {ClusterFormats.Newest}, and has no effect: remove it");
         Require(failures, options.LongestRest >= TimeSpan.Zero && options.LongestRest <= TimeSpan.FromDays(1), nameof(options.LongestRest), "must be from 00:00:00 to 1.00:00:00");
         Require(
             failures, !(options.MaxPostDelay < TimeSpan.Zero), nameof(options.MaxPostDelay), "must not be negative");

@@ -15,32 +15,11 @@ internal sealed partial class SigningLedger
     public bool NeedsIntent => signer is null || host.NeedsIntent(signer);
 
     /// <inheritdoc/>
-    public async Task<LedgerOutcome> SignAsync(FlashblockPayload flashblock)
-    {
-        LedgerOutcome outcome = await RecordAndSignAsync(flashblock);
-
-        // A record has no fence, so a predecessor can sign once more after its successor has read it. The successor
-        // must then read again, and not end the slot without the open chunk. A single process never reads it.
-        return outcome is LedgerOutcome.Refused refused && _terms.GetValueOrDefault(flashblock.Slot) is { IsRead: true }
-            && _flashblocks.Of(flashblock.Slot).Any(IsRival)
-                ? refused with { IsTakenOver = true }
-                : outcome;
-
-        bool IsRival(FlashblockPayload other) =>
-            (other.Chunk, other.Index) == (flashblock.Chunk, flashblock.Index) && other.Hash != flashblock.Hash;
-    }
-
-    /// <inheritdoc/>
     public Task<LedgerOutcome?> TakeTermAsync(ulong slot)
     {
         if (signer is null)
         {
             return Task.FromResult<LedgerOutcome?>(new LedgerOutcome.Refused(NoKey));
-        }
-
-        if (!host.KeepsLogs)
-        {
-            return Task.FromResult<LedgerOutcome?>(null);
         }
 
         Term term = TermOf(slot);
@@ -55,16 +34,6 @@ internal sealed partial class SigningLedger
     /// <inheritdoc/>
     public async Task<IReadOnlyList<FlashblockPayload>?> FindFlashblocksAsync(ulong slot)
     {
-        if (!host.KeepsLogs)
-        {
-            _usesShelf = true;
-            Request read = new(default, default, static _ => { }, writes: false) { Rereads = true };
-            if (await SignAsync(read) is LedgerOutcome.Failed)
-            {
-                return null;
-            }
-        }
-
         Term term = TermOf(slot);
         IReadOnlyList<FlashblockPayload>? logged;
         try
@@ -78,7 +47,6 @@ internal sealed partial class SigningLedger
         }
 
         term.HasLog |= logged is not null;
-        term.IsRead = true;
         FlashblockPayload[] all =
             [.. _flashblocks.Of(slot).Concat(logged ?? []).Distinct().OrderBy(static one => (one.Chunk, one.Index))];
 
@@ -90,21 +58,10 @@ internal sealed partial class SigningLedger
     public Task EndTermAsync(ulong slot) =>
         _terms.Remove(slot, out Term? term) && term.Taking is not null ? term.Log.EndAsync() : Task.CompletedTask;
 
-    private async Task<LedgerOutcome> RecordAndSignAsync(FlashblockPayload flashblock)
+    /// <inheritdoc/>
+    public async Task<LedgerOutcome> SignAsync(FlashblockPayload flashblock)
     {
         (Duty duty, TypedMessage message) = (flashblock.Statement.Duty, _domains.MessageOf(flashblock.Statement));
-        if (!host.KeepsLogs)
-        {
-            _usesShelf = true;
-            LedgerOutcome outcome = await SignAsync(new Request(duty, message, null, true) { Flashblock = flashblock });
-
-            // The record refuses under another activation's term, and reading it has shown that logs have begun.
-            if (outcome is not LedgerOutcome.Refused || !host.KeepsLogs)
-            {
-                return outcome;
-            }
-        }
-
         if (await TakeTermAsync(flashblock.Slot) is { } without)
         {
             return without;
@@ -215,8 +172,6 @@ internal sealed partial class SigningLedger
         public IFlashblockLog Log => log;
 
         public bool HasLog { get; set; }
-
-        public bool IsRead { get; set; }
 
         public Task<LedgerOutcome?>? Taking { get; set; }
     }

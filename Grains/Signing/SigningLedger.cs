@@ -1,7 +1,6 @@
 using Cloud.Consensus.Settings;
 using Cloud.Consensus.Signing;
 using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
@@ -40,7 +39,6 @@ internal sealed partial class SigningLedger(
     private readonly SignedFlashblocks _flashblocks = new(store, shelf, rollup.Domains);
     private readonly LedgerEntries _entries = new();
     private ulong _signFrom = signFrom;
-    private bool _usesShelf;
     private bool _isLoaded;
     private bool _isStale;
     private bool _isRunning;
@@ -173,11 +171,6 @@ internal sealed partial class SigningLedger(
                 if (_isStale)
                 {
                     await store.ReadStateAsync();
-                    if (_usesShelf)
-                    {
-                        await shelf.ReadStateAsync();
-                    }
-
                     _isStale = false;
                     _isLoaded = false;
                 }
@@ -188,15 +181,7 @@ internal sealed partial class SigningLedger(
                 }
 
                 Load();
-                bool shelves = _flashblocks.IsLong && batch.Exists(static request => request.Flashblock is not null);
-                if (shelves)
-                {
-                    _isStale = true;
-                    await _flashblocks.ShelveAsync();
-                    _isStale = false;
-                }
-
-                if (Decide(batch, shelves))
+                if (Decide(batch))
                 {
                     // Whatever comes of the write: what is in memory is only believed when it has succeeded.
                     _isStale = true;
@@ -280,12 +265,10 @@ internal sealed partial class SigningLedger(
 
     /// <summary>Decides about each request against what is stored and those before it in the batch.</summary>
     /// <param name="batch">The requests.</param>
-    /// <param name="isShelved">Whether the shelf has taken the flashblocks of the stored record.</param>
     /// <returns>Whether there is something to write.</returns>
-    private bool Decide(List<Request> batch, bool isShelved)
+    private bool Decide(List<Request> batch)
     {
         bool hasChanged = false;
-        List<byte[]> flashblocks = [];
         foreach (Request request in batch)
         {
             request.Refusal = null;
@@ -311,11 +294,6 @@ internal sealed partial class SigningLedger(
                 : Protection.Decide(request.Duty, request.Digest))
             {
                 case ProtectionOutcome.Recorded:
-                    if (request.Flashblock is { } flashblock)
-                    {
-                        flashblocks.Add(flashblock.Encode());
-                    }
-
                     hasChanged = true;
                     break;
                 case ProtectionOutcome.Refused refused:
@@ -333,8 +311,7 @@ internal sealed partial class SigningLedger(
             {
                 Signed = _entries.Of(Protection.Records),
                 Writes = (store.State?.Writes ?? 0) + 1,
-                Flashblocks =
-                    [.. isShelved ? [] : _flashblocks.From(Protection.Watermarks.Flashblocks), .. flashblocks],
+                Flashblocks = _flashblocks.From(Protection.Watermarks.Flashblocks),
                 Terms = [.. Protection.Terms],
                 TermsFrom = Protection.Watermarks.Flashblocks,
                 Votes = StoredVotes.Of(Protection.Voting),
@@ -392,9 +369,6 @@ internal sealed partial class SigningLedger(
 
         /// <summary>Whether the record is read anew before it is decided about.</summary>
         public bool Rereads { get; init; }
-
-        /// <summary>A flashblock that the record keeps itself, since the cluster has no logs yet.</summary>
-        public FlashblockPayload? Flashblock { get; init; }
 
         public Func<SlashingProtection, bool>? IsAllowed { get; init; }
 

@@ -14,14 +14,12 @@ namespace Cloud.Silo.Clustering;
 /// <param name="storage">The cluster's storage.</param>
 /// <param name="rollup">The rollup.</param>
 /// <param name="name">The name of this process in the cluster.</param>
-/// <param name="newest">The newest format that it may use.</param>
 /// <param name="time">The clock.</param>
 /// <param name="logger">The log.</param>
 internal sealed partial class ClusterGuard(
     IGrainStorage storage,
     RollupSettings rollup,
     string name,
-    int newest,
     TimeProvider time,
     ILogger<ClusterGuard> logger)
 {
@@ -35,10 +33,8 @@ internal sealed partial class ClusterGuard(
     private volatile ClusterRecord _known = new();
     private volatile Refusal? _full;
 
-    /// <summary>The format that all processes know; it only rises.</summary>
+    /// <summary>The cluster's format; it only rises.</summary>
     internal int Format => _known.Format;
-
-    internal bool KeepsLogs => Format >= ClusterFormats.Logs;
 
     /// <inheritdoc cref="ClusterRecord.SignFrom"/>
     internal ulong SignFrom => _known.SignFrom;
@@ -85,7 +81,7 @@ internal sealed partial class ClusterGuard(
             ClusterRecord stored = row.State is { Encoded: { Length: > 0 } json }
                 ? JsonSerializer.Deserialize<ClusterRecord>(json)!
                 : new ClusterRecord();
-            if (stored.Refuse(newest) is var (what, remedy))
+            if (stored.Refuse() is var (what, remedy))
             {
                 throw new ClusterFormatException(what, remedy);
             }
@@ -105,7 +101,7 @@ internal sealed partial class ClusterGuard(
             }
 
             // A loss counts once it is stored. A standby that lags looks the same, but takes no write.
-            ClusterRecord next = stored.AtLeast(known).With(name, newest, now);
+            ClusterRecord next = stored.AtLeast(known).With(name, now);
             next = (change?.Invoke(next) ?? next) with { Writes = next.Writes + 1 };
             next = lost is null ? next : next with { SignFrom = Math.Max(next.SignFrom, unsigned), IsDoubted = false };
             row.State = new StoredRecord { Encoded = JsonSerializer.SerializeToUtf8Bytes(next) };

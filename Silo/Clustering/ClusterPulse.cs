@@ -57,10 +57,20 @@ internal sealed partial class ClusterPulse(
             guard.Remember(seen);
         }
 
+        // A process that was just stopped looks like one that runs, for a while.
+        DateTimeOffset end = time.GetUtcNow() + ClusterRecord.Presence;
+        while ((await guard.ReadAsync().ConfigureAwait(false)).FindEarlier(time.GetUtcNow()) is not null
+            && time.GetUtcNow() < end)
+        {
+            await Task.Delay(Poll, time).ConfigureAwait(false);
+        }
+
         bool isDoubtful = seen == 0 && await LacksWitnessAsync().ConfigureAwait(false);
-        ClusterRecord record = await guard
-            .WriteAsync(stored => isDoubtful ? stored.Doubt(Timetable.FirstUnsignedSlotAt(time.GetUtcNow())) : stored)
-            .ConfigureAwait(false);
+        ClusterRecord record = await guard.WriteAsync(stored =>
+        {
+            DateTimeOffset now = time.GetUtcNow();
+            return (isDoubtful ? stored.Doubt(Timetable.FirstUnsignedSlotAt(now)) : stored).Upgrade(now);
+        }).ConfigureAwait(false);
         _joinedAt = time.GetUtcNow();
         _silentFrom = record.UnsignedFrom > record.SignFrom ? record.UnsignedFrom : null;
     }
@@ -84,7 +94,7 @@ internal sealed partial class ClusterPulse(
                 _silentFrom = null;
             }
 
-            record = await guard.WriteAsync(stored => Stamp(stored.Advance(active, dead, time.GetUtcNow())))
+            record = await guard.WriteAsync(stored => Stamp(stored.Sweep(active, dead, time.GetUtcNow())))
                 .ConfigureAwait(false);
         }
         catch (Exception exception)

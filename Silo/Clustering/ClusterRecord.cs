@@ -9,8 +9,8 @@ internal sealed record ClusterRecord
     /// <summary>How long a process that has announced itself may take to become a member.</summary>
     internal static readonly TimeSpan JoinTime = TimeSpan.FromMinutes(1);
 
-    // A process that runs writes every 2 s, and a write may need a few attempts.
-    private static readonly TimeSpan Presence = TimeSpan.FromSeconds(10);
+    /// <summary>A process that runs writes every 2 s, and a write may need a few attempts.</summary>
+    internal static readonly TimeSpan Presence = TimeSpan.FromSeconds(10);
 
     /// <summary>The format in use. A store without a record is new, or of release 93745d0.</summary>
     public int Format { get; init; } = ClusterFormats.Records;
@@ -31,22 +31,32 @@ internal sealed record ClusterRecord
     public ImmutableDictionary<string, Process> Processes { get; init; } = ImmutableDictionary<string, Process>.Empty;
 
     /// <summary>Why a process cannot work in this cluster, and what to do; null if it can.</summary>
-    /// <param name="newest">The newest format that the process may use.</param>
-    internal (string What, string Remedy)? Refuse(int newest) =>
+    internal (string What, string Remedy)? Refuse() =>
         Format > ClusterFormats.Newest ? (
             $"The cluster uses format {Format}, and this release knows formats up to {ClusterFormats.Newest}.",
             "Start the release that the other processes run.")
-        : Format > newest ? (
-            $"The cluster uses format {Format}, and Silo:ClusterFormat holds this process at {newest}.",
-            "Remove the setting: a cluster does not return to an earlier format.")
         : Format < ClusterFormats.Oldest ? (
             $"The cluster uses format {Format}, and this release knows formats from {ClusterFormats.Oldest}.",
             "Upgrade all processes to the release in between first.")
         : null;
 
-    /// <summary>The same with a process, which keeps the cluster from starting a format that it lacks.</summary>
-    internal ClusterRecord With(string name, int newest, DateTimeOffset now) =>
-        this with { Processes = Processes.SetItem(name, new Process(newest, now)) };
+    /// <summary>The same with a process of this release.</summary>
+    internal ClusterRecord With(string name, DateTimeOffset now) =>
+        this with { Processes = Processes.SetItem(name, new Process(ClusterFormats.Newest, now)) };
+
+    /// <summary>The name of a process of an earlier format that may still run; null for none.</summary>
+    internal string? FindEarlier(DateTimeOffset now) => Processes
+        .Where(one => one.Value.Newest < ClusterFormats.Newest && now - one.Value.At < Presence)
+        .Select(static one => one.Key).Min(StringComparer.Ordinal);
+
+    /// <summary>The same in this release's format, which keeps all earlier releases out.</summary>
+    /// <exception cref="ClusterFormatException">One of them still runs.</exception>
+    internal ClusterRecord Upgrade(DateTimeOffset now) => FindEarlier(now) is { } name
+        ? throw new ClusterFormatException(
+            $"The process {name} runs with format {Processes[name].Newest}, "
+            + $"and this release needs format {ClusterFormats.Newest}.",
+            "Stop all processes of the earlier release first: the two cannot run together.")
+        : this with { Format = ClusterFormats.Newest };
 
     /// <summary>Whether a process has written so recently that it may still run.</summary>
     internal bool IsFresh(DateTimeOffset now) => Processes.Values.Any(one => now - one.At < Presence);
@@ -56,17 +66,16 @@ internal sealed record ClusterRecord
     internal ClusterRecord Doubt(ulong unsigned) =>
         SignFrom < unsigned ? this with { SignFrom = unsigned, IsDoubted = true } : this;
 
-    /// <summary>The same without the processes that are gone, in the newest format that all others know.</summary>
-    /// <param name="members">The names of the cluster's members. One without an entry knows no formats.</param>
+    /// <summary>The same without the processes that are gone.</summary>
+    /// <param name="members">The names of the cluster's members.</param>
     /// <param name="dead">The names of those that have left it.</param>
     /// <param name="now">The present.</param>
-    internal ClusterRecord Advance(IReadOnlySet<string> members, IReadOnlySet<string> dead, DateTimeOffset now)
+    internal ClusterRecord Sweep(IReadOnlySet<string> members, IReadOnlySet<string> dead, DateTimeOffset now)
     {
-        ImmutableDictionary<string, Process> left = Processes.RemoveRange(Processes
+        IEnumerable<string> gone = Processes
             .Where(one => dead.Contains(one.Key) || (!members.Contains(one.Key) && now - one.Value.At > JoinTime))
-            .Select(static one => one.Key));
-        int known = !left.IsEmpty && members.All(left.ContainsKey) ? left.Values.Min(static one => one.Newest) : Format;
-        return this with { Processes = left, Format = Math.Max(Format, known) };
+            .Select(static one => one.Key);
+        return this with { Processes = Processes.RemoveRange(gone) };
     }
 
     /// <summary>The same with everything that only rises, from another state of the record.</summary>

@@ -39,7 +39,6 @@ internal static class AzureProviders
             services.GetRequiredKeyedService<IGrainStorage>(SiloBuilderExtensions.ClusterStorage),
             services.GetRequiredService<AzureLedgerTable>(),
             new OrleansGrainStorageSerializer(services.GetRequiredService<Serializer>()),
-            () => guard is null || guard.KeepsLogs,
             what => guard?.VerifyAsync(new ClusterGuard.Loss(what, guard.Now)) ?? Task.CompletedTask);
     }
 

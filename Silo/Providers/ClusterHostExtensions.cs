@@ -54,7 +54,6 @@ public static class ClusterHostExtensions
             services.GetRequiredKeyedService<IGrainStorage>(SiloBuilderExtensions.ClusterStorage),
             services.GetRequiredService<RollupSettings>(),
             services.GetRequiredService<ILocalSiloDetails>().Name,
-            options.ClusterFormat,
             services.GetRequiredService<TimeProvider>(),
             services.GetRequiredService<ILogger<ClusterGuard>>());
         SiloMeter.Of(services)?.CreateObservableGauge(

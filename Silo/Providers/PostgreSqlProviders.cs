@@ -42,7 +42,6 @@ internal static class PostgreSqlProviders
     /// <summary>Ledgers and tallies have a queue each, so that no signature waits for the bodies of a chunk.</summary>
     private static PostgreSqlUpdates StatesOf(IServiceProvider services, SiloOptions options)
     {
-        ClusterGuard? guard = services.GetService<ClusterGuard>();
         IGrainStorage provider = services.GetRequiredKeyedService<IGrainStorage>(SiloBuilderExtensions.ClusterStorage);
         return Updates(Updates(provider, GrainStates.Tally), GrainStates.Ledger);
 
@@ -51,8 +50,7 @@ internal static class PostgreSqlProviders
             state,
             new OrleansGrainStorageSerializer(services.GetRequiredService<Serializer>()),
             services.GetRequiredService<PostgreSqlHosts>(),
-            options.ServiceId,
-            () => guard is null || guard.KeepsLogs);
+            options.ServiceId);
     }
 
     private static void Set(OptionsBuilder<AdoNetGrainStorageOptions> storage) =>

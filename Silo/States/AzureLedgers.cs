@@ -14,13 +14,11 @@ namespace Cloud.Silo.States;
 /// <param name="blobs">The storage of all other states.</param>
 /// <param name="table">The table.</param>
 /// <param name="serializer">Serializes a row's record.</param>
-/// <param name="mayMove">Whether all processes read the table.</param>
 /// <param name="onLoss">Stores that signatures may be lost, so that the keys sit out.</param>
 internal sealed class AzureLedgers(
     IGrainStorage blobs,
     AzureLedgerTable table,
     IGrainStorageSerializer serializer,
-    Func<bool> mayMove,
     Func<string, Task> onLoss)
     : IGrainStorage
 {
@@ -42,7 +40,7 @@ internal sealed class AzureLedgers(
                 ReplaceAsync(key, version[InRow.Length..], ledger),
 
             // Flashblocks of before the logs may not fit a row. They leave the record within a few slots.
-            ({ State.Flashblocks: [] } ledger, { } key) when mayMove() => MoveAsync(stateName, grainId, key, ledger),
+            ({ State.Flashblocks: [] } ledger, { } key) => MoveAsync(stateName, grainId, key, ledger),
             _ => blobs.WriteStateAsync(stateName, grainId, grainState),
         };
 

@@ -15,14 +15,12 @@ namespace Cloud.Silo.States;
 /// <param name="serializer">The provider's serializer.</param>
 /// <param name="hosts">The database.</param>
 /// <param name="service">The cluster's service id.</param>
-/// <param name="mayKeepTails">Whether all processes read a row's column <c>Tail</c>.</param>
 internal sealed class PostgreSqlUpdates(
     IGrainStorage inner,
     string state,
     IGrainStorageSerializer serializer,
     PostgreSqlHosts hosts,
-    string service,
-    Func<bool> mayKeepTails)
+    string service)
     : IGrainStorage
 {
     // PostgreSQL keeps a value above 2 KiB outside its row, and does not log it again while it stays the same. So a
@@ -33,7 +31,7 @@ internal sealed class PostgreSqlUpdates(
         SET ModifiedOn = now() AT TIME ZONE 'utc', Version = s.Version + 1, (PayloadBinary, Kept, Tail) = (
             SELECT CASE WHEN Same IS NULL THEN w.Payload ELSE s.PayloadBinary END, Same, substr(w.Payload, Same + 1)
             FROM (
-                SELECT CASE WHEN NOT $6 OR Size <= 2048 THEN NULL
+                SELECT CASE WHEN Size <= 2048 THEN NULL
                     WHEN substr(s.PayloadBinary, 1, Size - 256) = substr(w.Payload, 1, Size - 256) THEN Size - 256 END
                 FROM (SELECT length(s.PayloadBinary)) AS stored (Size) OFFSET 0) AS compared (Same))
         FROM unnest($3::text[], $4::integer[], $5::bytea[]) WITH ORDINALITY AS w (Key, Version, Payload, Place)
@@ -80,7 +78,6 @@ internal sealed class PostgreSqlUpdates(
         command.Parameters.AddWithValue(Array.ConvertAll(batch, static write => write.Key));
         command.Parameters.AddWithValue(Array.ConvertAll(batch, static write => write.Version));
         command.Parameters.AddWithValue(Array.ConvertAll(batch, static write => write.Payload.ToArray()));
-        command.Parameters.AddWithValue(mayKeepTails());
         await using NpgsqlDataReader rows = await command.ExecuteReaderAsync().ConfigureAwait(false);
         string?[] versions = new string?[writes.Length];
         while (await rows.ReadAsync().ConfigureAwait(false))

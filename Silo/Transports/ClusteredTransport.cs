@@ -99,8 +99,6 @@ internal sealed class ClusteredTransport : IGossip, ISyncStatus, IMembership, IH
 
     public bool HasCaughtUp => _hasCaughtUp;
 
-    public bool KeepsLogs => _guard?.KeepsLogs ?? true;
-
     public ulong SignFrom => _guard?.SignFrom ?? 0;
 
     public bool HasPeers => _peers.All.Any();

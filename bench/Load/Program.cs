@@ -62,8 +62,8 @@ Option<int> unmeasured = new("--warm-up") { Description = "Seconds of warm-up lo
 Option<int> freezes = new("--freezes") { Description = "How often a silo is paused for --frozen seconds, after the kills" };
 Option<int> frozen = new("--frozen") { Description = "Duration of each pause in seconds", DefaultValueFactory = _ => 10 };
 Option<int> restarts = new("--restarts") { Description = "How often a silo is shut down gracefully and restarted, after that; with the number of silos it is a rolling restart" };
-Option<bool> upgrade = new("--upgrade") { Description = "Begin with silos that are held at the earlier cluster format, and upgrade them one by one before the kills" };
-Option<FileInfo?> nextProgram = new("--next-program") { Description = "Upgrade from --program to this preconf-cloud.dll instead; the gateway runs it from the start" };
+Option<bool> upgrade = new("--upgrade") { Description = "Stop all processes without a drain and start them again, before the kills" };
+Option<FileInfo?> nextProgram = new("--next-program") { Description = "The same, but start this preconf-cloud.dll in the place of --program" };
 Option<int> failovers = new("--failovers") { Description = "How often the primary is paused and its synchronous standby promoted, after the restarts; the drill starts both servers" };
 Option<bool> restore = new("--restore") { Description = "After that, replace the primary with a copy that is 5 s old; the drill starts both servers" };
 Option<bool> azurite = new("--azurite") { Description = "Use Azurite, which the drill starts, instead of PostgreSQL" };

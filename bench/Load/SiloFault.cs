@@ -11,7 +11,4 @@ internal enum SiloFault
 
     /// <summary>It is told to end, and started again when it has.</summary>
     Restart,
-
-    /// <summary>The same, but it comes back as the next version.</summary>
-    Upgrade,
 }

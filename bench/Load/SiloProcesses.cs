@@ -16,7 +16,7 @@ internal sealed class SiloProcesses(SiloRunOptions options, string folder, strin
     private static readonly UInt256 Funds = UInt256.Parse("10000000000000000000000");
 
     private readonly RunningProgram?[] _processes = new RunningProgram?[options.Silos + 3];
-    private readonly HashSet<int> _earlier = options.Upgrades ? [.. Enumerable.Range(1, options.Silos)] : [];
+    private string _program = options.Program;
 
     /// <summary>Number of a silo that joins later.</summary>
     internal int NewSilo => options.Silos + 1;
@@ -67,9 +67,8 @@ internal sealed class SiloProcesses(SiloRunOptions options, string folder, strin
             File.Copy(Path.Combine(folder, "rollup", file), Path.Combine(own, file), overwrite: true);
         }
 
-        string program = _earlier.Contains(number) ? options.Program : options.NextProgram ?? options.Program;
         string address = $"http://127.0.0.1:{options.Port + number}";
-        Launch launch = new("dotnet", [program, "--data", own, "--l1", $"{l1}", "--listen", address])
+        Launch launch = new("dotnet", [_program, "--data", own, "--l1", $"{l1}", "--listen", address])
         {
             Log = Path.Combine(folder, $"{number}.log"),
         };
@@ -87,11 +86,6 @@ internal sealed class SiloProcesses(SiloRunOptions options, string folder, strin
             launch.Variables["Silo__AdvertisedAddress"] = "127.0.0.1";
             launch.Variables["Silo__SiloPort"] = $"{options.Port + 100 + number}";
             launch.Variables["Silo__ClientPort"] = $"{options.Port + 200 + number}";
-        }
-
-        if (_earlier.Contains(number) && options.NextProgram is null)
-        {
-            launch.Variables["Silo__ClusterFormat"] = $"{new Silo.SiloOptions().ClusterFormat - 1}";
         }
 
         launch.Variables["Gateway__Keys__OperatorKey"] = operatorKey;
@@ -148,13 +142,20 @@ internal sealed class SiloProcesses(SiloRunOptions options, string folder, strin
                 break;
         }
 
-        if (fault == SiloFault.Upgrade)
-        {
-            _earlier.Remove(number);
-        }
-
         Kill(number);
         Start(number);
+    }
+
+    /// <summary>Stops the gateway and all silos, and starts them as the next version.</summary>
+    internal async Task UpgradeAsync(CancellationToken cancellationToken)
+    {
+        int[] all = [.. Enumerable.Range(0, options.Silos + 1)];
+        Array.ForEach(all, number => _processes[number]!.Send(UnixSignal.Terminate));
+        await Task.WhenAll(all.Select(number => this[number].WaitForExitAsync(cancellationToken)))
+            .WaitAsync(TimeSpan.FromMinutes(1), cancellationToken);
+        Array.ForEach(all, Kill);
+        _program = options.NextProgram ?? options.Program;
+        Array.ForEach(all, Start);
     }
 
     public void Dispose()

@@ -62,12 +62,6 @@ internal sealed class SiloRun(SiloRunOptions options, DrillDatabase? database = 
             _processes.Start(silo);
         }
 
-        if (options.Upgrades)
-        {
-            // The gateway is of the next version. Alone in the cluster, it would start the next format.
-            await UntilAsync(async () => _processes.AllRun() && await FormatAsync(1, cancellationToken) > 0, "a silo answers", cancellationToken);
-        }
-
         _processes.Start(0);
         await UntilAsync(async () => _processes.AllRun() && (await _http.GetAsync($"{Gateway}/health/live", cancellationToken)).IsSuccessStatusCode, "the gateway answers", cancellationToken);
         await UntilAsync(async () => (await AskAsync("eth_blockNumber", [], cancellationToken))?.GetValue<string>() is { Length: > 0 }, "the chain stands", cancellationToken);
@@ -90,10 +84,15 @@ internal sealed class SiloRun(SiloRunOptions options, DrillDatabase? database = 
             : new ClusterFigures(_http, Gateway, options.Database, deployment.Genesis.Timing).WatchAsync(sending.Token);
         await Task.Delay(options.Before, cancellationToken);
         Console.WriteLine($"validators in each silo: {string.Join(", ", await Task.WhenAll(Enumerable.Range(1, options.Silos).Select(silo => CountValidatorsAsync(silo, cancellationToken))))}");
-        int upgrades = options.Upgrades ? options.Silos : 0;
-        List<int> formats = [];
+        int upgrades = options.Upgrades ? 1 : 0;
+        if (options.Upgrades)
+        {
+            await UpgradeAsync(cancellationToken);
+            ready = Stopwatch.GetTimestamp();
+        }
+
         long[] readyAt = [.. Enumerable.Repeat(ready, options.Silos + 1)];
-        SiloFault[] faults = [.. Enumerable.Repeat(SiloFault.Upgrade, upgrades), .. Enumerable.Repeat(SiloFault.Kill, options.Kills), .. Enumerable.Repeat(SiloFault.Freeze, options.Freezes), .. Enumerable.Repeat(SiloFault.Restart, options.Restarts)];
+        SiloFault[] faults = [.. Enumerable.Repeat(SiloFault.Kill, options.Kills), .. Enumerable.Repeat(SiloFault.Freeze, options.Freezes), .. Enumerable.Repeat(SiloFault.Restart, options.Restarts)];
         for (int number = 0; number < faults.Length; number++)
         {
             int silo = 1 + (number % options.Silos);
@@ -102,11 +101,6 @@ internal sealed class SiloRun(SiloRunOptions options, DrillDatabase? database = 
             if (number > 0)
             {
                 EndFault();
-            }
-
-            if (number < upgrades)
-            {
-                formats.Add(await FormatAsync(0, cancellationToken));
             }
 
             Console.WriteLine($"{DateTimeOffset.UtcNow:HH:mm:ss.fff} {faults[number]} {number + 1}, silo {silo}: {_accepted.Count} accepted, {_shown.Count} shown, {_doubles.Count} signed twice");
@@ -124,7 +118,6 @@ internal sealed class SiloRun(SiloRunOptions options, DrillDatabase? database = 
             EndFault();
         }
 
-        bool isUpgraded = upgrades == 0 || await IsUpgradedAsync(formats, cancellationToken);
         for (int failover = 1; failover <= options.Failovers; failover++)
         {
             await FailOverAsync(failover, cancellationToken);
@@ -206,17 +199,18 @@ internal sealed class SiloRun(SiloRunOptions options, DrillDatabase? database = 
 
         // Where no database is, no checkpoint lands: slots whose time for it runs out are given up, and each promise of theirs is reported. Otherwise none may be broken.
         int wrong = lost + silent.Count + _doubles.Count + twice + evidence + (options.Outage is null && !options.Restores ? moved.Count + broken.Count : _target.Failed);
-        return wrong == 0 && !_shown.IsEmpty && isUpgraded && (late == 0 || !options.HasGoals) ? 0 : 1;
+        return wrong == 0 && !_shown.IsEmpty && (late == 0 || !options.HasGoals) ? 0 : 1;
     }
 
-    /// <summary>Whether the format stayed while an earlier silo ran. A program without its hold starts the next.</summary>
-    /// <param name="formats">The cluster's format before each silo's upgrade.</param>
-    /// <param name="cancellationToken">Ends the question.</param>
-    private async Task<bool> IsUpgradedAsync(List<int> formats, CancellationToken cancellationToken)
+    /// <summary>An upgrade takes one stop, so its time without flashblocks has no goal.</summary>
+    private async Task UpgradeAsync(CancellationToken cancellationToken)
     {
-        int now = await FormatAsync(0, cancellationToken);
-        Console.WriteLine($"the cluster's format before each upgrade: {string.Join(", ", formats)}; now: {now}");
-        return formats.Distinct().Count() == 1 && (now == formats[0] + 1 || options.NextProgram is not null);
+        int before = await FormatAsync(0, cancellationToken);
+        await _processes.UpgradeAsync(cancellationToken);
+        int shown = _shown.Count;
+        await UntilAsync(() => AreReadyAsync(cancellationToken), "all silos are ready", cancellationToken);
+        await UntilAsync(() => Task.FromResult(_shown.Count > shown), "the chain goes on", cancellationToken);
+        Console.WriteLine($"upgraded from format {before} to {await FormatAsync(0, cancellationToken)}");
     }
 
     /// <summary>The primary stands still with its connections open, and its standby is promoted.</summary>

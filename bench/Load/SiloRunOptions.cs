@@ -46,7 +46,7 @@ internal sealed record SiloRunOptions(string Program, string Database, int Silos
     /// <summary>Whether <see cref="Database"/> is the connection string of an Azure storage account.</summary>
     internal bool IsAzure { get; init; }
 
-    /// <summary>Whether the silos begin as the earlier version, and are upgraded one by one before the kills.</summary>
+    /// <summary>Whether all processes are stopped and started as the next version, before the kills.</summary>
     internal bool Upgrades { get; init; }
 
     /// <summary>The next version's program; null for the same one, which is held at its earlier format first.</summary>

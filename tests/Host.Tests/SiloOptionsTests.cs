@@ -67,7 +67,7 @@ public sealed class SiloOptionsTests
                 options.StorageTimeout = TimeSpan.Zero;
                 break;
             case nameof(SiloOptions.ClusterFormat):
-                options.ClusterFormat -= 2;
+                options.ClusterFormat = ClusterFormats.Oldest - 1;
                 break;
             default:
                 options.GrainStorage = (GrainStorageKind)99;

@@ -5,9 +5,6 @@ namespace Cloud.Consensus.Signing;
 /// <summary>What a signing ledger needs of the process in which it runs. Thread-safe.</summary>
 internal interface ISigningHost
 {
-    /// <summary>Whether flashblocks go to logs. Once true it stays so; before, other processes may know none.</summary>
-    bool KeepsLogs => true;
-
     /// <summary>The first slot that no key can have signed when the store last lost writes; 0 for never.</summary>
     ulong SignFrom => 0;
 

@@ -124,7 +124,7 @@ public sealed partial class ReplicaNode : IBuildingReplica, IVotingReplica, IImp
         try
         {
             CheckGenesis(storage, genesis, options.DataFolder);
-            ownJournal = services.Journal is null ? Journal.Open(ReplicaFolder.JournalOf(options.DataFolder), new JournalOptions { Format = NodeRecord.Format, ContinuesInWriter = true }, out _) : null;
+            ownJournal = services.Journal is null ? Journal.Open(ReplicaFolder.JournalOf(options.DataFolder), NodeRecord.Options with { ContinuesInWriter = true }, out _) : null;
             if (options.RequiresJournal && ownJournal is { NextSequence: 0 } && storage.Head!.Number > 0)
             {
                 throw new StorageException(

@@ -125,7 +125,7 @@ public sealed record FolderCheck(string Store, string Found, string? Remedy)
     {
         string folder = ReplicaFolder.JournalOf(replica);
         JournalReport report = Directory.Exists(folder)
-            ? Journal.Check(folder, new JournalOptions { Format = NodeRecord.Format })
+            ? Journal.Check(folder, NodeRecord.Options)
             : new JournalReport(0, null, 0);
         return report.Records == 0 ? throw Damaged(folder, "The journal has no records.", StorageRemedy.Rebuild)
             : report.TornFile is null ? Invariant($"{report.Records} records")

@@ -63,7 +63,7 @@ public sealed class SnapshotInstaller(SnapshotStore store, RollupDeployment depl
         NodeRecord first =
             new NodeRecord.Rebase(DateTimeOffset.FromUnixTimeSeconds((long)posted.Timestamp), start, 0, []);
         Journal journal =
-            Journal.Open(ReplicaFolder.JournalOf(replica), new JournalOptions { Format = NodeRecord.Format }, out _);
+            Journal.Open(ReplicaFolder.JournalOf(replica), NodeRecord.Options, out _);
         await using (journal.ConfigureAwait(false))
         {
             _ = await journal.AppendAsync(NodeRecordCodec.Encode(first, static _ => 0)).ConfigureAwait(false);

@@ -322,6 +322,7 @@ public sealed class Journal : IJournal
         string? tornFile = null;
         long tornBytes = 0;
         long next = -1;
+        bool isCurrent = false;
         for (int i = 0; i < paths.Length; i++)
         {
             bool last = i == paths.Length - 1;
@@ -344,7 +345,8 @@ public sealed class Journal : IJournal
                 throw Damaged(paths[i], 0);
             }
 
-            if (format != _options.Format)
+            isCurrent = format == _options.Format;
+            if (!isCurrent && format != _options.Extends)
             {
                 throw new StorageException(
                     StorageFault.VersionMismatch, paths[i], $"The file holds {format}, and this program reads {_options.Format}.", "Use the program's other version, or another folder.");
@@ -396,16 +398,24 @@ public sealed class Journal : IJournal
         }
 
         _nextSequence = Math.Max(next, 0);
-        if (repairs && _segments.Count == 0)
+        if (repairs && _segments is [.., var newest])
         {
-            BeginSegment();
-        }
-        else if (repairs)
-        {
-            _file = new JournalFile(_segments[^1].Path, File.OpenHandle(_segments[^1].Path, FileMode.Open, FileAccess.Write, FileShare.Read));
+            _file = new JournalFile(
+                newest.Path, File.OpenHandle(newest.Path, FileMode.Open, FileAccess.Write, FileShare.Read));
 
             // The process before may have left records that it never flushed.
             _file.Flush();
+            if (!isCurrent && newest.FirstSequence == _nextSequence)
+            {
+                // It has no records, so the next file takes its name.
+                _file.Dispose();
+                _segments.Remove(newest);
+            }
+        }
+
+        if (repairs && !isCurrent)
+        {
+            BeginSegment();
         }
 
         return new JournalReport(records, tornFile, tornBytes);

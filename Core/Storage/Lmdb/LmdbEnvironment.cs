@@ -423,7 +423,7 @@ public sealed unsafe class LmdbEnvironment : IDisposable
 
         using LmdbReadTransaction reading = BeginRead();
         string stored = LmdbFormat.Read(this, reading) ?? "no format";
-        if (_options.Format is { } format && stored != format)
+        if (_options.Format is { } format && stored != format && stored != _options.Extends)
         {
             throw stored == _options.Migration?.From ? OlderFormat() : LmdbFormat.Mismatch(this, stored, format);
         }

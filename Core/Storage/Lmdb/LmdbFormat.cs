@@ -47,7 +47,7 @@ internal static class LmdbFormat
             return;
         }
 
-        if (stored is not null && stored != format)
+        if (stored is not null && stored != format && stored != options.Extends)
         {
             (options.Migration is { } migration && migration.From == stored
                 ? migration

@@ -21,6 +21,10 @@ public sealed record LmdbOptions
     /// <summary>Name and version of what is stored. Written when the file is made, and compared when it is opened; null for no check.</summary>
     public string? Format { get; init; }
 
+    /// <summary>An earlier format whose records are valid in this one too; null for none.</summary>
+    /// <remarks>Such a file only gets the new name, which an earlier program refuses.</remarks>
+    public string? Extends { get; init; }
+
     /// <summary>What is done with a file of an older format; null where it is refused.</summary>
     public LmdbMigration? Migration { get; init; }
 

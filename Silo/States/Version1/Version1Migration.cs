@@ -32,6 +32,7 @@ internal static class Version1Migration
         LmdbEnvironment.Open(directory, new LmdbOptions
         {
             Format = GrainRecord.FileFormat,
+            Extends = GrainRecord.EarlierFileFormat,
             Migration = new LmdbMigration(FileFormat, transaction =>
             {
                 foreach (string storage in (string[])[GrainStates.Storage, Orleans.Providers.ProviderConstants.DEFAULT_STORAGE_PROVIDER_NAME])

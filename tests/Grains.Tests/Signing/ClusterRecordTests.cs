@@ -1,12 +1,10 @@
 using Cloud.Consensus.Signing;
 using Cloud.Grains.Signing;
-using Cloud.Grains.State;
 using Cloud.Grains.Tests.Support;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Messages;
 using Cloud.Silo;
 using Cloud.Silo.Clustering;
-using Cloud.Silo.Logs;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Cloud.Grains.Tests.Signing;
@@ -38,105 +36,37 @@ public sealed class ClusterRecordTests : IDisposable
     }
 
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task A_successor_takes_the_slot_over_again_if_its_predecessor_has_signed_once_more(bool logsBegin)
+    [InlineData(ClusterFormats.Records)]
+    [InlineData(ClusterFormats.Logs)]
+    public async Task The_format_is_stored_before_a_process_joins_and_once_the_earlier_release_is_silent(int format)
     {
-        (SigningHost old, _) = await JoinAsync("old", ClusterFormats.Records);
-        (SigningHost next, ClusterPulse pulse) = await JoinAsync("next");
-        Assert.Null(await pulse.CheckAsync());
-        (SigningLedger leaving, SigningLedger successor) = (await old.OpenAsync(), await next.OpenAsync());
-        Assert.IsType<LedgerOutcome.Signed>(await leaving.SignAsync(Payload(0)));
-        Assert.Equal([Payload(0)], await successor.FindFlashblocksAsync(Slot));
-        Assert.IsType<LedgerOutcome.Signed>(await leaving.SignAsync(Payload(1)));
-        if (logsBegin)
-        {
-            _members["old"] = SiloStatus.Dead;
-            Assert.Null(await pulse.CheckAsync());
-        }
-
-        Assert.Equal(logsBegin, next.KeepsLogs);
-        Assert.True(Assert.IsType<LedgerOutcome.Refused>(await successor.SignAsync(Other(Payload(1)))).IsTakenOver);
-        Assert.Equal([Payload(0), Payload(1)], await successor.FindFlashblocksAsync(Slot));
-        Assert.IsType<LedgerOutcome.Signed>(await successor.SignAsync(Payload(1)));
-        Assert.IsType<LedgerOutcome.Signed>(await successor.SignAsync(Payload(2)));
+        ClusterGuard other = await WriteAsEarlierAsync(format);
+        Task<(SigningHost, ClusterPulse)> joining = JoinAsync("next");
+        await _time.Waits.Task;
+        Assert.Equal(format, (await other.ReadAsync()).Format);
+        _time.Now += ClusterRecord.Presence;
+        await joining;
+        Assert.Equal(ClusterFormats.Newest, (await other.ReadAsync()).Format);
     }
 
     [Fact]
-    public async Task A_proposer_that_does_not_read_what_was_signed_is_not_told_to_read_it_again()
+    public async Task A_process_does_not_join_while_the_earlier_release_runs_and_names_it()
     {
-        (SigningHost old, _) = await JoinAsync("old", ClusterFormats.Records);
-        Assert.IsType<LedgerOutcome.Signed>(await (await old.OpenAsync()).SignAsync(Payload(0)));
-        LedgerOutcome outcome = await (await old.OpenAsync()).SignAsync(Other(Payload(0)));
-        Assert.False(Assert.IsType<LedgerOutcome.Refused>(outcome).IsTakenOver);
+        await WriteAsEarlierAsync(ClusterFormats.Logs, _time.Now + ClusterRecord.Presence);
+        Task<(SigningHost, ClusterPulse)> joining = JoinAsync("next");
+        await _time.Waits.Task;
+        _time.Now += ClusterRecord.Presence;
+        Exception refusal = await Assert.ThrowsAsync<ClusterFormatException>(() => joining);
+        Assert.Equal("The process old runs with format 4, and this release needs format 5.", refusal.Message);
+        Assert.Equal(ClusterFormats.Logs, (await _hosts[^1].Guard!.ReadAsync()).Format);
     }
 
     [Fact]
-    public async Task Logs_begin_in_the_middle_of_a_slot_when_the_last_earlier_process_has_left()
+    public async Task A_member_that_knows_no_formats_is_named()
     {
-        (SigningHost old, _) = await JoinAsync("old", ClusterFormats.Records);
-        (SigningHost next, ClusterPulse pulse) = await JoinAsync("next");
-        FlashblockPayload[] all = [.. Enumerable.Range(0, 41).Select(index => Payload((uint)index))];
-        Assert.Null(await pulse.CheckAsync());
-
-        // Each version continues what the other has signed, and neither writes a log or a term.
-        SigningLedger[] ledgers = [await old.OpenAsync(), await next.OpenAsync()];
-        for (int index = 0; index < 40; index++)
-        {
-            SigningLedger ledger = ledgers[index / 10 % 2];
-            Assert.Null(await ledger.TakeTermAsync(Slot));
-            Assert.Equal(all[..index], await ledger.FindFlashblocksAsync(Slot));
-            Assert.IsType<LedgerOutcome.Signed>(await ledger.SignAsync(all[index]));
-        }
-
-        LedgerState stored = (await _store.ReadAsync<LedgerState>(GrainStates.Ledger)).State;
-        Assert.Equal((0, 8, false), (stored.Terms!.Length, stored.Flashblocks.Count, HasLog()));
-
-        _members["old"] = SiloStatus.Dead;
-        Assert.Null(await pulse.CheckAsync());
-        Assert.IsType<LedgerOutcome.Signed>(await ledgers[1].SignAsync(all[40]));
-        Assert.Equal((ClusterFormats.Logs, true), (next.Guard!.Format, HasLog()));
-        SigningLedger successor = await next.OpenAsync();
-        Assert.Equal(all, await successor.FindFlashblocksAsync(Slot));
-        Assert.IsType<LedgerOutcome.Refused>(await successor.SignAsync(Other(all[5])));
-        Assert.IsType<LedgerOutcome.Refused>(await successor.SignAsync(Other(all[40])));
-
-        // The earlier process has only stood still.
-        Assert.IsType<LedgerOutcome.Failed>(await ledgers[0].SignAsync(Other(all[40])));
-    }
-
-    [Fact]
-    public async Task A_process_that_has_not_heard_of_the_new_format_continues_the_log_of_another()
-    {
-        (SigningHost one, ClusterPulse pulse) = await JoinAsync("one");
-        SigningLedger late = await (await JoinAsync("two")).Host.OpenAsync();
-        Assert.Null(await pulse.CheckAsync());
-        Assert.IsType<LedgerOutcome.Signed>(await (await one.OpenAsync()).SignAsync(Payload(0)));
-        Assert.IsType<LedgerOutcome.Signed>(await late.SignAsync(Payload(1)));
-        Assert.IsType<LedgerOutcome.Refused>(await late.SignAsync(Other(Payload(0))));
-    }
-
-    [Fact]
-    public async Task A_process_holds_the_format_while_it_joins_and_not_for_ever()
-    {
-        (SigningHost next, ClusterPulse pulse) = await JoinAsync("next");
-        await JoinAsync("old", ClusterFormats.Records);
-        _members.Remove("old");
-        await pulse.CheckAsync();
-        Assert.False(next.KeepsLogs);
-        _time.Now += ClusterRecord.JoinTime * 2;
-        await pulse.CheckAsync();
-        Assert.True(next.KeepsLogs);
-        await Assert.ThrowsAsync<ClusterFormatException>(() => JoinAsync("again", ClusterFormats.Records));
-    }
-
-    [Fact]
-    public async Task A_member_that_knows_no_formats_holds_the_format_and_is_named()
-    {
-        (SigningHost next, ClusterPulse pulse) = await JoinAsync("next");
+        (_, ClusterPulse pulse) = await JoinAsync("next");
         _members["ancient"] = SiloStatus.Active;
         Assert.StartsWith("ancient ", (await pulse.CheckAsync())!.Reason, StringComparison.Ordinal);
-        Assert.False(next.KeepsLogs);
     }
 
     [Theory]
@@ -268,8 +198,6 @@ public sealed class ClusterRecordTests : IDisposable
     private FlashblockPayload Payload(uint index, ulong slot = Slot) =>
         _rollup.Flashblock(0, index, _rollup.Proposer, _rollup.Proposer, slot: slot).Payload;
 
-    private bool HasLog() => _store.Records.Keys.Any(static key => key.State == GrainLogStore.State);
-
     private void MoveTo(ulong slot) => _time.Now = _rollup.Settings.Timetable.Consensus.FrameStart(slot).AddSeconds(1);
 
     /// <summary>Backs the store up, and gives what restores it.</summary>
@@ -283,10 +211,22 @@ public sealed class ClusterRecordTests : IDisposable
         };
     }
 
-    private async Task<(SigningHost Host, ClusterPulse Pulse)> JoinAsync(
-        string name, int format = ClusterFormats.Newest, string? folder = null)
+    /// <summary>Leaves the record as a process of format 4 does that writes at some time; by default now.</summary>
+    private async Task<ClusterGuard> WriteAsEarlierAsync(int format, DateTimeOffset? at = null)
     {
-        SigningHost host = new(_store, name, format, _time);
+        SigningHost host = new(_store, "old", _time);
+        _hosts.Add(host);
+        await host.Guard!.WriteAsync(record => record with
+        {
+            Format = format,
+            Processes = record.Processes.SetItem("old", new(ClusterFormats.Logs, at ?? _time.Now)),
+        });
+        return host.Guard;
+    }
+
+    private async Task<(SigningHost Host, ClusterPulse Pulse)> JoinAsync(string name, string? folder = null)
+    {
+        SigningHost host = new(_store, name, _time);
         _hosts.Add(host);
         ClusterPulse pulse = new(
             host.Guard!,

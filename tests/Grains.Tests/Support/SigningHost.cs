@@ -29,10 +29,10 @@ internal sealed class SigningHost : ISigningHost, IDisposable
     private readonly DutyRunner _duties;
 
     /// <summary>One more process on the store of another, which keeps the cluster's record.</summary>
-    internal SigningHost(SigningHost store, string name, int format, TimeProvider time)
+    internal SigningHost(SigningHost store, string name, TimeProvider time)
         : this(store._rollup, store.Records)
     {
-        Guard = new ClusterGuard(_storage, _rollup.Settings, name, format, time, NullLogger<ClusterGuard>.Instance);
+        Guard = new ClusterGuard(_storage, _rollup.Settings, name, time, NullLogger<ClusterGuard>.Instance);
         (_storage, _logs) = (new GuardedStorage(_storage, Guard), new GuardedLogs(_logs, Guard));
     }
 
@@ -50,8 +50,6 @@ internal sealed class SigningHost : ISigningHost, IDisposable
     internal ConcurrentDictionary<(string State, GrainId Grain), SharedGrainStorage.Record> Records { get; }
 
     internal ClusterGuard? Guard { get; }
-
-    public bool KeepsLogs => Guard?.KeepsLogs ?? true;
 
     public ulong SignFrom => Guard?.SignFrom ?? 0;
 

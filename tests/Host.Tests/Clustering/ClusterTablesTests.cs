@@ -129,7 +129,7 @@ public sealed class ClusterTablesTests
         Action[] changes =
         [
             static () => { },
-            () => state.Prefix = Noise(random.Next(600)),
+            () => state.Views = [Noise(random.Next(600))],
             () => state.Certificates = [Noise(random.Next(5_000))],
             () => state.Certificates = [],
             () => state.Proposals[0][^random.Next(1, Math.Min(400, state.Proposals[0].Length))] ^= 1,

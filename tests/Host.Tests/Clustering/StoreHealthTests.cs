@@ -30,16 +30,16 @@ public sealed class StoreHealthTests : IDisposable
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Fact]
-    public async Task A_database_that_is_read_only_full_or_restored_is_named_and_an_earlier_format_is_refused()
+    public async Task A_database_that_is_read_only_full_or_restored_is_named_and_a_later_format_is_refused()
     {
         await using PostgreSqlServer? server = await PostgreSqlServer.StartAsync();
         Assert.SkipWhen(server is null, "PostgreSQL is not installed");
         Assert.Null(await ClusterTables.CreateAsync(server.Connection, _token));
         await using LocalL1 l1 = await DeployAsync();
-        await using (RollupHost silo = await StartAsync(l1, "PostgreSql", server.Connection))
+        await using (RollupHost silo = await StartAsync(l1, "PostgreSql", server.Connection, ClusterFormats.Logs))
         {
             await UntilAsync(silo, null);
-            await HostApi.UntilAsync(() => Task.FromResult(silo.Services.GetRequiredService<ClusterGuard>().KeepsLogs));
+            Assert.Equal(ClusterFormats.Newest, silo.Services.GetRequiredService<ClusterGuard>().Format);
             await server.QueryAsync("CREATE TABLE Backup AS TABLE OrleansStorage");
 
             await server.SetAsync("default_transaction_read_only", "on");
@@ -62,11 +62,13 @@ public sealed class StoreHealthTests : IDisposable
             await UntilAsync(silo, "database is full");
             await server.QueryAsync("DROP TRIGGER NoRoom ON OrleansStorage");
             await UntilAsync(silo, null);
+            await silo.Services.GetRequiredService<ClusterGuard>()
+                .WriteAsync(static record => record with { Format = ClusterFormats.Newest + 1 });
         }
 
         RollupStartException refusal = await Assert.ThrowsAsync<RollupStartException>(
-            () => StartAsync(l1, "PostgreSql", server.Connection, ClusterFormats.Oldest));
-        Assert.Equal("The cluster uses format 4, and Silo:ClusterFormat holds this process at 3.", refusal.What);
+            () => StartAsync(l1, "PostgreSql", server.Connection));
+        Assert.Equal("The cluster uses format 6, and this release knows formats up to 5.", refusal.What);
 
         await server.QueryAsync("TRUNCATE OrleansStorage; INSERT INTO OrleansStorage TABLE Backup");
         await using RollupHost again = await StartAsync(l1, "PostgreSql", server.Connection);

@@ -24,7 +24,6 @@ public sealed class AzureLedgersTests(AzureLedgersTests.Account account) : IClas
     private readonly Address _rollup = new([.. Guid.NewGuid().ToByteArray(), 0, 0, 0, 0]);
     private readonly Requests _requests = new();
     private readonly List<string> _losses = [];
-    private bool _mayMove = true;
 
     [Fact]
     public async Task Records_that_wait_together_are_one_request_and_a_conflict_stops_only_its_own()
@@ -46,12 +45,10 @@ public sealed class AzureLedgersTests(AzureLedgersTests.Account account) : IClas
     }
 
     [Fact]
-    public async Task A_record_moves_whole_when_the_format_allows_it_and_its_blob_then_allows_no_slot()
+    public async Task A_record_moves_whole_once_it_has_no_flashblocks_and_its_blob_then_allows_no_slot()
     {
-        _mayMove = false;
         AzureLedgers silo = Open();
-        GrainState<LedgerState> state = await WriteAsync(silo, 0, times: 2);
-        _mayMove = true;
+        GrainState<LedgerState> state = await WriteAsync(account.Blobs, 0, times: 2);
         state.State!.Flashblocks = [[1]];
         await silo.WriteStateAsync(Ledger, IdOf(0), Next(state));
         Assert.Equal(state.State.Watermarks, (await ReadAsync(account.Blobs, 0)).State!.Watermarks);
@@ -82,10 +79,12 @@ public sealed class AzureLedgersTests(AzureLedgersTests.Account account) : IClas
         AzureLedgers[] all = [.. Enumerable.Range(0, silos).Select(_ => Open())];
         for (ulong step = 0; step < 5; step++)
         {
-            _mayMove = step > 0;
             GrainState<LedgerState>[] read =
                 await Task.WhenAll(Enumerable.Range(0, 4).Select(writer => ReadAsync(all[writer % silos], 0)));
             Assert.All(read, state => Assert.Equal(step, state.State!.Writes));
+
+            // A record with flashblocks stays in its blob.
+            Array.ForEach(read, state => state.State!.Flashblocks = step == 0 ? [[1]] : []);
             Task[] writes =
                 [.. read.Select((state, writer) => all[writer % silos].WriteStateAsync(Ledger, IdOf(0), Next(state)))];
             await Assert.ThrowsAnyAsync<InconsistentStateException>(() => Task.WhenAll(writes));
@@ -129,7 +128,7 @@ public sealed class AzureLedgersTests(AzureLedgersTests.Account account) : IClas
         TableClientOptions options = new();
         options.AddPolicy(_requests, HttpPipelinePosition.PerCall);
         AzureLedgerTable table = new(new TableServiceClient(account.Connection, options));
-        return new AzureLedgers(account.Blobs, table, account.Serializer, () => _mayMove, what =>
+        return new AzureLedgers(account.Blobs, table, account.Serializer, what =>
         {
             _losses.Add(what);
             return Task.CompletedTask;
@@ -146,7 +145,7 @@ public sealed class AzureLedgersTests(AzureLedgersTests.Account account) : IClas
         return state;
     }
 
-    private async Task<GrainState<LedgerState>> WriteAsync(AzureLedgers silo, int member, int times)
+    private async Task<GrainState<LedgerState>> WriteAsync(IGrainStorage silo, int member, int times)
     {
         GrainState<LedgerState> state = await ReadAsync(silo, member);
         for (int write = 0; write < times; write++)

@@ -69,7 +69,7 @@ public sealed class Version1Tests : IDisposable
         string grains = Path.Combine(data, "grains");
         Version1Migration.Run(grains, RollupDeployment.Load(data)!.Genesis.Rollup);
         StorageException refusal = Assert.Throws<StorageException>(() => LmdbEnvironment.Open(grains, new LmdbOptions { Format = "grains 1" }));
-        Assert.Equal((StorageFault.VersionMismatch, "The file holds grains 2, and this program reads grains 1."), (refusal.Fault, refusal.Rule));
+        Assert.Equal((StorageFault.VersionMismatch, "The file holds grains 3, and this program reads grains 1."), (refusal.Fault, refusal.Rule));
     }
 
     [Fact]
