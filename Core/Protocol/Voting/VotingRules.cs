@@ -90,7 +90,7 @@ internal sealed class VotingRules(Address self, VotingState state, Situation now
         RunningSlots(now).Select(new VotingRules(default, VotingState.New, now).Draft).OfType<Proposal>();
 
     /// <summary>Rule 3: whether the open chunk's view is skipped, so that the node seals it for adoption.</summary>
-    internal static bool IsOpenSkipped(Situation now) => now.Chain.Open is { } open
+    internal static bool IsOpenSkipped(Situation now) => now.Chain.Open is { } open && open >= now.Undecided
         && new VotingRules(default, VotingState.New, now).IsPassed(now.Undecided, open.Slot + 1, now.Building);
 
     /// <summary>Whether a proposal of the running slot may pass all undecided views before a slot.</summary>
