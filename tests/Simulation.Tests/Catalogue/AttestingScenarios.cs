@@ -6,9 +6,11 @@ using Cloud.Protocol.Attesting;
 using Cloud.Protocol.Checkpoints;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Voting;
 using Cloud.Replica.Events;
-using Cloud.Simulation.Tests.Support;
+using Cloud.Replica.Node;
 using Cloud.Simulation.Pipeline;
+using Cloud.Simulation.Tests.Support;
 
 namespace Cloud.Simulation.Tests.Catalogue;
 
@@ -29,7 +31,7 @@ public sealed class AttestingScenarios
             homes[validator] = (await pipeline.Grains.Validator(validator).Wake(2)).Silo;
         }
 
-        // One silo hears nothing on the streams, and gets the slot's first chunk from nobody; the later ones are announced to it, and the checkpoint.
+        // One silo hears nothing on the streams, and gets the slot's first chunk from nobody; the later ones are announced to it, and the votes.
         string late = homes.Values.Where(silo => silo != homes[pipeline.ProposerOf(2)]).GroupBy(silo => silo).MinBy(group => group.Count())!.Key;
         Address[] waiting = [.. pipeline.Validators.Where(validator => homes[validator] == late)];
         int replica = late[^1] - '0';
@@ -49,7 +51,10 @@ public sealed class AttestingScenarios
                 return isHeld && notice.Index == 0;
             }
 
-            isProposed |= message.To == late && message is { Interface: nameof(ISiloFeed), Method: nameof(ISiloFeed.Proposed) };
+            isProposed |= message.To == late && message.Method == nameof(ISiloFeed.Take)
+                && message.Argument(0) is FeedStreams.Votes
+                && ((FeedItem)message.Argument(1)!).Messages.Any(
+                    static one => VotingMessages.Decode(one) is Ballot { Proposal.View.Slot: 2 });
             return isHeld && ((message.To == late && message.Stream is not null) || (message.From == late && isChunk));
         };
         DateTimeOffset deadline = pipeline.Timetable.AttestationDeadline(2);
@@ -84,11 +89,12 @@ public sealed class AttestingScenarios
         }
         else
         {
-            Assert.Empty(signed);
+            // A sign-off has no deadline.
+            Assert.All(signed, static one => Assert.Equal(MessageKind.CheckpointAttestation, one.Duty.Kind));
+            Assert.DoesNotContain(pipeline.Signed, one => waiting.Contains(one.Validator)
+                && one.Duty is { Slot: 2, Attestation: AttestationKind.Vote });
             Assert.Contains(pipeline.Log, line => line.Contains($"{late} ", StringComparison.Ordinal)
                 && line.Contains($"Chunk 1 of slot 2 is not attested: {ChunkVerdict.TimedOut}", StringComparison.Ordinal));
-            Assert.Contains(pipeline.Log, line => line.Contains($"{late} ", StringComparison.Ordinal)
-                && line.Contains($"The checkpoint of slot 2 is not attested: {nameof(Replica.Node.CheckpointCheck.Unvalidated)}", StringComparison.Ordinal));
         }
 
         // What is missing is nobody's fault.
@@ -155,7 +161,8 @@ public sealed class AttestingScenarios
             else
             {
                 Assert.Equal(0, view.Signers);
-                Assert.DoesNotContain(pipeline.Signed, signed => signed.Duty.Slot == 3 && signed.Duty.Kind == MessageKind.ChunkAttestation);
+                Assert.DoesNotContain(SignedOf(pipeline, 3), static one => one.Duty.Kind == MessageKind.ChunkAttestation);
+                Assert.Null(Landed(pipeline, 3));
                 string[] refusals = [.. pipeline.Log.Where(line => line.Contains($"Chunk {index} of slot 3 is not attested", StringComparison.Ordinal))];
                 for (int silo = 0; silo < 3; silo++)
                 {
@@ -173,136 +180,64 @@ public sealed class AttestingScenarios
         new PipelineSetup { Grace = TimeSpan.FromSeconds(12) });
 
     [Theory]
-    [InlineData("nothing", null, false)]
-    [InlineData("parent", CheckpointFault.WrongParent, false)]
-    [InlineData("out hash", CheckpointFault.OutHashMismatch, false)]
-    [InlineData("state root", CheckpointFault.StateRootMismatch, true)]
-    [InlineData("chunks hash", CheckpointFault.ChunksMismatch, true)]
-    [InlineData("first block", CheckpointFault.FirstBlockMismatch, true)]
-    [InlineData("timestamp", CheckpointFault.TimestampMismatch, true)]
-    [InlineData("gas", CheckpointFault.GasMismatch, true)]
-    public void Case_41_Each_mismatch_of_a_checkpoint_is_refused_by_its_name_and_the_right_one_is_attested(string what, CheckpointFault? fault, bool isEvidence) => PipelineTest.Run(
+    [InlineData("nothing", null)]
+    [InlineData("parent", CheckpointFault.WrongParent)]
+    [InlineData("out hash", CheckpointFault.OutHashMismatch)]
+    [InlineData("state root", CheckpointFault.StateRootMismatch)]
+    [InlineData("chunks hash", CheckpointFault.ChunksMismatch)]
+    [InlineData("first block", CheckpointFault.FirstBlockMismatch)]
+    [InlineData("timestamp", CheckpointFault.TimestampMismatch)]
+    [InlineData("gas", CheckpointFault.GasMismatch)]
+    [InlineData("in hash", CheckpointFault.InHashMismatch)]
+    [InlineData("block", null)]
+    [InlineData("chunk count", null)]
+    [InlineData("chunks of the slot before", null)]
+    public void Case_41_A_proposal_gets_votes_only_if_its_checkpoint_is_what_its_chunk_gives(
+        string what, CheckpointFault? fault) => PipelineTest.Run(
         async pipeline =>
         {
-            (CheckpointHeader good, ChunkProposal last) = await pipeline.WithholdCheckpoint();
+            Address bad = pipeline.ProposerOf(3);
+            pipeline.Invariants.Misbehaving.Add(bad);
+            pipeline.RefuseToSign = (validator, duty) => validator == bad && duty.Slot == 3;
+            pipeline.Load(6);
+            await pipeline.UntilSlot(3, TimeSpan.FromSeconds(1));
+            Proposal previous = pipeline.Replica(0).View.Views.Newest!.Proposal;
+            CheckpointHeader parent = (await pipeline.Grains.Slot(2).View())!.Proposal!.Header;
+            (CheckpointHeader good, ChunkProposal chunk) =
+                ForgedChunks.SlotOn(pipeline.Replica(0).View.Recent[^1], parent, pipeline, 3);
             Hash256 wrong = new(Enumerable.Repeat((byte)5, 32).ToArray());
+            CheckpointHeader of = what == "chunks of the slot before" ? parent : good;
             CheckpointHeader header = new(
                 3,
                 what == "parent" ? wrong : good.Parent,
-                what == "first block" ? good.FirstBlock + 1 : good.FirstBlock,
-                good.Chunks,
-                what == "chunks hash" ? wrong : good.ChunksHash,
-                good.BlockHash,
-                what == "state root" ? wrong : good.StateRoot,
-                good.InHash,
-                what == "out hash" ? wrong : good.OutHash,
-                what == "timestamp" ? good.Timestamp + 1 : good.Timestamp,
-                good.FeeRecipient,
-                what == "gas" ? good.GasUsed + 1 : good.GasUsed);
-            CheckpointProposal proposal = new(pipeline.Genesis.Context, header, pipeline.Sign(good.FeeRecipient, header.Statement), last);
-            Assert.Equal(MessageOutcome.Accepted, (await pipeline.Grains.Slot(3).Propose(proposal)).Outcome);
-
-            // Known by its hash: it is neither kept nor looked at twice.
-            Assert.Equal(MessageOutcome.Duplicate, (await pipeline.Grains.Slot(3).Propose(proposal)).Outcome);
-            await pipeline.UntilSlot(6);
-            SlotView view = (await pipeline.Grains.Slot(3).View())!;
-            FaultView[] faults = [.. await pipeline.Grains.Slasher().Faults()];
-            if (fault is null)
+                what == "first block" ? of.FirstBlock + 1 : of.FirstBlock,
+                what == "chunk count" ? 2U : 1U,
+                what == "chunks hash" ? wrong : of.ChunksHash,
+                what == "block" ? wrong : of.BlockHash,
+                what == "state root" ? wrong : of.StateRoot,
+                what == "in hash" ? wrong : of.InHash,
+                what == "out hash" ? wrong : of.OutHash,
+                what == "timestamp" ? of.Timestamp + 1 : of.Timestamp,
+                of.FeeRecipient,
+                what == "gas" ? of.GasUsed + 1 : of.GasUsed);
+            Assert.Equal(MessageOutcome.Accepted, (await pipeline.Grains.Chunk(3, 0).Propose(chunk)).Outcome);
+            await pipeline.OfferAsync(Proposal.Of(new ViewId(3, 0), previous.View, [header], isLast: true));
+            await pipeline.Delay(TimeSpan.FromSeconds(2));
+            if (fault is { } name)
             {
-                Assert.True(view.Signers >= 3, pipeline.Describe());
-                Assert.NotNull(view.Certificate);
-            }
-            else
-            {
-                Assert.Equal(0, view.Signers);
-                Assert.DoesNotContain(pipeline.Signed, static signed => !signed.Duty.Attestation.IsPrefix()
-                    && signed.Duty is { Slot: 3, Kind: MessageKind.CheckpointAttestation });
-                string[] refusals = [.. pipeline.Log.Where(line => line.Contains("The checkpoint of slot 3 is not attested", StringComparison.Ordinal))];
-                for (int silo = 0; silo < 3; silo++)
-                {
-                    Assert.Single(refusals, line => line.Contains($"silo {silo} ", StringComparison.Ordinal)
-                        && line.EndsWith($"attested: {nameof(Replica.Node.CheckpointCheck.Invalid)} {fault}", StringComparison.Ordinal));
-                }
+                Assert.Equal(
+                    new CheckpointCheck.Invalid(name),
+                    await pipeline.Ask(pipeline.Replica(0).WaitForCheckpointAsync(header)));
             }
 
-            Assert.Equal(isEvidence ? [(good.FeeRecipient, Offence.InvalidCheckpointProposal)] : [], faults.Select(one => (one.Offender, one.Offence)));
+            // A later proposer adopts a chunk that gets no votes, under its right header.
+            await pipeline.Until(() => Landed(pipeline, 3) is not null, what: "slot 3 on L1");
+            Assert.Equal(good, Landed(pipeline, 3));
+            Assert.Equal(
+                what == "nothing" ? 3 : 0,
+                pipeline.Signed.Count(static one => one.Duty is { Slot: 3, Attestation: AttestationKind.Vote }));
             await pipeline.SettleAsync(slots: 12);
-        },
-        new PipelineSetup { Grace = TimeSpan.FromSeconds(12) });
-
-    [Theory]
-    [InlineData("too many chunks", "TooManyChunks")]
-    [InlineData("one chunk less", "LastChunkMismatch")]
-    [InlineData("block", "LastChunkMismatch")]
-    [InlineData("in hash", "LastChunkMismatch")]
-    [InlineData("not the last chunk", "LastChunkMismatch")]
-    public void Case_41_A_checkpoint_that_does_not_end_with_its_last_chunk_is_refused_at_its_grain(string what, string reason) => PipelineTest.Run(async pipeline =>
-    {
-        // One without chunks cannot even be made: its type and its decoder refuse it.
-        (CheckpointHeader good, ChunkProposal last) = await pipeline.WithholdCheckpoint();
-        Hash256 wrong = new(Enumerable.Repeat((byte)5, 32).ToArray());
-        CheckpointHeader header = new(
-            3,
-            good.Parent,
-            good.FirstBlock,
-            what switch { "one chunk less" => good.Chunks - 1, "too many chunks" => (uint)pipeline.Timetable.Timing.MaxChunksPerSlot + 1, _ => good.Chunks },
-            good.ChunksHash,
-            what == "block" ? wrong : good.BlockHash,
-            good.StateRoot,
-            what == "in hash" ? wrong : good.InHash,
-            good.OutHash,
-            good.Timestamp,
-            good.FeeRecipient,
-            good.GasUsed);
-        ChunkProposal carried = what == "not the last chunk" ? (await pipeline.Grains.Chunk(3, 0).Pull())!.Proposals[0] : last;
-        MessageReply reply = await pipeline.Grains.Slot(3).Propose(new CheckpointProposal(pipeline.Genesis.Context, header, pipeline.Sign(good.FeeRecipient, header.Statement), carried));
-        Assert.Equal(new MessageReply(MessageOutcome.Rejected, reason), reply);
-        SlotView view = (await pipeline.Grains.Slot(3).View())!;
-        Assert.Null(view.Proposal);
-        Assert.Equal(0, view.Signers);
-
-        // It has not cost the slot anything: the right one is still taken.
-        Assert.Equal(
-            MessageOutcome.Accepted,
-            (await pipeline.Grains.Slot(3).Propose(new CheckpointProposal(pipeline.Genesis.Context, good, pipeline.Sign(good.FeeRecipient, good.Statement), last))).Outcome);
-        await pipeline.UntilSlot(5);
-        Assert.NotNull((await pipeline.Grains.Slot(3).View())!.Certificate);
-        await pipeline.SettleAsync(slots: 10);
-    });
-
-    [Fact]
-    public void Case_41_A_checkpoint_of_chunks_that_are_on_L1_already_is_refused_and_costs_nobody_but_its_signer() => PipelineTest.Run(
-        async pipeline =>
-        {
-            Address bad = pipeline.ProposerOf(4);
-            pipeline.Invariants.Misbehaving.Add(bad);
-            pipeline.RefuseToSign = static (_, duty) => duty == Duty.CheckpointProposal(4);
-            pipeline.Load(12);
-            await pipeline.Until(() => Landed(pipeline, 3) is not null, what: "the checkpoint of slot 3 on L1");
-            await pipeline.UntilSlot(5, TimeSpan.FromSeconds(1));
-            CheckpointHeader landed = Landed(pipeline, 3)!;
-            CheckpointHeader again = new(
-                4, landed.Parent, landed.FirstBlock, landed.Chunks, landed.ChunksHash, landed.BlockHash, landed.StateRoot, landed.InHash, landed.OutHash, landed.Timestamp, landed.FeeRecipient, landed.GasUsed);
-            CheckpointProposal proposal = new(pipeline.Genesis.Context, again, pipeline.Sign(bad, again.Statement));
-            Assert.Equal(MessageOutcome.Accepted, (await pipeline.Grains.Slot(4).Propose(proposal)).Outcome);
-            await pipeline.UntilSlot(7);
-            SlotView view = (await pipeline.Grains.Slot(4).View())!;
-            Assert.Equal(0, view.Signers);
-            Assert.Null(Landed(pipeline, 4));
-            string[] refusals = [.. pipeline.Log.Where(line => line.Contains("The checkpoint of slot 4 is not attested", StringComparison.Ordinal))];
-            for (int silo = 0; silo < 3; silo++)
-            {
-                Assert.Single(refusals, line => line.Contains($"silo {silo} ", StringComparison.Ordinal)
-                    && line.EndsWith($"attested: {nameof(Replica.Node.CheckpointCheck.Invalid)} {CheckpointFault.ChunksMismatch}", StringComparison.Ordinal));
-            }
-
-            Assert.Equal([(bad, Offence.InvalidCheckpointProposal)], (await pipeline.Grains.Slasher().Faults()).Select(one => (one.Offender, one.Offence)));
-
-            // What is on L1 stays there.
-            Assert.NotNull(Landed(pipeline, 3));
-            await pipeline.SettleAsync(slots: 12);
-        },
-        new PipelineSetup { Grace = TimeSpan.FromSeconds(12) });
+        });
 
     private static CheckpointHeader? Landed(SimulatedPipeline pipeline, ulong slot) => pipeline.Landed().FirstOrDefault(landed => landed.Header.Slot == slot)?.Header;
 

@@ -34,7 +34,7 @@ public sealed class BadInputScenarios
         for (int i = 0; i < 20; i++)
         {
             FeedItem item = new("a stranger", i, [.. messages]);
-            foreach (string stream in new[] { FeedStreams.Chunks, FeedStreams.Checkpoints })
+            foreach (string stream in new[] { FeedStreams.Chunks, FeedStreams.Votes })
             {
                 await streams.GetStream<FeedItem>(FeedStreams.Of(stream, pipeline.Genesis.Rollup)).OnNextAsync(item);
             }
@@ -43,6 +43,7 @@ public sealed class BadInputScenarios
             {
                 await silo.Feed.Take(FeedStreams.Transactions, item);
                 await silo.Feed.Take(FeedStreams.Flashblocks, item);
+                await silo.Feed.Take(FeedStreams.Votes, item);
                 await silo.Feed.Take("of no name", item);
             }
         }

@@ -4,14 +4,14 @@ using Cloud.Grains.Interfaces;
 using Cloud.Grains.Interfaces.Chunks;
 using Cloud.Grains.Interfaces.Faults;
 using Cloud.Grains.Interfaces.Feed;
-using Cloud.Grains.Interfaces.Slots;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Proposing;
+using Cloud.Protocol.Voting;
 using Cloud.Replica.Chains;
 using Cloud.Replica.Events;
-using Cloud.Simulation.Tests.Support;
 using Cloud.Simulation.Pipeline;
+using Cloud.Simulation.Tests.Support;
 
 namespace Cloud.Simulation.Tests.Catalogue;
 
@@ -129,11 +129,11 @@ public sealed class BuildingScenarios
     });
 
     [Fact]
-    public void Case_30_A_chunk_is_signed_then_stored_then_sent_and_the_checkpoint_follows_the_last_one_s_certificate() => PipelineTest.Run(async pipeline =>
+    public void Case_30_A_chunk_is_signed_then_stored_then_sent_and_the_sign_off_follows_the_last_one_s_commits() => PipelineTest.Run(async pipeline =>
     {
         pipeline.Load(18);
         HashSet<uint> alone = [];
-        bool isProposed = false;
+        bool isSignedOff = false;
         List<string> wrong = [];
         pipeline.Lose = message =>
         {
@@ -156,13 +156,13 @@ public sealed class BuildingScenarios
                     wrong.Add($"chunk {header.Index} was sent before it was stored");
                 }
             }
-            else if (message is { Interface: nameof(ISlotGrain), Method: nameof(ISlotGrain.Propose) } && message.Argument(0) is CheckpointProposal { Header: { Slot: 2 } checkpoint } proposal)
+            else if (message.ToCount().Any(static one => one is CheckpointAttestation { Slot: 2 }))
             {
-                isProposed = true;
-                int certified = pipeline.Events(message.From![^1] - '0').OfType<ReplicaEvent.ChunkCertified>().Count(chunk => chunk.Certificate.Slot == 2);
-                if (proposal.LastChunk is not null || certified != checkpoint.Chunks)
+                CertifiedViews known = pipeline.Replica(message.From![^1] - '0').View.Views;
+                isSignedOff = true;
+                if (!(known.NewestCommit?.Proposal.Next.Slot > 2))
                 {
-                    wrong.Add($"the checkpoint of {checkpoint.Chunks} chunks was sent with {certified} certificates");
+                    wrong.Add("the slot was signed off before it was closed");
                 }
             }
 
@@ -172,13 +172,13 @@ public sealed class BuildingScenarios
         Assert.Empty(wrong);
         uint[] indexes = [.. pipeline.Events(0).OfType<ReplicaEvent.ChunkExecuted>().Where(executed => executed.Block.Slot == 2).Select(executed => executed.Block.Proposal!.Header.Index)];
         Assert.True(indexes.Length >= 3);
-        Assert.True(isProposed);
+        Assert.True(isSignedOff);
         Assert.Equal(indexes.Order(), alone.Order());
         await pipeline.SettleAsync();
     });
 
     [Fact]
-    public void Case_30_A_refused_signature_yields_without_storing_or_sending() => PipelineTest.Run(async pipeline =>
+    public void Case_30_A_refused_signature_sends_no_chunk_and_the_next_proposer_keeps_what_was_shown() => PipelineTest.Run(async pipeline =>
     {
         pipeline.Load(18);
         pipeline.RefuseToSign = static (_, duty) => duty == Duty.ChunkProposal(2, 1);
@@ -190,16 +190,11 @@ public sealed class BuildingScenarios
         };
         await pipeline.UntilSlot(5);
         Assert.False(wasSent);
-
-        // Another process has signed there, and goes on: neither does this one close the slot with what is below.
-        Assert.Null((await pipeline.Grains.Slot(2).View())!.Proposal);
-        Assert.Contains(pipeline.Log, line => line.Contains($"Slot 2 is abandoned: {AbandonReason.SigningRefused}", StringComparison.Ordinal));
-        for (int silo = 0; silo < 3; silo++)
-        {
-            Assert.DoesNotContain(pipeline.Events(silo), happened => happened is ReplicaEvent.ChunkExecuted { Block: { Slot: 2, Proposal.Header.Index: > 0 } });
-        }
-
+        Assert.Contains(pipeline.Log, static line =>
+            line.Contains($"Slot 2 is abandoned: {AbandonReason.SigningRefused}", StringComparison.Ordinal));
         await pipeline.SettleAsync(slots: 10);
+        Assert.Equal(2U, pipeline.Landed().Single(static landed => landed.Header.Slot == 2).Header.Chunks);
+        Assert.Equal(0, pipeline.Invariants.Broken);
     });
 
     [Theory]
@@ -228,13 +223,17 @@ public sealed class BuildingScenarios
         {
             await pipeline.UntilSlot(4, TimeSpan.FromSeconds(1));
             Assert.Empty(Chunks());
+            Assert.Empty(pipeline.Signed);
             Hash256 sent = Assert.IsType<Hash256>(await pipeline.Submit(user: 1, silo: 0));
             await pipeline.UntilSlot(5);
             Assert.Contains(Assert.Single(Chunks()).Transactions, transaction => transaction.Hash == sent);
 
             // Ten slots after that chunk there is an empty one, which has a checkpoint too.
+            await pipeline.UntilSlot(7);
+            int signed = pipeline.Signed.Count;
             await pipeline.UntilSlot(14);
             Assert.Single(Chunks());
+            Assert.Empty(pipeline.Signed.Skip(signed));
             await pipeline.UntilSlot(18);
             Assert.Empty(Assert.Single(Chunks(), chunk => chunk.Slot > 4).Transactions);
             Assert.Equal(2, pipeline.Landed().Count());
@@ -265,26 +264,26 @@ public sealed class BuildingScenarios
         await pipeline.SettleAsync();
     });
 
-    [Fact]
-    public void Case_32_Without_a_quorum_in_time_version_2_posts_nothing_and_gives_the_slot_up_by_name() =>
-        PipelineTest.Run(LoseAttestationsAsync, new PipelineSetup { ContractVersion = 2 });
-
-    /// <summary>Version 3 would post a prefix.</summary>
-    private static async Task LoseAttestationsAsync(SimulatedPipeline pipeline)
-    {
-        pipeline.Load(12);
-        pipeline.Lose = static message => message is { Interface: nameof(ISlotGrain), Method: nameof(ISlotGrain.Attest) } && message.Target.GetIntegerKey() == 2;
-        await pipeline.UntilSlot(5);
-        Assert.DoesNotContain(pipeline.Landed(), landed => landed.Header.Slot == 2);
-        Assert.Contains(pipeline.Log, line => line.Contains($"Slot 2 is abandoned: {AbandonReason.AttestationTimeout}", StringComparison.Ordinal));
-        for (int silo = 0; silo < 3; silo++)
-        {
-            Assert.Contains(pipeline.Events(silo), happened => happened is ReplicaEvent.Pruned { Slot: 2 });
-        }
-
-        Assert.Empty(await pipeline.Grains.Slasher().Faults());
-        await pipeline.SettleAsync(slots: 10);
-    }
+    [Theory]
+    [InlineData(2)]
+    [InlineData(3)]
+    public void Case_32_Without_sign_offs_in_time_the_proposer_gives_up_by_name_and_the_slot_lands_later(int version) =>
+        PipelineTest.Run(
+            static async pipeline =>
+            {
+                pipeline.Load(12);
+                pipeline.Lose = static message =>
+                    message.ToCount().Any(static one => one is CheckpointAttestation { Slot: 2 });
+                await pipeline.UntilSlot(6);
+                Assert.DoesNotContain(pipeline.Landed(), static landed => landed.Header.Slot == 2);
+                Assert.Contains(pipeline.Log, static line => line.Contains(
+                    $"Slot 2 is abandoned: {AbandonReason.AttestationTimeout}", StringComparison.Ordinal));
+                await pipeline.SettleAsync(slots: 10);
+                Assert.Contains(pipeline.Landed(), static landed => landed.Header.Slot == 2);
+                Assert.Equal(0, pipeline.Invariants.Broken);
+                Assert.Empty(await pipeline.Grains.Slasher().Faults());
+            },
+            new PipelineSetup { ContractVersion = version });
 
     private static (ExecutedBlock Block, int Place)? Find(SimulatedPipeline pipeline, Hash256 transaction)
     {

@@ -5,9 +5,8 @@ using Cloud.Grains.Interfaces.Slots;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Proposing;
 using Cloud.Protocol.Time;
-using Cloud.Protocol.Validation;
+using Cloud.Protocol.Voting;
 using Cloud.Replica.Events;
 using Cloud.Simulation.Pipeline;
 using Cloud.Simulation.Tests.Support;
@@ -21,7 +20,7 @@ public sealed class MessageScenarios
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(1);
 
     [Fact]
-    public void Case_14_The_checkpoint_on_L1_beats_a_second_one_that_was_only_gossiped() => PipelineTest.Run(async pipeline =>
+    public void Case_14_The_checkpoint_on_L1_beats_a_second_one_that_was_only_proposed() => PipelineTest.Run(async pipeline =>
     {
         Address bad = pipeline.ProposerOf(2);
         pipeline.Invariants.Misbehaving.Add(bad);
@@ -38,8 +37,8 @@ public sealed class MessageScenarios
         CheckpointHeader first = view!.Proposal!.Header;
         CheckpointHeader second = new(
             first.Slot, first.Parent, first.FirstBlock, first.Chunks, first.ChunksHash, first.BlockHash, first.StateRoot, first.InHash, first.OutHash, first.Timestamp + 1, first.FeeRecipient, first.GasUsed);
-        MessageReply reply = await slot.Propose(new CheckpointProposal(pipeline.Genesis.Context, second, pipeline.Sign(bad, second.Statement)));
-        Assert.Equal(MessageOutcome.Equivocation, reply.Outcome);
+        ViewId last = new(2, first.Chunks - 1);
+        await pipeline.OfferAsync(Proposal.Of(last, last with { Index = last.Index - 1 }, [second], isLast: true));
         await pipeline.UntilSlot(4, TimeSpan.FromSeconds(4));
         Settlement.L1Events.RollupChange.CheckpointLanded? landed = pipeline.L1.Blocks.SelectMany(block => block.Changes)
             .OfType<Settlement.L1Events.RollupChange.CheckpointLanded>().FirstOrDefault(landed => landed.Header.Slot == 2);
@@ -50,7 +49,7 @@ public sealed class MessageScenarios
             Assert.True(pipeline.Replica(silo).View.Tips.Checkpointed.Number >= first.FirstBlock + first.Chunks - 1);
         }
 
-        Assert.Contains(await pipeline.Grains.Slasher().Faults(bad), fault => fault.Offence == Offence.DuplicateCheckpointProposal);
+        Assert.Contains(await pipeline.Grains.Slasher().Faults(bad), fault => fault.Offence == Offence.DuplicateChunkAttestation);
         await pipeline.SettleAsync(slots: 10);
     });
 
@@ -122,70 +121,6 @@ public sealed class MessageScenarios
     });
 
     [Fact]
-    public void Case_39_The_last_chunk_inside_a_checkpoint_proposal_is_kept_and_served_also_from_a_duplicate() => PipelineTest.Run(async pipeline =>
-    {
-        (CheckpointHeader header, ChunkProposal last) = await pipeline.WithholdCheckpoint();
-        IChunkGrain grain = pipeline.Grains.Chunk(3, last.Header.Index);
-        Assert.Empty((await grain.Pull())!.Proposals);
-        CheckpointProposal proposal = new(pipeline.Genesis.Context, header, pipeline.Sign(header.FeeRecipient, header.Statement), last);
-
-        // It comes without the chunk first: the second copy is a duplicate, and what it brings is new.
-        Assert.Equal(MessageOutcome.Accepted, (await pipeline.Grains.Slot(3).Propose(proposal.WithoutLastChunk())).Outcome);
-        Assert.Empty((await grain.Pull())!.Proposals);
-        Assert.Equal(MessageOutcome.Duplicate, (await pipeline.Grains.Slot(3).Propose(proposal)).Outcome);
-        Assert.Equal([last.Header.Hash], (await grain.Pull())!.Proposals.Select(kept => kept.Header.Hash));
-
-        // Its transactions can be had from there, and it is executed and attested as any other.
-        Assert.False(last.Header.Transactions.IsEmpty);
-        Assert.Equal(last.Bodies!.Value.Select(body => body.ToArray()), await grain.PullBodies(last.Header.Transactions));
-        await pipeline.UntilSlot(5);
-        Assert.NotNull((await grain.Pull())!.Certificate);
-        Assert.NotNull((await pipeline.Grains.Slot(3).View())!.Certificate);
-        await pipeline.SettleAsync(slots: 10);
-    }, HoldsLastChunks);
-
-    [Fact]
-    public void Case_39_A_last_chunk_that_contradicts_the_one_at_its_place_rejects_the_checkpoint() => PipelineTest.Run(async pipeline =>
-    {
-        (CheckpointHeader header, ChunkProposal last) = await pipeline.WithholdCheckpoint();
-        ChunkHeader other = new(
-            3, last.Header.Producer, last.Header.Index, last.Header.IsLast, last.Header.InHash, last.Header.Block with { ExtraData = new byte[] { 1 } }, last.Header.Transactions);
-        IChunkGrain grain = pipeline.Grains.Chunk(3, last.Header.Index);
-        Assert.Equal(
-            MessageOutcome.Accepted,
-            (await grain.Propose(new ChunkProposal(pipeline.Genesis.Context, other, pipeline.Sign(other.Producer, other.Statement), last.Bodies))).Outcome);
-        CheckpointProposal proposal = new(pipeline.Genesis.Context, header, pipeline.Sign(header.FeeRecipient, header.Statement), last);
-        Assert.Equal(new MessageReply(MessageOutcome.Rejected, nameof(RejectReason.LastChunkEquivocates)), await pipeline.Grains.Slot(3).Propose(proposal));
-        Assert.Null((await pipeline.Grains.Slot(3).View())!.Proposal);
-        await pipeline.UntilSlot(5);
-        Assert.Null((await pipeline.Grains.Slot(3).View())!.Certificate);
-        Assert.Contains(await pipeline.Grains.Slasher().Faults(header.FeeRecipient), fault => fault.Offence == Offence.DuplicateChunkProposal);
-        await pipeline.SettleAsync(slots: 10);
-    }, HoldsLastChunks);
-
-    [Fact]
-    public void Case_39_A_last_chunk_that_is_one_too_many_of_its_place_rejects_the_checkpoint_each_time_it_comes() => PipelineTest.Run(async pipeline =>
-    {
-        (CheckpointHeader header, ChunkProposal last) = await pipeline.WithholdCheckpoint();
-        IChunkGrain grain = pipeline.Grains.Chunk(3, last.Header.Index);
-        foreach ((byte extra, MessageOutcome outcome) in new[] { ((byte)1, MessageOutcome.Accepted), ((byte)2, MessageOutcome.Equivocation) })
-        {
-            ChunkHeader other = new(
-                3, last.Header.Producer, last.Header.Index, last.Header.IsLast, last.Header.InHash, last.Header.Block with { ExtraData = new byte[] { extra } }, last.Header.Transactions);
-            Assert.Equal(outcome, (await grain.Propose(new ChunkProposal(pipeline.Genesis.Context, other, pipeline.Sign(other.Producer, other.Statement), last.Bodies))).Outcome);
-        }
-
-        CheckpointProposal proposal = new(pipeline.Genesis.Context, header, pipeline.Sign(header.FeeRecipient, header.Statement), last);
-        for (int attempt = 0; attempt < 2; attempt++)
-        {
-            Assert.Equal(new MessageReply(MessageOutcome.Rejected, nameof(RejectReason.LastChunkOverCap)), await pipeline.Grains.Slot(3).Propose(proposal));
-            Assert.Null((await pipeline.Grains.Slot(3).View())!.Proposal);
-        }
-
-        await pipeline.SettleAsync(slots: 10);
-    }, HoldsLastChunks);
-
-    [Fact]
     public void Case_42_Own_chunks_are_taken_over_without_a_second_execution_and_those_of_others_executed_once() => PipelineTest.Run(async pipeline =>
     {
         // Flashblocks would spare the others theirs.
@@ -238,16 +173,6 @@ public sealed class MessageScenarios
 
         await pipeline.SettleAsync();
     });
-
-    /// <summary>Proposers that expect no certificates send the last chunk in the checkpoint's proposal, as others do where no time is left.</summary>
-    private static PipelineSetup HoldsLastChunks
-    {
-        get
-        {
-            PipelineSetup setup = new();
-            return setup with { Options = setup.Options with { Proposer = new ProposerOptions { ExpectsCertificates = false } } };
-        }
-    }
 
     private static Task Until(SimulatedPipeline pipeline, DateTimeOffset instant) => pipeline.Delay(instant - pipeline.Now);
 }

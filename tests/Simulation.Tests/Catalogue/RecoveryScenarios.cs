@@ -219,27 +219,22 @@ public sealed class RecoveryScenarios
         },
         new PipelineSetup { ContractVersion = 1 });
 
-    [Fact]
-    public void Case_12_A_withheld_checkpoint_proposal_costs_the_slot_and_the_next_checkpoint_lands() => PipelineTest.Run(async pipeline =>
-    {
-        pipeline.Load(12);
-        pipeline.RefuseToSign = static (_, duty) => duty == Duty.CheckpointProposal(2);
-
-        // Slot 3 is lost with its parent, and slot 4 lands in its window.
-        await pipeline.Delay(pipeline.Timetable.AttestationDeadline(4) - pipeline.Now);
-        Assert.DoesNotContain(pipeline.Landed(), checkpoint => checkpoint.Header.Slot == 2);
-        Assert.Contains(pipeline.Landed(), checkpoint => checkpoint.Header.Slot == 4);
-
-        // Every node gives its chunks up by the clock, before L1 shows that the slot is over.
-        for (int silo = 0; silo < 3; silo++)
+    [Theory]
+    [InlineData(2)]
+    [InlineData(3)]
+    public void Case_12_Chunks_that_their_proposer_does_not_propose_are_adopted(int version) => PipelineTest.Run(
+        async pipeline =>
         {
-            Assert.All(pipeline.Events(silo).OfType<ReplicaEvent.Pruned>(), pruned => Assert.IsType<BreakReason.CheckpointMissing>(pruned.Reason));
-            Assert.Contains(pipeline.Events(silo), happened => happened is ReplicaEvent.Pruned { Slot: 2 });
-        }
-
-        await pipeline.SettleAsync();
-        Assert.Empty(await pipeline.Grains.Slasher().Faults());
-    });
+            pipeline.Load(12);
+            pipeline.ProposeNothingIn(2);
+            await pipeline.Delay(pipeline.Timetable.AttestationDeadline(4) - pipeline.Now);
+            Assert.Contains(pipeline.Landed(), static checkpoint => checkpoint.Header is { Slot: 2, Chunks: 4 });
+            Assert.Contains(pipeline.Landed(), static checkpoint => checkpoint.Header.Slot == 4);
+            await pipeline.SettleAsync();
+            Assert.Equal(0, pipeline.Invariants.Broken);
+            Assert.Empty(await pipeline.Grains.Slasher().Faults());
+        },
+        new PipelineSetup { ContractVersion = version });
 
     [Fact]
     public void Case_21_A_proposer_whose_silo_dies_goes_on_in_another_one_within_two_seconds() => PipelineTest.Run(
@@ -561,7 +556,7 @@ public sealed class RecoveryScenarios
             Assert.True(pipeline.Landed().Count() >= 2);
 
             // Each attestation of a chunk stands on an execution of its own, beside the one that the silo's replica does for itself.
-            int attested = pipeline.Signed.Where(signed => signed.Duty.Kind == MessageKind.ChunkAttestation).Select(signed => (signed.Validator, signed.Duty)).Distinct().Count();
+            int attested = pipeline.Signed.Where(signed => signed.Duty is { Kind: MessageKind.ChunkAttestation, Attestation: AttestationKind.Executed }).Select(signed => (signed.Validator, signed.Duty)).Distinct().Count();
             Assert.True(attested >= 8);
             Assert.True(Enumerable.Range(0, 3).Sum(silo => pipeline.Replica(silo).IsolatedExecutions) >= attested);
             await pipeline.SettleAsync();
@@ -590,20 +585,19 @@ public sealed class RecoveryScenarios
     });
 
     [Fact]
-    public void Case_50_Orphans_are_given_up_after_their_deadline_and_not_before() => PipelineTest.Run(async pipeline =>
-    {
-        pipeline.Load(12);
-        pipeline.RefuseToSign = static (_, duty) => duty == Duty.CheckpointProposal(2);
-        DateTimeOffset deadline = pipeline.Settings.Timetable.Deadlines(2).Orphaned;
-        await pipeline.Until(() => pipeline.Now > deadline - TimeSpan.FromMilliseconds(50), TimeSpan.FromMinutes(3));
-        int before = pipeline.Chunks(0, 2).Count;
-        await pipeline.Delay(TimeSpan.FromMilliseconds(300));
-        Assert.True(before > 0);
-        Assert.Empty(pipeline.Chunks(0, 2));
-        ReplicaEvent.Pruned pruned = pipeline.Events(0).OfType<ReplicaEvent.Pruned>().First(pruned => pruned.Slot == 2);
-        Assert.Equal(new BreakReason.CheckpointMissing(2, deadline), pruned.Reason);
-        await pipeline.SettleAsync();
-    });
+    public void Case_50_A_slot_that_has_begun_is_skipped_after_its_deadline_and_not_before() => PipelineTest.Run(
+        async pipeline =>
+        {
+            pipeline.Load(12);
+            pipeline.ProposeNothingIn(2);
+            DateTimeOffset deadline = pipeline.Timetable.SyncedDeadline(2);
+            await pipeline.UntilSlot(4);
+            DateTimeOffset[] skips =
+                [.. pipeline.Signed.Where(static one => one.Duty.Kind == MessageKind.Skip).Select(static one => one.At)];
+            Assert.InRange(skips.Min(), deadline, deadline + TimeSpan.FromMilliseconds(250));
+            Assert.NotEmpty(pipeline.Chunks(0, 2));
+            await pipeline.SettleAsync();
+        });
 
     [Fact]
     public void A_publication_lands_whose_store_was_slow_and_failed_while_the_proposer_asked_again()
@@ -646,8 +640,10 @@ public sealed class RecoveryScenarios
                     await pipeline.Delay(TimeSpan.FromSeconds(5));
                 }
 
-                // Before any grain counts as idle.
+                // Before any grain counts as idle. A slot's own tally stays until its checkpoint is settled.
                 await pipeline.UntilSlot(8);
+                Assert.Empty(old.Intersect(stored).Except([pipeline.Grains.Slot(2).GetGrainId()]));
+                await pipeline.UntilSlot(9);
                 Assert.Empty(old.Intersect(stored));
                 await pipeline.SettleAsync();
             },

@@ -86,10 +86,11 @@ public sealed class SlotScenarios
             GrainId lost = pipeline.Grains.Chunk(2, 1).GetGrainId();
             pipeline.Lose = message =>
                 message.Target == lost
+                || (message.Method == nameof(ISiloFeed.Take) && message.Argument(0) is FeedStreams.Flashblocks)
                 || message.Stream?.StartsWith(FeedStreams.Chunks, StringComparison.Ordinal) == true;
             await pipeline.UntilSlot(5);
 
-            // The checkpoint is the longest prefix that has certificates.
+            // The checkpoint ends with the last chunk that the others have.
             Assert.All(
                 pipeline.L1.Blocks.SelectMany(block => block.Changes).OfType<Settlement.L1Events.RollupChange.CheckpointLanded>().Where(landed => landed.Header.Slot == 2),
                 landed => Assert.Equal(1U, landed.Header.Chunks));
@@ -121,21 +122,23 @@ public sealed class SlotScenarios
         FiveChunks);
 
     [Fact]
-    public void Seed_5_A_slot_that_ends_without_a_checkpoint_proposal_is_cleaned_up() => PipelineTest.Run(
+    public void Seed_5_On_version_1_a_slot_without_proposals_or_a_publication_is_cleaned_up() => PipelineTest.Run(
         async pipeline =>
         {
             pipeline.Load(12);
-            pipeline.RefuseToSign = static (_, duty) => duty == Duty.CheckpointProposal(2);
+            pipeline.RefuseToSign = static (validator, duty) => duty == Duty.CheckpointPublication(2)
+                || (duty is { Slot: 2, Attestation: AttestationKind.Vote } && validator == duty.Producer);
             await pipeline.UntilSlot(5);
             for (int silo = 0; silo < 3; silo++)
             {
                 Assert.Contains(pipeline.Events(silo).OfType<ReplicaEvent.ChunkExecuted>(), executed => executed.Block.Slot == 2);
-                Assert.Contains(pipeline.Events(silo), happened => happened is ReplicaEvent.Pruned { Slot: 2, Reason: BreakReason.CheckpointMissing });
+                Assert.Contains(pipeline.Events(silo), happened => happened is ReplicaEvent.Pruned { Slot: 2 });
                 Assert.Empty(pipeline.Chunks(silo, 2));
             }
 
             await pipeline.SettleAsync();
-        });
+        },
+        new PipelineSetup { ContractVersion = 1 });
 
     [Fact]
     public void Seed_6_A_chunk_whose_state_is_another_one_is_not_attested_and_is_evidence() => PipelineTest.Run(async pipeline =>

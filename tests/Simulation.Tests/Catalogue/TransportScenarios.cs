@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Cloud.Consensus.Ports;
 using Cloud.Grains.Hosting;
 using Cloud.Grains.Interfaces.Chunks;
@@ -56,7 +55,9 @@ public sealed class TransportScenarios
             HashSet<string> sent = [];
             pipeline.Lose = message =>
             {
-                sent.Add(message.Stream is null ? message.Method : "stream");
+                // A slot's tally tells its certificates by the same method.
+                bool isTold = message.Method == nameof(ISiloFeed.Take) && message.Argument(0) is FeedStreams.Votes;
+                sent.Add(isTold ? "votes" : message.Stream is null ? message.Method : "stream");
                 return false;
             };
             pipeline.Load(12);
@@ -89,7 +90,7 @@ public sealed class TransportScenarios
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
-    public void A_slot_that_is_abandoned_after_a_restart_and_then_locked_still_lands(int restarts) => PipelineTest.Run(
+    public void A_slot_that_misses_its_window_across_restarts_and_is_then_locked_still_lands(int restarts) => PipelineTest.Run(
         async pipeline =>
         {
             pipeline.Load(8);
@@ -105,7 +106,8 @@ public sealed class TransportScenarios
             {
                 pipeline.Kill(0);
                 await pipeline.Restart(0);
-                await pipeline.Until(() => pipeline.Events(0).Any(told => told is ReplicaEvent.Pruned { Slot: 2 }));
+                await pipeline.UntilSlot(6 + (ulong)restart);
+                Assert.DoesNotContain(pipeline.Landed(), landed => landed.Header.Slot == 2);
             }
 
             pipeline.Lose = IsPull;
@@ -123,17 +125,20 @@ public sealed class TransportScenarios
             {
                 pipeline.Load(8);
                 await pipeline.UntilSlot(2, pipeline.Setup.Slot / 2);
-                isDown = true;
 
-                // No lock forms either, which the replica would journal.
-                pipeline.Lose = static message => message.Argument(0)
-                    is ImmutableArray<CheckpointAttestation> and [{ Attestation: AttestationKind.Locked }, ..];
+                // The store fails from the first sign-off on, so no lock forms either.
+                pipeline.Lose = message =>
+                {
+                    isDown |= message.ToCount().Any(static one => one is CheckpointAttestation { Slot: 2 });
+                    return false;
+                };
                 await pipeline.UntilSlot(3, TimeSpan.FromSeconds(1));
                 Assert.NotNull((await pipeline.Grains.Slot(2).View())?.Certificate);
                 pipeline.Kill(0);
                 (isDown, pipeline.Lose) = (false, null);
                 await pipeline.UntilSlot(5);
                 await pipeline.SettleAsync();
+                Assert.Contains(pipeline.Landed(), landed => landed.Header.Slot == 2);
                 Assert.Contains(pipeline.Landed(), landed => landed.Header.Slot > 2);
             },
             Local with
@@ -175,7 +180,7 @@ public sealed class TransportScenarios
         });
 
     [Fact]
-    public void The_journal_keeps_an_abandoned_slot_while_it_can_still_be_locked() => PipelineTest.Run(
+    public void The_journal_keeps_a_slot_after_its_window_while_it_can_still_be_locked() => PipelineTest.Run(
         async pipeline =>
         {
             pipeline.Load(8);
@@ -188,9 +193,8 @@ public sealed class TransportScenarios
             await pipeline.Restart(0);
 
             // The journal is compacted when older blocks are stored.
-            await pipeline.Until(() => pipeline.Events(0)
-                .SkipWhile(static told => told is not ReplicaEvent.Pruned { Slot: 2 })
-                .Any(static told => told is ReplicaEvent.Stored));
+            int before = pipeline.Events(0).Count;
+            await pipeline.Until(() => pipeline.Events(0).Skip(before).Any(static told => told is ReplicaEvent.Stored));
             await pipeline.UntilSlot(7, TimeSpan.Zero);
             pipeline.Kill(0);
             await pipeline.Restart(0);
