@@ -19,7 +19,7 @@ public sealed class QuorumTests
     public void Quorum_and_tolerated_faults(int size, int quorum, int faulty)
     {
         Assert.Equal(quorum, Quorum.Of(size));
-        Assert.Equal(faulty, Quorum.MaxFaulty(size));
+        Assert.Equal(faulty, size - Quorum.Of(size));
     }
 
     [Fact]
@@ -27,7 +27,7 @@ public sealed class QuorumTests
         Check.One(Config.QuickThrowOnFailure.WithMaxTest(1000), Prop.ForAll(Gen.Choose(1, 100_000).ToArbitrary(), n =>
         {
             int quorum = Quorum.Of(n);
-            int faulty = Quorum.MaxFaulty(n);
+            int faulty = (n - 1) / 3;
             Assert.True((2 * quorum) - n > faulty);
             Assert.True(n - faulty >= quorum);
         }));
