@@ -34,6 +34,9 @@ internal sealed class L1Follower(Residents residents, IL1 l1, RollupSettings rol
     internal async Task<ParentStanding?> FindStanding(CheckpointHeader own, DateTimeOffset now)
     {
         (ulong slot, Hash256 parent) = (own.Slot, own.Parent);
+
+        // Read before the tip: a parent that lands in between would be in neither.
+        bool isParentLocked = replica.Node.View.Locks.Any(held => held.Checkpoint.Hash == parent);
         L1Tip tip = await replica.Node.FindL1TipAsync();
         if (IsBacklogged(own, now))
         {
@@ -60,7 +63,7 @@ internal sealed class L1Follower(Residents residents, IL1 l1, RollupSettings rol
             return null;
         }
 
-        if (replica.Node.View.Locks.Any(held => held.Checkpoint.Hash == parent))
+        if (isParentLocked || replica.Node.View.Locks.Any(held => held.Checkpoint.Hash == parent))
         {
             // Somebody posts it late.
             return null;
