@@ -53,8 +53,8 @@ internal sealed partial class LockVoter(
             _locked.Remove(old);
         }
 
-        foreach (CheckpointHeader header in due.Where(
-            header => residents.Validators.Keys.Any(key => now.IsMember(key, header.Slot))))
+        // Also without a member here: the tally makes no lock until it is told the header, and the blobs are kept.
+        foreach (CheckpointHeader header in due)
         {
             if (certificates.Find(header.Hash) is { } certificate)
             {
