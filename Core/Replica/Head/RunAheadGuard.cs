@@ -106,9 +106,15 @@ public sealed class RunAheadGuard
             parent = _tree.Find(parent.Header.ParentHash);
         }
 
-        return parent is null
-            ? new RunAheadStop.MessagesUnknown()
-            : Check(header.Slot, parent.Slot ?? _tree.Tips.Restart.Slot ?? 0, _tree.InHashOf(parent), header.InHash);
+        if (parent is null)
+        {
+            return new RunAheadStop.MessagesUnknown();
+        }
+
+        // L1 may take back a message below a slot that has begun. No later one is due yet, so the slot can be kept.
+        Hash256 before = _tree.InHashOf(parent);
+        RunAheadStop? stop = Check(header.Slot, parent.Slot ?? _tree.Tips.Restart.Slot ?? 0, before, header.InHash);
+        return stop is RunAheadStop.MessagesUnknown && header.InHash == before ? null : stop;
     }
 
     private RunAheadStop? Check(ulong slot, ulong parentSlot, in Hash256 before, in Hash256 after) =>
