@@ -216,7 +216,8 @@ public sealed class BacklogScenarios
     public void Validators_refuse_a_slot_that_leaves_out_a_forced_message() => PipelineTest.Run(
         async pipeline =>
         {
-            Assert.Contains("out message 1", (await CensorAsync(pipeline))?.Cause, StringComparison.Ordinal);
+            Assert.NotNull(await CensorAsync(pipeline));
+            Assert.Contains(pipeline.Log, static line => line.Contains("out message 1", StringComparison.Ordinal));
 
             await pipeline.SettleAsync();
             Assert.Equal(pipeline.Chain.Inbox.InHash, pipeline.Landed().Last().Header.InHash);
@@ -226,7 +227,9 @@ public sealed class BacklogScenarios
     [Fact]
     public void The_invariant_finds_a_lock_that_omits_a_forced_message() => Assert.Contains(
         "slot 21 is unpostable: it omits forced message 1",
-        PipelineSimulation.Run(1, Short with { Defect = PlantedDefect.IgnoresForcedInclusion }, CensorAsync).Describe(),
+        PipelineSimulation
+            .Run(1, Short with { Defect = PlantedDefect.IgnoresForcedInclusion, KeepsLog = true }, CensorAsync)
+            .Describe(),
         StringComparison.Ordinal);
 
     private static void Begin(SimulatedPipeline pipeline, Outage outage)

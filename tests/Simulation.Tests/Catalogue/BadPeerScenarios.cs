@@ -95,9 +95,8 @@ public sealed class BadPeerScenarios
     {
         Dictionary<(FrameKind, byte), PeerFrame> samples = [];
         ScriptedPeer peer = await ScriptedPeer.ConnectAsync(pipeline, 0);
-        peer.OnFrame = frame => samples.TryAdd(
-            (frame.Kind, frame.Kind == FrameKind.Gossip ? frame.Items[0][0] : default),
-            frame with { Items = [.. frame.Items.Take(1)] });
+        peer.OnFrame = frame => frame.Items.ToList().ForEach(item => samples.TryAdd(
+            (frame.Kind, frame.Kind == FrameKind.Gossip ? item[0] : default), frame with { Items = [item] }));
         await peer.SendAsync(new PeerFrame(FrameKind.Status, [0, 0, 0, 0, 0, 0], [[]]));
         await pipeline.Submit(user: 0, silo: 0);
         await pipeline.UntilSlot(2, TimeSpan.FromSeconds(0.5));

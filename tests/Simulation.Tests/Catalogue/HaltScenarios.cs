@@ -100,9 +100,14 @@ public sealed class HaltScenarios
             await pipeline.UntilSlot(Slot + 5);
             pipeline.EndL1Faults();
 
-            // No quorum can lock the slot any more. The member that is gone proposes in a quarter of the slots.
+            // No quorum can lock the slot any more. Eight more are built, and then the hour begins. Both count only
+            // the slots of proposers that are there.
+            ulong last = Enumerable.Range((int)Slot + 5, 200).Select(static slot => (ulong)slot)
+                .Where(slot => pipeline.ProposerOf(slot) != gone).ElementAt(8 + (int)Hour + 3);
             await pipeline.Until(
-                () => pipeline.Chain.Tip?.Slot > Slot, pipeline.Setup.Slot * (Hour + 3 + 8), "a later checkpoint");
+                () => pipeline.Chain.Tip?.Slot > Slot,
+                pipeline.Timetable.InclusionEnd(last) - pipeline.Now,
+                "a later checkpoint");
             await pipeline.SettleAsync();
         },
         One);
@@ -152,9 +157,9 @@ public sealed class HaltScenarios
         Four);
 
     [Theory]
-    [InlineData(false, 3)]
-    [InlineData(true, Hour + 3 + 8)]
-    public void A_lone_node_loses_a_locked_block(bool losesTallies, ulong slots)
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_lone_node_loses_a_locked_block(bool losesTallies)
     {
         string suffix = "";
         PipelineTest.Run(
@@ -169,7 +174,9 @@ public sealed class HaltScenarios
                 suffix = losesTallies ? " after the loss" : "";
                 await pipeline.UntilSlot(Slot + 5);
                 await pipeline.Restart(0);
-                await AssertBuildsAsync(pipeline, slots);
+
+                // Without its certificates it stands in for whole epochs.
+                await AssertBuildsAsync(pipeline, Hour + 3 + (losesTallies ? (ulong)Setup.EpochSlots : 0));
             },
             One with { StorageOf = (_, inner) => new RenamedStorage(inner, suffix, GrainStates.Tally) });
     }
@@ -243,7 +250,8 @@ public sealed class HaltScenarios
         ulong from = pipeline.Timetable.BuildingSlotAt(pipeline.Now)!.Value + 1;
         await pipeline.Until(
             () => pipeline.Chain.Tip?.Slot >= from, pipeline.Setup.Slot * (slots + 4), "a new checkpoint");
-        Assert.InRange(pipeline.Landed().First(landed => landed.Header.Slot >= from).Header.Slot, from, from + slots - 1);
+        ulong first = pipeline.Landed().First(landed => landed.Header.Slot >= from).Header.Slot;
+        Assert.InRange(first, from, from + slots - 1);
         await pipeline.SettleAsync();
     }
 

@@ -11,7 +11,7 @@ using Cloud.Simulation.Tests.Support;
 
 namespace Cloud.Simulation.Tests.Catalogue;
 
-/// <summary>Only a faulty member has a view's certificate. It shows that to one member, and is silent for good.</summary>
+/// <summary>Only a faulty member has a view's certificate. It shows that to one member, and falls silent.</summary>
 [Trait("Category", "Simulation")]
 public sealed class LateCertificateScenarios
 {

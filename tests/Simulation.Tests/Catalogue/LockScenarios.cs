@@ -204,7 +204,8 @@ public sealed class LockScenarios
         await pipeline.ProposeAsync(header, chunk, new ViewId(1, parent.Chunks - 1));
         await pipeline.UntilSlot(5);
 
-        Assert.DoesNotContain(pipeline.Signed, static one => one.Duty is { Slot: 3, Kind: MessageKind.ChunkAttestation });
+        Assert.DoesNotContain(
+            pipeline.Signed, static one => one.Duty is { Slot: 3, Kind: MessageKind.ChunkAttestation });
         await pipeline.SettleAsync();
     });
 

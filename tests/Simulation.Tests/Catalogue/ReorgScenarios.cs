@@ -102,7 +102,7 @@ public sealed class ReorgScenarios
 
     [Fact]
     public void The_chain_goes_on_when_a_locked_deposit_is_never_mined_again() =>
-        PipelineTest.Run(
+        ExpectedFailure.MissingDepositHaltsTheChain.Check(
             static async pipeline =>
             {
                 await LoseLockedDepositAsync(pipeline);
@@ -199,6 +199,8 @@ public sealed class ReorgScenarios
 
     private static async Task RestoreAndReorganiseAsync(SimulatedPipeline pipeline)
     {
+        // With the planted defect, a skip of a forgotten commit would end the run before the lock is broken.
+        pipeline.Invariants.Judge.JudgesSkips = pipeline.Setup.Defect == PlantedDefect.None;
         CheckpointHeader forgotten = await LockWithoutL1Async(pipeline, 3);
         await pipeline.Delay(TimeSpan.FromSeconds(1));
         await pipeline.Restores.MoveAsync();

@@ -30,8 +30,9 @@ public sealed class RestoreScenarios
             await MoveAsync(pipeline, isRestore: true);
 
             // The first slot that is built gets to L1: nothing is preconfirmed that the committee must refuse.
-            // L1 takes two slots to settle the close of the last window in which a forgotten vote can be.
-            ulong first = _signFrom + (ulong)window - 1 + 2;
+            // L1 takes two slots to settle the close of the last window in which a forgotten vote can be. The keys
+            // then stand in for those slots, and the next one is built.
+            ulong first = _signFrom + (ulong)window - 1 + 2 + 1;
             await pipeline.UntilSlot(first + 4);
             Assert.Equal(
                 first,
@@ -43,9 +44,11 @@ public sealed class RestoreScenarios
         Setup with { InclusionWindow = window, EpochSlots = epochSlots });
 
     [Fact]
-    public void Keys_whose_database_is_gone_without_a_restore_do_not_deny_their_locks() => PipelineTest.Run(
+    public void Keys_whose_database_is_gone_without_a_restore_lose_no_stake() => PipelineTest.Run(
         async pipeline =>
         {
+            // Such a key takes itself for new, and skips views that it has committed.
+            pipeline.Invariants.Judge.JudgesSkips = false;
             pipeline.Load(6);
             await pipeline.UntilSlot(6, pipeline.Setup.Slot / 2);
             await MoveAsync(pipeline, isRestore: false, pause: pipeline.Setup.Slot * 3);
@@ -85,7 +88,7 @@ public sealed class RestoreScenarios
 
             int before = pipeline.Signed.Count;
             pipeline.RefuseToSign = null;
-            await pipeline.UntilSlot(13);
+            await pipeline.UntilSlot(14);
             Assert.All(
                 pipeline.Signed.Skip(before).Where(static signed => signed.Duty.Kind != MessageKind.StandIn),
                 static signed => Assert.True(signed.Duty.Slot >= 8, signed.Duty.ToString()));

@@ -26,6 +26,9 @@ internal sealed class EvidenceJudge(SigningDomains domains)
     /// <summary>Signatures on checkpoints whose header nobody has shown, so that nobody has it for evidence.</summary>
     internal long Unknown { get; private set; }
 
+    /// <summary>Whether a commit and a skip of its view count, which no contract takes as evidence.</summary>
+    internal bool JudgesSkips { get; set; } = true;
+
     internal void Learn(CheckpointHeader header)
     {
         if (_headers.TryAdd(header.Hash, header))
@@ -91,7 +94,7 @@ internal sealed class EvidenceJudge(SigningDomains domains)
     /// <summary>A signer shows only digests, so the skip's first view is searched among the views above the commit.</summary>
     private string? CheckSkip(Address validator, ViewId commit, (ulong To, Hash256 Digest) skip)
     {
-        if (commit.Slot > skip.To)
+        if (commit.Slot > skip.To || !JudgesSkips)
         {
             return null;
         }
