@@ -37,6 +37,8 @@ internal sealed class ChainReader
     /// <returns>The block; null where there is none, or where it is not kept any more.</returns>
     public static BlockView? FindBlock(ReplicaView view, BlockReference reference) => reference switch
     {
+        BlockReference.Tagged { Tag: JsonRpc.BlockTag.Committed } =>
+            view.Committed is { } tip ? view.FindBlock(tip.Number) : null,
         BlockReference.Tagged tagged => view.FindBlock(TagOf(tagged.Tag)),
         // A number names one block for ever: what is under construction has tags.
         BlockReference.ByNumber byNumber => byNumber.Number <= view.Latest.Number ? view.FindBlock(byNumber.Number) : null,
@@ -59,9 +61,10 @@ internal sealed class ChainReader
     /// <summary>The height that a caller names.</summary>
     /// <param name="view">The view to look in.</param>
     /// <param name="reference">Which block.</param>
-    /// <returns>The height, which need not exist; null where a hash is not known.</returns>
+    /// <returns>The height, which need not exist; null where a hash is not known, or a tag has no block.</returns>
     public static ulong? NumberOf(ReplicaView view, BlockReference reference) => reference switch
     {
+        BlockReference.Tagged { Tag: JsonRpc.BlockTag.Committed } => view.Committed?.Number,
         BlockReference.Tagged tagged => view.NumberOf(TagOf(tagged.Tag)),
         BlockReference.ByNumber byNumber => byNumber.Number,
         BlockReference.ByHash byHash => FindBlock(view, reference)?.Number ?? view.FindPrunedBlock(byHash.Hash),
@@ -77,7 +80,9 @@ internal sealed class ChainReader
     {
         ReplicaView view = moment.View;
         reference = moment.ForState(reference);
-        IStateReader? found = reference is BlockReference.Tagged tagged ? view.FindState(TagOf(tagged.Tag)) : null;
+        IStateReader? found = reference is BlockReference.Tagged { Tag: not JsonRpc.BlockTag.Committed } tagged
+            ? view.FindState(TagOf(tagged.Tag))
+            : null;
         if (found is null && NumberOf(view, reference) is { } number && (reference is not BlockReference.ByNumber || number <= view.Latest.Number))
         {
             found = view.FindState(number);

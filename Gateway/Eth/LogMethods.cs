@@ -35,8 +35,11 @@ internal sealed class LogMethods(RpcOptions options)
         }
 
         BlockReference to = query.To ?? BlockReference.Latest;
-        ulong from = ChainReader.NumberOf(view, query.From ?? BlockReference.Latest) ?? 0;
-        ulong last = ChainReader.NumberOf(view, to) ?? 0;
+        if (ChainReader.NumberOf(view, query.From ?? BlockReference.Latest) is not { } from
+            || ChainReader.NumberOf(view, to) is not { } last)
+        {
+            return ChainReader.HeaderNotFound;
+        }
 
         // Who has everything up to the head asks for what comes after it: that is nothing yet. For all else beyond the head an empty answer would be taken for the truth about blocks to come.
         bool isUpToDate = to is BlockReference.Tagged && from == last + 1;

@@ -1,6 +1,6 @@
 namespace Cloud.Gateway.JsonRpc;
 
-/// <summary>The names that blocks go by (execution-apis, and three of this chain's own).</summary>
+/// <summary>The names that blocks go by (execution-apis, and four of this chain's own).</summary>
 internal enum BlockTag
 {
     /// <summary>The oldest block.</summary>
@@ -17,6 +17,9 @@ internal enum BlockTag
 
     /// <summary>The newest block that is locked or on L1.</summary>
     Locked,
+
+    /// <summary>The newest block that is final, locked or on L1. Contract version 1 has none.</summary>
+    Committed,
 
     /// <summary>The newest block with the signatures of a quorum.</summary>
     Attested,

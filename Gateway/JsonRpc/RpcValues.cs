@@ -168,6 +168,9 @@ internal static class RpcValues
             case "attested":
                 value = new BlockReference.Tagged(BlockTag.Attested);
                 return null;
+            case "committed":
+                value = new BlockReference.Tagged(BlockTag.Committed);
+                return null;
             case "locked":
                 value = new BlockReference.Tagged(BlockTag.Locked);
                 return null;

@@ -6,6 +6,7 @@ using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Proofs;
 using Cloud.Protocol.Transactions;
+using Cloud.Protocol.Voting;
 
 namespace Cloud.Gateway.Status;
 
@@ -27,6 +28,9 @@ internal sealed class ChunkProofs
 
     /// <summary>The newest certificate from while the chunk was built; null for none, and where there is one of the whole chunk.</summary>
     public FlashblockCertificate? EarlyCertificate { get; private set; }
+
+    /// <summary>A quorum's commits, and the headers from their proposal down to this chunk's; null for none.</summary>
+    public (ViewCertificate Certificate, ImmutableArray<CheckpointHeader> Headers)? Commit { get; private set; }
 
     /// <summary>About how many bytes they take.</summary>
     public long Bytes { get; private set; }
@@ -60,6 +64,12 @@ internal sealed class ChunkProofs
         Bytes += EarlyCertificate is null ? CertificateLength : 0;
         Certificate = certificate;
         EarlyCertificate = null;
+    }
+
+    public void Add(ViewCertificate commits, ImmutableArray<CheckpointHeader> headers)
+    {
+        Bytes += Commit is null ? CertificateLength + (headers.Length * CheckpointHeader.MaxLength) : 0;
+        Commit = (commits, headers);
     }
 
     public void Add(FlashblockCertificate certificate)

@@ -52,6 +52,9 @@ internal sealed class ChunkRecord(ulong slot, uint index, ulong number, Address 
 
     public DateTimeOffset? CertifiedAt { get; set; }
 
+    /// <summary>When the committed tip reached it; null while it is above that tip.</summary>
+    public DateTimeOffset? CommittedAt { get; set; }
+
     public List<FlashblockDocument> Flashblocks { get; } = [];
 
     /// <summary>Who signed the chunk; null before there is a certificate. Stays when the certificate itself goes.</summary>

@@ -4,7 +4,7 @@ using Cloud.Protocol.Primitives;
 namespace Cloud.Gateway.Status;
 
 /// <summary>Which events a reader wants.</summary>
-/// <param name="Types">Names; null for all but transactions.</param>
+/// <param name="Types">Names; null for all but transactions and commits.</param>
 /// <param name="Transactions">Hashes whose transaction events are wanted; null for none named.</param>
 internal sealed record EventFilter(FrozenSet<string>? Types, FrozenSet<Hash256>? Transactions)
 {
@@ -16,5 +16,7 @@ internal sealed record EventFilter(FrozenSet<string>? Types, FrozenSet<Hash256>?
     /// <returns>True for control events too.</returns>
     public bool Wants(LoggedEvent logged) =>
         logged.Sequence is null
-        || (logged.Transaction is { } transaction ? Transactions?.Contains(transaction) ?? Types?.Contains(EventNames.Transaction) == true : Types?.Contains(logged.Name) ?? true);
+        || (logged.Transaction is { } transaction
+            ? Transactions?.Contains(transaction) ?? Types?.Contains(EventNames.Transaction) == true
+            : Types?.Contains(logged.Name) ?? EventNames.IsDefault(logged.Name));
 }

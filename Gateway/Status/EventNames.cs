@@ -11,6 +11,7 @@ internal static class EventNames
     public const string Chunk = "chunk";
     public const string Slot = "slot";
     public const string Tip = "tip";
+    public const string Commit = "commit";
     public const string Checkpoint = "checkpoint";
     public const string Reorg = "reorg";
     public const string Broken = "broken";
@@ -25,6 +26,10 @@ internal static class EventNames
     public static FrozenSet<string> All { get; } = FrozenSet.ToFrozenSet(
         [
             Transaction, Flashblock, FlashblockWithdrawn, Chunk, Slot, Tip, Checkpoint, Reorg, Broken, Evidence, Publisher, Health, Heartbeat, Reset, Closing,
+            Commit,
         ],
         StringComparer.Ordinal);
+
+    /// <summary>Whether a subscriber that names no types gets an event. Released ones do not know commits.</summary>
+    public static bool IsDefault(string name) => name is not (Transaction or Commit);
 }

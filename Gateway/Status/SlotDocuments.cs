@@ -150,6 +150,7 @@ internal sealed class SlotDocuments(
     {
         // It is stored after the seal, so an event would have it on some gateways only.
         BuiltBy = withFlashblocks ? builder?.FindBuiltBy(chunk.Slot, chunk.Index) : null,
+        Committed = chunk.CommittedAt is { } at ? new CommitDocument(at) : null,
     };
 
     private static ChunkState StateOf(ChunkRecord chunk, ReplicaView view)

@@ -1,5 +1,6 @@
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
+using Cloud.Replica.Chain;
 
 namespace Cloud.Gateway.Status;
 
@@ -41,6 +42,11 @@ internal sealed class SlotStore(StatusOptions options)
 
     /// <summary>The chunk at a height; null where it is not remembered.</summary>
     public ChunkRecord? At(ulong number) => _byNumber.GetValueOrDefault(number);
+
+    /// <summary>The sealed chunk of a block, also beside the chain; null where it is not remembered.</summary>
+    public ChunkRecord? Find(BlockId block) => At(block.Number) is not { } placed ? null
+        : placed.BlockHash == block.Hash ? placed
+        : Newest.SelectMany(static slot => slot.Chunks).FirstOrDefault(chunk => chunk.BlockHash == block.Hash);
 
     /// <summary>A checkpoint by its hash; null where it is not remembered.</summary>
     public CheckpointRecord? FindCheckpoint(in Hash256 hash) => _checkpoints.GetValueOrDefault(hash);

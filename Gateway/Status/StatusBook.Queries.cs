@@ -70,6 +70,15 @@ internal sealed partial class StatusBook
         }
     }
 
+    /// <inheritdoc cref="TransactionDocuments.CommitProof"/>
+    public TransactionProof? CommitProof(in Hash256 hash, out bool isKnown)
+    {
+        lock (_gate)
+        {
+            return _ladders.CommitProof(in hash, out isKnown);
+        }
+    }
+
     /// <summary>Transactions from an account that are remembered, newest first.</summary>
     public ImmutableArray<AddressTransactionDocument> TransactionsOf(in Address address, int limit)
     {
@@ -162,7 +171,10 @@ internal sealed partial class StatusBook
         PendingDocument? pending = view.Pending is { } block
             ? new PendingDocument(block.Slot, block.Chunk, block.Flashblocks[^1].Payload.Index, block.Number, block.Hash, block.Transactions.Length)
             : null;
-        return new TipsDocument(view.Tips.Proposed, view.Tips.Attested, view.Tips.Locked, view.Tips.Checkpointed, view.Tips.Proven, view.Tips.Finalized, pending, view.L1Head);
+        return new TipsDocument(view.Tips.Proposed, view.Tips.Attested, view.Tips.Locked, view.Tips.Checkpointed, view.Tips.Proven, view.Tips.Finalized, pending, view.L1Head)
+        {
+            Committed = view.Committed,
+        };
     }
 
     /// <summary>Transactions that wait.</summary>

@@ -4,6 +4,7 @@ using Cloud.Gateway.Status.Documents;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Proofs;
 using Cloud.Replica.Chain;
 using Cloud.Replica.Chains;
 using Cloud.Replica.Events;
@@ -95,6 +96,7 @@ internal sealed partial class StatusBook : IDisposable
             Note(block, block.Header.Timestamp > long.MaxValue / 2 ? time.GetUtcNow() : DateTimeOffset.FromUnixTimeSeconds((long)Math.Min(block.Header.Timestamp, 253_402_300_799)));
         }
 
+        AssumeCommits(view);
         _startedAt = time.GetUtcNow();
         _metrics.Observe(node, settlement, log, CheckpointAge);
         _slots.ProvenThrough = view.Tips.Proven.Number;
@@ -167,6 +169,9 @@ internal sealed partial class StatusBook : IDisposable
                     break;
                 case ReplicaEvent.TipMoved moved:
                     Move(moved, nodeEvent.At);
+                    break;
+                case ReplicaEvent.CommitMoved moved:
+                    Commit(moved);
                     break;
                 case ReplicaEvent.Pruned pruned:
                     Prune(pruned, nodeEvent.At);
@@ -275,10 +280,13 @@ internal sealed partial class StatusBook : IDisposable
     {
         lock (_gate)
         {
-            foreach (ExecutedBlock block in _node.View.Recent)
+            ReplicaView view = _node.View;
+            foreach (ExecutedBlock block in view.Recent)
             {
                 Note(block, _time.GetUtcNow());
             }
+
+            AssumeCommits(view);
         }
 
         Log.Tell(EventNames.Reset, new ResetDocument("too-old", Log.LastId, Log.LastId));
@@ -403,6 +411,43 @@ internal sealed partial class StatusBook : IDisposable
         TellChunk(record);
     }
 
+    /// <summary>The events of earlier commits may be gone. One that still comes corrects the time.</summary>
+    private void AssumeCommits(ReplicaView view)
+    {
+        foreach (ChunkRecord chunk in _slots.All.SelectMany(static slot => slot.Chunks)
+            .Where(chunk => chunk.IsLive && chunk.Number <= view.Committed?.Number))
+        {
+            chunk.CommittedAt ??= chunk.ExecutedAt;
+        }
+    }
+
+    private void Commit(ReplicaEvent.CommitMoved moved)
+    {
+        ImmutableArray<CheckpointHeader> headers = moved.Headers;
+        int depth = 0;
+        for (BlockId block = moved.To;
+            block.Number > moved.From.Number && _slots.Find(block) is { Number: var number } chunk;
+            block = new BlockId(number - 1, chunk.Header!.ParentHash))
+        {
+            // A rival that came later may have taken its height here.
+            (chunk.CommittedAt, chunk.IsPruned) = (moved.At, false);
+            _slots.Place(number, chunk);
+            while (depth < headers.Length && headers[depth].FirstBlock > number)
+            {
+                depth++;
+            }
+
+            // A lock or L1 can take the tip beyond the commits.
+            if (moved.Certificate is { } commits && depth < Math.Min(headers.Length, ProofRung.Committed.MaxHeaders)
+                && number < headers[depth].FirstBlock + headers[depth].Chunks)
+            {
+                _slots.AddProof(chunk, proofs => proofs.Add(commits, headers[..(depth + 1)]));
+            }
+        }
+
+        Emit(EventNames.Commit, new CommitEventDocument(moved.From, moved.To, moved.At));
+    }
+
     private void Lock(ReplicaEvent.CheckpointLocked locked, DateTimeOffset at)
     {
         CheckpointRecord record = _slots.CheckpointOf(locked.Certificate.Checkpoint);
@@ -483,7 +528,13 @@ internal sealed partial class StatusBook : IDisposable
         // Under load the node remembers more transactions than this index.
         ImmutableArray<StatusEntry> steps = before is null ? _node.FindReport(change.Transaction)?.History ?? [] : [];
         int at = steps.IndexOf(new StatusEntry(change.Status, change.At, change.Broken));
-        return StatusDocuments.StateOf(before?.Status ?? (at > 0 ? steps[at - 1].Status : change.Status));
+        TransactionStatus held = before?.Status ?? (at > 0 ? steps[at - 1].Status : change.Status);
+
+        // A chunk can be committed without attestations of its own, as an adopted one is.
+        return held is TransactionStatus.Proposed { Place.Block: var block }
+            && _slots.Find(block)?.CommittedAt is not null
+                ? TransactionState.Attested
+                : StatusDocuments.StateOf(held);
     }
 
     private void Count(StatusChange change, StatusEntry? first, StatusEntry? before)
@@ -631,7 +682,7 @@ internal sealed partial class StatusBook : IDisposable
         {
             if (slot.Chunks.Find(chunk => chunk.BlockHash == block.Hash) is { } record)
             {
-                record.IsPruned = true;
+                (record.IsPruned, record.CommittedAt) = (true, null);
                 lost.Add(record);
                 TellChunk(record);
             }

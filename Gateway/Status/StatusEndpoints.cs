@@ -234,6 +234,7 @@ internal sealed class StatusEndpoints(
             "pending" => view.NumberOf(BlockTag.Pending),
             "latest" => view.NumberOf(BlockTag.Latest),
             "attested" => view.NumberOf(BlockTag.Attested),
+            "committed" => view.Committed?.Number,
             "locked" => view.NumberOf(BlockTag.Locked),
             "safe" => view.NumberOf(BlockTag.Safe),
             "proven" => view.NumberOf(BlockTag.Proven),
@@ -249,8 +250,9 @@ internal sealed class StatusEndpoints(
 
     private object BlockAnswer(ReplicaView view, ulong? number)
     {
-        const string Tags = "pending, latest, attested, locked, safe, proven, finalized";
-        return number is not { } wanted ? Problems.Invalid("block", $"A height, a hash, or one of {Tags} is expected.")
+        string committed = view.Committed is null ? "" : "committed, ";
+        string tags = $"pending, latest, attested, {committed}locked, safe, proven, finalized";
+        return number is not { } wanted ? Problems.Invalid("block", $"A height, a hash, or one of {tags} is expected.")
             : book.Chunk(wanted) is { } document ? document
             : wanted <= view.Latest.Number ? Problems.Pruned($"The chunk of block {wanted} is no longer retained; JSON-RPC may still have the block.")
             : wanted == ulong.MaxValue && view.LacksOldBlocks ? Problems.NotReady($"The blocks before {view.Oldest} are still being restored.")
@@ -295,13 +297,23 @@ internal sealed class StatusEndpoints(
         }
 
         string name = context.Request.Query["rung"].ToString();
+        if (name == CommitProofs.Rung)
+        {
+            return book.CommitProof(in hash, out bool isKnown) is { } proof ? Download(context, proof)
+                : isKnown ? Problems.NoProof("The transaction is not committed, or this gateway lacks the certificate.")
+                : Problems.NoTransaction(node.View, in hash);
+        }
+
         TransactionState? rung = null;
         if (name.Length > 0)
         {
             rung = Enum.GetValues<TransactionState>().Where(state => state >= TransactionState.Stored && TransactionDocuments.NameOf(state) == name).Select(state => (TransactionState?)state).FirstOrDefault();
             if (rung is null)
             {
-                return Problems.Invalid("rung", "One of stored, preconfirmed, proposed, attested, locked, checkpointed, proven, finalized is expected.");
+                return Problems.Invalid(
+                    "rung",
+                    "One of stored, ordered, preconfirmed, proposed, attested, committed, locked, checkpointed, "
+                    + "proven, finalized is expected.");
             }
         }
 
@@ -338,7 +350,13 @@ internal sealed class StatusEndpoints(
             proof = proof with { Rungs = proof.Rungs.SetItem(proof.Rungs.Length - 1, whole) };
         }
 
-        context.Response.Headers.ContentDisposition = $"attachment; filename=\"{hash.ToString()[..12]}-{proof.Rungs[^1].Status}.proof.json\"";
+        return Download(context, proof);
+    }
+
+    private static byte[] Download(HttpContext context, TransactionProof proof)
+    {
+        context.Response.Headers.ContentDisposition =
+            $"attachment; filename=\"{proof.Transaction.ToString()[..12]}-{proof.Rungs[^1].Status}.proof.json\"";
         return TransactionProofJson.Write(proof);
     }
 

@@ -83,7 +83,22 @@ internal sealed class TransactionDocuments(
             present.Status is TransactionStatus.Dropped dropped ? new DroppedDocument(dropped.Reason, present.At) : null,
             incidents.BrokenOf(hash),
             chunk is null ? null : ShareOf(chunk),
-            found is null && node.Pool.FindWait(in hash) is { } wait ? WaitingDocument.Of(wait) : null);
+            found is null && node.Pool.FindWait(in hash) is { } wait ? WaitingDocument.Of(wait) : null)
+        {
+            Committed = found is null ? null : CommitOf(found, chunk, view),
+        };
+    }
+
+    /// <summary>The proof that a transaction is committed; null where it cannot be proven.</summary>
+    public TransactionProof? CommitProof(in Hash256 hash, out bool isKnown)
+    {
+        ReplicaView view = node.View;
+        TransactionView? found = view.FindTransaction(in hash);
+        isKnown = !FullHistoryOf(in hash, found).IsEmpty;
+        return found is not null && CommitProofs.Find(slots, view, found) is { } rung
+            && committees.OfSlot(rung.Certificate.View.Slot) is { } committee
+                ? new TransactionProof(node.Genesis.Context, hash, committee, [rung])
+                : null;
     }
 
     /// <summary>What an event about a transaction would tell now.</summary>
@@ -173,8 +188,22 @@ internal sealed class TransactionDocuments(
         }
 
         // Settled before this process remembers: the block's own time is the only one that is left.
-        DateTimeOffset at = found is null ? time.GetUtcNow() : DateTimeOffset.FromUnixTimeSeconds((long)Math.Min(found.Block.Header.Timestamp, 253_402_300_799));
+        DateTimeOffset at = found is null ? time.GetUtcNow() : TimeOf(found.Block);
         return [new StatusEntry(report.Status, at, null)];
+    }
+
+    private static DateTimeOffset TimeOf(BlockView block) =>
+        DateTimeOffset.FromUnixTimeSeconds((long)Math.Min(block.Header.Timestamp, 253_402_300_799));
+
+    /// <summary>Of a chunk that is not remembered, the block's own time is the only one that is left.</summary>
+    private static CommitDocument? CommitOf(TransactionView found, ChunkRecord? chunk, ReplicaView view)
+    {
+        string proof = $"/api/v1/transactions/{found.Transaction.Hash}/proof?rung={CommitProofs.Rung}";
+        return !(found.Block.Number <= view.Committed?.Number) ? null
+            : chunk is null ? new(TimeOf(found.Block))
+            : chunk.CommittedAt is { } at
+                ? new(at) { Proof = CommitProofs.IsKept(chunk) ? new(proof, "commit-certificate") : null }
+            : null;
     }
 
     /// <summary>The last step of a transaction that the node has lost, once only its incident knows it.</summary>

@@ -21,6 +21,7 @@ internal readonly record struct EventIdentity(string Subject, long Hash, bool Su
         [EventNames.Chunk] = ("slot index", "state", true),
         [EventNames.Slot] = ("slot", "phase result checkpoint reorged", true),
         [EventNames.Tip] = ("tip", "from to", true),
+        [EventNames.Commit] = ("", "from to", true),
         [EventNames.Checkpoint] = ("slot", "hash state l1Transaction depth", true),
         [EventNames.Reorg] = ("slot", "kind lost chunks", false),
         [EventNames.Broken] = ("transaction", "lost now reason.code", false),

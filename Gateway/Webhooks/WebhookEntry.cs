@@ -12,6 +12,6 @@ public sealed class WebhookEntry
     /// <summary>Key of the signatures (HMAC-SHA256), from 32 characters. The receiver has the same.</summary>
     public string Secret { get; set; } = "";
 
-    /// <summary>Names of the wanted events as in the status API; empty for all but transactions.</summary>
+    /// <summary>Names of the wanted events as in the status API; empty for all but transactions and commits.</summary>
     public IList<string> Types { get; } = [];
 }

@@ -23,7 +23,7 @@ internal static class WebhookRules
 
     /// <summary>Whether a hook gets the events of a name. Every hook is told of a gap.</summary>
     public static bool Wants(StoredWebhook hook, string name) =>
-        name == EventNames.Reset || (hook.Types.IsEmpty ? name != EventNames.Transaction : hook.Types.Contains(name));
+        name == EventNames.Reset || (hook.Types.IsEmpty ? EventNames.IsDefault(name) : hook.Types.Contains(name));
 
     /// <summary>Checks a hook.</summary>
     /// <param name="id">Its name.</param>

@@ -5,6 +5,7 @@ using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Voting;
 
 namespace Cloud.Protocol.Proofs;
 
@@ -84,6 +85,25 @@ public abstract record ProofRung
     {
         /// <inheritdoc/>
         public override string Status => "attested";
+    }
+
+    /// <summary>A quorum has committed a proposal whose chain has the chunk.</summary>
+    /// <remarks>A proof of its own: the proposal may be of a later committee, and an adopted chunk is unsigned.</remarks>
+    /// <param name="Certificate">The proposal with the commits.</param>
+    /// <param name="Headers">The proposal's head and its parents, down to the checkpoint with the chunk.</param>
+    /// <param name="Chunks">Hashes of that checkpoint's chunks in order.</param>
+    /// <param name="Chunk">The chunk, whose signature does not count.</param>
+    internal sealed record Committed(
+        ViewCertificate Certificate,
+        ImmutableArray<CheckpointHeader> Headers,
+        ImmutableArray<Hash256> Chunks,
+        Proposed Chunk) : ProofRung
+    {
+        /// <summary>The most headers of a proof.</summary>
+        internal const int MaxHeaders = 1024;
+
+        /// <inheritdoc/>
+        public override string Status => "committed";
     }
 
     /// <summary>The chunk is part of a checkpoint that a quorum of the committee voted to lock.</summary>

@@ -8,6 +8,7 @@ using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Voting;
 
 namespace Cloud.Protocol.Proofs;
 
@@ -64,6 +65,7 @@ public sealed class ProofVerifier
         ProofRung.Proposed proposed => proposed.Chunk.Header.Slot,
         ProofRung.Attested attested => attested.Certificate.Slot,
         ProofRung.AttestedFlashblock attested => attested.Certificate.Slot,
+        ProofRung.Committed committed => committed.Certificate.View.Slot,
         ProofRung.Locked locked => locked.Certificate.Checkpoint.Slot,
         ProofRung.Checkpointed checkpointed => checkpointed.Header.Slot,
         _ => null,
@@ -88,6 +90,7 @@ public sealed class ProofVerifier
             ProofRung.Proposed proposed => Check(proposed),
             ProofRung.Attested attested => Check(attested),
             ProofRung.AttestedFlashblock attested => Check(attested),
+            ProofRung.Committed committed => Check(committed),
             ProofRung.Locked locked => Check(locked),
             ProofRung.Checkpointed checkpointed => Check(checkpointed),
             ProofRung.Proven proven => CheckAnchor(proven, proven.L1, _landed, ref _proven),
@@ -257,6 +260,32 @@ public sealed class ProofVerifier
                 ?? new RungVerdict(rung.Status, ProofFault.None, $"{detail} signed the chunk up to flashblock {certificate.Index}", null);
         }
 
+        private RungVerdict Check(ProofRung.Committed rung)
+        {
+            ViewCertificate commits = rung.Certificate;
+            if (proof.Rungs.Length > 1)
+            {
+                return Fail(rung, ProofFault.OtherPlace, $"{rung.Status} is a proof of its own");
+            }
+
+            if (rung.Headers is not [.., var lowest] || !rung.Headers.Select(static header => header.Hash).SequenceEqual(
+                rung.Headers.SkipLast(1).Select(static header => header.Parent).Prepend(commits.Proposal.Head)))
+            {
+                return Fail(rung, ProofFault.OtherPlace, "the headers do not lead down from the proposal");
+            }
+
+            return CheckUnsigned(rung, rung.Chunk)
+                ?? CheckPlace(rung, lowest, rung.Chunks, out ChunkHeader chunk)
+                ?? CheckQuorum(rung, commits.Check, out string detail)
+                ?? (commits.IsCommit
+                    ? new RungVerdict(
+                        rung.Status,
+                        ProofFault.None,
+                        $"{detail} committed {commits.View}, with the transaction in block {chunk.Block.Number}",
+                        null)
+                    : Fail(rung, ProofFault.NoQuorum, "the signatures are votes, not commits"));
+        }
+
         private RungVerdict Check(ProofRung.Locked rung)
         {
             LockCertificate certificate = rung.Certificate;
@@ -277,17 +306,24 @@ public sealed class ProofVerifier
                     : null;
         }
 
-        /// <summary>A verdict names the committee whose signatures were checked, so such a proof has none.</summary>
-        private RungVerdict? CheckUnsigned(ProofRung.Checkpointed rung, ProofRung.Proposed chunk) =>
+        /// <summary>Checks a chunk for which a checkpoint's header stands, in place of its producer.</summary>
+        private RungVerdict? CheckUnsigned(ProofRung rung, ProofRung.Proposed chunk) =>
             chunk.Chunk.Context != proof.Context ? Fail(rung, ProofFault.OtherRollup, "the chunk is of another rollup")
-            : proof.Committee is not null || !ReferenceEquals(proof.Rungs[0], rung)
-                ? Fail(rung, ProofFault.WrongSignature, "an unsigned chunk comes without a committee or a lower rung")
             : CheckContent(chunk) is { IsValid: false } wrong ? Fail(rung, wrong.Fault, wrong.Detail)
             : null;
 
         private RungVerdict Check(ProofRung.Checkpointed rung)
         {
             CheckpointHeader header = rung.Header;
+
+            // A verdict names the committee whose signatures were checked, so such a proof has none.
+            if (rung.UnsignedChunk is not null
+                && (proof.Committee is not null || !ReferenceEquals(proof.Rungs[0], rung)))
+            {
+                return Fail(
+                    rung, ProofFault.WrongSignature, "an unsigned chunk comes without a committee or a lower rung");
+            }
+
             if (rung.UnsignedChunk is { } unsigned && CheckUnsigned(rung, unsigned) is { } refused)
             {
                 return refused;

@@ -10,6 +10,7 @@ using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Voting;
 
 namespace Cloud.Protocol.Proofs;
 
@@ -147,6 +148,18 @@ public static class TransactionProofJson
                 }
 
                 writer.WriteEndArray();
+                break;
+            case ProofRung.Committed committed:
+                writer.WriteString("certificate"u8, Hex.Encode(committed.Certificate.Encode()));
+                writer.WriteStartArray("headers"u8);
+                foreach (CheckpointHeader header in committed.Headers)
+                {
+                    writer.WriteStringValue(Hex.Encode(header.Encode()));
+                }
+
+                writer.WriteEndArray();
+                WriteHashes(writer, "chunks"u8, committed.Chunks);
+                WriteChunk(writer, committed.Chunk);
                 break;
             case ProofRung.Locked locked:
                 // Released verifiers reject a lock with the signatures of its blobs, which only L1 needs.
@@ -339,6 +352,7 @@ public static class TransactionProofJson
                 "proposed" => ParseProposed(element, Message<ChunkProposal>(element, "chunk")),
                 "attested" when element.TryGetProperty("header", out _) => ParseAttestedFlashblock(element),
                 "attested" => Message<ChunkCertificate>(element, "certificate") is { } certificate ? new ProofRung.Attested(certificate) : null,
+                "committed" => ParseCommitted(element),
                 "locked" => Message<LockCertificate>(element, "certificate") is { } votes
                     ? new ProofRung.Locked(votes, Hashes(element, "chunks", MessageLimits.MaxTransactionsPerChunk))
                     {
@@ -426,34 +440,50 @@ public static class TransactionProofJson
             return _fault is null ? new ProofRung.AttestedFlashblock(certificate!, header!, (int)index, nodes.DrainToImmutable()) : null;
         }
 
-        private ProofRung.Checkpointed? ParseCheckpointed(JsonElement element)
+        private ProofRung.Committed? ParseCommitted(JsonElement element)
         {
-            CheckpointHeader? header = null;
-            switch (CheckpointHeader.Decode(ByteString(element, "header").Span))
+            ViewCertificate? certificate = Message<ViewCertificate>(element, "certificate");
+            ImmutableArray<CheckpointHeader>.Builder headers = ImmutableArray.CreateBuilder<CheckpointHeader>();
+            foreach (JsonElement header in Items(element, "headers", ProofRung.Committed.MaxHeaders))
             {
-                case Decoded<CheckpointHeader>.Ok ok:
-                    header = ok.Value;
-                    break;
-                case Decoded<CheckpointHeader>.Refused refused:
-                    Fail($"header: {refused.Reason}");
-                    break;
+                headers.Add(Checkpoint(ToBytes(header, "headers"), "headers")!);
             }
 
             ImmutableArray<Hash256> chunks = Hashes(element, "chunks", MessageLimits.MaxTransactionsPerChunk);
-            CheckpointCertificate? certificate = element.TryGetProperty("certificate", out _) ? Message<CheckpointCertificate>(element, "certificate") : null;
-            L1Anchor anchor = ParseAnchor(element);
-            ProofRung.Proposed? unsigned = null;
-            if (element.TryGetProperty("chunk", out _))
-            {
-                ChunkProposal? chunk = ChunkProposal.DecodeStored(ByteString(element, "chunk").Span);
-                if (chunk is null)
-                {
-                    Fail("chunk: a chunk proposal is expected");
-                }
+            return ParseUnsigned(element) is { } chunk
+                ? new ProofRung.Committed(certificate!, headers.DrainToImmutable(), chunks, chunk)
+                : null;
+        }
 
-                unsigned = ParseProposed(element, chunk);
+        private ProofRung.Proposed? ParseUnsigned(JsonElement element)
+        {
+            ChunkProposal? chunk = ChunkProposal.DecodeStored(ByteString(element, "chunk").Span);
+            if (chunk is null)
+            {
+                Fail("chunk: a chunk proposal is expected");
             }
 
+            return ParseProposed(element, chunk);
+        }
+
+        private CheckpointHeader? Checkpoint(Bytes encoded, string key)
+        {
+            Decoded<CheckpointHeader> decoded = CheckpointHeader.Decode(encoded.Span);
+            if (decoded is Decoded<CheckpointHeader>.Refused refused)
+            {
+                Fail($"{key}: {refused.Reason}");
+            }
+
+            return (decoded as Decoded<CheckpointHeader>.Ok)?.Value;
+        }
+
+        private ProofRung.Checkpointed? ParseCheckpointed(JsonElement element)
+        {
+            CheckpointHeader? header = Checkpoint(ByteString(element, "header"), "header");
+            ImmutableArray<Hash256> chunks = Hashes(element, "chunks", MessageLimits.MaxTransactionsPerChunk);
+            CheckpointCertificate? certificate = element.TryGetProperty("certificate", out _) ? Message<CheckpointCertificate>(element, "certificate") : null;
+            L1Anchor anchor = ParseAnchor(element);
+            ProofRung.Proposed? unsigned = element.TryGetProperty("chunk", out _) ? ParseUnsigned(element) : null;
             return _fault is null
                 ? new ProofRung.Checkpointed(header!, chunks, certificate, anchor) { UnsignedChunk = unsigned }
                 : null;

@@ -5,6 +5,7 @@ using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
+using Cloud.Protocol.Voting;
 using Cloud.Replica.Chain;
 using Cloud.Replica.Chains;
 using Cloud.Replica.Statuses;
@@ -102,6 +103,15 @@ public abstract record ReplicaEvent
         /// <summary>For <see cref="Tip.Proposed"/>: the blocks that joined it after that, lowest first.</summary>
         public ImmutableArray<ExecutedBlock> Added { get; init; } = [];
     }
+
+    /// <summary>The committed tip moved. It goes back only after <see cref="Pruned"/>.</summary>
+    /// <param name="From">The former tip.</param>
+    /// <param name="To">The tip.</param>
+    /// <param name="Certificate">The newest commits of the chain; null for none.</param>
+    /// <param name="Headers">Their head and its parents, as far as they have blocks above the former tip.</param>
+    internal sealed record CommitMoved(
+        BlockId From, BlockId To, ViewCertificate? Certificate, ImmutableArray<CheckpointHeader> Headers)
+        : ReplicaEvent;
 
     /// <summary>Blocks of one slot left the chain: a reorganisation.</summary>
     /// <param name="Slot">The slot.</param>

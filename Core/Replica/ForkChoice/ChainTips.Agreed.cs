@@ -29,13 +29,16 @@ public sealed partial class ChainTips
     /// <summary>The certified proposals that are not below a locked or settled checkpoint.</summary>
     internal CertifiedViews Views { get; private set; } = CertifiedViews.None;
 
-    /// <summary>The newest block that is final, locked or on L1. Where L1 takes nothing late, only L1 counts.</summary>
-    internal BlockId Committed => _options.Late is null ? Tips.Checkpointed
-        : Views.All.Where(static known => known.IsCommit).Reverse()
-            .Select(known => FindHeader(known.Proposal.Head)).OfType<CheckpointHeader>()
-            .FirstOrDefault(IsInChain) is { } final && LastBlockOf(final) > Tips.Locked.Number
+    /// <summary>The newest block that is final, locked or on L1; null where L1 takes nothing late.</summary>
+    internal BlockId? Committed => _options.Late is null ? null
+        : Final is { } commits && FindHeader(commits.Proposal.Head) is { } final
+            && LastBlockOf(final) > Tips.Locked.Number
             ? new BlockId(LastBlockOf(final), final.BlockHash)
             : Tips.Locked;
+
+    /// <summary>The newest commit certificate whose chunks are all in the chain.</summary>
+    internal ViewCertificate? Final => Views.All.LastOrDefault(
+        known => known.IsCommit && FindHeader(known.Proposal.Head) is { } head && IsInChain(head));
 
     /// <summary>The closed checkpoints that are neither locked nor settled, oldest first.</summary>
     internal IEnumerable<CheckpointHeader> Closed => Views.NewestCommit?.Proposal is { } final
@@ -137,7 +140,7 @@ public sealed partial class ChainTips
         Views.FindHeader(checkpoint) ?? Named.GetValueOrDefault(checkpoint);
 
     /// <summary>A checkpoint and its ancestors above the settled one, as far as their headers are known.</summary>
-    private IEnumerable<CheckpointHeader> Lineage(Hash256 head)
+    internal IEnumerable<CheckpointHeader> Lineage(Hash256 head)
     {
         for (CheckpointHeader? header = FindHeader(head);
             header is not null && !(header.Slot <= _rootSlot);

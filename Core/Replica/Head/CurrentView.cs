@@ -20,6 +20,8 @@ internal sealed class CurrentView(IChainStorage storage, BlockTree tree, Pending
     /// <summary>Whether flashblocks of the newest chunk are missing.</summary>
     internal bool IsDegraded { get; set; }
 
+    internal CommittedTip Committed { get; } = new(tree, journal);
+
     internal void Change() => _isStale = true;
 
     internal void Show()
@@ -38,6 +40,7 @@ internal sealed class CurrentView(IChainStorage storage, BlockTree tree, Pending
                 journal.LastSequence,
                 IsDegraded)
             {
+                Committed = Committed.Block,
                 Views = tree.Tips.Views,
                 NeededFrom = tree.Tips.NeededFrom,
                 Locks = tree.Tips.Backlog,

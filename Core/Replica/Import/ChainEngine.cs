@@ -132,6 +132,7 @@ internal sealed class ChainEngine
     internal void Restart(ChainStart start)
     {
         _tree.Restart(start);
+        _view.Committed.Restart();
         _feed = FollowFeed();
         _flashblocks = FollowFlashblocks();
     }
@@ -367,6 +368,11 @@ internal sealed class ChainEngine
                 default:
                     break;
             }
+        }
+
+        if (_view.Committed.Follow(effects, now))
+        {
+            _view.Change();
         }
 
         if (head is not null || removed.Count > 0)

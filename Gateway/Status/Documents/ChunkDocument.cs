@@ -30,6 +30,9 @@ internal record ChunkDocument(
     /// <summary>Who ordered it, in a rollup with an external builder.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public BuiltBy? BuiltBy { get; init; }
+
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public CommitDocument? Committed { get; init; }
 }
 
 /// <summary>A chunk's block; the hash is null while it is built.</summary>

@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Chain;
 using Cloud.Settlement.L1Events;
@@ -5,7 +6,11 @@ using Cloud.Settlement.L1Events;
 namespace Cloud.Gateway.Status.Documents;
 
 /// <summary>Schema Tips.</summary>
-internal sealed record TipsDocument(BlockId Proposed, BlockId Attested, BlockId Locked, BlockId Checkpointed, BlockId Proven, BlockId Finalized, PendingDocument? Pending, L1BlockRef? L1Head);
+internal sealed record TipsDocument(BlockId Proposed, BlockId Attested, BlockId Locked, BlockId Checkpointed, BlockId Proven, BlockId Finalized, PendingDocument? Pending, L1BlockRef? L1Head)
+{
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public BlockId? Committed { get; init; }
+}
 
 /// <summary>Schema Pending.</summary>
 internal sealed record PendingDocument(ulong Slot, uint Chunk, uint Flashblock, ulong Block, Hash256 Hash, int Transactions);

@@ -23,7 +23,11 @@ internal sealed record TransactionDocument(
     DroppedDocument? Dropped,
     ImmutableArray<BrokenPromiseDocument> Broken,
     L1CostDocument? L1Cost,
-    WaitingDocument? Waiting);
+    WaitingDocument? Waiting)
+{
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public CommitDocument? Committed { get; init; }
+}
 
 /// <summary>Schema TransactionState. In the order of the ladder.</summary>
 internal enum TransactionState

@@ -52,11 +52,12 @@ export interface Verdict {
   proven: string | null;
 }
 
-const order = ['stored', 'ordered', 'preconfirmed', 'proposed', 'attested', 'locked', 'checkpointed', 'proven', 'finalized'];
-const kinds = { Flashblock: 1, ChunkProposal: 2, ChunkCertificate: 6, CheckpointCertificate: 7, FlashblockCertificate: 11, LockCertificate: 12, BatchCertificate: 16, BlsKey: 18 } as const;
+const order = ['stored', 'ordered', 'preconfirmed', 'proposed', 'attested', 'committed', 'locked', 'checkpointed', 'proven', 'finalized'];
+const kinds = { Flashblock: 1, ChunkProposal: 2, ChunkCertificate: 6, CheckpointCertificate: 7, FlashblockCertificate: 11, LockCertificate: 12, BatchCertificate: 16, BlsKey: 18, ViewCertificate: 21 } as const;
 const stored = 1n;
 const ordered = 4n;
 const locked = 3n;
+const commit = 7n;
 const schemes = { ecdsa: 1n, bls: 2n } as const;
 
 /** The EIP-712 types of what is signed; each has a domain of its own. */
@@ -113,7 +114,7 @@ export function verify(document: unknown, trust: Trust = {}): Verdict {
         throw new Fault('unknown-rung', place < 0 ? `status "${status}" is not known` : `${status} is not above the rung before it`);
       }
       highest = place;
-      if ((status === 'stored' || status === 'ordered') && given.length > 1) {
+      if (['stored', 'ordered', 'committed'].includes(status) && given.length > 1) {
         throw new Fault('other-place', `${status} is a proof of its own`);
       }
       if ((trust.chainId !== undefined && trust.chainId !== chainId) || (trust.rollup !== undefined && trust.rollup.toLowerCase() !== rollup)) {
@@ -149,6 +150,7 @@ class Walk {
       case 'ordered': return { detail: this.#ordered(rung), toConfirm: null };
       case 'preconfirmed': return { detail: this.#preconfirmed(rung), toConfirm: null };
       case 'proposed': return { detail: this.#proposed(rung), toConfirm: null };
+      case 'committed': return { detail: this.#committed(rung), toConfirm: null };
       case 'locked': return { detail: this.#locked(rung), toConfirm: null };
       case 'attested': return { detail: rung['header'] === undefined ? this.#attested(rung) : this.#attestedFlashblock(rung), toConfirm: null };
       case 'checkpointed': return this.#checkpointed(rung);
@@ -355,6 +357,31 @@ class Walk {
       throw new Fault('not-committed', "the checkpoint's header does not commit to the chunk");
     }
     return { slot, count, index: chunk.index };
+  }
+
+  /** A quorum committed a proposal whose chain has the chunk. The headers stand for it, not its producer. */
+  #committed(rung: Record<string, unknown>): string {
+    const [isCommit, proposal, signers] = this.#message(rung['certificate'], 'certificate', kinds.ViewCertificate, 3);
+    const field = fields(proposal, 6);
+    const [slot, index, newest] = [number(field[0]), number(field[1]), fields(field[4]).at(-1)];
+    const headers = array(rung['headers'], 'headers', 1024).map((header) => decode(byteString(header, 'headers')));
+    const head = newest === undefined ? bytes(field[3], 32) : keccak_256(newest.raw);
+    const wanted = [head, ...headers.map((header) => bytes(fields(header, 12)[1], 32))];
+    if (headers.length === 0 || headers.some((header, i) => toHex(keccak_256(header.raw)) !== toHex(wanted[i]!))) {
+      throw new Fault('other-place', 'the headers do not lead down from the proposal');
+    }
+    this.#proposed(rung, false);
+    this.#place(headers.at(-1)!, rung);
+    if (this.committee === null) {
+      throw new Fault('no-committee', 'the committee is not shown');
+    }
+    if (number(isCommit) !== 1n) {
+      throw new Fault('no-quorum', 'the signatures are votes, not commits');
+    }
+    const proposer = BigInt(proposerAt(this.committee, slot));
+    const values = [word(slot), word(proposer), word(index), word(commit), keccak_256(proposal!.raw)];
+    const signed = this.#quorum('ChunkAttestation', values, signers, slot);
+    return `${signed} committed view ${index} of slot ${slot}, with the transaction in block ${this.#footing().block}`;
   }
 
   /** A quorum voted to put the checkpoint on L1, whoever publishes it. */

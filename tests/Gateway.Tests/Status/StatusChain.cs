@@ -79,11 +79,21 @@ internal sealed class StatusChain : TestChain
             Genesis.Context, newest.Slot, newest.Producer, newest.Chunk, newest.Index, newest.Diff.BlockHash, SignerSet.Of([KeyValuePair.Create(0, Sign(statement))]))));
     }
 
+    /// <summary>The checkpoint of the slot with the chunks that are there.</summary>
+    public CheckpointHeader HeaderOn(Hash256 parent)
+    {
+        CandidateChunk[] chunks =
+        [
+            .. Node.View.Recent.Where(block => block.Slot == Slot)
+                .Select(static block => new CandidateChunk(block.Proposal!.Header, block.Hash)),
+        ];
+        return CheckpointAssembly.HeaderOf(Node.Timetable.Consensus, parent, chunks, Hash256.Zero);
+    }
+
     /// <summary>Proposes the checkpoint of the slot with the chunks that are there.</summary>
     public async Task<CheckpointHeader> ProposeCheckpointAsync()
     {
-        CandidateChunk[] chunks = [.. Node.View.Recent.Where(block => block.Slot == Slot).Select(block => new CandidateChunk(block.Proposal!.Header, block.Hash))];
-        CheckpointHeader header = CheckpointAssembly.HeaderOf(Node.Timetable.Consensus, _parentCheckpoint, chunks, Hash256.Zero);
+        CheckpointHeader header = HeaderOn(_parentCheckpoint);
         CheckpointProposal proposal = new(Genesis.Context, header, Sign(header.Statement));
         _parentCheckpoint = header.Hash;
         await Node.CheckpointArrivedAsync(new Validated<CheckpointProposal>(proposal, new Validity.Accepted(Validator)));
