@@ -54,4 +54,5 @@ export const rungs: readonly Rung[] = ['pending', 'stored', 'ordered', 'preconfi
 /** Events that a page with a picture of everything wants. */
 export const liveEvents: readonly EventName[] = [
   'flashblock', 'flashblock-withdrawn', 'chunk', 'slot', 'tip', 'checkpoint', 'reorg', 'broken', 'evidence', 'publisher', 'health',
+  'commit',
 ];

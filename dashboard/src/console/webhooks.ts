@@ -31,7 +31,7 @@ interface Delivery {
 const fields: View[] = [
   field('id', 'Name of the webhook', '', true),
   field('url', 'URL', '', true),
-  field('types', 'Events', 'Such as checkpoint, broken. By default all but transactions.'),
+  field('types', 'Events', 'Such as checkpoint, broken. By default all but transactions and commits.'),
 ];
 
 export function webhooksPage(context: Context): Page {
@@ -56,7 +56,7 @@ export function webhooksPage(context: Context): Page {
     return panel(name, html`${hook.disabled === null ? nothing : notice('bad', `It is disabled: ${hook.disabled}`)}
       <p class="copyable"><code>${plain(hook.url, 2048)}</code></p>
       ${facts(
-        ['Events', hook.types.join(', ') || 'all but transactions'],
+        ['Events', hook.types.join(', ') || 'all but transactions and commits'],
         ['Delivered', count(hook.delivered)],
         ['Failed', count(hook.failed)],
         ['Pending', count(hook.pending)],

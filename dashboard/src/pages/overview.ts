@@ -8,7 +8,8 @@ import { timeline, timelineKey } from '../view/timeline.js';
 import type { Context, Page } from './page.js';
 import { rooted } from '../root.js';
 
-const tipNames: readonly TipName[] = ['finalized', 'proven', 'checkpointed', 'locked', 'attested', 'proposed'];
+const tipNames: readonly (TipName | 'committed')[] =
+  ['finalized', 'proven', 'checkpointed', 'locked', 'committed', 'attested', 'proposed'];
 const timed: readonly Exclude<Rung, 'pending' | 'stored' | 'ordered'>[] = ['preconfirmed', 'proposed', 'attested', 'locked', 'checkpointed', 'proven', 'finalized'];
 
 export function overviewPage(context: Context): Page {
@@ -45,7 +46,10 @@ function live(context: Context): View {
 function position({ model }: Context): View {
   const { tips } = model;
   const top = Math.max(tips.proposed.number, tips.pending?.block ?? 0);
-  const rows = tipNames.map((name) => ({ name, block: tips[name], behind: tips.proposed.number - tips[name].number }));
+  const rows = tipNames.flatMap((name) => {
+    const block = tips[name];
+    return block === undefined ? [] : [{ name, block, behind: tips.proposed.number - block.number }];
+  });
   const most = Math.max(1, ...rows.map((row) => top - row.block.number));
   // A chain that is not final yet for hours would squeeze everything else to a line: distance counts by its logarithm.
   const reach = (number: number) => 1 - Math.log10(1 + top - number) / Math.log10(1 + most) * 0.94;

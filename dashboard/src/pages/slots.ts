@@ -78,6 +78,8 @@ export function chunkPage(context: Context, call: Call<ChunkDetail>, title: stri
     event: (event) => {
       if (event.event === 'chunk' && resource.value !== null && event.data.slot === resource.value.slot && event.data.index === resource.value.index) {
         resource.stale();
+      } else if (event.event === 'commit' && resource.value?.committed === undefined) {
+        resource.stale();
       }
     },
     dispose: () => resource.dispose(),
@@ -91,7 +93,9 @@ function chunkView(chunk: ChunkDetail): View {
   const delays = chunk.members.filter((member) => member.afterSealMs !== null).map((member) => member.afterSealMs!).sort((left, right) => left - right);
   const lost = chunk.state === 'pruned' || chunk.state === 'abandoned';
   return html`<div class="title"><h1>Chunk ${chunk.slot}/${chunk.index}</h1>${badge(lost ? 'broken' : chunk.state === 'building' ? 'preconfirmed' : chunk.state, words(chunk.state))}<nav aria-label="Neighbours">${slotLink(chunk.slot, `Slot ${chunk.slot}`)}</nav></div>
-    ${facts(['Block', html`<span class="num">${count(chunk.block.number)}</span> ${hex(chunk.block.hash)}`], ['Chunk hash', hex(chunk.hash)], ['Parent', hex(chunk.parentHash)], ['State root', hex(chunk.stateRoot)], ['Producer', addressLink(chunk.producer)], ['Transactions', count(chunk.transactions)], ['Gas', `${count(chunk.gasUsed)} of ${count(chunk.gasLimit)}`], ['Data', bytes(chunk.size)], ['Base fee', ether(chunk.baseFee)], ['Sealed', time(chunk.sealedAt, true)], ['Certified', since(chunk.sealedAt, chunk.certifiedAt)], ['Signatures', `${chunk.attestations}, quorum ${chunk.quorum}`], ['Checkpoint', checkpointLink(chunk.checkpoint)])}
+    ${facts(['Block', html`<span class="num">${count(chunk.block.number)}</span> ${hex(chunk.block.hash)}`], ['Chunk hash', hex(chunk.hash)], ['Parent', hex(chunk.parentHash)], ['State root', hex(chunk.stateRoot)], ['Producer', addressLink(chunk.producer)], ['Transactions', count(chunk.transactions)], ['Gas', `${count(chunk.gasUsed)} of ${count(chunk.gasLimit)}`], ['Data', bytes(chunk.size)], ['Base fee', ether(chunk.baseFee)], ['Sealed', time(chunk.sealedAt, true)], ['Certified', since(chunk.sealedAt, chunk.certifiedAt)],
+      chunk.committed === undefined ? null : ['Committed', since(chunk.sealedAt, chunk.committed.at)],
+      ['Signatures', `${chunk.attestations}, quorum ${chunk.quorum}`], ['Checkpoint', checkpointLink(chunk.checkpoint)])}
     <div class="grid-2">
       ${panel('Flashblocks', table('Flashblocks', ['Index', 'Closed', right('After'), right('Added'), right('So far'), right('Gas so far'), 'Signed hash'], flashblocks, 'No flashblock of it was seen here: it came sealed.'))}
       ${panel('Attestations', html`${facts(['In time', count(chunk.members.filter((member) => member.attendance === 'sent').length)], ['Median after seal', delays.length === 0 ? null : duration(delays[Math.floor(delays.length / 2)])], ['Slowest', delays.length === 0 ? null : duration(delays.at(-1))])}${table('Members that did not attest in time', ['Member', 'Attendance', right('After seal')], attendance.map((member) => html`<tr><th scope="row">${addressLink(member.member)}</th><td><span class=${`tone-${member.attendance === 'late' ? 'warn' : 'bad'}`}>${words(member.attendance)}</span></td><td class="right num">${duration(member.afterSealMs)}</td></tr>`), chunk.members.length === 0 ? 'Nothing is known of its attestations.' : 'Every member attested in time.')}`)}

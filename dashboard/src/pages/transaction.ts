@@ -2,7 +2,7 @@ import { html, nothing } from 'lit-html';
 import { api } from '../api/client.js';
 import type { Transaction, Withdrawals } from '../api/types.js';
 import type { Execution } from '../explorer/execution.js';
-import { count, dayTime, ether, plural, words } from '../format.js';
+import { count, dayTime, ether, plural, time, words } from '../format.js';
 import { etherFact } from '../view/amount.js';
 import { ladder } from '../view/ladder.js';
 import { addressLink, badge, chunkLink, facts, hex, panel, reasonText, type View } from '../view/parts.js';
@@ -26,6 +26,8 @@ export function transactionPage(context: Context, hash: string): Page {
         withdrawals.stale(2000);
       }
       if ((event.event === 'transaction' && event.data.hash === hash) || (event.event === 'broken' && event.data.transaction === hash)) {
+        resource.stale(50);
+      } else if (event.event === 'commit' && resource.value?.position && resource.value.committed === undefined) {
         resource.stale(50);
       } else if (event.event === 'checkpoint' && event.data.slot === resource.value?.position?.slot) {
         resource.stale();
@@ -64,6 +66,7 @@ function transactionView(
     <div class="grid-tx">
       ${panel('Ladder', ladder(transaction, context.model.network, context.now()), { aside: transaction.rungs.some((rung) => rung.proof !== null) ? html`<a class="button" href=${rooted(`/api/v1/transactions/${transaction.hash}/proof`)} download>Download strongest proof</a>` : nothing })}
       <div class="stack">
+        ${transaction.committed === undefined ? nothing : commitView(transaction.committed)}
         ${from === null || value === null || nonce === null || type === null || gasLimit === null ? nothing : panel(
           'Details', facts(['From', addressLink(from)], ['To', to === null ? 'creates a contract' : addressLink(to)],
           ['Value', etherFact(value)], ['Nonce', count(nonce)], ['Type', typeName(type)],
@@ -77,6 +80,13 @@ function transactionView(
       </div>
     </div>
     ${execution.show((loaded) => loaded.details())}`;
+}
+
+function commitView({ at, proof }: NonNullable<Transaction['committed']>): View {
+  return panel(
+    'Committed',
+    html`<p class="prose">Its place in the chain is final since <time datetime=${at}>${time(at, true)}</time>.</p>`,
+    { aside: proof === undefined ? nothing : html`<a class="button" href=${rooted(proof.href)} download>Proof</a>` });
 }
 
 function typeName(type: number): string {

@@ -92,6 +92,9 @@ export function apply(model: Model, event: StreamEvent, localNow: number): void 
     case 'tip':
       model.tips = { ...model.tips, [event.data.tip]: event.data.to };
       break;
+    case 'commit':
+      model.tips = { ...model.tips, committed: event.data.to };
+      break;
     case 'checkpoint': {
       insert(model.checkpoints, event.data, (checkpoint) => checkpoint.hash, (checkpoint) => checkpoint.slot, kept.checkpoints);
       const detail = detailOf(model, event.data.slot);

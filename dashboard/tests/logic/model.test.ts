@@ -28,6 +28,15 @@ test('a model fed with events is the model read from a snapshot', () => {
   assert.deepEqual(live.items.map((chunk) => [chunk.index, chunk.state, chunk.flashblocks.length]), read.items.map((chunk) => [chunk.index, chunk.state, chunk.flashblocks.length]));
 });
 
+test('a commit moves the committed tip, and no other', () => {
+  const scenario = new Scenario(5);
+  const model = modelOf(scenario);
+  const before = model.tips;
+  const data = { from: before.locked, to: before.attested, at: new Date(scenario.now).toISOString() };
+  apply(model, { id: null, event: 'commit', data }, scenario.now);
+  assert.deepEqual(model.tips, { ...before, committed: before.attested });
+});
+
 test('events that a snapshot holds already change nothing', () => {
   const scenario = new Scenario(5);
   const seen: StreamEvent[] = [];
