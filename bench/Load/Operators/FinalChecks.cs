@@ -44,6 +44,38 @@ internal sealed class FinalChecks(SharedRollup rollup, PromiseWatch promises, Cl
         claims.Check(
             took.P50 <= limit,
             Invariant($"from sending to attested: p50 {took.P50} ms, at most {limit}; p99 {took.P99}, max {took.Max}"));
+        await CheckCommitsAsync();
+    }
+
+    /// <summary>From a chunk's seal until each member shows it as committed. All nodes share one clock.</summary>
+    private async Task CheckCommitsAsync()
+    {
+        List<JsonNode> chunks = [];
+        foreach (Installation node in rollup.Members)
+        {
+            List<JsonNode> slots = await node.ListAsync("slots", token);
+            foreach (JsonNode slot in slots.Where(static one => (int)one["chunks"]! > 0))
+            {
+                chunks.AddRange((await node.GetAsync($"slots/{slot["slot"]}", token))["items"]!.AsArray()
+                    .OfType<JsonNode>().Where(static chunk => chunk["committed"] is not null));
+            }
+        }
+
+        // A member that missed the last flashblock takes the chunk's arrival for its seal.
+        double[] times =
+        [
+            .. from chunk in chunks
+               group chunk by $"{chunk["block"]!["hash"]}" into copies
+               let sealedAt = copies.Min(static copy => (DateTimeOffset)copy["sealedAt"]!)
+               from copy in copies
+               select ((DateTimeOffset)copy["committed"]!["at"]! - sealedAt).TotalMilliseconds,
+        ];
+        Percentiles took = Percentiles.Of(times);
+        double trips = took.P50 / (LinkProxy.Delay * 2).TotalMilliseconds;
+        claims.Check(
+            times.Length > 0 && trips <= RoundTrips,
+            Invariant($"from seal to committed: p50 {trips:0.0} round trips, at most {RoundTrips}; ")
+                + Invariant($"p50 {took.P50} ms, p99 {took.P99}, of {times.Length} times"));
     }
 
     /// <summary>The watchtower has checked each block against L1's blobs.</summary>
