@@ -88,7 +88,7 @@ public abstract record ProofRung
     }
 
     /// <summary>A quorum has committed a proposal whose chain has the chunk.</summary>
-    /// <remarks>A proof of its own: the proposal may be of a later committee, and an adopted chunk is unsigned.</remarks>
+    /// <remarks>A proof of its own: the committee may be a later one, and an adopted chunk is unsigned.</remarks>
     /// <param name="Certificate">The proposal with the commits.</param>
     /// <param name="Headers">The proposal's head and its parents, down to the checkpoint with the chunk.</param>
     /// <param name="Chunks">Hashes of that checkpoint's chunks in order.</param>

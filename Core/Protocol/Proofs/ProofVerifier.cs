@@ -268,8 +268,9 @@ public sealed class ProofVerifier
                 return Fail(rung, ProofFault.OtherPlace, $"{rung.Status} is a proof of its own");
             }
 
-            if (rung.Headers is not [.., var lowest] || !rung.Headers.Select(static header => header.Hash).SequenceEqual(
-                rung.Headers.SkipLast(1).Select(static header => header.Parent).Prepend(commits.Proposal.Head)))
+            IEnumerable<Hash256> wanted =
+                rung.Headers.SkipLast(1).Select(static header => header.Parent).Prepend(commits.Proposal.Head);
+            if (rung.Headers is not [.., var lowest] || !wanted.SequenceEqual(rung.Headers.Select(one => one.Hash)))
             {
                 return Fail(rung, ProofFault.OtherPlace, "the headers do not lead down from the proposal");
             }

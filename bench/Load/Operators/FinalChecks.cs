@@ -66,7 +66,7 @@ internal sealed class FinalChecks(SharedRollup rollup, PromiseWatch promises, Cl
         [
             .. from chunk in chunks
                group chunk by $"{chunk["block"]!["hash"]}" into copies
-               let sealedAt = copies.Min(static copy => (DateTimeOffset)copy["sealedAt"]!)
+               let sealedAt = copies.Min(static one => (DateTimeOffset)one["sealedAt"]!)
                from copy in copies
                select ((DateTimeOffset)copy["committed"]!["at"]! - sealedAt).TotalMilliseconds,
         ];

@@ -70,6 +70,31 @@ test('a lock is shown by the votes of a quorum over a checkpoint with the chunk'
   assert.equal(faultOf(shorter, 'locked'), 'not-committed');
 });
 
+test('a commit is shown by the commits of a quorum, and the headers from their proposal down to the chunk', () => {
+  const read = (name: string) =>
+    JSON.parse(readFileSync(join(folder, `tests/sample-proof-${name}.json`), 'utf8')) as Sample;
+  const faultWith = <T>(key: string, change: (value: T) => unknown) => {
+    const proof = read('committed');
+    proof.rungs[0]![key] = change(proof.rungs[0]![key] as T);
+    return faultOf(proof, 'committed');
+  };
+  const verdict = verify(read('committed'));
+  assert.deepEqual([verdict.isValid, verdict.proven, verdict.succeeded], [true, 'committed', true]);
+  const votes = read('voted').rungs[0]!['certificate'] as string;
+  assert.equal(faultWith('certificate', () => votes), 'no-quorum');
+  for (let nibble = 2; nibble < votes.length; nibble += Math.floor(votes.length / 30)) {
+    assert.notEqual(faultWith<string>('certificate', (text) => flipped(text, nibble)), null, `nibble ${nibble}`);
+  }
+  for (const kept of [[], [0], [1], [0, 1, 1]]) {
+    assert.equal(faultWith<string[]>('headers', (headers) => kept.map((i) => headers[i])), 'other-place');
+  }
+  assert.equal(faultWith<string[]>('chunks', (chunks) => chunks.reverse()), 'not-committed');
+  assert.equal(faultWith('transactionIndex', () => 1), 'transaction-missing');
+  assert.equal(faultOf(read('committed'), 'committed', { committee: `0x${'00'.repeat(32)}` }), 'other-committee');
+  const mixed = { ...sample(), rungs: [...sample().rungs.slice(0, 3), ...read('committed').rungs] };
+  assert.equal(faultOf(mixed, 'committed'), 'other-place');
+});
+
 test('a proof from L1 starts at checkpointed, and its unsigned chunk must be the one in the checkpoint', () => {
   const fromL1 = (): Sample => {
     const { committee, ...proof } = sample();

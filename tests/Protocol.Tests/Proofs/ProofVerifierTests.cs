@@ -69,6 +69,39 @@ public sealed class ProofVerifierTests
         AssertFault(ProofFault.NoFooting, 0, proof with { Rungs = [rung] });
     }
 
+    /// <summary>The verifier in TypeScript is tested with these documents too.</summary>
+    [Theory]
+    [InlineData(true, "sample-proof-committed.json", ProofFault.None)]
+    [InlineData(false, "sample-proof-voted.json", ProofFault.NoQuorum)]
+    public void A_commit_is_proven_by_commits_and_not_by_votes(bool isCommit, string sample, ProofFault fault)
+    {
+        byte[] written = TransactionProofJson.Write(_sample.Agreed(isCommit));
+        Assert.Equal(File.ReadAllText(Path.Combine(Samples, sample)), Encoding.UTF8.GetString(written) + "\n");
+        TransactionProof read = Assert.IsType<ProofReading.Ok>(TransactionProofJson.Read(written)).Proof;
+        RungVerdict verdict = Assert.Single(new ProofVerifier().Verify(read).Rungs);
+        Assert.Equal(("committed", fault), (verdict.Status, verdict.Fault));
+    }
+
+    [Fact]
+    public void A_commit_must_lead_from_its_proposal_down_to_the_transaction()
+    {
+        TransactionProof proof = _sample.Agreed(isCommit: true);
+        ProofRung.Committed rung = (ProofRung.Committed)proof.Rungs[0];
+        AssertFault(ProofFault.OtherPlace, 0, With(rung with { Headers = [] }));
+        AssertFault(ProofFault.OtherPlace, 0, With(rung with { Headers = rung.Headers[1..] }));
+        AssertFault(ProofFault.OtherPlace, 0, With(rung with { Headers = rung.Headers[..1] }));
+        AssertFault(ProofFault.OtherPlace, 0, With(rung with { Headers = rung.Headers.Add(rung.Headers[1]) }));
+        AssertFault(ProofFault.NotCommitted, 0, With(rung with { Chunks = [.. rung.Chunks.Reverse()] }));
+        AssertFault(ProofFault.TransactionMissing, 0, proof with { Transaction = default });
+        AssertFault(ProofFault.NoCommittee, 0, proof with { Committee = null });
+        AssertFault(ProofFault.OtherPlace, 0, proof with { Rungs = [rung, _sample.Proof.Rungs[3]] });
+        SignerSet votes = ((ProofRung.Committed)_sample.Agreed(isCommit: false).Rungs[0]).Certificate.Signers;
+        ProofRung voted = rung with { Certificate = rung.Certificate with { Signers = votes } };
+        AssertFault(ProofFault.NoQuorum, 0, With(voted));
+
+        TransactionProof With(ProofRung other) => proof with { Rungs = [other] };
+    }
+
     [Fact]
     public void A_proof_from_L1_starts_at_checkpointed_and_its_unsigned_chunk_must_be_the_one_in_the_checkpoint()
     {

@@ -8,6 +8,7 @@ using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Proofs;
 using Cloud.Protocol.Tests.Support;
 using Cloud.Protocol.Transactions;
+using Cloud.Protocol.Voting;
 
 namespace Cloud.Protocol.Tests.Proofs;
 
@@ -79,6 +80,25 @@ internal sealed class SampleProof
 
     /// <summary>The same transaction, as long as its checkpoint is not on L1.</summary>
     internal TransactionProof Locked => Proof with { Rungs = [.. Proof.Rungs[..3], new ProofRung.Locked(Rollup.Lock(Checkpoint), ChunkHashes)] };
+
+    /// <summary>The same transaction, below a proposal of the next slot that a quorum has signed.</summary>
+    internal TransactionProof Agreed(bool isCommit)
+    {
+        CheckpointHeader head = new(
+            Slot + 1, Checkpoint.Hash, 44, 1, default, default, default, default, default, 1_800_000_072, default, 0);
+        Proposal proposal = Proposal.Of(new ViewId(Slot + 1, 0), new ViewId(Slot, 2), [head], isLast: false);
+        Statement ballot =
+            proposal.StatementOf(isCommit ? AttestationKind.Commit : AttestationKind.Vote, Rollup.ProposerOf(Slot + 1));
+        SignerSet signers = SignerSet.Of(
+            Rollup.Committee.Members.Select((member, i) => KeyValuePair.Create(i, Rollup.Sign(member, ballot))),
+            Rollup.Committee.Quorum);
+        ProofRung.Committed rung = new(
+            new ViewCertificate(Rollup.Context, isCommit, proposal, signers),
+            [head, Checkpoint],
+            ChunkHashes,
+            (ProofRung.Proposed)Proof.Rungs[1] with { Chunk = new ChunkProposal(Rollup.Context, Chunk, default) });
+        return Proof with { Rungs = [rung] };
+    }
 
     internal ImmutableArray<Bytes> Path(int index) => OrderedTrie.Prove(Receipts, static (receipt, writer) => receipt.WriteEnvelope(writer), index);
 
