@@ -111,7 +111,7 @@ internal sealed class Agreement(
     {
         foreach (IGrouping<ulong, CandidateChunk> slot in chain.Chunks.GroupBy(static chunk => chunk.Header.Slot))
         {
-            if (await replica.Node.CheckOrderAsync(slot.Key, slot.Last().BlockHash) is OrderVerdict.Omits)
+            if (await replica.Node.CheckOrderAsync(slot.Key, slot.Last().BlockHash) is not OrderVerdict.Follows)
             {
                 return slot.Key;
             }
