@@ -31,7 +31,8 @@ public sealed class AttestingScenarios
             homes[validator] = (await pipeline.Grains.Validator(validator).Wake(2)).Silo;
         }
 
-        // One silo hears nothing on the streams, and gets the slot's first chunk from nobody; the later ones are announced to it, and the votes.
+        // One silo hears nothing on the streams, and gets the slot's first chunk from nobody.
+        // The later ones are announced to it, and the votes.
         string late = homes.Values.Where(silo => silo != homes[pipeline.ProposerOf(2)]).GroupBy(silo => silo).MinBy(group => group.Count())!.Key;
         Address[] waiting = [.. pipeline.Validators.Where(validator => homes[validator] == late)];
         int replica = late[^1] - '0';
@@ -161,7 +162,8 @@ public sealed class AttestingScenarios
             else
             {
                 Assert.Equal(0, view.Signers);
-                Assert.DoesNotContain(SignedOf(pipeline, 3), static one => one.Duty.Kind == MessageKind.ChunkAttestation);
+                Assert.DoesNotContain(
+                    SignedOf(pipeline, 3), static one => one.Duty.Kind == MessageKind.ChunkAttestation);
                 Assert.Null(Landed(pipeline, 3));
                 string[] refusals = [.. pipeline.Log.Where(line => line.Contains($"Chunk {index} of slot 3 is not attested", StringComparison.Ordinal))];
                 for (int silo = 0; silo < 3; silo++)
@@ -237,6 +239,36 @@ public sealed class AttestingScenarios
                 what == "nothing" ? 3 : 0,
                 pipeline.Signed.Count(static one => one.Duty is { Slot: 3, Attestation: AttestationKind.Vote }));
             await pipeline.SettleAsync(slots: 12);
+        });
+
+    [Theory]
+    [InlineData("in hash")]
+    [InlineData("fee recipient")]
+    public void A_chunk_that_no_checkpoint_can_have_costs_the_next_slot_at_most(string what) => PipelineTest.Run(
+        async pipeline =>
+        {
+            pipeline.Withhold(3);
+            pipeline.Load(6);
+            await pipeline.UntilSlot(3, TimeSpan.FromSeconds(1));
+            if (what == "fee recipient")
+            {
+                await pipeline.Grains.Chunk(3, 0).Propose(ForgedChunks.OnHead(pipeline, 3, static header => header));
+                await pipeline.UntilSlot(3, TimeSpan.FromSeconds(4));
+            }
+
+            uint index = (uint)pipeline.Chunks(0, 3).Count;
+            ChunkProposal chunk = ForgedChunks.On(
+                pipeline.Replica(0).View.Recent[^1],
+                pipeline,
+                3,
+                header => index > 0 ? header with { FeeRecipient = SimulatedPipeline.AddressOf(0) } : header,
+                index: index,
+                isLast: true,
+                inHash: index > 0 ? default : new Hash256(Enumerable.Repeat((byte)5, 32).ToArray()));
+            Assert.Equal(MessageOutcome.Accepted, (await pipeline.Grains.Chunk(3, index).Propose(chunk)).Outcome);
+            await pipeline.UntilSlot(8);
+            Assert.NotNull(Landed(pipeline, 5));
+            await pipeline.SettleAsync();
         });
 
     private static CheckpointHeader? Landed(SimulatedPipeline pipeline, ulong slot) => pipeline.Landed().FirstOrDefault(landed => landed.Header.Slot == slot)?.Header;

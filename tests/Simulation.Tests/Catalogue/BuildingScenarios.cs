@@ -129,7 +129,7 @@ public sealed class BuildingScenarios
     });
 
     [Fact]
-    public void Case_30_A_chunk_is_signed_then_stored_then_sent_and_the_sign_off_follows_the_last_one_s_commits() => PipelineTest.Run(async pipeline =>
+    public void Case_30_A_chunk_is_signed_stored_sent_and_committed_in_turn() => PipelineTest.Run(async pipeline =>
     {
         pipeline.Load(18);
         HashSet<uint> alone = [];
@@ -178,7 +178,7 @@ public sealed class BuildingScenarios
     });
 
     [Fact]
-    public void Case_30_A_refused_signature_sends_no_chunk_and_the_next_proposer_keeps_what_was_shown() => PipelineTest.Run(async pipeline =>
+    public void Case_30_An_unsigned_chunk_is_not_sent_but_adopted_as_shown() => PipelineTest.Run(async pipeline =>
     {
         pipeline.Load(18);
         pipeline.RefuseToSign = static (_, duty) => duty == Duty.ChunkProposal(2, 1);

@@ -20,7 +20,7 @@ public sealed class MessageScenarios
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(1);
 
     [Fact]
-    public void Case_14_The_checkpoint_on_L1_beats_a_second_one_that_was_only_proposed() => PipelineTest.Run(async pipeline =>
+    public void Case_14_The_checkpoint_on_L1_beats_a_second_proposal() => PipelineTest.Run(async pipeline =>
     {
         Address bad = pipeline.ProposerOf(2);
         pipeline.Invariants.Misbehaving.Add(bad);
@@ -49,7 +49,8 @@ public sealed class MessageScenarios
             Assert.True(pipeline.Replica(silo).View.Tips.Checkpointed.Number >= first.FirstBlock + first.Chunks - 1);
         }
 
-        Assert.Contains(await pipeline.Grains.Slasher().Faults(bad), fault => fault.Offence == Offence.DuplicateChunkAttestation);
+        Assert.Contains(
+            await pipeline.Grains.Slasher().Faults(bad), fault => fault.Offence == Offence.DuplicateChunkAttestation);
         await pipeline.SettleAsync(slots: 10);
     });
 

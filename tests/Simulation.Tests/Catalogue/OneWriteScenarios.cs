@@ -1,4 +1,5 @@
 using Cloud.Grains.Interfaces.Validators;
+using Cloud.Grains.State;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Events;
@@ -70,6 +71,47 @@ public sealed class OneWriteScenarios
             Quick(SimulatedTransport.Clustered) with
             {
                 JournalOf = inner => new CountedJournal(inner, () => flushes++),
+            });
+    }
+
+    [Theory]
+    [InlineData(SimulatedTransport.Local)]
+    [InlineData(SimulatedTransport.Clustered)]
+    public void A_resting_chain_clears_its_tallies_and_then_signs_and_stores_nothing(SimulatedTransport transport)
+    {
+        List<string> writes = [];
+        HashSet<GrainId> tallies = [];
+        PipelineSetup setup = PipelineSetup.ForSeeds().On(transport);
+        PipelineTest.Run(
+            async pipeline =>
+            {
+                await pipeline.UntilSlot(1);
+                await pipeline.Submit(0, 0);
+                await pipeline.UntilSlot(2);
+                Assert.NotEmpty(tallies);
+                await pipeline.UntilSlot(22);
+                Assert.Empty(tallies);
+
+                // An epoch ends and a process restarts.
+                writes.Clear();
+                int signed = pipeline.Signed.Count;
+                await pipeline.UntilSlot(26);
+                Assert.Empty(writes);
+                pipeline.Kill(0);
+                await pipeline.Restart(0);
+                await pipeline.UntilSlot(30);
+                Assert.Empty(pipeline.Signed.Skip(signed));
+
+                Hash256 hash = (await pipeline.Submit(0, 0))!.Value;
+                await pipeline.UntilSlot(33);
+                Assert.NotNull(pipeline.Replica(0).View.FindTransaction(in hash));
+                Assert.Contains(pipeline.Landed(), static landed => landed.Header.Slot == 30);
+            },
+            setup with
+            {
+                Options = setup.Options with { LongestRest = TimeSpan.FromHours(1) },
+                StorageOf = (_, inner) =>
+                    new CountedStorage(new NotedStorage(inner, GrainStates.Tally, tallies), writes.Add),
             });
     }
 

@@ -146,6 +146,45 @@ public sealed class OrderScenarios
         Assert.DoesNotContain(p.Signed, signed => SiloOf(p, signed.Validator) != builder
             && signed.Duty is { Slot: 1, Attestation: AttestationKind.Executed });
         Assert.Contains(Breaks(p, honest, stored[0].Batch.Hashes[0]), reason => reason is BreakReason.NotExecuted);
+
+        // The first proposer that knows the accepted order builds nothing on them, and passes them.
+        ulong passing = 2;
+        while (SiloOf(p, p.ProposerOf(passing)) == builder)
+        {
+            passing++;
+        }
+
+        Assert.Equal(passing + 1, p.Landed().First(static landed => landed.Header.Slot > 0).Header.Slot);
+    });
+
+    [Fact]
+    public void Ordered_chunks_that_their_proposer_does_not_propose_are_adopted() => Run(async p =>
+    {
+        p.Load(12);
+        p.ProposeNothingIn(2);
+        await p.UntilSlot(6);
+        Assert.Contains(p.Landed(), static landed => landed.Header is { Slot: 2, Chunks: 4 });
+        Assert.Equal(0, p.Invariants.Broken);
+    });
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Attested_chunks_are_kept_if_nobody_votes_until_their_batches_expire(bool restarts) => Run(async p =>
+    {
+        p.RefuseToSign = static (_, duty) => duty.Attestation == AttestationKind.Vote || duty.Kind == MessageKind.Skip;
+        Hash256 hash = (await p.Submit(0, 0))!.Value;
+        await p.Until(() => StatusOf(p, 0, hash) is TransactionStatus.Attested);
+        await p.Delay(p.Setup.Batches!.Lifetime + (2 * p.Setup.Slot));
+        foreach (int silo in restarts ? Silos : [])
+        {
+            p.Kill(silo);
+            await p.Restart(silo);
+        }
+
+        p.RefuseToSign = null;
+        await p.Until(() => StatusOf(p, 0, hash)?.Level >= 5, 10 * p.Setup.Slot);
+        Assert.Empty(Breaks(p, 0, hash));
     });
 
     [Theory]

@@ -556,7 +556,9 @@ public sealed class RecoveryScenarios
             Assert.True(pipeline.Landed().Count() >= 2);
 
             // Each attestation of a chunk stands on an execution of its own, beside the one that the silo's replica does for itself.
-            int attested = pipeline.Signed.Where(signed => signed.Duty is { Kind: MessageKind.ChunkAttestation, Attestation: AttestationKind.Executed }).Select(signed => (signed.Validator, signed.Duty)).Distinct().Count();
+            int attested = pipeline.Signed.Where(static one => one.Duty.Attestation == AttestationKind.Executed
+                && one.Duty.Kind == MessageKind.ChunkAttestation).DistinctBy(static one => (one.Validator, one.Duty))
+                .Count();
             Assert.True(attested >= 8);
             Assert.True(Enumerable.Range(0, 3).Sum(silo => pipeline.Replica(silo).IsolatedExecutions) >= attested);
             await pipeline.SettleAsync();
@@ -592,9 +594,8 @@ public sealed class RecoveryScenarios
             pipeline.ProposeNothingIn(2);
             DateTimeOffset deadline = pipeline.Timetable.SyncedDeadline(2);
             await pipeline.UntilSlot(4);
-            DateTimeOffset[] skips =
-                [.. pipeline.Signed.Where(static one => one.Duty.Kind == MessageKind.Skip).Select(static one => one.At)];
-            Assert.InRange(skips.Min(), deadline, deadline + TimeSpan.FromMilliseconds(250));
+            DateTimeOffset first = pipeline.Signed.First(static one => one.Duty.Kind == MessageKind.Skip).At;
+            Assert.InRange(first, deadline, deadline + TimeSpan.FromMilliseconds(250));
             Assert.NotEmpty(pipeline.Chunks(0, 2));
             await pipeline.SettleAsync();
         });
@@ -640,10 +641,10 @@ public sealed class RecoveryScenarios
                     await pipeline.Delay(TimeSpan.FromSeconds(5));
                 }
 
-                // Before any grain counts as idle. A slot's own tally stays until its checkpoint is settled.
+                // Before any grain counts as idle. The newest slot's own tally may wait for the second pass.
                 await pipeline.UntilSlot(8);
                 Assert.Empty(old.Intersect(stored).Except([pipeline.Grains.Slot(2).GetGrainId()]));
-                await pipeline.UntilSlot(9);
+                await pipeline.UntilSlot(7 + ConsensusTimetable.LateSlots);
                 Assert.Empty(old.Intersect(stored));
                 await pipeline.SettleAsync();
             },

@@ -90,7 +90,7 @@ public sealed class TransportScenarios
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
-    public void A_slot_that_misses_its_window_across_restarts_and_is_then_locked_still_lands(int restarts) => PipelineTest.Run(
+    public void A_slot_that_misses_its_window_across_restarts_is_locked_and_lands(int restarts) => PipelineTest.Run(
         async pipeline =>
         {
             pipeline.Load(8);
