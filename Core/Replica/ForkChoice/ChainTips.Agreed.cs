@@ -29,12 +29,15 @@ public sealed partial class ChainTips
     /// <summary>The certified proposals that are not below a locked or settled checkpoint.</summary>
     internal CertifiedViews Views { get; private set; } = CertifiedViews.None;
 
-    /// <summary>The newest block that is final, locked or on L1; null where L1 takes nothing late.</summary>
-    internal BlockId? Committed => _options.Late is null ? null
+    /// <summary>The newest block that is final, locked or on L1. Where L1 takes nothing late, only L1 counts.</summary>
+    internal BlockId Committed => _options.Late is null ? Tips.Checkpointed
         : Final is { } commits && FindHeader(commits.Proposal.Head) is { } final
             && LastBlockOf(final) > Tips.Locked.Number
             ? new BlockId(LastBlockOf(final), final.BlockHash)
             : Tips.Locked;
+
+    /// <summary>Whether L1 takes a checkpoint after its window. Without that a commit promises nothing.</summary>
+    internal bool PostsLate => _options.Late is not null;
 
     /// <summary>The newest commit certificate whose chunks are all in the chain.</summary>
     internal ViewCertificate? Final => Views.All.LastOrDefault(

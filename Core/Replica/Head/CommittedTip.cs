@@ -14,10 +14,10 @@ namespace Cloud.Replica.Node;
 internal sealed class CommittedTip(BlockTree tree, NodeJournal journal)
 {
     /// <summary>Null where the rollup has no such tip.</summary>
-    internal BlockId? Block { get; private set; } = tree.Tips.Committed;
+    internal BlockId? Block { get; private set; } = tree.Tips.PostsLate ? tree.Tips.Committed : null;
 
     /// <summary>The chain starts again at a settled block.</summary>
-    internal void Restart() => Block = tree.Tips.Committed;
+    internal void Restart() => Block = Block is null ? null : tree.Tips.Committed;
 
     /// <summary>Follows a step of the chain.</summary>
     /// <returns>Whether the tip has moved.</returns>
