@@ -31,7 +31,7 @@ internal static class ParkedProofs
             int first = (int)(header.FirstBlock - view.Parked[0].Block.Number);
             ImmutableArray<Hash256> chunks =
                 [.. view.Parked.Slice(first, (int)header.Chunks).Select(static parked => parked.Hash)];
-            rungs.Add(new ProofRung.Locked(votes, chunks));
+            rungs.AddRange(header.CommitsTo(chunks.AsSpan()) ? [new ProofRung.Locked(votes, chunks)] : []);
         }
 
         return [.. rungs];

@@ -218,10 +218,9 @@ internal sealed class TransactionDocuments(
                 : [];
     }
 
-    /// <summary>Whether rungs end at a status. After a restart the gateway may lack a slot's first chunks.</summary>
+    /// <summary>Whether rungs end at a status.</summary>
     private static bool Reaches(ImmutableArray<ProofRung> rungs, TransactionState status) =>
-        rungs is [.., var highest] && highest.Status == NameOf(status)
-        && (highest is not ProofRung.Locked locked || locked.Certificate.Checkpoint.CommitsTo(locked.Chunks.AsSpan()));
+        rungs is [.., var highest] && highest.Status == NameOf(status);
 
     /// <summary>The proof from memory has more rungs, so the archive serves only where that one falls short.</summary>
     private ImmutableArray<ProofRung> OrArchived(
@@ -590,14 +589,16 @@ internal sealed class TransactionDocuments(
             AddEarly();
         }
 
-        if (top == TransactionState.Locked && slots.Find(chunk.Slot) is { Checkpoint.Lock.Certificate: { } votes } held)
+        if (top == TransactionState.Locked && slots.Find(chunk.Slot) is { Checkpoint.Lock.Certificate: { } votes } held
+            && ChunksOf(held, votes.Checkpoint) is { } locked)
         {
-            rungs.Add(new ProofRung.Locked(votes, ChunksOf(held, votes.Checkpoint)) { At = TimeOf(TransactionState.Locked) });
+            rungs.Add(new ProofRung.Locked(votes, locked) { At = TimeOf(TransactionState.Locked) });
         }
 
-        if (top >= TransactionState.Checkpointed && slots.Find(chunk.Slot) is { Checkpoint: { IsOnL1: true } checkpoint } slot && AnchorOf(checkpoint) is { } landed)
+        if (top >= TransactionState.Checkpointed && slots.Find(chunk.Slot) is { Checkpoint: { IsOnL1: true } checkpoint } slot && AnchorOf(checkpoint) is { } landed
+            && ChunksOf(slot, checkpoint.Header) is { } posted)
         {
-            rungs.Add(new ProofRung.Checkpointed(checkpoint.Header, ChunksOf(slot, checkpoint.Header), null, landed) { At = TimeOf(TransactionState.Checkpointed) });
+            rungs.Add(new ProofRung.Checkpointed(checkpoint.Header, posted, null, landed) { At = TimeOf(TransactionState.Checkpointed) });
             foreach (StatusEntry entry in history)
             {
                 if (entry.Status is TransactionStatus.Proven { Proof: var proven } && top >= TransactionState.Proven && !proven.PayloadHash.IsZero)
@@ -624,8 +625,16 @@ internal sealed class TransactionDocuments(
         DateTimeOffset? TimeOf(TransactionState rung) => times.TryGetValue(rung, out DateTimeOffset at) ? at : null;
     }
 
-    private static ImmutableArray<Hash256> ChunksOf(SlotRecord slot, CheckpointHeader checkpoint) =>
-        [.. slot.Shown().Where(record => record.IsLive && record.Index < checkpoint.Chunks).Select(record => record.Hash ?? default)];
+    /// <summary>Null if some are missing after a restart, or the last one was adopted with another flag.</summary>
+    private static ImmutableArray<Hash256>? ChunksOf(SlotRecord slot, CheckpointHeader checkpoint)
+    {
+        ImmutableArray<Hash256> hashes =
+        [
+            .. slot.Shown().Where(record => record.IsLive && record.Index < checkpoint.Chunks)
+                .Select(static record => record.Hash ?? default),
+        ];
+        return checkpoint.CommitsTo(hashes.AsSpan()) ? hashes : null;
+    }
 
     private L1Anchor? AnchorOf(CheckpointRecord checkpoint)
     {

@@ -93,6 +93,14 @@ public sealed class CommittedStatusTests
             chain.Node.Timetable.Consensus, default, [new(resealed, chain.Node.View.Latest.Hash)], default);
         await AgreeAsync(chain, Proposal.Of(new ViewId(chain.Slot + 1, 0), null, [adopted], isLast: true));
         Assert.Equal(resealed.Hash, (await ProveAsync(chain, hash)).Chunk.Chunk.Header.Hash);
+
+        // The chunk that the proposer signed is not the one in the lock, so it would make a false proof.
+        Statement vote = new(Duty.CheckpointAttestation(adopted.Slot, AttestationKind.Locked), adopted.Hash);
+        SignerSet votes = SignerSet.Of([KeyValuePair.Create(0, chain.Sign(vote))]);
+        await chain.Node.LockArrivedAsync(new LockCertificate(chain.Genesis.Context, adopted, votes));
+        await chain.GetAsync($"/api/v1/transactions/{hash}/proof?rung=locked", HttpStatusCode.NotFound);
+        await chain.LandAsync(adopted);
+        await chain.GetAsync($"/api/v1/transactions/{hash}/proof?rung=checkpointed", HttpStatusCode.NotFound);
     }
 
     [Fact]
