@@ -5,8 +5,8 @@ using Cloud.Replica.Views;
 namespace Cloud.Testing;
 
 /// <summary>
-/// Finds a moment at which the clock can jump. Members vote for a lock only for some slots. A jump between a vote and
-/// its count would bind the voter to a checkpoint that never gets its lock, and the chain would wait for its expiry.
+/// Finds a moment at which the clock can jump. A checkpoint without its lock would miss its window, and the chain would
+/// have to decide and post it late before it goes on.
 /// </summary>
 internal static class QuietMoment
 {

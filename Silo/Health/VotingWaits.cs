@@ -10,7 +10,7 @@ internal static class VotingWaits
     /// <param name="now">What the node knows.</param>
     /// <param name="unknownBefore">A key here may have signed anything in the slots before this one.</param>
     internal static string? Describe(Situation now, ulong unknownBefore) =>
-        DescribeUndecided(now, unknownBefore) ?? DescribeUnposted(now.Chain, now.Chain.Top.Hash == now.Head);
+        DescribeUndecided(now, unknownBefore) ?? DescribeUnposted(now);
 
     private static string? DescribeUndecided(Situation now, ulong unknownBefore)
     {
@@ -52,9 +52,9 @@ internal static class VotingWaits
     }
 
     // Rule 11.
-    private static string? DescribeUnposted(ChainStanding chain, bool hasBlocks) =>
-        chain.Unposted is not var (first, _) ? null
-        : (hasBlocks
+    private static string? DescribeUnposted(Situation now) =>
+        now.Chain.Unposted is not var (first, _) || first >= now.OverdueBefore ? null
+        : (now.Chain.Top.Hash == now.Head
             ? Invariant($"Slot {first} is neither locked nor on L1: a quorum must sign it off and store its blobs.")
             : Invariant($"This node lacks blocks that the committee has decided, from slot {first} on."))
         + Invariant($" If that lasts for {VotingRules.Patience} slots with a quorum and L1, its blocks are given up.");

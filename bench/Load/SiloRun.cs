@@ -206,7 +206,7 @@ internal sealed class SiloRun(SiloRunOptions options, DrillDatabase? database = 
     private async Task UpgradeAsync(CancellationToken cancellationToken)
     {
         int before = await FormatAsync(0, cancellationToken);
-        await _processes.UpgradeAsync(cancellationToken);
+        await _processes!.UpgradeAsync(cancellationToken);
         int shown = _shown.Count;
         await UntilAsync(() => AreReadyAsync(cancellationToken), "all silos are ready", cancellationToken);
         await UntilAsync(() => Task.FromResult(_shown.Count > shown), "the chain goes on", cancellationToken);

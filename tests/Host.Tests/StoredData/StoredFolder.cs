@@ -26,13 +26,17 @@ internal static class StoredFolder
     internal static void ScheduleAmsterdam(string data)
     {
         string l1 = Path.Combine(data, "l1");
-        ulong height = Directory.GetFiles(l1, "state*.json").Max(file =>
+        ulong height = L1HeightOf(data);
+        File.WriteAllText(Path.Combine(l1, "habits.json"), JsonSerializer.Serialize(new L1Habits { Forks = [height + 3] }));
+    }
+
+    /// <summary>The newest block of the folder's own L1.</summary>
+    internal static ulong L1HeightOf(string data) => Directory.GetFiles(Path.Combine(data, "l1"), "state*.json").Max(
+        static file =>
         {
             using JsonDocument state = JsonDocument.Parse(File.ReadAllBytes(file));
             return state.RootElement.GetProperty("best_block_number").GetUInt64();
         });
-        File.WriteAllText(Path.Combine(l1, "habits.json"), JsonSerializer.Serialize(new L1Habits { Forks = [height + 3] }));
-    }
 
     /// <summary>What must be read from it.</summary>
     internal static JsonElement ExpectedOf(int version)

@@ -1,0 +1,78 @@
+using Cloud.Execution.State;
+using Cloud.Protocol.Deposits;
+using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Deployment;
+using Cloud.Settlement.Rollups;
+using Cloud.Silo.Hosting;
+using Cloud.Testing;
+using Cloud.Testing.L1;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Cloud.Host.Tests;
+
+/// <summary>L1 takes back a deposit that the chain has consumed, and nobody sends another one.</summary>
+[Trait("Category", "EndToEnd")]
+[Trait("Time", "Driven")]
+public sealed class LostDepositTests : IDisposable
+{
+    private static readonly Address Receiver = Address.Parse(new string('d', 40));
+
+    private readonly string _folder = Directory.CreateTempSubdirectory("lost-deposit-").FullName;
+    private readonly CancellationTokenSource _limit =
+        CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
+
+    public void Dispose()
+    {
+        _limit.Dispose();
+        Directory.Delete(_folder, recursive: true);
+    }
+
+    [Fact]
+    public async Task The_keeper_deposits_one_wei_in_its_place_once_and_the_chain_goes_on()
+    {
+        _limit.CancelAfter(TimeSpan.FromMinutes(8));
+        DevNetL1 own = new() { Habits = new L1Habits { EpochBlocks = 8 } };
+        RollupHostOptions options = new()
+        {
+            DataFolder = _folder,
+
+            // The chain consumes a deposit well before the 12 blocks that settle it.
+            Plan = PreconfCloudOptions.Quick with { CommitteeSize = 4, L1Slot = TimeSpan.FromSeconds(2) },
+            Payer = LocalL1.Rich,
+            OwnL1 = own,
+            Listen = "http://127.0.0.1:0",
+            Settings = new ConfigurationBuilder().AddInMemoryCollection([new("Silo:MaxPostDelay", "00:00:00")]).Build(),
+        };
+        await using RollupHost host = await RollupHost.StartAsync(options, _limit.Token);
+        RollupL1 l1 = host.Services.GetRequiredService<RollupL1>();
+        await UntilAsync(() => host.Replica.View.Tips.Attested.Number > 0);
+
+        (TimeSpan timeout, TimeSpan poll) = (TimeSpan.FromMinutes(1), TimeSpan.FromMilliseconds(50));
+        L1Sender sender = new(host.L1Client, LocalL1.Rich, AnvilProcess.ChainId, timeout, poll, TimeProvider.System);
+        SenderOutcome.Mined mined = Assert.IsType<SenderOutcome.Mined>(
+            await new RollupDeployer(sender).DepositAsync(host.Deployment.Genesis.Rollup, Receiver, 5, _limit.Token));
+        await UntilAsync(() => IsPaid(host));
+        ulong consumer = host.Replica.View.Latest.Number;
+        await UntilAsync(() => host.Replica.View.Tips.Attested.Number > consumer);
+
+        // One more, in case the watcher has not seen the newest block.
+        await own.Chain.ReorganiseAsync((int)(l1.View!.Head.Number - mined.Receipt.BlockNumber) + 2, _limit.Token);
+        await UntilAsync(() => l1.View.State.Pending.Record.DepositCount > 0 && !IsPaid(host));
+
+        Inbox inbox = l1.View.State.Inbox;
+        Address keeper = RollupKeys.LoadOrCreate(Path.Combine(_folder, RollupKeys.FileName), 0).Keeper.Address;
+        Assert.Equal((1UL, keeper, (UInt256)1UL), (inbox.Count, inbox[1].To, inbox[1].Value));
+    }
+
+    private static bool IsPaid(RollupHost host) =>
+        host.Replica.View.Latest.State.TryGetAccount(Receiver, out Account account) && !account.Balance.IsZero;
+
+    private async Task UntilAsync(Func<bool> holds)
+    {
+        while (!holds())
+        {
+            await Task.Delay(TimeSpan.FromMilliseconds(50), TimeProvider.System, _limit.Token);
+        }
+    }
+}
