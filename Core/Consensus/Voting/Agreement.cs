@@ -11,6 +11,7 @@ using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
 using Cloud.Protocol.Voting;
 using Cloud.Replica.Node;
+using Microsoft.Extensions.Logging;
 
 namespace Cloud.Consensus.Voting;
 
@@ -19,7 +20,7 @@ namespace Cloud.Consensus.Voting;
 /// It holds no rule, and runs in the silo's turns. A step follows each message, each change of the chain, and each
 /// heartbeat, so nothing is lost if one of these is.
 /// </remarks>
-internal sealed class Agreement(
+internal sealed partial class Agreement(
     VotingInbox inbox,
     VoterCalls voters,
     LockVoter locks,
@@ -34,6 +35,7 @@ internal sealed class Agreement(
     DutyScope scope)
 {
     private ImmutableHashSet<Hash256> _valid = [];
+    private Dictionary<Hash256, DateTimeOffset> _refusedUntil = [];
     private ulong? _listensSince;
     private ((Hash256 Ground, Hash256 Head, bool HasLapsed) Chain, ulong Since)? _unchanged;
 
@@ -60,6 +62,11 @@ internal sealed class Agreement(
         voters.Ask(now, valid, isNew, isBeat);
         locks.Step(now, isBeat);
         adoptions.Step(now, valid, isBeat);
+        if (isBeat && !residents.Validators.IsEmpty)
+        {
+            await ExplainAsync(now, valid);
+        }
+
         foreach (IProposer proposer in residents.Proposers.Where(static proposer => proposer.AwaitsCheckpoint))
         {
             if (certificates.OfSlot(proposer.Slot) is { } certificate
@@ -107,6 +114,29 @@ internal sealed class Agreement(
         };
     }
 
+    /// <summary>The proposals of others, and those that a proposer here would make.</summary>
+    private Proposal[] FindProposals(Situation now) =>
+    [
+        .. now.Offers,
+        .. VotingRules.Drafts(now).Where(draft => now.CommitteeOf(draft.View.Slot) is { } committee
+            && residents.Validators.ContainsKey(committee.ProposerAt(draft.View.Slot))),
+    ];
+
+    /// <summary>Logs once why a proposal has had no vote here for the time of a chunk.</summary>
+    private async Task ExplainAsync(Situation now, ImmutableHashSet<Hash256> valid)
+    {
+        Proposal[] refused = [.. FindProposals(now).Where(one => !valid.Contains(one.Hash)).DistinctBy(one => one.Hash)];
+        _refusedUntil = refused.ToDictionary(
+            static one => one.Hash, one => _refusedUntil.GetValueOrDefault(one.Hash, scope.Now + Timetable.Timing.Chunk));
+        foreach (Proposal proposal in refused.Where(one => _refusedUntil[one.Hash] <= scope.Now))
+        {
+            _refusedUntil[proposal.Hash] = DateTimeOffset.MaxValue;
+            string fault = await replica.Node.FindFaultAsync(proposal, now.OverdueBefore)
+                ?? "its chunks do not follow the order of the certified batches";
+            LogNoVote(scope.Logger, proposal.View.Index, proposal.View.Slot, fault);
+        }
+    }
+
     private async Task<ulong?> FindOutOfOrderAsync(ChainStanding chain)
     {
         foreach (IGrouping<ulong, CandidateChunk> slot in chain.Chunks.GroupBy(static chunk => chunk.Header.Slot))
@@ -123,12 +153,7 @@ internal sealed class Agreement(
     /// <summary>The proposals and closed checkpoints whose content is valid here. A verdict for them stays.</summary>
     private async Task<ImmutableHashSet<Hash256>> JudgeAsync(Situation now)
     {
-        Proposal[] proposals =
-        [
-            .. now.Offers,
-            .. VotingRules.Drafts(now).Where(draft => now.CommitteeOf(draft.View.Slot) is { } committee
-                && residents.Validators.ContainsKey(committee.ProposerAt(draft.View.Slot))),
-        ];
+        Proposal[] proposals = FindProposals(now);
         CheckpointHeader[] closed = [.. now.Chain.Closed.Select(static one => one.Header)];
         ImmutableHashSet<Hash256> valid = _valid.Intersect(
             proposals.Select(static one => one.Hash).Concat(closed.Select(static one => one.Hash)));
@@ -152,4 +177,7 @@ internal sealed class Agreement(
 
         return valid;
     }
+
+    [LoggerMessage(6, LogLevel.Information, "The proposal of view {Index} in slot {Slot} gets no vote here: {Fault}")]
+    private static partial void LogNoVote(ILogger logger, uint index, ulong slot, string fault);
 }

@@ -8,6 +8,9 @@ namespace Cloud.Consensus.Voting;
 /// <summary>The committees of all epochs that have an undecided or unlocked slot. Not thread-safe.</summary>
 internal sealed class EpochCommittees(RollupSettings rollup, ICommittees committees)
 {
+    // Until L1 has the next committee, all epochs of an outage are unknown, and asking for one activates a grain.
+    private const int MaxUnknown = 4;
+
     private ImmutableDictionary<ulong, Committee?> _known = [];
 
     /// <summary>By epoch; null for one without a committee. It is the same object until something changes.</summary>
@@ -23,6 +26,7 @@ internal sealed class EpochCommittees(RollupSettings rollup, ICommittees committ
             _known = _known.RemoveRange(_known.Keys.Where(epoch => epoch < first));
         }
 
+        int unknown = 0;
         for (ulong epoch = asksForAll ? first : last; epoch <= last; epoch++)
         {
             ulong slot = epoch * (ulong)rollup.Committees.SlotsPerEpoch;
@@ -38,6 +42,10 @@ internal sealed class EpochCommittees(RollupSettings rollup, ICommittees committ
             else if (await committees.OfSlot(slot) is { } committee)
             {
                 _known = _known.Add(epoch, committee);
+            }
+            else if (++unknown == MaxUnknown && epoch + 1 < last)
+            {
+                epoch = last - 1;
             }
         }
 

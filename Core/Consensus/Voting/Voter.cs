@@ -24,7 +24,8 @@ internal sealed class Voter(Address self, ISigningLedger ledger, AgreementPulse 
     {
         HashSet<Hash256> executed = [.. valid];
         if (pulse.Now is not { } now || await ledger.DecideAsync(
-            (state, lockedBefore) => new VotingRules(self, state, now).Decide(executed, lockedBefore)) is not { } decided)
+            (state, lockedBefore) =>
+                new VotingRules(self, state.Within(now), now).Decide(executed, lockedBefore)) is not { } decided)
         {
             return new VoteAnswer([], IsComplete: false, CommittedSlot: null);
         }

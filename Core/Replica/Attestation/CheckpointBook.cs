@@ -138,14 +138,10 @@ internal sealed class CheckpointBook(
         return CheckpointAssembly.HeaderOf(timetable, EndingWith(below).Hash, above.ToArray(), Hash256.Zero).Hash;
     }
 
-    /// <summary>Whether all chunks of a checkpoint were re-executed here on a block, and give its header.</summary>
-    internal bool IsValid(CheckpointHeader header, Hash256? parentBlock) =>
-        parentBlock is not null && Check(header, parentBlock) is CheckpointCheck.Valid;
-
     /// <summary>Compares a checkpoint with the chunks of its slot; null until all are here and re-executed.</summary>
     /// <param name="header">The checkpoint.</param>
     /// <param name="parent">The last block of the checkpoint that it names as its parent; null to look for one.</param>
-    private CheckpointCheck? Check(CheckpointHeader header, Hash256? parent)
+    internal CheckpointCheck? Check(CheckpointHeader header, Hash256? parent)
     {
         if (tree.Find(header.BlockHash) is not { } last || !second.IsAgreed(last)
             || FindChunksUpTo(last) is not ([.., var end] chunks, { } below))

@@ -46,6 +46,9 @@ internal interface IVotingReplica : IReplicaReader
     Task<ImmutableArray<Hash256>> FindValidAsync(
         ImmutableArray<Proposal> proposals, ImmutableArray<CheckpointHeader> closed, ulong overdueBefore);
 
+    /// <summary>Why a member may not vote for a proposal's content now, for the log; null if it may.</summary>
+    Task<string?> FindFaultAsync(Proposal proposal, ulong overdueBefore);
+
     Task<CheckpointProposal?> FindProposalAsync(ulong slot, Hash256 checkpoint);
 
     Task<ChainOutcome> LockArrivedAsync(LockCertificate certificate, DateTimeOffset? attestedAt);

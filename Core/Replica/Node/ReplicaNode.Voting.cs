@@ -46,42 +46,57 @@ public sealed partial class ReplicaNode
         ImmutableArray<Proposal> proposals, ImmutableArray<CheckpointHeader> closed, ulong overdueBefore) =>
         _turns.AskAsync<ImmutableArray<Hash256>>(_ =>
         [
-            .. proposals.Where(proposal => HasValidContent(proposal) && !Conflicts(proposal, overdueBefore))
+            .. proposals.Where(proposal => FindFault(proposal, overdueBefore) is null)
                 .Select(static proposal => proposal.Hash),
-            .. closed.Where(header => _checkpoints.IsValid(header, _tree.Tips.FindLastBlock(header.Parent))
+            .. closed.Where(header => _tree.Tips.FindLastBlock(header.Parent) is { } below
+                    && _checkpoints.Check(header, below) is CheckpointCheck.Valid
                     && !_tree.Tips.WouldBuryWrongBody(header))
                 .Select(static header => header.Hash),
         ]);
+
+    Task<string?> IVotingReplica.FindFaultAsync(Proposal proposal, ulong overdueBefore) =>
+        _turns.AskAsync(_ => FindFault(proposal, overdueBefore));
 
     private ChunkProposal? FindSealable() =>
         _own.FindOpen() is { } chunk && !_engine.HasFailed(chunk.Header.Block.ComputeHash()) ? chunk : null;
 
     // Rule 3: each chunk leaves its slot a valid checkpoint. Deposits and the backlog are checked with the first.
-    private bool HasValidContent(Proposal proposal)
+    private string? FindFault(Proposal proposal, ulong overdueBefore)
     {
         // A verdict stays, so it waits for the proposal whose chunks this one must keep.
         Proposal? previous = proposal.Previous is { } view ? _tree.Tips.Views.Find(view)?.Proposal : null;
         if (previous is null && proposal.Previous is not null)
         {
-            return false;
+            return "the proposal that it extends has no certificate here";
         }
 
         CheckpointHeader? shorter = previous?.Checkpoints.LastOrDefault();
         Hash256? below = _tree.Tips.FindLastBlock(proposal.Base);
         foreach (CheckpointHeader header in proposal.Checkpoints)
         {
-            if (!_checkpoints.IsValid(header, below) || _tree.Tips.IsOver(header.Slot) || !(header.Slot == shorter?.Slot
-                ? _tree.Tips.IsAncestor(shorter.BlockHash, header.BlockHash)
-                : RunAhead?.CheckProposed(header) is null && CountUnlockedBefore(header) <= OwnChunks.MaxUnlockedSlots))
+            if (FindFault(header, below, shorter?.Slot == header.Slot ? shorter : null) is { } fault)
             {
-                return false;
+                return fault;
             }
 
             below = header.BlockHash;
         }
 
-        return true;
+        return Conflicts(proposal, overdueBefore) ? "it leaves out a chunk or a flashblock that is shown here" : null;
     }
+
+    private string? FindFault(CheckpointHeader header, Hash256? below, CheckpointHeader? shorter) =>
+        (below is null ? null : _checkpoints.Check(header, below)) switch
+        {
+            CheckpointCheck.Invalid invalid => $"its checkpoint is wrong ({invalid.Fault})",
+            not CheckpointCheck.Valid => "its chunks, or the checkpoint below them, are not executed here",
+            _ when _tree.Tips.IsOver(header.Slot) => "it adds to a slot that is over",
+            _ when shorter is not null => _tree.Tips.IsAncestor(shorter.BlockHash, header.BlockHash)
+                ? null
+                : "it replaces a certified chunk",
+            _ when CountUnlockedBefore(header) > OwnChunks.MaxUnlockedSlots => "too many slots below it lack a lock",
+            _ => RunAhead?.CheckProposed(header)?.Cause,
+        };
 
     private int CountUnlockedBefore(CheckpointHeader header) => _tree.Chain
         .Where(block => block.Number > _tree.Tips.Tips.Locked.Number && block.Number < header.FirstBlock)

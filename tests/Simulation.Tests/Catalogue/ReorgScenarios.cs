@@ -101,14 +101,24 @@ public sealed class ReorgScenarios
         PipelineTest.Run(MineDepositAgainAsync, Setup);
 
     [Fact]
-    public void The_chain_goes_on_when_a_locked_deposit_is_never_mined_again() =>
-        ExpectedFailure.MissingDepositHaltsTheChain.Check(
-            static async pipeline =>
+    public void The_chain_goes_on_when_a_locked_deposit_is_never_mined_again() => PipelineTest.Run(
+        static async pipeline =>
+        {
+            CheckpointHeader locked = await LoseLockedDepositAsync(pipeline);
+
+            // The keeper does not run here. It sends a deposit once its node names the checkpoint.
+            while (await pipeline.Replica(0).FindAwaitingDepositAsync(pipeline.Chain.Inbox) != locked)
             {
-                await LoseLockedDepositAsync(pipeline);
-                await pipeline.SettleAsync();
-            },
-            Setup);
+                Assert.True(pipeline.Now < pipeline.Timetable.InclusionEnd(locked.Slot + 4), "No node asks for one.");
+                await pipeline.L1.Changed;
+            }
+
+            pipeline.Chain.Deposit(SimulatedPipeline.AddressOf(2), 1);
+            await pipeline.SettleAsync();
+            Assert.DoesNotContain(pipeline.Landed(), landed => landed.Header == locked);
+            Assert.Contains(pipeline.Landed(), landed => landed.Header.Slot > locked.Slot);
+        },
+        Setup);
 
     [Theory]
     [InlineData(SimulatedTransport.Clustered)]

@@ -47,8 +47,6 @@ public sealed class RestoreScenarios
     public void Keys_whose_database_is_gone_without_a_restore_lose_no_stake() => PipelineTest.Run(
         async pipeline =>
         {
-            // Such a key takes itself for new, and skips views that it has committed.
-            pipeline.Invariants.Judge.JudgesSkips = false;
             pipeline.Load(6);
             await pipeline.UntilSlot(6, pipeline.Setup.Slot / 2);
             await MoveAsync(pipeline, isRestore: false, pause: pipeline.Setup.Slot * 3);

@@ -26,7 +26,7 @@ internal sealed class EvidenceJudge(SigningDomains domains)
     /// <summary>Signatures on checkpoints whose header nobody has shown, so that nobody has it for evidence.</summary>
     internal long Unknown { get; private set; }
 
-    /// <summary>Whether a commit and a skip of its view count, which no contract takes as evidence.</summary>
+    /// <summary>Whether a commit and a skip of its view count. Off only to see the next effect of a planted defect.</summary>
     internal bool JudgesSkips { get; set; } = true;
 
     internal void Learn(CheckpointHeader header)
