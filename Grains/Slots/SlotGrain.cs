@@ -19,7 +19,6 @@ using Cloud.Protocol.Tallies;
 using Cloud.Protocol.Time;
 using Cloud.Protocol.Validation;
 using Cloud.Protocol.Voting;
-using Cloud.Replica.Views;
 using Cloud.Replica.Work;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;

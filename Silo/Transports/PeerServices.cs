@@ -10,7 +10,6 @@ using Cloud.Network.Links;
 using Cloud.Network.Node;
 using Cloud.Network.Ports;
 using Cloud.Settlement.Alarms;
-using Cloud.Settlement.L1Events;
 using Cloud.Silo.Adapters;
 using Cloud.Silo.Clustering;
 using Microsoft.Extensions.DependencyInjection;

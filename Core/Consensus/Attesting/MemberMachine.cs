@@ -1,7 +1,6 @@
 using Cloud.Consensus.Signing;
 using Cloud.Protocol.Attesting;
 using Cloud.Protocol.Committees;
-using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;

@@ -5,14 +5,11 @@ using Cloud.Consensus.Settings;
 using Cloud.Duties;
 using Cloud.Grains.Hosting;
 using Cloud.Protocol.Attesting;
-using Cloud.Protocol.Checkpoints;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Tallies;
 using Cloud.Protocol.Validation;
 using Cloud.Replica.Node;
-using Cloud.Replica.Work;
 using Cloud.Settlement.Alarms;
 using Microsoft.Extensions.Logging;
 

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using Cloud.Consensus.Attesting;
 using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
 using Cloud.Consensus.Voting;

@@ -1,6 +1,5 @@
 using Cloud.Duties;
 using Cloud.Protocol.Flashblocks;
-using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 
 namespace Cloud.Consensus.Signing;

@@ -1,8 +1,6 @@
-using Cloud.Consensus.Ports;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Rlp;
 using Cloud.Settlement.LatePublishing;
 
 namespace Cloud.Network.Gossiping;

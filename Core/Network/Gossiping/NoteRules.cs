@@ -3,7 +3,6 @@ using Cloud.Consensus.Settings;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Time;
 using Cloud.Protocol.Validation;
 
 namespace Cloud.Network.Gossiping;

@@ -1,6 +1,4 @@
-using Cloud.Consensus.Attesting;
 using Cloud.Consensus.Ports;
-using Cloud.Network.Ports;
 using Cloud.Network.Pulls;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Primitives;

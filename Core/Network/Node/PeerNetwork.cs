@@ -1,5 +1,4 @@
 using System.Diagnostics.Metrics;
-using Cloud.Consensus.Attesting;
 using Cloud.Consensus.Cluster;
 using Cloud.Consensus.Duties;
 using Cloud.Consensus.Feed;
@@ -12,11 +11,9 @@ using Cloud.Network.Gossiping;
 using Cloud.Network.Links;
 using Cloud.Network.Ports;
 using Cloud.Network.Pulls;
-using Cloud.Protocol.Locks;
 using Cloud.Replica.Chains;
 using Cloud.Replica.Views;
 using Cloud.Settlement.Alarms;
-using Cloud.Settlement.L1Events;
 
 namespace Cloud.Network.Node;
 

@@ -6,7 +6,6 @@ using Cloud.Network.Links;
 using Cloud.Network.Pulls;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Voting;
 
 namespace Cloud.Network.Node;
 

@@ -1,5 +1,3 @@
-using Cloud.Protocol.Locks;
-
 namespace Cloud.Protocol.Signing;
 
 /// <summary>What a key may sign when its slashing-protection database lacks a part of its past.</summary>

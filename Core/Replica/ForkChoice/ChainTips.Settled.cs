@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Cloud.Protocol.Deposits;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;

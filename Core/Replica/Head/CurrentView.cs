@@ -1,4 +1,3 @@
-using Cloud.Protocol.Messages;
 using Cloud.Replica.Chains;
 using Cloud.Replica.Journaling;
 using Cloud.Replica.Views;

@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using Cloud.Execution.Pool;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Locks;
-using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Batches;
 using Cloud.Replica.Events;

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Cloud.Execution.Pool;
 using Cloud.Protocol.Deposits;
 using Cloud.Protocol.Locks;

@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using Cloud.Execution.Building;
-using Cloud.Protocol.Checkpoints;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;

@@ -1,4 +1,3 @@
-using Cloud.Protocol.Messages;
 using Cloud.Settlement.Following;
 using Cloud.Settlement.Rollups;
 

@@ -275,7 +275,8 @@ public sealed class RollupL1 : IL1, IDisposable
         ImmutableArray<Hash256> hashes = blobs.VersionedHashes;
         return View is { State: var state } && hashes.Length <= BlobFrame.MaxBlobs
             && await _blobs.FindAsync(hashes, cancellationToken).ConfigureAwait(false) is { } stored
-            && await BackgroundWork.RunAsync(() => _packer.IsDataOf(header, stored, state)).ConfigureAwait(false)
+            && await BackgroundWork.RunAsync(() => _packer.IsDataOf(header, stored, state), cancellationToken)
+                .ConfigureAwait(false)
             && (hashes.Length == 1 || await _blobs.KeepListAsync(hashes, cancellationToken).ConfigureAwait(false));
     }
 

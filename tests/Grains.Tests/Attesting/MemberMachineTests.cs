@@ -17,7 +17,7 @@ public sealed class MemberMachineTests
 
     private readonly TestRollup _rollup = new();
     private MemberMachine _machine;
-    private DateTimeOffset _now;
+    private readonly DateTimeOffset _now;
 
     public MemberMachineTests()
     {

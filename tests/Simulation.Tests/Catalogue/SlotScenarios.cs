@@ -3,7 +3,6 @@ using Cloud.Grains.Interfaces.Feed;
 using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
-using Cloud.Replica.Chain;
 using Cloud.Replica.Events;
 using Cloud.Simulation.Tests.Support;
 using Cloud.Simulation.Pipeline;

@@ -1,13 +1,10 @@
-using Cloud.Consensus.Ports;
 using Cloud.Network.Gossiping;
-using Cloud.Network.Node;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Simulation.Pipeline;
-using Microsoft.Extensions.DependencyInjection;
 
 namespace Cloud.Simulation.Peering;
 

@@ -1,15 +1,12 @@
 using System.Collections.Immutable;
 using Cloud.Grains.Interfaces.Chunks;
 using Cloud.Grains.Interfaces.Feed;
-using Cloud.Grains.Interfaces.Slots;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Voting;
-using Cloud.Replica.Chains;
 using Cloud.Replica.Views;
-using Cloud.Settlement.L1Events;
 using Cloud.Settlement.Publishing;
 
 namespace Cloud.Simulation.Pipeline;
