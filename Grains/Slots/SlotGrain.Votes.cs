@@ -77,7 +77,7 @@ internal sealed partial class SlotGrain
     }
 
     public Task<MessageReply> Propose(CheckpointProposal proposal) => Task.FromResult(
-        new MessageReply(MessageOutcome.Rejected, "No checkpoint is proposed. It follows from the slot's final chunks."));
+        new MessageReply(MessageOutcome.Rejected, "No checkpoint is proposed. It follows from the final chunks."));
 
     public async Task<LockCertificate?> FindLock() => (await Tally())?.Lock;
 
@@ -108,7 +108,8 @@ internal sealed partial class SlotGrain
     {
         ViewCertificate certificate => !tally.Views.Any(
             known => known.View == certificate.View && (known.IsCommit || !certificate.IsCommit)),
-        CheckpointCertificate certificate => tally.SignOff is null || certificate.Attestation != AttestationKind.Executed,
+        CheckpointCertificate certificate =>
+            tally.SignOff is null || certificate.Attestation != AttestationKind.Executed,
         LockCertificate => tally.Lock is null,
         _ => true,
     };
@@ -122,7 +123,8 @@ internal sealed partial class SlotGrain
             CheckpointAttestation attestation =>
                 rollup.Validator.Validate(attestation, new SlotCommittee.Known(tally.Committee), now),
             ViewCertificate certificate => Of(certificate.Check(rollup.Domains, tally.Committee)),
-            CheckpointCertificate { Attestation: AttestationKind.Executed } certificate when certificate.Slot == _slot =>
+            CheckpointCertificate { Attestation: AttestationKind.Executed } certificate
+                when certificate.Slot == _slot =>
                 Of(certificate.Check(rollup.Domains, tally.Committee)),
             LockCertificate held when held.Data is not null || !rollup.LocksNameBlobs =>
                 Of(held.Check(rollup.Domains, tally.Committee)),
@@ -153,10 +155,9 @@ internal sealed partial class SlotGrain
                 break;
             case LockCertificate { Checkpoint: var header } held:
                 tally.Checkpoint = header;
-                tally.Add(new CheckpointCertificate(held.Context, _slot, AttestationKind.Locked, header.Hash, held.Signers)
-                {
-                    Data = held.Data,
-                });
+                CheckpointCertificate votes =
+                    new(held.Context, _slot, AttestationKind.Locked, header.Hash, held.Signers) { Data = held.Data };
+                tally.Add(votes);
                 break;
             default:
                 throw new InvalidOperationException("A message of an unknown kind was found valid.");

@@ -16,7 +16,9 @@ internal sealed partial class StoredSlot(
     private Task _writing = Task.CompletedTask;
     private (CheckpointHeader? Checkpoint, bool IsLocked, bool IsEnded) _rest;
 
-    /// <summary>The sign-off's certificate that every later activation will have too; null until it is stored.</summary>
+    /// <summary>
+    /// The sign-off's certificate that every later activation will have too; null until it is stored.
+    /// </summary>
     internal CheckpointCertificate? SignOff { get; private set; }
 
     /// <summary>The certificates that a member may commit on (rule 5), and those of commits.</summary>
@@ -50,7 +52,8 @@ internal sealed partial class StoredSlot(
 
         // An earlier release has stored each checkpoint that the proposer had signed.
         CheckpointHeader? header = state.State.Proposals
-            .Select(static encoded => (CheckpointProposal.Decode(encoded) as Decoded<CheckpointProposal>.Ok)?.Value.Header)
+            .Select(static encoded =>
+                (CheckpointProposal.Decode(encoded) as Decoded<CheckpointProposal>.Ok)?.Value.Header)
             .FirstOrDefault(one => certificates.Any(certificate => certificate.CheckpointHash == one?.Hash));
         tally.Checkpoint = header ?? tally.Checkpoint;
         _rest = (

@@ -14,7 +14,9 @@ internal static class TallyRetention
     /// <param name="rollup">The rollup.</param>
     /// <param name="slot">The tally's slot.</param>
     /// <param name="now">The present.</param>
-    /// <param name="needlessThrough">The newest slot for which L1 has made such tallies needless; null for none.</param>
+    /// <param name="needlessThrough">
+    /// The newest slot for which L1 has made such tallies needless; null for none.
+    /// </param>
     internal static bool IsNeeded(
         IServiceProvider services,
         RollupSettings rollup,

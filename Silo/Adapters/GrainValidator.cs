@@ -22,7 +22,8 @@ internal sealed class GrainValidator(Address address, SigningContext context, IV
         grain.Attest(new ChunkToAttest(proposal, blockHash, verdict)).Map(ToAnswer);
 
     public Task<VoteAnswer> Vote(ImmutableArray<Hash256> valid) => grain.Vote(valid)
-        .Map(static reply => new VoteAnswer(GrainCalls.ToMessages(reply.Messages), reply.IsComplete, reply.CommittedSlot));
+        .Map(static reply =>
+            new VoteAnswer(GrainCalls.ToMessages(reply.Messages), reply.IsComplete, reply.CommittedSlot));
 
     public Task<byte[]> Attest(FlashblockPrefix prefix) =>
         grain.Attest(ToRequest(prefix)).Map(static reply => reply.Signature);

@@ -41,7 +41,9 @@ internal sealed class IsolatedVerdicts(RollupSettings rollup, ILocal<IVotingRepl
         return ChunkVerdict.Valid;
     }
 
-    /// <summary>Of the proposals and checkpoints that the node has found valid, those that are for one validator.</summary>
+    /// <summary>
+    /// Of the proposals and checkpoints that the node has found valid, those that are for one validator.
+    /// </summary>
     internal async Task<ImmutableArray<Hash256>> CheckAsync(
         IValidator validator, Situation now, ImmutableHashSet<Hash256> valid)
     {

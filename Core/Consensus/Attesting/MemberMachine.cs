@@ -73,7 +73,8 @@ internal sealed class MemberMachine(Address self, ConsensusTimetable timetable, 
     {
         // The ledger's watermarks follow the newest slot: a signature far ahead would block all slots before it.
         ChunkHeader? chunk = (request as MemberRequest.Chunk)?.Proposal.Header;
-        if (request.Slot >= timetable.FirstUnsignedSlotAt(now) || chunk?.Index >= (uint)timetable.Timing.MaxChunksPerSlot)
+        if (request.Slot >= timetable.FirstUnsignedSlotAt(now)
+            || chunk?.Index >= (uint)timetable.Timing.MaxChunksPerSlot)
         {
             return Decline(MemberOutcome.NoSuchPosition);
         }

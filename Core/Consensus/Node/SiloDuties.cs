@@ -83,7 +83,8 @@ internal sealed class SiloDuties : ITransportInbox
         VotingInbox votes = new(certificates, locks, _pulse, work, rollup, replica, committees, scope);
         VoterCalls voters =
             new(residents, votes, certificates, isolated, transport.Gossip, slotTallies, options, _requests, scope);
-        Adoptions adoptions = new(residents, _source, transport.Handover, chunkTallies, rollup, options, replica, scope);
+        Adoptions adoptions =
+            new(residents, _source, transport.Handover, chunkTallies, rollup, options, replica, scope);
         _agreement = new Agreement(
             votes, voters, locks, adoptions, new EpochCommittees(rollup, committees), certificates, residents, _pulse,
             rollup, options, replica, scope);

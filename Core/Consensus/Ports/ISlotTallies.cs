@@ -20,10 +20,14 @@ internal interface ISlotTallies
     /// <returns>What the tally has for the same views and checkpoint. It has stored the votes' certificates.</returns>
     Task<IReadOnlyList<object>> Count(ulong slot, ImmutableArray<object> messages, CheckpointHeader? closed = null);
 
-    /// <summary>Stores a sign-off's certificate unless there is one. Returns the stored one, or null on failure.</summary>
+    /// <summary>
+    /// Stores a sign-off's certificate unless there is one. Returns the stored one, or null on failure.
+    /// </summary>
     Task<CheckpointCertificate?> Keep(ulong slot, CheckpointCertificate certificate);
 
-    /// <summary>Gets the blobs that this process lacks from other installations; false if one is not to be had.</summary>
+    /// <summary>
+    /// Gets the blobs that this process lacks from other installations; false if one is not to be had.
+    /// </summary>
     Task<bool> PullBlobs(LockedBlobs blobs);
 
     /// <summary>Has the tallies of a slot and of its first chunks delete what they no longer need.</summary>

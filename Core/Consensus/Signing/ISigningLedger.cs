@@ -17,11 +17,15 @@ internal interface ISigningLedger
     /// <param name="isAllowed">A further condition, which is checked against the record that is written.</param>
     Task<LedgerOutcome> SignAsync(Duty duty, TypedMessage message, Func<SlashingProtection, bool>? isAllowed = null);
 
-    /// <summary>Applies the voting rules to the stored state and the key's newest lock, and stores the result.</summary>
+    /// <summary>
+    /// Applies the voting rules to the stored state and the key's newest lock, and stores the result.
+    /// </summary>
     /// <returns>The decision, once it is durable; null if the store has failed.</returns>
     Task<VotingDecision?> DecideAsync(Func<VotingState, ulong, VotingDecision> decide);
 
-    /// <summary>Signs without a record of its own: only what a durable decision or a recorded lock vote covers.</summary>
+    /// <summary>
+    /// Signs without a record of its own: only what a durable decision or a recorded lock vote covers.
+    /// </summary>
     Task<LedgerOutcome> SignDecidedAsync(Duty duty, TypedMessage message);
 
     /// <summary>Signs a flashblock under the key's term in its slot, and takes that term first if it has to.</summary>

@@ -77,7 +77,9 @@ internal sealed class Adoptions(
         }
     }
 
-    /// <summary>The tallies may have refused these chunks as late, and never saw one that the nodes have sealed.</summary>
+    /// <summary>
+    /// The tallies may have refused these chunks as late, and never saw one that the nodes have sealed.
+    /// </summary>
     private async Task KeepAsync(CheckpointHeader header)
     {
         foreach (ChunkProposal chunk in replica.Node.View.FindChunks(header) ?? [])

@@ -99,7 +99,8 @@ internal sealed partial class Agreement(
             Offers = inbox.Offers,
             Building = building,
             OverdueBefore = overdueBefore,
-            ExpiredBefore = replica.Node.Options.Chain.Late?.FirstOpen(building) ?? building - Math.Min(building, window),
+            ExpiredBefore = replica.Node.Options.Chain.Late?.FirstOpen(building)
+                ?? building - Math.Min(building, window),
             ListensSince = _listensSince ??= building,
             Built = pulse.Built,
             OutOfOrder = rollup.Batches is null ? null : await FindOutOfOrderAsync(chain),
@@ -125,9 +126,11 @@ internal sealed partial class Agreement(
     /// <summary>Logs once why a proposal has had no vote here for the time of a chunk.</summary>
     private async Task ExplainAsync(Situation now, ImmutableHashSet<Hash256> valid)
     {
-        Proposal[] refused = [.. FindProposals(now).Where(one => !valid.Contains(one.Hash)).DistinctBy(one => one.Hash)];
+        Proposal[] refused =
+            [.. FindProposals(now).Where(one => !valid.Contains(one.Hash)).DistinctBy(one => one.Hash)];
         _refusedUntil = refused.ToDictionary(
-            static one => one.Hash, one => _refusedUntil.GetValueOrDefault(one.Hash, scope.Now + Timetable.Timing.Chunk));
+            static one => one.Hash,
+            one => _refusedUntil.GetValueOrDefault(one.Hash, scope.Now + Timetable.Timing.Chunk));
         foreach (Proposal proposal in refused.Where(one => _refusedUntil[one.Hash] <= scope.Now))
         {
             _refusedUntil[proposal.Hash] = DateTimeOffset.MaxValue;

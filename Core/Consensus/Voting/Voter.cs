@@ -12,7 +12,9 @@ using Cloud.Protocol.Voting;
 
 namespace Cloud.Consensus.Voting;
 
-/// <summary>Carries out what the <see cref="VotingRules"/> decide for one validator: it stores, and then signs.</summary>
+/// <summary>
+/// Carries out what the <see cref="VotingRules"/> decide for one validator: it stores, and then signs.
+/// </summary>
 /// <remarks>It runs in the turns of its validator. Calls may interleave.</remarks>
 internal sealed class Voter(Address self, ISigningLedger ledger, AgreementPulse pulse, RollupSettings rollup)
 {
@@ -83,7 +85,9 @@ internal sealed class Voter(Address self, ISigningLedger ledger, AgreementPulse 
         }
     }
 
-    /// <summary>Votes to lock a closed checkpoint. A vote that has to name blobs is given with them or not at all.</summary>
+    /// <summary>
+    /// Votes to lock a closed checkpoint. A vote that has to name blobs is given with them or not at all.
+    /// </summary>
     internal async Task<MemberAnswer<CheckpointAttestation>> LockAsync(CheckpointHeader header, LockedBlobs? blobs)
     {
         if (rollup.LocksNameBlobs != (blobs is not null))

@@ -1,6 +1,8 @@
 namespace Cloud.Network.Gossiping;
 
-/// <summary>The first byte of a gossiped message. From <see cref="BatchRequest"/> on it is also a note's topic.</summary>
+/// <summary>
+/// The first byte of a gossiped message. From <see cref="BatchRequest"/> on it is also a note's topic.
+/// </summary>
 internal enum GossipTopic : byte
 {
     Flashblock = 1,

@@ -40,7 +40,8 @@ internal sealed class GossipDelivery(
         foreach (IGrouping<(GossipKey Key, Hash256?), GossipItem> position in items
             .Where(item => !isTallied || item.Message is ViewCertificate)
             .GroupBy(static item => (
-                item.Key with { Signer = default }, item.Message is FlashblockVote or ChunkProposal ? item.Subject : (Hash256?)null)))
+                item.Key with { Signer = default },
+                item.Message is FlashblockVote or ChunkProposal ? item.Subject : (Hash256?)null)))
         {
             scope.Runner.Start(DutyKind.Import, position.Key.Key.Slot, () => ToTallies([.. position]));
         }

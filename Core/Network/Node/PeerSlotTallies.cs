@@ -49,8 +49,10 @@ internal sealed class PeerSlotTallies(
         HashSet<GossipKey> positions = [.. own.Select(static message => GossipItem.Of(message).Key)];
         ImmutableArray<object> all =
         [
-            .. positions.Select(static position => position.Topic).Distinct().SelectMany(topic => pool.Find(topic, slot))
-                .Where(item => positions.Contains(item.Key with { Signer = default })).Select(static item => item.Message),
+            .. positions.Select(static position => position.Topic).Distinct()
+                .SelectMany(topic => pool.Find(topic, slot))
+                .Where(item => positions.Contains(item.Key with { Signer = default }))
+                .Select(static item => item.Message),
         ];
         return await inner.Count(slot, all, closed);
     }

@@ -51,7 +51,8 @@ internal sealed class PullServer(
         messages.OfType<object>().Select(static message => GossipItem.Of(message).Encode());
 
     private static IEnumerable<ChunkProposal> Outlines(IEnumerable<ChunkProposal?> chunks) => chunks
-        .OfType<ChunkProposal>().DistinctBy(static chunk => chunk.Header.Hash).Select(static chunk => chunk.WithoutBodies());
+        .OfType<ChunkProposal>().DistinctBy(static chunk => chunk.Header.Hash)
+        .Select(static chunk => chunk.WithoutBodies());
 
     private async Task<IEnumerable<byte[]>> FindAsync(PeerRequest request)
     {

@@ -43,7 +43,9 @@ public sealed class SlashingProtection(SigningDomains domains, int inclusionWind
     public SigningWatermarks Fenced =>
         Watermarks with { Flashblocks = Math.Max(Watermarks.Flashblocks, _terms.Count == 0 ? 0 : _terms.Max + 1) };
 
-    /// <summary>Its newest vote, commit and skip. The voting rules decide about these, and the caller stores them.</summary>
+    /// <summary>
+    /// Its newest vote, commit and skip. The voting rules decide about these, and the caller stores them.
+    /// </summary>
     internal VotingState Voting { get; set; } = VotingState.New;
 
     /// <summary>One more than the slot of the key's newest lock vote; 0 for none.</summary>
@@ -64,9 +66,13 @@ public sealed class SlashingProtection(SigningDomains domains, int inclusionWind
     /// <summary>Replaces the state with what is stored.</summary>
     /// <param name="watermarks">The stored watermarks.</param>
     /// <param name="records">The stored records.</param>
-    /// <param name="signFrom">The first slot that the key cannot have signed without a record; 0 for no such gap.</param>
+    /// <param name="signFrom">
+    /// The first slot that the key cannot have signed without a record; 0 for no such gap.
+    /// </param>
     /// <param name="terms">The stored terms.</param>
-    /// <param name="voting">The stored votes; null for a new key, and for one that has signed by the lock protocol.</param>
+    /// <param name="voting">
+    /// The stored votes; null for a new key, and for one that has signed by the lock protocol.
+    /// </param>
     internal void Load(
         SigningWatermarks watermarks,
         IEnumerable<SignedDuty> records,

@@ -21,7 +21,9 @@ internal sealed record ChainStanding
     /// <summary>The newest checkpoint of the certified chain that is executed here.</summary>
     internal Landmark Top { get; init; }
 
-    /// <summary>The executed chunks above <see cref="Top"/>, after the chunks of that checkpoint if they go on.</summary>
+    /// <summary>
+    /// The executed chunks above <see cref="Top"/>, after the chunks of that checkpoint if they go on.
+    /// </summary>
     internal ImmutableArray<CandidateChunk> Chunks { get; init; } = [];
 
     /// <summary>The slots in which the node has a flashblock or a chunk above <see cref="Top"/>, in order.</summary>
@@ -42,7 +44,9 @@ internal sealed record ChainStanding
     /// <summary>A settled L1 block has closed the windows of the slots before this one.</summary>
     internal ulong LapsedBefore { get; init; }
 
-    /// <summary>Messages of earlier slots are needless, because a checkpoint of this one is locked or settled.</summary>
+    /// <summary>
+    /// Messages of earlier slots are needless, because a checkpoint of this one is locked or settled.
+    /// </summary>
     internal ulong NeededFrom { get; init; }
 
     internal bool IsSameAs(ChainStanding other) =>

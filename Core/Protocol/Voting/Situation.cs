@@ -35,7 +35,9 @@ internal sealed record Situation(ConsensusTimetable Timetable, ulong SlotsPerEpo
     /// <summary>The slot since which the node has seen the same ground, head and lapsed windows (rule 11).</summary>
     internal ulong UnchangedSince { get; init; }
 
-    /// <summary>The first slot with an uncertified chunk that breaks the order of certified batches; null for none.</summary>
+    /// <summary>
+    /// The first slot with an uncertified chunk that breaks the order of certified batches; null for none.
+    /// </summary>
     internal ulong? OutOfOrder { get; init; }
 
     /// <summary>The newest slot whose proposer is on this node and builds no more; null for none.</summary>

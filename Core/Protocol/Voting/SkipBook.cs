@@ -4,7 +4,9 @@ using Cloud.Protocol.Primitives;
 
 namespace Cloud.Protocol.Voting;
 
-/// <summary>Each member's newest skip and stand-in. Immutable, and two entries for a member whatever it signs.</summary>
+/// <summary>
+/// Each member's newest skip and stand-in. Immutable, and two entries for a member whatever it signs.
+/// </summary>
 /// <remarks>
 /// An honest member's newer range leaves out older views only if it has committed a later proposal, and then nobody
 /// needs to pass those views any more.
@@ -40,7 +42,9 @@ internal sealed class SkipBook
     internal bool AreStoodIn(Committee committee, ViewId from, ulong to) =>
         committee.Members.Count(member => Find(member, isStandIn: true)?.Covers(from, to) == true) >= committee.Quorum;
 
-    /// <summary>Whether so many of a slot's committee stand in for it, or later ones, that the rest is no quorum.</summary>
+    /// <summary>
+    /// Whether so many of a slot's committee stand in for it, or later ones, that the rest is no quorum.
+    /// </summary>
     internal bool IsForgotten(Committee committee, ulong slot) =>
         committee.Members.Count(member => !(Find(member, isStandIn: true)?.To >= slot)) < committee.Quorum;
 

@@ -5,7 +5,9 @@ using Cloud.Protocol.Rlp;
 namespace Cloud.Protocol.Voting;
 
 /// <summary>A quorum's votes or commits for a proposal.</summary>
-/// <remarks>A member commits only what has its votes, so a certificate of commits also serves as one of votes.</remarks>
+/// <remarks>
+/// A member commits only what has its votes, so a certificate of commits also serves as one of votes.
+/// </remarks>
 internal sealed record ViewCertificate(SigningContext Context, bool IsCommit, Proposal Proposal, SignerSet Signers)
     : IMessage<ViewCertificate>
 {

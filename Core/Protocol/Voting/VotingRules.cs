@@ -26,7 +26,9 @@ internal sealed class VotingRules(Address self, VotingState state, Situation now
         || (now.Head != Chain.Ground.Hash && !Chain.RuledOut.Contains(now.Head));
 
     /// <summary>Decides.</summary>
-    /// <param name="valid">The proposals and checkpoints whose content the member has executed and stored (rule 3).</param>
+    /// <param name="valid">
+    /// The proposals and checkpoints whose content the member has executed and stored (rule 3).
+    /// </param>
     /// <param name="lockedBefore">One more than the slot of its newest lock vote; 0 for none.</param>
     internal VotingDecision Decide(IReadOnlySet<Hash256> valid, ulong lockedBefore)
     {
@@ -247,7 +249,9 @@ internal sealed class VotingRules(Address self, VotingState state, Situation now
     /// <summary>The checkpoint that a proposal at index 0 builds on.</summary>
     private Hash256 FindBase() => MayGiveUp(now.Head) ? Chain.Ground.Hash : now.Head;
 
-    /// <summary>Rule 3: whether the node's uncertified chunks cannot be adopted, so that a proposal must end them.</summary>
+    /// <summary>
+    /// Rule 3: whether the node's uncertified chunks cannot be adopted, so that a proposal must end them.
+    /// </summary>
     private bool MustPass(ulong slot) => IsStalled() || now.OutOfOrder < slot
         || Chain.Begun.Count(begun => begun < slot) > Proposal.MaxAdopted
         || Chain.Begun.Any(begun => begun < state.UnknownBefore);

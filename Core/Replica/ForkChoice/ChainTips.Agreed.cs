@@ -9,8 +9,8 @@ using static Cloud.Protocol.Voting.ChainStanding;
 
 namespace Cloud.Replica.Chain;
 
-// The chain above L1: first the locked checkpoints, and then those of the newest certified proposal. No deadline takes a
-// chunk back. Only a certificate that passes it does, or L1.
+// The chain above L1: first the locked checkpoints, and then those of the newest certified proposal. No deadline takes
+// a chunk back. Only a certificate that passes it does, or L1.
 public sealed partial class ChainTips
 {
     // The blocks above L1's that a lock or a certified proposal has, and the slots of those that are still to come.
@@ -51,7 +51,9 @@ public sealed partial class ChainTips
             .Reverse()
         : [];
 
-    /// <summary>Messages of earlier slots are needless: they are below a lock or a settled checkpoint, or expired.</summary>
+    /// <summary>
+    /// Messages of earlier slots are needless: they are below a lock or a settled checkpoint, or expired.
+    /// </summary>
     /// <remarks>The margin keeps an expired view until every member counts it as skipped by its own clock.</remarks>
     internal ulong NeededFrom => Anchored.Values.Select(static header => header.Slot).Append(_rootSlot ?? 0)
         .Append(PostableFrom - Math.Min(PostableFrom, 2 * ConsensusTimetable.LateSlots)).Max();
@@ -174,7 +176,9 @@ public sealed partial class ChainTips
         return at != locked.Hash && (at == _settled.CheckpointHash || FindHeader(at) is not null);
     }
 
-    /// <summary>Follows the checkpoints that can come next on L1, and removes the chunks that they have passed.</summary>
+    /// <summary>
+    /// Follows the checkpoints that can come next on L1, and removes the chunks that they have passed.
+    /// </summary>
     /// <param name="top">The last block that L1 has.</param>
     /// <param name="checkpoints">How many of L1's checkpoints are here.</param>
     private ChainNode Hold(ChainNode top, int checkpoints)

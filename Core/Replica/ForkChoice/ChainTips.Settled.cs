@@ -42,7 +42,8 @@ public sealed partial class ChainTips
             CheckpointHeader? header = FindHeader(at);
             isRuledOut = at != tip.Hash && (header is null
                 ? at == _settled.CheckpointHash || _lost.Exists(lost => lost.Header.Hash == at)
-                : header.Slot < tip.NextSlot || IsLost(header) || (header.FirstBlock <= next && header.Parent != tip.Hash));
+                : header.Slot < tip.NextSlot || IsLost(header)
+                    || (header.FirstBlock <= next && header.Parent != tip.Hash));
             if (isRuledOut || header is null || at == tip.Hash)
             {
                 break;
@@ -91,7 +92,9 @@ public sealed partial class ChainTips
     internal bool IsLanded(Hash256 checkpoint) =>
         _landed.All.Any(landed => landed.Skipped is null && landed.Header.Hash == checkpoint);
 
-    /// <summary>Finds a locked or certified child of the settled checkpoint whose deposits a settled block has displaced.</summary>
+    /// <summary>
+    /// Finds a locked or certified child of the settled checkpoint whose deposits a settled block has displaced.
+    /// </summary>
     /// <param name="firstChunkOf">The executed first chunk of a checkpoint; null where it is not here.</param>
     /// <returns>What to give to <see cref="Displace"/>; null for none.</returns>
     internal BreakReason.DepositsReorged? FindDisplaced(Func<CheckpointHeader, ChunkHeader?> firstChunkOf) =>

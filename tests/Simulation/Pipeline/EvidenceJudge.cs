@@ -25,7 +25,9 @@ internal sealed class EvidenceJudge(SigningDomains domains)
     /// <summary>Signatures on checkpoints whose header nobody has shown, so that nobody has it for evidence.</summary>
     internal long Unknown { get; private set; }
 
-    /// <summary>Whether a commit and a skip of its view count. Off only to see the next effect of a planted defect.</summary>
+    /// <summary>
+    /// Whether a commit and a skip of its view count. Off only to see the next effect of a planted defect.
+    /// </summary>
     internal bool JudgesSkips { get; set; } = true;
 
     internal void Learn(CheckpointHeader header)
@@ -90,7 +92,9 @@ internal sealed class EvidenceJudge(SigningDomains domains)
     private static string? FirstFault(IEnumerable<string?> faults) =>
         faults.FirstOrDefault(static fault => fault is not null);
 
-    /// <summary>A signer shows only digests, so the skip's first view is searched among the views above the commit.</summary>
+    /// <summary>
+    /// A signer shows only digests, so the skip's first view is searched among the views above the commit.
+    /// </summary>
     private string? CheckSkip(Address validator, ViewId commit, (ulong To, Hash256 Digest) skip)
     {
         if (commit.Slot > skip.To || !JudgesSkips)
@@ -102,10 +106,11 @@ internal sealed class EvidenceJudge(SigningDomains domains)
         if (!_skipsFrom.TryGetValue(skip.Digest, out ViewId from))
         {
             // An honest skip begins after one of its key's commits, or with a slot. Any other counts as from genesis.
-            from = _skipsFrom[skip.Digest] = _keys[validator].Commits.Select(static one => one with { Index = one.Index + 1 })
-                .Reverse().Concat(Enumerable.Range(0, (int)skip.To + 1).Select(static slot => new ViewId((ulong)slot, 0)))
-                .FirstOrDefault(
-                    one => new SkipRange(one, skip.To, IsStandIn: false).MessageOf(domains.Context).Digest == skip.Digest);
+            from = _skipsFrom[skip.Digest] = _keys[validator].Commits
+                .Select(static one => one with { Index = one.Index + 1 }).Reverse()
+                .Concat(Enumerable.Range(0, (int)skip.To + 1).Select(static slot => new ViewId((ulong)slot, 0)))
+                .FirstOrDefault(one =>
+                    new SkipRange(one, skip.To, IsStandIn: false).MessageOf(domains.Context).Digest == skip.Digest);
         }
 
         return from <= commit ? $"8: {validator} commits {commit}, and skips from {from} to slot {skip.To}" : null;
