@@ -31,7 +31,8 @@ internal static class CheckpointChunks
         // The chunk that the committee has sealed can have the same block as one that the proposer has signed.
         foreach (ChunkProposal last in positions.Last())
         {
-            ImmutableArray<ChunkProposal> chunks = [.. positions.SkipLast(1).Select(static all => all[0]), last];
+            ImmutableArray<ChunkProposal> chunks =
+                [.. positions.SkipLast(1).Select(static all => all[0].WithLast(false)), last];
             if (header.CommitsTo([.. chunks.Select(static chunk => chunk.Header.Hash)]))
             {
                 return chunks;

@@ -33,6 +33,16 @@ public static class ChunkLink
         return position ?? (chunk.Block.Timestamp != timetable.ChunkTimestamp(chunk.Slot, chunk.Index) ? ChunkLinkFault.WrongTimestamp : null);
     }
 
+    /// <summary>The same for a chunk that a quorum or L1 has put there, whatever flag its parent has here.</summary>
+    /// <remarks>A faulty proposer can sign one block both as its slot's last and as an earlier one.</remarks>
+    internal static ChunkLinkFault? CheckAgreed(ConsensusTimetable timetable, ChunkParent parent, ChunkHeader chunk) =>
+        Check(
+            timetable,
+            parent.Header is { IsLast: true } last && last.Slot == chunk.Slot
+                ? parent with { Header = last.WithLast(false) }
+                : parent,
+            chunk);
+
     private static ChunkLinkFault? CheckInsideSlot(ChunkHeader? parent, ChunkHeader chunk) =>
         parent is null || parent.IsLast ? ChunkLinkFault.AfterLast
         : chunk.Index != parent.Index + 1 ? ChunkLinkFault.IndexNotNext

@@ -56,6 +56,10 @@ public sealed record ChunkProposal : IMessage<ChunkProposal>
     /// <returns>What pools keep.</returns>
     public ChunkProposal WithoutBodies() => Bodies is null ? this : new ChunkProposal(Context, Header, Signature);
 
+    /// <summary>The same block with a flag. Its proposer has not signed it if that is the other one.</summary>
+    internal ChunkProposal WithLast(bool isLast) =>
+        Header.IsLast == isLast ? this : new ChunkProposal(Context, Header.WithLast(isLast), default, Bodies);
+
     /// <inheritdoc/>
     public bool Equals(ChunkProposal? other) =>
         other is not null && Context == other.Context && Header == other.Header && Signature == other.Signature

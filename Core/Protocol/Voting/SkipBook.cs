@@ -42,11 +42,9 @@ internal sealed class SkipBook
     internal bool AreStoodIn(Committee committee, ViewId from, ulong to) =>
         committee.Members.Count(member => Find(member, isStandIn: true)?.Covers(from, to) == true) >= committee.Quorum;
 
-    /// <summary>
-    /// Whether so many of a slot's committee stand in for it, or later ones, that the rest is no quorum.
-    /// </summary>
-    internal bool IsForgotten(Committee committee, ulong slot) =>
-        committee.Members.Count(member => !(Find(member, isStandIn: true)?.To >= slot)) < committee.Quorum;
+    /// <summary>Whether so many of a decided slot's committee have forgotten it that the rest is no quorum.</summary>
+    internal bool IsForgotten(Committee committee, ulong slot) => committee.Members.Count(
+        member => Find(member, isStandIn: true)?.Covers(new ViewId(slot, 0), slot) != true) < committee.Quorum;
 
     private bool Covers(Address member, ViewId from, ulong to)
     {

@@ -165,6 +165,9 @@ internal sealed class VotingRules(Address self, VotingState state, Situation now
         // A restored key's own checkpoints can no longer land in time.
         ulong before = Chain.LapsedBefore >= state.UnknownBefore ? state.UnknownBefore : 0;
 
+        // Only a key that has forgotten its past stands in for decided views too, which tells the others so.
+        ViewId from = before > now.Undecided.Slot ? default : now.Undecided;
+
         // The committee of an earlier epoch has had its time to answer this node.
         IEnumerable<ulong> awaited = Chain.Unposted is null ? now.Begun : [now.Undecided.Slot];
         if (awaited.Any(slot => Math.Max(slot, now.ListensSince) + Patience <= now.Building)
@@ -174,7 +177,7 @@ internal sealed class VotingRules(Address self, VotingState state, Situation now
         }
 
         return before > now.Undecided.Slot && (now.IsMember(self, now.Building) || now.IsMember(self, before - 1))
-            ? new SkipRange(now.Undecided, before - 1, IsStandIn: true)
+            ? new SkipRange(from, before - 1, IsStandIn: true)
             : null;
     }
 
@@ -294,13 +297,17 @@ internal sealed class VotingRules(Address self, VotingState state, Situation now
         ImmutableArray<CheckpointHeader>.Builder headers = ImmutableArray.CreateBuilder<CheckpointHeader>();
         foreach (IGrouping<ulong, CandidateChunk> ofSlot in chunks.GroupBy(static chunk => chunk.Header.Slot))
         {
-            headers.Add(CheckpointAssembly.HeaderOf(now.Timetable, parent, [.. ofSlot], Hash256.Zero));
+            headers.Add(CheckpointAssembly.HeaderOf(
+                now.Timetable, parent, [.. ofSlot.SkipLast(1).Select(AsInner), ofSlot.Last()], Hash256.Zero));
             parent = headers[^1].Hash;
         }
 
         return headers.Count > Proposal.MaxAdopted + 1
             ? null
             : Proposal.Of(view, now.Tip?.View, headers.ToImmutable(), isLast: !hasOwn || chunks[^1].Header.IsLast);
+
+        static CandidateChunk AsInner(CandidateChunk chunk) =>
+            chunk.Header.IsLast ? chunk with { Header = chunk.Header.WithLast(false) } : chunk;
 
         static ViewId ViewOf(CandidateChunk chunk) => new(chunk.Header.Slot, chunk.Header.Index);
     }

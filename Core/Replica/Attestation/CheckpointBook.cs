@@ -112,7 +112,8 @@ internal sealed class CheckpointBook(
         ExecutedBlock? below = last;
         while (below?.Proposal is { } proposal && proposal.Header.Slot == last.Slot)
         {
-            chunks.Insert(0, new CandidateChunk(proposal.Header, below.Hash));
+            ChunkHeader header = chunks.Count == 0 ? proposal.Header : proposal.WithLast(false).Header;
+            chunks.Insert(0, new CandidateChunk(header, below.Hash));
             below = tree.Find(below.Header.ParentHash);
         }
 

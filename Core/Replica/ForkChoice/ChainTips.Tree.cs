@@ -27,7 +27,7 @@ public sealed partial class ChainTips
         }
 
         ChunkParent position = new(parent.Block.Number, parent.Block.Hash, parent.Slot ?? _rootSlot, parent.Chunk?.Header);
-        if (ChunkLink.Check(_timetable.Consensus, position, chunk.Header) is { } fault)
+        if (ChunkLink.CheckAgreed(_timetable.Consensus, position, chunk.Header) is { } fault)
         {
             return new ChainOutcome.WrongLink(fault);
         }

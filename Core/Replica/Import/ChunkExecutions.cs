@@ -127,7 +127,8 @@ internal sealed class ChunkExecutions(
             return new ChunkStep.Reject(ChunkVerdict.NumberTaken, $"block {header.Block.Number} is on L1");
         }
 
-        if (ChunkLink.Check(timetable, position, header) is { } fault)
+        if ((work.IsFromL1 ? ChunkLink.CheckAgreed(timetable, position, header)
+            : ChunkLink.Check(timetable, position, header)) is { } fault)
         {
             return new ChunkStep.Reject(ChunkVerdict.WrongLink, fault.ToString());
         }

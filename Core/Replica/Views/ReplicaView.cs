@@ -124,21 +124,18 @@ public sealed class ReplicaView
             && (FindRecent(in wanted)?.Proposal ?? Abandoned.Find(in wanted)
                 ?? ReadParked(header.FirstBlock + header.Chunks - 1 - (ulong)chunks.Count)) is { } found)
         {
-            chunks.Push(Complete(found));
+            chunks.Push(chunks.Count == 0 ? Complete(found) : Complete(found).WithLast(false));
             wanted = found.Header.Block.ParentHash;
         }
 
         // The last block may have been sealed with another flag for adoption, which its proposer has not signed.
         ImmutableArray<ChunkProposal> all = [.. chunks];
         return Fits(all) ? all
-            : all is [.. var first, var last] && first.Add(Resealed(last)) is var other && Fits(other) ? other
+            : all is [.. var first, var last] && first.Add(last.WithLast(!last.Header.IsLast)) is var other && Fits(other) ? other
             : null;
 
         bool Fits(ImmutableArray<ChunkProposal> found) =>
             header.CommitsTo([.. found.Select(static chunk => chunk.Header.Hash)]);
-
-        static ChunkProposal Resealed(ChunkProposal chunk) =>
-            new(chunk.Context, chunk.Header.WithLast(!chunk.Header.IsLast), default, chunk.Bodies);
     }
 
     /// <summary>Whether a block is executed, as a whole or as far as it was shown.</summary>

@@ -368,7 +368,7 @@ public sealed class ChainTipsTests
         ChainChunk[] open = [one[0], ChainChunk.Of(_d.Rollup.Header(1, 1, one[0].Header.Block, "open"))];
         ChainChunk third = ChainChunk.Of(_d.Rollup.Header(1, 2, open[1].Header.Block));
         ChainChunk next = ChainChunk.Of(_d.Rollup.Header(2, 0, open[1].Header.Block));
-        Assert.Equal(new ChainOutcome.WrongLink(ChunkLinkFault.AfterLast), ExecuteAll(one[0], one[1], extra));
+        Assert.IsType<ChainOutcome.Accepted>(ExecuteAll(one[0], one[1], extra));
         _d.Execute(open[1]);
         _d.Certify(open[1]);
         _d.Execute(third, next);

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
@@ -126,6 +127,26 @@ public sealed class VotingReplicaTests
 
         static string Encode(ViewCertificate certificate) => Convert.ToHexString(certificate.Encode());
     });
+
+    [Fact]
+    public void A_node_that_was_shown_a_chunk_as_the_last_follows_the_quorum_that_goes_on_after_it() =>
+        VirtualRun.Run(_time, async () =>
+        {
+            (TestNode proposer, TestNode misled) = (await OpenAsync(), await OpenAsync());
+            await proposer.BuildAsync(1, 0);
+            await proposer.BuildAsync(1, 1);
+            CheckpointHeader whole = proposer.Checkpoint(1);
+            ImmutableArray<ChunkProposal> chunks = proposer.Node.View.FindChunks(whole)!.Value;
+
+            await misled.Voting.ImportAsync([chunks[0].WithLast(true)]);
+            await misled.Voting.ImportAsync(chunks);
+            await misled.Node.WaitForVerdictAsync(chunks[1].Header.Hash, TestContext.Current.CancellationToken);
+
+            Assert.Contains(whole.Hash, await misled.Voting.FindValidAsync([], [whole], 0));
+            Assert.Equal(
+                chunks.Select(static one => one.Header),
+                misled.Node.View.FindChunks(whole)!.Value.Select(static one => one.Header));
+        });
 
     // With all slots overdue, only the content decides.
     private static async Task<bool> IsValidAsync(TestNode node, Proposal proposal, ulong overdueBefore = 100) =>

@@ -210,6 +210,21 @@ public sealed class HaltScenarios
         },
         One);
 
+    [Fact]
+    public void A_final_slot_without_a_lock_outlasts_the_stand_ins_of_a_long_outage() => PipelineTest.Run(
+        static async pipeline =>
+        {
+            pipeline.Load(1);
+            await pipeline.UntilSlot(Slot, pipeline.Setup.Slot / 2);
+            pipeline.RefuseToSign = (key, duty) => pipeline.Validators.IndexOf(key) >= 2
+                && (duty.Slot > Slot || duty.Kind == MessageKind.CheckpointAttestation);
+            await pipeline.UntilSlot(Slot + (2 * Hour));
+            pipeline.RefuseToSign = null;
+            await pipeline.Until(() => pipeline.Chain.Tip?.Slot >= Slot, what: "the final slot on L1");
+            Assert.Contains(pipeline.Landed(), static landed => landed.Header.Slot == Slot);
+        },
+        One);
+
     [Theory]
     [InlineData(0.5)]
     [InlineData(2.05)]
