@@ -28,16 +28,16 @@ namespace Cloud.Grains.Chunks;
 [Reentrant]
 [RandomPlacement]
 [CollectionAgeLimit(Minutes = 3)]
-internal sealed class ChunkGrain(
+internal sealed partial class ChunkGrain(
     [PersistentState(GrainStates.Tally, GrainStates.Storage)] IPersistentState<TallyState> state,
     RollupSettings rollup,
     ICommittees committees,
     IWorkRunner work,
+    DutyRunner duties,
     TimeProvider time,
-    ILogger<ChunkGrain> logger) : TallyGrain<ChunkTally, ChunkProposal, ChunkAttestation, ChunkCertificate>(state, rollup, committees, work, time, logger), IChunkGrain
+    ILogger<ChunkGrain> logger) : Grain, IChunkGrain
 {
     private readonly List<Flashblock> _flashblocks = [];
-    private readonly IWorkRunner _work = work;
     private ulong _slot;
     private uint _index;
     private bool _isPosition;
@@ -45,33 +45,15 @@ internal sealed class ChunkGrain(
     private Dictionary<Hash256, Bytes>? _bodies;
     private FlashblockTally? _attested;
 
-    private protected override ulong Slot => _slot;
+    private RollupGrains Grains => field ??= new RollupGrains(GrainFactory, rollup.Context.Rollup);
 
-    private protected override bool IsPosition => _isPosition;
-
-    private protected override string Position => $"Chunk {_index} of slot {_slot}";
+    private DateTimeOffset Now => time.GetUtcNow();
 
     public override Task OnActivateAsync(CancellationToken cancellationToken)
     {
-        _isPosition = GrainKeys.TryReadChunk(this.GetPrimaryKeyString(), out Address of, out _slot, out _index) && of == Rollup.Context.Rollup && _slot <= long.MaxValue
-            && _index < (uint)Rollup.Timetable.Consensus.Timing.MaxChunksPerSlot;
+        _isPosition = GrainKeys.TryReadChunk(this.GetPrimaryKeyString(), out Address of, out _slot, out _index) && of == rollup.Context.Rollup && _slot <= long.MaxValue
+            && _index < (uint)rollup.Timetable.Consensus.Timing.MaxChunksPerSlot;
         return Task.CompletedTask;
-    }
-
-    public override Task<MessageReply> Propose(ChunkProposal proposal) =>
-        (Rollup.Batches is null || proposal.Bodies is not null
-            ? proposal
-            : ServiceProvider.GetRequiredService<TransportPorts>().Handover.FromBatches(proposal)) is { } complete
-            ? base.Propose(complete)
-            : Task.FromResult(Replies.BodiesMissing);
-
-    public async Task Keep(ChunkProposal chunk)
-    {
-        if (await Tally() is { } tally)
-        {
-            _ = Take(tally, chunk, new Validity.Accepted(chunk.Header.Producer));
-            await LastStore;
-        }
     }
 
     public async Task<MessageReply> Add(Flashblock flashblock)
@@ -88,7 +70,7 @@ internal sealed class ChunkGrain(
         }
 
         DateTimeOffset now = Now;
-        Validity validity = await _work.Run(() => Rollup.Validator.Validate(flashblock, new SlotCommittee.Known(tally.Committee), now));
+        Validity validity = await work.Run(() => rollup.Validator.Validate(flashblock, new SlotCommittee.Known(tally.Committee), now));
         if (validity is not Validity.Accepted)
         {
             return Replies.Of(validity);
@@ -103,9 +85,9 @@ internal sealed class ChunkGrain(
             }
 
             Grains.Report(
-                new Evidence.Equivocation(Rollup.Context, payload.Statement.Duty, known.Payload.Hash, known.Signature, payload.Hash, flashblock.Signature),
-                Duties,
-                Logger);
+                new Evidence.Equivocation(rollup.Context, payload.Statement.Duty, known.Payload.Hash, known.Signature, payload.Hash, flashblock.Signature),
+                duties,
+                logger);
             return new MessageReply(MessageOutcome.Equivocation, "The proposer signed another flashblock at this position.");
         }
 
@@ -145,9 +127,9 @@ internal sealed class ChunkGrain(
 
     public async Task<MessageReply> Attest(uint index, Hash256 blockHash, ImmutableArray<byte[]> signatures)
     {
-        if (signatures.IsDefaultOrEmpty || signatures.Length > FeedLimits.MaxAttestations || index >= (uint)Rollup.Limits.MaxFlashblocksPerChunk)
+        if (signatures.IsDefaultOrEmpty || signatures.Length > FeedLimits.MaxAttestations || index >= (uint)rollup.Limits.MaxFlashblocksPerChunk)
         {
-            return new MessageReply(MessageOutcome.TooLarge, $"From 1 to {FeedLimits.MaxAttestations} signatures on one of {Rollup.Limits.MaxFlashblocksPerChunk} flashblocks.");
+            return new MessageReply(MessageOutcome.TooLarge, $"From 1 to {FeedLimits.MaxAttestations} signatures on one of {rollup.Limits.MaxFlashblocksPerChunk} flashblocks.");
         }
 
         if (await Tally() is not { } tally)
@@ -157,11 +139,11 @@ internal sealed class ChunkGrain(
 
         Address producer = tally.Committee.ProposerAt(_slot);
         Statement statement = new(Duty.FlashblockAttestation(_slot, producer, _index, index), blockHash);
-        (Address, Signature)[] recovered = await _work.Run(() => Recover(statement, signatures));
-        _attested ??= new FlashblockTally(Rollup.Context, _slot, producer, _index, tally.Committee);
+        (Address, Signature)[] recovered = await work.Run(() => Recover(statement, signatures));
+        _attested ??= new FlashblockTally(rollup.Context, _slot, producer, _index, tally.Committee);
         if (_attested.Add(index, in blockHash, recovered) is { } certificate)
         {
-            Duties.Start(DutyKind.Notify, _slot, () => Grains.Slot(_slot).Certified(certificate));
+            duties.Start(DutyKind.Notify, _slot, () => Grains.Slot(_slot).Certified(certificate));
         }
 
         return MessageReply.Accepted;
@@ -198,7 +180,7 @@ internal sealed class ChunkGrain(
         return
         [
             .. tally.SignaturesOf(AttestationKind.Executed, chunk).Select(signed => new ChunkAttestation(
-                Rollup.Context, _slot, tally.Proposer, _index, AttestationKind.Executed, chunk, signed.Signature, proposal.Signature)),
+                rollup.Context, _slot, tally.Proposer, _index, AttestationKind.Executed, chunk, signed.Signature, proposal.Signature)),
         ];
     }
 
@@ -217,29 +199,9 @@ internal sealed class ChunkGrain(
         return hashes.IsDefaultOrEmpty ? [] : FeedAnswers.Bodies(hashes, hash => _bodies?.GetValueOrDefault(hash) ?? Bytes.Empty);
     }
 
-    private protected override ChunkProposal? ReadProposal(byte[] encoded) => ChunkProposal.DecodeStored(encoded);
+    private ChunkProposal Stored(ChunkProposal proposal) => _full is { } full && full.Header.Hash == proposal.Header.Hash ? full : proposal;
 
-    private protected override AttestationKind KindOf(ChunkAttestation attestation) => attestation.Attestation;
-
-    private protected override AttestationKind KindOf(ChunkCertificate certificate) => certificate.Attestation;
-
-    private protected override ChunkTally New(Committee committee) => new(Rollup.Context, _slot, committee.ProposerAt(_slot), _index, committee, deadline: Rollup.Timetable.Consensus.AttestationDeadline(_slot));
-
-    private protected override Validity Validate(ChunkProposal proposal, SlotCommittee committee, DateTimeOffset now) => Rollup.Validator.Validate(proposal, committee, now);
-
-    private protected override Validity Validate(ChunkAttestation attestation, SlotCommittee committee, DateTimeOffset now) => Rollup.Validator.Validate(attestation, committee, now);
-
-    private protected override ChunkProposal Stored(ChunkProposal proposal) => _full is { } full && full.Header.Hash == proposal.Header.Hash ? full : proposal;
-
-    private protected override void Restored(IReadOnlyList<ChunkProposal> proposals)
-    {
-        if (proposals.Count > 0)
-        {
-            KeepBodies(proposals[0]);
-        }
-    }
-
-    private protected override void Added(ChunkProposal proposal, ProposalOutcome outcome)
+    private void Added(ChunkProposal proposal, ProposalOutcome outcome)
     {
         if (outcome is not (ProposalOutcome.Accepted or ProposalOutcome.Duplicate or ProposalOutcome.Equivocation))
         {
@@ -250,29 +212,26 @@ internal sealed class ChunkGrain(
         if (outcome is not ProposalOutcome.Equivocation && (_full is null || proposal.Header.Hash == _full.Header.Hash))
         {
             KeepBodies(proposal);
-            Duties.Start(
+            duties.Start(
                 DutyKind.Notify,
                 _slot,
                 () => Grains.Archive().Note(new BlockPlace(blockHash, proposal.Header.Block.Number, _slot, _index)));
         }
 
         // Also of a duplicate: a proposer sends again when it does not know whether the first one got through.
-        Duties.Start(
+        duties.Start(
             DutyKind.Notify,
             _slot,
             () => Grains.Slot(_slot).Announce(new ChunkNotice(_slot, _index, proposal.Header.Hash, blockHash)));
     }
 
-    private protected override void Certified(ChunkTally tally, ChunkCertificate certificate) =>
-        Duties.Start(DutyKind.Notify, _slot, () => Grains.Slot(_slot).Certified(certificate));
-
     private (Address Signer, Signature Signature)[] Recover(Statement statement, ImmutableArray<byte[]> signatures)
     {
-        Hash256 digest = Rollup.Domains.Digest(statement);
+        Hash256 digest = rollup.Domains.Digest(statement);
         List<(Address, Signature)> recovered = new(signatures.Length);
         foreach (byte[] encoded in signatures)
         {
-            if (Signature.DecodeStrict(encoded, out Signature signature) == SignatureFault.None && Rollup.Domains.TryRecover(in digest, in signature, out Address signer))
+            if (Signature.DecodeStrict(encoded, out Signature signature) == SignatureFault.None && rollup.Domains.TryRecover(in digest, in signature, out Address signer))
             {
                 recovered.Add((signer, signature));
             }

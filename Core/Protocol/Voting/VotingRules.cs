@@ -168,6 +168,13 @@ internal sealed class VotingRules(Address self, VotingState state, Situation now
         // Only a key that has forgotten its past stands in for decided views too, which tells the others so.
         ViewId from = before > now.Undecided.Slot ? default : now.Undecided;
 
+        // The certificate of its own commit is not to be had, as after a repair. It waits as long as a restored key.
+        if (state.Committed is { Duty: var own } && new ViewId(own.Slot, own.Chunk) >= now.Undecided
+            && Chain.LapsedBefore > Math.Max(own.Slot, now.ListensSince + 1))
+        {
+            before = Math.Max(before, own.Slot + 1);
+        }
+
         // The committee of an earlier epoch has had its time to answer this node.
         IEnumerable<ulong> awaited = Chain.Unposted is null ? now.Begun : [now.Undecided.Slot];
         if (awaited.Any(slot => Math.Max(slot, now.ListensSince) + Patience <= now.Building)
