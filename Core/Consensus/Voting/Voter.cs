@@ -122,7 +122,7 @@ internal sealed class Voter(Address self, ISigningLedger ledger, AgreementPulse 
 
     private bool MaySignOff(SlashingProtection signing, Situation now, CheckpointHeader header) =>
         now.Chain.Closed.FirstOrDefault(closed => closed.Header == header) is { } closed
-        && new VotingRules(self, signing.Voting, now).MaySignOff(closed, signing.LockedBefore);
+        && new VotingRules(self, signing.Voting.Within(now), now).MaySignOff(closed, signing.LockedBefore);
 
     private bool MayLock(SlashingProtection signing, Situation now, CheckpointHeader header) =>
         now.Chain.Closed.Any(closed => closed.AwaitsLock && closed.Header == header) && MaySignOff(signing, now, header)

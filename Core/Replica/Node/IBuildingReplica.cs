@@ -1,7 +1,6 @@
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
-using Cloud.Replica.Chain;
 using Cloud.Replica.Chains;
 
 namespace Cloud.Replica.Node;

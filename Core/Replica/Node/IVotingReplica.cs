@@ -4,7 +4,6 @@ using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Tallies;
 using Cloud.Protocol.Voting;
 using Cloud.Replica.Chain;
 using Cloud.Replica.Feed;

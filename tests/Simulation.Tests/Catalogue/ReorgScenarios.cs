@@ -1,5 +1,4 @@
 using Cloud.Execution.State;
-using Cloud.Grains.Interfaces.Slots;
 using Cloud.Grains.Interfaces.Validators;
 using Cloud.Protocol.Deposits;
 using Cloud.Protocol.Messages;

@@ -50,8 +50,14 @@ public sealed class RestoreScenarios
             pipeline.Load(6);
             await pipeline.UntilSlot(6, pipeline.Setup.Slot / 2);
             await MoveAsync(pipeline, isRestore: false, pause: pipeline.Setup.Slot * 3);
-            await pipeline.UntilSlot(15);
-            Assert.Contains(pipeline.Landed(), static landed => landed.Header.Slot > 9);
+            int before = pipeline.Signed.Count;
+
+            // The keys wait as if they had been restored in slot 9, and promise nothing meanwhile.
+            await pipeline.UntilSlot(19);
+            ulong first = pipeline.Signed.Skip(before).First(static one => one.Duty.Kind == MessageKind.ChunkProposal)
+                .Duty.Slot;
+            Assert.InRange(first, 11UL, 15UL);
+            Assert.Contains(pipeline.Landed(), landed => landed.Header.Slot == first);
         },
         Setup);
 

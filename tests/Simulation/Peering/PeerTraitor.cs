@@ -1,5 +1,4 @@
 using Cloud.Network.Gossiping;
-using Cloud.Protocol.Committees;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;

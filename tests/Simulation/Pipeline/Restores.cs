@@ -25,8 +25,9 @@ internal sealed class Restores(SimulatedPipeline pipeline)
 
     internal int Rebuilds { get; private set; }
 
+    // The defect names slot 1, since a key that is told nothing distrusts an empty database by itself.
     private ulong FirstUnsigned => pipeline.Setup.Defect == PlantedDefect.RestoreSignsOn
-        ? 0
+        ? 1
         : pipeline.Timetable.FirstUnsignedSlotAt(pipeline.Now);
 
     internal void Backup() => _backups.Add(pipeline.Keys.Validators.ToDictionary(
