@@ -2,6 +2,8 @@ using System.Collections.Immutable;
 using Cloud.Protocol.Deposits;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Voting;
+using Cloud.Replica.Node;
 using Cloud.Settlement.L1Events;
 using Cloud.Settlement.Publishing;
 using Cloud.Simulation.Faults;
@@ -12,6 +14,9 @@ namespace Cloud.Simulation.Pipeline;
 /// <summary>What operators, outsiders and L1 do to a rollup over slots, as the seed says.</summary>
 internal sealed class Mishaps(SimulatedPipeline pipeline)
 {
+    /// <summary>Slots until a chain that gets no lock is given up: those it may build, and the patience.</summary>
+    internal const int RestartSlots = OwnChunks.MaxUnlockedSlots + (int)VotingRules.Patience;
+
     // Eight of these deposits fill a slot.
     private const ulong DepositGas = 1_000_000;
     private const int MostDeposits = 20;
@@ -100,6 +105,12 @@ internal sealed class Mishaps(SimulatedPipeline pipeline)
     private bool Occurs(FaultKind kind, double rate) => pipeline.Context.Occurs(kind, rate, "the rollup");
 
     private T OneOf<T>(ImmutableArray<T> all) => all[_random.Next(all.Length)];
+
+    /// <summary>Whether a traitor can deny the lock of a slot that is not on L1, as in a committee of three.</summary>
+    internal bool LacksHonestQuorum(ulong through) => Enumerable.Range(0, (int)through + 1)
+        .Where(slot => !(pipeline.Chain.Tip?.Slot >= (ulong)slot))
+        .Select(slot => pipeline.CommitteeOf((ulong)slot))
+        .Any(committee => committee.Members.Except(pipeline.Invariants.Misbehaving).Count() < committee.Quorum);
 
     private int SmallSlots() => Enumerable.Range(0, (int)_slot)
         .Count(slot => pipeline.CommitteeOf((ulong)slot).Size < pipeline.Setup.Validators);

@@ -413,7 +413,8 @@ public sealed partial class SimulatedPipeline
         await UntilSlot(from + 2);
 
         // A backlog drains first, so that the checkpoints that count are built after the faults.
-        await Until(() => Bounds is null || Chain.Tip?.Slot >= from, Setup.Slot * slots, "the backlog draining");
+        int draining = slots + (Mishaps.LacksHonestQuorum(from) ? Mishaps.RestartSlots : 0);
+        await Until(() => Bounds is null || Chain.Tip?.Slot >= from, Setup.Slot * draining, "the backlog draining");
         ulong before = Replica(0).View.Tips.Checkpointed.Number;
         await Until(
             () => Enumerable.Range(0, Setup.Silos).All(silo => Replica(silo).View.Tips.Checkpointed.Number > before),
