@@ -171,7 +171,10 @@ internal sealed partial class ChunkGrain(
 
     public async Task<ImmutableArray<ChunkAttestation>> PullAttestations(Hash256 chunk)
     {
-        if (await Tally() is not { } tally || tally.Proposals.FirstOrDefault(proposal => proposal.Header.Hash == chunk) is not { } proposal)
+        // An attestation carries the proposer's signature, which an adopted chunk may lack.
+        if (await Tally() is not { } tally
+            || tally.Proposals.FirstOrDefault(one => one.Header.Hash == chunk && one.Signature != default)
+                is not { } proposal)
         {
             return [];
         }

@@ -123,6 +123,12 @@ internal sealed partial class SiloAttester(
                 {
                     proposal = replica.Node.View.Recent.FirstOrDefault(
                         block => block.Hash == blockHash)?.Proposal?.WithoutBodies();
+
+                    // An attestation carries the proposer's signature, which an adopted chunk may lack.
+                    if (proposal is { } found && found.Signature == default)
+                    {
+                        return true;
+                    }
                 }
                 else
                 {

@@ -106,11 +106,13 @@ internal sealed class Mishaps(SimulatedPipeline pipeline)
 
     private T OneOf<T>(ImmutableArray<T> all) => all[_random.Next(all.Length)];
 
-    /// <summary>Whether a traitor can deny the lock of a slot that is not on L1, as in a committee of three.</summary>
+    /// <summary>Whether a traitor can deny the lock of a slot that is not on L1.</summary>
+    /// <remarks>It can in a committee of three, and in one of four of which another key sits out.</remarks>
     internal bool LacksHonestQuorum(ulong through) => Enumerable.Range(0, (int)through + 1)
-        .Where(slot => !(pipeline.Chain.Tip?.Slot >= (ulong)slot))
-        .Select(slot => pipeline.CommitteeOf((ulong)slot))
-        .Any(committee => committee.Members.Except(pipeline.Invariants.Misbehaving).Count() < committee.Quorum);
+        .Select(static slot => (ulong)slot)
+        .Any(slot => !(pipeline.Chain.Tip?.Slot >= slot) && pipeline.CommitteeOf(slot) is var committee
+            && committee.Members.Except(pipeline.Invariants.Misbehaving)
+                .Count(member => !pipeline.Restores.SitsOut(member, slot)) < committee.Quorum);
 
     private int SmallSlots() => Enumerable.Range(0, (int)_slot)
         .Count(slot => pipeline.CommitteeOf((ulong)slot).Size < pipeline.Setup.Validators);

@@ -16,6 +16,7 @@ internal sealed class Restores(SimulatedPipeline pipeline)
     // The first backup is from before the first signature.
     private readonly List<Dictionary<Address, byte[]?>> _backups = [[]];
     private readonly List<(int Silo, Bytes Raw)> _accepted = [];
+    private readonly Dictionary<Address, ulong> _sitsOutBefore = [];
     private int _writes;
 
     /// <summary>What the last restore of all keys has left in the data folders; 0 before it.</summary>
@@ -43,9 +44,13 @@ internal sealed class Restores(SimulatedPipeline pipeline)
             : new LedgerState();
         state.Terms = null;
         state.Set(UnknownPast.SitOut(state.ToWatermarks(), FirstUnsigned, pipeline.Setup.InclusionWindow));
+        _sitsOutBefore[key] = state.ToWatermarks().Chunks;
         pipeline.Context.Kill(pipeline.Grains.Validator(key));
         Put(key, OrleansServices.Serializer.SerializeToArray(state));
     }
+
+    /// <summary>Whether a key that was restored alone signs nothing for a slot.</summary>
+    internal bool SitsOut(Address key, ulong slot) => slot < _sitsOutBefore.GetValueOrDefault(key);
 
     /// <summary>Restores all keys. Journals, tallies and queued publications stay.</summary>
     /// <param name="backup">Which backup, from 0.</param>

@@ -182,7 +182,10 @@ internal sealed class Traitor(SimulatedPipeline pipeline, Address self, Action<o
     private async Task Attest(ChunkNotice notice)
     {
         IChunkGrain grain = pipeline.Grains.Chunk(notice.Slot, notice.Index);
-        if (await pipeline.Ask(grain.Pull()) is { } chunk && chunk.Proposals.FirstOrDefault(proposal => proposal.Header.Hash == notice.ChunkHash) is { } proposal)
+
+        // An attestation carries the proposer's signature, which an adopted chunk may lack.
+        if ((await pipeline.Ask(grain.Pull()))?.Proposals
+            .FirstOrDefault(one => one.Header.Hash == notice.ChunkHash && one.Signature != default) is { } proposal)
         {
             ChunkHeader header = proposal.Header;
             Statement statement = new(Duty.ChunkAttestation(header.Slot, header.Producer, header.Index, AttestationKind.Executed), header.Hash);
