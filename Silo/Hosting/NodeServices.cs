@@ -145,6 +145,7 @@ internal sealed class NodeServices(NodeParts node, NodeRole role, SiloOptions si
         {
             LongestRest = own.LongestRest,
             SignFrom = Math.Max(own.Pipeline.SignFrom, RollupBackup.SignFrom(own.DataFolder)),
+            IsRepaired = !new RepairLog(own.DataFolder).Replaced.IsEmpty,
         };
         if (own.SharesStorage)
         {

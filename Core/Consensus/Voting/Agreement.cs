@@ -102,6 +102,7 @@ internal sealed partial class Agreement(
             ExpiredBefore = replica.Node.Options.Chain.Late?.FirstOpen(building)
                 ?? building - Math.Min(building, window),
             ListensSince = _listensSince ??= building,
+            IsRepaired = options.IsRepaired,
             Built = pulse.Built,
             OutOfOrder = rollup.Batches is null ? null : await FindOutOfOrderAsync(chain),
         };

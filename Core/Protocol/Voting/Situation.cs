@@ -32,6 +32,9 @@ internal sealed record Situation(ConsensusTimetable Timetable, ulong SlotsPerEpo
     /// <summary>The slot that was being built when the node began to listen.</summary>
     internal ulong ListensSince { get; init; }
 
+    /// <summary>Whether the node has set its chain aside at this start, with all certificates.</summary>
+    internal bool IsRepaired { get; init; }
+
     /// <summary>The slot since which the node has seen the same ground, head and lapsed windows (rule 11).</summary>
     internal ulong UnchangedSince { get; init; }
 

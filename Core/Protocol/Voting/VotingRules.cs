@@ -168,9 +168,9 @@ internal sealed class VotingRules(Address self, VotingState state, Situation now
         // Only a key that has forgotten its past stands in for decided views too, which tells the others so.
         ViewId from = before > now.Undecided.Slot ? default : now.Undecided;
 
-        // The certificate of its own commit is not to be had, as after a repair. It waits as long as a restored key.
-        if (state.Committed is { Duty: var own } && new ViewId(own.Slot, own.Chunk) >= now.Undecided
-            && Chain.LapsedBefore > Math.Max(own.Slot, now.ListensSince + 1))
+        // A repair may have lost the certificate of its commit. It waits like a restored key, and is as faulty as one.
+        if (now.IsRepaired && state.Committed is { Duty: var own } && own.Slot <= now.ListensSince + 1
+            && new ViewId(own.Slot, own.Chunk) >= now.Undecided && Chain.LapsedBefore > now.ListensSince + 1)
         {
             before = Math.Max(before, own.Slot + 1);
         }

@@ -171,10 +171,15 @@ public sealed class SlashingProtectionTests
     }
 
     [Fact]
-    public void A_key_that_locks_nothing_keeps_its_sign_offs_no_longer_than_the_longest_backlog()
+    public void A_key_that_locks_nothing_keeps_no_more_sign_offs_than_the_longest_backlog_has()
     {
-        _key.Decide(SignOff(3), One);
-        _key.Decide(Duty.ChunkProposal(BacklogRules.MostSlots + 4, 0), One);
+        for (ulong slot = 3; slot <= BacklogRules.MostSlots + 4; slot++)
+        {
+            Assert.IsType<ProtectionOutcome.Recorded>(_key.Decide(SignOff(slot), One));
+        }
+
+        _key.Decide(Duty.ChunkProposal(BacklogRules.MostSlots + 9, 0), One);
+        Assert.Contains(SignOff(4), _key.Records.Keys);
         Assert.DoesNotContain(SignOff(3), _key.Records.Keys);
         Assert.IsType<ProtectionOutcome.Refused>(_key.Decide(SignOff(3), Two));
     }

@@ -196,7 +196,7 @@ public sealed class AgreedChainTests
     }
 
     [Fact]
-    public void A_stalled_chain_keeps_its_final_chunks_and_a_bounded_number_of_empty_proposals()
+    public void A_stalled_chain_keeps_its_final_chunks_and_its_certificates_while_a_lock_can_come()
     {
         CheckpointHeader header = _d.Close(_one.AsSpan());
         for (ulong slot = 2; slot < 5 * VotingRules.Patience; slot++)
@@ -204,8 +204,12 @@ public sealed class AgreedChainTests
             _d.Pass(slot, header.Hash);
         }
 
-        Assert.Equal((4 * (int)VotingRules.Patience) + 2, _d.Tips.Views.All.Count());
+        Assert.Equal((5 * (int)VotingRules.Patience) - 1, _d.Tips.Views.All.Count());
         Assert.Equal([header], _d.Tips.Closed);
+
+        // What has expired is forgotten.
+        _d.L1(5 * VotingRules.Patience * SlotSeconds);
+        Assert.InRange(_d.Tips.Views.All.Count(), 1, (int)VotingRules.Patience);
     }
 
     private CheckpointHeader First(int chunks) => _d.Checkpoint(_one.AsSpan()[..chunks]);

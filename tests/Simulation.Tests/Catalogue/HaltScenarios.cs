@@ -175,8 +175,8 @@ public sealed class HaltScenarios
                 await pipeline.UntilSlot(Slot + 5);
                 await pipeline.Restart(0);
 
-                // Without the certificates of its commits it waits only as long as a restored key.
-                await AssertBuildsAsync(pipeline, losesTallies ? 8 : Hour + 3);
+                // Without its certificates it stands in for whole epochs.
+                await AssertBuildsAsync(pipeline, Hour + 3 + (losesTallies ? (ulong)Setup.EpochSlots : 0));
             },
             One with { StorageOf = (_, inner) => new RenamedStorage(inner, suffix, GrainStates.Tally) });
     }

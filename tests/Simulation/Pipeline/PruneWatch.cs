@@ -1,7 +1,7 @@
 namespace Cloud.Simulation.Pipeline;
 
 /// <summary>The invariant that the chain builds within two slots after a prune.</summary>
-/// <remarks>They count from when the lock protocol lets a proposer skip the pruned slots.</remarks>
+/// <remarks>They count from when the prune and the window of the newest lock vote are final.</remarks>
 internal sealed class PruneWatch(SimulatedPipeline pipeline)
 {
     private const int Slots = 2;
@@ -47,6 +47,7 @@ internal sealed class PruneWatch(SimulatedPipeline pipeline)
     {
         ulong slot = pipeline.Timetable.BuildingSlotAt(pipeline.Now) ?? 0;
         return pipeline.L1.IsUnreachable || pipeline.Chain.IsHalted || slot < pipeline.Mishaps.FeltUntil
+            || pipeline.Restores.HaveLostCertified()
             || pipeline.Invariants.Misbehaving.Contains(pipeline.ProposerOf(slot))
             || pipeline.Context.Silos.Any(static silo => silo is not { IsAlive: true, Runtime.IsPaused: false });
     }

@@ -17,6 +17,8 @@ internal sealed class Restores(SimulatedPipeline pipeline)
     private readonly List<Dictionary<Address, byte[]?>> _backups = [[]];
     private readonly List<(int Silo, Bytes Raw)> _accepted = [];
     private readonly Dictionary<Address, ulong> _sitsOutBefore = [];
+    private readonly HashSet<int> _repaired = [];
+    private ulong? _rebuiltIn;
     private int _writes;
 
     /// <summary>What the last restore of all keys has left in the data folders; 0 before it.</summary>
@@ -70,6 +72,15 @@ internal sealed class Restores(SimulatedPipeline pipeline)
         _backups.RemoveRange(1, _backups.Count - 1);
     });
 
+    /// <summary>Whether a silo starts for the first time since its replica was set aside.</summary>
+    internal bool TakeRepair(int silo) => _repaired.Remove(silo);
+
+    /// <summary>Whether no node has the head that was certified when they were rebuilt, so rule 11 must wait.</summary>
+    internal bool HaveLostCertified() => _rebuiltIn is { } slot && pipeline.Replicas.Values.All(replica =>
+        replica.View is { Views: { Newest.Proposal.Head: var head } views } view
+        && views.FindHeader(head) is { } header && header.Slot <= slot && header.Slot + 2 >= slot
+        && !(view.CheckpointedSlot >= header.Slot) && view.FindRecent(header.BlockHash) is null);
+
     internal void OnAccepted(int silo, Bytes raw) => _accepted.Add((silo, raw));
 
     /// <summary>Stands for <c>NodeRepair</c>, which needs files: a replica that L1 contradicts starts anew.</summary>
@@ -94,6 +105,8 @@ internal sealed class Restores(SimulatedPipeline pipeline)
 
         pipeline.Kill(silo);
         pipeline.LoseReplica(silo);
+        _repaired.Add(silo);
+        _rebuiltIn = pipeline.Timetable.BuildingSlotAt(pipeline.Now);
         await pipeline.Ask(StartAsync(silo));
 
         // The product takes these from the old journal, once the replica has L1's chain.

@@ -413,7 +413,8 @@ public sealed partial class SimulatedPipeline
         await UntilSlot(from + 2);
 
         // A backlog drains first, so that the checkpoints that count are built after the faults.
-        int draining = slots + (Mishaps.LacksHonestQuorum(from) ? Mishaps.RestartSlots : 0);
+        int draining =
+            slots + (Mishaps.LacksHonestQuorum(from) || Restores.HaveLostCertified() ? Mishaps.RestartSlots : 0);
         await Until(() => Bounds is null || Chain.Tip?.Slot >= from, Setup.Slot * draining, "the backlog draining");
         ulong before = Replica(0).View.Tips.Checkpointed.Number;
         await Until(
@@ -514,7 +515,11 @@ public sealed partial class SimulatedPipeline
         }
 
         PipelineOptions options = Setup.OptionsOf?.Invoke(number) ?? Setup.Options;
-        options = options with { SignFrom = Math.Max(options.SignFrom, Restores.SignFrom) };
+        options = options with
+        {
+            SignFrom = Math.Max(options.SignFrom, Restores.SignFrom),
+            IsRepaired = Restores.TakeRepair(number),
+        };
         TransportChoice transport = isLocal ? TransportChoice.Local(options)
             : Setup.DetectsFailures ? TransportChoice.Clustered(options)
             : TransportChoice.Of(options);
