@@ -87,7 +87,7 @@ internal sealed partial class ChunkGrain
         AttestationResult<ChunkCertificate> result = tally.Add(validated, now);
         foreach (Evidence evidence in result.Evidence)
         {
-            Grains.Report(evidence, duties, logger);
+            EvidenceReports.Send(Grains, evidence, duties, logger);
         }
 
         Certify(tally, result.Certificates);
@@ -133,7 +133,7 @@ internal sealed partial class ChunkGrain
         Added(proposal, result.Outcome);
         if (result.Outcome is ProposalOutcome.Equivocation { Evidence: { } evidence })
         {
-            Grains.Report(evidence, duties, logger);
+            EvidenceReports.Send(Grains, evidence, duties, logger);
         }
 
         if (result.Outcome is ProposalOutcome.Accepted or ProposalOutcome.Equivocation)

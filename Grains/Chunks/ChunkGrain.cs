@@ -83,7 +83,8 @@ internal sealed partial class ChunkGrain(
                 return new MessageReply(MessageOutcome.Duplicate);
             }
 
-            Grains.Report(
+            EvidenceReports.Send(
+                Grains,
                 new Evidence.Equivocation(rollup.Context, payload.Statement.Duty, known.Payload.Hash, known.Signature, payload.Hash, flashblock.Signature),
                 duties,
                 logger);

@@ -165,7 +165,7 @@ internal sealed partial class SlotGrain
 
         if (outcome is AttestationOutcome.Conflict conflict)
         {
-            Grains.Report(conflict.Evidence, duties, logger);
+            EvidenceReports.Send(Grains, conflict.Evidence, duties, logger);
         }
 
         return outcome is null ? MessageReply.Accepted : Replies.Of(outcome);

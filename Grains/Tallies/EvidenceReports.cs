@@ -11,7 +11,7 @@ internal static partial class EvidenceReports
     private static readonly RetryPolicy Policy = RetryPolicy.Forever with { MaxAttempts = 5, Pause = TimeSpan.Zero };
 
     /// <summary>Sends evidence, again where that fails.</summary>
-    internal static void Report(this RollupGrains grains, Evidence evidence, DutyRunner duties, ILogger logger)
+    internal static void Send(RollupGrains grains, Evidence evidence, DutyRunner duties, ILogger logger)
     {
         LogFound(logger, evidence.Position.ToString());
         byte[] encoded = evidence.Encode();

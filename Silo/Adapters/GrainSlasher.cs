@@ -10,5 +10,5 @@ namespace Cloud.Silo.Adapters;
 /// <summary>The slasher's grain.</summary>
 internal sealed class GrainSlasher(RollupGrains grains, DutyRunner duties, ILogger logger) : ISlasher
 {
-    public void Report(Evidence evidence) => grains.Report(evidence, duties, logger);
+    public void Report(Evidence evidence) => EvidenceReports.Send(grains, evidence, duties, logger);
 }
