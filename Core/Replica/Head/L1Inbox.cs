@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Deposits;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Primitives;
@@ -104,27 +105,21 @@ internal sealed class L1Inbox(ulong depth, TimeSpan l1Slot, RunAheadRule? rule)
     internal RunAheadStop? FindLeftBehind(ulong? parentSlot, in Hash256 before, in Hash256 inHash) =>
         rule?.CheckMessages(Known, parentSlot ?? 0, in before, in inHash) as RunAheadStop.MessageLeftBehind;
 
-    /// <summary>The running hash after some messages on top of another one; null where they are not known here.</summary>
-    internal Hash256? HashAfter(in Hash256 before, int deposits) =>
-        Known.CountAt(in before) is { } consumed && consumed + (ulong)deposits <= Known.Count ? Known.HashAt(consumed + (ulong)deposits) : null;
+    /// <summary>The running hash after some deposits on top of another one; null unless L1 shows just these.</summary>
+    /// <remarks>Their number would not do: a reorganisation can put other messages in their places.</remarks>
+    internal Hash256? HashAfter(in Hash256 before, ImmutableArray<Hash256> deposits) =>
+        Known.CountAt(in before) is { } from && from + (ulong)deposits.Length is var to && to <= Known.Count
+        && Known.Transactions(from, to).Select(static deposit => deposit.Hash).SequenceEqual(deposits)
+            ? Known.HashAt(to)
+            : null;
 
     internal static ImmutableArray<Transaction> Leading(ImmutableArray<Transaction> transactions) =>
         [.. transactions.TakeWhile(transaction => transaction.Type == TransactionType.Deposit)];
 
-    /// <summary>How many deposits a chunk's first flashblock begins with.</summary>
-    internal static int CountDeposits(Flashblock first)
-    {
-        int count = 0;
-        foreach (Bytes raw in first.Payload.Diff.Transactions)
-        {
-            if (raw.IsEmpty || raw.Span[0] != (byte)TransactionType.Deposit)
-            {
-                break;
-            }
-
-            count++;
-        }
-
-        return count;
-    }
+    /// <summary>The hashes of the deposits that a chunk's first flashblock begins with.</summary>
+    internal static ImmutableArray<Hash256> DepositsOf(Flashblock first) =>
+    [
+        .. first.Payload.Diff.Transactions.TakeWhile(static raw => raw.Span is [(byte)TransactionType.Deposit, ..])
+            .Select(static raw => Keccak256.Hash(raw.Span)),
+    ];
 }

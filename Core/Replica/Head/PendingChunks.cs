@@ -113,7 +113,8 @@ internal sealed class PendingChunks(BlockTree tree, L1Inbox inbox, IChainStorage
     {
         if (session.InHash is null && FindParent(session.ParentHash)?.InHash is { } before)
         {
-            session.InHash = session.Deposits == 0 || session.Chunk > 0 ? before : inbox.HashAfter(in before, session.Deposits);
+            session.InHash =
+                session.Deposits.IsEmpty || session.Chunk > 0 ? before : inbox.HashAfter(in before, session.Deposits);
         }
 
         return session.InHash;
@@ -271,7 +272,7 @@ internal sealed class PendingChunks(BlockTree tree, L1Inbox inbox, IChainStorage
         if (journal.IsReplaying)
         {
             return new DepositOutcome.Expected(
-                [.. session.Queue.Peek().Payload.Diff.Transactions.Take(session.Deposits)
+                [.. session.Queue.Peek().Payload.Diff.Transactions.Take(session.Deposits.Length)
                     .Select(raw => Transaction.Decode(raw.Span, BodyRules)).OfType<TransactionDecoding.Decoded>().Select(decoded => decoded.Transaction)],
                 0);
         }

@@ -29,8 +29,8 @@ internal sealed class PendingSession(Flashblock first) : IDisposable
 
     internal Hash256 ParentHash => Base.ParentHash;
 
-    /// <summary>How many messages from L1 it begins with.</summary>
-    internal int Deposits { get; } = L1Inbox.CountDeposits(first);
+    /// <summary>The hashes of the deposits that it begins with.</summary>
+    internal ImmutableArray<Hash256> Deposits { get; } = L1Inbox.DepositsOf(first);
 
     /// <summary>The running hash of the inbox up to them; null as long as that is not known here.</summary>
     internal Hash256? InHash { get; set; }

@@ -160,7 +160,9 @@ internal sealed class ChunkExecutions(
         ChunkStep? known = pending.Find(header.Slot, header.Index) switch
         {
             null => AwaitFlashblocks(work, now),
-            { IsBroken: false } session when session.ParentHash == header.Block.ParentHash && (journal.IsReplaying || session.Deposits == deposits.Length) => FromFlashblocks(session, work, now),
+            { IsBroken: false } session when session.ParentHash == header.Block.ParentHash
+                && (journal.IsReplaying || session.Deposits.SequenceEqual(deposits.Select(static one => one.Hash))) =>
+                FromFlashblocks(session, work, now),
             _ => null,
         };
         if (known is not null)

@@ -83,6 +83,32 @@ public sealed class DepositTests
     });
 
     [Fact]
+    public void Flashblocks_with_a_displaced_deposit_do_not_pass_for_a_chunk_that_names_the_new_one() =>
+        VirtualRun.Run(_time, async () =>
+        {
+            TestNode proposer = await TestNode.OpenAsync(_rollup, _time);
+            TestNode judge = await TestNode.OpenAsync(_rollup, _time);
+            (Inbox old, Inbox displaced) = (With(Inbox.Empty, 5_000_000), With(Inbox.Empty, 1));
+            await BuryAsync(proposer, 100, old);
+            await ShowAsync(judge, 100, Inbox.Empty);
+            await ShowAsync(judge, 101, old);
+            List<Task<FeedOutcome>> arrivals = [];
+            proposer.OnEmit = shown => arrivals.Add(judge.Node.FlashblockArrivedAsync(NodeRollup.Valid(shown)));
+            ChunkHeader built = (await proposer.BuildAsync(1, 0)).Header;
+            await Task.WhenAll(arrivals);
+
+            await judge.Node.L1MovedAsync(new L1Update.Reorged(Block(100, Inbox.Empty).Id));
+            await ShowAsync(judge, 101, displaced);
+            ChunkProposal renamed = _rollup.Propose(
+                new ChunkHeader(1, built.Producer, 0, built.IsLast, displaced.InHash, built.Block, built.Transactions),
+                [.. proposer.Node.View.Latest.Transactions.Select(static one => one.Raw)]);
+            await judge.Node.ChunkArrivedAsync(NodeRollup.Valid(renamed));
+
+            ChunkCheck check = await judge.Node.WaitForVerdictAsync(renamed.Header.Hash);
+            Assert.Equal(ChunkVerdict.InvalidTransaction, check.Verdict);
+        });
+
+    [Fact]
     public void Who_has_not_seen_the_messages_yet_waits_for_L1_and_blames_nobody() => VirtualRun.Run(_time, async () =>
     {
         TestNode proposer = await TestNode.OpenAsync(_rollup, _time);
