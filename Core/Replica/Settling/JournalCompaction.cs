@@ -66,7 +66,7 @@ internal sealed class JournalCompaction(
     /// <summary>Selects the records that the new base does not cover. Call it from the newest to the oldest.</summary>
     private Func<NodeRecord, bool> NeededAbove(ChainStart start, HashSet<NodeRecord> renewed)
     {
-        // Flashblocks of an abandoned chunk would open it again.
+        // Flashblocks of an abandoned chunk would open it again, and make its settled transactions pending.
         HashSet<(ulong Slot, uint Chunk)> chunks = [.. pending.Positions];
         chunks.UnionWith(tree.Blocks
             .Where(block => block.Proposal is not null)
@@ -85,7 +85,8 @@ internal sealed class JournalCompaction(
             NodeRecord.Submitted { Hash: var hash } => statuses.Find(hash) is not null && submitted.Add(hash),
             NodeRecord.Intended { Payload: var intended } => isIntended(intended),
             NodeRecord.Shown { Flashblock.Payload: var shown } =>
-                shown.BlockNumber > tree.Chain[0].Number && chunks.Contains((shown.Slot, shown.Chunk)),
+                shown.BlockNumber > tree.Chain[0].Number && !(shown.Slot <= start.Slot)
+                && chunks.Contains((shown.Slot, shown.Chunk)),
             NodeRecord.FlashblockCertified { Certificate: var newest } =>
                 newest.Slot > (start.Slot ?? 0)
                 && chunks.Contains((newest.Slot, newest.Chunk))
