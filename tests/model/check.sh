@@ -43,11 +43,13 @@ if [ "$*" = long ]; then
   optimise=-O1
   check holds ADOPTION EXPIRY SLOTS=3 CHUNKS=1
   check holds ADOPTION F=0 RESTORED=1
+  check holds ADOPTION STALL
 elif [ $# -gt 0 ]; then
   check "$@"
 else
   optimise=-O1 check holds ADOPTION EXPIRY
   optimise=-O1 check holds F=0 RESTORED=1
+  check holds STALL SLOTS=3 CHUNKS=1
   check holds ADOPTION
   check holds ADOPTION IDLE
   check holds ADOPTION SLOTS=3 CHUNKS=1
@@ -71,6 +73,7 @@ else
   check progress NO_EMPTY_PROPOSALS
   check progress IDLE REST_WHEN_FINAL
   check progress EXPIRY NO_RESTART
+  check progress STALL NO_RESTART
 fi
 
 echo "$passed passed, $failed failed"

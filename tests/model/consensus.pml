@@ -15,11 +15,15 @@
  *   - Every closed checkpoint counts as locked, and can be extended like a proposal that ends its slot.
  *   - In phase 1 a skip counts for ever, although nodes keep only each member's newest.
  *
- * It leaves out a change of committee (rule 1), two adoptions of one view and an empty proposal above index 0 (rule 3),
- * the refusal of what conflicts with an attestation (rule 4), the condition on locks (rule 9), blobs (rule 10), and
- * the timeouts of an hour (rules 11 and 12).
+ * A restored member forgets its commits and stands in for them. That covers an emptied database, and a member that
+ * stands in for its own commit after a repair. A sign-off that waits for its parent (rule 9) is a delay like any other.
+ *
+ * It leaves out a change of committee (rules 1 and 12), two adoptions of one view and an empty proposal above index 0
+ * (rule 3), the refusal of what conflicts with an attestation (rule 4), the condition on locks (rule 9), and blobs
+ * (rule 10). Rule 11 gives up only what is really stuck, never what is late, and always after its count.
  *
  * ADOPTION lets index 0 adopt any chunks of up to two slots. EXPIRY lets L1 rule out any slot's checkpoint for good.
+ * STALL lets any checkpoint go without its lock or data, and rule 11 counts one final empty proposal instead of 50.
  * IDLE gives phase 2 no transactions, and asks that every committed chunk reaches L1. BLAME allows forks, and asks that
  * each leaves evidence. SAFETY_ONLY drops phase 2. Each other name that an #if tests weakens one rule.
  */
@@ -42,6 +46,11 @@
 #else
 #define HEALS 1
 #endif
+#ifdef STALL
+#define HEALING 3                /* slots of phase 2; rule 11 waits for one of them */
+#else
+#define HEALING 2
+#endif
 #define BOUND 2                  /* the backlog's bound, in slots */
 #define H (N - F)
 #ifdef SMALL_QUORUM
@@ -51,7 +60,7 @@
 #endif
 
 /* View v is index v % CHUNKS of slot v / CHUNKS. It has two rival proposals, 2v and 2v + 1. Proposal 0 is genesis. */
-#define VIEWS ((SLOTS + 3) * CHUNKS)
+#define VIEWS ((SLOTS + HEALING + 1) * CHUNKS)
 #define SIZE (2 * VIEWS)
 #define VIEW(p) ((p) / 2)
 #define SLOT(p) (VIEW(p) / CHUNKS)
@@ -68,7 +77,9 @@ byte commits[SIZE];              /* honest Commit messages */
 byte restored;                   /* keys that have been restored */
 bit blamed;                      /* evidence exists, and nothing can take it back */
 byte tip;                        /* L1's newest checkpoint */
-bit ruledOut[SLOTS + 3];         /* L1 takes no checkpoint of the slot */
+byte ruledOut[SLOTS + HEALING + 1];      /* why L1 gets no checkpoint of the slot; 0 if it can */
+#define EXPIRED 1                /* L1 shows it */
+#define STUCK 2                  /* it gets no lock or no data, which nobody can tell from a delay */
 
 /* A member's record is two sets of views, with a bit for each view from slot 1 on. */
 byte spent[H];                   /* its newest commit, and all views below */
@@ -200,6 +211,9 @@ inline certify(x, y, z1, z2, isLast, isEmpty) {
         j = (last[y] || anchored || y == 0 -> (SLOT(y) + 1) * CHUNKS : VIEW(y) + 1);
 #endif
         for (i : j .. VIEW(x) - 1) { fits = fits && SKIPPED(i) };
+
+        /* Rule 4: nobody passes what it knows to be final. Only in phase 2 must anybody know. */
+        for (i : y + 1 .. x - 1) { fits = fits && !(healed && COMMITTED(i)) };
 #ifdef ADOPTION
         adopt(z1, 0);
         adopt(z2, 0);
@@ -211,9 +225,9 @@ inline certify(x, y, z1, z2, isLast, isEmpty) {
 #endif
         c = (bare[top] -> parent[top] : top);
         findBacklog();
-#if defined(EXPIRY) && !defined(NO_RESTART)
+#if (defined(EXPIRY) || defined(STALL)) && !defined(NO_RESTART)
         if                       /* rule 11: back to the newest checkpoint that is locked or on L1 */
-        :: lost != 0 ->
+        :: lost != 0 && (ruledOut[SLOT(lost)] == EXPIRED || (bare[y] && COMMITTED(y))) ->
             isClosed(parent[lost]);
             c = (ok || parent[lost] == tip -> parent[lost] : c);
             findBacklog()
@@ -342,7 +356,7 @@ inline heal() {
 #endif
         skip
     };
-    for (q : SLOTS + 1 .. SLOTS + 2) {
+    for (q : SLOTS + 1 .. SLOTS + HEALING) {
         p = FIRST(q) - 1;        /* rule 2: extend the newest proposal with a vote certificate */
         do
         :: !VOTED(p) -> p--
@@ -416,7 +430,10 @@ active proctype Committee() {
             fi
         :: (voted[p] || adopted[p]) && parent[p] == tip -> d_step { post(p) }
 #ifdef EXPIRY
-        :: p == FIRST(SLOT(p)) && SLOT(p) > SLOT(tip) -> ruledOut[SLOT(p)] = 1
+        :: p == FIRST(SLOT(p)) && SLOT(p) > SLOT(tip) -> ruledOut[SLOT(p)] = EXPIRED
+#endif
+#ifdef STALL
+        :: p == FIRST(SLOT(p)) && SLOT(p) > SLOT(tip) -> ruledOut[SLOT(p)] = STUCK
 #endif
         :: else
         fi;
