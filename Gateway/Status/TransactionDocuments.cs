@@ -590,13 +590,13 @@ internal sealed class TransactionDocuments(
         }
 
         if (top == TransactionState.Locked && slots.Find(chunk.Slot) is { Checkpoint.Lock.Certificate: { } votes } held
-            && ChunksOf(held, votes.Checkpoint) is { } locked)
+            && ChunksOf(held, votes.Checkpoint, proposal.Header) is { } locked)
         {
             rungs.Add(new ProofRung.Locked(votes, locked) { At = TimeOf(TransactionState.Locked) });
         }
 
         if (top >= TransactionState.Checkpointed && slots.Find(chunk.Slot) is { Checkpoint: { IsOnL1: true } checkpoint } slot && AnchorOf(checkpoint) is { } landed
-            && ChunksOf(slot, checkpoint.Header) is { } posted)
+            && ChunksOf(slot, checkpoint.Header, proposal.Header) is { } posted)
         {
             rungs.Add(new ProofRung.Checkpointed(checkpoint.Header, posted, null, landed) { At = TimeOf(TransactionState.Checkpointed) });
             foreach (StatusEntry entry in history)
@@ -625,15 +625,20 @@ internal sealed class TransactionDocuments(
         DateTimeOffset? TimeOf(TransactionState rung) => times.TryGetValue(rung, out DateTimeOffset at) ? at : null;
     }
 
-    /// <summary>Null if some are missing after a restart, or the last one was adopted with another flag.</summary>
-    private static ImmutableArray<Hash256>? ChunksOf(SlotRecord slot, CheckpointHeader checkpoint)
+    /// <summary>Null if some are missing after a restart, or the one to prove was adopted with another flag.</summary>
+    private ImmutableArray<Hash256>? ChunksOf(SlotRecord slot, CheckpointHeader checkpoint, ChunkHeader own)
     {
         ImmutableArray<Hash256> hashes =
         [
             .. slot.Shown().Where(record => record.IsLive && record.Index < checkpoint.Chunks)
                 .Select(static record => record.Hash ?? default),
         ];
-        return checkpoint.CommitsTo(hashes.AsSpan()) ? hashes : null;
+        if (!checkpoint.CommitsTo(hashes.AsSpan()))
+        {
+            hashes = [.. (node.View.FindChunks(checkpoint) ?? []).Select(static chunk => chunk.Header.Hash)];
+        }
+
+        return hashes.Contains(own.Hash) ? hashes : null;
     }
 
     private L1Anchor? AnchorOf(CheckpointRecord checkpoint)

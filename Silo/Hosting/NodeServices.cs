@@ -145,7 +145,9 @@ internal sealed class NodeServices(NodeParts node, NodeRole role, SiloOptions si
         {
             LongestRest = own.LongestRest,
             SignFrom = Math.Max(own.Pipeline.SignFrom, RollupBackup.SignFrom(own.DataFolder)),
-            IsRepaired = !new RepairLog(own.DataFolder).Replaced.IsEmpty,
+            RepairedBefore = new RepairLog(own.DataFolder).ReplicaRepairedAt is { } repaired
+                ? node.Replica.Timetable.Consensus.FirstUnsignedSlotAt(repaired)
+                : 0,
         };
         if (own.SharesStorage)
         {

@@ -60,6 +60,10 @@ public sealed class RepairLog
         where entry.Stage == Stage.Rebuilding && entry.Folders.Contains(ReplicaFolder.Name)
         select (Path.Combine(FolderOf(entry), ReplicaFolder.Name), entry.Cause)];
 
+    /// <summary>When the node last stopped for a repair of its replica; null for never.</summary>
+    internal DateTimeOffset? ReplicaRepairedAt =>
+        _entries.LastOrDefault(static entry => entry.Folders.Contains(ReplicaFolder.Name))?.At;
+
     /// <summary>Finds the repair that the next start carries out.</summary>
     /// <param name="dataFolder">The data folder.</param>
     /// <returns>When it was requested; null where none is due.</returns>

@@ -86,8 +86,8 @@ internal sealed class SiloDuties : ITransportInbox
         Adoptions adoptions =
             new(residents, _source, transport.Handover, chunkTallies, rollup, options, replica, scope);
         _agreement = new Agreement(
-            votes, voters, locks, adoptions, new EpochCommittees(rollup, committees), certificates, residents, _pulse,
-            rollup, options, replica, scope);
+            votes, voters, locks, adoptions, new EpochCommittees(rollup, committees), certificates, residents, keys,
+            _pulse, rollup, options, replica, scope);
         _attester = new SiloAttester(
             residents, certificates, isolated, _pulse, rollup, options, replica, chunkTallies, turns, _requests, alarms,
             scope);

@@ -80,7 +80,7 @@ internal sealed partial class ParentSearch(
         bool endsSlot = replica.Node.View.EndsSlot(parent.Block.Hash, rollup.Timetable.ChunksPerSlot);
         return pulse.Now is { } now && (!isPatient || (parent.Slot + 1 ?? 0) == slot)
             && (now.Chain.Begun is [.., var newest] ? newest + 1 : now.Chain.Top.NextSlot) >= (parent.Slot + 1 ?? 0)
-            && new VotingRules(self, key.Voting.Within(now), now).MayBegin(slot, endsSlot ? parent.Slot : null);
+            && new VotingRules(self, key.Voting, now).MayBegin(slot, endsSlot ? parent.Slot : null);
     }
 
     [LoggerMessage(1, LogLevel.Debug, "Slot {Slot} is built on block {Number} of slot {ParentSlot}")]

@@ -14,8 +14,8 @@ public sealed record PipelineOptions
     /// <summary>The first slot in which the validators of this process sign: after a restore nobody knows what they signed before.</summary>
     public ulong SignFrom { get; init; }
 
-    /// <summary>Whether the process has set its chain aside, and rebuilds it from L1.</summary>
-    internal bool IsRepaired { get; init; }
+    /// <summary>A repair may have lost the certificates of the slots before this one; 0 without a repair.</summary>
+    internal ulong RepairedBefore { get; init; }
 
     /// <summary>How long the chain may go without a block where nothing happens on it; zero where each slot has one. The same as the replica's.</summary>
     public TimeSpan LongestRest { get; init; }

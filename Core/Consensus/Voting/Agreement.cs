@@ -3,6 +3,7 @@ using Cloud.Consensus.Attesting;
 using Cloud.Consensus.Members;
 using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
+using Cloud.Consensus.Signing;
 using Cloud.Duties;
 using Cloud.Grains.Hosting;
 using Cloud.Protocol.Checkpoints;
@@ -28,6 +29,7 @@ internal sealed partial class Agreement(
     EpochCommittees epochs,
     CertificateBook certificates,
     Residents residents,
+    IValidatorKeys keys,
     AgreementPulse pulse,
     RollupSettings rollup,
     PipelineOptions options,
@@ -58,6 +60,11 @@ internal sealed partial class Agreement(
         Situation now = await ObserveAsync(isBeat);
         ImmutableHashSet<Hash256> valid = residents.Validators.IsEmpty ? [] : await JudgeAsync(now);
         bool isNew = pulse.Now?.IsSameAs(now) != true || !valid.SetEquals(_valid);
+        if (pulse.Now?.Building != now.Building)
+        {
+            LogSlot(scope.Logger, now.Building, now);
+        }
+
         (pulse.Now, _valid) = (now, valid);
         voters.Ask(now, valid, isNew, isBeat);
         locks.Step(now, isBeat);
@@ -91,7 +98,8 @@ internal sealed partial class Agreement(
         }
 
         inbox.Forget(chain, overdueBefore);
-        ulong window = (ulong)Timetable.Timing.InclusionWindow + ConsensusTimetable.LateSlots;
+        ulong window = (ulong)Timetable.Timing.InclusionWindow;
+        ulong begunOnL1 = Timetable.SlotAt(time) + 1 ?? 0;
         Situation now = new(Timetable, (ulong)rollup.Committees.SlotsPerEpoch)
         {
             Chain = chain,
@@ -99,10 +107,12 @@ internal sealed partial class Agreement(
             Offers = inbox.Offers,
             Building = building,
             OverdueBefore = overdueBefore,
+            WindowsOpenFrom = begunOnL1 - Math.Min(begunOnL1, window),
             ExpiredBefore = replica.Node.Options.Chain.Late?.FirstOpen(building)
-                ?? building - Math.Min(building, window),
+                ?? building - Math.Min(building, window + ConsensusTimetable.LateSlots),
             ListensSince = _listensSince ??= building,
-            IsRepaired = options.IsRepaired,
+            RepairedBefore = options.RepairedBefore,
+            IsOwnKey = keys.IsInCluster,
             Built = pulse.Built,
             OutOfOrder = rollup.Batches is null ? null : await FindOutOfOrderAsync(chain),
         };
@@ -181,6 +191,9 @@ internal sealed partial class Agreement(
 
         return valid;
     }
+
+    [LoggerMessage(8, LogLevel.Debug, "Slot {Slot} begins: {Situation}")]
+    private static partial void LogSlot(ILogger logger, ulong slot, Situation situation);
 
     [LoggerMessage(6, LogLevel.Information, "The proposal of view {Index} in slot {Slot} gets no vote here: {Fault}")]
     private static partial void LogNoVote(ILogger logger, uint index, ulong slot, string fault);

@@ -26,8 +26,8 @@ internal sealed class Voter(Address self, ISigningLedger ledger, AgreementPulse 
     {
         HashSet<Hash256> executed = [.. valid];
         if (pulse.Now is not { } now || await ledger.DecideAsync(
-            (state, lockedBefore) =>
-                new VotingRules(self, state.Within(now), now).Decide(executed, lockedBefore)) is not { } decided)
+            (state, lockedBefore) => new VotingRules(self, state, now).Decide(executed, lockedBefore))
+            is not { } decided)
         {
             return new VoteAnswer([], IsComplete: false, CommittedSlot: null);
         }
@@ -95,9 +95,14 @@ internal sealed class Voter(Address self, ISigningLedger ledger, AgreementPulse 
             return new(null, "A lock vote names blobs if, and only if, the rollup's locks do.");
         }
 
+        Situation? now = pulse.Now;
+        if (now?.CommitteeOf(header.Slot)?.IndexOf(self) < 0)
+        {
+            return new(null, "The validator is not in the slot's committee.");
+        }
+
         // A recorded vote can name its blobs at any time.
         Statement vote = new(Duty.CheckpointAttestation(header.Slot, AttestationKind.Locked), header.Hash);
-        Situation? now = pulse.Now;
         LedgerOutcome outcome = await ledger.SignAsync(
             vote.Duty,
             rollup.Domains.MessageOf(vote),
@@ -122,7 +127,7 @@ internal sealed class Voter(Address self, ISigningLedger ledger, AgreementPulse 
 
     private bool MaySignOff(SlashingProtection signing, Situation now, CheckpointHeader header) =>
         now.Chain.Closed.FirstOrDefault(closed => closed.Header == header) is { } closed
-        && new VotingRules(self, signing.Voting.Within(now), now).MaySignOff(closed, signing.LockedBefore);
+        && new VotingRules(self, signing.Voting, now).MaySignOff(closed, signing.LockedBefore);
 
     private bool MayLock(SlashingProtection signing, Situation now, CheckpointHeader header) =>
         now.Chain.Closed.Any(closed => closed.AwaitsLock && closed.Header == header) && MaySignOff(signing, now, header)

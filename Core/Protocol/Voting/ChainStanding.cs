@@ -41,6 +41,12 @@ internal sealed record ChainStanding
     /// <summary>The first and last slot of the certified chain above <see cref="Ground"/>; null for none.</summary>
     internal (ulong First, ulong Last)? Unposted { get; init; }
 
+    /// <summary>Whether L1's tip has a wrong body, which a lock can replace.</summary>
+    internal bool HasWrongBody { get; init; }
+
+    /// <summary>The newest L1 block that the node has read has closed the windows before this slot.</summary>
+    internal ulong LandsFrom { get; init; }
+
     /// <summary>A settled L1 block has closed the windows of the slots before this one.</summary>
     internal ulong LapsedBefore { get; init; }
 
@@ -53,6 +59,7 @@ internal sealed record ChainStanding
         (Views, Anchor, Ground, Top, Open, Unposted, LapsedBefore, NeededFrom, Chunks.Length)
         == (other.Views, other.Anchor, other.Ground, other.Top, other.Open, other.Unposted, other.LapsedBefore,
             other.NeededFrom, other.Chunks.Length)
+        && (HasWrongBody, LandsFrom) == (other.HasWrongBody, other.LandsFrom)
         && Begun.SequenceEqual(other.Begun) && Closed.SequenceEqual(other.Closed)
         && RuledOut.SequenceEqual(other.RuledOut);
 
@@ -67,6 +74,9 @@ internal sealed record ChainStanding
     {
         /// <summary>Whether it lacks a lock, and its parent has one or is settled (rule 10).</summary>
         internal bool AwaitsLock { get; init; }
+
+        /// <summary>The slot of its parent, if L1 lacks that one and could replace a wrong body of it.</summary>
+        internal ulong? UnpostedParent { get; init; }
 
         /// <summary>Whether it has its lock, so that a sign-off only shows that the member is there.</summary>
         internal bool IsLocked { get; init; }

@@ -26,14 +26,20 @@ internal sealed record Situation(ConsensusTimetable Timetable, ulong SlotsPerEpo
     /// <summary>The sync deadlines of the slots before this one have passed.</summary>
     internal ulong OverdueBefore { get; init; }
 
+    /// <summary>By the node's clock, the inclusion windows of the slots before this one have ended.</summary>
+    internal ulong WindowsOpenFrom { get; init; }
+
     /// <summary>L1 takes no checkpoint of the slots before this one any more.</summary>
     internal ulong ExpiredBefore { get; init; }
 
     /// <summary>The slot that was being built when the node began to listen.</summary>
     internal ulong ListensSince { get; init; }
 
-    /// <summary>Whether the node has set its chain aside at this start, with all certificates.</summary>
-    internal bool IsRepaired { get; init; }
+    /// <summary>A repair may have lost the certificates of the slots before this one; 0 without a repair.</summary>
+    internal ulong RepairedBefore { get; init; }
+
+    /// <summary>Whether this installation has a key, so that the key posts no wrong body.</summary>
+    internal Func<Address, bool> IsOwnKey { get; init; } = static _ => false;
 
     /// <summary>The slot since which the node has seen the same ground, head and lapsed windows (rule 11).</summary>
     internal ulong UnchangedSince { get; init; }
@@ -67,8 +73,21 @@ internal sealed record Situation(ConsensusTimetable Timetable, ulong SlotsPerEpo
 
     internal bool IsMember(Address key, ulong slot) => CommitteeOf(slot)?.IndexOf(key) >= 0;
 
+    /// <summary>Whether a key has no seat now. An unknown committee, as after a jump of the clock, says no.</summary>
+    internal bool HasLeft(Address key) => Committees.ContainsKey(Building / SlotsPerEpoch) && !IsMember(key, Building);
+
+    /// <summary>One line for a log. Of a checkpoint it gives the slot after it.</summary>
+    public override string ToString() =>
+        $"undecided from {Undecided}, begun [{string.Join(' ', Begun)}], anchor {Chain.Anchor.NextSlot}, "
+        + $"ground {Chain.Ground.NextSlot}, top {Chain.Top.NextSlot}, head is top: {Head == Chain.Top.Hash}, "
+        + $"is ruled out: {Chain.RuledOut.Contains(Head)}, unposted {Chain.Unposted}, "
+        + $"closed [{string.Join(' ', Chain.Closed.Select(static closed => closed.Header.Slot))}], "
+        + $"overdue before {OverdueBefore}, lapsed before {Chain.LapsedBefore}, expired before {ExpiredBefore}, "
+        + $"epochs [{string.Join(' ', Committees.Keys.Order())}]; {Skips}";
+
     internal bool IsSameAs(Situation other) =>
-        (Skips, Committees, Building, OverdueBefore, Built, OutOfOrder)
-        == (other.Skips, other.Committees, other.Building, other.OverdueBefore, other.Built, other.OutOfOrder)
+        (Skips, Committees, Building, OverdueBefore, WindowsOpenFrom, Built, OutOfOrder)
+        == (other.Skips, other.Committees, other.Building, other.OverdueBefore, other.WindowsOpenFrom, other.Built,
+            other.OutOfOrder)
         && Offers.SequenceEqual(other.Offers) && Chain.IsSameAs(other.Chain);
 }

@@ -43,8 +43,13 @@ internal sealed class SkipBook
         committee.Members.Count(member => Find(member, isStandIn: true)?.Covers(from, to) == true) >= committee.Quorum;
 
     /// <summary>Whether so many of a decided slot's committee have forgotten it that the rest is no quorum.</summary>
+    /// <remarks>Only a restored key stands in from genesis. A member that is behind does from where it is.</remarks>
     internal bool IsForgotten(Committee committee, ulong slot) => committee.Members.Count(
-        member => Find(member, isStandIn: true)?.Covers(new ViewId(slot, 0), slot) != true) < committee.Quorum;
+        member => Find(member, isStandIn: true)?.Covers(default, slot) != true) < committee.Quorum;
+
+    public override string ToString() => string.Join(", ", _ranges.OrderBy(static entry => entry.Key).Select(
+        static entry => $"{entry.Key.Member} {(entry.Key.IsStandIn ? "stands in" : "skips")} "
+            + $"from {entry.Value.From} to slot {entry.Value.To}"));
 
     private bool Covers(Address member, ViewId from, ulong to)
     {

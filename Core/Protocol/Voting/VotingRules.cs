@@ -12,14 +12,27 @@ namespace Cloud.Protocol.Voting;
 /// is how a signature is repeated. The numbers are those of the rules in docs/internals/protocol.md.
 /// </remarks>
 /// <param name="self">The member.</param>
-/// <param name="state">What it has stored.</param>
+/// <param name="stored">What it has stored.</param>
 /// <param name="now">What its node knows.</param>
-internal sealed class VotingRules(Address self, VotingState state, Situation now)
+internal sealed class VotingRules(Address self, VotingState stored, Situation now)
 {
     /// <summary>Slots for which rules 11 and 12 wait before they give anything up: an hour on Ethereum.</summary>
     internal const ulong Patience = 50;
 
+    /// <summary>An empty state on a chain that is older than the process counts as restored (rule 12).</summary>
+    /// <remarks>
+    /// A database that was deleted looks like a new key's. A new key has no seat that soon. On a younger chain the key
+    /// notes that slot 0 is over, so that its state is not empty at the next start.
+    /// </remarks>
+    private VotingState State { get; } = stored != VotingState.New || now.Chain.Anchor.NextSlot == 0 ? stored
+        : now.Chain.Anchor.NextSlot <= now.ListensSince ? stored with { UnknownBefore = now.ListensSince + 2 }
+        : stored with { SkippedBefore = 1 };
+
     private ChainStanding Chain => now.Chain;
+
+    /// <summary>Whether the state is empty, and the node has yet to read from L1 whether the chain is older.</summary>
+    private bool AwaitsL1 => State == VotingState.New && Chain.Anchor.NextSlot == 0
+        && Chain.LandsFrom + (ulong)now.Timetable.Timing.InclusionWindow + 2 < now.ListensSince;
 
     /// <summary>Whether any chunk is neither locked nor on L1, so that the chain must not rest (rule 8).</summary>
     private bool IsUnfinished => now.Begun.Any()
@@ -32,17 +45,22 @@ internal sealed class VotingRules(Address self, VotingState state, Situation now
     /// <param name="lockedBefore">One more than the slot of its newest lock vote; 0 for none.</param>
     internal VotingDecision Decide(IReadOnlySet<Hash256> valid, ulong lockedBefore)
     {
+        if (AwaitsL1)
+        {
+            return new VotingDecision(State);
+        }
+
         Proposal? vote = FindVote(valid);
         Proposal? commit = FindCommit();
-        VotingState next = state with
+        VotingState next = State with
         {
-            Voted = StatementOf(vote, AttestationKind.Vote) ?? state.Voted,
-            Committed = StatementOf(commit, AttestationKind.Commit) ?? state.Committed,
+            Voted = StatementOf(vote, AttestationKind.Vote) ?? State.Voted,
+            Committed = StatementOf(commit, AttestationKind.Commit) ?? State.Committed,
         };
         SkipRange? skip = FindSkip(next.Uncommitted);
         SkipRange? standIn = FindStandIn();
         ulong skippedBefore = Math.Max(skip?.To + 1 ?? 0, standIn?.To + 1 ?? 0);
-        return new VotingDecision(next with { SkippedBefore = Math.Max(state.SkippedBefore, skippedBefore) })
+        return new VotingDecision(next with { SkippedBefore = Math.Max(State.SkippedBefore, skippedBefore) })
         {
             Vote = vote,
             Commit = commit,
@@ -63,10 +81,10 @@ internal sealed class VotingRules(Address self, VotingState state, Situation now
     /// member that would vote for a restart helps with no lock that the restart would break.
     /// </remarks>
     internal bool MaySignOff(ChainStanding.ClosedCheckpoint closed, ulong lockedBefore) =>
-        now.IsMember(self, closed.Header.Slot) && closed.Header.Slot >= state.UnknownBefore && !IsStalled()
-        && closed.Header.Slot + 1 >= lockedBefore
+        now.IsMember(self, closed.Header.Slot) && closed.Header.Slot >= State.UnknownBefore && !IsStalled()
+        && !AwaitsL1 && !AwaitsParent(closed) && closed.Header.Slot + 1 >= lockedBefore
         && (closed.Header.Slot + 1 == lockedBefore
-            || closed.Passed.HaveLapsedBelow(Math.Max(lockedBefore, state.UnknownBefore)));
+            || closed.Passed.HaveLapsedBelow(Math.Max(lockedBefore, State.UnknownBefore)));
 
     /// <summary>Rule 2: whether the member, as a slot's proposer, may begin to build on the node's chain.</summary>
     /// <param name="slot">Its slot.</param>
@@ -81,9 +99,9 @@ internal sealed class VotingRules(Address self, VotingState state, Situation now
         }
 
         // Other members skip an unseen slot as soon as this one has begun. A restored key cannot.
-        ulong awaited = Math.Max(begun is [.., var newest] ? newest + 1 : 0, Math.Min(state.UnknownBefore, slot));
+        ulong awaited = Math.Max(begun is [.., var newest] ? newest + 1 : 0, Math.Min(State.UnknownBefore, slot));
         return (IsPassed(now.Undecided, awaited, slot) && !IsSealing(slot))
-            || (begun is [var only] && only >= state.UnknownBefore
+            || (begun is [var only] && only >= State.UnknownBefore
                 && (only == ended || now.Offers.Any(static offer => offer.IsLast)));
     }
 
@@ -112,15 +130,15 @@ internal sealed class VotingRules(Address self, VotingState state, Situation now
         .Concat(RunningSlots(now).Where(IsProposer).Select(slot => Propose(slot, valid)).OfType<Proposal>())
         .Where(offer => offer.View.Slot >= now.OverdueBefore && now.IsMember(self, offer.View.Slot)
             && !(Chain.Views.Newest?.View >= offer.View)
-            && (offer.View >= state.Unvoted || StatementOf(offer, AttestationKind.Vote) == state.Voted)
+            && (offer.View >= State.Unvoted || StatementOf(offer, AttestationKind.Vote) == State.Voted)
             && IsJustified(offer))
         .MaxBy(static offer => offer.View);
 
     // Rule 5: the node has stored the certificate. Committing the newest one commits all that it extends.
     private Proposal? FindCommit() => Chain.Views.Newest is { IsCommit: false, Proposal: var certified }
         && now.IsMember(self, certified.View.Slot)
-        && ((certified.View >= state.Uncommitted && certified.View.Slot >= state.SkippedBefore)
-            || StatementOf(certified, AttestationKind.Commit) == state.Committed)
+        && ((certified.View >= State.Uncommitted && certified.View.Slot >= State.SkippedBefore)
+            || StatementOf(certified, AttestationKind.Commit) == State.Committed)
         ? certified
         : null;
 
@@ -128,7 +146,7 @@ internal sealed class VotingRules(Address self, VotingState state, Situation now
     private SkipRange? FindSkip(ViewId uncommitted)
     {
         ulong first = Math.Max(Math.Max(now.Undecided.Slot, uncommitted.Slot), now.ExpiredBefore);
-        for (ulong before = Math.Max(FindSkipsDue(), state.SkippedBefore); before > first;)
+        for (ulong before = Math.Max(FindSkipsDue(), State.SkippedBefore); before > first;)
         {
             if (now.IsMember(self, before - 1))
             {
@@ -155,7 +173,7 @@ internal sealed class VotingRules(Address self, VotingState state, Situation now
 
         // A chain at rest signs nothing. But nobody may wait for a member whose epoch is over.
         ulong known = Math.Max(now.Begun.Max(static slot => (ulong?)slot) + 1 ?? 0, now.Skips.Newest + 1 ?? 0);
-        ulong left = now.IsMember(self, now.Building) ? 0 : now.OverdueBefore / now.SlotsPerEpoch * now.SlotsPerEpoch;
+        ulong left = now.HasLeft(self) ? now.OverdueBefore / now.SlotsPerEpoch * now.SlotsPerEpoch : 0;
         return Math.Min(Math.Max(known, left), now.OverdueBefore);
     }
 
@@ -163,14 +181,14 @@ internal sealed class VotingRules(Address self, VotingState state, Situation now
     private SkipRange? FindStandIn()
     {
         // A restored key's own checkpoints can no longer land in time.
-        ulong before = Chain.LapsedBefore >= state.UnknownBefore ? state.UnknownBefore : 0;
+        ulong before = Chain.LapsedBefore >= State.UnknownBefore ? State.UnknownBefore : 0;
 
         // Only a key that has forgotten its past stands in for decided views too, which tells the others so.
         ViewId from = before > now.Undecided.Slot ? default : now.Undecided;
 
         // A repair may have lost the certificate of its commit. It waits like a restored key, and is as faulty as one.
-        if (now.IsRepaired && state.Committed is { Duty: var own } && own.Slot <= now.ListensSince + 1
-            && new ViewId(own.Slot, own.Chunk) >= now.Undecided && Chain.LapsedBefore > now.ListensSince + 1)
+        if (State.Committed is { Duty: var own } && own.Slot < now.RepairedBefore
+            && new ViewId(own.Slot, own.Chunk) >= now.Undecided && Chain.LapsedBefore >= now.RepairedBefore)
         {
             before = Math.Max(before, own.Slot + 1);
         }
@@ -242,6 +260,12 @@ internal sealed class VotingRules(Address self, VotingState state, Situation now
         return true;
     }
 
+    /// <summary>Rule 9: whether a checkpoint's parent has a wrong body, or another operator can post one.</summary>
+    /// <remarks>A lock replaces such a body only at L1's tip, so nobody must be able to post a child on top.</remarks>
+    private bool AwaitsParent(ChainStanding.ClosedCheckpoint closed) => closed.UnpostedParent is { } parent
+        && (Chain.HasWrongBody || (parent >= now.WindowsOpenFrom
+            && !(now.CommitteeOf(parent) is { } committee && now.IsOwnKey(committee.ProposerAt(parent)))));
+
     // Rule 11.
     private bool MayGiveUp(Hash256 head) => Chain.RuledOut.Contains(head) || (head == now.Head && IsStalled());
 
@@ -264,7 +288,7 @@ internal sealed class VotingRules(Address self, VotingState state, Situation now
     /// </summary>
     private bool MustPass(ulong slot) => IsStalled() || now.OutOfOrder < slot
         || Chain.Begun.Count(begun => begun < slot) > Proposal.MaxAdopted
-        || Chain.Begun.Any(begun => begun < state.UnknownBefore);
+        || Chain.Begun.Any(begun => begun < State.UnknownBefore);
 
     /// <summary>Whether the open chunk of an earlier slot has yet to be sealed for adoption.</summary>
     private bool IsSealing(ulong slot) => Chain.Open?.Slot < slot;

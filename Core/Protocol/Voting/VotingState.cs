@@ -19,13 +19,4 @@ internal sealed record VotingState(Statement? Voted, Statement? Committed, ulong
     /// <summary>The first view in which it certainly has not voted.</summary>
     internal ViewId Unvoted => ViewId.Max(
         Voted is { Duty: var duty } ? new ViewId(duty.Slot, duty.Chunk + 1) : default, new ViewId(UnknownBefore, 0));
-
-    /// <summary>
-    /// The state to decide by. An empty one on a chain that is older than its process counts as restored.
-    /// </summary>
-    /// <remarks>A database that was deleted looks like a new key's. A new key has no seat that soon.</remarks>
-    internal VotingState Within(Situation now) =>
-        this == New && now.Chain.Anchor.NextSlot is > 0 and var next && next <= now.ListensSince
-            ? this with { UnknownBefore = now.ListensSince + 2 }
-            : this;
 }

@@ -90,7 +90,7 @@ internal sealed class CheckpointBook(
 
         foreach (LandedCheckpoint landed in tree.Tips.Landed)
         {
-            if (landed.LastBlock == block.Id )
+            if (landed.LastBlock == block.Id && landed.Skipped != SkipReason.Overruled)
             {
                 return (landed.Header.Hash, false);
             }

@@ -47,7 +47,7 @@ public sealed partial class ChainTips
     internal IEnumerable<CheckpointHeader> Closed => Views.NewestCommit?.Proposal is { } final
         ? Lineage(final.Head).TakeWhile(header => !Anchored.ContainsKey(header.Hash))
             .Where(header => header.Slot < final.Next.Slot && FindLock(header.Slot)?.Checkpoint != header
-                && (IsLanded(header.Hash) || !IsRuledOut(header.Hash)))
+                && (IsLanded(header.Hash) || !(IsRuledOut(header.Hash) || IsGivenUp(header, Views.Newest))))
             .Reverse()
         : [];
 
@@ -113,14 +113,19 @@ public sealed partial class ChainTips
                 .. _locks.Values.TakeLast(1).Select(static held => held.Checkpoint)
                     .Where(header => header.Slot >= recent && Views.FindHeader(header.Hash) is not null)
                     .Select(header => new ClosedCheckpoint(header, PassedBy(header)) { IsLocked = true }),
-                .. Closed.Select(
-                    header => new ClosedCheckpoint(header, PassedBy(header)) { AwaitsLock = IsHeld(header.Parent) }),
+                .. Closed.Select(header => new ClosedCheckpoint(header, PassedBy(header))
+                {
+                    AwaitsLock = IsHeld(header.Parent),
+                    UnpostedParent = FindUnpostedParent(header),
+                }),
             ],
             RuledOut = [.. Views.All.Select(static one => one.Proposal.Head).Distinct().Where(IsRuledOut)],
             Unposted = head == _ground.Hash || IsRuledOut(head) || IsBehindL1 ? null
                 : unposted is [var last, ..] ? (unposted[^1], last)
                 : (_ground.NextSlot, _ground.NextSlot),
             LapsedBefore = IsBehindL1 ? 0 : _options.Late is null ? LandsFrom : _settledL1.Newest?.LandsFrom ?? 0,
+            HasWrongBody = _landed.All is [.., { Skipped: SkipReason.UnreadableData }],
+            LandsFrom = LandsFrom,
             NeededFrom = NeededFrom,
         };
     }
@@ -159,21 +164,23 @@ public sealed partial class ChainTips
         _nodes.TryGetValue(checkpoint.BlockHash, out ChainNode? last) && IsIn(_chain, last);
 
     /// <summary>Whether a final proposal has given up a locked checkpoint (rule 11).</summary>
-    private bool IsPassed(CheckpointHeader locked)
+    private bool IsPassed(CheckpointHeader locked) => IsGivenUp(locked, Views.NewestCommit);
+
+    private bool IsGivenUp(CheckpointHeader checkpoint, ViewCertificate? by)
     {
-        if (Views.NewestCommit?.Proposal is not { } final || final.Next.Slot <= locked.Slot)
+        if (by?.Proposal is not { } later || later.Next.Slot <= checkpoint.Slot)
         {
             return false;
         }
 
-        // The final chain's newest checkpoint up to that slot. It is not known below a gap.
-        Hash256 at = final.Head;
-        while (FindHeader(at) is { } header && header.Slot > locked.Slot)
+        // That chain's newest checkpoint up to the slot. It is not known below a gap.
+        Hash256 at = later.Head;
+        while (FindHeader(at) is { } header && header.Slot > checkpoint.Slot)
         {
             at = header.Parent;
         }
 
-        return at != locked.Hash && (at == _settled.CheckpointHash || FindHeader(at) is not null);
+        return at != checkpoint.Hash && (at == _settled.CheckpointHash || FindHeader(at) is not null);
     }
 
     /// <summary>

@@ -11,8 +11,9 @@ namespace Cloud.Replica.Chain;
 public sealed partial class ChainTips
 {
     private readonly SettledL1 _settledL1;
-    // Checkpoints that have expired or were pruned, with the L1 block that ended each. What builds on them is lost too.
-    private readonly List<(CheckpointHeader Header, ulong L1Block)> _lost = [];
+
+    // Unsettled checkpoints that L1 has had, or whose lock has expired. What builds on one shares its fate.
+    private readonly Dictionary<Hash256, CheckpointHeader> _former = [];
 
     // Expired locks, with the L1 block that ended each: the block that replaces it must be able to end them again.
     private readonly List<(LockCertificate Lock, ulong L1Block)> _expired = [];
@@ -39,9 +40,9 @@ public sealed partial class ChainTips
         for (Hash256 at = checkpoint; !_ruledOut.TryGetValue(at, out isRuledOut);)
         {
             asked.Add(at);
-            CheckpointHeader? header = FindHeader(at);
+            CheckpointHeader? header = FindHeader(at) ?? _former.GetValueOrDefault(at);
             isRuledOut = at != tip.Hash && (header is null
-                ? at == _settled.CheckpointHash || _lost.Exists(lost => lost.Header.Hash == at)
+                ? at == _settled.CheckpointHash || HasExpired(at)
                 : header.Slot < tip.NextSlot || IsLost(header)
                     || (header.FirstBlock <= next && header.Parent != tip.Hash));
             if (isRuledOut || header is null || at == tip.Hash)
@@ -81,13 +82,17 @@ public sealed partial class ChainTips
     private SkippedSlots PassedBy(CheckpointHeader header) =>
         FindPassed(header.Slot, header.Parent) ?? new SkippedSlots(0, header.Slot, default);
 
+    /// <summary>Whether a checkpoint whose header is forgotten has expired, as a proposal on top of it shows.</summary>
+    private bool HasExpired(Hash256 checkpoint) =>
+        Views.All.Any(known => known.Proposal.Base == checkpoint && known.Proposal.Previous?.Slot < PostableFrom);
+
     private bool IsLost(CheckpointHeader header) => header.Slot < PostableFrom || _displaced.Contains(header.Slot);
 
-    /// <summary>Whether a checkpoint's parent is L1's tip with a wrong body, which its lock can replace.</summary>
-    /// <remarks>Contract version 3 replaces only the tip. A child on L1 would keep it there until the prune.</remarks>
-    internal bool WouldBuryWrongBody(CheckpointHeader header) => _options.BacklogSlots > 0
-        && _landed.All is [.., { Skipped: SkipReason.UnreadableData }]
-        && FindHeader(header.Parent)?.Parent == L1Tip.Hash;
+    /// <summary>The slot of a checkpoint's parent if L1 lacks that one. Only contract version 3 mends a body.</summary>
+    private ulong? FindUnpostedParent(CheckpointHeader header) =>
+        _options.BacklogSlots > 0 && FindHeader(header.Parent)?.Slot is { } slot && slot >= L1Tip.NextSlot
+            ? slot
+            : null;
 
     internal bool IsLanded(Hash256 checkpoint) =>
         _landed.All.Any(landed => landed.Skipped is null && landed.Header.Hash == checkpoint);
@@ -137,30 +142,9 @@ public sealed partial class ChainTips
         return Step(ChainOutcome.Accepted.Instance);
     }
 
-    /// <summary>L1 prunes when the window of the first of these has ended, so none can be posted again.</summary>
-    private void Lose(LandedCheckpoint[] pruned, L1BlockRef block)
+    /// <summary>Takes back the expiries of the L1 blocks above one.</summary>
+    private void RewindExpiries(ulong l1Block)
     {
-        if (pruned is [var first, ..] && first.Header.Slot < _lockedFrom)
-        {
-            _lost.AddRange(pruned.Select(landed => (landed.Header, block.Number)));
-        }
-    }
-
-    /// <summary>A checkpoint whose lock has expired is lost, unless L1 has it.</summary>
-    private void Lose(LockCertificate expired, L1BlockRef block)
-    {
-        _expired.Add((expired, block.Number));
-        CheckpointHeader header = expired.Checkpoint;
-        if (header.FirstBlock > _root.Block.Number && !_landed.All.Any(landed => landed.Header == header))
-        {
-            _lost.Add((header, block.Number));
-        }
-    }
-
-    /// <summary>Takes back the losses and the expiries of the L1 blocks above one.</summary>
-    private void RewindLosses(ulong l1Block)
-    {
-        _lost.RemoveAll(one => one.L1Block > l1Block);
         foreach ((LockCertificate expired, _) in _expired.Where(one => one.L1Block > l1Block))
         {
             _locks.TryAdd(expired.Checkpoint.Slot, expired);

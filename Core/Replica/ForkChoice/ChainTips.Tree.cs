@@ -73,6 +73,7 @@ public sealed partial class ChainTips
     /// <param name="reason">Why chunks are lost; null where only a lock or a certified proposal can cost any.</param>
     private void Choose(BreakReason? reason)
     {
+        Overrule();
         ForgetDerived();
         if (_root.Block.Number > Math.Max(Tips.Finalized.Number, _start.Number) && !_landed.All.Any(checkpoint => checkpoint.Skipped is null && checkpoint.LastBlock == _root.Block))
         {

@@ -308,7 +308,9 @@ public sealed partial class ChainTips
 
         RecordHead(block);
         Forget();
-        SettleDeep(block.Id);
+
+        // Earlier releases did not settle a prefix at the tip, and their journal may go on to replace it.
+        SettleDeep(block.Id, open: keepsUnpublished ? null : FindOpenPrefix()?.Number);
         AnchorLocks();
         return Step(ChainOutcome.Accepted.Instance);
     }
@@ -327,7 +329,7 @@ public sealed partial class ChainTips
         }
 
         _settledL1.Rewind(reorged.Ancestor.Number);
-        RewindLosses(reorged.Ancestor.Number);
+        RewindExpiries(reorged.Ancestor.Number);
 
         // Which slots are over is for the blocks to come to say.
         _overThrough = null;
@@ -386,6 +388,8 @@ public sealed partial class ChainTips
         switch (change)
         {
             case RollupChange.CheckpointLanded landed:
+                _former[landed.Header.Hash] = landed.Header;
+                Overrule();
                 if (_landed.All.Count > 0 && _landed.All[^1] is { Skipped: { } skipped } last && last.Number == landed.Number)
                 {
                     _effects.Add(new ChainEffect.CheckpointSkipped(last.Number, last.Header, skipped));
@@ -398,12 +402,14 @@ public sealed partial class ChainTips
                 Choose(new BreakReason.CheckpointInvalidated(invalidated.Number, block));
                 break;
             case RollupChange.ChainPruned pruned:
-                Lose([.. before.Where(landed => landed.Number > pruned.ProvenNumber)], block);
                 RemoveFrom(before, pruned.ProvenNumber + 1);
                 Choose(new BreakReason.EpochUnproven(pruned.ProvenNumber, block));
                 break;
             default:
-                Choose(null);
+                // A proof ends the overruling of a prefix.
+                Choose(before.FirstOrDefault(static one => one.Skipped == SkipReason.Overruled) is { } tip
+                    ? new BreakReason.L1Mismatch(tip.Number, tip.Header.Hash, block)
+                    : null);
                 break;
         }
     }
@@ -423,11 +429,14 @@ public sealed partial class ChainTips
 
     private void ForgetExpiredLocks(L1BlockRef block)
     {
-        while (_options.Late is not null && _locks.Count > 0 && _locks.First().Key is var slot && slot < _lockedFrom)
+        // The lock of a proven checkpoint stays until that settles, because the later locks stand on it.
+        foreach (LockCertificate expired in _locks.Values.TakeWhile(held => held.Checkpoint.Slot < _lockedFrom)
+            .Where(held => !_landed.All.Any(one => one.ProvenIn is not null && one.Header == held.Checkpoint)).ToArray())
         {
-            _locks.Remove(slot, out LockCertificate? expired);
-            Lose(expired!, block);
-            Choose(new BreakReason.SlotUnpublished(slot, block));
+            _locks.Remove(expired.Checkpoint.Slot);
+            _expired.Add((expired, block.Number));
+            _former[expired.Checkpoint.Hash] = expired.Checkpoint;
+            Choose(new BreakReason.SlotUnpublished(expired.Checkpoint.Slot, block));
         }
     }
 
@@ -445,7 +454,7 @@ public sealed partial class ChainTips
     }
 
     /// <summary>Settles checkpoints that are as deep in L1 as the options say.</summary>
-    private void SettleDeep(L1BlockRef head)
+    private void SettleDeep(L1BlockRef head, ulong? open)
     {
         if (_options.SettleDepth is not { } depth || head.Number < depth)
         {
@@ -456,7 +465,7 @@ public sealed partial class ChainTips
         foreach (LandedCheckpoint checkpoint in _landed.All)
         {
             if (checkpoint.Skipped is not null || checkpoint.Block.Number > head.Number - depth
-                || checkpoint.LastBlock.Number > Tips.Checkpointed.Number)
+                || checkpoint.LastBlock.Number > Tips.Checkpointed.Number || checkpoint.Number == open)
             {
                 break;
             }
@@ -490,7 +499,11 @@ public sealed partial class ChainTips
         }
 
         _displaced.RemoveWhere(displaced => displaced <= _rootSlot);
-        _lost.RemoveAll(one => one.Header.Slot <= _rootSlot);
+        foreach (CheckpointHeader old in _former.Values.Where(header => header.Slot <= _rootSlot).ToArray())
+        {
+            _former.Remove(old.Hash);
+        }
+
         _expired.RemoveAll(one => one.Lock.Checkpoint.Slot <= _rootSlot);
         ForgetDerived();
         ForgetViews();

@@ -14,5 +14,8 @@ public sealed record LandedCheckpoint(ulong Number, CheckpointHeader Header, L1B
     /// <summary>Its last block.</summary>
     public BlockId LastBlock => new(Header.FirstBlock + Header.Chunks - 1, Header.BlockHash);
 
+    /// <summary>Whether it came with a prefix certificate.</summary>
+    internal bool IsPrefix { get; init; }
+
     internal L1Proof Landed => new(Number, Header.Hash, LastBlock.Number, Block);
 }

@@ -25,6 +25,23 @@ internal sealed class LandedCheckpoints(ulong settled, L1BlockRef? start, int ma
     /// <summary>The block below which nothing can be taken back.</summary>
     internal L1BlockRef? Floor => _folded;
 
+    /// <summary>The newest checkpoint with good attestations and data, unless a child has a quorum too.</summary>
+    internal LandedCheckpoint? CertifiedTip =>
+        _current.Exists(static one => one.Skipped == SkipReason.UnreadableData) ? null : _current.FindLast(IsSound);
+
+    /// <summary>Skips the checkpoint with a number as overruled, and no other one. Null is for none.</summary>
+    internal void Overrule(ulong? number)
+    {
+        for (int i = 0; i < _current.Count; i++)
+        {
+            SkipReason? skipped = _current[i].Number == number ? SkipReason.Overruled : null;
+            if (IsSound(_current[i]) && _current[i].Skipped != skipped)
+            {
+                _current[i] = _current[i] with { Skipped = skipped };
+            }
+        }
+    }
+
     /// <summary>Whether a block is the next one, as far as can be told.</summary>
     internal bool Follows(L1Update.Block block) => Head is not { } head || (block.IsAfterGap ? block.Id.Number > head.Number : block.Id.Number == head.Number + 1 && block.ParentHash == head.Hash);
 
@@ -94,6 +111,8 @@ internal sealed class LandedCheckpoints(ulong settled, L1BlockRef? start, int ma
         _current.RemoveAll(checkpoint => checkpoint.Number <= number);
     }
 
+    private static bool IsSound(LandedCheckpoint landed) => landed.Skipped is null or SkipReason.Overruled;
+
     private void Fold(int count)
     {
         for (int i = 0; i < count; i++)
@@ -127,7 +146,7 @@ internal sealed class LandedCheckpoints(ulong settled, L1BlockRef? start, int ma
 
                 // A lower number than the next one: removals were missed. What is on L1 now is what counts.
                 Truncate(list, landed.Number);
-                SkipReason? skipped = list.Count > 0 && list[^1].Skipped is not null ? SkipReason.DescendantOfSkipped
+                SkipReason? skipped = list.Count > 0 && !IsSound(list[^1]) ? SkipReason.DescendantOfSkipped
                     : landed.Verdict switch
                     {
                         AttestationVerdict.Valid => null,
@@ -135,7 +154,10 @@ internal sealed class LandedCheckpoints(ulong settled, L1BlockRef? start, int ma
                         AttestationVerdict.Unreadable => SkipReason.UnreadableData,
                         _ => SkipReason.IncorrectAttestations,
                     };
-                list.Add(new LandedCheckpoint(landed.Number, landed.Header, block.Id, skipped, null));
+                list.Add(new LandedCheckpoint(landed.Number, landed.Header, block.Id, skipped, null)
+                {
+                    IsPrefix = landed.IsPrefix,
+                });
                 return true;
             case RollupChange.UnreadableLanded unreadable:
                 AttestationVerdict verdict =

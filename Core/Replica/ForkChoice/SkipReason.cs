@@ -15,6 +15,6 @@ public enum SkipReason
     /// <summary>Its blobs do not hold the chunks that its header names.</summary>
     UnreadableData,
 
-    /// <summary>Only in records of earlier releases: a lock was to replace it.</summary>
+    /// <summary>An earlier release has posted it as a prefix, and a lock is to replace it.</summary>
     Overruled,
 }

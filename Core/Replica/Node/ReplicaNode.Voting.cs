@@ -49,8 +49,7 @@ public sealed partial class ReplicaNode
             .. proposals.Where(proposal => FindFault(proposal, overdueBefore) is null)
                 .Select(static proposal => proposal.Hash),
             .. closed.Where(header => _tree.Tips.FindLastBlock(header.Parent) is { } below
-                    && _checkpoints.Check(header, below) is CheckpointCheck.Valid
-                    && !_tree.Tips.WouldBuryWrongBody(header))
+                    && _checkpoints.Check(header, below) is CheckpointCheck.Valid)
                 .Select(static header => header.Hash),
         ]);
 

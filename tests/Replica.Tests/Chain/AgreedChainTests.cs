@@ -143,6 +143,56 @@ public sealed class AgreedChainTests
         Assert.Equal([header], _d.Tips.Closed);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_chain_is_ruled_out_if_its_parent_has_expired_and_is_forgotten(bool wasOnL1)
+    {
+        // The node knows the parent from its certificate, or only from an L1 block that is taken back.
+        const ulong slot = 40;
+        _d.L1(SlotSeconds - 12);
+        if (wasOnL1)
+        {
+            _d.L1(SlotSeconds, ChainDriver.Landed(1, First(3)));
+        }
+        else
+        {
+            _d.L1(SlotSeconds);
+            _d.Close(_one.AsSpan());
+        }
+
+        CheckpointHeader child = _d.Checkpoint(_d.Slot(slot, 1, _one[^1]).AsSpan(), First(3).Hash);
+        _d.Agree(Proposal.Of(new ViewId(slot, 0), wasOnL1 ? null : new ViewId(1, 2), [child], isLast: true));
+        Assert.DoesNotContain(child.Hash, Standing.RuledOut);
+
+        _d.Reorg(1);
+        _d.L1(slot * SlotSeconds);
+        Assert.Equal([child.Hash], Standing.RuledOut);
+    }
+
+    [Fact]
+    public void A_lock_holds_when_the_window_of_its_proven_parent_ends_before_that_has_settled()
+    {
+        ImmutableArray<ChainChunk> later = _d.Slot(6, 1, _one[^1]);
+        _d.Execute(later.AsSpan());
+        _d.Lock(First(3));
+        _d.Lock(_d.Checkpoint(later.AsSpan(), First(3).Hash));
+        _d.L1(7 * SlotSeconds, ChainDriver.Landed(1, First(3)), new RollupChange.EpochProven(1));
+
+        _d.L1(8 * SlotSeconds);
+        Assert.Equal(later[0].Block, _d.Tips.Tips.Locked);
+    }
+
+    [Fact]
+    public void What_a_certified_restart_gives_up_is_no_longer_signed_off()
+    {
+        CheckpointHeader header = _d.Close(_one.AsSpan());
+        Assert.Equal([header], _d.Tips.Closed);
+
+        _d.Pass(2, head: default, isCommit: false);
+        Assert.Empty(_d.Tips.Closed);
+    }
+
     [Fact]
     public void Another_checkpoint_on_L1_rules_out_the_certified_one_until_L1_takes_it_back()
     {

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
+using Cloud.Protocol.Tests.Support;
 using Cloud.Replica.Chain;
 using Cloud.Settlement.L1Events;
 
@@ -31,6 +32,39 @@ public sealed class PrefixOnL1Tests
         _d.Execute(next.AsSpan());
         _d.Lock(_d.Close(next.AsSpan(), First(1).Hash));
         Assert.Equal(next[0].Block, _d.Tips.Tips.Locked);
+    }
+
+    [Theory]
+    [InlineData(1, 3)]
+    [InlineData(3, 2)]
+    public void A_prefix_beside_a_lock_is_skipped_however_deep_it_is(int published, int locked)
+    {
+        _d.Lock(First(locked));
+        Mine(Prefix(published));
+        Sink();
+
+        Assert.Equal((1UL, 0UL), (_d.Tips.FirstSkipped, _d.Tips.Tips.Checkpointed.Number));
+        Assert.Equal(First(locked), Assert.Single(_d.Tips.Unpublished).Checkpoint);
+
+        Mine(new RollupChange.CheckpointInvalidated(1, First(published).Hash), ChainDriver.Landed(1, First(locked)));
+        Assert.Equal(_chunks[locked - 1].Block, _d.Tips.Tips.Checkpointed);
+        Assert.Equal(_chunks.Skip(locked), _d.Pruned.SelectMany(static pruned => pruned.Chunks));
+    }
+
+    [Fact]
+    public void An_old_journal_in_which_a_late_lock_replaces_a_deep_prefix_is_replayed()
+    {
+        Mine(Prefix(1));
+        for (int i = 0; i < 4; i++)
+        {
+            L1BlockRef head = _d.Tips.L1Head!.Value;
+            L1BlockRef next = new(head.Number + 1, TestRollup.Digest($"old block {i}"));
+            L1Update.Block block = new(next, head.Hash, TestRollup.Genesis.AddSeconds(_seconds++), []);
+            Assert.IsType<ChainOutcome.Accepted>(_d.Tips.Observe(block, keepsUnpublished: false).Outcome);
+        }
+
+        _d.Tips.Locked(_d.Rollup.Lock(First(3)));
+        Assert.Equal((0UL, 1UL), (_d.Tips.Floor.Number, _d.Tips.FirstSkipped));
     }
 
     [Fact]

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
+using Cloud.Protocol.Voting;
 using Cloud.Replica.Chain;
 using Cloud.Settlement.L1Events;
 
@@ -17,16 +18,22 @@ public sealed class WrongBodyTests
         ChainDriver d = new(new ChainOptions { Late = new LateInclusion(64, 1), BacklogSlots = backlog });
         ImmutableArray<ChainChunk> one = d.Slot(1, 1);
         CheckpointHeader parent = d.Checkpoint(one.AsSpan());
-        CheckpointHeader child = d.Checkpoint(d.Slot(2, 1, one[0]).AsSpan(), parent.Hash);
-        d.Execute(one.AsSpan());
+        ImmutableArray<ChainChunk> two = d.Slot(2, 1, one[0]);
+        d.Execute([.. one, .. two]);
         d.Lock(parent);
-        Assert.False(d.Tips.WouldBuryWrongBody(child));
+        d.Close(two.AsSpan(), parent.Hash);
+        Assert.False(Waits());
 
         d.L1(40, ChainDriver.Landed(1, parent, AttestationVerdict.Unreadable));
-        Assert.Equal(backlog > 0, d.Tips.WouldBuryWrongBody(child));
-        Assert.False(d.Tips.WouldBuryWrongBody(parent));
+        Assert.Equal(backlog > 0, Waits());
 
         d.L1(52, new RollupChange.CheckpointInvalidated(1, parent.Hash), ChainDriver.Landed(1, parent));
-        Assert.False(d.Tips.WouldBuryWrongBody(child));
+        Assert.False(Waits());
+
+        bool Waits()
+        {
+            ChainStanding chain = d.Tips.FindStanding([], recent: 2);
+            return Assert.Single(chain.Closed).UnpostedParent == 1 && chain.HasWrongBody;
+        }
     }
 }

@@ -1,3 +1,4 @@
+using Cloud.Grains.Interfaces.Validators;
 using Cloud.Grains.State;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
@@ -9,12 +10,12 @@ using Cloud.Simulation.Tests.Support;
 namespace Cloud.Simulation.Tests.Catalogue;
 
 /// <summary>Faults at the worst moments of a slot. After each the chain builds again within a bounded time.</summary>
-/// <remarks>Ten slots are twelve minutes on Ethereum. The invariants find a promise that breaks silently.</remarks>
+/// <remarks>A fault lasts about 15 minutes of Ethereum. The invariants find a promise that breaks silently.</remarks>
 [Trait("Category", "Simulation")]
 public sealed class HaltScenarios
 {
     private const ulong Slot = 2;
-    private const ulong End = Slot + 11;
+    private const ulong End = Slot + 14;
 
     // The slots for which the committee waits before it gives anything up: an hour on Ethereum.
     private const ulong Hour = 50;
@@ -75,13 +76,13 @@ public sealed class HaltScenarios
     [Theory]
     [InlineData(2)]
     [InlineData(3)]
-    public void Two_members_vote_to_lock_and_the_others_only_ten_slots_later(int version) => PipelineTest.Run(
+    public void Two_members_vote_to_lock_and_the_others_hear_of_it_much_later(int version) => PipelineTest.Run(
         static async pipeline =>
         {
             await BeginAsync(pipeline);
-            pipeline.RefuseToSign = (key, duty) => duty == LockVote && pipeline.Validators.IndexOf(key) >= 2;
+            pipeline.Lose = LockCallsToTwo(pipeline);
             await pipeline.UntilSlot(End);
-            pipeline.RefuseToSign = null;
+            pipeline.Lose = null;
             await AssertGoesOnAsync(pipeline);
         },
         One with { ContractVersion = version });
@@ -123,38 +124,39 @@ public sealed class HaltScenarios
         Four with { CompressesAlike = false });
 
     [Fact]
-    public void A_checkpoint_has_some_lock_votes_and_its_proposer_does_not_post_it() => PipelineTest.Run(
+    public void A_checkpoint_is_signed_off_late_and_gets_only_some_lock_votes() => PipelineTest.Run(
         static async pipeline =>
         {
-            pipeline.Load(4);
-            pipeline.RefuseToSign = (key, duty) => duty == Duty.CheckpointPublication(Slot)
-                || (duty == LockVote && pipeline.Validators.IndexOf(key) >= 2);
+            pipeline.Load(18);
+            await pipeline.UntilSlot(Slot, pipeline.Setup.Slot / 2);
+            DateTimeOffset late = pipeline.Timetable.AttestationDeadline(Slot) - TimeSpan.FromSeconds(2.5);
+            pipeline.SignsAfter = duty => duty == SignOff ? late - pipeline.Now : TimeSpan.Zero;
+            pipeline.Lose = LockCallsToTwo(pipeline);
             await pipeline.UntilSlot(End);
-            pipeline.RefuseToSign = null;
+            pipeline.Lose = null;
             await AssertGoesOnAsync(pipeline);
             Assert.Equal(3U, pipeline.Landed().Single(static one => one.Header.Slot == Slot).Header.Chunks);
         },
         One);
 
     [Fact]
-    public void A_faulty_member_completes_a_certificate_late_while_another_member_is_away() => PipelineTest.Run(
-        static async pipeline =>
-        {
-            await BeginAsync(pipeline);
-            Address[] others = [.. pipeline.Validators.Remove(pipeline.ProposerOf(Slot))];
-            (Address bad, Address away) = (others[0], others[1]);
-            pipeline.RefuseToSign = (key, duty) => duty == SignOff && (key == bad || key == away);
-            await pipeline.Until(() => pipeline.Signed.Any(static one => one.Duty == SignOff));
-            pipeline.Kill(pipeline.HomeOf(away));
-            await pipeline.UntilSlot(Slot + 2);
+    public void A_proposer_that_holds_its_checkpoint_back_gets_no_child_while_it_can_post_a_wrong_body() =>
+        PipelineTest.Run(
+            static async pipeline =>
+            {
+                await BeginAsync(pipeline);
+                Duty child = Duty.CheckpointAttestation(Slot + 1, AttestationKind.Executed);
+                await pipeline.Until(() => pipeline.Replica(0).View.Locks.Any(held => held.Checkpoint.Slot > Slot));
 
-            // Its sign-off is the last thing that it signs.
-            pipeline.RefuseToSign = (key, duty) => key == bad && duty != SignOff && duty != default;
-            await pipeline.UntilSlot(End);
-            await pipeline.Restart(pipeline.HomeOf(away));
-            await AssertGoesOnAsync(pipeline);
-        },
-        Four);
+                Address[] early =
+                [
+                    .. pipeline.Signed.Where(one => one.Duty == child && one.At < pipeline.Timetable.InclusionEnd(Slot))
+                        .Select(static one => one.Validator).Distinct(),
+                ];
+                Assert.Equal([pipeline.ProposerOf(Slot)], early);
+                await AssertGoesOnAsync(pipeline);
+            },
+            Four);
 
     [Theory]
     [InlineData(false)]
@@ -187,11 +189,11 @@ public sealed class HaltScenarios
         {
             await BeginAsync(pipeline);
             pipeline.L1.IsUnreachable = true;
-            pipeline.RefuseToSign = static (_, duty) => duty == LockVote;
-            await pipeline.UntilSlot(End);
+            pipeline.RefuseToSign = (key, duty) => duty == SignOff && pipeline.Validators.IndexOf(key) >= 2;
+            await pipeline.UntilSlot(Slot + 5);
             pipeline.RefuseToSign = null;
             await pipeline.Until(
-                () => pipeline.Replica(0).View.Locks.Any(static held => held.Checkpoint.Slot >= End),
+                () => pipeline.Replica(0).View.Locks.Any(static held => held.Checkpoint.Slot >= Slot + 5),
                 pipeline.Setup.Slot * 3,
                 "a new lock without L1");
             await AssertGoesOnAsync(pipeline);
@@ -250,6 +252,10 @@ public sealed class HaltScenarios
         await pipeline.Until(() => pipeline.Chain.Tip?.Slot == Slot - 1);
         pipeline.Chain.IsCongested = true;
     }
+
+    private static Func<SimulatedMessage, bool> LockCallsToTwo(SimulatedPipeline pipeline) => message =>
+        message.Method == nameof(IValidatorGrain.Lock)
+        && pipeline.Validators[2..].Any(key => pipeline.Grains.Validator(key).GetGrainId() == message.Target);
 
     private static async Task AssertGoesOnAsync(SimulatedPipeline pipeline)
     {

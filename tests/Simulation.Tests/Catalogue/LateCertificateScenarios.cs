@@ -52,6 +52,23 @@ public sealed class LateCertificateScenarios
             },
             Four);
 
+    [Theory]
+    [InlineData(-1, 0)]
+    [InlineData(-1, 1)]
+    [InlineData(1, 1)]
+    public void It_is_shown_while_another_member_is_away(double seconds, int other) => PipelineTest.Run(
+        async pipeline =>
+        {
+            int silo = await ShowCertificate(pipeline, seconds, withCommit: true);
+            int away = Enumerable.Range(0, 4).Where(one => one != silo && pipeline.Context.Silos[one].IsAlive)
+                .ElementAt(other);
+            pipeline.Kill(away);
+            await pipeline.Delay(pipeline.Setup.Slot * 5);
+            await pipeline.Restart(away);
+            await AssertGoesOn(pipeline);
+        },
+        Four);
+
     [Fact]
     public void A_member_that_restarts_repeats_a_lock_vote_that_nobody_has_heard() => PipelineTest.Run(
         async pipeline =>

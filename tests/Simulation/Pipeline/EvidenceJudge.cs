@@ -10,7 +10,9 @@ namespace Cloud.Simulation.Pipeline;
 /// It never asks the product's own rules. Where it differs from the contracts it is stricter: it takes every checkpoint
 /// on L1 for proven, and does not compare the blobs that signatures name.
 /// </remarks>
-internal sealed class EvidenceJudge(SigningDomains domains)
+/// <param name="domains">The rollup.</param>
+/// <param name="chunks">The most chunks of a slot.</param>
+internal sealed class EvidenceJudge(SigningDomains domains, int chunks)
 {
     private readonly Dictionary<Address, Key> _keys = [];
     private readonly Dictionary<Hash256, ViewId> _skipsFrom = [];
@@ -48,20 +50,20 @@ internal sealed class EvidenceJudge(SigningDomains domains)
             _keys.Add(validator, key = new Key());
         }
 
+        // Pair 2: a commit, and a skip that covers its view.
+        if (duty.Kind == MessageKind.Skip)
+        {
+            return key.Skips.Add((duty.Slot, digest))
+                ? FirstFault(key.Commits.Select(commit => CheckSkip(validator, commit, (duty.Slot, digest))))
+                : null;
+        }
+
         if (!key.Signed.TryAdd(duty, digest))
         {
             // A voter may name other blobs for the same checkpoint: the contract knows no such equivocation.
             Pairs++;
-            bool isSame = key.Signed[duty] == digest 
-                || duty.Kind is MessageKind.LockedData or MessageKind.Skip or MessageKind.StandIn;
+            bool isSame = key.Signed[duty] == digest || duty.Kind is MessageKind.LockedData or MessageKind.StandIn;
             return isSame ? null : $"1: {validator} signed two things: {duty}";
-        }
-
-        // Pair 2: a commit, and a skip that covers its view.
-        if (duty.Kind == MessageKind.Skip)
-        {
-            key.Skips.Add((duty.Slot, digest));
-            return FirstFault(key.Commits.Select(commit => CheckSkip(validator, commit, (duty.Slot, digest))));
         }
 
         if (duty.Attestation == AttestationKind.Commit)
@@ -92,9 +94,7 @@ internal sealed class EvidenceJudge(SigningDomains domains)
     private static string? FirstFault(IEnumerable<string?> faults) =>
         faults.FirstOrDefault(static fault => fault is not null);
 
-    /// <summary>
-    /// A signer shows only digests, so the skip's first view is searched among the views above the commit.
-    /// </summary>
+    /// <summary>A signer shows only digests, so the skip's first view is searched.</summary>
     private string? CheckSkip(Address validator, ViewId commit, (ulong To, Hash256 Digest) skip)
     {
         if (commit.Slot > skip.To || !JudgesSkips)
@@ -105,10 +105,9 @@ internal sealed class EvidenceJudge(SigningDomains domains)
         Pairs++;
         if (!_skipsFrom.TryGetValue(skip.Digest, out ViewId from))
         {
-            // An honest skip begins after one of its key's commits, or with a slot. Any other counts as from genesis.
-            from = _skipsFrom[skip.Digest] = _keys[validator].Commits
-                .Select(static one => one with { Index = one.Index + 1 }).Reverse()
-                .Concat(Enumerable.Range(0, (int)skip.To + 1).Select(static slot => new ViewId((ulong)slot, 0)))
+            // The commit below it may have been stored and never signed. A view that is not found counts as genesis.
+            from = _skipsFrom[skip.Digest] = Enumerable.Range(0, ((int)skip.To + 1) * (chunks + 1)).Reverse()
+                .Select(view => new ViewId((ulong)(view / (chunks + 1)), (uint)(view % (chunks + 1))))
                 .FirstOrDefault(one =>
                     new SkipRange(one, skip.To, IsStandIn: false).MessageOf(domains.Context).Digest == skip.Digest);
         }
@@ -174,6 +173,6 @@ internal sealed class EvidenceJudge(SigningDomains domains)
 
         public List<ViewId> Commits { get; } = [];
 
-        public List<(ulong To, Hash256 Digest)> Skips { get; } = [];
+        public HashSet<(ulong To, Hash256 Digest)> Skips { get; } = [];
     }
 }

@@ -1,8 +1,10 @@
 using System.Collections.Immutable;
 using Cloud.Execution.Pool;
 using Cloud.Protocol.Committees;
+using Cloud.Protocol.Deposits;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Transactions;
 using Cloud.Replica.Chain;
 using Cloud.Replica.Chains;
 using Cloud.Replica.Events;
@@ -36,7 +38,7 @@ public sealed class PipelineInvariants
     internal PipelineInvariants(SimulatedPipeline pipeline)
     {
         _pipeline = pipeline;
-        Judge = new EvidenceJudge(pipeline.Settings.Domains);
+        Judge = new EvidenceJudge(pipeline.Settings.Domains, pipeline.Genesis.Timing.MaxChunksPerSlot);
     }
 
     /// <summary>Transactions that a replica has accepted.</summary>
@@ -121,7 +123,24 @@ public sealed class PipelineInvariants
                 + $"without transactions: {string.Join(' ', publication.Chunks.Where(chunk => chunk.Bodies is null).Select(chunk => chunk.Header.Index))}");
         }
 
+        CheckDeposits(publication);
         return AttestationVerdict.Valid;
+    }
+
+    /// <summary>Rule 7: a slot begins with the messages that end at its running hash, or nobody derives it.</summary>
+    private void CheckDeposits(CheckpointPublication publication)
+    {
+        Inbox inbox = _pipeline.Chain.Inbox;
+        if (publication.Chunks is [{ Bodies: { } bodies } first, ..]
+            && inbox.CountAt(publication.Header.InHash) is { } end)
+        {
+            int count = bodies.Count(static raw => raw.Span is [(byte)TransactionType.Deposit, ..]);
+            if ((ulong)count > end || !inbox.Transactions(end - (ulong)count, end).Select(static one => one.Hash)
+                .SequenceEqual(first.Header.Transactions.Take(count)))
+            {
+                Break($"7: the checkpoint of slot {publication.Header.Slot} has other deposits than L1");
+            }
+        }
     }
 
     internal void Unwatch(int silo)

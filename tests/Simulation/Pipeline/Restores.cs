@@ -17,7 +17,7 @@ internal sealed class Restores(SimulatedPipeline pipeline)
     private readonly List<Dictionary<Address, byte[]?>> _backups = [[]];
     private readonly List<(int Silo, Bytes Raw)> _accepted = [];
     private readonly Dictionary<Address, ulong> _sitsOutBefore = [];
-    private readonly HashSet<int> _repaired = [];
+    private readonly Dictionary<int, ulong> _repairedBefore = [];
     private ulong? _rebuiltIn;
     private int _writes;
 
@@ -46,6 +46,7 @@ internal sealed class Restores(SimulatedPipeline pipeline)
             : new LedgerState();
         state.Terms = null;
         state.Set(UnknownPast.SitOut(state.ToWatermarks(), FirstUnsigned, pipeline.Setup.InclusionWindow));
+        state.Votes = state.Votes is { } votes ? votes with { UnknownBefore = FirstUnsigned } : null;
         _sitsOutBefore[key] = state.ToWatermarks().Chunks;
         pipeline.Context.Kill(pipeline.Grains.Validator(key));
         Put(key, OrleansServices.Serializer.SerializeToArray(state));
@@ -69,11 +70,12 @@ internal sealed class Restores(SimulatedPipeline pipeline)
     {
         pipeline.LoseMachines();
         _accepted.Clear();
+        _repairedBefore.Clear();
         _backups.RemoveRange(1, _backups.Count - 1);
     });
 
-    /// <summary>Whether a silo starts for the first time since its replica was set aside.</summary>
-    internal bool TakeRepair(int silo) => _repaired.Remove(silo);
+    /// <summary>What a silo's log of repairs gives its voting rules.</summary>
+    internal ulong RepairedBefore(int silo) => _repairedBefore.GetValueOrDefault(silo);
 
     /// <summary>Whether no node has the head that was certified when they were rebuilt, so rule 11 must wait.</summary>
     internal bool HaveLostCertified() => _rebuiltIn is { } slot && pipeline.Replicas.Values.All(replica =>
@@ -105,7 +107,7 @@ internal sealed class Restores(SimulatedPipeline pipeline)
 
         pipeline.Kill(silo);
         pipeline.LoseReplica(silo);
-        _repaired.Add(silo);
+        _repairedBefore[silo] = pipeline.Timetable.FirstUnsignedSlotAt(pipeline.Now);
         _rebuiltIn = pipeline.Timetable.BuildingSlotAt(pipeline.Now);
         await pipeline.Ask(StartAsync(silo));
 

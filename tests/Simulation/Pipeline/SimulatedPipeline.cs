@@ -518,7 +518,7 @@ public sealed partial class SimulatedPipeline
         options = options with
         {
             SignFrom = Math.Max(options.SignFrom, Restores.SignFrom),
-            IsRepaired = Restores.TakeRepair(number),
+            RepairedBefore = Restores.RepairedBefore(number),
         };
         TransportChoice transport = isLocal ? TransportChoice.Local(options)
             : Setup.DetectsFailures ? TransportChoice.Clustered(options)
