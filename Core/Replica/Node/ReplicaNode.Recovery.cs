@@ -55,9 +55,8 @@ public sealed partial class ReplicaNode
         CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(setAside);
-        await UntilAsync(_ => _tree.Tips.L1Head?.Number >= l1Head && !_tree.Tips.IsBehindL1, cancellationToken);
         List<NodeRecord> salvaged = [.. setAside.SelectMany(Salvage.ReadJournal)];
-        ulong locked = await _turns.AskAsync(now => RestoreLocks(salvaged, now));
+        ulong locked = await RestoreAsync(l1Head, salvaged, cancellationToken);
 
         // The wait ends early only if the head stands still, as it does behind an expired lock.
         (ulong head, DateTimeOffset limit) = (ulong.MaxValue, default);
@@ -84,6 +83,26 @@ public sealed partial class ReplicaNode
     /// <returns>The newest L1 block that it has handled, and whether it lacks the blocks of a checkpoint.</returns>
     public Task<(ulong L1Block, bool LacksCheckpoint)> FindL1ProgressAsync() =>
         _turns.AskAsync(_ => (_tree.Tips.L1Head?.Number ?? 0, _tree.Tips.IsBehindL1));
+
+    /// <summary>Once the node has L1's chain, takes the certificates and chunks above it from an old journal.</summary>
+    /// <inheritdoc cref="RestoreLocks" path="/returns"/>
+    internal async Task<ulong> RestoreAsync(
+        ulong l1Head, List<NodeRecord> salvaged, CancellationToken cancellationToken)
+    {
+        await UntilAsync(_ => _tree.Tips.L1Head?.Number >= l1Head && !_tree.Tips.IsBehindL1, cancellationToken);
+        return await _turns.AskAsync(now =>
+        {
+            ulong locked = RestoreLocks(salvaged, now);
+
+            // A member skips nothing that it has committed, so it needs those certificates again (rule 5).
+            foreach (NodeRecord.Agreed agreed in salvaged.OfType<NodeRecord.Agreed>())
+            {
+                _ = _driver.HandleAgreed(agreed.Certificate, now);
+            }
+
+            return locked;
+        });
+    }
 
     private async Task UntilAsync(Func<DateTimeOffset, bool> holds, CancellationToken cancellationToken)
     {

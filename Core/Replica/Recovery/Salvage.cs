@@ -15,10 +15,14 @@ namespace Cloud.Replica.Recovery;
 internal static class Salvage
 {
     /// <summary>The journal's records, oldest first.</summary>
-    internal static List<NodeRecord> ReadJournal(string folder)
+    internal static List<NodeRecord> ReadJournal(string folder) =>
+        Decode(Journal.Salvage(ReplicaFolder.JournalOf(folder)));
+
+    /// <inheritdoc cref="ReadJournal"/>
+    internal static List<NodeRecord> Decode(IEnumerable<JournalRecord> journal)
     {
         SortedDictionary<long, NodeRecord> records = [];
-        foreach (JournalRecord stored in Journal.Salvage(ReplicaFolder.JournalOf(folder)))
+        foreach (JournalRecord stored in journal)
         {
             if (NodeRecordCodec.Decode(stored.Content.Span, SubmittedBefore) is { } record)
             {

@@ -47,7 +47,6 @@ internal sealed class PruneWatch(SimulatedPipeline pipeline)
     {
         ulong slot = pipeline.Timetable.BuildingSlotAt(pipeline.Now) ?? 0;
         return pipeline.L1.IsUnreachable || pipeline.Chain.IsHalted || slot < pipeline.Mishaps.FeltUntil
-            || pipeline.Restores.HaveLostCertified()
             || pipeline.Invariants.Misbehaving.Contains(pipeline.ProposerOf(slot))
             || pipeline.Context.Silos.Any(static silo => silo is not { IsAlive: true, Runtime.IsPaused: false });
     }

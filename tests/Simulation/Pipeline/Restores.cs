@@ -1,9 +1,10 @@
 using Cloud.Grains.Signing;
 using Cloud.Grains.State;
-using Cloud.Protocol.Locks;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Signing;
+using Cloud.Replica.Journaling;
 using Cloud.Replica.Node;
+using Cloud.Replica.Recovery;
 using Cloud.Silo.Repair;
 using Cloud.Simulation.Runtime;
 using Cloud.Simulation.Storage;
@@ -18,7 +19,7 @@ internal sealed class Restores(SimulatedPipeline pipeline)
     private readonly List<(int Silo, Bytes Raw)> _accepted = [];
     private readonly Dictionary<Address, ulong> _sitsOutBefore = [];
     private readonly Dictionary<int, ulong> _repairedBefore = [];
-    private ulong? _rebuiltIn;
+    private readonly Dictionary<int, List<NodeRecord>> _setAside = [];
     private int _writes;
 
     /// <summary>What the last restore of all keys has left in the data folders; 0 before it.</summary>
@@ -71,19 +72,24 @@ internal sealed class Restores(SimulatedPipeline pipeline)
         pipeline.LoseMachines();
         _accepted.Clear();
         _repairedBefore.Clear();
+        _setAside.Clear();
         _backups.RemoveRange(1, _backups.Count - 1);
     });
 
     /// <summary>What a silo's log of repairs gives its voting rules.</summary>
     internal ulong RepairedBefore(int silo) => _repairedBefore.GetValueOrDefault(silo);
 
-    /// <summary>Whether no node has the head that was certified when they were rebuilt, so rule 11 must wait.</summary>
-    internal bool HaveLostCertified() => _rebuiltIn is { } slot && pipeline.Replicas.Values.All(replica =>
-        replica.View is { Views: { Newest.Proposal.Head: var head } views } view
-        && views.FindHeader(head) is { } header && header.Slot <= slot && header.Slot + 2 >= slot
-        && !(view.CheckpointedSlot >= header.Slot) && view.FindRecent(header.BlockHash) is null);
-
     internal void OnAccepted(int silo, Bytes raw) => _accepted.Add((silo, raw));
+
+    /// <summary>Stands for <c>NodeSync</c>: each start takes up the old journal, until one has finished.</summary>
+    internal async Task SalvageAsync(int silo, ReplicaNode replica)
+    {
+        if (_setAside.TryGetValue(silo, out List<NodeRecord>? records))
+        {
+            await replica.RestoreAsync(pipeline.L1.Blocks[^1].Id.Number, records, CancellationToken.None);
+            _setAside.Remove(silo);
+        }
+    }
 
     /// <summary>Stands for <c>NodeRepair</c>, which needs files: a replica that L1 contradicts starts anew.</summary>
     internal async Task RebuildOnContradictionAsync(int silo, ReplicaNode replica)
@@ -106,18 +112,14 @@ internal sealed class Restores(SimulatedPipeline pipeline)
         }
 
         pipeline.Kill(silo);
+        _setAside[silo] =
+            [.. _setAside.GetValueOrDefault(silo, []), .. Salvage.Decode(pipeline.JournalOf(silo).Read())];
         pipeline.LoseReplica(silo);
         _repairedBefore[silo] = pipeline.Timetable.FirstUnsignedSlotAt(pipeline.Now);
-        _rebuiltIn = pipeline.Timetable.BuildingSlotAt(pipeline.Now);
         await pipeline.Ask(StartAsync(silo));
 
-        // The product takes these from the old journal, once the replica has L1's chain.
+        // The product takes these from the old journal too.
         await pipeline.Delay(pipeline.Setup.L1Slot);
-        foreach (LockCertificate held in former.View.Locks)
-        {
-            _ = pipeline.Replica(silo).LockArrivedAsync(held, null);
-        }
-
         foreach ((_, Bytes raw) in _accepted.FindAll(accepted => accepted.Silo == silo))
         {
             while (!await IsAnsweredAsync(silo, raw))

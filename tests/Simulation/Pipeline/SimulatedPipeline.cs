@@ -413,8 +413,7 @@ public sealed partial class SimulatedPipeline
         await UntilSlot(from + 2);
 
         // A backlog drains first, so that the checkpoints that count are built after the faults.
-        int draining =
-            slots + (Mishaps.LacksHonestQuorum(from) || Restores.HaveLostCertified() ? Mishaps.RestartSlots : 0);
+        int draining = slots + (Mishaps.LacksHonestQuorum(from) ? Mishaps.RestartSlots : 0);
         await Until(() => Bounds is null || Chain.Tip?.Slot >= from, Setup.Slot * draining, "the backlog draining");
         ulong before = Replica(0).View.Tips.Checkpointed.Number;
         await Until(
@@ -441,7 +440,9 @@ public sealed partial class SimulatedPipeline
         LoseReplica(silo);
     }
 
-    /// <summary>The same, but its blobs stay.</summary>
+    internal IJournal JournalOf(int silo) => _disks[silo].Journal;
+
+    /// <summary>The same as <see cref="LoseDisk"/>, but its blobs stay.</summary>
     internal void LoseReplica(int silo)
     {
         _disks.Remove(silo);
@@ -620,6 +621,7 @@ public sealed partial class SimulatedPipeline
             });
         _replicas[silo] = replica;
         StartBuilder(silo, replica, services);
+        _ = Restores.SalvageAsync(silo, replica);
         _ = Restores.RebuildOnContradictionAsync(silo, replica);
         if (_isWatching)
         {
