@@ -75,18 +75,19 @@ internal sealed class SiloDuties : ITransportInbox
 
         _pulse = new AgreementPulse(scope.Time);
         _source = new FeedSource(l1, replica, rollup, committees, chunkTallies, archive, scope.Time);
-        CertificateBook certificates = new(_pulse, work, rollup, replica, committees, scope);
+        PromptCommittees prompt = new(committees, _requests);
+        CertificateBook certificates = new(_pulse, work, rollup, replica, prompt, scope);
         IsolatedVerdicts? isolated = options.Isolated ? new IsolatedVerdicts(rollup, replica, scope) : null;
         LockPacker packer = new(l1, replica, chunkTallies, slotTallies, options, scope);
         LockVoter locks = new(
-            residents, certificates, packer, _pulse, work, rollup, replica, committees, slotTallies, _requests, scope);
-        VotingInbox votes = new(certificates, locks, _pulse, work, rollup, replica, committees, scope);
+            residents, certificates, packer, _pulse, work, rollup, replica, prompt, slotTallies, _requests, scope);
+        VotingInbox votes = new(certificates, locks, _pulse, work, rollup, replica, prompt, scope);
         VoterCalls voters =
             new(residents, votes, certificates, isolated, transport.Gossip, slotTallies, options, _requests, scope);
         Adoptions adoptions =
             new(residents, _source, transport.Handover, chunkTallies, rollup, options, replica, scope);
         _agreement = new Agreement(
-            votes, voters, locks, adoptions, new EpochCommittees(rollup, committees), certificates, residents, keys,
+            votes, voters, locks, adoptions, new EpochCommittees(rollup, prompt), certificates, residents, keys,
             _pulse, rollup, options, replica, scope);
         _attester = new SiloAttester(
             residents, certificates, isolated, _pulse, rollup, options, replica, chunkTallies, turns, _requests, alarms,

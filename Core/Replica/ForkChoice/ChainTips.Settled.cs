@@ -127,7 +127,8 @@ public sealed partial class ChainTips
 
     private bool IsDisplacedIn(
         Inbox inbox, CheckpointHeader header, Func<CheckpointHeader, ChunkHeader?> firstChunkOf) =>
-        DisplacedDeposits.Exist(inbox, _settled.InHash, header.InHash, firstChunkOf(header)?.Transactions);
+        inbox.CountAt(header.InHash) is null
+        && DisplacedDeposits.Exist(inbox, _settled.InHash, header.InHash, firstChunkOf(header)?.Transactions);
 
     /// <summary>Rules out a checkpoint, and abandons its chunks with all that builds on them.</summary>
     internal ChainStep Displace(BreakReason.DepositsReorged reason)

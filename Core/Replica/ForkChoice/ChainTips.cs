@@ -285,16 +285,19 @@ public sealed partial class ChainTips
             return Step(ChainOutcome.ContradictsL1.Instance);
         }
 
-        // What the next L1 block can take, which differs for what is locked.
-        ConsensusTiming timing = _timetable.Consensus.Timing;
-        ulong? next = _timetable.Consensus.SlotAt(block.Timestamp + timing.L1Slot);
-        _lockedFrom = _options.Late?.FirstOpen(next ?? 0) ?? 0;
+        // This block can still bring a checkpoint that expires with it.
+        _lockedFrom = _options.Late?.FirstOpen(_timetable.Consensus.SlotAt(block.Timestamp) ?? 0) ?? 0;
         _landed.Begin(block.Id);
         foreach (RollupChange change in block.Changes)
         {
             Apply(block.Id, change);
         }
 
+        // What the next L1 block can take, which differs for what is locked.
+        ConsensusTiming timing = _timetable.Consensus.Timing;
+        ulong? next = _timetable.Consensus.SlotAt(block.Timestamp + timing.L1Slot);
+        _lockedFrom = _options.Late?.FirstOpen(next ?? 0) ?? 0;
+        ForgetDerived();
         ForgetExpiredLocks(block.Id);
         _overThrough = next >= (ulong)timing.InclusionWindow ? next - (ulong)timing.InclusionWindow : null;
         GiveUpBefore(keepsUnpublished ? _lockedFrom : LandsFrom, block.Id);

@@ -296,7 +296,8 @@ internal sealed class ReplicaDriver(
             chunk = Find(chunk.Block.ParentHash);
         }
 
-        return chunk;
+        // A parked one is read from disk.
+        return chunk ?? view.Value.FindChunks(checkpoint)?[0].Header;
 
         ChunkHeader? Find(Hash256 block) => (_tree.Find(in block)?.Proposal ?? _tree.Abandoned.Find(in block))?.Header;
     }

@@ -184,6 +184,17 @@ public sealed class AgreedChainTests
     }
 
     [Fact]
+    public void Checkpoints_that_land_in_the_last_block_of_their_proof_window_lose_no_chunk()
+    {
+        ImmutableArray<ChainChunk> two = _d.Slot(2, 1, _one[^1]);
+        _d.Execute(two.AsSpan());
+        CheckpointHeader second = _d.Close(two.AsSpan(), _d.Close(_one.AsSpan()).Hash);
+
+        _d.L1((8 * SlotSeconds) - 1, ChainDriver.Landed(1, First(3)), ChainDriver.Landed(2, second));
+        Assert.Empty(_d.Pruned);
+    }
+
+    [Fact]
     public void What_a_certified_restart_gives_up_is_no_longer_signed_off()
     {
         CheckpointHeader header = _d.Close(_one.AsSpan());

@@ -1,3 +1,4 @@
+using Cloud.Grains.Interfaces.Committees;
 using Cloud.Grains.Interfaces.Validators;
 using Cloud.Grains.State;
 using Cloud.Protocol.Locks;
@@ -197,6 +198,21 @@ public sealed class HaltScenarios
                 pipeline.Setup.Slot * 3,
                 "a new lock without L1");
             await AssertGoesOnAsync(pipeline);
+        },
+        One);
+
+    [Fact]
+    public void The_lookups_of_a_committee_are_lost_for_a_moment_after_a_restart() => PipelineTest.Run(
+        static async pipeline =>
+        {
+            await BeginAsync(pipeline);
+            pipeline.Kill(0);
+            await pipeline.UntilSlot((ulong)Setup.EpochSlots + 1);
+            DateTimeOffset until = pipeline.Now + TimeSpan.FromSeconds(0.5);
+            pipeline.Lose = message => pipeline.Now < until && message.Interface == nameof(ICommitteeGrain)
+                && message.Target.ToString().EndsWith("/0", StringComparison.Ordinal);
+            await pipeline.Restart(0);
+            await AssertBuildsAsync(pipeline, slots: 2);
         },
         One);
 

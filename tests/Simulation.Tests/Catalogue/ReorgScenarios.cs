@@ -1,6 +1,7 @@
 using Cloud.Execution.State;
 using Cloud.Grains.Interfaces.Validators;
 using Cloud.Protocol.Deposits;
+using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Chain;
@@ -91,6 +92,25 @@ public sealed class ReorgScenarios
                 }
             },
             Setup with { ContractVersion = version });
+
+    [Fact]
+    public void A_displaced_deposit_is_noticed_after_its_block_has_gone_to_disk() => PipelineTest.Run(
+        static async pipeline =>
+        {
+            pipeline.Load(2);
+            await pipeline.UntilSlot(2);
+            Address to = SimulatedPipeline.AddressOf(1);
+            pipeline.Chain.Deposit(to, 1);
+            CheckpointHeader locked = await LockWithoutL1Async(pipeline, 3);
+            pipeline.L1.IsUnreachable = true;
+            pipeline.L1.Displace(pipeline.Chain.DepositDepth, new InboxMessage(0, to, to, 2, 100_000, default));
+            await pipeline.Until(
+                () => pipeline.Replica(0).View.Parked.Any(static chunk => chunk.Slot == 3), TimeSpan.FromMinutes(3));
+
+            await pipeline.SettleAsync();
+            Assert.DoesNotContain(pipeline.Landed(), landed => landed.Header == locked);
+        },
+        Setup with { Backlog = new BacklogRules(20, 22) });
 
     [Fact]
     public void A_lock_holds_while_its_deposit_can_be_mined_again() =>
