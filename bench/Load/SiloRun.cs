@@ -78,8 +78,8 @@ internal sealed class SiloRun(SiloRunOptions options, DrillDatabase? database = 
         _latencies.Clear();
         _target.Receipts.Clear();
 
-        // They are PostgreSQL's own counts, of one server.
-        Task figures = options.IsAzure || options.Failovers > 0 || options.Restores
+        // They are PostgreSQL's own counts, of one server, and need a gateway that stays up.
+        Task figures = options.IsAzure || options.Failovers > 0 || options.Restores || options.Upgrades
             ? Task.CompletedTask
             : new ClusterFigures(_http, Gateway, options.Database, deployment.Genesis.Timing).WatchAsync(sending.Token);
         await Task.Delay(options.Before, cancellationToken);
@@ -157,8 +157,8 @@ internal sealed class SiloRun(SiloRunOptions options, DrillDatabase? database = 
         await watching.CancelAsync();
         await watch.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         (int duties, int twice) = await AuditAsync(deployment, cancellationToken);
-        HashSet<string> broken = await BrokenAsync(cancellationToken);
-        List<string> silent = moved.FindAll(hash => !broken.Contains(hash));
+        Dictionary<string, string> broken = await BrokenAsync(cancellationToken);
+        List<string> silent = moved.FindAll(hash => !broken.ContainsKey(hash));
         foreach (string hash in silent.Take(5))
         {
             Console.WriteLine($"moved and not reported: {hash}, shown in block {_shown[hash]}, now in block {(chain.TryFind(hash, out ulong block) ? block : null)}");
@@ -198,7 +198,11 @@ internal sealed class SiloRun(SiloRunOptions options, DrillDatabase? database = 
         }
 
         // Where no database is, no checkpoint lands: slots whose time for it runs out are given up, and each promise of theirs is reported. Otherwise none may be broken.
-        int wrong = lost + silent.Count + _doubles.Count + twice + evidence + (options.Outage is null && !options.Restores ? moved.Count + broken.Count : _target.Failed);
+        // Another release may vote by other rules, and keeps only what is locked.
+        int excess = options.Outage is not null || options.Restores ? _target.Failed
+            : options.NextProgram is null ? moved.Count + broken.Count
+            : broken.Values.Count(static status => status is not ("preconfirmed" or "proposed" or "attested"));
+        int wrong = lost + silent.Count + _doubles.Count + twice + evidence + excess;
         return wrong == 0 && !_shown.IsEmpty && (late == 0 || !options.HasGoals) ? 0 : 1;
     }
 
@@ -516,16 +520,17 @@ internal sealed class SiloRun(SiloRunOptions options, DrillDatabase? database = 
     }
 
     /// <summary>Transactions whose promises were reported as broken.</summary>
-    private async Task<HashSet<string>> BrokenAsync(CancellationToken cancellationToken)
+    /// <returns>The status that each transaction has lost last.</returns>
+    private async Task<Dictionary<string, string>> BrokenAsync(CancellationToken cancellationToken)
     {
-        HashSet<string> broken = new(StringComparer.Ordinal);
+        Dictionary<string, string> broken = new(StringComparer.Ordinal);
         string? before = "";
         while (before is not null)
         {
             JsonNode? page = await _http.GetFromJsonAsync<JsonNode>($"{Gateway}/api/v1/broken-promises?limit=200{(before.Length > 0 ? $"&before={before}" : "")}", cancellationToken);
             foreach (JsonNode? item in page!["items"]!.AsArray())
             {
-                if (broken.Add(item!["transaction"]!.GetValue<string>()) && broken.Count <= 3)
+                if (broken.TryAdd($"{item!["transaction"]}", $"{item["lost"]}") && broken.Count <= 3)
                 {
                     Console.WriteLine($"broken: {item.ToJsonString()}");
                 }

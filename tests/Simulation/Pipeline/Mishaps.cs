@@ -214,7 +214,8 @@ internal sealed class Mishaps(SimulatedPipeline pipeline)
 
     private async Task RestoreAsync()
     {
-        FeltUntil = _slot + RestoreSlots;
+        // A restore just before a frame begins counts from that frame, as clocks may be ahead.
+        FeltUntil = pipeline.Timetable.FirstUnsignedSlotAt(pipeline.Now) - 2 + RestoreSlots;
         int backup = _random.Next(pipeline.Restores.Backups);
         switch (_random.Next(3))
         {
