@@ -39,15 +39,23 @@ internal sealed class ChunkExecutions(
     /// <summary>Those that wait for one of several things.</summary>
     internal ChunkWork[] Waiting(Func<ChunkWorkState, bool> state, Func<ChunkWork, bool> isMeant) => [.. _works.Values.Where(work => state(work.State) && isMeant(work))];
 
-    internal void Remove(ChunkWork work) => _works.Remove(work.BlockHash);
+    internal void Remove(ChunkWork work)
+    {
+        if (Find(work.BlockHash) == work)
+        {
+            _works.Remove(work.BlockHash);
+        }
+    }
 
     /// <summary>Takes a chunk that is not executed here yet, again where it was judged.</summary>
     internal ChunkWork Take(ChunkProposal proposal, in Hash256 blockHash, bool isFromL1, DateTimeOffset now)
     {
-        if (!_works.TryGetValue(blockHash, out ChunkWork? work))
+        // A proposer can sign one block under a false running hash or list. The header that a quorum has named wins.
+        if (!_works.TryGetValue(blockHash, out ChunkWork? work)
+            || (isFromL1 && work.Header.WithLast(proposal.Header.IsLast).Hash != proposal.Header.Hash))
         {
-            work = new ChunkWork(proposal, blockHash);
-            _works.Add(blockHash, work);
+            work?.State = ChunkWorkState.Done;
+            _works[blockHash] = work = new ChunkWork(proposal, blockHash);
         }
         else if (work.State == ChunkWorkState.Done)
         {
@@ -322,7 +330,11 @@ internal sealed class ChunkExecutions(
     {
         if (session.Block is { IsComplete: true } block)
         {
-            return block.Hash == work.BlockHash ? Accept(work, session, block) : null;
+            // The block's hash does not cover the header's list, which derivation rebuilds from the bodies.
+            return block.Hash == work.BlockHash
+                && block.Transactions.Select(static one => one.Hash).SequenceEqual(work.Header.Transactions)
+                ? Accept(work, session, block)
+                : null;
         }
 
         return session.IsExecuting || session.Queue.Count > 0 ? Wait(work, ChunkWorkState.Flashblocks) : AwaitFlashblocks(work, now);

@@ -109,6 +109,43 @@ public sealed class DepositTests
         });
 
     [Fact]
+    public void Good_flashblocks_do_not_pass_for_a_chunk_that_lists_other_transactions() =>
+        VirtualRun.Run(_time, async () =>
+        {
+            TestNode proposer = await TestNode.OpenAsync(_rollup, _time);
+            TestNode judge = await TestNode.OpenAsync(_rollup, _time);
+            List<Task<FeedOutcome>> arrivals = [];
+            proposer.OnEmit = shown => arrivals.Add(judge.Node.FlashblockArrivedAsync(NodeRollup.Valid(shown)));
+            await proposer.SubmitAsync(_rollup.Send(_rollup.Accounts[0], 0, Newcomer, 1));
+            ChunkHeader built = (await proposer.BuildAsync(1, 0)).Header;
+            await Task.WhenAll(arrivals);
+
+            ChunkProposal emptied =
+                _rollup.Propose(new ChunkHeader(1, built.Producer, 0, built.IsLast, built.InHash, built.Block, []), []);
+            await judge.Node.ChunkArrivedAsync(NodeRollup.Valid(emptied));
+
+            Assert.NotEqual(ChunkVerdict.Valid, (await judge.Node.WaitForVerdictAsync(emptied.Header.Hash)).Verdict);
+            Assert.Equal(0UL, judge.Node.View.Latest.Number);
+        });
+
+    [Fact]
+    public void A_block_that_came_under_a_false_running_hash_is_executed_when_its_checkpoint_names_it() =>
+        VirtualRun.Run(_time, async () =>
+        {
+            TestNode proposer = await TestNode.OpenAsync(_rollup, _time);
+            TestNode fooled = await TestNode.OpenAsync(_rollup, _time, source: new PullingSource(proposer));
+            ChunkHeader built = (await proposer.BuildAsync(1, 0, isLast: true)).Header;
+            ChunkProposal invented = _rollup.Propose(
+                new ChunkHeader(1, built.Producer, 0, true, With(Inbox.Empty, 5).InHash, built.Block, []), []);
+            await fooled.Node.ChunkArrivedAsync(NodeRollup.Valid(invented));
+
+            RollupChange.CheckpointLanded landed = new(1, proposer.Checkpoint(1), AttestationVerdict.Valid);
+            await fooled.Node.L1MovedAsync(Block(100, Inbox.Empty, landed));
+
+            Assert.Equal(ChunkVerdict.Valid, (await fooled.Node.WaitForVerdictAsync(built.Hash)).Verdict);
+        });
+
+    [Fact]
     public void Who_has_not_seen_the_messages_yet_waits_for_L1_and_blames_nobody() => VirtualRun.Run(_time, async () =>
     {
         TestNode proposer = await TestNode.OpenAsync(_rollup, _time);
