@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Collections.Immutable;
 using Cloud.Consensus.Attesting;
 using Cloud.Consensus.Duties;
 using Cloud.Consensus.Members;
@@ -124,10 +125,13 @@ internal sealed class SlotHeartbeat(
         IEnumerable<ulong> recent = Enumerable.Range(0, (int)(running - Math.Min(first, running)))
             .Select(offset => first + (ulong)offset);
 
-        // A silo with a new disk finds the chain from its validators' commits, and from each proposal the one before.
-        IEnumerable<ulong> linked = view.Views.All.Select(static known => known.Proposal.Previous).OfType<ViewId>()
+        // A silo that has missed a certificate finds the chain from the members' commits, of which their skips tell,
+        // and from each proposal the one before.
+        IEnumerable<ulong> linked = view.Views.All.Select(static known => known.Proposal).Concat(votes.Offers)
+            .Select(static proposal => proposal.Previous).OfType<ViewId>()
             .Where(previous => view.Views.Find(previous) is null).Select(static previous => previous.Slot)
-            .Concat(voters.CommittedSlots.Where(slot => !(view.Views.Newest?.View.Slot > slot)))
+            .Concat(voters.CommittedSlots.Concat(votes.Skips.CommittedSlots)
+                .Where(slot => !(view.Views.Newest?.View.Slot > slot)))
             .Where(slot => slot > view.NeededFrom || view.NeededFrom == 0);
         return recent.Concat(linked).Concat(pulse.Now?.Chain.Closed.Select(static closed => closed.Header.Slot) ?? []);
     }
@@ -165,7 +169,21 @@ internal sealed class SlotHeartbeat(
         }
 
         await votes.TakeAsync(view.Votes.Concat(new object?[] { view.Certificate, view.Lock }.OfType<object>()));
+        await RepeatCertificatesAsync(slot, view);
         return isWhole;
+    }
+
+    /// <summary>Rule 8: a tally lacks what its second activation has certified, and other silos ask only it.</summary>
+    private Task RepeatCertificatesAsync(ulong slot, SlotSnapshot tally)
+    {
+        ImmutableArray<object> lacking =
+        [
+            .. replica.Node.View.Views.All.Where(known => known.View.Slot == slot
+                && !tally.Votes.OfType<ViewCertificate>().Any(its => its.View == known.View)),
+        ];
+        return lacking.IsEmpty
+            ? Task.CompletedTask
+            : slotTallies.Count(slot, lacking, null).Within(options.CallTimeout, scope);
     }
 
     /// <summary>Validators that are nowhere are woken, and so are proposers: in this silo, or in another one that is alive.</summary>

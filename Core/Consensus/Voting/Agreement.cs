@@ -111,7 +111,9 @@ internal sealed partial class Agreement(
             ExpiredBefore = replica.Node.Options.Chain.Late?.FirstOpen(building)
                 ?? building - Math.Min(building, window + ConsensusTimetable.LateSlots),
             ListensSince = _listensSince ??= building,
-            RepairedBefore = options.RepairedBefore,
+
+            // Until then the journal that was set aside may still bring the certificates back.
+            RepairedBefore = replica.Node.Synced.IsCompleted ? options.RepairedBefore : 0,
             IsOwnKey = keys.IsInCluster,
             Built = pulse.Built,
             OutOfOrder = rollup.Batches is null ? null : await FindOutOfOrderAsync(chain),

@@ -23,6 +23,10 @@ internal sealed class SkipBook
     internal ulong? Newest =>
         _ranges.Values.Where(static range => !range.IsStandIn).Max(static range => (ulong?)range.To);
 
+    /// <summary>The slots inside which a range begins, which it does only above a commit of its member.</summary>
+    internal IEnumerable<ulong> CommittedSlots => _ranges.Values.Where(static range => range.From.Index > 0)
+        .Select(static range => range.From.Slot).Order();
+
     internal SkipBook With(Address member, SkipRange range) =>
         _ranges.TryGetValue((member, range.IsStandIn), out SkipRange known)
         && (known.To > range.To || known.Covers(range.From, range.To))

@@ -79,8 +79,11 @@ public sealed partial class ChainTips
             : null;
 
     /// <summary>On an unknown parent, a checkpoint may pass any slot.</summary>
+    /// <remarks>Until an expiry has settled, a reorganisation can bring a lock back, so nothing has lapsed.</remarks>
     private SkippedSlots PassedBy(CheckpointHeader header) =>
-        FindPassed(header.Slot, header.Parent) ?? new SkippedSlots(0, header.Slot, default);
+        FindPassed(header.Slot, header.Parent) is not { } passed ? new SkippedSlots(0, header.Slot, default)
+        : passed.From < _lockedFrom && _settledL1.Newest?.LockedFrom < _lockedFrom ? passed with { Lapsed = default }
+        : passed;
 
     /// <summary>Whether a checkpoint whose header is forgotten has expired, as a proposal on top of it shows.</summary>
     private bool HasExpired(Hash256 checkpoint) =>
@@ -159,5 +162,5 @@ public sealed partial class ChainTips
         ?? _rootSlot;
 
     private void RecordHead(L1Update.Block block) =>
-        _settledL1.Add(new SettledL1.State(block.Id, LandsFrom, TipSlotBefore(ulong.MaxValue), block.Inbox));
+        _settledL1.Add(new(block.Id, LandsFrom, _lockedFrom, TipSlotBefore(ulong.MaxValue), block.Inbox));
 }

@@ -44,7 +44,8 @@ internal sealed class SettledL1(ChainOptions options)
     /// <summary>The contract after one L1 block.</summary>
     /// <param name="Block">The block.</param>
     /// <param name="LandsFrom">The first slot whose checkpoint a later block can take without a lock.</param>
+    /// <param name="LockedFrom">The same with a lock.</param>
     /// <param name="TipSlot">The slot of the newest valid checkpoint; null for none.</param>
     /// <param name="Inbox">The messages from L1. Empty for a block from the journal, which does not keep them.</param>
-    internal sealed record State(L1BlockRef Block, ulong LandsFrom, ulong? TipSlot, Inbox Inbox);
+    internal sealed record State(L1BlockRef Block, ulong LandsFrom, ulong LockedFrom, ulong? TipSlot, Inbox Inbox);
 }

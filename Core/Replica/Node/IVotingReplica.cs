@@ -13,6 +13,9 @@ namespace Cloud.Replica.Node;
 /// <summary>What a voter needs of a replica: it hands in a proposal, asks about it, and reports the lock.</summary>
 internal interface IVotingReplica : IReplicaReader
 {
+    /// <inheritdoc cref="ReplicaNode.Synced"/>
+    Task Synced { get; }
+
     Task<FeedOutcome> ChunkAnnouncedAsync(ulong slot, uint index, Hash256 blockHash);
 
     Task<BatchRefusal?> StoreBatchAsync(Batch batch);

@@ -1,4 +1,5 @@
 using Cloud.Grains.Interfaces.Committees;
+using Cloud.Grains.Interfaces.Slots;
 using Cloud.Grains.Interfaces.Validators;
 using Cloud.Grains.State;
 using Cloud.Protocol.Locks;
@@ -6,6 +7,7 @@ using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Events;
 using Cloud.Simulation.Pipeline;
+using Cloud.Simulation.Storage;
 using Cloud.Simulation.Tests.Support;
 
 namespace Cloud.Simulation.Tests.Catalogue;
@@ -215,6 +217,24 @@ public sealed class HaltScenarios
             await AssertBuildsAsync(pipeline, slots: 2);
         },
         One);
+
+    [Fact]
+    public void A_tally_that_has_lost_a_certificate_gets_it_back_from_a_silo() => PipelineTest.Run(
+        static async pipeline =>
+        {
+            pipeline.Load(4);
+            pipeline.RefuseToSign = static (_, duty) => duty.Slot > Slot || duty == SignOff;
+            await pipeline.UntilSlot(End);
+            ISlotGrain tally = pipeline.Grains.Slot(Slot);
+            int known = (await tally.View())!.Votes.Length;
+            pipeline.Context.Clusters[0].Records.Put(
+                GrainStates.Storage, GrainStates.Tally, tally.GetGrainId(), new GrainRecord(null, "lost"));
+            pipeline.Context.Kill(tally);
+
+            await pipeline.UntilSlot(End + 1);
+            Assert.Equal((true, known), (known > 0, (await tally.View())!.Votes.Length));
+        },
+        Setup);
 
     [Fact]
     public void Half_of_a_committee_is_gone_for_good_and_a_later_committee_goes_on() => PipelineTest.Run(

@@ -14,8 +14,8 @@ namespace Cloud.Simulation.Pipeline;
 /// <summary>What operators, outsiders and L1 do to a rollup over slots, as the seed says.</summary>
 internal sealed class Mishaps(SimulatedPipeline pipeline)
 {
-    /// <summary>Slots until a chain that gets no lock is given up: those it may build, and the patience.</summary>
-    internal const int RestartSlots = OwnChunks.MaxUnlockedSlots + (int)VotingRules.Patience;
+    /// <summary>Slots until a chain without a lock is given up: it builds, its windows settle, and it waits.</summary>
+    internal const int RestartSlots = OwnChunks.MaxUnlockedSlots + (int)(RestoreSlots + VotingRules.Patience);
 
     // Eight of these deposits fill a slot.
     private const ulong DepositGas = 1_000_000;
