@@ -130,6 +130,9 @@ public sealed class PeerScenarios
                 pipeline.RefuseToSign =
                     (key, duty) => isSilent && key == pipeline.ProposerOf(1) && duty == Duty.LockedData(1);
                 pipeline.Load(2);
+
+                // Without its parent on L1, the slot would be signed off only after its proposer's round.
+                await pipeline.Until(() => pipeline.Chain.Tip is not null);
                 pipeline.Chain.IsCongested = true;
                 await pipeline.UntilSlot(isSilent ? 4UL : 3UL);
 
