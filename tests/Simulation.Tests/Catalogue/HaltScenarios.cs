@@ -127,6 +127,40 @@ public sealed class HaltScenarios
         Four with { CompressesAlike = false });
 
     [Fact]
+    public void A_checkpoint_has_some_lock_votes_and_its_proposer_does_not_post_it() => PipelineTest.Run(
+        static async pipeline =>
+        {
+            pipeline.Load(4);
+            pipeline.RefuseToSign = (key, duty) => duty == Duty.CheckpointPublication(Slot)
+                || (duty == LockVote && pipeline.Validators.IndexOf(key) >= 2);
+            await pipeline.UntilSlot(End);
+            pipeline.RefuseToSign = null;
+            await AssertGoesOnAsync(pipeline);
+            Assert.Equal(3U, pipeline.Landed().Single(static one => one.Header.Slot == Slot).Header.Chunks);
+        },
+        One);
+
+    [Fact]
+    public void A_faulty_member_completes_a_certificate_late_while_another_member_is_away() => PipelineTest.Run(
+        static async pipeline =>
+        {
+            await BeginAsync(pipeline);
+            Address[] others = [.. pipeline.Validators.Remove(pipeline.ProposerOf(Slot))];
+            (Address bad, Address away) = (others[0], others[1]);
+            pipeline.RefuseToSign = (key, duty) => duty == SignOff && (key == bad || key == away);
+            await pipeline.Until(() => pipeline.Signed.Any(static one => one.Duty == SignOff));
+            pipeline.Kill(pipeline.HomeOf(away));
+            await pipeline.UntilSlot(Slot + 2);
+
+            // Its sign-off is the last thing that it signs.
+            pipeline.RefuseToSign = (key, duty) => key == bad && duty != SignOff && duty != default;
+            await pipeline.UntilSlot(End);
+            await pipeline.Restart(pipeline.HomeOf(away));
+            await AssertGoesOnAsync(pipeline);
+        },
+        Four);
+
+    [Fact]
     public void A_checkpoint_is_signed_off_late_and_gets_only_some_lock_votes() => PipelineTest.Run(
         static async pipeline =>
         {
