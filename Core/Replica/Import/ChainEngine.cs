@@ -293,6 +293,9 @@ internal sealed class ChainEngine
     /// <summary>Whether a block waits for its execution, or is executed now.</summary>
     internal bool IsUnderWay(Hash256 block) => _chunks.Find(in block) is { State: not ChunkWorkState.Done };
 
+    /// <inheritdoc cref="CheckpointFetches.FindFirstChunk"/>
+    internal ChunkHeader? FindFetched(CheckpointHeader checkpoint) => _fetches.FindFirstChunk(checkpoint);
+
     /// <summary>Whether a block was tried, and has not joined the chain.</summary>
     internal bool HasFailed(Hash256 block) => _chunks.Find(in block) is { State: ChunkWorkState.Done };
 

@@ -297,7 +297,7 @@ internal sealed class ReplicaDriver(
         }
 
         // A parked one is read from disk.
-        return chunk ?? view.Value.FindChunks(checkpoint)?[0].Header;
+        return chunk ?? view.Value.FindChunks(checkpoint)?[0].Header ?? engine.FindFetched(checkpoint);
 
         ChunkHeader? Find(Hash256 block) => (_tree.Find(in block)?.Proposal ?? _tree.Abandoned.Find(in block))?.Header;
     }

@@ -33,6 +33,12 @@ internal sealed class CheckpointFetches(
     // The lowest first: the others stand on it.
     private readonly SortedDictionary<ulong, Fetch> _fetches = [];
     private int _running;
+    private (Hash256 Checkpoint, ChunkHeader Chunk)? _newestFirst;
+
+    /// <summary>The first chunk of a checkpoint, if that is the newest one fetched that L1 does not have.</summary>
+    /// <remarks>A chunk with a displaced deposit is never executed, and only it shows that the deposit is.</remarks>
+    internal ChunkHeader? FindFirstChunk(CheckpointHeader header) =>
+        _newestFirst?.Checkpoint == header.Hash ? _newestFirst.Value.Chunk : null;
 
     /// <param name="number">Its number on L1; null if it is not there.</param>
     /// <param name="header">The checkpoint.</param>
@@ -126,6 +132,7 @@ internal sealed class CheckpointFetches(
                 if (_fetches.GetValueOrDefault(number) == fetch)
                 {
                     Remove(number);
+                    _newestFirst = number == Locked ? (fetch.Header.Hash, read[0].Header) : _newestFirst;
                     found(read, at);
                 }
 

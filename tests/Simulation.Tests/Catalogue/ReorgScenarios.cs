@@ -113,6 +113,25 @@ public sealed class ReorgScenarios
         Setup with { Backlog = new BacklogRules(20, 22) });
 
     [Fact]
+    public void A_node_that_has_only_the_blobs_of_a_lock_notices_that_its_deposit_is_displaced() => PipelineTest.Run(
+        static async pipeline =>
+        {
+            await pipeline.UntilSlot(2);
+            Address to = SimulatedPipeline.AddressOf(1);
+            pipeline.Chain.Deposit(to, 1);
+            CheckpointHeader locked = await LockWithoutL1Async(pipeline, 3);
+            pipeline.Kill(0);
+            pipeline.LoseReplica(0);
+            pipeline.L1.Displace(pipeline.Chain.DepositDepth, new InboxMessage(0, to, to, 2, 100_000, default));
+            await pipeline.Restart(0);
+            await pipeline.Until(() => pipeline.Node(0).Duties.Pulse.Now?.Chain.Anchor.Hash == locked.Hash);
+
+            await pipeline.SettleAsync();
+            Assert.DoesNotContain(pipeline.Landed(), landed => landed.Header == locked);
+        },
+        Setup);
+
+    [Fact]
     public void A_lock_holds_while_its_deposit_can_be_mined_again() =>
         PipelineTest.Run(MineDepositAgainAsync, Setup);
 

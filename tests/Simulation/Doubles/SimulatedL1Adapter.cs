@@ -232,7 +232,20 @@ public sealed class SimulatedL1Adapter(SimulatedL1 l1, ConsensusTimetable timeta
     public Task<bool> PublishAsync(PublicationPayload payload, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(payload);
-        RlpReader reader = new(payload.Blobs.SelectMany(blob => blob.ToArray()).ToArray());
+        (CheckpointCertificate? certificate, ImmutableArray<ChunkProposal> chunks) =
+            Unpack(payload.Blobs.SelectMany(blob => blob.ToArray()).ToArray());
+        ulong slot = payload.Header.Slot;
+        return PublishAsync(
+            new CheckpointPublication(
+                payload.Header, certificate, chunks, timetable.EarliestL1Send(slot),
+                timetable.AttestationDeadline(slot), payload.InvalidateFirst),
+            cancellationToken);
+    }
+
+    /// <summary>Reads what <c>PackAsync</c> has written.</summary>
+    internal static (CheckpointCertificate?, ImmutableArray<ChunkProposal> Chunks) Unpack(ReadOnlySpan<byte> data)
+    {
+        RlpReader reader = new(data);
         if (!reader.TryReadList(out RlpReader items) || !items.TryReadString(out ReadOnlySpan<byte> certificate))
         {
             throw new InvalidDataException("What is queued was not packed here.");
@@ -244,10 +257,8 @@ public sealed class SimulatedL1Adapter(SimulatedL1 l1, ConsensusTimetable timeta
             chunks.Add(ChunkProposal.DecodeStored(chunk) ?? throw new InvalidDataException("A queued chunk is none."));
         }
 
-        ulong slot = payload.Header.Slot;
         CheckpointCertificate? read = certificate.IsEmpty ? null : ((Decoded<CheckpointCertificate>.Ok)CheckpointCertificate.Decode(certificate)).Value;
-        return PublishAsync(
-            new CheckpointPublication(payload.Header, read, chunks.ToImmutable(), timetable.EarliestL1Send(slot), timetable.AttestationDeadline(slot), payload.InvalidateFirst), cancellationToken);
+        return (read, chunks.ToImmutable());
     }
 
     /// <summary>Posts a checkpoint, and waits until it landed or cannot land any more.</summary>

@@ -22,6 +22,13 @@ internal sealed class SimulatedBlobs(SimulatedL1Adapter l1, Dictionary<Hash256, 
         ulong number, CheckpointHeader header, CancellationToken cancellationToken = default) =>
         l1.ReadAsync(number, header, cancellationToken);
 
+    public Task<ImmutableArray<ChunkProposal>?> ReadLockedAsync(
+        LockedBlobs blobs, CancellationToken cancellationToken = default) =>
+        Task.FromResult<ImmutableArray<ChunkProposal>?>(
+            blobs.VersionedHashes is [var hash] && disk.TryGetValue(hash, out Bytes data)
+                ? SimulatedL1Adapter.Unpack(data.Span).Chunks
+                : null);
+
     public async Task<PackingOutcome> PackAsync(
         CheckpointPublication publication, CancellationToken cancellationToken = default)
     {
