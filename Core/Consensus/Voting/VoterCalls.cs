@@ -59,6 +59,9 @@ internal sealed class VoterCalls(
 
             Send(isBeat && voter.Answer is { } answer ? answer.Messages.Where(LacksCertificate) : []);
         }
+
+        // Fewer stand-ins than a quorum can end a chain (rule 11), and their signers may have told only this node.
+        Send(isBeat ? inbox.StandIns : []);
     }
 
     // The rules themselves leave out a vote, a commit or a skip that is no longer needed.

@@ -8,6 +8,7 @@ using Cloud.Duties;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
+using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Validation;
 using Cloud.Protocol.Voting;
 using Cloud.Replica.Node;
@@ -33,9 +34,13 @@ internal sealed partial class VotingInbox(
     private const int MaxSkipsKnown = 4 * Committee.MaxSize;
 
     private readonly HashSet<Skip> _skipsKnown = [];
+    private readonly Dictionary<Address, Skip> _standIns = [];
     private readonly HashSet<(ViewId View, bool IsCommit)> _checking = [];
 
     internal SkipBook Skips { get; private set; } = SkipBook.Empty;
+
+    /// <summary>The signed stand-ins of <see cref="Skips"/>.</summary>
+    internal IEnumerable<Skip> StandIns => _standIns.Values;
 
     /// <summary>The proposers' votes that can still get a certificate, oldest first; two at most in a view.</summary>
     internal ImmutableArray<Proposal> Offers { get; private set; } = [];
@@ -62,6 +67,10 @@ internal sealed partial class VotingInbox(
     {
         Offers = Offers.RemoveAll(offer => offer.View.Slot < overdueBefore || chain.Views.Newest?.View >= offer.View);
         Skips = Skips.From(chain.NeededFrom);
+        foreach ((Address member, _) in _standIns.Where(known => known.Value.Range.To < chain.NeededFrom))
+        {
+            _standIns.Remove(member);
+        }
     }
 
     private async Task TakeAsync(Ballot ballot)
@@ -131,7 +140,13 @@ internal sealed partial class VotingInbox(
         }
 
         _skipsKnown.Add(skip);
+        SkipBook before = Skips;
         Skips = Skips.With(signer, skip.Range);
+        if (skip.Range.IsStandIn && Skips != before)
+        {
+            _standIns[signer] = skip;
+        }
+
         pulse.Wake();
     }
 

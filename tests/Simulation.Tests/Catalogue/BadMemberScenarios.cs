@@ -1,3 +1,5 @@
+using Cloud.Grains.Interfaces.Feed;
+using Cloud.Grains.Interfaces.Slots;
 using Cloud.Network.Gossiping;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
@@ -35,6 +37,26 @@ public sealed class BadMemberScenarios
     [Fact]
     public void Votes_in_the_running_slot_fill_two_places_in_each_view() =>
         Run(room: 16, static (pipeline, bad) => BallotsIn(pipeline, bad, Slot));
+
+    /// <summary>Stand-ins can tell that a chain is to be given up, and a quorum has to agree on that.</summary>
+    [Fact]
+    public void A_stand_in_that_is_shown_to_one_silo_reaches_all() => PipelineTest.Run(
+        static async pipeline =>
+        {
+            Address bad = pipeline.Validators[0];
+            pipeline.Invariants.Misbehaving.Add(bad);
+            await pipeline.UntilSlot(Slot);
+            SkipRange range = new(default, Slot, IsStandIn: true);
+            Hash256 digest = range.MessageOf(pipeline.Genesis.Context).Digest;
+            Skip skip = new(pipeline.Genesis.Context, range, SimulatedSignatures.Sign(bad, digest));
+            SlotView tally = (await pipeline.Grains.Slot(Slot).View())!;
+            await tally.Silos[0].Feed.Take(FeedStreams.Votes, new FeedItem("", 0, [skip.Encode()]));
+
+            await pipeline.Until(
+                () => Enumerable.Range(0, pipeline.Setup.Silos).All(silo => pipeline.Node(silo).Duties.Pulse.Now!.Skips
+                    .ToString().Contains($"{bad} stands in", StringComparison.Ordinal)),
+                pipeline.Setup.Options.Heartbeat * 3);
+        });
 
     /// <summary>A skip and a stand-in for each slot from the newest lock to the next slot.</summary>
     [Fact]
