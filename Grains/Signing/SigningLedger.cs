@@ -64,7 +64,7 @@ internal sealed partial class SigningLedger(
     {
         VotingDecision? decision = null;
         Request request = new(
-            default, default, rules => rules.Voting = (decision = decide(rules.Voting, rules.LockedBefore)).Store, false);
+            default, default, rules => rules.Keep((decision = decide(rules.Voting, rules.LockedBefore)).Store), false);
         return await SignAsync(request) is LedgerOutcome.Signed ? decision : null;
     }
 

@@ -43,10 +43,8 @@ public sealed class SlashingProtection(SigningDomains domains, int inclusionWind
     public SigningWatermarks Fenced =>
         Watermarks with { Flashblocks = Math.Max(Watermarks.Flashblocks, _terms.Count == 0 ? 0 : _terms.Max + 1) };
 
-    /// <summary>
-    /// Its newest vote, commit and skip. The voting rules decide about these, and the caller stores them.
-    /// </summary>
-    internal VotingState Voting { get; set; } = VotingState.New;
+    /// <summary>Its newest vote, commit and skip.</summary>
+    internal VotingState Voting { get; private set; } = VotingState.New;
 
     /// <summary>One more than the slot of the key's newest lock vote; 0 for none.</summary>
     internal ulong LockedBefore => NewestLockOf(_signed.Keys) + 1 ?? 0;
@@ -98,6 +96,13 @@ public sealed class SlashingProtection(SigningDomains domains, int inclusionWind
         _terms.Clear();
         _terms.UnionWith(terms?.Where(slot => slot >= Watermarks.Flashblocks) ?? []);
         FindNewest();
+    }
+
+    /// <summary>Keeps what the voting rules have decided. If they find its past unknown, the key sits out.</summary>
+    internal void Keep(VotingState decided)
+    {
+        SitOut(decided.UnknownBefore > Voting.UnknownBefore ? decided.UnknownBefore : 0);
+        Voting = decided;
     }
 
     /// <summary>Leaves the key's flashblocks of a slot to a log, which must be there before this is stored.</summary>

@@ -117,6 +117,10 @@ internal sealed class VotingRules(Address self, VotingState stored, Situation no
     internal static bool AreSkippedBefore(Situation now, ulong slot) =>
         new VotingRules(default, VotingState.New, now).IsPassed(now.Undecided, slot, now.Building);
 
+    /// <summary>Whether a key with an empty state is known to have signed nothing.</summary>
+    internal static bool IsChainNew(Situation now) =>
+        new VotingRules(default, VotingState.New, now) is { AwaitsL1: false, State.UnknownBefore: 0 };
+
     private static IEnumerable<ulong> RunningSlots(Situation now)
     {
         for (ulong slot = Math.Max(now.OverdueBefore, now.Undecided.Slot); slot <= now.Building; slot++)

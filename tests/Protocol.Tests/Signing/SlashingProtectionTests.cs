@@ -129,7 +129,7 @@ public sealed class SlashingProtectionTests
         bool hasVoted, bool hasCommitted, ulong skippedBefore)
     {
         VotingState state = new(hasVoted ? Voted.Voted : null, hasCommitted ? Voted.Committed : null, skippedBefore, 0);
-        _key.Voting = state;
+        _key.Keep(state);
         byte[] file = SigningInterchange.Write(SigningHistory.Of(Domains.Context, [_key.Export(Key)]));
         ValidatorHistory history =
             Assert.IsType<InterchangeReading.Ok>(SigningInterchange.Read(file)).History.Validators.Single();
@@ -150,7 +150,7 @@ public sealed class SlashingProtectionTests
     [Fact]
     public void An_export_keeps_a_vote_and_a_commit_below_the_watermarks()
     {
-        _key.Voting = Voted;
+        _key.Keep(Voted);
         _key.Decide(Duty.ChunkProposal(40, 0), One);
         ValidatorHistory history = SigningHistory.Of(Domains.Context, [_key.Export(Key)]).Validators.Single();
         Assert.Equal(2, history.Signed.Count(static one => one.Duty.Slot == 5));

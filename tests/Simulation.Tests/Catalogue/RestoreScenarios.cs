@@ -62,6 +62,24 @@ public sealed class RestoreScenarios
         Setup);
 
     [Fact]
+    public void A_key_that_has_lost_only_its_database_signs_nothing_more_in_that_slot() => PipelineTest.Run(
+        async pipeline =>
+        {
+            pipeline.Load(6);
+            await pipeline.UntilSlot(6, pipeline.Setup.Slot / 3);
+            pipeline.Kill(0);
+            _machine++;
+            int before = pipeline.Signed.Count;
+            await pipeline.Restart(0);
+
+            await pipeline.UntilSlot(16);
+            Assert.DoesNotContain(
+                pipeline.Signed.Skip(before), static one => one.Duty is { Slot: < 8, Kind: not MessageKind.StandIn });
+            Assert.Contains(pipeline.Landed(), static landed => landed.Header.Slot >= 8);
+        },
+        Setup);
+
+    [Fact]
     public void After_an_import_a_key_sits_out_the_slots_that_it_may_have_signed_since_the_export() => PipelineTest.Run(
         async pipeline =>
         {
