@@ -1,3 +1,5 @@
+using Cloud.Duties;
+using Cloud.Settlement.Alarms;
 using Cloud.Settlement.BlobStores;
 using Cloud.Settlement.Deployment;
 using Cloud.Settlement.JsonRpc;
@@ -15,6 +17,7 @@ internal sealed class HostL1(RollupHostOptions options, TimeProvider? peerClock)
     /// <summary>How often an L1 that is down is tried: the chain waits for it, so its return is seen at once.</summary>
     private static readonly TimeSpan OutagePoll = TimeSpan.FromMilliseconds(500);
 
+    private readonly SteadyClock _machine = new(TimeProvider.System);
     private FailoverJsonRpc? _rpc;
     private L1Check _check = null!;
 
@@ -28,7 +31,11 @@ internal sealed class HostL1(RollupHostOptions options, TimeProvider? peerClock)
     public Uri Address => options.OwnL1?.Address ?? options.L1[0];
 
     /// <summary>The clock by which slots are counted.</summary>
-    public TimeProvider Clock => options.OwnL1?.Clock ?? options.L1Clock ?? peerClock ?? TimeProvider.System;
+    public TimeProvider Clock => options.OwnL1?.Clock ?? options.L1Clock ?? peerClock ?? _machine;
+
+    /// <summary>The loop that looks after <see cref="Clock"/>; none if that is the clock of a local L1.</summary>
+    public DutyLoop[] WatchClock(AlarmRegistry alarms) =>
+        Clock == _machine ? [_machine.Watch(_check.FindHeadTimeAsync, alarms)] : [];
 
     /// <summary>Connects to L1's endpoints, best first.</summary>
     public static FailoverJsonRpc Connect(IEnumerable<Uri> endpoints) => FailoverJsonRpc.Connect(

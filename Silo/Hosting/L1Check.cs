@@ -12,7 +12,6 @@ namespace Cloud.Silo.Hosting;
 /// <param name="client">L1.</param>
 internal sealed class L1Check(IL1Client client)
 {
-    private static readonly TimeSpan MaxHeadAge = TimeSpan.FromMinutes(2);
     private static readonly TimeSpan MaxClockBehind = TimeSpan.FromSeconds(15);
 
     internal async Task<ulong> ChainIdAsync(CancellationToken cancellationToken) =>
@@ -24,6 +23,13 @@ internal sealed class L1Check(IL1Client client)
         (await client.GetBlockAsync(BlockTag.Latest, cancellationToken).ConfigureAwait(false)).TryGet(out L1Block? head, out L1Failure? failure) && head is not null
             ? DateTimeOffset.FromUnixTimeSeconds((long)head.Timestamp)
             : throw new RollupStartException($"L1 gives no newest block: {failure?.Message}", "Wait until the L1 node is in sync, then start again.");
+
+    /// <summary>The time of L1's newest block; null if L1 does not give one.</summary>
+    internal async Task<DateTimeOffset?> FindHeadTimeAsync(CancellationToken cancellationToken) =>
+        (await client.GetBlockAsync(BlockTag.Latest, cancellationToken).ConfigureAwait(false))
+            .TryGet(out L1Block? head, out _) && head is not null
+            ? DateTimeOffset.FromUnixTimeSeconds((long)head.Timestamp)
+            : null;
 
     /// <summary>Whether the node can start from a snapshot, which needs no L1 block as old as the deployment.</summary>
     internal bool HasSnapshots { get; init; }
@@ -110,7 +116,7 @@ internal sealed class L1Check(IL1Client client)
     {
         _ = await ChainIdAsync(cancellationToken).ConfigureAwait(false);
         TimeSpan ahead = clock.GetUtcNow() - await HeadTimeAsync(cancellationToken).ConfigureAwait(false);
-        if (ahead > MaxHeadAge || ahead < -MaxClockBehind)
+        if (ahead > SteadyClock.MaxHeadAge || ahead < -MaxClockBehind)
         {
             throw new RollupStartException(
                 ahead > TimeSpan.Zero

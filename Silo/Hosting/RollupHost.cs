@@ -342,6 +342,7 @@ public sealed class RollupHost : IAsyncDisposable
         builder.WebHost.UseUrls(_options.Listen);
         IsGateway = RoleChoice.ServesUsers(silo);
         new HostServices(_options, silo, Node, _repair).AddTo(builder, _peering, _blockBuilder);
+        builder.Services.AddLoops(_ => _l1.WatchClock(Alarms));
         _options.Configure?.Invoke(builder);
         _application = builder.Build();
         Own(() => _application.DisposeAsync());

@@ -87,7 +87,7 @@ internal sealed partial class PeerFiles(
             deployment.Genesis.Rollup.ToString(),
             _genesisHash.ToString(),
             time.GetUtcNow(),
-            time != TimeProvider.System,
+            time != TimeProvider.System && time is not SteadyClock,
             [
                 .. router.Peers.Select(static peer => new PeerDescription.Link(
                     peer.Member?.ToString(),
