@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Globalization;
 using System.Text.Json;
@@ -11,6 +12,8 @@ namespace Cloud.Simulator;
 /// <summary>The soak scenario over a range of seeds.</summary>
 internal static class SeededRuns
 {
+    private static readonly TimeSpan Progress = TimeSpan.FromSeconds(30);
+
     private static readonly JsonSerializerOptions Indented = new() { WriteIndented = true };
 
     /// <summary>Runs the seeds, on all processors.</summary>
@@ -68,16 +71,23 @@ internal static class SeededRuns
         OrderedDictionary<string, long> counts = [];
         long steps = 0;
         long simulated = 0;
-        Parallel.For((long)first, (long)last + 1, new ParallelOptions { MaxDegreeOfParallelism = Environment.ProcessorCount }, seed =>
+        int done = 0;
+        TimeSpan reportAt = Progress;
+
+        // In order, so that a run that is interrupted has covered a range.
+        OrderablePartitioner<ulong> inOrder =
+            Partitioner.Create(Range(first, last), EnumerablePartitionerOptions.NoBuffering);
+        Parallel.ForEach(inOrder, new ParallelOptions { MaxDegreeOfParallelism = Environment.ProcessorCount }, seed =>
         {
             SimulatedPipeline? pipeline = null;
-            SimulationOutcome outcome = PipelineSimulation.Run((ulong)seed, setup, run =>
+            SimulationOutcome outcome = PipelineSimulation.Run(seed, setup, run =>
             {
                 pipeline = run;
                 return PipelineSimulation.Soak(slots, load)(run);
             });
             lock (gate)
             {
+                done++;
                 steps += outcome.Report.Steps;
                 simulated += (long)(outcome.Report.Time / setup.Slot);
                 foreach ((string name, long count) in pipeline?.Mishaps.Count() ?? [])
@@ -117,6 +127,13 @@ internal static class SeededRuns
                         Console.WriteLine($"seed {seed}: {outcome.Describe().Split('\n')[0]}");
                     }
                 }
+
+                if (watch.Elapsed >= reportAt)
+                {
+                    reportAt = watch.Elapsed + Progress;
+                    Console.Error.WriteLine(
+                        $"after {(int)watch.Elapsed.TotalSeconds} s: {done} seeds, {steps} steps, {violations} violations");
+                }
             }
         });
         double rate = simulated / watch.Elapsed.TotalSeconds;
@@ -133,5 +150,14 @@ internal static class SeededRuns
         }
 
         return violations == 0 ? 0 : 1;
+    }
+
+    private static IEnumerable<ulong> Range(ulong first, ulong last)
+    {
+        yield return first;
+        while (first < last)
+        {
+            yield return ++first;
+        }
     }
 }

@@ -1,6 +1,8 @@
+using System.Collections.Immutable;
 using Cloud.Execution.Building;
 using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Checkpoints;
+using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Chains;
@@ -47,6 +49,37 @@ internal static class ForgedChunks
     {
         ChunkProposal chunk = On(
             parent, pipeline, slot, static header => header, isLast: true, inHash: below?.InHash ?? default);
+        return SlotOf(chunk, below, pipeline);
+    }
+
+    /// <summary>A whole slot with the block of good flashblocks, under a false list or a false running hash.</summary>
+    /// <param name="shown">The slot's first chunk, as far as its flashblocks go.</param>
+    /// <param name="below">The checkpoint below.</param>
+    /// <param name="pipeline">The cluster.</param>
+    internal static (CheckpointHeader Header, ChunkProposal Chunk) Misdescribing(
+        PendingBlock shown, CheckpointHeader below, SimulatedPipeline pipeline)
+    {
+        ImmutableArray<Bytes> bodies = [.. shown.Transactions.Select(static one => one.Raw)];
+        Hash256 inHash = below.InHash;
+        if (pipeline.Context.Random.Next(2) == 0)
+        {
+            inHash = Keccak256.Hash("no inbox has this"u8);
+        }
+        else
+        {
+            bodies = bodies.IsEmpty ? [SimulatedPipeline.Transfer(pipeline.Genesis.Chain.ChainId, 0, 0)] : [];
+        }
+
+        Address producer = pipeline.ProposerOf(shown.Slot);
+        ChunkHeader chunk = new(
+            shown.Slot, producer, 0, true, inHash, shown.Header, [.. bodies.Select(raw => Keccak256.Hash(raw.Span))]);
+        ChunkProposal signed = new(pipeline.Genesis.Context, chunk, pipeline.Sign(producer, chunk.Statement), bodies);
+        return SlotOf(signed, below, pipeline);
+    }
+
+    private static (CheckpointHeader Header, ChunkProposal Chunk) SlotOf(
+        ChunkProposal chunk, CheckpointHeader? below, SimulatedPipeline pipeline)
+    {
         CheckpointHeader header = CheckpointAssembly.HeaderOf(
             pipeline.Timetable,
             below?.Hash ?? default,

@@ -64,6 +64,7 @@ internal sealed class Mishaps(SimulatedPipeline pipeline)
         ("prunes", Changes.Count(static change => change is RollupChange.ChainPruned)),
         ("rebuilds", pipeline.Restores.Rebuilds),
         ("forged slots that censor", pipeline.Invariants.Censoring),
+        ("false seals", pipeline.Invariants.Misdescribed.Count),
         ("calls", pipeline.Chain.Calls),
         ("of them replaced", Changes.Count(static change => change is RollupChange.CheckpointInvalidated)),
         ("signatures", pipeline.Invariants.Signatures),

@@ -64,6 +64,9 @@ public sealed class PipelineInvariants
     /// <summary>How many forged checkpoints leave out a message that is due.</summary>
     internal int Censoring { get; set; }
 
+    /// <summary>The forged checkpoints whose chunk has a false list of transactions or a false running hash.</summary>
+    internal HashSet<Hash256> Misdescribed { get; } = [];
+
     /// <summary>The newest slot in which a key has voted to lock.</summary>
     internal ulong NewestLockVote { get; private set; }
 
@@ -124,7 +127,17 @@ public sealed class PipelineInvariants
         }
 
         CheckDeposits(publication);
+        CheckDescribed(publication.Header);
         return AttestationVerdict.Valid;
+    }
+
+    /// <summary>Rule 7: nobody can derive a chunk whose header does not describe its block.</summary>
+    private void CheckDescribed(CheckpointHeader checkpoint)
+    {
+        if (Misdescribed.Contains(checkpoint.Hash))
+        {
+            Break($"7: the checkpoint of slot {checkpoint.Slot} has a chunk with a false header");
+        }
     }
 
     /// <summary>Rule 7: a slot begins with the messages that end at its running hash, or nobody derives it.</summary>
@@ -309,6 +322,7 @@ public sealed class PipelineInvariants
                 }
 
                 _parents[locked.Hash] = locked;
+                CheckDescribed(locked);
                 CheckPostable(locked);
                 break;
             case ReplicaEvent.CheckpointLanded { Skipped: null, Header: var landed }

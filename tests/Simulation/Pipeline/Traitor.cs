@@ -55,7 +55,7 @@ internal sealed class Traitor(SimulatedPipeline pipeline, Address self, Action<o
         }
     }
 
-    /// <summary>Makes a rival for its slot: a chunk on one of the last slots, or an early end.</summary>
+    /// <summary>Makes a rival for its slot: a false seal, a chunk on one of the last slots, or an early end.</summary>
     private void Forge(ulong slot)
     {
         int silo = Random.Next(pipeline.Setup.Silos);
@@ -73,7 +73,14 @@ internal sealed class Traitor(SimulatedPipeline pipeline, Address self, Action<o
 
         Proposal previous = Random.Next(2) == 0 ? known[^1] : known[Random.Next(known.Length)];
         CheckpointHeader? below = view.Views.FindHeader(previous.Head);
-        if (previous.View.Slot < slot && below is not null && view.FindRecent(below.BlockHash) is { } parent
+        if (previous.View.Slot < slot && view.PendingBlocks is [{ Chunk: 0 } shown] && shown.Slot == slot
+            && shown.Header.ParentHash == below?.BlockHash && Random.Next(2) == 0)
+        {
+            (CheckpointHeader header, ChunkProposal chunk) = ForgedChunks.Misdescribing(shown, below, pipeline);
+            _forged[slot] = (Proposal.Of(new ViewId(slot, 0), previous.View, [header], isLast: true), chunk);
+            pipeline.Invariants.Misdescribed.Add(header.Hash);
+        }
+        else if (previous.View.Slot < slot && below is not null && view.FindRecent(below.BlockHash) is { } parent
             && Random.Next(4) > 0)
         {
             (CheckpointHeader header, ChunkProposal chunk) = ForgedChunks.SlotOn(parent, below, pipeline, slot);
