@@ -10,7 +10,7 @@ internal static class VotingWaits
     /// <param name="now">What the node knows.</param>
     /// <param name="unknownBefore">A key here may have signed anything in the slots before this one.</param>
     internal static string? Describe(Situation now, ulong unknownBefore) =>
-        DescribeUndecided(now, unknownBefore) ?? DescribeUnposted(now);
+        DescribeUndecided(now, unknownBefore) ?? DescribeWrongBody(now) ?? DescribeUnposted(now);
 
     private static string? DescribeUndecided(Situation now, ulong unknownBefore)
     {
@@ -50,6 +50,14 @@ internal static class VotingWaits
             ? Invariant($"{wait} Their epoch is over, and its successors stand in after {VotingRules.Patience} slots.")
             : wait;
     }
+
+    // Rule 9. The wait for another operator's parent ends with that one's window, long before a chain is stalled.
+    private static string? DescribeWrongBody(Situation now) =>
+        now.Chain.HasWrongBody && now.Chain.Closed.FirstOrDefault(
+            static closed => closed is { IsLocked: false, UnpostedParent: not null }) is { } waiting
+            ? Invariant($"Slot {waiting.Header.Slot} is not signed off until a lock has replaced the wrong body of ")
+                + "L1's newest checkpoint."
+            : null;
 
     // Rule 11.
     private static string? DescribeUnposted(Situation now) =>

@@ -53,6 +53,23 @@ public sealed class LostAncestorTests
         Assert.Equal(!isPosted, _d.Tips.IsRuledOut(_third.Hash));
     }
 
+    [Fact]
+    public void A_checkpoint_may_pass_an_expired_lock_only_once_the_expiry_has_settled()
+    {
+        _d.Lock(_first);
+        Array.ForEach([4, 5, 6, 7, 8], slot => _d.L1(slot * Slot));
+        ImmutableArray<ChainChunk> nine = _d.Slot(9, 1);
+        _d.Execute(nine.AsSpan());
+        _d.Close(nine.AsSpan());
+        Array.ForEach([9, 10], slot => _d.L1(slot * Slot));
+        Assert.False(MayPass());
+
+        _d.L1(11 * Slot);
+        Assert.True(MayPass());
+
+        bool MayPass() => Assert.Single(_d.Tips.FindStanding([], recent: 9).Closed).Passed.HaveLapsedBelow(2);
+    }
+
     [Theory]
     [InlineData(false, false)]
     [InlineData(true, false)]

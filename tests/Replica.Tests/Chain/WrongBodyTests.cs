@@ -36,4 +36,17 @@ public sealed class WrongBodyTests
             return Assert.Single(chain.Closed).UnpostedParent == 1 && chain.HasWrongBody;
         }
     }
+
+    [Fact]
+    public void The_checkpoint_with_the_wrong_body_does_not_wait_because_only_its_lock_replaces_that()
+    {
+        ChainDriver d = new(new ChainOptions { Late = new LateInclusion(64, 1), BacklogSlots = 50 });
+        ImmutableArray<ChainChunk> one = d.Slot(1, 1);
+        d.Execute(one.AsSpan());
+        d.L1(40, ChainDriver.Landed(1, d.Close(one.AsSpan()), AttestationVerdict.Unreadable));
+
+        ChainStanding chain = d.Tips.FindStanding([], recent: 1);
+        Assert.True(chain.HasWrongBody);
+        Assert.True(Assert.Single(chain.Closed) is { UnpostedParent: null, AwaitsLock: true });
+    }
 }
