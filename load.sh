@@ -7,9 +7,11 @@ install_all
 build "the load program" "$root/bench/Load"
 
 # The chaos drill starts many processes, so it takes the precompiled programs if it can.
+# These drills start many nodes on one machine, and start them precompiled, as ./run.sh and the image do.
+if [[ ${1:-} =~ ^(chaos|operators)$ ]] && "$root/scripts/precompile.sh"; then export PROGRAMS=$precompiled; fi
+
 if [ "${1:-}" = chaos ]; then
   [ -d /usr/lib/postgresql ] || install_debian postgresql
-  if "$root/scripts/precompile.sh"; then export PROGRAMS=$precompiled; fi
   exec "$root/tests/driven/run.sh" dotnet "$(program Load)" "$@"
 fi
 

@@ -17,18 +17,21 @@ internal sealed record Launch(string Program, IReadOnlyList<string> Arguments)
     /// <summary>The environment beside this process's own; null takes a variable away.</summary>
     internal Dictionary<string, string?> Variables { get; init; } = [];
 
-    /// <summary>The node, <c>preconf-cloud</c>, as it was built with the running program.</summary>
+    /// <summary>The product's folder: the precompiled one if a script names it, or that of this program.</summary>
+    internal static string Programs => Environment.GetEnvironmentVariable("PROGRAMS") ?? AppContext.BaseDirectory;
+
+    /// <summary>The node, <c>preconf-cloud</c>.</summary>
     internal static Launch Node(params string[] arguments) => Product("preconf-cloud", arguments);
 
-    /// <summary>The command line, <c>cloud</c>, as it was built with the running program.</summary>
+    /// <summary>The command line, <c>cloud</c>.</summary>
     internal static Launch Cloud(params string[] arguments) => Product("cloud", arguments);
 
     /// <summary>A program of the product.</summary>
     /// <param name="name">Its name, without <c>.dll</c>.</param>
     /// <param name="arguments">As a shell would give them.</param>
-    /// <param name="build">The folder that has it; null for that of the running program.</param>
+    /// <param name="build">The folder that has it; null for <see cref="Programs"/>.</param>
     internal static Launch Product(string name, IEnumerable<string> arguments, string? build = null) =>
-        new("dotnet", [Path.Combine(build ?? AppContext.BaseDirectory, $"{name}.dll"), .. arguments]);
+        new("dotnet", [Path.Combine(build ?? Programs, $"{name}.dll"), .. arguments]);
 
     /// <summary>The same with more variables.</summary>
     internal Launch With(IEnumerable<KeyValuePair<string, string>> variables)

@@ -1,4 +1,3 @@
-using Cloud.Consensus.Members;
 using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
 using Cloud.Consensus.Signing;
@@ -7,17 +6,15 @@ using Cloud.Grains.Hosting;
 using Cloud.Protocol.Attesting;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Voting;
 using Cloud.Replica.Node;
 
 namespace Cloud.Consensus.Attesting;
 
-/// <summary>Carries out the effects of one validator's <see cref="MemberMachine"/>.</summary>
+/// <summary>Carries out the effects of one validator's <see cref="MemberMachine"/>, and decides nothing.</summary>
 /// <remarks>It runs in the turns of its validator. Calls may interleave.</remarks>
 internal sealed class Member(
     Address self,
     ISigningLedger ledger,
-    AgreementPulse pulse,
     RollupSettings rollup,
     PipelineOptions options,
     ILocal<IVotingReplica> replica,
@@ -95,10 +92,6 @@ internal sealed class Member(
             case MemberEffect.Compare compare:
                 (bool isOpen, bool agrees) = await replica.Node.CompareAsync(compare.Own, compare.Block);
                 return new MemberInput.Compared(compare.Own, isOpen, agrees);
-            case MemberEffect.Sign when ledger.Voting == VotingState.New
-                && !(pulse.Now is { } now && VotingRules.IsChainNew(now)):
-                return new MemberInput.LedgerAnswered(
-                    new LedgerOutcome.Refused("The key's database is empty, and may have been lost."));
             case MemberEffect.Sign sign:
                 (Duty duty, TypedMessage message) = (sign.Statement.Duty, rollup.Domains.MessageOf(sign.Statement));
                 return new MemberInput.LedgerAnswered(await (sign.RetryUntil is { } deadline

@@ -162,7 +162,7 @@ internal sealed class SiloDuties : ITransportInbox
     // What a validator's grain runs. Each is made in a turn of that grain, whose scheduler it keeps.
 
     internal Member NewMember(Address self, ISigningLedger ledger) =>
-        new(self, ledger, _pulse, _rollup, _options, Local, _committees, _scope);
+        new(self, ledger, _rollup, _options, Local, _committees, _scope);
 
     internal Voter NewVoter(Address self, ISigningLedger ledger) => new(self, ledger, _pulse, _rollup);
 

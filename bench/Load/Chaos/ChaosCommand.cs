@@ -30,7 +30,7 @@ internal static class ChaosCommand
         Option<DirectoryInfo> programs = new("--programs")
         {
             Description = "The folder with preconf-cloud.dll and cloud.dll, to try another build",
-            DefaultValueFactory = _ => new(Environment.GetEnvironmentVariable("PROGRAMS") ?? AppContext.BaseDirectory),
+            DefaultValueFactory = _ => new(Harness.Launch.Programs),
         };
         programs.AcceptExistingOnly();
         Command command = new(
