@@ -157,7 +157,7 @@ internal sealed class SiloRun(SiloRunOptions options, DrillDatabase? database = 
         await watching.CancelAsync();
         await watch.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         (int duties, int twice) = await AuditAsync(deployment, cancellationToken);
-        Dictionary<string, string> broken = await BrokenAsync(cancellationToken);
+        Dictionary<string, bool> broken = await BrokenAsync(cancellationToken);
         List<string> silent = moved.FindAll(hash => !broken.ContainsKey(hash));
         foreach (string hash in silent.Take(5))
         {
@@ -201,7 +201,7 @@ internal sealed class SiloRun(SiloRunOptions options, DrillDatabase? database = 
         // Another release may vote by other rules, and keeps only what is locked.
         int excess = options.Outage is not null || options.Restores ? _target.Failed
             : options.NextProgram is null ? moved.Count + broken.Count
-            : broken.Values.Count(static status => status is not ("preconfirmed" or "proposed" or "attested"));
+            : broken.Values.Count(static wasLocked => wasLocked);
         int wrong = lost + silent.Count + _doubles.Count + twice + evidence + excess;
         return wrong == 0 && !_shown.IsEmpty && (late == 0 || !options.HasGoals) ? 0 : 1;
     }
@@ -520,20 +520,23 @@ internal sealed class SiloRun(SiloRunOptions options, DrillDatabase? database = 
     }
 
     /// <summary>Transactions whose promises were reported as broken.</summary>
-    /// <returns>The status that each transaction has lost last.</returns>
-    private async Task<Dictionary<string, string>> BrokenAsync(CancellationToken cancellationToken)
+    /// <returns>Whether each transaction has ever lost <c>locked</c> or a higher status.</returns>
+    private async Task<Dictionary<string, bool>> BrokenAsync(CancellationToken cancellationToken)
     {
-        Dictionary<string, string> broken = new(StringComparer.Ordinal);
+        Dictionary<string, bool> broken = new(StringComparer.Ordinal);
         string? before = "";
         while (before is not null)
         {
             JsonNode? page = await _http.GetFromJsonAsync<JsonNode>($"{Gateway}/api/v1/broken-promises?limit=200{(before.Length > 0 ? $"&before={before}" : "")}", cancellationToken);
             foreach (JsonNode? item in page!["items"]!.AsArray())
             {
-                if (broken.TryAdd($"{item!["transaction"]}", $"{item["lost"]}") && broken.Count <= 3)
+                string transaction = $"{item!["transaction"]}";
+                if (broken.TryAdd(transaction, false) && broken.Count <= 3)
                 {
                     Console.WriteLine($"broken: {item.ToJsonString()}");
                 }
+
+                broken[transaction] |= $"{item["lost"]}" is not ("preconfirmed" or "proposed" or "attested");
             }
 
             before = page["next"]?.GetValue<string>();
