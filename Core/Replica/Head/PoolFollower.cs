@@ -23,6 +23,9 @@ internal sealed class PoolFollower(
     TurnQueue turns,
     TransactionTerms terms)
 {
+    // What has left the chain during a replay. It came with a chunk or a flashblock, and perhaps from nowhere else.
+    private List<Transaction> _left = [];
+
     internal static PoolHead HeadOf(ExecutedBlock block, GenesisConfig genesis, BlockRules rules) =>
         new(block.Number, block.Hash, block.State, rules.BaseFeeAfter(block.Header), genesis.GasLimit, rules.Chain.ForkAt(block.Header.Timestamp));
 
@@ -34,7 +37,11 @@ internal sealed class PoolFollower(
             JournalEarlyTerms([.. added.SelectMany(static block => block.Transactions)]);
         }
 
-        if (!journal.IsReplaying)
+        if (journal.IsReplaying)
+        {
+            _left.AddRange(removed.SelectMany(static block => block.Transactions));
+        }
+        else
         {
             pool.SetHead(
                 HeadOf(tree.Head, genesis, rules),
@@ -66,7 +73,11 @@ internal sealed class PoolFollower(
     /// <summary>The chunk's transactions wait again.</summary>
     internal void Discard(PendingBlock block)
     {
-        if (!journal.IsReplaying)
+        if (journal.IsReplaying)
+        {
+            _left.AddRange(block.Transactions);
+        }
+        else
         {
             pool.Discard(block.Number);
         }
@@ -84,9 +95,8 @@ internal sealed class PoolFollower(
         HashSet<Hash256> lost = [.. terms.Lost, .. tree.Blocks.SelectMany(TransactionTerms.Of)];
         lost.ExceptWith(tree.Chain.SelectMany(TransactionTerms.Of));
 
-        // Bodies of chunks that left the chain: they came with the chunk, perhaps from nowhere else.
-        IEnumerable<Transaction> left = tree.Blocks.SelectMany(block => block.Transactions)
-            .Where(transaction => transaction.Type != TransactionType.Deposit);
+        IEnumerable<Transaction> left = _left.Where(static one => one.Type != TransactionType.Deposit);
+        _left = [];
         List<(Hash256, string)> refused = [];
         Transaction[] waiting =
         [
