@@ -79,11 +79,17 @@ public sealed partial class ChainTips
             : null;
 
     /// <summary>On an unknown parent, a checkpoint may pass any slot.</summary>
-    /// <remarks>Until an expiry has settled, a reorganisation can bring a lock back, so nothing has lapsed.</remarks>
-    private SkippedSlots PassedBy(CheckpointHeader header) =>
-        FindPassed(header.Slot, header.Parent) is not { } passed ? new SkippedSlots(0, header.Slot, default)
-        : passed.From < _lockedFrom && _settledL1.Newest?.LockedFrom < _lockedFrom ? passed with { Lapsed = default }
-        : passed;
+    /// <remarks>
+    /// Until an expiry has settled, a reorganisation can bring a lock back, so nothing has lapsed. An expiry after the
+    /// checkpoint's votes was no reason for them, and with short epochs there is always an unsettled one.
+    /// </remarks>
+    private SkippedSlots PassedBy(CheckpointHeader header)
+    {
+        ulong expired = Math.Min(_lockedFrom, _options.Late?.FirstOpen(header.Slot + 1) ?? 0);
+        return FindPassed(header.Slot, header.Parent) is not { } passed ? new SkippedSlots(0, header.Slot, default)
+            : passed.From < expired && _settledL1.Newest?.LockedFrom < expired ? passed with { Lapsed = default }
+            : passed;
+    }
 
     /// <summary>Whether a checkpoint whose header is forgotten has expired, as a proposal on top of it shows.</summary>
     private bool HasExpired(Hash256 checkpoint) =>

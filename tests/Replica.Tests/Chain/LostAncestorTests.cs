@@ -54,6 +54,20 @@ public sealed class LostAncestorTests
     }
 
     [Fact]
+    public void Later_expiries_do_not_hold_a_checkpoint_up_if_an_epoch_is_shorter_than_the_settling()
+    {
+        ChainDriver d = new(new ChainOptions { Late = new LateInclusion(1, 10), SettleDepth = 3 });
+        d.Lock(_first);
+        Array.ForEach([9, 10, 11, 12], slot => d.L1(slot * Slot));
+        ImmutableArray<ChainChunk> restart = d.Slot(13, 1);
+        d.Execute(restart.AsSpan());
+        d.Close(restart.AsSpan());
+
+        Array.ForEach([13, 14, 15, 16, 17], slot => d.L1(slot * Slot));
+        Assert.True(Assert.Single(d.Tips.FindStanding([], recent: 13).Closed).Passed.HaveLapsedBelow(2));
+    }
+
+    [Fact]
     public void A_checkpoint_may_pass_an_expired_lock_only_once_the_expiry_has_settled()
     {
         _d.Lock(_first);
