@@ -105,6 +105,11 @@ internal sealed class L1Inbox(ulong depth, TimeSpan l1Slot, RunAheadRule? rule)
     internal RunAheadStop? FindLeftBehind(ulong? parentSlot, in Hash256 before, in Hash256 inHash) =>
         rule?.CheckMessages(Known, parentSlot ?? 0, in before, in inHash) as RunAheadStop.MessageLeftBehind;
 
+    /// <summary>Whether L1 shows the messages up to a chunk's running hash, and none after them is due.</summary>
+    internal bool Allows(ulong? parentSlot, in Hash256 before, uint index, in Hash256 inHash) =>
+        Expect(in before, index, in inHash) is DepositOutcome.Expected
+        && (index > 0 || FindLeftBehind(parentSlot, in before, in inHash) is null);
+
     /// <summary>The running hash after some deposits on top of another one; null unless L1 shows just these.</summary>
     /// <remarks>Their number would not do: a reorganisation can put other messages in their places.</remarks>
     internal Hash256? HashAfter(in Hash256 before, ImmutableArray<Hash256> deposits) =>

@@ -290,8 +290,10 @@ internal sealed class ChainEngine
         return step.Outcome;
     }
 
-    /// <summary>Whether a block waits for its execution, or is executed now.</summary>
-    internal bool IsUnderWay(Hash256 block) => _chunks.Find(in block) is { State: not ChunkWorkState.Done };
+    /// <summary>Whether a block waits only for executions. A false header can make it wait for data in vain.</summary>
+    internal bool IsUnderWay(Hash256 block) => _chunks.Find(in block) is { } work && (work.State == ChunkWorkState.Parent
+        ? IsUnderWay(work.Header.Block.ParentHash)
+        : work.State is ChunkWorkState.Execution or ChunkWorkState.Flashblocks or ChunkWorkState.LateFlashblocks);
 
     /// <inheritdoc cref="CheckpointFetches.FindFirstChunk"/>
     internal ChunkHeader? FindFetched(CheckpointHeader checkpoint) => _fetches.FindFirstChunk(checkpoint);

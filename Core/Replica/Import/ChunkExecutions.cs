@@ -209,6 +209,12 @@ internal sealed class ChunkExecutions(
     /// <summary>Takes what executing a chunk as a whole gave.</summary>
     internal ChunkStep Executed(ChunkWork work, ExecutedBlock parent, object result, DateTimeOffset now)
     {
+        if (Find(work.BlockHash) != work)
+        {
+            // A quorum has named another header for this block, so a fault of this one says nothing about the block.
+            return ChunkStep.Wait.Instance;
+        }
+
         switch (result)
         {
             case VerificationResult.Valid { Chunk: var chunk }:

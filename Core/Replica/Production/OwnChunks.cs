@@ -299,10 +299,11 @@ internal sealed class OwnChunks(
         return request.Index > 0 ? ([], before) : inbox.Choose(in before);
     }
 
-    /// <summary>A chunk under construction as the last one of its slot, if it ended now.</summary>
-    /// <returns>Null until L1 has shown the chunk's deposits, as after a restart.</returns>
+    /// <summary>The chunk under construction on the head as the last one of its slot, if it ended now.</summary>
+    /// <returns>Null unless its deposits are those that L1 shows and demands now, or nobody would vote for it.</returns>
     private ChunkHeader? LastHeaderOf(PendingBlock open) =>
         pending.Find(open.Slot, open.Chunk) is { } session && pending.InHashOf(session) is { } inHash
+        && inbox.Allows(tree.Head.Slot ?? tree.Tips.Restart.Slot, tree.InHashOf(tree.Head), open.Chunk, inHash)
             ? new(
                 open.Slot,
                 open.Flashblocks[0].Payload.Producer,

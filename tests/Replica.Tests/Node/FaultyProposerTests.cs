@@ -1,0 +1,142 @@
+using Cloud.Protocol.Deposits;
+using Cloud.Protocol.Locks;
+using Cloud.Protocol.Messages;
+using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Voting;
+using Cloud.Replica.Chain;
+using Cloud.Replica.Feed;
+using Cloud.Replica.Node;
+using Cloud.Replica.Statuses;
+using Cloud.Settlement.L1Events;
+
+namespace Cloud.Replica.Tests.Node;
+
+/// <summary>What a proposer leaves behind in a node keeps that node from no later slot.</summary>
+public sealed class FaultyProposerTests
+{
+    private static readonly Address User = Address.Parse("0x00000000000000000000000000000000000000de");
+
+    private static readonly Inbox OneDeposit = Inbox.Empty.Add(new InboxMessage(1, User, User, 5, 21_000, default));
+
+    private readonly NodeRollup _rollup = new();
+    private readonly ManualTime _time;
+
+    public FaultyProposerTests() => _time = new ManualTime(_rollup.Timetable.Consensus.FrameStart(1));
+
+    [Fact]
+    public void Nobody_waits_for_the_seal_of_an_open_chunk_whose_deposit_L1_has_taken_back() =>
+        VirtualRun.Run(_time, async () =>
+        {
+            TestNode proposer = await TestNode.OpenAsync(_rollup, _time);
+            TestNode member = await TestNode.OpenAsync(_rollup, _time);
+            for (ulong number = 100; number <= 103; number++)
+            {
+                L1Update.Block block = Block(number, number == 100 ? Inbox.Empty : OneDeposit);
+                await Task.WhenAll(proposer.Node.L1MovedAsync(block), member.Node.L1MovedAsync(block));
+            }
+
+            await BuildAndShowAsync(proposer, member, slot: 1);
+            Assert.Equal(new ViewId(1, 0), await FindOpenAsync(member));
+
+            await member.Node.L1MovedAsync(new L1Update.Reorged(Block(100, Inbox.Empty).Id));
+            Assert.Null(await FindOpenAsync(member));
+        });
+
+    [Fact]
+    public void An_open_chunk_that_leaves_out_a_due_message_is_neither_sealed_nor_built_on() =>
+        VirtualRun.Run(_time, async () =>
+        {
+            NodeRollup rollup = new() { Genesis = _rollup.Genesis with { Backlog = new BacklogRules(6, 8) } };
+            ReplicaOptions options = new() { Chain = new ChainOptions { Late = new LateInclusion(32, 30) } };
+            TestNode proposer = await TestNode.OpenAsync(rollup, _time, options: options);
+            TestNode member = await TestNode.OpenAsync(rollup, _time, options: options);
+            ChunkProposal parent = await proposer.BuildAsync(20, 0, isLast: true);
+            await member.Node.ChunkArrivedAsync(NodeRollup.Valid(parent));
+            await BuildAndShowAsync(proposer, member, slot: 21);
+            Assert.Equal(new ViewId(21, 0), await FindOpenAsync(member));
+
+            await member.Node.L1MovedAsync(Block(100, OneDeposit));
+            Assert.Null(await FindOpenAsync(member));
+            Assert.IsType<ParentChoice.ChunkOpen>(await member.Node.ChooseParentAsync(22));
+        });
+
+    [Fact]
+    public void A_false_header_does_not_delay_the_fetch_of_the_certified_one() => VirtualRun.Run(_time, async () =>
+    {
+        TestNode proposer = await TestNode.OpenAsync(_rollup, _time);
+        TestNode fooled = await TestNode.OpenAsync(_rollup, _time, source: new PullingSource(proposer));
+        ChunkHeader built = (await proposer.BuildAsync(1, 0)).Header;
+        await fooled.Node.ChunkArrivedAsync(NodeRollup.Valid(
+            _rollup.Propose(new ChunkHeader(1, built.Producer, 0, false, OneDeposit.InHash, built.Block, []), [])));
+
+        await fooled.AgreeAsync(Proposal.Of(new ViewId(1, 0), null, [proposer.Checkpoint(1)], isLast: false));
+        await Task.Delay(TimeSpan.FromSeconds(1), _time);
+        Assert.Equal(proposer.Node.View.Latest.Hash, fooled.Node.View.Latest.Hash);
+    });
+
+    [Fact]
+    public void The_late_verdict_on_a_false_header_does_not_count_against_the_block() => VirtualRun.Run(_time, async () =>
+    {
+        HeldWork work = new();
+        TestNode proposer = await TestNode.OpenAsync(_rollup, _time);
+        TestNode fooled = await TestNode.OpenAsync(_rollup, _time, source: new PullingSource(proposer), work: work);
+        await proposer.SubmitAsync(_rollup.Send(_rollup.Accounts[0], 0));
+        ChunkHeader built = (await BuildAndShowAsync(proposer, fooled, slot: 1)).Header;
+        work.HoldSecond();
+        await fooled.Node.ChunkArrivedAsync(NodeRollup.Valid(
+            _rollup.Propose(new ChunkHeader(1, built.Producer, 0, true, built.InHash, built.Block, []), [])));
+        Assert.True(work.IsHolding);
+
+        RollupChange.CheckpointLanded landed = new(1, proposer.Checkpoint(1), AttestationVerdict.Valid);
+        await fooled.Node.L1MovedAsync(Block(100, Inbox.Empty, landed));
+        await Task.Delay(TimeSpan.FromSeconds(1), _time);
+        Assert.Equal(1UL, fooled.Node.View.Latest.Number);
+        work.Release();
+
+        ChunkProposal child = await proposer.BuildAsync(2, 0);
+        await fooled.Node.ChunkArrivedAsync(NodeRollup.Valid(child));
+        await Task.Delay(TimeSpan.FromSeconds(1), _time);
+        Assert.Equal(2UL, fooled.Node.View.Latest.Number);
+    });
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_transaction_that_came_only_with_a_passed_slot_is_in_the_mempool_after_a_restart(bool isSealed) =>
+        VirtualRun.Run(_time, async () =>
+        {
+            TestNode proposer = await TestNode.OpenAsync(_rollup, _time);
+            TestNode member = await TestNode.OpenAsync(_rollup, _time);
+            Hash256 sent = await proposer.SubmitAsync(_rollup.Send(_rollup.Accounts[0], 0));
+            ChunkProposal chunk = await BuildAndShowAsync(proposer, member, slot: 1);
+            await (isSealed ? member.Node.ChunkArrivedAsync(NodeRollup.Valid(chunk)) : Task.CompletedTask);
+            await member.PassAsync(2);
+            await member.BuildAsync(3, 0, isLast: true);
+            await member.PassAsync(4);
+            Assert.IsType<TransactionStatus.Pending>(member.StatusOf(sent));
+
+            TestNode restarted = await member.RestartAsync();
+            Assert.IsType<TransactionStatus.Pending>(restarted.StatusOf(sent));
+            Assert.True(restarted.Node.Pool.TryGet(in sent, out _));
+        });
+
+    /// <summary>Builds a slot of one chunk, of which the other node gets only the flashblocks.</summary>
+    private static async Task<ChunkProposal> BuildAndShowAsync(TestNode proposer, TestNode other, ulong slot)
+    {
+        List<Task<FeedOutcome>> arrivals = [];
+        proposer.OnEmit = shown => arrivals.Add(other.Node.FlashblockArrivedAsync(NodeRollup.Valid(shown)));
+        ChunkProposal chunk = await proposer.BuildAsync(slot, 0, isLast: true);
+        await Task.WhenAll(arrivals);
+        proposer.OnEmit = null;
+        return chunk;
+    }
+
+    private static async Task<ViewId?> FindOpenAsync(TestNode node) =>
+        (await node.Voting.FindStandingAsync(maySeal: true)).Open;
+
+    private L1Update.Block Block(ulong number, Inbox inbox, params RollupChange[] changes) =>
+        NodeRollup.L1(number, (_time.GetUtcNow() - NodeRollup.Start).TotalSeconds, "", [.. changes]) with
+        {
+            Inbox = inbox,
+        };
+}
