@@ -23,7 +23,8 @@ internal sealed partial class SigningLedger
         }
 
         Term term = TermOf(slot);
-        if (term.Taking is null or { IsCompleted: true, Result: LedgerOutcome.Failed })
+        if (term.Taking is null
+            or { IsCompleted: true, Result: LedgerOutcome.Failed or LedgerOutcome.Refused { MayRetry: true } })
         {
             term.Taking = TakeAsync(slot, term);
         }

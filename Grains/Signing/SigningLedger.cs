@@ -26,6 +26,7 @@ internal sealed partial class SigningLedger(
     IValidatorSigner? signer,
     RollupSettings rollup,
     ulong signFrom,
+    Func<bool> isChainNew,
     ISigningHost host,
     ILogger logger)
     : ISigningLedger
@@ -280,7 +281,9 @@ internal sealed partial class SigningLedger(
                 continue;
             }
 
-            if (request.IsAllowed?.Invoke(Protection) == false)
+            // An empty database may have been lost. The key's first decision tells from where it sits out.
+            if ((Protection.Voting == VotingState.New && !isChainNew())
+                || request.IsAllowed?.Invoke(Protection) == false)
             {
                 request.Refusal = new LedgerOutcome.Refused($"{request.Duty}: the voting rules do not allow it now.")
                 {

@@ -81,7 +81,8 @@ internal sealed partial class ValidatorGrain(
         {
             _hasKey = keys.Find(_self) is not null;
             _ledger = new SigningLedger(
-                ledgerState, shelf, keys.Find(_self), rollup, options.SignFrom, transport.Signing, logger);
+                ledgerState, shelf, keys.Find(_self), rollup, options.SignFrom, node.Pulse.IsChainNew,
+                transport.Signing, logger);
             _member = node.NewMember(_self, _ledger);
             _voter = options.Mode == AttestationMode.Fisherman ? null : node.NewVoter(_self, _ledger);
             if (keys.Find(_self) is { } key)

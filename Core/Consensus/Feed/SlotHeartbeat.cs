@@ -27,6 +27,7 @@ internal sealed class SlotHeartbeat(
     CertificateBook certificates,
     VotingInbox votes,
     VoterCalls voters,
+    Adoptions adoptions,
     AgreementPulse pulse,
     IValidatorKeys keys,
     IGossip gossip,
@@ -126,13 +127,14 @@ internal sealed class SlotHeartbeat(
             .Select(offset => first + (ulong)offset);
 
         // A silo that has missed a certificate finds the chain from the members' commits, of which their skips tell,
-        // and from each proposal the one before.
-        IEnumerable<ulong> linked = view.Views.All.Select(static known => known.Proposal).Concat(votes.Offers)
-            .Select(static proposal => proposal.Previous).OfType<ViewId>()
+        // and from each proposal the one before. All go where an offer leads, since that tally may have been cleared.
+        IEnumerable<ulong> linked = view.Views.All.Select(static known => known.Proposal.Previous).OfType<ViewId>()
             .Where(previous => view.Views.Find(previous) is null).Select(static previous => previous.Slot)
             .Concat(voters.CommittedSlots.Concat(votes.Skips.CommittedSlots)
                 .Where(slot => !(view.Views.Newest?.View.Slot > slot)))
-            .Where(slot => slot > view.NeededFrom || view.NeededFrom == 0);
+            .Where(slot => slot > view.NeededFrom || view.NeededFrom == 0)
+            .Concat(votes.Offers.Select(static offer => offer.Previous?.Slot).OfType<ulong>()
+                .Where(slot => slot >= view.NeededFrom));
         return recent.Concat(linked).Concat(pulse.Now?.Chain.Closed.Select(static closed => closed.Header.Slot) ?? []);
     }
 
@@ -170,6 +172,7 @@ internal sealed class SlotHeartbeat(
 
         await votes.TakeAsync(view.Votes.Concat(new object?[] { view.Certificate, view.Lock }.OfType<object>()));
         await RepeatCertificatesAsync(slot, view);
+        await adoptions.RepeatAsync(slot, view.Chunks);
         return isWhole;
     }
 

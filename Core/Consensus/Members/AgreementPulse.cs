@@ -27,6 +27,9 @@ internal sealed class AgreementPulse(TimeProvider time)
     /// <summary>A key here may have signed anything in the slots before this one. Only health reads it.</summary>
     internal ulong UnknownBefore => Volatile.Read(ref _unknownBefore);
 
+    /// <summary>Whether the node knows that a key with an empty database cannot have signed anything.</summary>
+    internal bool IsChainNew() => Now is { } now && VotingRules.IsChainNew(now);
+
     /// <summary>A validator has decided. Each does so again and again, so a write that is overtaken returns.</summary>
     internal void OnDecided(VotingState state) =>
         Volatile.Write(ref _unknownBefore, Math.Max(UnknownBefore, state.UnknownBefore));

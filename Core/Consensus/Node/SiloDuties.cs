@@ -101,8 +101,8 @@ internal sealed class SiloDuties : ITransportInbox
             _attester, certificates, votes, Batches?.Certified, rollup, options, replica, committees, turns, scope);
         _backlog = new BacklogSync(locks, rollup, options, replica, committees, slotTallies, _requests, scope);
         _heartbeat = new SlotHeartbeat(
-            residents, _attester, certificates, votes, voters, _pulse, keys, transport.Gossip, transport.Membership,
-            rollup, options, replica, committees, validators, slotTallies, scope);
+            residents, _attester, certificates, votes, voters, adoptions, _pulse, keys, transport.Gossip,
+            transport.Membership, rollup, options, replica, committees, validators, slotTallies, scope);
     }
 
     internal LocalReplica Local { get; }

@@ -20,7 +20,7 @@ internal interface IChunkTallies
     /// <summary>Submits a sealed chunk.</summary>
     Task<Delivery> Propose(ulong slot, uint chunk, ChunkProposal proposal);
 
-    /// <summary>Stores a chunk that this node has executed and a proposal adopts, however late or unsigned.</summary>
+    /// <summary>Stores a chunk that this node has executed and a proposal names, however late or unsigned.</summary>
     Task Keep(ChunkProposal chunk);
 
     /// <summary>Submits attestations of the sealed chunk.</summary>

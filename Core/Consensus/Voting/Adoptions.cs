@@ -12,10 +12,12 @@ using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Voting;
 using Cloud.Replica.Node;
+using Cloud.Replica.Views;
 
 namespace Cloud.Consensus.Voting;
 
-/// <summary>Provides the chunks that a proposal adopts from skipped views (rule 3). Runs in the silo's turns.</summary>
+/// <summary>Provides the chunks of proposals that came late: adopted ones (rule 3), and certified ones.</summary>
+/// <remarks>It runs in the silo's turns.</remarks>
 internal sealed class Adoptions(
     Residents residents,
     IFeedSource source,
@@ -56,6 +58,22 @@ internal sealed class Adoptions(
             {
                 scope.Runner.Start(DutyKind.Import, proposal.View.Slot, () => ProvideAsync(now, proposal, isOwn));
             }
+        }
+    }
+
+    /// <summary>Rule 8: gives the tallies the certified chunks that they lack, since other silos ask only them.</summary>
+    /// <param name="slot">The slot. Until its receive deadline the proposer sends its chunks itself.</param>
+    /// <param name="tallied">The chunks that the slot's tally knows of.</param>
+    internal async Task RepeatAsync(ulong slot, ImmutableArray<ChunkAnnouncement> tallied)
+    {
+        ReplicaView view = replica.Node.View;
+        if (scope.Now > rollup.Timetable.Consensus.ReceiveDeadline(slot)
+            && view.Views.All.SelectMany(static known => known.Proposal.Checkpoints)
+                .LastOrDefault(header => header.Slot == slot) is { } certified
+            && view.Recent.Any(block => block.Slot == slot && block.Proposal!.Header.Index < certified.Chunks
+                && !tallied.Any(notice => notice.BlockHash == block.Hash)))
+        {
+            await KeepAsync(certified).Within(options.CallTimeout * (certified.Chunks + 1), scope);
         }
     }
 

@@ -93,7 +93,7 @@ internal sealed class VotingRules(Address self, VotingState stored, Situation no
     {
         ulong[] begun = [.. now.Begun];
         if (now.Undecided > new ViewId(slot, 0) || begun.Any(other => other >= slot)
-            || Chain.Top.Hash != FindBase() || MustPass(slot))
+            || Chain.Top.Hash != FindBase() || MustPass(slot) || AwaitsL1)
         {
             return false;
         }
@@ -295,7 +295,7 @@ internal sealed class VotingRules(Address self, VotingState stored, Situation no
         || Chain.Begun.Any(begun => begun < State.UnknownBefore);
 
     /// <summary>Whether the open chunk of an earlier slot has yet to be sealed for adoption.</summary>
-    private bool IsSealing(ulong slot) => Chain.Open?.Slot < slot;
+    private bool IsSealing(ulong slot) => Chain.Open >= now.Undecided && Chain.Open?.Slot < slot;
 
     // Rule 2: the proposer's own vote is its proposal.
     private Proposal? Propose(ulong slot, IReadOnlySet<Hash256> valid)

@@ -53,6 +53,18 @@ public sealed class LedgerVotingTests : IDisposable
         Assert.False(Assert.IsType<LedgerOutcome.Refused>(await VoteToLockAsync("fork")).MayRetry);
     }
 
+    [Theory]
+    [InlineData(Slot - 1, true)]
+    [InlineData(Slot + 1, false)]
+    public async Task An_empty_ledger_on_an_older_chain_takes_no_term_before_its_first_decision(ulong from, bool takes)
+    {
+        SigningLedger ledger = await _host.OpenAsync(isChainNew: false);
+        Assert.IsType<LedgerOutcome.Refused>(await ledger.TakeTermAsync(Slot));
+
+        await ledger.DecideAsync((_, _) => new VotingDecision(new VotingState(null, null, SkippedBefore: 1, from)));
+        Assert.Equal(takes, await ledger.TakeTermAsync(Slot) is null);
+    }
+
     private Statement StatementOf(AttestationKind kind) =>
         Proposal.Empty(new ViewId(Slot, 0), null, default).StatementOf(kind, _rollup.Proposer);
 

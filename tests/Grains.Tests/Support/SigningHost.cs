@@ -66,12 +66,13 @@ internal sealed class SigningHost : ISigningHost, IDisposable
         _services.Dispose();
     }
 
-    internal async Task<SigningLedger> OpenAsync() => new(
+    internal async Task<SigningLedger> OpenAsync(bool isChainNew = true) => new(
         await ReadAsync<LedgerState>(GrainStates.Ledger),
         await ReadAsync<FlashblockShelf>(GrainStates.Flashblocks),
         _rollup.Keys.Find(_rollup.Proposer),
         _rollup.Settings,
         signFrom: 0,
+        () => isChainNew,
         this,
         NullLogger.Instance);
 

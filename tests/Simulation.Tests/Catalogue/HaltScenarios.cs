@@ -1,3 +1,4 @@
+using Cloud.Grains.Interfaces.Chunks;
 using Cloud.Grains.Interfaces.Committees;
 using Cloud.Grains.Interfaces.Slots;
 using Cloud.Grains.Interfaces.Validators;
@@ -267,6 +268,46 @@ public sealed class HaltScenarios
 
             await pipeline.UntilSlot(End + 1);
             Assert.Equal((true, known), (known > 0, (await tally.View())!.Votes.Length));
+        },
+        Setup);
+
+    [Fact]
+    public void A_silo_gets_certified_chunks_that_their_tallies_have_never_taken() => PipelineTest.Run(
+        static async pipeline =>
+        {
+            await BeginAsync(pipeline);
+            pipeline.RefuseToSign =
+                static (_, duty) => duty.Slot > Slot + 1 || duty.Attestation == AttestationKind.Locked;
+            pipeline.Lose = static message => message.Method == nameof(IChunkGrain.Propose);
+            await pipeline.UntilSlot(End);
+            pipeline.Kill(2);
+            pipeline.LoseDisk(2);
+            await pipeline.Restart(2);
+
+            Hash256 newest = pipeline.Chunks(0, Slot + 1)[^1].Hash;
+            await pipeline.Until(() => pipeline.Replica(2).View.Latest.Hash == newest, pipeline.Setup.Slot);
+        },
+        Setup);
+
+    [Fact]
+    public void A_new_silo_finds_the_old_proposal_that_the_others_extend() => PipelineTest.Run(
+        static async pipeline =>
+        {
+            await BeginAsync(pipeline);
+            pipeline.RefuseToSign = static (_, duty) => duty.Slot > Slot;
+            await pipeline.UntilSlot(End - 1);
+            pipeline.Kill(2);
+            pipeline.LoseDisk(2);
+            await pipeline.Restart(2);
+            await pipeline.UntilSlot(End);
+
+            // Without a quorum, as if the others were that silo's keys, no later certificate leads there.
+            pipeline.RefuseToSign = (key, duty) =>
+                duty.Attestation == AttestationKind.Vote && key != pipeline.ProposerOf(duty.Slot);
+            await pipeline.Until(
+                () => pipeline.Replica(2).View.Views.All.Any(static known => known.View.Slot == Slot),
+                pipeline.Setup.Slot * 8,
+                "the certificate of the locked slot");
         },
         Setup);
 
