@@ -1,8 +1,7 @@
-using Cloud.Duties;
 using Cloud.Settlement.Alarms;
 using static System.FormattableString;
 
-namespace Cloud.Silo.Rollups;
+namespace Cloud.Duties;
 
 /// <summary>The machine's clock, except that it follows a jump forward only once L1 has confirmed it.</summary>
 /// <remarks>
@@ -43,6 +42,9 @@ internal sealed class SteadyClock : TimeProvider
         _machine.CreateTimer(callback, state, dueTime, period);
 
     public override DateTimeOffset GetUtcNow() => Read(MaxHeadAge).Steady;
+
+    /// <summary>The machine's clock behind a steady one, or else the clock itself.</summary>
+    internal static TimeProvider Unwrap(TimeProvider time) => (time as SteadyClock)?._machine ?? time;
 
     /// <summary>The loop that asks L1 after a jump, with an alarm until L1 or the machine ends the doubt.</summary>
     /// <param name="findL1Time">The time of L1's newest block; null if L1 does not answer.</param>

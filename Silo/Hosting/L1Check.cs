@@ -1,3 +1,4 @@
+using Cloud.Duties;
 using Cloud.Replica.Chains;
 using Cloud.Settlement.BlobStores;
 using Cloud.Settlement.JsonRpc;

@@ -1,6 +1,7 @@
 using System.Collections.Frozen;
 using System.Text.Json;
 using System.Text.RegularExpressions;
+using Cloud.Duties;
 using Cloud.Gateway.Limits;
 using Cloud.Network.Links;
 using Cloud.Protocol.Primitives;
@@ -87,7 +88,7 @@ internal sealed partial class PeerFiles(
             deployment.Genesis.Rollup.ToString(),
             _genesisHash.ToString(),
             time.GetUtcNow(),
-            time != TimeProvider.System && time is not SteadyClock,
+            SteadyClock.Unwrap(time) != TimeProvider.System,
             [
                 .. router.Peers.Select(static peer => new PeerDescription.Link(
                     peer.Member?.ToString(),

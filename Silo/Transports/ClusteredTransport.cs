@@ -89,7 +89,9 @@ internal sealed class ClusteredTransport : IGossip, ISyncStatus, IMembership, IH
 
         if (departures is not null)
         {
-            _standstill = new Standstill(options.PeerPatience, scope.Time, departures.IsMemberAsync);
+            // A machine that was suspended must ask at once, and not when L1 has confirmed its clock.
+            TimeProvider machine = SteadyClock.Unwrap(scope.Time);
+            _standstill = new Standstill(options.PeerPatience, machine, departures.IsMemberAsync);
             _watch = new PeerWatch(_peers, departures, _standstill, options, scope);
         }
     }

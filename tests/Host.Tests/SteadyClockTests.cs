@@ -1,5 +1,5 @@
+using Cloud.Duties;
 using Cloud.Settlement.Alarms;
-using Cloud.Silo.Rollups;
 using Microsoft.Extensions.Time.Testing;
 
 namespace Cloud.Host.Tests;

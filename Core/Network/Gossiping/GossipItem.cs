@@ -24,7 +24,10 @@ internal sealed record GossipItem(GossipKey Key, Hash256 Subject, object Message
                 (new(GossipTopic.Ballot, it.View.Slot, it.View.Index, commits ? 1u : 0), it.Hash),
             ViewCertificate { Proposal: var it, IsCommit: var commits } =>
                 (new(GossipTopic.ViewCertificate, it.View.Slot, it.View.Index, commits ? 1u : 0), it.Hash),
-            Skip { Range: var it } => (new(GossipTopic.Skip, it.To, 0, it.IsStandIn ? 1u : 0), Hash256.Zero),
+
+            // A stand-in from genesis says more than a narrower one, which therefore must not take its place.
+            Skip { Range: var it } =>
+                (new(GossipTopic.Skip, it.To, 0, !it.IsStandIn ? 0 : it.From == default ? 2u : 1u), Hash256.Zero),
             FlashblockVote it => (new(GossipTopic.FlashblockVote, it.Slot, it.Chunk, it.Index), it.BlockHash),
 
             // By its whole encoding, so that a copy without an optional item does not keep the whole one out.

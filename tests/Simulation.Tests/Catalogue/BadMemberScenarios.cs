@@ -46,22 +46,32 @@ public sealed class BadMemberScenarios
             Address bad = pipeline.Validators[0];
             pipeline.Invariants.Misbehaving.Add(bad);
             await pipeline.UntilSlot(Slot);
-            SkipRange range = new(default, Slot, IsStandIn: true);
-            Hash256 digest = range.MessageOf(pipeline.Genesis.Context).Digest;
-            Skip skip = new(pipeline.Genesis.Context, range, SimulatedSignatures.Sign(bad, digest));
             SlotView tally = (await pipeline.Grains.Slot(Slot).View())!;
-            await tally.Silos[0].Feed.Take(FeedStreams.Votes, new FeedItem("", 0, [skip.Encode()]));
-
-            await pipeline.Until(
-                () => Enumerable.Range(0, pipeline.Setup.Silos).All(silo => pipeline.Node(silo).Duties.Pulse.Now!.Skips
-                    .ToString().Contains($"{bad} stands in", StringComparison.Ordinal)),
-                pipeline.Setup.Options.Heartbeat * 3);
+            FeedItem item = new("", 0, [StandInOf(pipeline, bad, from: 0).Encode()]);
+            await tally.Silos[0].Feed.Take(FeedStreams.Votes, item);
+            await UntilAllKnowAsync(pipeline, bad);
         });
 
-    /// <summary>A skip and a stand-in for each slot from the newest lock to the next slot.</summary>
     [Fact]
-    public void Skips_of_any_range_fill_one_place_in_each_open_slot() => Run(
-        room: 6,
+    public void A_narrow_stand_in_does_not_keep_the_one_from_genesis_from_other_installations() => PipelineTest.Run(
+        static async pipeline =>
+        {
+            Address bad = pipeline.Validators[0];
+            pipeline.Invariants.Misbehaving.Add(bad);
+            await pipeline.UntilSlot(Slot);
+            foreach ((int silo, ulong from) in ((int, ulong)[])[(1, Slot), (2, Slot), (3, 0)])
+            {
+                (await ScriptedPeer.ConnectAsync(pipeline, silo, bad))!.Gossip(StandInOf(pipeline, bad, from));
+            }
+
+            await UntilAllKnowAsync(pipeline, bad);
+        },
+        new PipelineSetup().On(SimulatedTransport.Peers));
+
+    /// <summary>A skip and two stand-ins, one from genesis, for each slot from the newest lock to the next.</summary>
+    [Fact]
+    public void Skips_of_any_range_fill_three_places_in_each_open_slot() => Run(
+        room: 9,
         static (pipeline, bad) =>
             from to in (ulong[])[0, Slot - 1, Slot, Slot + 1, Slot + 100, Billion, ulong.MaxValue]
             from index in (uint[])[0, 1, 2, uint.MaxValue]
@@ -69,6 +79,19 @@ public sealed class BadMemberScenarios
             let range = new SkipRange(new ViewId(0, index), to, isStandIn)
             let digest = range.MessageOf(pipeline.Genesis.Context).Digest
             select new Skip(pipeline.Genesis.Context, range, SimulatedSignatures.Sign(bad, digest)));
+
+    private static Skip StandInOf(SimulatedPipeline pipeline, Address member, ulong from)
+    {
+        SkipRange range = new(new ViewId(from, 0), Slot, IsStandIn: true);
+        Hash256 digest = range.MessageOf(pipeline.Genesis.Context).Digest;
+        return new Skip(pipeline.Genesis.Context, range, SimulatedSignatures.Sign(member, digest));
+    }
+
+    private static Task UntilAllKnowAsync(SimulatedPipeline pipeline, Address member) => pipeline.Until(
+        () => Enumerable.Range(0, pipeline.Setup.Silos).All(silo => pipeline.Node(silo).Duties.Pulse.Now!.Skips
+            .ToString().Contains($"{member} stands in from {default(ViewId)}", StringComparison.Ordinal)),
+        pipeline.Setup.Options.Heartbeat * 3,
+        "every silo knowing the stand-in from genesis");
 
     private static IEnumerable<Ballot> BallotsIn(SimulatedPipeline pipeline, Address bad, ulong slot) =>
         from index in Enumerable.Range(0, 4)
