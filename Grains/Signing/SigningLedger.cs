@@ -282,7 +282,7 @@ internal sealed partial class SigningLedger(
             }
 
             // An empty database may have been lost. The key's first decision tells from where it sits out.
-            if ((Protection.Voting == VotingState.New && !isChainNew())
+            if ((Protection.Voting.IsEmpty && !isChainNew())
                 || request.IsAllowed?.Invoke(Protection) == false)
             {
                 request.Refusal = new LedgerOutcome.Refused($"{request.Duty}: the voting rules do not allow it now.")

@@ -20,18 +20,15 @@ internal sealed class VotingRules(Address self, VotingState stored, Situation no
     internal const ulong Patience = 50;
 
     /// <summary>An empty state on a chain that is older than the process counts as restored (rule 12).</summary>
-    /// <remarks>
-    /// A database that was deleted looks like a new key's. A new key has no seat that soon. On a younger chain the key
-    /// notes that slot 0 is over, so that its state is not empty at the next start.
-    /// </remarks>
-    private VotingState State { get; } = stored != VotingState.New || now.Chain.Anchor.NextSlot == 0 ? stored
-        : now.Chain.Anchor.NextSlot <= now.ListensSince ? stored with { UnknownBefore = now.ListensSince + 2 }
-        : stored with { SkippedBefore = 1 };
+    /// <remarks>A database that was deleted looks like a new key's. A new key has no seat that soon.</remarks>
+    private VotingState State { get; } = !stored.IsEmpty || now.Chain.Anchor.NextSlot == 0 ? stored
+        : now.Chain.Anchor.NextSlot > now.ListensSince ? stored.AsUsed()
+        : stored.AsUsed() with { UnknownBefore = Math.Max(stored.UnknownBefore, now.ListensSince + 2) };
 
     private ChainStanding Chain => now.Chain;
 
     /// <summary>Whether the state is empty, and the node has yet to read from L1 whether the chain is older.</summary>
-    private bool AwaitsL1 => State == VotingState.New && Chain.Anchor.NextSlot == 0
+    private bool AwaitsL1 => State.IsEmpty && Chain.Anchor.NextSlot == 0
         && Chain.LandsFrom + (ulong)now.Timetable.Timing.InclusionWindow + 2 < now.ListensSince;
 
     /// <summary>Whether any chunk is neither locked nor on L1, so that the chain must not rest (rule 8).</summary>

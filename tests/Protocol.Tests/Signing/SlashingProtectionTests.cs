@@ -106,7 +106,7 @@ public sealed class SlashingProtectionTests
     {
         SignedDuty[] records = [new(Vote(4), One), new(Duty.SlotEntry(6), Two)];
         _key.Load(default(SigningWatermarks).RaisedTo(watermark), records, 0);
-        Assert.Equal(VotingState.New with { UnknownBefore = unknown }, _key.Voting);
+        Assert.Equal(VotingState.New.AsUsed() with { UnknownBefore = unknown }, _key.Voting);
         Assert.Equal(5UL, _key.LockedBefore);
     }
 

@@ -61,14 +61,18 @@ public sealed class RestoreScenarios
         },
         Setup);
 
-    [Fact]
-    public void A_key_that_has_lost_only_its_database_signs_nothing_more_in_that_slot() => PipelineTest.Run(
+    [Theory]
+    [InlineData(0UL)]
+    [InlineData(1UL)]
+    public void A_key_that_has_lost_only_its_database_signs_nothing_more_in_that_slot(ulong restored) => PipelineTest.Run(
         async pipeline =>
         {
             pipeline.Load(6);
             await pipeline.UntilSlot(6, pipeline.Setup.Slot / 3);
             pipeline.Kill(0);
-            _machine++;
+
+            // The note of an earlier restore stays in the folder.
+            (_machine, _signFrom) = (_machine + 1, restored);
             int before = pipeline.Signed.Count;
             await pipeline.Restart(0);
 
