@@ -18,7 +18,9 @@ public sealed class FeedFollower
     private readonly FeedOptions _options;
     private readonly SigningContext _context;
     private readonly SortedDictionary<(ulong Slot, uint Index), Position> _positions = [];
-    private readonly Dictionary<Hash256, BlockState> _blocks = [];
+
+    // The slots of the blocks that were delivered, or are in the chain.
+    private readonly Dictionary<Hash256, ulong> _blocks = [];
     private readonly Dictionary<Hash256, List<Candidate>> _waiting = [];
     private readonly SortedDictionary<(ulong Slot, uint Index), Want> _wants = [];
     private readonly Dictionary<Hash256, Want> _blockWants = [];
@@ -40,7 +42,7 @@ public sealed class FeedFollower
         _options = options ?? new FeedOptions();
         Floor = floor;
         _head = head;
-        _blocks.Add(head, new BlockState(floor, IsInvalid: false));
+        _blocks.Add(head, floor);
     }
 
     /// <summary>The oldest slot that is followed.</summary>
@@ -187,12 +189,11 @@ public sealed class FeedFollower
     public FeedStep Known(ulong slot, in Hash256 blockHash)
     {
         _blockWants.Remove(blockHash);
-        if (_blocks.TryGetValue(blockHash, out BlockState? state) && !state.IsInvalid)
+        if (!_blocks.TryAdd(blockHash, slot))
         {
             return Step(new FeedOutcome.Duplicate());
         }
 
-        _blocks[blockHash] = new BlockState(slot, IsInvalid: false);
         Release(blockHash);
         return Step(new FeedOutcome.Noted());
     }
@@ -205,30 +206,6 @@ public sealed class FeedFollower
     {
         _head = blockHash;
         return Known(slot, blockHash);
-    }
-
-    /// <summary>Re-execution showed a delivered chunk to be invalid: what waits for it is not delivered any more. To be called for each delivered chunk that cannot be executed for that reason.</summary>
-    /// <param name="slot">Its slot.</param>
-    /// <param name="blockHash">Its hash.</param>
-    /// <returns>What follows.</returns>
-    public FeedStep FoundInvalid(ulong slot, in Hash256 blockHash)
-    {
-        Stack<Hash256> stack = new([blockHash]);
-        while (stack.TryPop(out Hash256 invalid))
-        {
-            _blocks[invalid] = new BlockState(slot, IsInvalid: true);
-            _blockWants.Remove(invalid);
-            if (_waiting.Remove(invalid, out List<Candidate>? children))
-            {
-                _held -= children.Count;
-                foreach (Candidate child in children)
-                {
-                    stack.Push(child.BlockHash);
-                }
-            }
-        }
-
-        return Step(new FeedOutcome.Noted());
     }
 
     /// <summary>Pulls what is due and gives up what is too late.</summary>
@@ -297,8 +274,8 @@ public sealed class FeedFollower
         }
 
         // The newest blocks stay, whatever their slot: after a quiet time the next chunk stands on one of them.
-        ulong newest = _blocks.Count == 0 ? 0 : _blocks.Values.Max(block => block.Slot);
-        foreach (Hash256 old in _blocks.Where(block => block.Value.Slot < floor && block.Value.Slot < newest && block.Key != _head).Select(block => block.Key).ToArray())
+        ulong newest = _blocks.Count == 0 ? 0 : _blocks.Values.Max();
+        foreach (Hash256 old in _blocks.Where(block => block.Value < floor && block.Value < newest && block.Key != _head).Select(block => block.Key).ToArray())
         {
             _blocks.Remove(old);
         }
@@ -345,14 +322,8 @@ public sealed class FeedFollower
     private FeedOutcome Place(Candidate candidate, DateTimeOffset now)
     {
         ChunkHeader header = candidate.Proposal.Header;
-        if (_blocks.TryGetValue(header.Block.ParentHash, out BlockState? parent))
+        if (_blocks.ContainsKey(header.Block.ParentHash))
         {
-            if (parent.IsInvalid)
-            {
-                _blocks[candidate.BlockHash] = new BlockState(header.Slot, IsInvalid: true);
-                return new FeedOutcome.InvalidAncestor();
-            }
-
             Deliver(candidate);
             return new FeedOutcome.Delivered();
         }
@@ -378,7 +349,7 @@ public sealed class FeedFollower
     private void Deliver(Candidate candidate)
     {
         candidate.IsPlaced = true;
-        _blocks[candidate.BlockHash] = new BlockState(candidate.Proposal.Header.Slot, IsInvalid: false);
+        _blocks[candidate.BlockHash] = candidate.Proposal.Header.Slot;
         _effects.Add(new FeedEffect.Deliver(candidate.Proposal));
         Release(candidate.BlockHash);
     }
@@ -396,7 +367,7 @@ public sealed class FeedFollower
             _held -= children.Count;
             foreach (Candidate child in children)
             {
-                _blocks[child.BlockHash] = new BlockState(child.Proposal.Header.Slot, IsInvalid: false);
+                _blocks[child.BlockHash] = child.Proposal.Header.Slot;
                 _effects.Add(new FeedEffect.Deliver(child.Proposal));
                 released.Enqueue(child.BlockHash);
             }
@@ -533,8 +504,6 @@ public sealed class FeedFollower
         _effects = ImmutableArray.CreateBuilder<FeedEffect>();
         return new FeedStep(outcome, effects);
     }
-
-    private sealed record BlockState(ulong Slot, bool IsInvalid);
 
     private sealed class Candidate(ChunkProposal proposal, Hash256 blockHash)
     {

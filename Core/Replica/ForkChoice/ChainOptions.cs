@@ -8,8 +8,9 @@ public sealed record ChainOptions
     /// <summary>Most chunks above the oldest one in memory, side branches included. Beyond it the oldest checkpointed ones are settled early.</summary>
     public int MaxChunks { get; init; } = 4096;
 
-    /// <summary>Most chunks that stand on one block.</summary>
-    public int MaxBranches { get; init; } = 4;
+    /// <summary>Most chunks of one slot that stand on one block.</summary>
+    /// <remarks>Two can come by the feed, and two by the offers of each later slot that a faulty member has.</remarks>
+    public int MaxBranches { get; init; } = 8;
 
     /// <summary>Most certificates that are kept for chunks which are not executed yet.</summary>
     public int MaxEarlyCertificates { get; init; } = 1024;

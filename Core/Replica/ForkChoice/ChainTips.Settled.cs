@@ -85,7 +85,8 @@ public sealed partial class ChainTips
     /// </remarks>
     private SkippedSlots PassedBy(CheckpointHeader header)
     {
-        ulong expired = Math.Min(_lockedFrom, _options.Late?.FirstOpen(header.Slot + 1) ?? 0);
+        ulong voted = Views.All.FirstOrDefault(known => known.Proposal.Checkpoints.Contains(header))?.View.Slot ?? 0;
+        ulong expired = Math.Min(_lockedFrom, _options.Late?.FirstOpen(Math.Max(voted, header.Slot) + 1) ?? 0);
         return FindPassed(header.Slot, header.Parent) is not { } passed ? new SkippedSlots(0, header.Slot, default)
             : passed.From < expired && _settledL1.Newest?.LockedFrom < expired ? passed with { Lapsed = default }
             : passed;

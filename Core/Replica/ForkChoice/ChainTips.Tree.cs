@@ -38,7 +38,7 @@ public sealed partial class ChainTips
         }
 
         // What is on L1 is taken whatever the bounds say: without it the chain would stop.
-        if (!isAwaited && parent.Children.Count >= _options.MaxBranches)
+        if (!isAwaited && parent.Children.Count(rival => rival.Slot == chunk.Slot) >= _options.MaxBranches)
         {
             return new ChainOutcome.LimitReached(nameof(ChainOptions.MaxBranches));
         }

@@ -106,7 +106,7 @@ internal sealed class ChainEngine
         {
             foreach (ChunkProposal chunk in fetched)
             {
-                Begin(chunk, isFromL1: true, now);
+                Begin(chunk, ChunkOrigin.Agreed, now);
             }
         });
         _feed = FollowFeed();
@@ -171,7 +171,7 @@ internal sealed class ChainEngine
     internal FeedOutcome HandleFlashblock(Validated<Flashblock> flashblock, DateTimeOffset now) => Follow(_flashblocks.Arrived(flashblock, now), now);
 
     internal FeedOutcome HandleAnnouncement(ulong slot, uint index, in Hash256 blockHash, DateTimeOffset now) =>
-        _tree.Find(in blockHash) is not null || _chunks.Find(in blockHash) is not null
+        _tree.Find(in blockHash) is not null || _chunks.Of(blockHash).Any()
         || _tree.Tips.IsParked(in blockHash)
             ? new FeedOutcome.Duplicate()
             : Follow(_feed.Announced(slot, index, now), now);
@@ -179,7 +179,7 @@ internal sealed class ChainEngine
     internal FeedOutcome HandleChunk(Validated<ChunkProposal> proposal, DateTimeOffset now)
     {
         if (proposal.Validity is Validity.Accepted && proposal.Message.Bodies is { IsEmpty: false } bodies
-            && _chunks.Find(proposal.Message.Header.Block.ComputeHash()) is { State: ChunkWorkState.Bodies } known)
+            && _chunks.Find(proposal.Message.Header) is { State: ChunkWorkState.Bodies } known)
         {
             // A copy that brings what the first one lacked.
             ChunkExecutions.TakeBodies(known, bodies);
@@ -221,7 +221,7 @@ internal sealed class ChainEngine
         {
             if (work.Check is { } check && VerdictTable.IsRetryable(check.Verdict))
             {
-                Begin(work.Proposal, isFromL1: false, now);
+                Begin(work.Proposal, ChunkOrigin.Feed, now);
             }
         }
     }
@@ -237,13 +237,17 @@ internal sealed class ChainEngine
         Execute(_pending.ToArray());
     }
 
-    /// <summary>Takes a chunk that is certain to be wanted: from the feed in order, or from L1.</summary>
-    internal void Begin(ChunkProposal proposal, bool isFromL1, DateTimeOffset now)
+    /// <summary>Takes a chunk that is to be executed.</summary>
+    internal void Begin(ChunkProposal proposal, ChunkOrigin origin, DateTimeOffset now)
     {
         Hash256 blockHash = proposal.Header.Block.ComputeHash();
-        if (_tree.Find(in blockHash) is { } known)
+
+        // Another header of an executed block is a false one, and is judged by itself.
+        if (_tree.Find(in blockHash) is { } known && (known.Proposal?.Header is not { } executed
+            || ChunkExecutions.KeyOf(executed) == ChunkExecutions.KeyOf(proposal.Header)))
         {
-            if (isFromL1 && known.Number > _tree.Tips.Floor.Number && _tree.Tips.FindParent(in blockHash) is null)
+            if (origin != ChunkOrigin.Feed && known.Number > _tree.Tips.Floor.Number
+                && _tree.Tips.FindParent(in blockHash) is null)
             {
                 // Given up beside the chain, and part of it after all.
                 _ = Add(known, now);
@@ -255,7 +259,7 @@ internal sealed class ChainEngine
 
         if (!_tree.Tips.IsParked(in blockHash))
         {
-            Advance(_chunks.Take(proposal, in blockHash, isFromL1, now), now);
+            Advance(_chunks.Take(proposal, in blockHash, origin, now), now);
         }
     }
 
@@ -291,15 +295,15 @@ internal sealed class ChainEngine
     }
 
     /// <summary>Whether a block waits only for executions. A false header can make it wait for data in vain.</summary>
-    internal bool IsUnderWay(Hash256 block) => _chunks.Find(in block) is { } work && (work.State == ChunkWorkState.Parent
+    internal bool IsUnderWay(Hash256 block) => _chunks.Of(block).Any(work => work.State == ChunkWorkState.Parent
         ? IsUnderWay(work.Header.Block.ParentHash)
         : work.State is ChunkWorkState.Execution or ChunkWorkState.Flashblocks or ChunkWorkState.LateFlashblocks);
 
     /// <inheritdoc cref="CheckpointFetches.FindFirstChunk"/>
     internal ChunkHeader? FindFetched(CheckpointHeader checkpoint) => _fetches.FindFirstChunk(checkpoint);
 
-    /// <summary>Whether a block was tried, and has not joined the chain.</summary>
-    internal bool HasFailed(Hash256 block) => _chunks.Find(in block) is { State: ChunkWorkState.Done };
+    /// <summary>Whether a chunk was tried, and has not joined the chain.</summary>
+    internal bool HasFailed(ChunkHeader chunk) => _chunks.Find(chunk) is { State: ChunkWorkState.Done };
 
     /// <summary>Moves the backlog up to a slot to the storage.</summary>
     internal void Park(ulong slot, DateTimeOffset now)
@@ -455,7 +459,7 @@ internal sealed class ChainEngine
         switch (effect)
         {
             case FeedEffect.Deliver deliver:
-                Begin(deliver.Proposal, isFromL1: false, now);
+                Begin(deliver.Proposal, ChunkOrigin.Feed, now);
                 break;
             case FeedEffect.Show { Flashblock: var flashblock }:
                 if (Open(flashblock) is { } session)
@@ -613,7 +617,7 @@ internal sealed class ChainEngine
             _journal.Raise(new ReplicaEvent.EvidenceFound(evidence), now);
         }
 
-        if (reject.Fault is not null && work.IsFromL1 && _tree.Tips.Landed.Any(
+        if (reject.Fault is not null && work.IsAgreed && _tree.Tips.Landed.Any(
             landed => landed.Skipped is null && landed.Header.Slot == work.Header.Slot))
         {
             _diverged.TrySetResult(new Contradiction(
@@ -621,15 +625,8 @@ internal sealed class ChainEngine
                 IsDivergence: true));
         }
 
+        // What builds on the block waits until its own deadline, because the block may yet come under a true header.
         _verdicts.Decide(work.Header.Hash, check);
-        if (VerdictTable.BlameOf(reject.Verdict) is Blame.Proposer or Blame.Refused)
-        {
-            Follow(_feed.FoundInvalid(work.Header.Slot, work.BlockHash), now);
-            foreach (ChunkWork child in _chunks.Waiting(ChunkWorkState.Parent, child => child.Header.Block.ParentHash == work.BlockHash))
-            {
-                Reject(child, new ChunkStep.Reject(ChunkVerdict.ParentNotFound, "it builds on an invalid chunk"), now);
-            }
-        }
     }
 
     /// <summary>Runs heavy work beside the turns; while a journal is replayed, at once.</summary>

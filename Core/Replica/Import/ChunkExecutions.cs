@@ -27,9 +27,16 @@ internal sealed class ChunkExecutions(
     ReplicaOptions options,
     NodeJournal journal)
 {
+    // By header, since anybody's slot can have a false header for a block. The flag of the last chunk does not count.
     private readonly Dictionary<Hash256, ChunkWork> _works = [];
 
-    internal ChunkWork? Find(in Hash256 blockHash) => _works.GetValueOrDefault(blockHash);
+    internal ChunkWork? Find(ChunkHeader header) => _works.GetValueOrDefault(KeyOf(header));
+
+    /// <summary>The works of all headers of a block.</summary>
+    internal IEnumerable<ChunkWork> Of(Hash256 blockHash) => _works.Values.Where(work => work.BlockHash == blockHash);
+
+    /// <summary>The same for two headers that differ only in whether they end their slot.</summary>
+    internal static Hash256 KeyOf(ChunkHeader header) => header.WithLast(false).Hash;
 
     internal ChunkWork[] ToArray() => [.. _works.Values];
 
@@ -41,21 +48,19 @@ internal sealed class ChunkExecutions(
 
     internal void Remove(ChunkWork work)
     {
-        if (Find(work.BlockHash) == work)
+        if (_works.GetValueOrDefault(work.Key) == work)
         {
-            _works.Remove(work.BlockHash);
+            _works.Remove(work.Key);
         }
     }
 
     /// <summary>Takes a chunk that is not executed here yet, again where it was judged.</summary>
-    internal ChunkWork Take(ChunkProposal proposal, in Hash256 blockHash, bool isFromL1, DateTimeOffset now)
+    internal ChunkWork Take(ChunkProposal proposal, in Hash256 blockHash, ChunkOrigin origin, DateTimeOffset now)
     {
-        // A proposer can sign one block under a false running hash or list. The header that a quorum has named wins.
-        if (!_works.TryGetValue(blockHash, out ChunkWork? work)
-            || (isFromL1 && work.Header.WithLast(proposal.Header.IsLast).Hash != proposal.Header.Hash))
+        Hash256 key = KeyOf(proposal.Header);
+        if (!_works.TryGetValue(key, out ChunkWork? work))
         {
-            work?.State = ChunkWorkState.Done;
-            _works[blockHash] = work = new ChunkWork(proposal, blockHash);
+            _works[key] = work = new ChunkWork(proposal, blockHash) { Key = key };
         }
         else if (work.State == ChunkWorkState.Done)
         {
@@ -64,7 +69,7 @@ internal sealed class ChunkExecutions(
 
         DateTimeOffset due = timetable.AttestationDeadline(proposal.Header.Slot);
         work.Deadline = (due > now ? due : now) + options.ExecutionPatience;
-        work.IsFromL1 |= isFromL1;
+        work.Origin = origin > work.Origin ? origin : work.Origin;
         if (proposal.Bodies is { } bodies)
         {
             TakeBodies(work, bodies);
@@ -76,7 +81,7 @@ internal sealed class ChunkExecutions(
     /// <summary>Gives a chunk up that waited too long, or asks again for what it lacks.</summary>
     internal ChunkStep Tick(ChunkWork work, DateTimeOffset now)
     {
-        if (work.State is ChunkWorkState.Done or ChunkWorkState.Execution || now <= work.Deadline || work.IsFromL1)
+        if (work.State is ChunkWorkState.Done or ChunkWorkState.Execution || now <= work.Deadline || work.IsAgreed)
         {
             return work.State is ChunkWorkState.Bodies or ChunkWorkState.LateFlashblocks ? Advance(work, now) : ChunkStep.Wait.Instance;
         }
@@ -102,7 +107,7 @@ internal sealed class ChunkExecutions(
                 ChunkWorkState.Done or ChunkWorkState.Execution => null,
                 ChunkWorkState.Bodies when !work.IsPulling => work.NextPull,
                 ChunkWorkState.LateFlashblocks => work.FlashblocksUntil,
-                _ when work.IsFromL1 => null,
+                _ when work.IsAgreed => null,
                 _ => work.Deadline.AddTicks(1),
             };
             next = due is not null && !(due >= next) ? due : next;
@@ -135,7 +140,7 @@ internal sealed class ChunkExecutions(
             return new ChunkStep.Reject(ChunkVerdict.NumberTaken, $"block {header.Block.Number} is on L1");
         }
 
-        if ((work.IsFromL1 ? ChunkLink.CheckAgreed(timetable, position, header)
+        if ((work.Origin != ChunkOrigin.Feed ? ChunkLink.CheckAgreed(timetable, position, header)
             : ChunkLink.Check(timetable, position, header)) is { } fault)
         {
             return new ChunkStep.Reject(ChunkVerdict.WrongLink, fault.ToString());
@@ -159,7 +164,7 @@ internal sealed class ChunkExecutions(
         }
 
         // Validators would refuse its checkpoint, so the next proposer must not build on it.
-        if (header.Index == 0 && !isChecked && !work.IsFromL1
+        if (header.Index == 0 && !isChecked && !work.IsAgreed
             && inbox.FindLeftBehind(position.Slot, tree.InHashOf(parent), header.InHash) is { } censored)
         {
             return new ChunkStep.Reject(ChunkVerdict.InHashMismatch, censored.Cause);
@@ -203,18 +208,12 @@ internal sealed class ChunkExecutions(
         }
 
         work.State = ChunkWorkState.Execution;
-        return new ChunkStep.Execute(RequestOf(work, parent, deposits, work.IsFromL1 || journal.IsReplaying ? DateTimeOffset.MaxValue : work.Deadline), parent);
+        return new ChunkStep.Execute(RequestOf(work, parent, deposits, work.IsAgreed ? DateTimeOffset.MaxValue : work.Deadline), parent);
     }
 
     /// <summary>Takes what executing a chunk as a whole gave.</summary>
     internal ChunkStep Executed(ChunkWork work, ExecutedBlock parent, object result, DateTimeOffset now)
     {
-        if (Find(work.BlockHash) != work)
-        {
-            // A quorum has named another header for this block, so a fault of this one says nothing about the block.
-            return ChunkStep.Wait.Instance;
-        }
-
         switch (result)
         {
             case VerificationResult.Valid { Chunk: var chunk }:
@@ -321,7 +320,7 @@ internal sealed class ChunkExecutions(
         return taken;
     }
 
-    private bool IsProven(ChunkWork work) => work.IsFromL1 && tree.Tips.Landed.Any(landed =>
+    private bool IsProven(ChunkWork work) => work.IsAgreed && tree.Tips.Landed.Any(landed =>
         landed is { Skipped: null, ProvenIn: not null }
         && (landed.Header.Slot, landed.Header.InHash) == (work.Header.Slot, work.Header.InHash));
 
@@ -343,13 +342,14 @@ internal sealed class ChunkExecutions(
                 : null;
         }
 
-        return session.IsExecuting || session.Queue.Count > 0 ? Wait(work, ChunkWorkState.Flashblocks) : AwaitFlashblocks(work, now);
+        // Only a run that has begun is sure to end. Queued flashblocks may never be ready.
+        return session.IsExecuting ? Wait(work, ChunkWorkState.Flashblocks) : AwaitFlashblocks(work, now);
     }
 
     /// <summary>A chunk can be quicker than its last flashblocks. Whoever reads those shall have all; null where the wait is over, or of no use.</summary>
     private ChunkStep? AwaitFlashblocks(ChunkWork work, DateTimeOffset now)
     {
-        if (work.IsFromL1 || journal.IsReplaying || now > timetable.AttestationDeadline(work.Header.Slot))
+        if (work.Origin != ChunkOrigin.Feed || now > timetable.AttestationDeadline(work.Header.Slot))
         {
             return null;
         }

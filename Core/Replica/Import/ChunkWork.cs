@@ -30,8 +30,13 @@ internal sealed class ChunkWork(ChunkProposal proposal, Hash256 blockHash)
 
     internal DateTimeOffset NextPull { get; set; }
 
-    /// <summary>Whether L1 has it: then it is executed whatever its slot's deadlines say.</summary>
-    internal bool IsFromL1 { get; set; }
+    /// <summary>Its place among the works.</summary>
+    internal Hash256 Key { get; init; }
+
+    internal ChunkOrigin Origin { get; set; }
+
+    /// <summary>Whether it is wanted however late, so that it has no deadline.</summary>
+    internal bool IsAgreed => Origin == ChunkOrigin.Agreed;
 
     /// <summary>What came out; null while it is not known.</summary>
     internal ChunkCheck? Check { get; set; }

@@ -208,7 +208,7 @@ internal sealed class JournalReplay(
         ulong number = proposal.Header.Block.Number;
         if (number > tree.Chain[0].Number)
         {
-            engine.Begin(proposal, isFromL1: true, at);
+            engine.Begin(proposal, ChunkOrigin.Agreed, at);
             return;
         }
 

@@ -145,7 +145,7 @@ public sealed partial class ReplicaNode
             {
                 if (record is NodeRecord.Executed { Proposal: var chunk } && chunk.Header.Slot == header.Slot)
                 {
-                    _engine.Begin(chunk, isFromL1: true, now);
+                    _engine.Begin(chunk, ChunkOrigin.Agreed, now);
                 }
                 else if (record is NodeRecord.CheckpointProposed { Proposal: var sent } && sent.Header == header)
                 {

@@ -26,7 +26,7 @@ public sealed partial class ReplicaNode
     {
         if (FindSealable() is { } chunk && new ViewId(chunk.Header.Slot, chunk.Header.Index) == view)
         {
-            _engine.Begin(chunk, isFromL1: true, now);
+            _engine.Begin(chunk, ChunkOrigin.Adoption, now);
         }
 
         return true;
@@ -36,7 +36,7 @@ public sealed partial class ReplicaNode
     {
         foreach (ChunkProposal chunk in chunks)
         {
-            _engine.Begin(chunk, isFromL1: true, now);
+            _engine.Begin(chunk, ChunkOrigin.Adoption, now);
         }
 
         return true;
@@ -57,7 +57,7 @@ public sealed partial class ReplicaNode
         _turns.AskAsync(_ => FindFault(proposal, overdueBefore));
 
     private ChunkProposal? FindSealable() =>
-        _own.FindOpen() is { } chunk && !_engine.HasFailed(chunk.Header.Block.ComputeHash()) ? chunk : null;
+        _own.FindOpen() is { } chunk && !_engine.HasFailed(chunk.Header) ? chunk : null;
 
     // Rule 3: each chunk leaves its slot a valid checkpoint. Deposits and the backlog are checked with the first.
     private string? FindFault(Proposal proposal, ulong overdueBefore)

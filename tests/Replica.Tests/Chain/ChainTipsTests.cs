@@ -478,6 +478,14 @@ public sealed class ChainTipsTests
     }
 
     [Fact]
+    public void The_rivals_of_one_slot_leave_room_for_the_chunk_of_the_next()
+    {
+        ChainDriver driver = new(new ChainOptions { MaxBranches = 2 });
+        driver.Execute(driver.Slot(1, 1)[0], driver.Slot(1, 1, variant: "b")[0]);
+        Assert.IsType<ChainOutcome.Accepted>(driver.Apply(tips => tips.Executed(driver.Slot(2, 1)[0])));
+    }
+
+    [Fact]
     public void Memory_is_bounded_and_checkpointed_chunks_leave_it_first()
     {
         ChainDriver driver = new(new ChainOptions { MaxChunks = 4, MaxBranches = 2 });

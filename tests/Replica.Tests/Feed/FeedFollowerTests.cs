@@ -173,18 +173,6 @@ public sealed class FeedFollowerTests
     }
 
     [Fact]
-    public void What_stands_on_an_invalid_chunk_is_not_delivered()
-    {
-        ImmutableArray<ChunkHeader> chunks = _rollup.Chunks(1, 4);
-        Arrive(chunks[0]);
-        Arrive(chunks[2]);
-        _feed.FoundInvalid(1, chunks[1].Block.ComputeHash());
-        Assert.Equal(0, _feed.Held);
-        Assert.IsType<FeedOutcome.InvalidAncestor>(Arrive(chunks[3]));
-        Assert.Equal([chunks[0]], Delivered);
-    }
-
-    [Fact]
     public void Positions_out_of_range_are_refused_and_leave_nothing_behind()
     {
         Assert.Equal(new FeedOutcome.TooFarAhead(3, 2), Arrive(_rollup.Header(3, 0)));

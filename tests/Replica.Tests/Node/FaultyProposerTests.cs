@@ -1,4 +1,6 @@
+using Cloud.Protocol.Attesting;
 using Cloud.Protocol.Deposits;
+using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
@@ -43,7 +45,7 @@ public sealed class FaultyProposerTests
         });
 
     [Fact]
-    public void An_open_chunk_that_leaves_out_a_due_message_is_neither_sealed_nor_built_on() =>
+    public void A_chunk_that_leaves_out_a_due_message_is_neither_sealed_nor_built_on_nor_adopted() =>
         VirtualRun.Run(_time, async () =>
         {
             NodeRollup rollup = new() { Genesis = _rollup.Genesis with { Backlog = new BacklogRules(6, 8) } };
@@ -52,12 +54,14 @@ public sealed class FaultyProposerTests
             TestNode member = await TestNode.OpenAsync(rollup, _time, options: options);
             ChunkProposal parent = await proposer.BuildAsync(20, 0, isLast: true);
             await member.Node.ChunkArrivedAsync(NodeRollup.Valid(parent));
-            await BuildAndShowAsync(proposer, member, slot: 21);
+            ChunkProposal censoring = await BuildAndShowAsync(proposer, member, slot: 21);
             Assert.Equal(new ViewId(21, 0), await FindOpenAsync(member));
 
             await member.Node.L1MovedAsync(Block(100, OneDeposit));
             Assert.Null(await FindOpenAsync(member));
             Assert.IsType<ParentChoice.ChunkOpen>(await member.Node.ChooseParentAsync(22));
+            await member.Voting.ImportAsync([censoring]);
+            Assert.Equal(20UL, member.Node.View.Latest.Slot);
         });
 
     [Fact]
@@ -83,8 +87,7 @@ public sealed class FaultyProposerTests
         await proposer.SubmitAsync(_rollup.Send(_rollup.Accounts[0], 0));
         ChunkHeader built = (await BuildAndShowAsync(proposer, fooled, slot: 1)).Header;
         work.HoldSecond();
-        await fooled.Node.ChunkArrivedAsync(NodeRollup.Valid(
-            _rollup.Propose(new ChunkHeader(1, built.Producer, 0, true, built.InHash, built.Block, []), [])));
+        await fooled.Node.ChunkArrivedAsync(NodeRollup.Valid(Emptied(built)));
         Assert.True(work.IsHolding);
 
         RollupChange.CheckpointLanded landed = new(1, proposer.Checkpoint(1), AttestationVerdict.Valid);
@@ -97,6 +100,88 @@ public sealed class FaultyProposerTests
         await fooled.Node.ChunkArrivedAsync(NodeRollup.Valid(child));
         await Task.Delay(TimeSpan.FromSeconds(1), _time);
         Assert.Equal(2UL, fooled.Node.View.Latest.Number);
+    });
+
+    [Fact]
+    public void A_false_header_of_an_executed_block_is_not_found_valid() => VirtualRun.Run(_time, async () =>
+    {
+        TestNode others = await TestNode.OpenAsync(_rollup, _time);
+        TestNode node = await TestNode.OpenAsync(_rollup, _time);
+        await others.SubmitAsync(_rollup.Send(_rollup.Accounts[0], 0));
+        ChunkProposal emptied = Emptied((await others.BuildAsync(1, 0)).Header);
+        await node.Voting.ImportAsync([others.Node.View.Latest.Proposal!]);
+        await node.Node.ChunkArrivedAsync(NodeRollup.Valid(emptied));
+        Assert.NotEqual(ChunkVerdict.Valid, (await node.Node.WaitForVerdictAsync(emptied.Header.Hash)).Verdict);
+    });
+
+    [Fact]
+    public void An_honest_chunk_on_a_block_that_came_under_a_false_header_is_executed_once_that_is_adopted() =>
+        VirtualRun.Run(_time, async () =>
+        {
+            TestNode others = await TestNode.OpenAsync(_rollup, _time);
+            TestNode fooled = await TestNode.OpenAsync(_rollup, _time);
+            await others.SubmitAsync(_rollup.Send(_rollup.Accounts[0], 0));
+            await others.BuildAsync(1, 0, isLast: true);
+            ChunkProposal adopted = others.Node.View.Latest.Proposal!;
+            await fooled.Node.ChunkArrivedAsync(NodeRollup.Valid(Emptied(adopted.Header)));
+            await fooled.Node.ChunkArrivedAsync(NodeRollup.Valid(await others.BuildAsync(2, 0)));
+
+            await fooled.Voting.ImportAsync([adopted]);
+            await Task.Delay(TimeSpan.FromSeconds(1), _time);
+            Assert.Equal(others.Node.View.Latest.Hash, fooled.Node.View.Latest.Hash);
+        });
+
+    [Fact]
+    public void A_copy_of_the_next_proposers_block_does_not_hide_the_original() => VirtualRun.Run(_time, async () =>
+    {
+        TestNode others = await TestNode.OpenAsync(_rollup, _time);
+        TestNode fooled = await TestNode.OpenAsync(_rollup, _time);
+        ChunkProposal honest = await others.BuildAsync(2, 0);
+        ChunkHeader copy = new(1, _rollup.Committee.ProposerAt(1), 0, true, default, honest.Header.Block, []);
+        await fooled.Node.ChunkArrivedAsync(NodeRollup.Valid(_rollup.Propose(copy, [])));
+        await fooled.Node.ChunkArrivedAsync(NodeRollup.Valid(honest));
+
+        await Task.Delay(TimeSpan.FromSeconds(1), _time);
+        Assert.Equal(others.Node.View.Latest.Hash, fooled.Node.View.Latest.Hash);
+    });
+
+    [Fact]
+    public void An_invalid_chunk_that_an_offer_adds_to_a_slot_on_L1_is_no_reason_to_rebuild() =>
+        VirtualRun.Run(_time, async () =>
+        {
+            TestNode others = await TestNode.OpenAsync(_rollup, _time);
+            TestNode node = await TestNode.OpenAsync(_rollup, _time);
+            await node.Node.ChunkArrivedAsync(NodeRollup.Valid(await others.BuildAsync(1, 0)));
+            RollupChange.CheckpointLanded landed = new(1, others.Checkpoint(1), AttestationVerdict.Valid);
+            ChunkHeader more = (await others.BuildAsync(1, 1)).Header;
+            await node.Node.L1MovedAsync(Block(100, Inbox.Empty, landed));
+
+            ChunkHeader wrong = new(1, more.Producer, 1, true, default, more.Block with { StateRoot = default }, []);
+            await node.Voting.ImportAsync([_rollup.Propose(wrong, [])]);
+            Assert.Equal(ChunkVerdict.StateMismatch, (await node.Node.WaitForVerdictAsync(wrong.Hash)).Verdict);
+            Assert.False(node.Node.Diverged.IsCompleted);
+        });
+
+    [Fact]
+    public void Flashblocks_that_never_run_do_not_keep_a_fetched_chunk_waiting() => VirtualRun.Run(_time, async () =>
+    {
+        TestNode others = await TestNode.OpenAsync(_rollup, _time);
+        TestNode fooled = await TestNode.OpenAsync(_rollup, _time, source: new PullingSource(others));
+        await others.BuildAsync(1, 0);
+        await others.BuildAsync(1, 1, isLast: true);
+        foreach (FlashblockPayload shown in others.Emitted.Select(static one => one.Payload)
+            .Where(static one => one.Index == 0))
+        {
+            FlashblockPayload wrong = new(
+                shown.Slot, shown.Producer, shown.Chunk, 0, shown.PayloadId, shown.BlockNumber, default, isLast: true,
+                shown.EmittedAt, shown.Base! with { GasLimit = 1 }, shown.Diff);
+            Flashblock signed = new(_rollup.Genesis.Context, wrong, _rollup.Sign(wrong.Producer, wrong.Statement));
+            await fooled.Node.FlashblockArrivedAsync(NodeRollup.Valid(signed));
+        }
+
+        await fooled.AgreeAsync(Proposal.Of(new ViewId(1, 1), null, [others.Checkpoint(1)], isLast: true));
+        await Task.Delay(TimeSpan.FromSeconds(1), _time);
+        Assert.Equal(others.Node.View.Latest.Hash, fooled.Node.View.Latest.Hash);
     });
 
     [Theory]
@@ -133,6 +218,10 @@ public sealed class FaultyProposerTests
 
     private static async Task<ViewId?> FindOpenAsync(TestNode node) =>
         (await node.Voting.FindStandingAsync(maySeal: true)).Open;
+
+    /// <summary>The same block under a list without its transactions.</summary>
+    private ChunkProposal Emptied(ChunkHeader built) => _rollup.Propose(
+        new ChunkHeader(built.Slot, built.Producer, built.Index, built.IsLast, built.InHash, built.Block, []), []);
 
     private L1Update.Block Block(ulong number, Inbox inbox, params RollupChange[] changes) =>
         NodeRollup.L1(number, (_time.GetUtcNow() - NodeRollup.Start).TotalSeconds, "", [.. changes]) with
