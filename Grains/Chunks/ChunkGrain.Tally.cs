@@ -62,6 +62,15 @@ internal sealed partial class ChunkGrain
         if (await Tally() is { } tally)
         {
             _ = Take(tally, chunk, new Validity.Accepted(chunk.Header.Producer));
+            if (tally.Proposal?.Header != chunk.Header)
+            {
+                // Only the first one keeps its transactions, and a faulty proposer's others may fill the position.
+                tally.Prefer(chunk);
+                (_full, _bodies) = (null, null);
+                Added(chunk, new ProposalOutcome.Accepted());
+                Store(tally);
+            }
+
             await _lastStore;
         }
     }

@@ -37,6 +37,9 @@ internal sealed class GrainChunkTallies(RollupGrains grains) : IChunkTallies
     public Task<ChunkSnapshot?> PullOutline(ulong slot, uint chunk) =>
         grains.Chunk(slot, chunk).Pull(withBodies: false).Map(ToSnapshot);
 
+    public Task<ImmutableArray<ChunkProposal>?> Pull(CheckpointHeader checkpoint) => CheckpointChunks.PullAsync(
+        checkpoint, async index => (await grains.Chunk(checkpoint.Slot, index).Pull())?.Proposals ?? []);
+
     public Task<ImmutableArray<Flashblock>> PullFlashblocks(ulong slot, uint chunk, uint from) =>
         grains.Chunk(slot, chunk).PullFlashblocks(from);
 

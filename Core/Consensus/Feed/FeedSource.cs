@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
-using Cloud.Consensus.Voting;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Messages;
@@ -105,8 +104,7 @@ internal sealed class FeedSource(
         }
 
         // The tallies of a lone process keep no transactions, so only the blobs have them after a repair.
-        ImmutableArray<ChunkProposal>? tallied =
-            await CheckpointChunks.PullAsync(header, index => PullAsync(header.Slot, index, cancellationToken));
+        ImmutableArray<ChunkProposal>? tallied = await chunkTallies.Pull(header).WaitAsync(cancellationToken);
         if (tallied?.All(static chunk => chunk.Bodies is not null) == true
             || await replica.Node.FindLockAsync(header.Slot) is not { Data.Blobs: var blobs }
             || await l1.ReadLockedAsync(blobs, cancellationToken) is not { } stored)

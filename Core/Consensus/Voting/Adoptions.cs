@@ -32,8 +32,18 @@ internal sealed class Adoptions(
     private readonly HashSet<Hash256> _begun = [];
     private readonly HashSet<Hash256> _kept = [];
 
+    // A tally may never announce a chunk first, so each is repeated only once while a slot is built.
+    private readonly HashSet<Hash256> _repeated = [];
+    private ulong _building;
+
     internal void Step(Situation now, ImmutableHashSet<Hash256> valid, bool isBeat)
     {
+        if (now.Building != _building)
+        {
+            _building = now.Building;
+            _repeated.Clear();
+        }
+
         if (now.Chain.Open is { } open && VotingRules.IsOpenSkipped(now))
         {
             scope.Runner.Start(DutyKind.Import, open.Slot, () => replica.Node.SealAsync(open));
@@ -70,8 +80,10 @@ internal sealed class Adoptions(
         if (scope.Now > rollup.Timetable.Consensus.ReceiveDeadline(slot)
             && view.Views.All.SelectMany(static known => known.Proposal.Checkpoints)
                 .LastOrDefault(header => header.Slot == slot) is { } certified
-            && view.Recent.Any(block => block.Slot == slot && block.Proposal!.Header.Index < certified.Chunks
-                && !tallied.Any(notice => notice.BlockHash == block.Hash)))
+            && view.Recent.Select(static block => block.Proposal?.Header).Any(chunk => chunk?.Slot == slot
+                && chunk.Index < certified.Chunks
+                && tallied.FirstOrDefault(notice => notice.Index == chunk.Index)?.ChunkHash != chunk.Hash)
+            && _repeated.Add(certified.Hash))
         {
             await KeepAsync(certified).Within(options.CallTimeout * (certified.Chunks + 1), scope);
         }

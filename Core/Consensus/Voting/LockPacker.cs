@@ -82,10 +82,8 @@ internal sealed partial class LockPacker(
         return Array.TrueForAll(chunks, static chunk => chunk.Bodies is not null) ? [.. chunks] : null;
     }
 
-    private Task<ImmutableArray<ChunkProposal>?> PullAsync(CheckpointHeader header) => CheckpointChunks.PullAsync(
-        header,
-        async index =>
-            (await chunkTallies.Pull(header.Slot, index).Within(options.CallTimeout, scope))?.Proposals ?? []);
+    private Task<ImmutableArray<ChunkProposal>?> PullAsync(CheckpointHeader header) =>
+        chunkTallies.Pull(header).Within(options.CallTimeout * (header.Chunks + 1), scope);
 
     [LoggerMessage(7, LogLevel.Information, "The lock votes of slot {Slot} wait for its blobs: {Reason}")]
     private static partial void LogNotPacked(ILogger logger, ulong slot, string reason);

@@ -1,7 +1,5 @@
-using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using Cloud.Consensus.Ports;
-using Cloud.Consensus.Settings;
 using Cloud.Network.Gossiping;
 using Cloud.Network.Links;
 using Cloud.Network.Pulls;
@@ -19,16 +17,8 @@ internal sealed class PeerChunkTallies(
     Gossip gossip,
     GossipPool pool,
     PeerPulls pulls,
-    RollupSettings rollup,
-    ICommittees committees,
-    TimeProvider time) : IChunkTallies
+    ICommittees committees) : IChunkTallies
 {
-    // The replica pulls a locked checkpoint chunk by chunk, and starts again after its timeout. With these it gets
-    // further each time, however long a round trip is.
-    private static readonly TimeSpan PulledKept = TimeSpan.FromSeconds(10);
-
-    private readonly ConcurrentDictionary<ChunkPosition, (ChunkSnapshot Chunk, long At)> _pulled = new();
-
     public int MaxBodies => inner.MaxBodies;
 
     public int MaxFlashblocks => inner.MaxFlashblocks;
@@ -64,6 +54,9 @@ internal sealed class PeerChunkTallies(
     public Task<ChunkSnapshot?> PullOutline(ulong slot, uint chunk) =>
         router.IsActive ? PullAsync(slot, chunk) : inner.PullOutline(slot, chunk);
 
+    public async Task<ImmutableArray<ChunkProposal>?> Pull(CheckpointHeader checkpoint) =>
+        await inner.Pull(checkpoint) ?? (router.HasPeers ? await pulls.PullCheckpointAsync(checkpoint) : null);
+
     public Task<ImmutableArray<Flashblock>> PullFlashblocks(ulong slot, uint chunk, uint from)
     {
         return router.HasPeers ? AskAsync() : inner.PullFlashblocks(slot, chunk, from);
@@ -80,18 +73,6 @@ internal sealed class PeerChunkTallies(
 
         async Task<ImmutableArray<byte[]>> AskAsync() =>
             await pulls.PullBodiesAsync(slot, chunk, hashes, await inner.PullBodies(slot, chunk, hashes));
-    }
-
-    /// <summary>Drops the pulled chunks that are no longer of use.</summary>
-    internal void Expire()
-    {
-        foreach ((ChunkPosition position, (_, long at)) in _pulled)
-        {
-            if (time.GetElapsedTime(at) > PulledKept)
-            {
-                _pulled.TryRemove(position, out _);
-            }
-        }
     }
 
     private async Task<TallyAnswer> AttestAsync(ulong slot, uint chunk, ImmutableArray<ChunkAttestation> own)
@@ -116,11 +97,6 @@ internal sealed class PeerChunkTallies(
 
     private async Task<ChunkSnapshot?> PullAsync(ulong slot, uint index)
     {
-        if (_pulled.TryGetValue(new(slot, index), out (ChunkSnapshot Chunk, long At) pulled))
-        {
-            return pulled.Chunk;
-        }
-
         ChunkSnapshot? own = await inner.Pull(slot, index);
         if (own is null || PeerPulls.IsCertified(own))
         {
@@ -131,17 +107,6 @@ internal sealed class PeerChunkTallies(
             own,
             pool.At<ChunkProposal>(new(GossipTopic.Chunk, slot, index)),
             pool.At<ChunkCertificate>(new(GossipTopic.ChunkCertificate, slot, index)));
-        if (PeerPulls.IsCertified(found))
-        {
-            return found;
-        }
-
-        found = await pulls.PullChunkAsync(slot, index, found);
-        if (!found.Proposals.IsEmpty && time.GetUtcNow() > rollup.Timetable.Consensus.AttestationDeadline(slot))
-        {
-            _pulled[new(slot, index)] = (found, time.GetTimestamp());
-        }
-
-        return found;
+        return PeerPulls.IsCertified(found) ? found : await pulls.PullChunkAsync(slot, index, found);
     }
 }

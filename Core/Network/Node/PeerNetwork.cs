@@ -73,7 +73,7 @@ internal sealed class PeerNetwork : IFrameHandler
 
         BatchVotes = new PeerBatchVotes(
             own.BatchSigners, Router, Pool, notes, keys, rollup, replica, committees, scope);
-        ChunkTallies = new PeerChunkTallies(own.ChunkTallies, Router, Gossip, Pool, pulls, rollup, committees, time);
+        ChunkTallies = new PeerChunkTallies(own.ChunkTallies, Router, Gossip, Pool, pulls, committees);
         SlotTallies = new PeerSlotTallies(own.SlotTallies, Router, Gossip, Pool, pulls, rollup, options, time);
         Archive = new PeerArchive(own.Archive, Router, pulls);
 
@@ -184,7 +184,6 @@ internal sealed class PeerNetwork : IFrameHandler
     private Task SyncAsync()
     {
         Router.CloseSilent();
-        ChunkTallies.Expire();
         if (Router.HasPeers)
         {
             OfferChain(_replica.Node.View);

@@ -14,6 +14,9 @@ namespace Cloud.Network.Pulls;
 /// <summary>Pulls from peers, and checks each answer by its signatures or its hash. Thread-safe.</summary>
 internal sealed class PeerPulls(PullClient client, GossipRules rules, IBlobShelf blobs, CancellationToken stopped)
 {
+    // A certificate, the chunk of the peer's chain, and the three that its pool can have.
+    private const int MaxChunkItems = 5;
+
     /// <summary>Whether a chunk's certificate is known, and the proposal that it names.</summary>
     internal static bool IsCertified(ChunkSnapshot? chunk) => chunk is { Certificate.ChunkHash: var certified }
         && chunk.Proposals.Any(proposal => proposal.Header.Hash == certified && proposal.Signature != default);
@@ -38,7 +41,7 @@ internal sealed class PeerPulls(PullClient client, GossipRules rules, IBlobShelf
     /// <summary>Adds what peers have at a chunk's position.</summary>
     internal async Task<ChunkSnapshot> PullChunkAsync(ulong slot, uint index, ChunkSnapshot known)
     {
-        await AskAsync(new PeerRequest(RequestKind.Chunk, slot, index), maxItems: 5, items =>
+        await AskAsync(new PeerRequest(RequestKind.Chunk, slot, index), MaxChunkItems, items =>
         {
             if (items.Exists(item => (item.Key.Slot, item.Key.Chunk) != (slot, index)))
             {
@@ -49,6 +52,28 @@ internal sealed class PeerPulls(PullClient client, GossipRules rules, IBlobShelf
             return IsCertified(known) ? AnswerUse.Enough : AnswerUse.Partial;
         });
         return known;
+    }
+
+    /// <summary>The chunks of a checkpoint, without transactions; null if no peer has one of them.</summary>
+    /// <remarks>Their hashes come first, because a proposer can sign any number of headers for one block.</remarks>
+    internal async Task<ImmutableArray<ChunkProposal>?> PullCheckpointAsync(CheckpointHeader checkpoint)
+    {
+        Hash256[]? named = null;
+        await client.AskAsync(new(RequestKind.ChunkHashes, checkpoint.Slot, checkpoint.Chunks), items =>
+        {
+            if (items.Any(static item => item.Length != Hash256.Length))
+            {
+                return new(AnswerUse.Invalid);
+            }
+
+            Hash256[] hashes = [.. items.Select(static item => new Hash256(item))];
+            Hash256[][] forms = hashes is [.. var inner, var open, var last] ? [[.. inner, open], [.. inner, last]] : [];
+            named = Array.Find(forms, form => checkpoint.CommitsTo(form));
+            return new(named is null ? AnswerUse.Partial : AnswerUse.Enough);
+        });
+        ChunkProposal?[] chunks =
+            await Task.WhenAll(named?.Select((hash, index) => PullChunkAsync(checkpoint.Slot, (uint)index, hash)) ?? []);
+        return named is null || chunks.Contains(null) ? null : [.. chunks.OfType<ChunkProposal>()];
     }
 
     internal async Task<ChunkPosition?> FindBlockAsync(Hash256 block) =>
@@ -142,6 +167,20 @@ internal sealed class PeerPulls(PullClient client, GossipRules rules, IBlobShelf
 
     private static IEnumerable<T> Of<T>(List<GossipItem> items) =>
         items.Select(static item => item.Message).OfType<T>();
+
+    /// <summary>The chunk with a hash. It has its proposer's signature if any peer has that.</summary>
+    private async Task<ChunkProposal?> PullChunkAsync(ulong slot, uint index, Hash256 hash)
+    {
+        ChunkProposal? found = null;
+        await AskAsync(new PeerRequest(RequestKind.Chunk, slot, index), MaxChunkItems, items =>
+        {
+            found = Of<ChunkProposal>(items)
+                .SelectMany(static chunk => (ChunkProposal[])[chunk.WithLast(false), chunk.WithLast(true)])
+                .Where(chunk => chunk.Header.Hash == hash).MaxBy(static chunk => chunk.Signature != default) ?? found;
+            return found is not null && found.Signature != default ? AnswerUse.Enough : AnswerUse.Partial;
+        });
+        return found;
+    }
 
     private async Task<(T? Found, bool IsAnswered)> PullOneAsync<T>(PeerRequest request, Func<T, bool> isWanted)
         where T : class

@@ -35,7 +35,12 @@ internal sealed class PullServer(
             return;
         }
 
-        int cost = request.Kind == RequestKind.Blob ? BlobCost : 1;
+        int cost = request.Kind switch
+        {
+            RequestKind.Blob => BlobCost,
+            RequestKind.ChunkHashes => Math.Max(1, (int)request.Chunk),
+            _ => 1,
+        };
         ImmutableArray<byte[]> items =
             peer.IsSilos || (peer.Budget.Requests.TryTake(cost) && (peer.IsTrusted || _followers.TryTake(cost)))
                 ? PeerFrame.Split(await FindAsync(request)).FirstOrDefault([])
@@ -66,6 +71,7 @@ internal sealed class PullServer(
                 .. Outlines(
                     [FindChunk(view, slot, chunk), .. pool.At<ChunkProposal>(new(GossipTopic.Chunk, slot, chunk))]),
             ]),
+            { Kind: RequestKind.ChunkHashes } => FindHashes(view, slot, chunk).Select(static hash => hash.ToArray()),
             { Kind: RequestKind.Block, Hashes: [var block] } =>
                 Encode(Outlines([FindBlock(view, block)]).Where(static found => found.Signature != default)),
             { Kind: RequestKind.Flashblocks } => Encode(replica.Node.FindFlashblocks(slot, chunk).Skip((int)from)),
@@ -75,6 +81,18 @@ internal sealed class PullServer(
                 await blobs.FindAsync(hash, scope.Stopped) is { } blob ? [blob.ToArray()] : [],
             _ => [],
         };
+    }
+
+    private IEnumerable<Hash256> FindHashes(ReplicaView view, ulong slot, uint count)
+    {
+        ChunkHeader[] headers =
+        [
+            .. Enumerable.Range(0, (int)count).Select(index => FindChunk(view, slot, (uint)index)?.Header)
+                .TakeWhile(static header => header is not null).OfType<ChunkHeader>(),
+        ];
+        return headers is [.., var last] && headers.Length == count
+            ? headers.Select(static header => header.WithLast(false).Hash).Append(last.WithLast(true).Hash)
+            : [];
     }
 
     private ChunkCertificate? FindCertificate(ReplicaView view, ulong slot, uint index) =>
@@ -89,14 +107,6 @@ internal sealed class PullServer(
     /// <summary>With its transactions: from the chain in memory or on disk, or from a certified checkpoint.</summary>
     private ChunkProposal? FindChunk(ReplicaView view, ulong slot, uint index)
     {
-        // A checkpoint's last block can have another flag in it than here.
-        if (view.Views.All.SelectMany(static known => known.Proposal.Checkpoints)
-                .LastOrDefault(one => (one.Slot, one.Chunks) == (slot, index + 1)) is { } ending
-            && view.FindChunks(ending) is [.., var last])
-        {
-            return last;
-        }
-
         if (view.Recent.FirstOrDefault(block => block.Slot == slot && block.Proposal?.Header.Index == index)
             is { Proposal: { } recent })
         {

@@ -16,4 +16,7 @@ internal enum RequestKind : byte
 
     /// <summary>A blob, by its versioned hash.</summary>
     Blob = 6,
+
+    /// <summary>The hashes of so many first chunks of a slot, and then that of the last with its flag set.</summary>
+    ChunkHashes = 7,
 }

@@ -138,6 +138,19 @@ public abstract class Tally<TProposal, TAttestation, TCertificate>
         }
     }
 
+    /// <summary>Puts a proposal first. The last one makes room if the position is full.</summary>
+    internal void Prefer(TProposal proposal)
+    {
+        Hash256 payload = Read(proposal).Statement.PayloadHash;
+        TProposal first = _proposals.Find(known => Read(known).Statement.PayloadHash == payload) ?? Strip(proposal);
+        if (!_proposals.Remove(first) && _proposals.Count >= _caps.ChunksPerPosition)
+        {
+            _proposals.RemoveAt(_proposals.Count - 1);
+        }
+
+        _proposals.Insert(0, first);
+    }
+
     private protected abstract Duty ProposalDuty { get; }
 
     private protected abstract Duty AttestationDuty(AttestationKind kind);

@@ -32,6 +32,18 @@ public sealed class ChunkGrainTests : IClassFixture<PipelineCluster>
     }
 
     [Fact]
+    public async Task A_chunk_that_a_proposal_names_is_kept_with_its_bodies_although_its_position_is_full()
+    {
+        await Grain.Propose(_rollup.Propose(_index, "a"));
+        await Grain.Propose(_rollup.Propose(_index, "b"));
+        ChunkProposal named = _rollup.Propose(_index, "c");
+        await Grain.Keep(named);
+
+        ChunkView view = (await Grain.Pull())!;
+        Assert.Equal((named, 2), (view.Proposals[0], view.Proposals.Length));
+    }
+
+    [Fact]
     public async Task A_quorum_of_attestations_makes_a_certificate_that_checks()
     {
         ChunkProposal proposal = _rollup.Propose(_index);

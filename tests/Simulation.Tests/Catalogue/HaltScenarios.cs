@@ -3,10 +3,14 @@ using Cloud.Grains.Interfaces.Committees;
 using Cloud.Grains.Interfaces.Slots;
 using Cloud.Grains.Interfaces.Validators;
 using Cloud.Grains.State;
+using Cloud.Protocol.Checkpoints;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Voting;
 using Cloud.Replica.Events;
+using Cloud.Replica.Views;
+using Cloud.Simulation.Peering;
 using Cloud.Simulation.Pipeline;
 using Cloud.Simulation.Storage;
 using Cloud.Simulation.Tests.Support;
@@ -288,6 +292,48 @@ public sealed class HaltScenarios
             await pipeline.Until(() => pipeline.Replica(2).View.Latest.Hash == newest, pipeline.Setup.Slot);
         },
         Setup);
+
+    [Fact]
+    public void A_proposer_shows_one_member_a_false_header_and_falls_silent_once_its_slot_is_final() => PipelineTest.Run(
+        static async pipeline =>
+        {
+            Address bad = pipeline.Withhold(Slot);
+            pipeline.RefuseToSign = (key, duty) => key == bad && duty.Slot >= Slot;
+            await pipeline.UntilSlot(Slot, pipeline.Setup.Chunk);
+            int[] others = [.. Enumerable.Range(0, 4).Where(silo => silo != pipeline.HomeOf(bad))];
+            List<ScriptedPeer> links = [];
+            foreach (int silo in others)
+            {
+                links.Add(await ScriptedPeer.ConnectAsync(pipeline, silo, bad));
+            }
+
+            // The first chunk's block comes under two headers, and none gets a quorum's attestations.
+            ReplicaView view = pipeline.Replica(others[0]).View;
+            Proposal below = view.Views.Newest!.Proposal;
+            ChunkProposal first = ForgedChunks.On(view.Latest, pipeline, Slot, static block => block);
+            ChunkHeader wrong = new(Slot, bad, 0, false, default, first.Header.Block, [below.Hash]);
+            links[2].Gossip(new ChunkProposal(first.Context, wrong, pipeline.Sign(bad, wrong.Statement), null));
+            links[..2].ForEach(link => link.Gossip(first));
+            await pipeline.Delay(TimeSpan.FromMilliseconds(100));
+            ChunkProposal second = ForgedChunks.On(
+                pipeline.Replica(others[0]).View.Latest, pipeline, Slot, static block => block, index: 1, isLast: true);
+
+            Proposal begun = Proposal.Of(new ViewId(Slot, 0), below.View, [HeaderOf(first)], isLast: false);
+            Proposal ended = Proposal.Of(new ViewId(Slot, 1), begun.View, [HeaderOf(first, second)], isLast: true);
+            links[0].Gossip(
+                second, pipeline.BallotOf(bad, begun), pipeline.BallotOf(bad, ended), pipeline.BallotOf(bad, ended, true));
+            await pipeline.Until(
+                () => pipeline.Replica(others[2]).View.Tips.Locked.Hash == ended.Checkpoints[0].BlockHash,
+                pipeline.Setup.Slot,
+                "the lock, which needs the member that was fooled");
+
+            CheckpointHeader HeaderOf(params ChunkProposal[] chunks) => CheckpointAssembly.HeaderOf(
+                pipeline.Timetable,
+                below.Head,
+                [.. chunks.Select(static chunk => new CandidateChunk(chunk.Header, chunk.Header.Block.ComputeHash()))],
+                Hash256.Zero);
+        },
+        Four);
 
     [Fact]
     public void A_new_silo_finds_the_old_proposal_that_the_others_extend() => PipelineTest.Run(
