@@ -314,7 +314,8 @@ public sealed class HaltScenarios
             ChunkHeader wrong = new(Slot, bad, 0, false, default, first.Header.Block, [below.Hash]);
             links[2].Gossip(new ChunkProposal(first.Context, wrong, pipeline.Sign(bad, wrong.Statement), null));
             links[..2].ForEach(link => link.Gossip(first));
-            await pipeline.Delay(TimeSpan.FromMilliseconds(100));
+            await pipeline.Delay(TimeSpan.FromSeconds(1));
+            Assert.Equal([1, 1, 0], others.Select(silo => pipeline.Chunks(silo, Slot).Count));
             ChunkProposal second = ForgedChunks.On(
                 pipeline.Replica(others[0]).View.Latest, pipeline, Slot, static block => block, index: 1, isLast: true);
 

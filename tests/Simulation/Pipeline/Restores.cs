@@ -2,6 +2,7 @@ using Cloud.Grains.Signing;
 using Cloud.Grains.State;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Signing;
+using Cloud.Protocol.Voting;
 using Cloud.Replica.Journaling;
 using Cloud.Replica.Node;
 using Cloud.Replica.Recovery;
@@ -29,14 +30,11 @@ internal sealed class Restores(SimulatedPipeline pipeline)
 
     internal int Rebuilds { get; private set; }
 
-    // The defect names slot 1, since a key that is told nothing distrusts an empty database by itself.
-    private ulong FirstUnsigned => pipeline.Setup.Defect == PlantedDefect.RestoreSignsOn
-        ? 1
-        : pipeline.Timetable.FirstUnsignedSlotAt(pipeline.Now);
+    private bool SignsOn => pipeline.Setup.Defect == PlantedDefect.RestoreSignsOn;
 
-    internal void Backup() => _backups.Add(pipeline.Keys.Validators.ToDictionary(
-        static key => key,
-        key => RecordsOf(key).Find(GrainStates.Storage, GrainStates.Ledger, IdOf(key))?.Data));
+    private ulong FirstUnsigned => SignsOn ? 0 : pipeline.Timetable.FirstUnsignedSlotAt(pipeline.Now);
+
+    internal void Backup() => _backups.Add(pipeline.Keys.Validators.ToDictionary(static key => key, FindRecord));
 
     /// <summary>Restores one key while the others go on.</summary>
     /// <remarks>A process sits out with all of its keys, so this key gets the same watermarks in its record.</remarks>
@@ -150,6 +148,13 @@ internal sealed class Restores(SimulatedPipeline pipeline)
         }
 
         restore();
+        foreach (Address key in pipeline.Keys.Validators.Where(key => SignsOn && FindRecord(key) is null))
+        {
+            // A key distrusts an empty database by itself, so the defect gives it one that looks used.
+            LedgerState used = new() { Votes = StoredVotes.Of(VotingState.New.AsUsed()) };
+            Put(key, OrleansServices.Serializer.SerializeToArray(used));
+        }
+
         SignFrom = FirstUnsigned;
         for (int silo = 0; silo < pipeline.Setup.Silos; silo++)
         {
@@ -165,6 +170,9 @@ internal sealed class Restores(SimulatedPipeline pipeline)
     }
 
     private GrainRecords RecordsOf(Address key) => pipeline.Context.Clusters[pipeline.HomeOf(key)].Records;
+
+    private byte[]? FindRecord(Address key) =>
+        RecordsOf(key).Find(GrainStates.Storage, GrainStates.Ledger, IdOf(key))?.Data;
 
     private GrainId IdOf(Address key) => pipeline.Grains.Validator(key).GetGrainId();
 
