@@ -35,7 +35,7 @@ internal interface IChunkTallies
     /// <summary>The same for a caller that likely has the transactions. They may be left out.</summary>
     Task<ChunkSnapshot?> PullOutline(ulong slot, uint chunk);
 
-    /// <summary>The chunks that a checkpoint commits to, perhaps without transactions; null if one is missing.</summary>
+    /// <summary>A checkpoint's chunks, perhaps without transactions; null if one is missing.</summary>
     Task<ImmutableArray<ChunkProposal>?> Pull(CheckpointHeader checkpoint);
 
     /// <summary>Flashblocks from an index on, without gaps.</summary>

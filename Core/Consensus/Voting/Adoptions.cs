@@ -71,7 +71,7 @@ internal sealed class Adoptions(
         }
     }
 
-    /// <summary>Rule 8: gives the tallies the certified chunks that they lack, since other silos ask only them.</summary>
+    /// <summary>Rule 8: gives the tallies the certified chunks that they lack. Other silos ask only them.</summary>
     /// <param name="slot">The slot. Until its receive deadline the proposer sends its chunks itself.</param>
     /// <param name="tallied">The chunks that the slot's tally knows of.</param>
     internal async Task RepeatAsync(ulong slot, ImmutableArray<ChunkAnnouncement> tallied)

@@ -67,12 +67,13 @@ internal sealed class PeerPulls(PullClient client, GossipRules rules, IBlobShelf
             }
 
             Hash256[] hashes = [.. items.Select(static item => new Hash256(item))];
-            Hash256[][] forms = hashes is [.. var inner, var open, var last] ? [[.. inner, open], [.. inner, last]] : [];
+            Hash256[][] forms =
+                hashes is [.. var inner, var open, var last] ? [[.. inner, open], [.. inner, last]] : [];
             named = Array.Find(forms, form => checkpoint.CommitsTo(form));
             return new(named is null ? AnswerUse.Partial : AnswerUse.Enough);
         });
-        ChunkProposal?[] chunks =
-            await Task.WhenAll(named?.Select((hash, index) => PullChunkAsync(checkpoint.Slot, (uint)index, hash)) ?? []);
+        ChunkProposal?[] chunks = await Task.WhenAll(
+            named?.Select((hash, index) => PullChunkAsync(checkpoint.Slot, (uint)index, hash)) ?? []);
         return named is null || chunks.Contains(null) ? null : [.. chunks.OfType<ChunkProposal>()];
     }
 
@@ -174,7 +175,7 @@ internal sealed class PeerPulls(PullClient client, GossipRules rules, IBlobShelf
         ChunkProposal? found = null;
         await AskAsync(new PeerRequest(RequestKind.Chunk, slot, index), MaxChunkItems, items =>
         {
-            found = Of<ChunkProposal>(items)
+            found = Of<ChunkProposal>(items).Where(chunk => (chunk.Header.Slot, chunk.Header.Index) == (slot, index))
                 .SelectMany(static chunk => (ChunkProposal[])[chunk.WithLast(false), chunk.WithLast(true)])
                 .Where(chunk => chunk.Header.Hash == hash).MaxBy(static chunk => chunk.Signature != default) ?? found;
             return found is not null && found.Signature != default ? AnswerUse.Enough : AnswerUse.Partial;

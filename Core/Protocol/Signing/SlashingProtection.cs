@@ -86,7 +86,8 @@ public sealed class SlashingProtection(SigningDomains domains, int inclusionWind
 
         // What a key has signed by the lock protocol could contradict a sign-off or a lock vote in the same slots.
         ulong unknown = Math.Max(
-            _signed.Keys.Select(static duty => duty.Slot + 1).DefaultIfEmpty().Max(), watermarks.CheckpointAttestations);
+            _signed.Keys.Select(static duty => duty.Slot + 1).DefaultIfEmpty().Max(),
+            watermarks.CheckpointAttestations);
         Voting = voting ?? (unknown == 0 ? VotingState.New : VotingState.New.AsUsed() with { UnknownBefore = unknown });
         Watermarks = watermarks;
         SitOut(signFrom);

@@ -64,7 +64,9 @@ internal static class VotingMessages
         Statement statement = ballot.Proposal.StatementOf(ballot.Attestation, committee.ProposerAt(view.Slot));
 
         // A proposal without a chunk follows a slot's last chunk.
-        return ballot.Context != domains.Context || view.Index > (uint)timetable.Timing.MaxChunksPerSlot ? Malformed
+        uint most = (uint)timetable.Timing.MaxChunksPerSlot;
+        return ballot.Context != domains.Context || view.Index > most
+                || ballot.Proposal.Checkpoints.Any(header => header.Chunks > most) ? Malformed
             : now + ConsensusTimetable.ClockTolerance < timetable.FrameStart(view.Slot) ? Early
             : domains.TryRecover(statement, ballot.Signature, out Address signer) && committee.IndexOf(signer) >= 0
                 ? new Validity.Accepted(signer)

@@ -98,12 +98,8 @@ internal sealed class CheckpointBook(
 
         return Find(proposal.Header.Slot) is { } proposed && proposed.Header.BlockHash == block.Hash
             ? (proposed.Header.Hash, false)
-            : (Expect(proposal.Header.Slot, block, []), true);
+            : (Expect(proposal.Header.Slot, block), true);
     }
-
-    /// <summary>The checkpoint that a slot's proposer will propose if this chunk, which stands on the given block, is its last.</summary>
-    internal Hash256 EndingWith(ChunkHeader last, in Hash256 blockHash, ExecutedBlock parent) =>
-        Expect(last.Slot, parent, [new CandidateChunk(last, blockHash)]);
 
     /// <summary>The chunks of a block's slot up to that block, and the block below them if that is here.</summary>
     private (List<CandidateChunk> Chunks, ExecutedBlock? Below) FindChunksUpTo(ExecutedBlock last)
@@ -120,9 +116,10 @@ internal sealed class CheckpointBook(
         return (chunks, below);
     }
 
-    /// <summary>The checkpoint of a slot's chunks up to a block, and of some above it; zero where one is missing.</summary>
-    private Hash256 Expect(ulong slot, ExecutedBlock top, List<CandidateChunk> above)
+    /// <summary>The checkpoint of a slot's chunks up to a block; zero where one is missing.</summary>
+    private Hash256 Expect(ulong slot, ExecutedBlock top)
     {
+        List<CandidateChunk> above = [];
         ExecutedBlock below = top;
         while (below.Proposal is { } chunk && chunk.Header.Slot == slot)
         {

@@ -107,38 +107,40 @@ public sealed partial class ChainTips
     internal bool IsLanded(Hash256 checkpoint) =>
         _landed.All.Any(landed => landed.Skipped is null && landed.Header.Hash == checkpoint);
 
-    /// <summary>
-    /// Finds a locked or certified child of the settled checkpoint whose deposits a settled block has displaced.
-    /// </summary>
+    /// <summary>Finds a locked or certified checkpoint whose deposits a settled block has displaced.</summary>
     /// <param name="firstChunkOf">The executed first chunk of a checkpoint; null where it is not here.</param>
     /// <returns>What to give to <see cref="Displace"/>; null for none.</returns>
     internal BreakReason.DepositsReorged? FindDisplaced(Func<CheckpointHeader, ChunkHeader?> firstChunkOf) =>
         _settledL1.Newest is { } settled
-        && NextWithDeposits().FirstOrDefault(header => IsDisplacedIn(settled.Inbox, header, firstChunkOf)) is { } found
+        && FirstBeyond(settled.Inbox).FirstOrDefault(header => IsDisplacedIn(settled.Inbox, header, firstChunkOf))
+            is { } found
             ? new BreakReason.DepositsReorged(found.Slot, settled.Block)
             : null;
 
-    /// <summary>Finds such a child that L1 can neither take nor rule out, because its inbox is too short.</summary>
+    /// <summary>Finds one that L1 can neither take nor rule out, because its inbox is too short.</summary>
     /// <remarks>A message that is only late has had until a settled block closed the checkpoint's window.</remarks>
     /// <param name="inbox">The inbox at L1's head.</param>
     /// <param name="firstChunkOf">The executed first chunk of a checkpoint; null where it is not here.</param>
     internal CheckpointHeader? FindAwaitingDeposit(Inbox inbox, Func<CheckpointHeader, ChunkHeader?> firstChunkOf) =>
-        _settledL1.Newest is { } settled && inbox.CountAt(_settled.InHash) is not null
-            ? NextWithDeposits().FirstOrDefault(header => header.Slot < settled.LandsFrom && !IsRuledOut(header.Hash)
-                && settled.Inbox.CountAt(header.InHash) is null && inbox.CountAt(header.InHash) is null
-                && !IsDisplacedIn(inbox, header, firstChunkOf))
+        _settledL1.Newest is { } settled
+            ? FirstBeyond(inbox).FirstOrDefault(header => header.Slot < settled.LandsFrom && !IsRuledOut(header.Hash)
+                && settled.Inbox.CountAt(header.InHash) is null && !IsDisplacedIn(inbox, header, firstChunkOf))
             : null;
 
-    private IEnumerable<CheckpointHeader> NextWithDeposits() => _options.Late is null
+    /// <summary>The locked or certified checkpoints whose messages an inbox lacks, but not their parent's.</summary>
+    private IEnumerable<CheckpointHeader> FirstBeyond(Inbox inbox) => _options.Late is null
         ? []
         : _locks.Values.Select(static held => held.Checkpoint).Concat(Lineage(Views.Newest?.Proposal.Head ?? default))
-            .Where(header => header.Parent == _settled.CheckpointHash && header.InHash != _settled.InHash
-                && !_displaced.Contains(header.Slot));
+            .Where(header => inbox.CountAt(header.InHash) is null && !_displaced.Contains(header.Slot)
+                && FindInHashBefore(header) is { } before && inbox.CountAt(before) is not null);
+
+    private Hash256? FindInHashBefore(CheckpointHeader header) =>
+        header.Parent == _settled.CheckpointHash ? _settled.InHash : FindHeader(header.Parent)?.InHash;
 
     private bool IsDisplacedIn(
         Inbox inbox, CheckpointHeader header, Func<CheckpointHeader, ChunkHeader?> firstChunkOf) =>
-        inbox.CountAt(header.InHash) is null
-        && DisplacedDeposits.Exist(inbox, _settled.InHash, header.InHash, firstChunkOf(header)?.Transactions);
+        FindInHashBefore(header) is { } before
+        && DisplacedDeposits.Exist(inbox, before, header.InHash, firstChunkOf(header)?.Transactions);
 
     /// <summary>Rules out a checkpoint, and abandons its chunks with all that builds on them.</summary>
     internal ChainStep Displace(BreakReason.DepositsReorged reason)

@@ -4,6 +4,7 @@ using Cloud.Execution.Verification;
 using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Deposits;
 using Cloud.Protocol.Flashblocks;
+using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
 using Cloud.Replica.Chain;
@@ -20,7 +21,13 @@ internal sealed class PendingChunks(BlockTree tree, L1Inbox inbox, IChainStorage
 
     private const int BlockHashDepth = 256;
 
+    // A chunk comes by the feed until two slots after its own.
+    private const int SlotsKept = 4;
+
     private readonly List<PendingSession> _sessions = [];
+
+    // The newest slots of which a flashblock was taken.
+    private readonly SortedSet<ulong> _begun = [];
 
     internal IEnumerable<(ulong Slot, uint Chunk)> Positions => _sessions.Select(session => (session.Slot, session.Chunk));
 
@@ -29,7 +36,11 @@ internal sealed class PendingChunks(BlockTree tree, L1Inbox inbox, IChainStorage
     /// <summary>The chunk that stands on a block and has flashblocks.</summary>
     internal PendingSession? FindOn(Hash256 parent) => _sessions.Find(session => session.ParentHash == parent && session.Block is not null);
 
-    /// <summary>The same, where it holds together.</summary>
+    /// <summary>Whether a later slot is shown in a chunk's place, and nothing of its own slot ever was.</summary>
+    internal bool IsPassed(ChunkHeader chunk) =>
+        !_begun.Contains(chunk.Slot) && FindOn(chunk.Block.ParentHash)?.Slot > chunk.Slot;
+
+    /// <summary>The same as <see cref="FindOn"/>, where it holds together.</summary>
     internal PendingBlock? FindSoundOn(Hash256 parent) =>
         _sessions.Find(session => session.ParentHash == parent && session is { IsBroken: false, Block: not null })?.Block;
 
@@ -133,6 +144,10 @@ internal sealed class PendingChunks(BlockTree tree, L1Inbox inbox, IChainStorage
 
             session = new PendingSession(flashblock);
             _sessions.Add(session);
+            if (_begun.Add(session.Slot) && _begun.Count > SlotsKept)
+            {
+                _begun.Remove(_begun.Min);
+            }
         }
 
         session.UsedBelow = FindParent(session.ParentHash)?.UsedInSlot(session.Slot) ?? default;

@@ -146,6 +146,12 @@ internal sealed class ChunkExecutions(
             return new ChunkStep.Reject(ChunkVerdict.WrongLink, fault.ToString());
         }
 
+        // The members have skipped that slot. As the head, its chunk would cost the next proposer's slot too.
+        if (work.Origin == ChunkOrigin.Feed && header.Index == 0 && pending.IsPassed(header))
+        {
+            return new ChunkStep.Reject(ChunkVerdict.TimedOut, "a later slot has begun in its place");
+        }
+
         DepositOutcome outcome = journal.IsReplaying ? L1Inbox.Nothing : inbox.Expect(tree.InHashOf(parent), header.Index, header.InHash);
 
         // The inbox forgets what proven checkpoints have consumed. Their proof vouches for their deposits.

@@ -6,7 +6,6 @@ using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
 using Cloud.Protocol.Transactions;
 using Cloud.Protocol.Validation;
-using Cloud.Replica.Chain;
 using Cloud.Replica.Chains;
 
 namespace Cloud.Replica.Node;
@@ -207,21 +206,12 @@ internal sealed class OwnChunks(
             return new ParentChoice.TooDeep(openSlots, limit);
         }
 
-        // The newest chunk may be complete by its flashblocks, and still on its way; but not for ever, or a producer that died before it signed the chunk would stop all who come after.
-        PendingBlock? open = pending.FindSoundOn(head.Hash);
+        // Flashblocks are no parent, since their proposer may never sign the chunk. Nothing is built beside them either,
+        // until the nodes have had the time to seal it.
+        PendingBlock? open = FindShown();
         if (open is not null && open.Slot < slot && now <= timetable.Deadlines(open.Slot).Orphaned)
         {
-            if (!open.IsComplete || pending.FindSoundOn(open.Hash) is not null || LastHeaderOf(open) is not { } last)
-            {
-                return new ParentChoice.ChunkOpen(open.Slot, open.Chunk);
-            }
-
-            // Beside it nothing is built either: what its flashblocks promised would be broken.
-            return open.Slot == headSlot || openSlots < limit
-                ? new ParentChoice.Chosen(
-                    new BlockId(open.Number, open.Hash), open.Slot, checkpoints.EndingWith(last, open.Hash, head), true,
-                    tree.Tips.FirstSkipped)
-                : new ParentChoice.TooDeep(openSlots + 1, limit);
+            return new ParentChoice.ChunkOpen(open.Slot, open.Chunk);
         }
 
         // What was about to be signed when the process ended may be signed: its slot comes first, and goes on with it.
@@ -238,10 +228,22 @@ internal sealed class OwnChunks(
 
     /// <summary>The chunk under construction on the head, as it is if it ends at its newest flashblock.</summary>
     /// <returns>The chunk, which nobody has signed; null for none.</returns>
-    internal ChunkProposal? FindOpen() =>
-        pending.FindSoundOn(tree.Head.Hash) is { } open && !tree.Tips.IsOver(open.Slot) && LastHeaderOf(open) is { } last
-            ? new(context, last.WithLast(false), default, [.. open.Transactions.Select(static one => one.Raw)])
-            : null;
+    internal ChunkProposal? FindOpen()
+    {
+        // Nobody would vote for other deposits than those that L1 shows and demands now.
+        ExecutedBlock head = tree.Head;
+        if (FindShown() is not { } open || pending.Find(open.Slot, open.Chunk) is not { } session
+            || pending.InHashOf(session) is not { } inHash
+            || !inbox.Allows(head.Slot ?? tree.Tips.Restart.Slot, tree.InHashOf(head), open.Chunk, inHash))
+        {
+            return null;
+        }
+
+        ChunkHeader header = new(
+            open.Slot, open.Flashblocks[0].Payload.Producer, open.Chunk, isLast: false, inHash, open.Header,
+            [.. open.Transactions.Select(static one => one.Hash)]);
+        return new(context, header, default, [.. open.Transactions.Select(static one => one.Raw)]);
+    }
 
     /// <summary>What is here of a slot that was being built when the process ended.</summary>
     internal SlotResumption? FindResumption(ulong slot, Address producer, Func<Hash256, bool> isCertified)
@@ -299,20 +301,9 @@ internal sealed class OwnChunks(
         return request.Index > 0 ? ([], before) : inbox.Choose(in before);
     }
 
-    /// <summary>The chunk under construction on the head as the last one of its slot, if it ended now.</summary>
-    /// <returns>Null unless its deposits are those that L1 shows and demands now, or nobody would vote for it.</returns>
-    private ChunkHeader? LastHeaderOf(PendingBlock open) =>
-        pending.Find(open.Slot, open.Chunk) is { } session && pending.InHashOf(session) is { } inHash
-        && inbox.Allows(tree.Head.Slot ?? tree.Tips.Restart.Slot, tree.InHashOf(tree.Head), open.Chunk, inHash)
-            ? new(
-                open.Slot,
-                open.Flashblocks[0].Payload.Producer,
-                open.Chunk,
-                isLast: true,
-                inHash,
-                open.Header,
-                [.. open.Transactions.Select(transaction => transaction.Hash)])
-            : null;
+    /// <summary>The chunk under construction on the head, unless its slot is over.</summary>
+    private PendingBlock? FindShown() =>
+        pending.FindSoundOn(tree.Head.Hash) is { } open && !tree.Tips.IsOver(open.Slot) ? open : null;
 
     private sealed record Built(BuiltChunk Chunk, IStateLayer State, ChunkLimits UsedInSlot);
 }

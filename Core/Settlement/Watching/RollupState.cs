@@ -11,11 +11,11 @@ namespace Cloud.Settlement.Watching;
 /// <summary>The rollup contract as of an L1 block, derived from its events alone. Immutable: a reorganisation goes back to an older value.</summary>
 public sealed record RollupState
 {
-    /// <summary>Committees that are remembered while checkpoints land.</summary>
+    /// <summary>Committees that are remembered while epochs are proven.</summary>
     private const int CommitteesKept = 65;
 
     /// <summary>
-    /// The same while none lands. A locked one can come until its proof window ends, 600 epochs by default.
+    /// The same while none is. A locked checkpoint can come until its proof window ends, 600 epochs by default.
     /// </summary>
     private const int MostCommitteesKept = 1024;
 
@@ -135,12 +135,6 @@ public sealed record RollupState
                     Checkpoints = Checkpoints.Add(new PostedCheckpoint(proposed.Number, proposed.Record, new L1BlockRef(block.Number, block.Hash), block.Timestamp, log.TransactionHash)),
                     Calls = Calls.RemoveAll(call => call.PayloadHash == proposed.Record.PayloadHash),
                     IsReserved = false,
-
-                    // Two at a time, so that the locked checkpoints after a late one still find theirs.
-                    // A batch has many events, and its last one needs its committee.
-                    Committees = proposed.Record.IsInsideBatch
-                        ? Committees
-                        : Newest(Committees, Math.Max(CommitteesKept, Committees.Count - 2)),
                 }, null),
             RollupEvent.CheckpointInvalidated invalidated => At(invalidated.Number) is null || invalidated.Number == Proven.Number
                 ? (this, $"checkpoint {invalidated.Number} is invalidated, which is not pending")
@@ -150,7 +144,13 @@ public sealed record RollupState
                 : (this with { Checkpoints = Below(Proven.Number + 1), IsReserved = false }, null),
             RollupEvent.EpochProven proven => At(proven.To) is null
                 ? (this, $"checkpoint {proven.To} is proven, which is not pending")
-                : (this with { Checkpoints = Checkpoints.RemoveRange(0, (int)(proven.To - Proven.Number)) }, null),
+                : (this with
+                {
+                    Checkpoints = Checkpoints.RemoveRange(0, (int)(proven.To - Proven.Number)),
+
+                    // Two for each proof of an epoch, so that a late backlog still finds its committees.
+                    Committees = Newest(Committees, Math.Max(CommitteesKept, Committees.Count - 2)),
+                }, null),
             RollupEvent.CommitteeDrawn drawn => Draw(drawn),
             RollupEvent.DepositQueued queued => Queue(queued, block, log),
             RollupEvent.EquivocationProven proven => (this with

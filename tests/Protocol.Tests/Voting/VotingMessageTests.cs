@@ -3,6 +3,8 @@ using Cloud.Protocol.Committees;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Tests.Support;
+using Cloud.Protocol.Validation;
 using Cloud.Protocol.Voting;
 
 namespace Cloud.Protocol.Tests.Voting;
@@ -16,6 +18,25 @@ public sealed class VotingMessageTests
     private static readonly Signature Signed = Secp256k1.Sign([.. new byte[31], 1], Keccak256.Hash("a vote"u8));
 
     private readonly SmallRollup _rollup = new();
+
+    [Theory]
+    [InlineData(1U, false)]
+    [InlineData(1023U, true)]
+    [InlineData(1U << 31, true)]
+    public void An_offer_that_adopts_more_chunks_than_a_slot_can_have_is_malformed(uint chunks, bool isMalformed)
+    {
+        TestRollup rollup = new(members: 4);
+        CheckpointHeader adopted =
+            new(1, default, 1, chunks, default, default, default, default, default, 0, default, 0);
+        Proposal offer = Proposal.Of(new ViewId(2, 0), null, [adopted], isLast: true);
+        Address proposer = rollup.Committee.ProposerAt(2);
+        Signature vote = rollup.Sign(proposer, offer.StatementOf(AttestationKind.Vote, proposer));
+        Ballot ballot = new(rollup.Domains.Context, false, offer, vote);
+
+        Validity validity = VotingMessages.Validate(
+            ballot, rollup.Domains, rollup.Timetable.Consensus, rollup.Committee, rollup.During(2, 0));
+        Assert.Equal(isMalformed, validity is Validity.Rejected);
+    }
 
     [Theory]
     [InlineData(0, "", "", true)]

@@ -78,7 +78,7 @@ public sealed class BlockEnvironmentTests
         });
 
     [Fact]
-    public void Nothing_builds_on_a_chunk_whose_place_in_the_inbox_is_unknown() => VirtualRun.Run(_time, async () =>
+    public void Nothing_seals_a_chunk_whose_place_in_the_inbox_is_unknown() => VirtualRun.Run(_time, async () =>
     {
         TestNode node = await TestNode.OpenAsync(_rollup, _time);
         Inbox inbox = InboxWith(5);
@@ -87,8 +87,9 @@ public sealed class BlockEnvironmentTests
 
         TestNode restarted = await node.RestartAsync();
         Assert.IsType<ParentChoice.ChunkOpen>(await restarted.Node.ChooseParentAsync(2));
+        Assert.Null((await restarted.Voting.FindStandingAsync(maySeal: true)).Open);
         await ShowAsync(restarted, 103, inbox);
-        Assert.IsType<ParentChoice.Chosen>(await restarted.Node.ChooseParentAsync(2));
+        Assert.NotNull((await restarted.Voting.FindStandingAsync(maySeal: true)).Open);
     });
 
     [Fact]

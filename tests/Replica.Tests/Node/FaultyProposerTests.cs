@@ -79,7 +79,7 @@ public sealed class FaultyProposerTests
     });
 
     [Fact]
-    public void The_late_verdict_on_a_false_header_does_not_count_against_the_block() => VirtualRun.Run(_time, async () =>
+    public void The_late_verdict_on_a_false_header_is_not_held_against_the_block() => VirtualRun.Run(_time, async () =>
     {
         HeldWork work = new();
         TestNode proposer = await TestNode.OpenAsync(_rollup, _time);
@@ -184,6 +184,48 @@ public sealed class FaultyProposerTests
         Assert.Equal(others.Node.View.Latest.Hash, fooled.Node.View.Latest.Hash);
     });
 
+    [Fact]
+    public void Nobody_builds_on_flashblocks_whose_chunk_is_not_signed_or_whose_slot_is_over() =>
+        VirtualRun.Run(_time, async () =>
+        {
+            TestNode others = await TestNode.OpenAsync(_rollup, _time);
+            TestNode node = await TestNode.OpenAsync(_rollup, _time);
+            await node.Node.ChunkArrivedAsync(NodeRollup.Valid(await others.BuildAsync(1, 0)));
+            CheckpointHeader ended = others.Checkpoint(1);
+            await BuildAndShowAsync(others, node, slot: 1, index: 1);
+            Assert.IsType<ParentChoice.ChunkOpen>(await node.Node.ChooseParentAsync(2));
+
+            await node.AgreeAsync(Proposal.Of(new ViewId(1, 0), null, [ended], isLast: true));
+            ParentChoice choice = await node.Node.ChooseParentAsync(2);
+            Assert.Equal(ended.BlockHash, Assert.IsType<ParentChoice.Chosen>(choice).Block.Hash);
+        });
+
+    [Fact]
+    public void A_late_chunk_of_a_silent_slot_does_not_displace_the_flashblocks_of_the_next() =>
+        VirtualRun.Run(_time, async () =>
+        {
+            TestNode next = await TestNode.OpenAsync(_rollup, _time);
+            TestNode node = await TestNode.OpenAsync(_rollup, _time);
+            ChunkProposal late = await (await TestNode.OpenAsync(_rollup, _time)).BuildAsync(1, 0, isLast: true);
+            await BuildAndShowAsync(next, node, slot: 2);
+
+            await node.Node.ChunkArrivedAsync(NodeRollup.Valid(late));
+            Assert.True(VerdictTable.IsRetryable((await node.Node.WaitForVerdictAsync(late.Header.Hash)).Verdict));
+            Assert.Equal((0UL, 2UL), (node.Node.View.Latest.Number, node.Node.View.Pending?.Slot));
+        });
+
+    [Fact]
+    public void Early_flashblocks_of_the_next_slot_do_not_keep_out_a_chunk_that_was_shown() =>
+        VirtualRun.Run(_time, async () =>
+        {
+            TestNode node = await TestNode.OpenAsync(_rollup, _time);
+            ChunkProposal honest = await BuildAndShowAsync(await TestNode.OpenAsync(_rollup, _time), node, slot: 1);
+            await BuildAndShowAsync(await TestNode.OpenAsync(_rollup, _time), node, slot: 2);
+
+            await node.Node.ChunkArrivedAsync(NodeRollup.Valid(honest));
+            Assert.Equal(ChunkVerdict.Valid, (await node.Node.WaitForVerdictAsync(honest.Header.Hash)).Verdict);
+        });
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
@@ -205,12 +247,13 @@ public sealed class FaultyProposerTests
             Assert.True(restarted.Node.Pool.TryGet(in sent, out _));
         });
 
-    /// <summary>Builds a slot of one chunk, of which the other node gets only the flashblocks.</summary>
-    private static async Task<ChunkProposal> BuildAndShowAsync(TestNode proposer, TestNode other, ulong slot)
+    /// <summary>Builds a slot's last chunk, of which the other node gets only the flashblocks.</summary>
+    private static async Task<ChunkProposal> BuildAndShowAsync(
+        TestNode proposer, TestNode other, ulong slot, uint index = 0)
     {
         List<Task<FeedOutcome>> arrivals = [];
         proposer.OnEmit = shown => arrivals.Add(other.Node.FlashblockArrivedAsync(NodeRollup.Valid(shown)));
-        ChunkProposal chunk = await proposer.BuildAsync(slot, 0, isLast: true);
+        ChunkProposal chunk = await proposer.BuildAsync(slot, index, isLast: true);
         await Task.WhenAll(arrivals);
         proposer.OnEmit = null;
         return chunk;

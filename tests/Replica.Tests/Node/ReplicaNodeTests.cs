@@ -119,7 +119,7 @@ public sealed class ReplicaNodeTests
     });
 
     [Fact]
-    public void A_chunk_that_is_complete_by_its_flashblocks_and_never_comes_is_built_on_only_as_long_as_it_can_come() => VirtualRun.Run(_time, async () =>
+    public void A_chunk_that_is_complete_by_its_flashblocks_and_never_comes_is_waited_for_only_as_long_as_it_can_come() => VirtualRun.Run(_time, async () =>
     {
         TestNode dying = await TestNode.OpenAsync(_rollup, _time);
         TestNode next = await TestNode.OpenAsync(_rollup, _time);
@@ -130,8 +130,7 @@ public sealed class ReplicaNodeTests
         Hash256 hash = await next.SubmitAsync(transaction);
         await dying.BuildAsync(1, 0, isLast: true);
         await Task.WhenAll(arrivals);
-        Hash256 pending = next.Node.View.Pending!.Hash;
-        Assert.Equal(pending, Assert.IsType<ParentChoice.Chosen>(await next.Node.ChooseParentAsync(2)).Block.Hash);
+        Assert.Equal(new ParentChoice.ChunkOpen(1, 0), await next.Node.ChooseParentAsync(2));
 
         await Task.Delay(_rollup.Timetable.Deadlines(1).Orphaned + TimeSpan.FromMilliseconds(1) - _time.GetUtcNow(), _time);
         Hash256 head = Assert.IsType<ParentChoice.Chosen>(await next.Node.ChooseParentAsync(3)).Block.Hash;
@@ -142,7 +141,7 @@ public sealed class ReplicaNodeTests
     });
 
     [Fact]
-    public void A_slot_waits_for_a_chunk_before_it_that_users_have_seen_a_part_of_and_is_built_on_it_when_it_is_complete() => VirtualRun.Run(_time, async () =>
+    public void A_slot_waits_for_a_chunk_before_it_that_users_have_seen_a_part_of_and_is_built_on_it_when_it_is_signed() => VirtualRun.Run(_time, async () =>
     {
         TestNode node = await TestNode.OpenAsync(_rollup, _time);
         await node.SubmitAsync(_rollup.Send(_rollup.Accounts[0], 0));
@@ -150,8 +149,9 @@ public sealed class ReplicaNodeTests
         node.OnEmit = _ => choices.Add(node.Node.ChooseParentAsync(2));
         ChunkProposal chunk = await node.BuildAsync(1, 0, isLast: true);
         ParentChoice[] chosen = await Task.WhenAll(choices);
-        Assert.All(chosen[..^1], choice => Assert.Equal(new ParentChoice.ChunkOpen(1, 0), choice));
-        Assert.Equal(chunk.Header.Block.ComputeHash(), Assert.IsType<ParentChoice.Chosen>(chosen[^1]).Block.Hash);
+        Assert.All(chosen, choice => Assert.Equal(new ParentChoice.ChunkOpen(1, 0), choice));
+        ParentChoice signed = await node.Node.ChooseParentAsync(2);
+        Assert.Equal(chunk.Header.Block.ComputeHash(), Assert.IsType<ParentChoice.Chosen>(signed).Block.Hash);
     });
 
     [Fact]
@@ -576,7 +576,7 @@ public sealed class ReplicaNodeTests
     });
 
     [Fact]
-    public void The_parent_of_the_next_slot_is_the_complete_pending_chunk_and_its_expected_checkpoint() => VirtualRun.Run(_time, async () =>
+    public void The_parent_of_the_next_slot_is_the_last_chunk_and_its_expected_checkpoint() => VirtualRun.Run(_time, async () =>
     {
         TestNode proposer = await TestNode.OpenAsync(_rollup, _time);
         TestNode next = await TestNode.OpenAsync(_rollup, _time);
@@ -586,13 +586,14 @@ public sealed class ReplicaNodeTests
         await next.Node.ChunkArrivedAsync(NodeRollup.Valid(proposer.Node.View.Latest.Proposal!));
         await proposer.SubmitAsync(_rollup.Send(_rollup.Accounts[0], 1));
         ChunkProposal last = await proposer.BuildAsync(1, 1, isLast: true);
+        await next.Node.ChunkArrivedAsync(NodeRollup.Valid(last));
 
         ParentChoice.Chosen choice = Assert.IsType<ParentChoice.Chosen>(await next.Node.ChooseParentAsync(2));
         Assert.Equal(last.Header.Block.ComputeHash(), choice.Block.Hash);
         CheckpointHeader checkpoint = proposer.Checkpoint(1);
         Assert.Equal((checkpoint.Hash, true), (choice.Checkpoint, choice.IsExpected));
 
-        // It builds on it before the chunk itself has come.
+        // It builds on it before the checkpoint is known.
         BuildOutcome outcome = await next.Node.BuildAsync(next.Request(2, 0, choice.Block.Hash), next);
         BuildOutcome.Sealed built = Assert.IsType<BuildOutcome.Sealed>(outcome);
         await next.Node.CheckpointArrivedAsync(NodeRollup.Valid(_rollup.Propose(checkpoint, proposer.Node.View.Latest.Proposal)));

@@ -18,14 +18,15 @@ public sealed class KeptCommitteesTests
     public void Locked_checkpoints_find_their_committee_after_two_days_in_which_no_blob_has_landed()
     {
         Draw(0, 100);
-        Post(30);
+        Prove(epochs: 30, slots: 1);
         Assert.Equal(65, _state.Committees.Count);
 
+        // An hour of locks in epochs of eight slots, each posted by itself.
         Draw(100, 700);
-        Post(3);
-        Assert.Contains(97UL, _state.Committees.Keys);
+        Prove(epochs: 7, slots: 8);
+        Assert.Contains(93UL, _state.Committees.Keys);
 
-        Post(300);
+        Prove(epochs: 300, slots: 1);
         Assert.Equal(65, _state.Committees.Count);
     }
 
@@ -46,11 +47,15 @@ public sealed class KeptCommitteesTests
         }
     }
 
-    private void Post(int count)
+    private void Prove(int epochs, int slots)
     {
-        for (int i = 0; i < count; i++)
+        for (int i = 1; i <= epochs * slots; i++)
         {
             Apply(new RollupEvent.CheckpointProposed(_state.Pending.Number + 1, CheckpointRecord.Genesis(default)));
+            if (i % slots == 0)
+            {
+                Apply(new RollupEvent.EpochProven(_state.Proven.Number + 1, _state.Pending.Number, default));
+            }
         }
     }
 

@@ -294,7 +294,7 @@ public sealed class HaltScenarios
         Setup);
 
     [Fact]
-    public void A_proposer_shows_one_member_a_false_header_and_falls_silent_once_its_slot_is_final() => PipelineTest.Run(
+    public void A_proposer_shows_one_member_a_false_header_and_falls_silent_once_it_is_final() => PipelineTest.Run(
         static async pipeline =>
         {
             Address bad = pipeline.Withhold(Slot);
@@ -322,7 +322,8 @@ public sealed class HaltScenarios
             Proposal begun = Proposal.Of(new ViewId(Slot, 0), below.View, [HeaderOf(first)], isLast: false);
             Proposal ended = Proposal.Of(new ViewId(Slot, 1), begun.View, [HeaderOf(first, second)], isLast: true);
             links[0].Gossip(
-                second, pipeline.BallotOf(bad, begun), pipeline.BallotOf(bad, ended), pipeline.BallotOf(bad, ended, true));
+                second, pipeline.BallotOf(bad, begun), pipeline.BallotOf(bad, ended),
+                pipeline.BallotOf(bad, ended, true));
             await pipeline.Until(
                 () => pipeline.Replica(others[2]).View.Tips.Locked.Hash == ended.Checkpoints[0].BlockHash,
                 pipeline.Setup.Slot,

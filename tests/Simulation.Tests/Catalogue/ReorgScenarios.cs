@@ -131,6 +131,38 @@ public sealed class ReorgScenarios
         },
         Setup);
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_lost_deposit_is_noticed_while_the_locks_below_it_wait_for_L1(bool isDisplaced) => PipelineTest.Run(
+        async pipeline =>
+        {
+            await LockWithoutL1Async(pipeline, 2);
+            Address to = SimulatedPipeline.AddressOf(1);
+            pipeline.Chain.Deposit(to, 1);
+            await pipeline.Until(() => pipeline.Replica(0).View.Locks[^1].Checkpoint.InHash != Hash256.Zero);
+            CheckpointHeader lost = pipeline.Replica(0).View.Locks[^1].Checkpoint;
+            if (isDisplaced)
+            {
+                pipeline.L1.Displace(pipeline.Chain.DepositDepth, new InboxMessage(0, to, to, 2, 100_000, default));
+            }
+            else
+            {
+                pipeline.L1.Rewrite(depth: 11);
+                await pipeline.UntilSlot(lost.Slot + 7);
+                Assert.Equal(lost, await pipeline.Replica(0).FindAwaitingDepositAsync(pipeline.Chain.Inbox));
+                pipeline.Chain.Deposit(to, 2);
+            }
+
+            await pipeline.Until(
+                () => pipeline.Replica(0).View.Locks is [.., var newest]
+                    && newest.Checkpoint.InHash == pipeline.Chain.Inbox.InHash,
+                pipeline.Setup.Slot * 8,
+                "a lock with the deposit that L1 has");
+            await pipeline.SettleAsync();
+        },
+        Setup with { Backlog = new BacklogRules(20, 22) });
+
     [Fact]
     public void A_lock_holds_while_its_deposit_can_be_mined_again() =>
         PipelineTest.Run(MineDepositAgainAsync, Setup);

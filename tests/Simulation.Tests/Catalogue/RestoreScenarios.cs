@@ -64,7 +64,7 @@ public sealed class RestoreScenarios
     [Theory]
     [InlineData(0UL)]
     [InlineData(1UL)]
-    public void A_key_that_has_lost_only_its_database_signs_nothing_more_in_that_slot(ulong restored) => PipelineTest.Run(
+    public void A_key_that_has_lost_only_its_database_signs_no_more_in_that_slot(ulong restored) => PipelineTest.Run(
         async pipeline =>
         {
             pipeline.Load(6);
