@@ -134,20 +134,27 @@ public sealed class ProverTests(Anvil anvil) : IClassFixture<Anvil>
         const uint Epochs = 66;
         using ProvingScene scene = await StartAsync(anvil, proofWindow: Epochs + 2);
         await scene.PostEpochAsync();
-        for (ulong epoch = 2; epoch <= Epochs; epoch++)
+        await scene.PostEpochAsync(1);
+        for (ulong epoch = 3; epoch <= Epochs; epoch++)
         {
             await scene.Rollup.SetUpAtAsync(epoch * EpochSlots);
         }
 
-        // Old committees are dropped as checkpoints land.
-        await scene.PostAsync(scene.Build(Epochs * EpochSlots));
+        // The proof of epoch 0 drops the two oldest committees.
         await anvil.AskAsync("anvil_mine", 70);
-        await StepAsync(scene.Open(0, maxUnprovenBlocks: 0));
-        await StepAsync(scene.Open(1));
-        Prover restarted = scene.Open(0, maxUnprovenBlocks: 0);
-        Assert.IsType<SenderOutcome.Mined>((await StepAsync(restarted)).Submitted);
+        await ProveAfterRestartAsync(submitter: 0, other: 1);
+        Prover restarted = await ProveAfterRestartAsync(submitter: 1, other: 0);
         Assert.Null(restarted.Follower.Tip.Attestations);
-        Assert.False(restarted.Follower.View!.State.Committees.ContainsKey(0));
+        Assert.False(restarted.Follower.View!.State.Committees.ContainsKey(1));
+
+        async Task<Prover> ProveAfterRestartAsync(int submitter, int other)
+        {
+            await StepAsync(scene.Open(submitter, maxUnprovenBlocks: 0));
+            await StepAsync(scene.Open(other, maxUnprovenBlocks: 0));
+            Prover prover = scene.Open(submitter, maxUnprovenBlocks: 0);
+            Assert.IsType<SenderOutcome.Mined>((await StepAsync(prover)).Submitted);
+            return prover;
+        }
     }
 
     [Fact]
