@@ -30,7 +30,7 @@ namespace Cloud.Silo.Hosting;
 /// <remarks>Services start in the order of these calls, and stop in reverse.</remarks>
 internal sealed class NodeServices(NodeParts node, NodeRole role, SiloOptions silo)
 {
-    private readonly ContractCommittees _committees = new();
+    private readonly ContractCommittees _committees = new(node.DrawDepth);
 
     private GenesisConfig Genesis => node.Deployment.Genesis;
 

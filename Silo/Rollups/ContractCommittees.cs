@@ -1,17 +1,24 @@
 using Cloud.Grains.Committees;
 using Cloud.Protocol.Committees;
 using Cloud.Settlement.Rollups;
+using Cloud.Settlement.Watching;
 
 namespace Cloud.Silo.Rollups;
 
-/// <summary>The committees that the rollup contract has drawn, as L1 was seen last.</summary>
-internal sealed class ContractCommittees : ICommitteeSource
+/// <summary>The committees that the rollup contract has drawn in settled L1 blocks.</summary>
+/// <remarks>A draw depends on its block, so a reorganisation changes it, and callers keep the first answer.</remarks>
+/// <param name="depth">The blocks on top of a draw after which it counts, unless it is final before.</param>
+internal sealed class ContractCommittees(ulong depth) : ICommitteeSource
 {
     private volatile RollupL1? _l1;
 
-    public ValueTask<Committee?> GetAsync(ulong epoch, CancellationToken cancellationToken = default) => new(_l1?.View?.State.Committees.GetValueOrDefault(epoch));
+    private RollupState? State => _l1?.View?.SettledState(depth);
 
-    public ValueTask<bool> IsSkippedAsync(ulong epoch, CancellationToken cancellationToken = default) => new(_l1?.View?.State.IsSkipped(epoch) == true);
+    public ValueTask<Committee?> GetAsync(ulong epoch, CancellationToken cancellationToken = default) =>
+        new(State?.Committees.GetValueOrDefault(epoch));
+
+    public ValueTask<bool> IsSkippedAsync(ulong epoch, CancellationToken cancellationToken = default) =>
+        new(State?.IsSkipped(epoch) == true);
 
     /// <summary>Names L1, which itself needs grains that need committees.</summary>
     internal void Connect(RollupL1 l1) => _l1 = l1;

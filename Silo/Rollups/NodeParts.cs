@@ -147,6 +147,12 @@ internal sealed class NodeParts : IAsyncDisposable
 
     public CallRule? Calls => Deployment.Version >= 3 ? new CallRule(Clock) : null;
 
+    /// <summary>The L1 blocks after which the draw of a committee counts.</summary>
+    /// <remarks>At most those of an epoch. With very short epochs every draw would otherwise count too late.</remarks>
+    public ulong DrawDepth => Options.TrustsNewestDraw ? 0 : Math.Min(
+        Replica.Options.Chain.SettleDepth ?? ulong.MaxValue,
+        (ulong)(Deployment.Genesis.Timing.Slot * Clock.EpochSlots / Deployment.Genesis.Timing.L1Slot));
+
     /// <summary>Whether this process does what has to be done once on L1.</summary>
     public Func<bool> IsPublisher(IServiceProvider services)
     {

@@ -77,6 +77,9 @@ public sealed record RollupNodeOptions
     /// <summary>The prover's key in place of the data folder's; null for that one.</summary>
     public IL1Signer? Prover { get; init; }
 
+    /// <summary>Whether a committee counts before its draw is settled, so that a new chain starts at once.</summary>
+    internal bool TrustsNewestDraw { get; init; }
+
     /// <summary>Its links to other installations; null for a node that can have none.</summary>
     internal NodePeering? Peering { get; init; }
 

@@ -73,7 +73,8 @@ public sealed class RollupWatcher : IWatchSteps
     public L1Failure? Problem { get; private set; }
 
     /// <summary>One picture of L1; null until the newest block was read, and what history gave was compared with the contract.</summary>
-    public WatcherView? View => _blocks.Count == 0 || _isUncertain ? null : new WatcherView(State, [.. _blocks.Select(block => block.Header)], Finalized?.Number ?? 0);
+    public WatcherView? View =>
+        _blocks.Count == 0 || _isUncertain ? null : WatcherView.Of([.. _blocks], Finalized?.Number ?? 0);
 
     /// <summary>How far it has read; null before the first block.</summary>
     internal WatchPlace? Place =>

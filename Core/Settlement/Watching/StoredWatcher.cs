@@ -180,8 +180,8 @@ public sealed class StoredWatcher : IDisposable
 
     /// <summary>Takes the stored place for <see cref="LastView"/>, as if the process had never stopped.</summary>
     internal void RecallView() => _lastView ??= Find(static log =>
-        log.Place is { } place && log.RestoreNewest(place).Blocks is [.., var head] blocks
-            ? new WatcherView(head.After, [.. blocks.Select(static one => one.Header)], place.Finalized?.Number ?? 0)
+        log.Place is { } place && log.RestoreNewest(place).Blocks is [_, ..] blocks
+            ? WatcherView.Of([.. blocks], place.Finalized?.Number ?? 0)
             : null);
 
     /// <summary>Reads what is new on L1, and stores it.</summary>

@@ -13,9 +13,20 @@ public sealed record WatcherView(RollupState State, ImmutableArray<L1Block> Bloc
     /// <summary>The newest block.</summary>
     public L1Block Head => Blocks[^1];
 
+    private ImmutableArray<WatchedBlock> Watched { get; init; } = [];
+
     /// <summary>The hash of a block on the chain.</summary>
     /// <param name="number">Its height.</param>
     /// <returns>The hash; null where the block is not among the newest ones.</returns>
     public Hash256? HashAt(ulong number) =>
         number >= Blocks[0].Number && number <= Head.Number ? Blocks[(int)(number - Blocks[0].Number)].Hash : null;
+
+    /// <summary>The view of the newest blocks, oldest first, at least one.</summary>
+    internal static WatcherView Of(ImmutableArray<WatchedBlock> blocks, ulong finalizedNumber) =>
+        new(blocks[^1].After, [.. blocks.Select(static block => block.Header)], finalizedNumber) { Watched = blocks };
+
+    /// <summary>The contract as of the newest block that is final, or so many blocks deep.</summary>
+    internal RollupState SettledState(ulong depth) =>
+        Watched.LastOrDefault(block => block.Header.Number <= FinalizedNumber
+            || block.Header.Number + depth <= Head.Number)?.After ?? Watched[0].Before;
 }
