@@ -6,7 +6,6 @@ show_help "$(program Load)" "Runs the node under load and through faults. docs/i
 install_all
 build "the load program" "$root/bench/Load"
 
-# The chaos drill starts many processes, so it takes the precompiled programs if it can.
 # These drills start many nodes on one machine, and start them precompiled, as ./run.sh and the image do.
 if [[ ${1:-} =~ ^(chaos|operators)$ ]] && "$root/scripts/precompile.sh"; then export PROGRAMS=$precompiled; fi
 

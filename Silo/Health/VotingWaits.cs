@@ -10,7 +10,13 @@ internal static class VotingWaits
     /// <param name="now">What the node knows.</param>
     /// <param name="unknownBefore">A key here may have signed anything in the slots before this one.</param>
     internal static string? Describe(Situation now, ulong unknownBefore) =>
-        DescribeUndecided(now, unknownBefore) ?? DescribeWrongBody(now) ?? DescribeUnposted(now);
+        DescribeUnknownAge(now) ?? DescribeUndecided(now, unknownBefore) ?? DescribeWrongBody(now)
+        ?? DescribeUnposted(now);
+
+    private static string? DescribeUnknownAge(Situation now) => VotingRules.IsChainAgeUnknown(now)
+        ? "The node has not read L1 up to the time of its start. Until then a validator with an empty "
+            + "slashing-protection database signs nothing."
+        : null;
 
     private static string? DescribeUndecided(Situation now, ulong unknownBefore)
     {
@@ -61,8 +67,8 @@ internal static class VotingWaits
 
     // Rule 11.
     private static string? DescribeUnposted(Situation now) =>
-        now.Chain.Unposted is not var (first, _) || first >= now.OverdueBefore ? null
-        : (now.Chain.Top.Hash == now.Head
+        now.Chain.Unposted is not { } first || first >= now.OverdueBefore ? null
+        : (now.Chain.Top.NextSlot > first
             ? Invariant($"Slot {first} is neither locked nor on L1: a quorum must sign it off and store its blobs.")
             : Invariant($"This node lacks blocks that the committee has decided, from slot {first} on."))
         + Invariant($" If that lasts for {VotingRules.Patience} slots with a quorum and L1, its blocks are given up.");

@@ -44,6 +44,7 @@ if [ "$*" = long ]; then
   check holds ADOPTION EXPIRY SLOTS=3 CHUNKS=1
   check holds ADOPTION F=0 RESTORED=1
   check holds ADOPTION STALL
+  check holds EXPIRY STALL SLOTS=3 CHUNKS=1
 elif [ $# -gt 0 ]; then
   check "$@"
 else

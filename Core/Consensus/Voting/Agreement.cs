@@ -118,7 +118,7 @@ internal sealed partial class Agreement(
             Built = pulse.Built,
             OutOfOrder = rollup.Batches is null ? null : await FindOutOfOrderAsync(chain),
         };
-        (Hash256, Hash256, bool) seen = (chain.Ground.Hash, now.Head, chain.LapsedBefore > chain.Unposted?.Last);
+        (Hash256, Hash256, bool) seen = (chain.Ground.Hash, now.Head, chain.LapsedBefore > chain.Unposted);
         _unchanged = _unchanged?.Chain == seen ? _unchanged : (seen, building);
         ulong first = chain.Closed.Select(static closed => closed.Header.Slot).Append(chain.NeededFrom).Min();
         return now with

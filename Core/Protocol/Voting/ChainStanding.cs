@@ -35,11 +35,11 @@ internal sealed record ChainStanding
     /// <summary>The closed checkpoints that are not settled, from the newest locked one on.</summary>
     internal ImmutableArray<ClosedCheckpoint> Closed { get; init; } = [];
 
-    /// <summary>The heads of certified proposals that L1 can never take, or has gone beyond.</summary>
+    /// <summary>The heads of certified chains of which L1 can take nothing above <see cref="Ground"/>.</summary>
     internal ImmutableArray<Hash256> RuledOut { get; init; } = [];
 
-    /// <summary>The first and last slot of the certified chain above <see cref="Ground"/>; null for none.</summary>
-    internal (ulong First, ulong Last)? Unposted { get; init; }
+    /// <summary>The first slot of the certified chain above <see cref="Ground"/>; null if L1 can take none.</summary>
+    internal ulong? Unposted { get; init; }
 
     /// <summary>Whether L1's tip has a wrong body, which a lock can replace.</summary>
     internal bool HasWrongBody { get; init; }

@@ -118,6 +118,9 @@ internal sealed class VotingRules(Address self, VotingState stored, Situation no
     internal static bool IsChainNew(Situation now) =>
         new VotingRules(default, VotingState.New, now) is { AwaitsL1: false, State.UnknownBefore: 0 };
 
+    /// <summary>Whether a key with an empty state signs nothing, because the node has not read enough of L1.</summary>
+    internal static bool IsChainAgeUnknown(Situation now) => new VotingRules(default, VotingState.New, now).AwaitsL1;
+
     private static IEnumerable<ulong> RunningSlots(Situation now)
     {
         for (ulong slot = Math.Max(now.OverdueBefore, now.Undecided.Slot); slot <= now.Building; slot++)
@@ -270,12 +273,12 @@ internal sealed class VotingRules(Address self, VotingState stored, Situation no
     // Rule 11.
     private bool MayGiveUp(Hash256 head) => Chain.RuledOut.Contains(head) || (head == now.Head && IsStalled());
 
-    /// <summary>Rule 11, second case: the certified chain gets neither a lock nor its data, and cannot land.</summary>
+    /// <summary>Rule 11, second case: a checkpoint gets neither a lock nor its data, so nothing after it can land.</summary>
     /// <remarks>
     /// The time counts in final proposals without a chunk, so it stands still while the quorum is away. Nobody waits if
-    /// too many keys have forgotten the chain's first slot for a quorum to sign it off.
+    /// too many keys have forgotten the checkpoint's slot for a quorum to sign it off.
     /// </remarks>
-    private bool IsStalled() => Chain.Unposted is var (first, last) && Chain.LapsedBefore > last
+    private bool IsStalled() => Chain.Unposted is { } first && Chain.LapsedBefore > first
         && ((Chain.Anchor == Chain.Ground && now.CommitteeOf(first) is { } own && now.Skips.IsForgotten(own, first))
             || (ulong)Chain.Views.All.Count(known =>
                 known is { IsCommit: true, Proposal.Checkpoints: [] } && known.View.Slot > now.UnchangedSince)

@@ -95,8 +95,6 @@ public sealed partial class ChainTips
             : L1Tip;
         Proposal? newest = Views.Newest?.Proposal is { } known && known.View.Slot >= anchor.NextSlot ? known : null;
         Hash256 head = newest?.Head ?? anchor.Hash;
-        ulong[] unposted =
-            [.. Lineage(head).Select(static header => header.Slot).TakeWhile(slot => slot >= _ground.NextSlot)];
         return new ChainStanding
         {
             Views = Views,
@@ -119,10 +117,10 @@ public sealed partial class ChainTips
                     UnpostedParent = FindUnpostedParent(header),
                 }),
             ],
-            RuledOut = [.. Views.All.Select(static one => one.Proposal.Head).Distinct().Where(IsRuledOut)],
-            Unposted = head == _ground.Hash || IsRuledOut(head) || IsBehindL1 ? null
-                : unposted is [var last, ..] ? (unposted[^1], last)
-                : (_ground.NextSlot, _ground.NextSlot),
+            RuledOut = [.. Views.All.Select(static one => one.Proposal.Head).Distinct().Where(IsWhollyRuledOut)],
+            Unposted = head == _ground.Hash || IsWhollyRuledOut(head) || IsBehindL1
+                ? null
+                : FindFirstAboveGround(head)?.Slot ?? _ground.NextSlot,
             LapsedBefore = IsBehindL1 ? 0 : _options.Late is null ? LandsFrom : _settledL1.Newest?.LandsFrom ?? 0,
             HasWrongBody = _landed.All is [.., { Skipped: SkipReason.UnreadableData }],
             LandsFrom = LandsFrom,
@@ -159,6 +157,13 @@ public sealed partial class ChainTips
             yield return header;
         }
     }
+
+    private CheckpointHeader? FindFirstAboveGround(Hash256 head) =>
+        Lineage(head).TakeWhile(header => header.Slot >= _ground.NextSlot).LastOrDefault();
+
+    /// <summary>Whether a restart would lose nothing of a chain that L1 can still take (rule 11).</summary>
+    private bool IsWhollyRuledOut(Hash256 head) =>
+        IsRuledOut(head) && IsRuledOut(FindFirstAboveGround(head)?.Hash ?? head);
 
     private bool IsInChain(CheckpointHeader checkpoint) =>
         _nodes.TryGetValue(checkpoint.BlockHash, out ChainNode? last) && IsIn(_chain, last);

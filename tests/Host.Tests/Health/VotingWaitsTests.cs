@@ -1,6 +1,8 @@
 using System.Collections.Immutable;
 using Cloud.Protocol.Committees;
+using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Time;
 using Cloud.Protocol.Voting;
 using Cloud.Silo.Health;
 using Cloud.Testing;
@@ -61,8 +63,36 @@ public sealed class VotingWaitsTests
     [InlineData(false, "This node lacks blocks that the committee has decided, from slot 4 on. If that lasts for 50")]
     public void A_decided_slot_without_its_lock_or_its_blocks_is_named(bool hasBlocks, string cause)
     {
-        ChainStanding chain = Chain with { Ground = default, Top = hasBlocks ? Tip : default, Unposted = (4, 4) };
+        ChainStanding chain = Chain with { Ground = default, Top = hasBlocks ? Tip : default, Unposted = 4 };
         Assert.StartsWith(cause, VotingWaits.Describe(Quiet with { Chain = chain }, 0), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_sign_off_that_waits_for_a_wrong_body_is_named()
+    {
+        CheckpointHeader header = new(5, Tip.Hash, 1, 1, default, default, default, default, default, 0, default, 0);
+        ChainStanding chain = Chain with { Closed = [new(header, default) { UnpostedParent = 4 }], Unposted = 5 };
+        Assert.DoesNotContain("body", VotingWaits.Describe(Quiet with { Chain = chain }, 0), StringComparison.Ordinal);
+        Assert.StartsWith(
+            "Slot 5 is not signed off until a lock has replaced the wrong body",
+            VotingWaits.Describe(Quiet with { Chain = chain with { HasWrongBody = true } }, 0),
+            StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_node_that_cannot_tell_whether_the_chain_is_new_says_that_it_waits_for_L1()
+    {
+        ConsensusTiming timing = ConsensusTiming.WithDefaults(
+            TimingProfile.Continuous, DateTimeOffset.UnixEpoch, TimeSpan.FromSeconds(12), TimeSpan.FromSeconds(2),
+            TimeSpan.FromSeconds(2));
+        Situation late = Quiet with
+        {
+            Timetable = ConsensusTimetable.Create(timing).OrThrow(),
+            Chain = new ChainStanding(),
+            ListensSince = 9,
+        };
+        Assert.StartsWith("The node has not read L1", VotingWaits.Describe(late, 0), StringComparison.Ordinal);
+        Assert.Null(VotingWaits.Describe(late with { Chain = new ChainStanding { LandsFrom = 8 } }, 0));
     }
 
     /// <summary>Four development accounts from one on.</summary>

@@ -152,9 +152,7 @@ internal sealed class Healing(SmallRollup rollup, VotingState[] members, ulong f
                 Begun = [.. _chunks.Select(static chunk => chunk.Header.Slot)],
                 Closed = [.. FindClosed().Where(closed => closed.Header.Slot >= _locked.NextSlot)],
                 RuledOut = IsRuledOut(head) ? [head] : [],
-                Unposted = chain.Length > posted
-                    ? (SmallRollup.SlotAt(chain, posted), SmallRollup.SlotAt(chain, chain.Length - 2))
-                    : null,
+                Unposted = chain.Length > posted ? SmallRollup.SlotAt(chain, posted) : null,
                 LapsedBefore = firstSlot,
             },
         };

@@ -21,7 +21,7 @@ public sealed class VotingRulesTests
         {
             Building = 9,
             OverdueBefore = 9,
-            Chain = new ChainStanding { Views = views, Closed = _rollup.FindClosed(views), Unposted = (1, 1) },
+            Chain = new ChainStanding { Views = views, Closed = _rollup.FindClosed(views), Unposted = 1 },
         };
     }
 
@@ -39,6 +39,20 @@ public sealed class VotingRulesTests
         };
 
         Assert.Equal(areRestored, _rollup.Decide(VotingState.New, now).SignOffs.IsEmpty);
+    }
+
+    [Fact]
+    public void A_forgotten_slot_is_not_given_up_before_L1_has_settled_its_window()
+    {
+        Situation now = _closed with
+        {
+            Chain = _closed.Chain with { LapsedBefore = 1 },
+            Skips = _rollup.Committee.Members.TakeLast(2).Aggregate(
+                SkipBook.Empty, static (book, member) => book.With(member, new SkipRange(default, 8, IsStandIn: true))),
+        };
+
+        Assert.NotEmpty(_rollup.Decide(VotingState.New, now).SignOffs);
+        Assert.Empty(_rollup.Decide(VotingState.New, now with { Chain = now.Chain with { LapsedBefore = 2 } }).SignOffs);
     }
 
     [Theory]

@@ -128,7 +128,7 @@ public sealed class AgreedChainTests
     public void An_expired_chain_is_ruled_out_and_a_restart_builds_on_L1()
     {
         CheckpointHeader expired = _d.Close(_one.AsSpan());
-        Assert.Equal((1UL, 1UL), Standing.Unposted);
+        Assert.Equal(1UL, Standing.Unposted);
 
         L1BlockRef block = _d.L1(8 * SlotSeconds);
         Assert.Equal(new BreakReason.SlotUnpublished(1, block), Assert.Single(_d.Pruned).Reason);
@@ -141,6 +141,23 @@ public sealed class AgreedChainTests
         CheckpointHeader header = _d.Close(again.AsSpan());
         Assert.Equal(again[0].Block, _d.Tips.Committed);
         Assert.Equal([header], _d.Tips.Closed);
+    }
+
+    [Fact]
+    public void A_displaced_deposit_allows_no_restart_until_the_final_slots_below_it_are_locked()
+    {
+        ImmutableArray<ChainChunk> two = _d.Slot(2, 1, _one[^1]);
+        _d.Execute(two.AsSpan());
+        CheckpointHeader sound = _d.Close(_one.AsSpan());
+        CheckpointHeader displaced = _d.Close(two.AsSpan(), sound.Hash);
+        L1BlockRef block = _d.L1(3 * SlotSeconds);
+
+        _d.Apply(tips => tips.Displace(new BreakReason.DepositsReorged(2, block)));
+        Assert.Equal((1UL, 0), (Standing.Unposted, Standing.RuledOut.Length));
+
+        _d.Lock(sound);
+        Assert.Null(Standing.Unposted);
+        Assert.Equal([displaced.Hash], Standing.RuledOut);
     }
 
     [Theory]

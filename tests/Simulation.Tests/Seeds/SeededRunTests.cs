@@ -68,7 +68,9 @@ public sealed class SeededRunTests
         Assert.Empty(Failures(8, 8, PipelineSetup.ForSeeds().On(SimulatedTransport.Peers).WithAllFaults(), 1, 50));
 
     [Theory]
+    [InlineData(SimulatedTransport.Local, 1057)]
     [InlineData(SimulatedTransport.Local, 1532)]
+    [InlineData(SimulatedTransport.Local, 1931)]
     [InlineData(SimulatedTransport.Clustered, 345)]
     [InlineData(SimulatedTransport.Peers, 203)]
     public void No_invariant_breaks_with_long_outages(SimulatedTransport transport, ulong seed) => Assert.Empty(

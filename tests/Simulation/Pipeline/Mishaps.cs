@@ -36,9 +36,11 @@ internal sealed class Mishaps(SimulatedPipeline pipeline)
     private ulong _slot;
     private ulong _spikeEnds;
     private ulong _outageEnds;
+    private ulong _displacedUntil;
 
     /// <summary>The slot until which the chain may wait because of a restore or a displaced deposit.</summary>
-    internal ulong FeltUntil { get; private set; }
+    internal ulong FeltUntil =>
+        Math.Max(_displacedUntil, pipeline.Restores.UnknownBefore is > 0 and var slot ? slot - 2 + RestoreSlots : 0);
 
     private MishapRates Rates => pipeline.Setup.Mishaps;
 
@@ -177,7 +179,7 @@ internal sealed class Mishaps(SimulatedPipeline pipeline)
             UInt256 value = (ulong)++_count.Displaced + 1;
             Address to = pipeline.Depositor;
             pipeline.L1.Displace(depth, new InboxMessage(0, to, to, value, DepositGas, default));
-            FeltUntil = Math.Max(FeltUntil, _slot + RestoreSlots);
+            _displacedUntil = _slot + RestoreSlots;
         }
     }
 
@@ -215,8 +217,6 @@ internal sealed class Mishaps(SimulatedPipeline pipeline)
 
     private async Task RestoreAsync()
     {
-        // A restore just before a frame begins counts from that frame, as clocks may be ahead.
-        FeltUntil = pipeline.Timetable.FirstUnsignedSlotAt(pipeline.Now) - 2 + RestoreSlots;
         int backup = _random.Next(pipeline.Restores.Backups);
         switch (_random.Next(3))
         {

@@ -39,8 +39,10 @@ internal sealed class PruneWatch(SimulatedPipeline pipeline)
     }
 
     /// <summary>Whether the prune is final, and so is the end of the window of the newest lock vote.</summary>
+    /// <remarks>A restored key assumes such a vote in each slot that it has forgotten.</remarks>
     private bool HaveLapsed() => pipeline.Chain.FinalTime is var final && final >= _pruned
-        && final >= pipeline.Timetable.InclusionEnd(pipeline.Invariants.NewestLockVote);
+        && final >= pipeline.Timetable.InclusionEnd(
+            Math.Max(pipeline.Invariants.NewestLockVote + 1, pipeline.Restores.UnknownBefore) - 1);
 
     /// <summary>Whether another fault keeps the present proposer from building.</summary>
     private bool IsDisturbed()

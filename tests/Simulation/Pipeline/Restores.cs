@@ -26,6 +26,9 @@ internal sealed class Restores(SimulatedPipeline pipeline)
     /// <summary>What the last restore of all keys has left in the data folders; 0 before it.</summary>
     internal ulong SignFrom { get; private set; }
 
+    /// <summary>The slot before which a restored key waits until L1 has settled the windows; 0 for none.</summary>
+    internal ulong UnknownBefore { get; private set; }
+
     internal int Backups => _backups.Count;
 
     internal int Rebuilds { get; private set; }
@@ -43,6 +46,7 @@ internal sealed class Restores(SimulatedPipeline pipeline)
         LedgerState state = _backups[backup].GetValueOrDefault(key) is { } data
             ? OrleansServices.Serializer.Deserialize<LedgerState>(data)!
             : new LedgerState();
+        UnknownBefore = pipeline.Timetable.FirstUnsignedSlotAt(pipeline.Now);
         state.Terms = null;
         state.Set(UnknownPast.SitOut(state.ToWatermarks(), FirstUnsigned, pipeline.Setup.InclusionWindow));
         state.Votes = state.Votes is { } votes ? votes with { UnknownBefore = FirstUnsigned } : null;
@@ -73,6 +77,18 @@ internal sealed class Restores(SimulatedPipeline pipeline)
         _setAside.Clear();
         _backups.RemoveRange(1, _backups.Count - 1);
     });
+
+    /// <summary>A database that is still empty after a restore counts as restored at each start.</summary>
+    internal void OnStart()
+    {
+        if (SignFrom > 0 && pipeline.Keys.Validators.Any(IsEmpty))
+        {
+            UnknownBefore = pipeline.Timetable.FirstUnsignedSlotAt(pipeline.Now);
+        }
+
+        bool IsEmpty(Address key) => FindRecord(key) is not { } data
+            || OrleansServices.Serializer.Deserialize<LedgerState>(data)!.Votes?.ToState().IsEmpty != false;
+    }
 
     /// <summary>What a silo's log of repairs gives its voting rules.</summary>
     internal ulong RepairedBefore(int silo) => _repairedBefore.GetValueOrDefault(silo);
@@ -155,7 +171,7 @@ internal sealed class Restores(SimulatedPipeline pipeline)
             Put(key, OrleansServices.Serializer.SerializeToArray(used));
         }
 
-        SignFrom = FirstUnsigned;
+        (SignFrom, UnknownBefore) = (FirstUnsigned, pipeline.Timetable.FirstUnsignedSlotAt(pipeline.Now));
         for (int silo = 0; silo < pipeline.Setup.Silos; silo++)
         {
             // A fault can kill a silo while it starts, and that start never ends.

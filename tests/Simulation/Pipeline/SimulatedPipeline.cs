@@ -621,6 +621,7 @@ public sealed partial class SimulatedPipeline
             });
         _replicas[silo] = replica;
         StartBuilder(silo, replica, services);
+        Restores.OnStart();
         _ = Restores.SalvageAsync(silo, replica);
         _ = Restores.RebuildOnContradictionAsync(silo, replica);
         if (_isWatching)
