@@ -147,6 +147,7 @@ run_check() {
     dashboard) node_tests dashboard tests/logic ;;
     verify) node_tests clients/verify tests ;;
     infra) node_tests infra tests ;;
+    derivation) node_tests tests/replay . ;;
     dashboard-browser) node_tests dashboard tests/browser ;;
     chaos) run_chaos ;;
     packages) node_tests tests/packages . ;;
@@ -167,7 +168,7 @@ if [ -z "$filter" ] && [[ $group =~ ^(unit|lint|all)$ ]]; then
   # ESLint checks the types once more, and is the slowest of all.
   [ "$group" = unit ] || jobs+=(eslint)
   jobs+=(tsc-dashboard tsc-verify tsc-clients tsc-replay shellcheck solhint solhint-bench)
-  [ "$group" = lint ] || jobs+=(dashboard verify infra)
+  [ "$group" = lint ] || jobs+=(dashboard verify infra derivation)
   if git -C "$root" cat-file -e $last_release 2>/dev/null; then
     jobs+=(line-width)
   else

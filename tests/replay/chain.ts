@@ -9,7 +9,7 @@ import {
   Account, Address, bytesToBigInt, concatBytes, createAccountFromRLP, createAddressFromString, hexToBytes,
 } from '@ethereumjs/util';
 import { Bloom, createVM, encodeReceipt, runTx, type RunTxResult, type VM } from '@ethereumjs/vm';
-import { firstHeader, type Genesis, hashOf, type Header, listOf, nextHeader, word } from './header.js';
+import { firstHeader, type Genesis, hashOf, type Header, listOf, nextHeader, type Place, word } from './header.js';
 
 export const DEPOSIT_TYPE = 0x7e;
 
@@ -79,9 +79,9 @@ export class Chain {
     return chain;
   }
 
-  /** Executes the next block, and makes it the head. */
-  async execute(claimed: Header, transactions: Uint8Array[]): Promise<void> {
-    const state = this.#state, header = nextHeader(this.genesis, this.head, claimed);
+  /** Executes the next block, and makes it the head. Returns the gas that each transaction used. */
+  async execute(claimed: Header, transactions: Uint8Array[], place?: Place): Promise<bigint[]> {
+    const state = this.#state, header = nextHeader(this.genesis, this.head, claimed, place), gas: bigint[] = [];
     const block = this.#blockOf(header), receipts: Uint8Array[] = [], bloom = new Bloom();
     await state.checkpoint();
     const roots = createAddressFromString(BEACON_ROOTS), hashes = createAddressFromString(BLOCK_HASHES);
@@ -89,7 +89,11 @@ export class Chain {
     await state.putStorage(roots, word(header.timestamp % RING + RING), header.parentBeaconRoot);
     await state.putStorage(hashes, word(this.head.number % RING), header.parentHash);
     for (const raw of transactions) {
-      const outcome = await (raw[0] === DEPOSIT_TYPE ? this.#deposit(raw, header) : this.#transaction(raw, block));
+      const left = header.gasLimit - header.gasUsed;
+      const outcome = await (raw[0] === DEPOSIT_TYPE
+        ? this.#deposit(raw, header, left)
+        : this.#transaction(raw, block, left));
+      gas.push(outcome.gas);
       header.gasUsed += outcome.gas;
       receipts.push(outcome.receipt(header.gasUsed));
       bloom.or(outcome.bloom);
@@ -100,6 +104,7 @@ export class Chain {
       ...header, stateRoot: await state.getStateRoot(), transactionsRoot: await rootOf(transactions),
       receiptsRoot: await rootOf(receipts), logsBloom: bloom.bitvector,
     });
+    return gas;
   }
 
   /** The sum of all balances, in wei. */
@@ -120,12 +125,13 @@ export class Chain {
     return account;
   }
 
-  // The base fee goes to the vault, and is not burned.
-  async #transaction(raw: Uint8Array, block: Block): Promise<Outcome> {
+  // The base fee goes to the vault, if the rollup has one.
+  async #transaction(raw: Uint8Array, block: Block, left: bigint): Promise<Outcome> {
     const tx = createTxFromRLP(raw, { common: this.#common });
+    if (tx.gasLimit > left) throw new Error(`a gas limit of ${tx.gasLimit} exceeds the ${left} that are left`);
     const { totalGasSpent: gas, receipt, bloom } = await runTx(this.#vm, { tx, block });
-    const vault = createAddressFromString(this.genesis.fees.vault);
-    await this.#change(vault, (account) => { account.balance += gas * block.header.baseFeePerGas!; });
+    const { vault } = this.genesis.fees, fee = gas * block.header.baseFeePerGas!;
+    if (vault) await this.#change(createAddressFromString(vault), (account) => { account.balance += fee; });
     return {
       gas, bloom, logs: receipt.logs,
       receipt: (cumulativeBlockGasUsed) => encodeReceipt({ ...receipt, cumulativeBlockGasUsed }, tx.type),
@@ -133,15 +139,15 @@ export class Chain {
   }
 
   // A deposit runs as a transaction without a price. One that cannot start keeps its mint, and uses gas and a nonce.
-  async #deposit(raw: Uint8Array, header: Header): Promise<Outcome> {
+  async #deposit(raw: Uint8Array, header: Header, left: bigint): Promise<Outcome> {
     const [, from, to, mint, value, gasLimit, , data] = RLP.decode(raw.slice(1)) as Uint8Array[];
     const sender = new Address(from!);
     const { nonce, balance } = await this.#change(sender, (account) => { account.balance += bytesToBigInt(mint!); });
     const fields = { nonce, gasPrice: 0, gasLimit: gasLimit!, to: to!, value: value!, data: data! };
     const tx = createLegacyTx(fields, { common: this.#common, freeze: false });
     tx.getSenderAddress = () => sender;
-    let status = 0, gas = tx.gasLimit, logs: Log[] = [], bloom = new Bloom();
-    if (balance < tx.value || tx.gasLimit < tx.getMinimumGasLimit()) {
+    let status = 0, gas = tx.gasLimit < left ? tx.gasLimit : left, logs: Log[] = [], bloom = new Bloom();
+    if (tx.gasLimit > left || balance < tx.value || tx.gasLimit < tx.getMinimumGasLimit()) {
       await this.#change(sender, (account) => { account.nonce++; });
     } else {
       // The fee check needs a block without a base fee, but the code must see the true one.

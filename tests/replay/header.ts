@@ -11,9 +11,13 @@ export interface Genesis {
   chainId: number;
   rollup: Hex;
   gasLimit: number;
-  timing: { profile: string; genesis: number; slot: number; chunk: number; lead: number };
+  timing: { profile: string; genesis: number; slot: number; chunk: number; lead: number; maxChunksPerSlot: number };
   committee: { randao: Hex };
-  fees: { initialBaseFee: string; minBaseFee: string; denominator: number; elasticity: number; vault: Hex };
+  fees: {
+    initialBaseFee: string; minBaseFee: string; denominator: number; elasticity: number; target?: boolean; vault?: Hex;
+  };
+  slotLimits: { gas: number; dataBytes: number; transactions: number; blobs?: number };
+  maxTransactionsPerChunk: number;
   alloc: Record<Hex, { nonce?: number; balance?: string; code?: Hex; storage?: Record<Hex, Hex> }>;
 }
 
@@ -50,37 +54,43 @@ export function differences(own: Header, claimed: Header): string[] {
   return FIELDS.filter((_, i) => bytesToHex(mine[i]!) !== bytesToHex(theirs[i]!));
 }
 
-function timestampOf({ timing }: Genesis, { slot, index }: Place): bigint {
-  const ahead = timing.profile.toLowerCase() === 'sequential' ? 0 : timing.slot + timing.lead;
-  return BigInt(Math.floor(timing.genesis + slot * timing.slot - ahead + index * timing.chunk));
+export function timestampOf({ timing }: Genesis, { slot, index }: Place): bigint {
+  const ms = (seconds: number): number => Math.round(seconds * 1000);
+  const ahead = timing.profile.toLowerCase() === 'sequential' ? 0 : ms(timing.slot) + ms(timing.lead);
+  const time = ms(timing.genesis) + slot * ms(timing.slot) + index * ms(timing.chunk) - ahead;
+  return BigInt(Math.max(0, time)) / 1000n;
 }
 
-const randaoOf = (parentHash: Uint8Array, { slot, index }: Place): Uint8Array =>
+export const randaoOf = (parentHash: Uint8Array, { slot, index }: Place): Uint8Array =>
   keccak(parentHash, word(slot, 8), word(index, 4));
 
 const min = (a: bigint, b: bigint): bigint => a < b ? a : b;
 const max = (a: bigint, b: bigint): bigint => a > b ? a : b;
 
-function baseFeeAfter({ fees }: Genesis, parent: Header): bigint {
+export const isFeeTarget = (extraData: Uint8Array): boolean => extraData.length === 9 && extraData[0] === 1;
+
+export function baseFeeAfter({ fees }: Genesis, parent: Header): bigint {
   const { baseFee: fee, gasUsed: used } = parent;
   const denominator = BigInt(fees.denominator), target = parent.gasLimit / BigInt(fees.elasticity);
   const byGas = used > target
     ? fee + max(fee * (used - target) / target / denominator, 1n)
     : fee - fee * (target - used) / target / denominator;
-  const declared = parent.extraData.length === 9 ? bytesToBigInt(parent.extraData.slice(1)) : 0n;
+  if (!fees.target) return max(byGas, BigInt(fees.minBaseFee));
+  const declared = isFeeTarget(parent.extraData) ? bytesToBigInt(parent.extraData.slice(1)) : 0n;
   const ceiling = min(fee + max(fee / denominator, 1n), 2n ** 64n - 1n);
   return min(max(max(byGas, declared), BigInt(fees.minBaseFee)), ceiling);
 }
 
 export const firstHeader = (genesis: Genesis, stateRoot: Uint8Array): Header => ({
-  ...BLANK, stateRoot, gasLimit: BigInt(genesis.gasLimit), timestamp: timestampOf(genesis, { slot: 0, index: 0 }) - 1n,
+  ...BLANK, stateRoot, gasLimit: BigInt(genesis.gasLimit),
+  timestamp: max(timestampOf(genesis, { slot: 0, index: 0 }) - 1n, 0n),
   extraData: hexToBytes(genesis.rollup), prevRandao: hexToBytes(genesis.committee.randao),
   baseFee: BigInt(genesis.fees.initialBaseFee),
 });
 
 /** The header after a parent, before execution. It takes only the proposer's choices from the claimed one. */
-export function nextHeader(genesis: Genesis, parent: Header, claimed: Header): Header {
-  const parentHash = hashOf(parent), place = placeOf(genesis, parentHash, claimed);
+export function nextHeader(genesis: Genesis, parent: Header, claimed: Header, known?: Place): Header {
+  const parentHash = hashOf(parent), place = known ?? placeOf(genesis, parentHash, claimed);
   return {
     ...BLANK, parentHash, coinbase: claimed.coinbase, extraData: claimed.extraData, number: parent.number + 1n,
     gasLimit: BigInt(genesis.gasLimit), timestamp: timestampOf(genesis, place), prevRandao: randaoOf(parentHash, place),
