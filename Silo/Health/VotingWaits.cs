@@ -10,12 +10,17 @@ internal static class VotingWaits
     /// <param name="now">What the node knows.</param>
     /// <param name="unknownBefore">A key here may have signed anything in the slots before this one.</param>
     internal static string? Describe(Situation now, ulong unknownBefore) =>
-        DescribeUnknownAge(now) ?? DescribeUndecided(now, unknownBefore) ?? DescribeWrongBody(now)
-        ?? DescribeUnposted(now);
+        DescribeUnknownAge(now) ?? DescribeDraw(now) ?? DescribeUndecided(now, unknownBefore)
+        ?? DescribeWrongBody(now) ?? DescribeUnposted(now);
 
     private static string? DescribeUnknownAge(Situation now) => VotingRules.IsChainAgeUnknown(now)
         ? "The node has not read L1 up to the time of its start. Until then a validator with an empty "
             + "slashing-protection database signs nothing."
+        : null;
+
+    // Rule 1.
+    private static string? DescribeDraw(Situation now) => now.CommitteeOf(now.Building) is null
+        ? Invariant($"No settled L1 block has the committee of epoch {now.Building / now.SlotsPerEpoch}.")
         : null;
 
     private static string? DescribeUndecided(Situation now, ulong unknownBefore)

@@ -311,7 +311,7 @@ public sealed class RollupHost : IAsyncDisposable
             Deployment.Genesis,
             savesMoney: _options.OwnL1 is { IsRealistic: true } || PostDelay.SavesMoneyOn(Deployment.L1ChainId)),
         StartsWithoutL1 = _l1.IsDown,
-        TrustsNewestDraw = _options.OwnL1 is { IsRealistic: false },
+        TrustsNewestDraw = _options.HasPlainL1,
         Pipeline = RollupNodeOptions.DefaultPipeline with
         {
             Isolated = silo.Isolated,

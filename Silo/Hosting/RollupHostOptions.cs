@@ -87,6 +87,13 @@ public sealed record RollupHostOptions
     /// <summary>The clock of an L1 that another host in the process runs; null for none.</summary>
     internal TimeProvider? L1Clock { get; init; }
 
+    /// <summary>Whether L1 is a plain local one, also that of another host in this process.</summary>
+    internal bool HasPlainL1
+    {
+        get => field || OwnL1 is { IsRealistic: false };
+        init;
+    }
+
     /// <summary>Told of each step of the start; null for nobody.</summary>
     public Action<string>? Progress { get; init; }
 }

@@ -128,8 +128,10 @@ internal sealed partial class VotingInbox(
 
     private async Task TakeAsync(Skip skip)
     {
-        if (_skipsKnown.Contains(skip) || skip.Range.To < replica.Node.View.NeededFrom
-            || await committees.ValidateAsync(skip, rollup, scope.Now) is not Validity.Accepted { Signer: var signer })
+        ReplicaView known = replica.Node.View;
+        if (_skipsKnown.Contains(skip) || skip.Range.To < known.NeededFrom
+            || await committees.ValidateAsync(skip, rollup, known.Views, scope.Now)
+                is not Validity.Accepted { Signer: var signer })
         {
             return;
         }

@@ -74,7 +74,7 @@ internal sealed class GossipRules(
 
         Validity? validity = item.Message switch
         {
-            Skip skip => await committees.ValidateAsync(skip, rollup, time.GetUtcNow()),
+            Skip skip => await committees.ValidateAsync(skip, rollup, replica.Node.View.Views, time.GetUtcNow()),
             PeerNote note => await notes.VerifyAsync(note, committee!),
             Evidence evidence => Verify(evidence, committee!),
             _ => Verify(item.Message, committee!),

@@ -73,9 +73,10 @@ internal static class VotingMessages
             : Forged;
     }
 
-    /// <summary>Checks a skip against the committee of its last slot. The running one may also stand in.</summary>
+    /// <summary>Checks a skip against the committee of its last slot. Some others may also stand in.</summary>
     /// <returns>Null if the signer may be in a committee that is not known.</returns>
-    internal static Validity? Validate(Skip skip, SigningDomains domains, Committee? own, Committee? running)
+    internal static Validity? Validate(
+        Skip skip, SigningDomains domains, Committee? own, IEnumerable<Committee?> others)
     {
         if (skip.Context != domains.Context || skip.Range.From.Slot > skip.Range.To)
         {
@@ -88,7 +89,7 @@ internal static class VotingMessages
         }
 
         // A stand-in can come from the committee that was running a moment ago.
-        return own?.IndexOf(signer) >= 0 || (skip.Range.IsStandIn && running?.IndexOf(signer) >= 0)
+        return own?.IndexOf(signer) >= 0 || (skip.Range.IsStandIn && others.Any(one => one?.IndexOf(signer) >= 0))
             ? new Validity.Accepted(signer)
             : own is null || skip.Range.IsStandIn ? null : Forged;
     }

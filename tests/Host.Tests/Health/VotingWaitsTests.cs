@@ -68,6 +68,11 @@ public sealed class VotingWaitsTests
     }
 
     [Fact]
+    public void A_draw_that_is_not_settled_is_named() => Assert.Equal(
+        "No settled L1 block has the committee of epoch 1.",
+        VotingWaits.Describe(Quiet with { Committees = Quiet.Committees.Remove(1) }, 0));
+
+    [Fact]
     public void A_sign_off_that_waits_for_a_wrong_body_is_named()
     {
         CheckpointHeader header = new(5, Tip.Hash, 1, 1, default, default, default, default, default, 0, default, 0);

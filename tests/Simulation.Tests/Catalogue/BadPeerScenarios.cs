@@ -133,6 +133,33 @@ public sealed class BadPeerScenarios
     });
 
     [Fact]
+    public void A_stranger_gets_the_hashes_of_a_slot_and_pays_for_each_that_it_asks_for() => Run(async pipeline =>
+    {
+        await pipeline.UntilSlot(2, TimeSpan.FromSeconds(0.5));
+        ChunkHeader[] chunks = [.. pipeline.Chunks(0, 1).Select(static block => block.Proposal!.Header)];
+        ScriptedPeer peer = await ScriptedPeer.ConnectAsync(pipeline, 0);
+        List<Hash256[]> answers = [];
+        peer.OnFrame = frame => answers.AddRange(
+            frame.Kind == FrameKind.Answer ? [[.. frame.Items.Select(static item => new Hash256(item))]] : []);
+
+        PeerRequest whole = new(RequestKind.ChunkHashes, 1, (uint)chunks.Length);
+        await peer.SendAsync(whole.ToFrame(1));
+        await peer.SendAsync((whole with { Chunk = int.MaxValue }).ToFrame(2));
+        await peer.SendAsync((whole with { Chunk = whole.Chunk + 1 }).ToFrame(3));
+        Hash256[] hashes = [.. chunks.Select(static one => one.WithLast(false).Hash), chunks[^1].WithLast(true).Hash];
+        Assert.Equal([hashes, [], []], answers);
+
+        // Large counts use up the budget of requests.
+        for (uint count = 1024; count > 0; count /= 2)
+        {
+            peer.Send((whole with { Chunk = count }).ToFrame(count + 3).Encode());
+        }
+
+        await peer.SendAsync(whole.ToFrame(0));
+        Assert.Empty(answers[^1]);
+    });
+
+    [Fact]
     public void A_member_that_signs_without_end_fills_two_places_and_loses_its_link() => Run(async pipeline =>
     {
         Address bad = pipeline.ProposerOf(1);
