@@ -78,6 +78,13 @@ internal sealed partial class ChunkExecution : IDisposable
             return new TransactionResult.Refused(new ExecutionRefusal.Invalid(new TransactionRefusal.WrongChain(chainId, Context.Chain.ChainId)));
         }
 
+        // Derivation decodes no longer one, so a committee that accepted it would stop the chain.
+        if (transaction.Raw.Length > TransactionRules.DefaultMaxLength)
+        {
+            return new TransactionResult.Refused(new ExecutionRefusal.Invalid(
+                new TransactionRefusal.TooLarge(transaction.Raw.Length, TransactionRules.DefaultMaxLength)));
+        }
+
         _isRunnerSound = false;
         TransactionResult result = Run(transaction, in sender);
         _isRunnerSound = true;

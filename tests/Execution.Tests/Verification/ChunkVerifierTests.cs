@@ -91,6 +91,7 @@ public sealed class ChunkVerifierTests
     [InlineData("insufficient funds for gas * price + value")]
     [InlineData("max fee per gas less than block base fee")]
     [InlineData("invalid chain id")]
+    [InlineData("oversized data")]
     [InlineData("invalid sender")]
     [InlineData("intrinsic gas too low")]
     [InlineData("deposit not expected")]
@@ -103,6 +104,7 @@ public sealed class ChunkVerifierTests
             "insufficient funds for gas * price + value" => new Wallet(77).Send(0),
             "max fee per gas less than block base fee" => Alice.Send(2, cap: 9),
             "invalid chain id" => Alice.Sign(Alice.Send(2).Fields with { ChainId = 5 }),
+            "oversized data" => Alice.Send(2, gas: 6_000_000, dataLength: TransactionRules.DefaultMaxLength),
             "invalid sender" => new Transaction(Alice.Send(2).Fields, new Protocol.Crypto.Signature(5, 1, 0)),
             "intrinsic gas too low" => Alice.Send(2, gas: 20_000),
             _ => ChunkFixture.Deposits((Bob.Address, Bob.Address, 1, 1), (Bob.Address, Bob.Address, 1, 1))[1],
