@@ -1,6 +1,8 @@
 using Cloud.Duties;
+using Cloud.Protocol.Primitives;
 using Cloud.Replica.Chains;
 using Cloud.Settlement.BlobStores;
+using Cloud.Settlement.Contracts;
 using Cloud.Settlement.JsonRpc;
 using Cloud.Settlement.L1;
 using Cloud.Settlement.Rollups;
@@ -31,6 +33,15 @@ internal sealed class L1Check(IL1Client client)
             .TryGet(out L1Block? head, out _) && head is not null
             ? DateTimeOffset.FromUnixTimeSeconds((long)head.Timestamp)
             : null;
+
+    /// <summary>The deadline of forced inclusion, in slots. Contracts have one from version 2.</summary>
+    internal async Task<ulong> ForcedAfterAsync(Address rollup) =>
+        (await ContractWord.ReadAsync(client, rollup, RollupCalls.Query("forcedAfter"), CancellationToken.None)
+            .ConfigureAwait(false)).TryGet(out Hash256? read, out L1Failure? failure) && read is { } word
+            ? (ulong)UInt256.FromBigEndian(Hash256.AsSpan(in word))
+            : throw new RollupStartException(
+                $"L1 does not give the rollup's deadline of forced inclusion: {failure?.Message ?? "the call reverts"}",
+                "Check the L1 node, then start again.");
 
     /// <summary>Whether the node can start from a snapshot, which needs no L1 block as old as the deployment.</summary>
     internal bool HasSnapshots { get; init; }

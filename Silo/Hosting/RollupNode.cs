@@ -121,6 +121,9 @@ public sealed class RollupNode : IAsyncDisposable
                 RequiresJournal = true,
                 Pool = new PoolOptions { MaxBacklog = RollupCapacity.BacklogOf(genesis) },
                 Feed = role.Feed,
+                ForcedAfter = genesis.Backlog is null && deployment.Portal is not null
+                    ? await new L1Check(client).ForcedAfterAsync(genesis.Rollup).ConfigureAwait(false)
+                    : null,
 
                 // Contracts of version 1, which have no portal, take nothing late.
                 Chain = new ReplicaOptions().Chain with { Late = deployment.Portal is null ? null : new LateInclusion(genesis.Committee.SlotsPerEpoch, deployment.ProofWindow) },

@@ -12,8 +12,8 @@ namespace Cloud.Replica.Node;
 /// <summary>Messages from L1 as far as its newest blocks are known here. Not journaled: L1 tells them again.</summary>
 /// <param name="depth">L1 blocks on top of a message before an own slot consumes it.</param>
 /// <param name="l1Slot">L1's block time.</param>
-/// <param name="rule">Has the rule of forced inclusion; null where the chain does not run ahead of L1.</param>
-internal sealed class L1Inbox(ulong depth, TimeSpan l1Slot, RunAheadRule? rule)
+/// <param name="forced">The rule of forced inclusion; null where the contract has none.</param>
+internal sealed class L1Inbox(ulong depth, TimeSpan l1Slot, ForcedInclusion? forced)
 {
     internal static readonly DepositOutcome Nothing = new DepositOutcome.Expected([], 0);
 
@@ -103,7 +103,10 @@ internal sealed class L1Inbox(ulong depth, TimeSpan l1Slot, RunAheadRule? rule)
 
     /// <summary>The message that a slot leaves out although it is due; null for none that is known here.</summary>
     internal RunAheadStop? FindLeftBehind(ulong? parentSlot, in Hash256 before, in Hash256 inHash) =>
-        rule?.CheckMessages(Known, parentSlot ?? 0, in before, in inHash) as RunAheadStop.MessageLeftBehind;
+        Known.CountAt(in before) is { } consumed && Known.CountAt(in inHash) is { } count
+        && forced?.FindLeftBehind(Known, parentSlot ?? 0, consumed, count) is { } message
+            ? new RunAheadStop.MessageLeftBehind(message.Index)
+            : null;
 
     /// <summary>Whether L1 shows the messages up to a chunk's running hash, and none after them is due.</summary>
     internal bool Allows(ulong? parentSlot, in Hash256 before, uint index, in Hash256 inHash) =>

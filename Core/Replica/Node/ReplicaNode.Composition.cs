@@ -1,5 +1,6 @@
 using Cloud.Execution.Pool;
 using Cloud.Execution.Verification;
+using Cloud.Protocol.Deposits;
 using Cloud.Protocol.Proposing;
 using Cloud.Protocol.Time;
 using Cloud.Replica.Batches;
@@ -97,7 +98,9 @@ public sealed partial class ReplicaNode
         PoolFollower poolFollower = new(Pool, genesis, Rules, timetable, _journal, _turns, terms);
         RunAheadRule? runAhead =
             genesis.Backlog is { } bounds && options.Chain.Late is not null ? new(bounds, consensus) : null;
-        L1Inbox inbox = new(options.DepositDepth, consensus.Timing.L1Slot, runAhead);
+        ForcedInclusion? forced =
+            (runAhead?.Bounds.ForcedAfter ?? options.ForcedAfter) is { } slots ? new(consensus, slots) : null;
+        L1Inbox inbox = new(options.DepositDepth, consensus.Timing.L1Slot, forced);
         PendingChunks pending = _pending = new(_tree, inbox, storage, Rules, _verifier, _journal);
         _proofs = new ProofBook();
         AttestedFlashblocks attested = new(_proofs);

@@ -67,6 +67,9 @@ public sealed record ReplicaOptions
     /// <summary>L1 blocks on top of a message from L1 before an own slot consumes it, from 0: a slot that consumes what L1 takes back falls with it.</summary>
     public ulong DepositDepth { get; init; } = 2;
 
+    /// <summary>The contract's deadline of forced inclusion in slots, for a genesis without a backlog.</summary>
+    public ulong? ForcedAfter { get; init; }
+
     /// <summary>How long after its attestation deadline a chunk is still re-executed, for those who catch up.</summary>
     public TimeSpan ExecutionPatience { get; init; } = TimeSpan.FromSeconds(30);
 

@@ -44,12 +44,19 @@ public sealed class FaultyProposerTests
             Assert.Null(await FindOpenAsync(member));
         });
 
-    [Fact]
-    public void A_chunk_that_leaves_out_a_due_message_is_neither_sealed_nor_built_on_nor_adopted() =>
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_chunk_that_leaves_out_a_due_message_is_neither_sealed_nor_built_on_nor_adopted(bool hasBacklog) =>
         VirtualRun.Run(_time, async () =>
         {
-            NodeRollup rollup = new() { Genesis = _rollup.Genesis with { Backlog = new BacklogRules(6, 8) } };
-            ReplicaOptions options = new() { Chain = new ChainOptions { Late = new LateInclusion(32, 30) } };
+            NodeRollup rollup =
+                new() { Genesis = _rollup.Genesis with { Backlog = hasBacklog ? new BacklogRules(6, 8) : null } };
+            ReplicaOptions options = new()
+            {
+                Chain = new ChainOptions { Late = new LateInclusion(32, 30) },
+                ForcedAfter = hasBacklog ? null : 8,
+            };
             TestNode proposer = await TestNode.OpenAsync(rollup, _time, options: options);
             TestNode member = await TestNode.OpenAsync(rollup, _time, options: options);
             ChunkProposal parent = await proposer.BuildAsync(20, 0, isLast: true);
