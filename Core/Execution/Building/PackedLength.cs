@@ -8,19 +8,19 @@ namespace Cloud.Execution.Building;
 /// <summary>How many bytes a chunk's transactions take in blobs, transaction by transaction, while it is built. Not safe for several threads.</summary>
 /// <remarks>
 /// A consensus rule: it must give the same number everywhere, so that it cannot ask a compressor, whose output changes with its version. It counts what a plain search for repeated bytes
-/// leaves, which is more than Brotli needs: a transfer of 116 bytes counts 80 and takes 73, since its signature does not compress. Repetitions are looked for in the chunk alone.
+/// leaves, which is usually more than Brotli needs: a transfer of 116 bytes counts 80 and takes 73, since its signature does not compress. Repetitions are looked for in the chunk alone.
 /// </remarks>
 internal sealed class PackedLength : IDisposable
 {
+    /// <summary>However well data compresses, a reader has to hold it. So it counts this part of its length.</summary>
+    internal const int MostCompression = 4;
+
     // A repetition costs its length and its distance in a compressed stream; a shorter one than 6 bytes would hardly pay.
     private const int RepetitionBytes = 3;
     private const int ShortestRepetition = 6;
 
     // What does not repeat takes a little more room than it has bytes.
     private const int LiteralsForOneMore = 32;
-
-    // However well data compresses, a reader has to hold it: so it counts at least this part of its length.
-    private const int MostCompression = 4;
 
     private const int PlaceBits = 15;
     private const int FirstCapacity = 1 << 16;

@@ -6,7 +6,9 @@ using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
+using Cloud.Protocol.Transactions;
 using Cloud.Replica.Genesis;
+using Cloud.Settlement.Blobs;
 using Cloud.Settlement.Governance;
 
 namespace Cloud.Replica.Chains;
@@ -16,6 +18,13 @@ namespace Cloud.Replica.Chains;
 /// <param name="timetable">Its timetable.</param>
 public sealed class BlockRules(GenesisConfig genesis, ConsensusTimetable timetable) : IBlockRules
 {
+    // With so many hashes, the most data and the most deposits, a chunk still fits into a message.
+    private const int MostPostableTransactions = 32_768;
+
+    // Upper bounds in bytes: a transaction's RLP prefix; a chunk's header with the compressor's framing.
+    private const int PrefixLength = 4;
+    private const int ChunkOverhead = 1024;
+
     /// <summary>Has the forks that L1 schedules; null where the genesis file has all.</summary>
     public GovernanceWatch? Governance { get; init; }
 
@@ -89,7 +98,23 @@ public sealed class BlockRules(GenesisConfig genesis, ConsensusTimetable timetab
     public bool IsSlotFull(in ChunkLimits usedInSlot)
     {
         ChunkLimits rest = genesis.LimitsOfSlot.Minus(in usedInSlot);
-        return rest.Gas < Protocol.Transactions.IntrinsicGas.Base || rest.Transactions < 1 || rest.Data < 128;
+        return rest.Gas < IntrinsicGas.Base || rest.Transactions < 1 || rest.Data < 128;
+    }
+
+    /// <summary>Narrows a new chunk's limits, so that its slot fits into a checkpoint's blobs uncompressed.</summary>
+    /// <remarks>
+    /// The packed length is an estimate, and a sender can repeat data in a way that Brotli misses. Only the committee
+    /// applies this rule. Derivation does not, because stored chains may have larger slots.
+    /// </remarks>
+    /// <param name="limits">What the chunk may use otherwise.</param>
+    /// <param name="below">The transactions of the slot's earlier chunks.</param>
+    internal ChunkLimits PostableWithin(in ChunkLimits limits, IEnumerable<Transaction> below)
+    {
+        long room = BlobFrame.Capacity(BlobFrame.MaxBlobs, genesis.Committee.CommitteeSize)
+            - ((genesis.Timing.MaxChunksPerSlot + 1) * ChunkOverhead) - (MostPostableTransactions * PrefixLength)
+            - below.Sum(static one => (long)one.Raw.Length + PrefixLength);
+        return genesis.SlotLimits.Blobs is null ? limits : ChunkLimits.Min(
+            limits, new(ulong.MaxValue, MostPostableTransactions, Math.Max(0, room) / PackedLength.MostCompression));
     }
 
     private ulong LastTimestampOf(ulong slot) =>

@@ -70,6 +70,22 @@ internal sealed class PendingChunks(BlockTree tree, L1Inbox inbox, IChainStorage
         return pending.ToImmutable();
     }
 
+    /// <summary>The transactions of a slot in a block and its ancestors.</summary>
+    internal IEnumerable<Transaction> TransactionsOf(ulong slot, Hash256 top)
+    {
+        while ((tree.Find(top) is { } block ? (block.Slot, block.Header, block.Transactions)
+            : FindComplete(top)?.Block is { } open ? (open.Slot, open.Header, open.Transactions)
+            : default) is ({ } its, var header, var transactions) && its == slot)
+        {
+            foreach (Transaction transaction in transactions)
+            {
+                yield return transaction;
+            }
+
+            top = header.ParentHash;
+        }
+    }
+
     /// <summary>A block to execute on: one of the tree, or a complete chunk under construction.</summary>
     internal ParentState? FindParent(in Hash256 hash)
     {
@@ -269,7 +285,9 @@ internal sealed class PendingChunks(BlockTree tree, L1Inbox inbox, IChainStorage
             return false;
         }
 
-        session.Verification = verifier.Open(parent.State, context, rules.LimitsAfter(session.UsedBelow));
+        ChunkLimits limits =
+            rules.PostableWithin(rules.LimitsAfter(session.UsedBelow), TransactionsOf(session.Slot, parent.Hash));
+        session.Verification = verifier.Open(parent.State, context, limits);
         session.IsBroken = session.Block is { } shown
             && session.Verification.Append(shown.Transactions, shown.Header, DateTimeOffset.MaxValue, CancellationToken.None) is not VerificationResult.Valid;
         return !session.IsBroken;

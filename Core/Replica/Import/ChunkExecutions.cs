@@ -412,14 +412,16 @@ internal sealed class ChunkExecutions(
     private VerificationRequest RequestOf(ChunkWork work, ExecutedBlock parent, ImmutableArray<Transaction> deposits, DateTimeOffset deadline)
     {
         ChunkHeader header = work.Header;
-        ChunkLimits used = BlockTree.UsedInSlot(parent, header.Slot);
+        ChunkLimits limits = rules.LimitsAfter(BlockTree.UsedInSlot(parent, header.Slot));
         return new VerificationRequest
         {
             Parent = parent.State,
             Context = rules.ContextOf(
                 parent.Header, parent.Hash, header.Slot, header.Index, header.Block.FeeRecipient,
                 pending.HashesAbove(parent.Hash, parent.Number), header.Block.ExtraData) with { Deposits = deposits },
-            Limits = rules.LimitsAfter(in used),
+            Limits = work.IsAgreed || journal.IsReplaying
+                ? limits
+                : rules.PostableWithin(limits, pending.TransactionsOf(header.Slot, parent.Hash)),
             Header = header.Block,
             TransactionHashes = header.Transactions,
             Transactions = work.Bodies,

@@ -88,7 +88,8 @@ internal sealed class OwnChunks(
             Context = rules.ContextOf(
                 parent.Header, parent.Hash, request.Slot, request.Index, in feeRecipient,
                 pending.HashesAbove(parent.Hash, parent.Header.Number), extraData) with { Deposits = deposits },
-            Limits = rules.ShareAfter(in used, request.ChunksLeft),
+            Limits = rules.PostableWithin(
+                rules.ShareAfter(in used, request.ChunksLeft), pending.TransactionsOf(request.Slot, parent.Hash)),
             Schedule = timetable.Flashblocks(begun > earliest ? begun : earliest, request.Deadline, request.Index == 0),
             MaxTransactionGas = options.MaxTransactionGas,
             FlashblockSpacing = SpacingIn(timetable),

@@ -2,11 +2,9 @@ using System.Collections.Immutable;
 using Cloud.Execution.State;
 using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Checkpoints;
-using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Tallies;
 using Cloud.Replica.Chain;
 using Cloud.Replica.Chains;
 using Cloud.Replica.Journaling;
@@ -142,7 +140,7 @@ public sealed class RecoveryTests : IDisposable
             CheckpointAssembly.HeaderOf(_rollup.Timetable.Consensus, Hash256.Zero, chunks, default);
 
         await using ReplicaNode node = (await OpenAsync()).Node;
-        node.Connect(new OneCheckpoint(_rollup.Propose(wrong, [])));
+        node.Connect(new FixedSource(_rollup.Propose(wrong, [])));
         await node.L1MovedAsync(
             NodeRollup.L1(100, 14, "", new RollupChange.CheckpointLanded(1, posted, AttestationVerdict.Valid)));
         Assert.True((await node.Diverged).IsDivergence);
@@ -246,7 +244,7 @@ public sealed class RecoveryTests : IDisposable
         Assert.True(Task.Run(() => WriteAsync(first.Journal, aside)).Wait(TimeSpan.FromMinutes(1)));
 
         await using ReplicaNode node = (await TestNode.OpenAsync(_rollup, _time, options: options)).Node;
-        node.Connect(new OneCheckpoint(chunk));
+        node.Connect(new FixedSource(chunk));
         await node.BeginSyncAsync(PromiseFile);
         await node.L1MovedAsync(
             NodeRollup.L1(100, 24, "", new RollupChange.CheckpointLanded(1, posted, AttestationVerdict.Valid)));
@@ -346,28 +344,5 @@ public sealed class RecoveryTests : IDisposable
         await node.Node.L1MovedAsync(NodeRollup.L1(102, 16));
         Assert.Equal(1UL, node.Storage.Head!.Number);
         return node;
-    }
-
-    private sealed class OneCheckpoint(ChunkProposal chunk) : IFeedSource
-    {
-        public Task<ImmutableArray<ChunkProposal>?> ReadCheckpointAsync(
-            ulong? number, CheckpointHeader header, CancellationToken cancellationToken) =>
-            Task.FromResult<ImmutableArray<ChunkProposal>?>([chunk]);
-
-        public Task<ImmutableArray<Validated<ChunkProposal>>> PullChunksAsync(
-            ulong slot, uint from, uint through, CancellationToken cancellationToken) =>
-            Nothing<Validated<ChunkProposal>>();
-
-        public Task<Validated<ChunkProposal>?> PullBlockAsync(
-            Hash256 blockHash, ulong beforeSlot, CancellationToken cancellationToken) =>
-            Task.FromResult<Validated<ChunkProposal>?>(null);
-
-        public Task<ImmutableArray<Validated<Flashblock>>> PullFlashblocksAsync(
-            ulong slot, uint chunk, uint from, CancellationToken cancellationToken) => Nothing<Validated<Flashblock>>();
-
-        public Task<ImmutableArray<Bytes>> PullTransactionsAsync(
-            ChunkHeader chunk, ImmutableArray<Hash256> hashes, CancellationToken cancellationToken) => Nothing<Bytes>();
-
-        private static Task<ImmutableArray<T>> Nothing<T>() => Task.FromResult<ImmutableArray<T>>([]);
     }
 }
