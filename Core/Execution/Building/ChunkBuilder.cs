@@ -241,7 +241,7 @@ public sealed partial class ChunkBuilder : IDisposable
         while (true)
         {
             cancellationToken.ThrowIfCancellationRequested();
-            ChunkLimits used = _execution.Used.Minus(_execution.UsedByDeposits);
+            ChunkLimits used = _execution.UsedOf(_plan);
             if (_sealRequested.Task.IsCompleted || !HasRoom(in _limits, in used))
             {
                 return FillOutcome.ChunkFull;

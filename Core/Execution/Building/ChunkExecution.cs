@@ -34,6 +34,7 @@ internal sealed partial class ChunkExecution : IDisposable
     private IStateExtension? _extension;
     private ChunkLimits _depositsUsed;
     private long _data;
+    private long _signedBytes;
     private int _closed;
     private bool _isAnyLayered;
     private bool _isRunnerSound = true;
@@ -69,6 +70,15 @@ internal sealed partial class ChunkExecution : IDisposable
     /// <summary>What deposits use: no budget holds them.</summary>
     public ChunkLimits UsedByDeposits => _depositsUsed;
 
+    /// <summary>What the signed transactions use of a plan's limits.</summary>
+    /// <remarks>The limit on data is used up at least as fast as that on raw bytes, so one budget holds both.</remarks>
+    public ChunkLimits UsedOf(ChunkPlan plan)
+    {
+        ChunkLimits used = Used.Minus(in _depositsUsed);
+        long scaled = (long)((Int128)_signedBytes * plan.Limits.Data / Math.Max(1, plan.MaxRawData));
+        return used with { Data = Math.Max(used.Data, scaled) };
+    }
+
     /// <summary>Runs a transaction, and keeps it where it can be part of the block.</summary>
     /// <remarks>After an exception the block is unsound until <see cref="Recover"/>.</remarks>
     public TransactionResult Execute(Transaction transaction, in Address sender)
@@ -97,6 +107,10 @@ internal sealed partial class ChunkExecution : IDisposable
             if (transaction.Type == TransactionType.Deposit)
             {
                 _depositsUsed = Used;
+            }
+            else
+            {
+                _signedBytes += transaction.Raw.Length;
             }
 
             if (_isRootOverlapped && _runner.ChangeCount >= PartChanges)

@@ -14,6 +14,9 @@ public sealed record ChunkPlan
     /// <summary>What the chunk may use besides its deposits. Its gas is also bounded by the block's gas limit.</summary>
     public required ChunkLimits Limits { get; init; }
 
+    /// <summary>Most bytes of signed transactions before compression, at least the data of the limits.</summary>
+    internal long MaxRawData { get; init; } = long.MaxValue;
+
     /// <summary>When its flashblocks close. A builder that resumes a chunk takes the schedule of the first run.</summary>
     public required FlashblockSchedule Schedule { get; init; }
 

@@ -25,7 +25,7 @@ public sealed class DraftChunk : IDisposable
     /// <summary>Executes a transaction if it fits into a part of the plan's limits. Null if it was added.</summary>
     public BuilderFault? TryAdd(Transaction transaction, in Address sender, in ChunkLimits limits)
     {
-        ChunkLimits left = limits.Minus(_execution.Used.Minus(_execution.UsedByDeposits));
+        ChunkLimits left = limits.Minus(_execution.UsedOf(_plan));
         ulong blockGas = _plan.Context.GasLimit - Math.Min(_plan.Context.GasLimit, _execution.Used.Gas);
         ulong gas = Math.Min(Math.Min(left.Gas, blockGas), _plan.MaxTransactionGas);
         if (transaction.GasLimit > gas || transaction.Raw.Length > left.Data || left.Transactions == 0)

@@ -4,6 +4,7 @@ using Cloud.Execution.Evm;
 using Cloud.Execution.Processing;
 using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Crypto;
+using Cloud.Protocol.Deposits;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
 using Cloud.Protocol.Transactions;
@@ -18,8 +19,8 @@ namespace Cloud.Replica.Chains;
 /// <param name="timetable">Its timetable.</param>
 public sealed class BlockRules(GenesisConfig genesis, ConsensusTimetable timetable) : IBlockRules
 {
-    // With so many hashes, the most data and the most deposits, a chunk still fits into a message.
-    private const int MostPostableTransactions = 32_768;
+    /// <summary>With so many hashes, the most data and the most deposits, a chunk still fits into a message.</summary>
+    internal const int MostPostableTransactions = 32_768;
 
     // Upper bounds in bytes: a transaction's RLP prefix; a chunk's header with the compressor's framing.
     private const int PrefixLength = 4;
@@ -101,20 +102,30 @@ public sealed class BlockRules(GenesisConfig genesis, ConsensusTimetable timetab
         return rest.Gas < IntrinsicGas.Base || rest.Transactions < 1 || rest.Data < 128;
     }
 
-    /// <summary>Narrows a new chunk's limits, so that its slot fits into a checkpoint's blobs uncompressed.</summary>
+    /// <summary>Whether the committee takes a new chunk of so many transactions and bytes, deposits included.</summary>
+    /// <param name="count">Its transactions.</param>
+    /// <param name="rawLeft">What it leaves of <see cref="RawRoomAfter"/>.</param>
+    internal static bool IsPostable(int count, long rawLeft) =>
+        rawLeft >= 0 && count <= MostPostableTransactions + DepositLimits.Default.Messages;
+
+    /// <summary>Bytes of transactions with which a slot still fits into a checkpoint's blobs uncompressed.</summary>
     /// <remarks>
     /// The packed length is an estimate, and a sender can repeat data in a way that Brotli misses. Only the committee
     /// applies this rule. Derivation does not, because stored chains may have larger slots.
     /// </remarks>
-    /// <param name="limits">What the chunk may use otherwise.</param>
     /// <param name="below">The transactions of the slot's earlier chunks.</param>
-    internal ChunkLimits PostableWithin(in ChunkLimits limits, IEnumerable<Transaction> below)
-    {
-        long room = BlobFrame.Capacity(BlobFrame.MaxBlobs, genesis.Committee.CommitteeSize)
+    internal long RawRoomAfter(IEnumerable<Transaction> below) => Math.Max(
+        0,
+        BlobFrame.Capacity(BlobFrame.MaxBlobs, genesis.Committee.CommitteeSize)
             - ((genesis.Timing.MaxChunksPerSlot + 1) * ChunkOverhead) - (MostPostableTransactions * PrefixLength)
-            - below.Sum(static one => (long)one.Raw.Length + PrefixLength);
-        return genesis.SlotLimits.Blobs is null ? limits : ChunkLimits.Min(
-            limits, new(ulong.MaxValue, MostPostableTransactions, Math.Max(0, room) / PackedLength.MostCompression));
+            - below.Sum(static one => (long)one.Raw.Length + PrefixLength));
+
+    /// <summary>Narrows a proposer's plan to its share of <see cref="RawRoomAfter"/>.</summary>
+    internal ChunkPlan KeepPostable(ChunkPlan plan, IEnumerable<Transaction> below, int chunksLeft)
+    {
+        ChunkLimits room = new(ulong.MaxValue, MostPostableTransactions, RawRoomAfter(below));
+        long share = CheckpointBudget.Next(room, default, chunksLeft, room).Data;
+        return plan with { Limits = ChunkLimits.Min(plan.Limits, room with { Data = share }), MaxRawData = share };
     }
 
     private ulong LastTimestampOf(ulong slot) =>

@@ -178,8 +178,17 @@ internal sealed class PendingChunks(BlockTree tree, L1Inbox inbox, IChainStorage
             return null;
         }
 
+        Flashblock next = session.Queue.Dequeue();
+        ImmutableArray<Bytes> added = next.Payload.Diff.Transactions;
+        session.RawLeft -= added.Sum(static raw => (long)raw.Length);
+        if (!BlockRules.IsPostable((session.Block?.Transactions.Length ?? 0) + added.Length, session.RawLeft))
+        {
+            session.IsBroken = true;
+            return null;
+        }
+
         session.IsExecuting = true;
-        return new FlashblockRun(session, session.Verification!, session.Queue.Dequeue());
+        return new FlashblockRun(session, session.Verification!, next);
     }
 
     /// <summary>Takes what executing a flashblock gave.</summary>
@@ -285,9 +294,9 @@ internal sealed class PendingChunks(BlockTree tree, L1Inbox inbox, IChainStorage
             return false;
         }
 
-        ChunkLimits limits =
-            rules.PostableWithin(rules.LimitsAfter(session.UsedBelow), TransactionsOf(session.Slot, parent.Hash));
-        session.Verification = verifier.Open(parent.State, context, limits);
+        session.RawLeft = rules.RawRoomAfter(TransactionsOf(session.Slot, parent.Hash))
+            - (session.Block?.Transactions.Sum(static one => (long)one.Raw.Length) ?? 0);
+        session.Verification = verifier.Open(parent.State, context, rules.LimitsAfter(session.UsedBelow));
         session.IsBroken = session.Block is { } shown
             && session.Verification.Append(shown.Transactions, shown.Header, DateTimeOffset.MaxValue, CancellationToken.None) is not VerificationResult.Valid;
         return !session.IsBroken;

@@ -53,6 +53,9 @@ internal sealed class PendingSession(Flashblock first) : IDisposable
     /// <summary>What the slot's chunks below it use.</summary>
     internal ChunkLimits UsedBelow { get; set; }
 
+    /// <summary>Bytes of transactions that further flashblocks may add. Set when the verification opens.</summary>
+    internal long RawLeft { get; set; }
+
     /// <summary>What is executed; null before the first flashblock is.</summary>
     internal PendingBlock? Block { get; private set; }
 

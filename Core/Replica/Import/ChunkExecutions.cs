@@ -207,6 +207,15 @@ internal sealed class ChunkExecutions(
             return new ChunkStep.Pull(missing);
         }
 
+        // This is no evidence, because earlier releases built such chunks.
+        if (!work.IsAgreed && !journal.IsReplaying && !BlockRules.IsPostable(
+            header.Transactions.Length,
+            rules.RawRoomAfter(pending.TransactionsOf(header.Slot, parent.Hash))
+                - header.Transactions.Sum(hash => (long)work.Bodies[hash].Raw.Length)))
+        {
+            return new ChunkStep.Reject(ChunkVerdict.LimitExceeded, "its slot may not fit into a checkpoint's blobs");
+        }
+
         if (isChecked)
         {
             // It was checked before it was journaled or proven.
@@ -412,16 +421,14 @@ internal sealed class ChunkExecutions(
     private VerificationRequest RequestOf(ChunkWork work, ExecutedBlock parent, ImmutableArray<Transaction> deposits, DateTimeOffset deadline)
     {
         ChunkHeader header = work.Header;
-        ChunkLimits limits = rules.LimitsAfter(BlockTree.UsedInSlot(parent, header.Slot));
+        ChunkLimits used = BlockTree.UsedInSlot(parent, header.Slot);
         return new VerificationRequest
         {
             Parent = parent.State,
             Context = rules.ContextOf(
                 parent.Header, parent.Hash, header.Slot, header.Index, header.Block.FeeRecipient,
                 pending.HashesAbove(parent.Hash, parent.Number), header.Block.ExtraData) with { Deposits = deposits },
-            Limits = work.IsAgreed || journal.IsReplaying
-                ? limits
-                : rules.PostableWithin(limits, pending.TransactionsOf(header.Slot, parent.Hash)),
+            Limits = rules.LimitsAfter(in used),
             Header = header.Block,
             TransactionHashes = header.Transactions,
             Transactions = work.Bodies,

@@ -88,14 +88,14 @@ internal sealed class OwnChunks(
             Context = rules.ContextOf(
                 parent.Header, parent.Hash, request.Slot, request.Index, in feeRecipient,
                 pending.HashesAbove(parent.Hash, parent.Header.Number), extraData) with { Deposits = deposits },
-            Limits = rules.PostableWithin(
-                rules.ShareAfter(in used, request.ChunksLeft), pending.TransactionsOf(request.Slot, parent.Hash)),
+            Limits = rules.ShareAfter(in used, request.ChunksLeft),
             Schedule = timetable.Flashblocks(begun > earliest ? begun : earliest, request.Deadline, request.Index == 0),
             MaxTransactionGas = options.MaxTransactionGas,
             FlashblockSpacing = SpacingIn(timetable),
             MaxFlashblocks = MaxFlashblocks,
             MinTransactions = request.MinTransactions,
         };
+        chunk = rules.KeepPostable(chunk, pending.TransactionsOf(request.Slot, parent.Hash), request.ChunksLeft);
         ImmutableArray<EmittedFlashblock>.Builder before = ImmutableArray.CreateBuilder<EmittedFlashblock>();
         if (emitted is not null)
         {
