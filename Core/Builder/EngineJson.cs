@@ -48,6 +48,7 @@ internal static class EngineJson
             ["maxGas"] = Quantity(plan.Limits.Gas),
             ["maxTransactions"] = Quantity((ulong)plan.Limits.Transactions),
             ["maxData"] = Quantity((ulong)plan.Limits.Data),
+            ["maxRawData"] = Quantity((ulong)plan.MaxRawData),
             ["maxTransactionGas"] = Quantity(plan.MaxTransactionGas),
         },
     };

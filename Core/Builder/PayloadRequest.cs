@@ -55,6 +55,7 @@ internal sealed record PayloadRequest(ChunkPlan Plan, TimeSpan Interval)
                 chunk.GetProperty("maxGas").AsQuantity(),
                 checked((int)chunk.GetProperty("maxTransactions").AsQuantity()),
                 checked((long)chunk.GetProperty("maxData").AsQuantity())),
+            MaxRawData = chunk.Optional("maxRawData") is { } raw ? checked((long)raw.AsQuantity()) : long.MaxValue,
             MaxTransactionGas = chunk.GetProperty("maxTransactionGas").AsQuantity(),
             Schedule = new FlashblockSchedule(now, now + TimeOf(chunk, "durationMs", least: 0), interval),
         };

@@ -15,7 +15,7 @@ public sealed record ChunkPlan
     public required ChunkLimits Limits { get; init; }
 
     /// <summary>Most bytes of signed transactions before compression, at least the data of the limits.</summary>
-    internal long MaxRawData { get; init; } = long.MaxValue;
+    public long MaxRawData { get; init; } = long.MaxValue;
 
     /// <summary>When its flashblocks close. A builder that resumes a chunk takes the schedule of the first run.</summary>
     public required FlashblockSchedule Schedule { get; init; }

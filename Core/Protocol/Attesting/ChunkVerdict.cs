@@ -38,4 +38,7 @@ public enum ChunkVerdict
 
     /// <summary>Something else failed here.</summary>
     InternalError,
+
+    /// <summary>It may be valid, but with it the slot may not fit into a checkpoint's blobs.</summary>
+    Unpostable,
 }

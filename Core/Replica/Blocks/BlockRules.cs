@@ -123,7 +123,8 @@ public sealed class BlockRules(GenesisConfig genesis, ConsensusTimetable timetab
     /// <summary>Narrows a proposer's plan to its share of <see cref="RawRoomAfter"/>.</summary>
     internal ChunkPlan KeepPostable(ChunkPlan plan, IEnumerable<Transaction> below, int chunksLeft)
     {
-        ChunkLimits room = new(ulong.MaxValue, MostPostableTransactions, RawRoomAfter(below));
+        long raw = RawRoomAfter(below.Concat(plan.Context.Deposits));
+        ChunkLimits room = new(ulong.MaxValue, MostPostableTransactions, raw);
         long share = CheckpointBudget.Next(room, default, chunksLeft, room).Data;
         return plan with { Limits = ChunkLimits.Min(plan.Limits, room with { Data = share }), MaxRawData = share };
     }

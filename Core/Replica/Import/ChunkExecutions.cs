@@ -213,7 +213,7 @@ internal sealed class ChunkExecutions(
             rules.RawRoomAfter(pending.TransactionsOf(header.Slot, parent.Hash))
                 - header.Transactions.Sum(hash => (long)work.Bodies[hash].Raw.Length)))
         {
-            return new ChunkStep.Reject(ChunkVerdict.LimitExceeded, "its slot may not fit into a checkpoint's blobs");
+            return new ChunkStep.Reject(ChunkVerdict.Unpostable, "its slot may not fit into a checkpoint's blobs");
         }
 
         if (isChecked)
