@@ -88,7 +88,7 @@ internal sealed partial class ChunkExecution : IDisposable
             return new TransactionResult.Refused(new ExecutionRefusal.Invalid(new TransactionRefusal.WrongChain(chainId, Context.Chain.ChainId)));
         }
 
-        // Derivation decodes no longer one, so a committee that accepted it would stop the chain.
+        // Derivation refuses a longer transaction, so a committee that accepted one would stop the chain.
         if (transaction.Raw.Length > TransactionRules.DefaultMaxLength)
         {
             return new TransactionResult.Refused(new ExecutionRefusal.Invalid(

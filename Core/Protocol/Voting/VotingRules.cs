@@ -273,7 +273,7 @@ internal sealed class VotingRules(Address self, VotingState stored, Situation no
     // Rule 11.
     private bool MayGiveUp(Hash256 head) => Chain.RuledOut.Contains(head) || (head == now.Head && IsStalled());
 
-    /// <summary>Rule 11, second case: a checkpoint gets neither a lock nor its data, so nothing after it can land.</summary>
+    /// <summary>Rule 11, second case: a checkpoint gets neither a lock nor its data, so no later one lands.</summary>
     /// <remarks>
     /// The time counts in final proposals without a chunk, so it stands still while the quorum is away. Nobody waits if
     /// too many keys have forgotten the checkpoint's slot for a quorum to sign it off.

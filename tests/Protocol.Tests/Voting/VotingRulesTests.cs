@@ -52,7 +52,8 @@ public sealed class VotingRulesTests
         };
 
         Assert.NotEmpty(_rollup.Decide(VotingState.New, now).SignOffs);
-        Assert.Empty(_rollup.Decide(VotingState.New, now with { Chain = now.Chain with { LapsedBefore = 2 } }).SignOffs);
+        Situation lapsed = now with { Chain = now.Chain with { LapsedBefore = 2 } };
+        Assert.Empty(_rollup.Decide(VotingState.New, lapsed).SignOffs);
     }
 
     [Theory]
