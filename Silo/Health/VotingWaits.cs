@@ -18,7 +18,7 @@ internal static class VotingWaits
             + "slashing-protection database signs nothing."
         : null;
 
-    // Rule 1.
+    // Rule 1. Without the running epoch's committee nobody proposes, whatever else is in the way.
     private static string? DescribeDraw(Situation now) => now.CommitteeOf(now.Building) is null
         ? Invariant($"No settled L1 block has the committee of epoch {now.Building / now.SlotsPerEpoch}.")
         : null;

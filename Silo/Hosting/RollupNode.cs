@@ -121,7 +121,7 @@ public sealed class RollupNode : IAsyncDisposable
                 RequiresJournal = true,
                 Pool = new PoolOptions { MaxBacklog = RollupCapacity.BacklogOf(genesis) },
                 Feed = role.Feed,
-                ForcedAfter = genesis.Backlog is null && deployment.Portal is not null
+                ForcedAfter = genesis.Backlog is null && deployment.Portal is not null && !options.StartsWithoutL1
                     ? await new L1Check(client).ForcedAfterAsync(genesis.Rollup).ConfigureAwait(false)
                     : null,
 

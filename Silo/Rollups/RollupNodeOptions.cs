@@ -21,6 +21,7 @@ public sealed record RollupNodeOptions
     public AlarmRegistry? Alarms { get; init; }
 
     /// <summary>Whether L1 does not answer, so that the node begins with what it has stored of L1.</summary>
+    /// <remarks>Without a backlog the deadline of forced inclusion is only on L1, and then goes unchecked.</remarks>
     public bool StartsWithoutL1 { get; init; }
 
     /// <summary>L1's beacon node, for blobs that are not in the data folder; null for none.</summary>

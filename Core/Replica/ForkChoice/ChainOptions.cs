@@ -8,8 +8,7 @@ public sealed record ChainOptions
     /// <summary>Most chunks above the oldest one in memory, side branches included. Beyond it the oldest checkpointed ones are settled early.</summary>
     public int MaxChunks { get; init; } = 4096;
 
-    /// <summary>Most chunks of one slot that stand on one block.</summary>
-    /// <remarks>Two can come by the feed, and two by the offers of each later slot that a faulty member has.</remarks>
+    /// <summary>Has no effect. The feed and the offers each bring at most two rivals for a position.</summary>
     public int MaxBranches { get; init; } = 8;
 
     /// <summary>Most certificates that are kept for chunks which are not executed yet.</summary>

@@ -37,12 +37,7 @@ public sealed partial class ChainTips
             return ChainOutcome.ContradictsL1.Instance;
         }
 
-        // What is on L1 is taken whatever the bounds say: without it the chain would stop.
-        if (!isAwaited && parent.Children.Count(rival => rival.Slot == chunk.Slot) >= _options.MaxBranches)
-        {
-            return new ChainOutcome.LimitReached(nameof(ChainOptions.MaxBranches));
-        }
-
+        // What is on L1 is taken whatever the bound says: without it the chain would stop.
         if (!isAwaited && UnparkedCount >= _options.MaxChunks && Tips.Checkpointed.Number == _root.Block.Number)
         {
             return new ChainOutcome.LimitReached(nameof(ChainOptions.MaxChunks));

@@ -42,7 +42,7 @@ public sealed class VotingRulesTests
     }
 
     [Fact]
-    public void A_forgotten_slot_is_not_given_up_before_L1_has_settled_its_window()
+    public void A_forgotten_slot_is_given_up_once_L1_has_settled_its_window()
     {
         Situation now = _closed with
         {

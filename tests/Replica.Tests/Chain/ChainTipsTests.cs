@@ -478,23 +478,24 @@ public sealed class ChainTipsTests
     }
 
     [Fact]
-    public void The_rivals_of_one_slot_leave_room_for_the_chunk_of_the_next()
+    public void The_rivals_of_a_faulty_member_leave_room_for_the_chunks_that_an_honest_one_proposes()
     {
-        ChainDriver driver = new(new ChainOptions { MaxBranches = 2 });
-        driver.Execute(driver.Slot(1, 1)[0], driver.Slot(1, 1, variant: "b")[0]);
+        ChainDriver driver = new(new ChainOptions());
+        driver.Execute([.. Enumerable.Range(0, 32).Select(rival => driver.Slot(1, 1, variant: $"rival {rival}")[0])]);
+        Assert.IsType<ChainOutcome.Accepted>(driver.Apply(tips => tips.Executed(driver.Slot(1, 1)[0])));
         Assert.IsType<ChainOutcome.Accepted>(driver.Apply(tips => tips.Executed(driver.Slot(2, 1)[0])));
     }
 
     [Fact]
     public void Memory_is_bounded_and_checkpointed_chunks_leave_it_first()
     {
-        ChainDriver driver = new(new ChainOptions { MaxChunks = 4, MaxBranches = 2 });
+        ChainDriver driver = new(new ChainOptions { MaxChunks = 4 });
         ImmutableArray<ChainChunk> one = driver.Slot(1, 3);
         driver.Execute(one.AsSpan());
         CheckpointHeader header = driver.Checkpoint(one.AsSpan());
         driver.Execute(driver.Slot(1, 1, variant: "b")[0]);
         Assert.Equal(
-            new ChainOutcome.LimitReached(nameof(ChainOptions.MaxBranches)),
+            new ChainOutcome.LimitReached(nameof(ChainOptions.MaxChunks)),
             driver.Apply(tips => tips.Executed(driver.Slot(1, 1, variant: "c")[0])));
         driver.L1(36, ChainDriver.Landed(1, header));
         ImmutableArray<ChainChunk> two = driver.Slot(2, 4, one[2]);

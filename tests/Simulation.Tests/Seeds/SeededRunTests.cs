@@ -70,6 +70,7 @@ public sealed class SeededRunTests
     [Theory]
     [InlineData(SimulatedTransport.Local, 1057)]
     [InlineData(SimulatedTransport.Local, 1532)]
+    [InlineData(SimulatedTransport.Local, 1598)]
     [InlineData(SimulatedTransport.Local, 1931)]
     [InlineData(SimulatedTransport.Clustered, 345)]
     [InlineData(SimulatedTransport.Clustered, 3215)]

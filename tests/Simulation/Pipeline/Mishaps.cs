@@ -117,6 +117,11 @@ internal sealed class Mishaps(SimulatedPipeline pipeline)
             && committee.Members.Except(pipeline.Invariants.Misbehaving)
                 .Count(member => !pipeline.Restores.SitsOut(member, slot)) < committee.Quorum);
 
+    /// <summary>Whether more than f members of a slot's committee are traitors, or were restored alone.</summary>
+    internal bool ExceedsFaults(ulong slot) => pipeline.CommitteeOf(slot) is var committee && committee.Members.Count(
+        member => pipeline.Invariants.Misbehaving.Contains(member) || pipeline.Restores.SitsOut(member, slot))
+        > (committee.Size - 1) / 3;
+
     private int SmallSlots() => Enumerable.Range(0, (int)_slot)
         .Count(slot => pipeline.CommitteeOf((ulong)slot).Size < pipeline.Setup.Validators);
 

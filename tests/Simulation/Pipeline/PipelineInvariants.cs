@@ -30,6 +30,9 @@ public sealed class PipelineInvariants
 
     // Locks that came while the keys had forgotten their votes. They bind nobody, but L1 may rule them out too.
     private readonly List<CheckpointHeader> _unbound = [];
+
+    // Locks that came after their window, from a committee with more than f traitors and restored keys.
+    private readonly HashSet<Hash256> _late = [];
     private readonly Dictionary<Hash256, CheckpointHeader> _parents = [];
     private readonly Dictionary<int, List<ReplicaEvent>> _events = [];
     private ulong? _forgottenThrough;
@@ -312,6 +315,12 @@ public sealed class PipelineInvariants
                     Break($"8: slot {locked.Slot} is locked twice: {other.Hash} and {locked.Hash} in silo {watcher.Silo}");
                 }
 
+                if (other is null && _pipeline.Now > _pipeline.Timetable.InclusionEnd(locked.Slot)
+                    && _pipeline.Mishaps.ExceedsFaults(locked.Slot))
+                {
+                    _late.Add(locked.Hash);
+                }
+
                 if (_forgottenThrough is null)
                 {
                     _locked[locked.Slot] = locked;
@@ -374,7 +383,7 @@ public sealed class PipelineInvariants
     private void Take(Watcher watcher, StatusChange change)
     {
         if (change.Broken is { } reason && watcher.Locked.Remove(change.Transaction, out ulong slot) && LocksHold
-            && !IsRuledOut(_locked.Values.Concat(_unbound).Where(held => held.Slot >= slot).MinBy(held => held.Slot)))
+            && !MayBreak(_locked.Values.Concat(_unbound).Where(held => held.Slot >= slot).MinBy(held => held.Slot)))
         {
             Break($"8: in silo {watcher.Silo} transaction {change.Transaction} was locked, and is given up: {reason}");
         }
@@ -478,7 +487,7 @@ public sealed class PipelineInvariants
         foreach ((ulong slot, CheckpointHeader locked) in _locked)
         {
             CheckPostable(locked);
-            if (slot < newest && !landed.Contains(locked.Hash) && LocksHold && !IsRuledOut(locked))
+            if (slot < newest && !landed.Contains(locked.Hash) && LocksHold && !MayBreak(locked))
             {
                 Break($"8: the checkpoint of slot {slot} was locked, and L1 has gone on without it to slot {newest}");
             }
@@ -494,6 +503,12 @@ public sealed class PipelineInvariants
             Break($"8: the locked checkpoint of slot {locked.Slot} is unpostable: it omits forced message {message}");
         }
     }
+
+    /// <summary>Whether L1 overrides a lock, or it has formed while voting rule 11 may have been giving it up.</summary>
+    /// <remarks>More than f members can say that they have forgotten a slot, although their votes still count.</remarks>
+    private bool MayBreak(CheckpointHeader? locked) => IsRuledOut(locked)
+        || (locked is not null && _late.Contains(locked.Hash)
+            && !_locked.Values.Any(child => child.Parent == locked.Hash));
 
     /// <summary>Whether L1 overrides a lock: it lacks its deposits, or a proof window up to it has ended.</summary>
     private bool IsRuledOut(CheckpointHeader? locked) =>
