@@ -46,7 +46,16 @@ internal sealed class ProverReport(Terminal terminal, Address key, Address verif
         }
 
         Once(terminal.Errors, step.Problem);
-        if (!terms.Provers.Contains(key))
+        if (terms.TakeOver is { } takeOver)
+        {
+            Once(terminal.Errors, $"warning: {takeOver} Have the owner name the provers again with cloud govern.");
+        }
+
+        if (terms.IsInStandby(key))
+        {
+            Once(terminal.Output, $"{key} is a standby prover; it proves once proofs have stopped");
+        }
+        else if (!terms.Provers.Contains(key))
         {
             Once(
                 terminal.Errors,

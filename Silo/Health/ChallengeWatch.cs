@@ -61,7 +61,10 @@ internal sealed partial class ChallengeWatch(
                     + Invariant($"The portal pays nothing under it or a later one. Vetoes: {status.Vetoes.Length}.")
                 : null);
         string role = monitor.Describe();
-        alarms.Update(NodeAlarms.ProverNotRegistered, expectsToProve && monitor.IsRegistered == false ? role : null);
+        alarms.Update(NodeAlarms.StandbyTookOver, status.Terms.TakeOver);
+        alarms.Update(
+            NodeAlarms.ProverNotRegistered,
+            expectsToProve && monitor is { IsRegistered: false, IsInStandby: false } ? role : null);
         if (role != _role)
         {
             _role = role;

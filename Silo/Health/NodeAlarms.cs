@@ -48,6 +48,12 @@ internal static class NodeAlarms
         AlarmSeverity.Degraded,
         "Correct Silo:Keys:Prover, remove it, or have the owner register the key with cloud govern.");
 
+    public static AlarmKind StandbyTookOver { get; } = new(
+        "standby-took-over",
+        AlarmSeverity.Degraded,
+        "Ask the former provers why they stopped, and have them check the new proofs: they can still veto. Then have "
+        + "the owner name the provers again with cloud govern.");
+
     public static AlarmKind ProofVetoed { get; } = new(
         "proof-vetoed",
         AlarmSeverity.Degraded,

@@ -56,6 +56,9 @@ public sealed class RollupSettings
     /// <summary>Whether lock votes name the checkpoint's blobs: from contract version 3.</summary>
     public bool LocksNameBlobs { get; init; }
 
+    /// <summary>Whether a commit and a skip of one view cost stake, so that nodes look for them.</summary>
+    internal bool JudgesSkips { get; init; }
+
     /// <summary>The time between two flashblocks that members attest. Each round writes their ledgers.</summary>
     internal TimeSpan AttestationInterval =>
         Timetable.Budgets.FlashblockInterval > ShortestRound ? Timetable.Budgets.FlashblockInterval : ShortestRound;

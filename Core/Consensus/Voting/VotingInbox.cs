@@ -36,6 +36,7 @@ internal sealed partial class VotingInbox(
     private readonly HashSet<Skip> _skipsKnown = [];
     private readonly Dictionary<Address, Skip> _standIns = [];
     private readonly HashSet<(ViewId View, bool IsCommit)> _checking = [];
+    private readonly SkipWatch? _watch = rollup.JudgesSkips ? new SkipWatch(replica, committees) : null;
 
     internal SkipBook Skips { get; private set; } = SkipBook.Empty;
 
@@ -67,6 +68,7 @@ internal sealed partial class VotingInbox(
     {
         Offers = Offers.RemoveAll(offer => offer.View.Slot < overdueBefore || chain.Views.Newest?.View >= offer.View);
         Skips = Skips.From(chain.NeededFrom);
+        _watch?.Forget(chain.NeededFrom);
         foreach ((Address member, _) in _standIns.Where(known => known.Value.Range.To < chain.NeededFrom))
         {
             _standIns.Remove(member);
@@ -119,6 +121,7 @@ internal sealed partial class VotingInbox(
 
             await replica.Node.AgreedAsync(certificate);
             pulse.Wake();
+            await (_watch?.TakeAsync(certificate, committee) ?? Task.CompletedTask);
         }
         finally
         {
@@ -150,6 +153,7 @@ internal sealed partial class VotingInbox(
         }
 
         pulse.Wake();
+        await (_watch?.TakeAsync(signer, skip) ?? Task.CompletedTask);
     }
 
     [LoggerMessage(1, LogLevel.Warning, "Rejected a certificate of a view in slot {Slot}: {Reason}")]

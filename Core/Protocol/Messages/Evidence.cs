@@ -71,6 +71,9 @@ public abstract record Evidence : IMessage<Evidence>
                 case 6:
                     evidence = LockPassedBy.ReadFields(ref fields, context);
                     break;
+                case 7:
+                    evidence = SkippedCommit.ReadFields(ref fields, context);
+                    break;
                 default:
                     fields.Refuse(new DecodeRefusal.OutOfRange("case", which));
                     break;
@@ -472,6 +475,70 @@ public abstract record Evidence : IMessage<Evidence>
             Later.Write(writer);
             Below.Write(writer);
             writer.Write(Attestation);
+        }
+    }
+
+    /// <summary>A commit of a view, and the same key's skip of views that include it, in either order.</summary>
+    /// <param name="Context">The rollup.</param>
+    /// <param name="Slot">Slot of the view.</param>
+    /// <param name="Index">Index of the view.</param>
+    /// <param name="Producer">The proposer that the commit names.</param>
+    /// <param name="ProposalHash">What was committed.</param>
+    /// <param name="Commit">The signature on it.</param>
+    /// <param name="Skip">The skip.</param>
+    internal sealed record SkippedCommit(
+        SigningContext Context,
+        ulong Slot,
+        uint Index,
+        Address Producer,
+        Hash256 ProposalHash,
+        Signature Commit,
+        SignedSkip Skip) : Evidence(Context)
+    {
+        /// <inheritdoc/>
+        public override Duty Position => Duty.ChunkAttestation(Slot, Producer, Index, AttestationKind.Commit);
+
+        private protected override int Case => 7;
+
+        internal static SkippedCommit? ReadFields(ref FieldReader fields, SigningContext context)
+        {
+            ulong slot = fields.UInt64("slot");
+            uint index = fields.UInt32("index");
+            Address producer = fields.Address("producer");
+            Hash256 proposal = fields.Hash("proposalHash");
+            Signature commit = fields.Signature("commit");
+            SignedSkip skip = new(
+                fields.UInt64("fromSlot"), fields.UInt32("fromIndex"), fields.UInt64("toSlot"),
+                fields.Signature("skip"));
+            return fields.Failed ? null : new SkippedCommit(context, slot, index, producer, proposal, commit, skip);
+        }
+
+        private protected override EvidenceVerdict VerifySignatures(SigningDomains domains)
+        {
+            if (!Skip.Covers(Slot, Index))
+            {
+                return new EvidenceVerdict.NotProven("The skip does not cover the view.");
+            }
+
+            Hash256 skip = SignedSkip.MessageOf(Context, Skip.Slot, Skip.Index, Skip.ToSlot, isStandIn: false).Digest;
+            return !domains.TryRecover(new Statement(Position, ProposalHash), Commit, out Address committer)
+                    ? Unrecoverable("commit")
+                : !domains.TryRecover(skip, Skip.Signature, out Address skipper) ? Unrecoverable("skip")
+                : committer == skipper ? new EvidenceVerdict.Proven(Offence.SkippedCommit, committer)
+                : new EvidenceVerdict.NotProven($"Two keys signed: {committer} and {skipper}.");
+        }
+
+        private protected override void WriteFields(RlpWriter writer)
+        {
+            writer.Write(Slot);
+            writer.Write((ulong)Index);
+            writer.Write(Producer);
+            writer.Write(ProposalHash);
+            writer.Write(Commit);
+            writer.Write(Skip.Slot);
+            writer.Write((ulong)Skip.Index);
+            writer.Write(Skip.ToSlot);
+            writer.Write(Skip.Signature);
         }
     }
 }

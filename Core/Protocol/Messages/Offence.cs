@@ -32,4 +32,7 @@ public enum Offence
 
     /// <summary>An attestation of a checkpoint that passes by what the same key had voted to lock, and a quorum had locked.</summary>
     LockPassedBy = 10,
+
+    /// <summary>A commit of a view, and the same key's skip of that view.</summary>
+    SkippedCommit = 11,
 }

@@ -34,6 +34,9 @@ internal interface IVotingReplica : IReplicaReader
     /// <summary>Takes a certificate that was checked. It is durable when this completes.</summary>
     Task<ChainOutcome> AgreedAsync(ViewCertificate certificate);
 
+    /// <summary>Raises evidence as an event, which brings it to the slasher and to the gateway's list.</summary>
+    Task ReportAsync(Evidence evidence);
+
     /// <param name="maySeal">Whether L1 takes a chunk that ends at a flashblock, without its proposer.</param>
     Task<ChainStanding> FindStandingAsync(bool maySeal);
 

@@ -3,6 +3,7 @@ using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Voting;
 using Cloud.Replica.Chain;
+using Cloud.Replica.Events;
 
 namespace Cloud.Replica.Node;
 
@@ -11,6 +12,12 @@ public sealed partial class ReplicaNode
 {
     Task<ChainOutcome> IVotingReplica.AgreedAsync(ViewCertificate certificate) =>
         _turns.AskAsync(now => _driver.HandleAgreed(certificate, now), OverloadedChain);
+
+    Task IVotingReplica.ReportAsync(Evidence evidence) => _turns.AskAsync(now =>
+    {
+        _journal.Raise(new ReplicaEvent.EvidenceFound(evidence), now);
+        return true;
+    });
 
     Task<ChainStanding> IVotingReplica.FindStandingAsync(bool maySeal) => _turns.AskAsync(now =>
     {

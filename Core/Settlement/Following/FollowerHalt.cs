@@ -11,11 +11,15 @@ public sealed record FollowerHalt(PostedCheckpoint Checkpoint, HaltCause Cause, 
     /// <summary>Whether a quorum has signed it, but its blobs lack its data.</summary>
     internal bool IsUnreadable { get; private init; }
 
+    /// <summary>Whether its attestations are bad, so that an accusation removes it.</summary>
+    internal bool IsInvalid { get; private init; }
+
     /// <summary>The halt that the result for the next checkpoint means; null if it was followed.</summary>
     internal static FollowerHalt? Of(PostedCheckpoint next, FollowerEvent found) => found switch
     {
         FollowerEvent.Diverged diverged => new(next, diverged.Cause, diverged.Reason),
-        FollowerEvent.Invalid invalid => new(next, HaltCause.Refuted, $"its attestations are bad: {invalid.Fault}"),
+        FollowerEvent.Invalid invalid =>
+            new(next, HaltCause.Refuted, $"its attestations are bad: {invalid.Fault}") { IsInvalid = true },
         FollowerEvent.Unreadable unreadable =>
             new(next, HaltCause.Refuted, unreadable.Reason.Message) { IsUnreadable = true },
         FollowerEvent.Waiting waiting => new(next, waiting.Cause, waiting.Message),

@@ -34,7 +34,7 @@ public sealed class PromiseChallenge(SignedPromise promise, SlotOnL1 l1, L1Sende
     /// <summary>What has become of the promise on L1, in a sentence.</summary>
     public string Fate => (l1.Standing, l1.Reading) switch
     {
-        _ when IsForeign => $"the proof promises nothing: L1 selected another committee for slot {promise.Slot}",
+        _ when IsForeign => $"the proof promises nothing: L1 selected another committee for slot {promise.SignedIn}",
         (null, _) when l1.IsAwaited => $"L1 has no checkpoint of slot {promise.Slot} yet",
         (null, _) => $"the promise is broken: L1 has skipped slot {promise.Slot}",
         ({ } posted, _) when IsKept => $"the promise holds: it is in checkpoint {posted.Number} on L1",
@@ -48,7 +48,7 @@ public sealed class PromiseChallenge(SignedPromise promise, SlotOnL1 l1, L1Sende
 
     /// <summary>Offline, a proof is valid with any committee that it names.</summary>
     private bool IsForeign =>
-        State.Committees.GetValueOrDefault(l1.Deployed.Clock.EpochOf(promise.Slot)) is { } committee
+        State.Committees.GetValueOrDefault(l1.Deployed.Clock.EpochOf(promise.SignedIn)) is { } committee
         && (promise.Proof.Committee is { } named
             ? named.Commitment() != committee.Commitment()
             : Liability.Of(promise.Proof.Rungs[0], null)?.Producer is { } producer
@@ -69,11 +69,11 @@ public sealed class PromiseChallenge(SignedPromise promise, SlotOnL1 l1, L1Sende
         [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
         IEnumerable<SignedStatement> signatures = SignedStatement.In(promise.Proof).Concat(l1.Signatures).Concat(others)
-            .Where(signed => signed.Statement.Duty.Slot == promise.Slot);
+            .Where(signed => IsAbout(signed.Statement.Duty.Slot));
         HashSet<(Address, ContractFault?)> faults = [];
         foreach (Evidence evidence in Contradictions.In(_domains, signatures).Concat(reported))
         {
-            if (ContractFault.Of(evidence) is { } fault && fault.Slot == promise.Slot
+            if (ContractFault.Of(evidence) is { } fault && IsAbout(fault.Slot)
                 && evidence.Verify(_domains) is EvidenceVerdict.Proven { Offender: var offender }
                 && faults.Add((offender, fault)))
             {
@@ -104,10 +104,10 @@ public sealed class PromiseChallenge(SignedPromise promise, SlotOnL1 l1, L1Sende
     {
         LockCertificate locked = promise.Lock ?? throw new InvalidOperationException("The promise has no lock.");
         string what = $"the checkpoint of slot {promise.Slot} cannot be called for";
-        string? obstacle = l1.Deployed.Version < 2 ? "contract version 1 knows no locks"
+        string? obstacle = !l1.Deployed.Rules.TakesLocks ? "contract version 1 knows no locks"
             : locked.Checkpoint.Parent != State.Pending.Record.PayloadHash
                 ? "its parent is not L1's newest checkpoint. Challenge with a proof of the first slot that L1 lacks"
-            : l1.Deployed.Version >= 3 && locked.Data is null ? "the proof lacks the signatures of its blobs"
+            : l1.Deployed.Rules.LocksNameBlobs && locked.Data is null ? "the proof lacks the signatures of its blobs"
             : !_withholding.MayCall(State, locked) ? "a call for its place is on L1 already"
             : null;
         return obstacle is null && _withholding.CallFor(State, locked) is { } call
@@ -134,11 +134,13 @@ public sealed class PromiseChallenge(SignedPromise promise, SlotOnL1 l1, L1Sende
         return new ChallengeStep.Posted(slot, new L1Expense(gas, l1.GasPrice * gas, null));
     }
 
+    private bool IsAbout(ulong slot) => slot == promise.Slot || slot == promise.SignedIn;
+
     /// <summary>Version 3 finds the proposer by the parent, which a proof removes from the state.</summary>
     private IEnumerable<(Address Proposer, Bytes Evidence)> FindWithholders() =>
         promise.Lock is { } locked && l1.Deployed.Clock.SlotAt(l1.View.Head.Timestamp) is { } current
             ? from debtor in _withholding.FindDebtors(
-                l1.Deployed.Version >= 3 ? l1.WhenPassed ?? State : State, current, locked)
+                l1.Deployed.Rules.ReservesCalledPlace ? l1.WhenPassed ?? State : State, current, locked)
               where debtor.Call.PayloadHash == locked.Checkpoint.Hash
               select (debtor.Proposer, debtor.Evidence)
             : [];
@@ -150,6 +152,7 @@ public sealed class PromiseChallenge(SignedPromise promise, SlotOnL1 l1, L1Sende
         {
             Evidence.FalseEntry => $"denied its lock vote in slot {fault.Slot}",
             Evidence.LockPassedBy => $"signed past its lock of slot {fault.Slot}",
+            Evidence.SkippedCommit skipped => $"committed and skipped view {skipped.Index} of slot {fault.Slot}",
             _ => $"signed twice: {evidence.Position}",
         };
         EvidenceCalls calls = new(sender.Client, Rollup, l1.DeploymentBlock, l1.Deployed.Version);

@@ -19,6 +19,9 @@ public sealed record SignedPromise(TransactionProof Proof, ulong Slot, uint Chun
         ? locked.WholeLock?.Checkpoint == locked.Certificate.Checkpoint ? locked.WholeLock : locked.Certificate
         : null;
 
+    /// <summary>The slot whose committee has signed it. A later slot's commits can make a chunk final.</summary>
+    internal ulong SignedIn => Proof.Rungs is [ProofRung.Committed committed] ? committed.Certificate.View.Slot : Slot;
+
     /// <summary>Finds the promise in a valid proof.</summary>
     /// <param name="proof">The proof.</param>
     /// <returns>Null for a proof of <c>stored</c>, which promises no place.</returns>
@@ -31,6 +34,7 @@ public sealed record SignedPromise(TransactionProof Proof, ulong Slot, uint Chun
             ProofRung.Proposed { Chunk.Header: var chunk } => new(proof, chunk.Slot, chunk.Index),
             ProofRung.AttestedFlashblock { Certificate: var early } => new(proof, early.Slot, early.Chunk),
             ProofRung.Checkpointed { UnsignedChunk.Chunk.Header: { } chunk } => new(proof, chunk.Slot, chunk.Index),
+            ProofRung.Committed { Chunk.Chunk.Header: var chunk } => new(proof, chunk.Slot, chunk.Index),
             _ => null,
         };
     }
@@ -41,6 +45,10 @@ public sealed record SignedPromise(TransactionProof Proof, ulong Slot, uint Chun
         ChunkHeader? posted = checkpoint.Chunks.ElementAtOrDefault((int)Math.Min(Chunk, int.MaxValue))?.Header;
         return Proof.Rungs.OfType<ProofRung.Proposed>().FirstOrDefault() is { } proposed
             ? posted?.Hash == proposed.Chunk.Header.Hash
+
+            // The slot can end with a committed chunk later, which changes the chunk's hash and not its block.
+            : Proof.Rungs is [ProofRung.Committed committed]
+            ? posted?.Block.ComputeHash() == committed.Chunk.Chunk.Header.Block.ComputeHash()
             : posted?.Transactions.Contains(Proof.Transaction) == true;
     }
 }

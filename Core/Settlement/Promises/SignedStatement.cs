@@ -25,7 +25,11 @@ public readonly record struct SignedStatement(Statement Statement, Signature Sig
     public static IEnumerable<SignedStatement> In(TransactionProof proof)
     {
         ArgumentNullException.ThrowIfNull(proof);
-        return proof.Rungs.SelectMany(In);
+        return proof is { Rungs: [ProofRung.Committed { Certificate: var commits }], Committee: { } committee }
+            ? Of(
+                commits.Proposal.StatementOf(AttestationKind.Commit, committee.ProposerAt(commits.View.Slot)),
+                commits.Signers)
+            : proof.Rungs.SelectMany(In);
     }
 
     internal static IEnumerable<SignedStatement> In(CheckpointCertificate? certificate) =>

@@ -136,7 +136,7 @@ public sealed class SlotOnL1
             return failure;
         }
 
-        Hash256 firstParent = Deployed.Version < 3 ? Deployed.GenesisHash : default;
+        Hash256 firstParent = Deployed.FirstParent;
         WatcherOptions options = new() { Rollup = rollup, GenesisHash = firstParent, DeploymentBlock = deployment };
         first = Math.Min(first, head.Number - Math.Min(head.Number, (ulong)options.ReorgDepth));
         RollupWatcher watcher = new(client, options with { FirstBlock = first });

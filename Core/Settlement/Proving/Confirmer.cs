@@ -44,6 +44,14 @@ internal sealed class Confirmer(
         WatcherView view, ProvingTerms terms, List<ProverTransaction> sent, CancellationToken cancellationToken)
     {
         ulong proven = view.State.Proven.Number;
+        if (terms.Standby is { IsTakenOver: true })
+        {
+            // The contract confirms nothing until governance has answered. Then all proofs are looked at again.
+            _due.Clear();
+            (_verifier, _newest) = (default, proven);
+            return;
+        }
+
         if (terms.Verifier != _verifier || proven < _newest)
         {
             _due.Clear();
@@ -82,7 +90,7 @@ internal sealed class Confirmer(
     /// <summary>Whether even a proof at the end of the proof window would be past its challenge period.</summary>
     private bool IsTooOld(PostedCheckpoint last, WatcherView view, ProvingTerms terms)
     {
-        ulong closed = options.Clock.EpochOf(last.Record.Slot) + options.Clock.ProofWindow + 1;
+        ulong closed = options.Clock.EpochOf(last.Record.Slot) + (terms.ProofWindow ?? options.Clock.ProofWindow) + 1;
         return options.Clock.StartOf(closed * options.Clock.EpochSlots) + terms.ChallengePeriod < view.Head.Timestamp;
     }
 

@@ -113,7 +113,9 @@ internal sealed class Endorsement(
         return account.Time.GetElapsedTime(_readyAt.Value) >= (account.Turn * ahead) + account.Delay;
     }
 
-    private Hash256 NameOf(Address prover) => Keccak256.Hash([.. statement.Hash.ToArray(), .. prover.ToArray()]);
+    /// <summary>A share holds for one verifier, and is never replaced. Older releases name no verifier.</summary>
+    private Hash256 NameOf(Address prover) => Keccak256.Hash(
+        [.. statement.Hash.ToArray(), .. prover.ToArray(), .. terms.Rules.HasRemedies ? terms.Verifier.ToArray() : []]);
 
     private async Task SignAsync(CancellationToken cancellationToken)
     {

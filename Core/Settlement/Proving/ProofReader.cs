@@ -5,7 +5,7 @@ using Cloud.Settlement.L1;
 
 namespace Cloud.Settlement.Proving;
 
-/// <summary>Reads provers, proofs and vetoes of a contract of version 3, as of L1's newest block.</summary>
+/// <summary>Reads provers, proofs and vetoes from contract version 3 on, as of L1's newest block.</summary>
 /// <remarks>Each method throws an <see cref="IOException"/> if L1 gives no answer, or a malformed one.</remarks>
 /// <param name="client">L1.</param>
 /// <param name="rollup">The rollup contract.</param>
@@ -20,7 +20,7 @@ public sealed class ProofReader(IL1Client client, Address rollup)
 
     private delegate T Decoder<out T>(ref AbiReader reader);
 
-    /// <summary>Reads the verifier, its provers and the challenge periods.</summary>
+    /// <summary>Reads the verifier, its provers, the standby and the challenge periods.</summary>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <returns>The terms.</returns>
     public async Task<ProvingTerms> ReadTermsAsync(CancellationToken cancellationToken = default)
@@ -29,12 +29,26 @@ public sealed class ProofReader(IL1Client client, Address rollup)
             await CallAsync(rollup, RollupCalls.Query("verifier"), cancellationToken).ConfigureAwait(false),
             static (ref reader) => reader.Address());
 
+        // A failed reading forgets what is known: a reorganisation may have taken an upgrade back.
+        (ProvingTerms? known, _known) = (_known, null);
+        ContractRules rules = known is { Rules.HasRemedies: true }
+            ? known.Rules
+            : new(await ReadNumberAsync(RollupCalls.Query("VERSION"), cancellationToken).ConfigureAwait(false));
+
         // A verifier's provers never change.
-        ProvingTerms terms = _known is { } known && known.Verifier == verifier
+        ProvingTerms terms = known?.Verifier == verifier && known.Rules == rules
             ? known
-            : await ReadProversAsync(verifier, cancellationToken).ConfigureAwait(false);
+            : await ReadProversAsync(verifier, cancellationToken).ConfigureAwait(false) with
+            {
+                Rules = rules,
+                ProofWindow = (uint)await ReadNumberAsync(RollupCalls.Query("proofWindow"), cancellationToken)
+                    .ConfigureAwait(false),
+            };
         return _known = terms with
         {
+            Standby = rules.HasRemedies
+                ? await ReadStandbyAsync(known?.Standby, cancellationToken).ConfigureAwait(false)
+                : null,
             ChallengePeriod = await ReadTermAsync(ChallengePeriodTerm, cancellationToken).ConfigureAwait(false),
             ShortChallengePeriod =
                 await ReadTermAsync(ShortChallengePeriodTerm, cancellationToken).ConfigureAwait(false),
@@ -116,8 +130,30 @@ public sealed class ProofReader(IL1Client client, Address rollup)
             verifier, Decode(provers, static (ref reader) => reader.Addresses()), (int)threshold, 0, 0);
     }
 
-    private async Task<ulong> ReadTermAsync(ulong term, CancellationToken cancellationToken) => Decode(
-        await CallAsync(rollup, RollupCalls.Query("term", term), cancellationToken).ConfigureAwait(false),
+    private async Task<StandbyProvers?> ReadStandbyAsync(StandbyProvers? known, CancellationToken cancellationToken)
+    {
+        (Address verifier, bool isDue, bool isTakenOver) = Decode(
+            await CallAsync(rollup, RollupCalls.Query("standby"), cancellationToken).ConfigureAwait(false),
+            static (ref reader) => (reader.Address(), reader.Boolean(), reader.Boolean()));
+        if (verifier == default)
+        {
+            return null;
+        }
+
+        if (known?.Verifier == verifier)
+        {
+            return known with { IsDue = isDue, IsTakenOver = isTakenOver };
+        }
+
+        ProvingTerms set = await ReadProversAsync(verifier, cancellationToken).ConfigureAwait(false);
+        return new StandbyProvers(verifier, set.Provers, set.Threshold, isDue, isTakenOver);
+    }
+
+    private Task<ulong> ReadTermAsync(ulong term, CancellationToken cancellationToken) =>
+        ReadNumberAsync(RollupCalls.Query("term", term), cancellationToken);
+
+    private async Task<ulong> ReadNumberAsync(Bytes query, CancellationToken cancellationToken) => Decode(
+        await CallAsync(rollup, query, cancellationToken).ConfigureAwait(false),
         static (ref reader) => reader.UInt64());
 
     /// <summary>Returns null if the call reverts.</summary>

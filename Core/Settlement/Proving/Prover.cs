@@ -15,10 +15,14 @@ namespace Cloud.Settlement.Proving;
 /// <summary>An attested prover: it follows L1 and nothing else, executes every epoch again and signs its end. Where enough provers have signed, it proves the epoch on L1. Not safe for several threads.</summary>
 /// <remarks>
 /// Provers find each other's endorsements on L1, or in a store that all of them can reach. From contract version 3 on
-/// a prover also vetoes a proof that it refutes.
+/// a prover also vetoes a proof that it refutes. From version 4 on it objects to a checkpoint that it cannot prove, and
+/// as a standby prover it proves once proofs have stopped.
 /// </remarks>
 public sealed class Prover
 {
+    // Blocks of L1 after which a mend counts as settled, unless it is final before.
+    private const ulong MendDepth = 12;
+
     private readonly Follower _follower;
     private readonly IL1Signer _key;
     private readonly IBlobStore? _shares;
@@ -27,8 +31,14 @@ public sealed class Prover
     private readonly ProverAccount? _account;
     private readonly Challenger? _challenger;
     private readonly Confirmer? _confirmer;
-    private Endorsement? _endorsement;
+    private readonly Objector? _objector;
+
+    // For the verifier and for the standby, which can both have this key.
+    private Endorsement[] _endorsements = [];
     private L1Block? _termsAt;
+
+    // Any proof can be a take-over, which a standby prover would otherwise learn of only with the next epoch.
+    private ulong _provenAtTerms;
     private bool _trustsOrigin;
 
     /// <summary>Makes a prover.</summary>
@@ -66,6 +76,7 @@ public sealed class Prover
         {
             _challenger = new Challenger(account, options.Rollup);
             _confirmer = new Confirmer(follower, account, sender ?? account.Sender, options, Endorse);
+            _objector = new Objector(account, options);
         }
     }
 
@@ -90,15 +101,19 @@ public sealed class Prover
 
         ulong proven = view.State.Proven.Number;
         FollowerHalt? disputed = _follower.Halt?.Checkpoint.Number <= proven ? _follower.Halt : null;
+        FollowerHalt? unprovable = disputed is null && _follower is { Progress.L1Behind: 0, Halt: { } halt }
+            && Objector.Concerns(halt) ? halt : null;
         bool mayEndorse = disputed is null && _follower.Progress.IsCaughtUp && _follower.IsTipExecuted;
-        EpochStatement? statement = !mayEndorse ? null : EpochStatement.Of(
-            _options.ChainId, _options.Rollup, _follower.Chain, proven, _options.Clock, view.Head.Timestamp);
+        EpochStatement? statement = mayEndorse ? FindStatement(view) : null;
         List<ProverTransaction> sent = [];
         try
         {
-            bool hasWork = disputed is not null || statement is not null || _confirmer?.HasWork(view) == true;
-            await RefreshTermsAsync(view.Head, hasWork, cancellationToken).ConfigureAwait(false);
-            if (disputed is not null && IsRegistered && _challenger is not null)
+            bool hasWork = disputed is not null || statement is not null || unprovable is not null
+                || (IsRegistered ? _confirmer?.HasWork(view) == true : proven != _provenAtTerms);
+            uint? window = Terms.ProofWindow;
+            await RefreshTermsAsync(view, hasWork, cancellationToken).ConfigureAwait(false);
+            statement = mayEndorse && Terms.ProofWindow != window ? FindStatement(view) : statement;
+            if (disputed is not null && Terms.MayVeto(_key.Address) && _challenger is not null)
             {
                 step = step with
                 {
@@ -113,13 +128,26 @@ public sealed class Prover
                 return step with { Warning = doubt };
             }
 
-            if (statement is not null && IsRegistered)
+            if (unprovable is not null && Terms.Rules.YieldsToRivals && _objector is not null)
             {
-                step = step with { Statement = statement };
-                step = await ProveAsync(step, statement, view, sent, cancellationToken).ConfigureAwait(false);
+                await _objector.StepAsync(unprovable, view, Terms, sent, cancellationToken).ConfigureAwait(false);
             }
 
-            if (mayEndorse && IsRegistered && _confirmer is not null)
+            if (statement is not null && !AwaitsMend(statement.To, view))
+            {
+                ProvingTerms[] verifiers = [.. Terms.OpenTo(_key.Address)];
+                _endorsements = Array.ConvertAll(
+                    verifiers,
+                    terms => Array.Find(_endorsements, one => one.IsOf(statement, terms)) ?? Endorse(statement, terms));
+                for (int i = 0; i < verifiers.Length && step.Submitted is null; i++)
+                {
+                    step = step with { Statement = statement };
+                    step = await ProveAsync(step, _endorsements[i], verifiers[i], view, sent, cancellationToken)
+                        .ConfigureAwait(false);
+                }
+            }
+
+            if (mayEndorse && IsRegistered && _confirmer is not null && !AwaitsMend(proven, view))
             {
                 await _confirmer.StepAsync(view, Terms, sent, cancellationToken).ConfigureAwait(false);
             }
@@ -132,16 +160,30 @@ public sealed class Prover
         return step with { Sent = [.. sent] };
     }
 
-    /// <summary>A prover reads them before it acts. A key that is not registered uses the slow poll.</summary>
-    private async Task RefreshTermsAsync(L1Block head, bool hasWork, CancellationToken cancellationToken)
+    /// <summary>An endorsement outlasts a reorganisation, which could take the only copy of the data away.</summary>
+    private bool AwaitsMend(ulong to, WatcherView view) => _follower.Chain.Any(one => one.Posted.Number <= to
+        && one.MendedIn > view.FinalizedNumber && one.MendedIn + MendDepth > view.Head.Number);
+
+    /// <summary>The proof window sets the range, so all provers must take the one that L1 has now.</summary>
+    private EpochStatement? FindStatement(WatcherView view) => EpochStatement.Of(
+        _options.ChainId,
+        _options.Rollup,
+        _follower.Chain,
+        view.State.Proven.Number,
+        _options.Clock with { ProofWindow = Terms.ProofWindow ?? _options.Clock.ProofWindow },
+        view.Head.Timestamp);
+
+    /// <summary>A prover reads them before it acts. A key that no verifier knows uses the slow poll.</summary>
+    private async Task RefreshTermsAsync(WatcherView view, bool hasWork, CancellationToken cancellationToken)
     {
-        bool isDue = _termsAt is not null && IsRegistered
+        L1Block head = view.Head;
+        bool isDue = _termsAt is not null && (IsRegistered || Terms.IsInStandby(_key.Address))
             ? hasWork && _termsAt.Hash != head.Hash
             : SlowPoll.IsDue(_termsAt, head);
         if (_account is not null && isDue)
         {
             Terms = await _account.Reader.ReadTermsAsync(cancellationToken).ConfigureAwait(false);
-            _termsAt = head;
+            (_termsAt, _provenAtTerms) = (head, view.State.Proven.Number);
         }
     }
 
@@ -167,13 +209,13 @@ public sealed class Prover
 
     private async Task<ProverStep> ProveAsync(
         ProverStep step,
-        EpochStatement statement,
+        Endorsement endorsement,
+        ProvingTerms terms,
         WatcherView view,
         List<ProverTransaction> sent,
         CancellationToken cancellationToken)
     {
-        Endorsement endorsement = _endorsement =
-            _endorsement?.IsOf(statement, Terms) == true ? _endorsement : Endorse(statement, Terms);
+        EpochStatement statement = step.Statement!;
         await endorsement.RefreshAsync(view.Head.Hash, cancellationToken).ConfigureAwait(false);
         if (endorsement.NeedsApproval)
         {
@@ -182,7 +224,7 @@ public sealed class Prover
 
         step = step with { Shares = endorsement.Count };
         L1Sender? payer = _sender ?? (endorsement.IsApproved ? _account!.Sender : null);
-        if (payer is null || endorsement.Count < Terms.Threshold
+        if (payer is null || endorsement.Count < terms.Threshold
             || !endorsement.IsTurn(_options.Clock.EpochOf(statement.Last.Slot)))
         {
             return step;
@@ -200,7 +242,7 @@ public sealed class Prover
         EpochStatement statement, Bytes proof, WatcherView view, CancellationToken cancellationToken)
     {
         CheckpointRecord? next = view.State.At(statement.To + 1)?.Record;
-        if (_options.Version < 3)
+        if (!new ContractRules(_options.Version).HasVetoes)
         {
             return RollupCalls.SubmitProof(statement.To, statement.Last, next, proof.Span);
         }

@@ -11,4 +11,7 @@ public enum ProverAction
 
     /// <summary>It stops the payouts under a proof.</summary>
     Veto,
+
+    /// <summary>It says that it cannot prove a checkpoint, so that the lock of a rival can remove that.</summary>
+    Objection,
 }

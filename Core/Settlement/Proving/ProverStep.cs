@@ -12,7 +12,7 @@ namespace Cloud.Settlement.Proving;
 /// <param name="Problem">What keeps it from proving; null for nothing.</param>
 public sealed record ProverStep(ImmutableArray<FollowerEvent> Events, EpochStatement? Statement, int Shares, SenderOutcome? Submitted, string? Problem)
 {
-    /// <summary>Its approvals, confirmations and vetoes.</summary>
+    /// <summary>Its approvals, confirmations, vetoes and objections.</summary>
     public ImmutableArray<ProverTransaction> Sent { get; init; } = [];
 
     /// <summary>Says that a proof on L1 covers a checkpoint that it cannot follow, and what it does about it.</summary>

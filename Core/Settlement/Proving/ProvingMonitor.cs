@@ -20,11 +20,15 @@ public sealed class ProvingMonitor(ProofReader reader, Address? key)
     /// <summary>Whether the key is one of the provers; null before L1 was read.</summary>
     public bool? IsRegistered => _present is { } status ? key is { } own && status.Terms.Provers.Contains(own) : null;
 
+    /// <summary>Whether the key is one of the standby provers.</summary>
+    internal bool IsInStandby => key is { } own && _present?.Terms.IsInStandby(own) == true;
+
     /// <summary>Says whether this process proves.</summary>
     /// <returns>A sentence for health and log.</returns>
     public string Describe() => _present?.Terms is not { } terms ? "The provers are not read from L1 yet."
         : (key is not { } own ? "This node does not prove: it has no prover key. "
             : terms.Provers.Contains(own) ? $"This node has the key of the prover {own}. "
+            : terms.IsInStandby(own) ? $"This node has the key of the standby prover {own}. "
             : $"This node does not prove: its key {own} is not registered. ")
             + Invariant($"A proof needs {terms.Threshold} of {terms.Provers.Length} provers.");
 

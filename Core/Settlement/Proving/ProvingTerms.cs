@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Contracts;
 
 namespace Cloud.Settlement.Proving;
 
@@ -14,4 +15,47 @@ public sealed record ProvingTerms(
     ImmutableArray<Address> Provers,
     int Threshold,
     ulong ChallengePeriod,
-    ulong ShortChallengePeriod);
+    ulong ShortChallengePeriod)
+{
+    /// <summary>What the contract allows at present. It can be upgraded while a prover runs.</summary>
+    internal ContractRules Rules { get; init; }
+
+    /// <summary>The contract's proof window in epochs, which an upgrade can raise; null before L1 is read.</summary>
+    internal uint? ProofWindow { get; init; }
+
+    /// <summary>The standby; null for none.</summary>
+    internal StandbyProvers? Standby { get; init; }
+
+    /// <summary>Says that the standby has taken over; null if it has not, or governance has answered.</summary>
+    public string? TakeOver => Standby is { IsTakenOver: true } former
+        ? $"The standby provers of {Verifier} have taken over from those of {former.Verifier}, whose proofs had "
+            + "stopped. Every withdrawal waits for the whole challenge period."
+        : null;
+
+    /// <summary>Whether a key is one of the standby provers.</summary>
+    /// <param name="key">Its address.</param>
+    /// <returns>False also where there is no standby.</returns>
+    public bool IsInStandby(Address key) => Standby?.Provers.Contains(key) == true;
+
+    internal bool MayVeto(Address key) =>
+        Provers.Contains(key) || (Standby is { IsTakenOver: true } && IsInStandby(key));
+
+    /// <summary>The verifiers that would take a proof with a key's endorsement now, the standby last.</summary>
+    internal IEnumerable<ProvingTerms> OpenTo(Address key)
+    {
+        if (Provers.Contains(key))
+        {
+            yield return this;
+        }
+
+        if (Standby is { IsDue: true } standby && IsInStandby(key))
+        {
+            yield return this with
+            {
+                Verifier = standby.Verifier,
+                Provers = standby.Provers,
+                Threshold = standby.Threshold,
+            };
+        }
+    }
+}

@@ -28,5 +28,12 @@ internal static class VetoRule
     public static bool IsDue(HaltCause cause, AcceptedProof proof, ulong challengePeriod, ulong haltedAt, ulong now) =>
         now < proof.PayableAt && (cause == HaltCause.Refuted
             || (IsPlanned(cause, proof) && now >= LastMoment(proof, challengePeriod)
-                && now >= haltedAt + Math.Min(LongestGraceSeconds, challengePeriod / MarginDivisor / 2)));
+                && now >= haltedAt + GraceOf(challengePeriod)));
+
+    /// <summary>When data counts as lost that was posted at one time and has been missed since another.</summary>
+    public static ulong LostAt(ulong postedAt, ulong haltedAt, ulong challengePeriod) => Math.Max(
+        postedAt + challengePeriod - (challengePeriod / MarginDivisor), haltedAt + GraceOf(challengePeriod));
+
+    private static ulong GraceOf(ulong challengePeriod) =>
+        Math.Min(LongestGraceSeconds, challengePeriod / MarginDivisor / 2);
 }

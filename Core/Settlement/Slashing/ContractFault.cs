@@ -1,4 +1,5 @@
 using Cloud.Protocol.Messages;
+using Cloud.Settlement.Contracts;
 
 namespace Cloud.Settlement.Slashing;
 
@@ -9,6 +10,7 @@ public readonly record struct ContractFault(byte Kind, ulong Slot)
 {
     private const byte BrokenLock = 100;
     private const byte FalseEntry = 101;
+    private const byte SkippedCommit = 102;
 
     /// <summary>What evidence shows.</summary>
     /// <param name="evidence">The evidence.</param>
@@ -18,11 +20,20 @@ public readonly record struct ContractFault(byte Kind, ulong Slot)
         Evidence.Equivocation equivocation => new ContractFault((byte)equivocation.Duty.Kind, equivocation.Duty.Slot),
         Evidence.LockPassedBy passed => new ContractFault(BrokenLock, passed.Lock.Checkpoint.Slot),
         Evidence.FalseEntry entry => new ContractFault(FalseEntry, entry.Slot),
+        Evidence.SkippedCommit skipped => new ContractFault(SkippedCommit, skipped.Slot),
         _ => null,
     };
 
     /// <summary>Whether a version of the contract can take stake for it.</summary>
     /// <param name="version">The contract's version.</param>
-    /// <returns>False for a broken lock from version 3: a restore or a reorganisation looks the same.</returns>
-    public bool CostsStakeOn(ulong version) => Kind != BrokenLock || version < 3;
+    /// <returns>
+    /// False for a broken lock from version 3: a restore or a reorganisation looks the same. False for a skipped commit
+    /// before version 4.
+    /// </returns>
+    public bool CostsStakeOn(ulong version) => Kind switch
+    {
+        BrokenLock => new ContractRules(version).SlashesBrokenLocks,
+        SkippedCommit => new ContractRules(version).JudgesSkips,
+        _ => true,
+    };
 }

@@ -20,7 +20,7 @@ internal sealed class EvidenceCalls(IL1Client client, Address rollup, ulong depl
     internal bool IsRipe(Evidence evidence, RollupState state) => evidence switch
     {
         Evidence.LockPassedBy passed => passed.Lock.Checkpoint.Slot <= state.Proven.Record.Slot,
-        Evidence.FalseEntry entry when version >= 3 =>
+        Evidence.FalseEntry entry when !new ContractRules(version).SlashesBrokenLocks =>
             state.Proven.Number > 0 && entry.Slot <= state.Proven.Record.Slot,
         _ => true,
     };
@@ -60,7 +60,7 @@ internal sealed class EvidenceCalls(IL1Client client, Address rollup, ulong depl
             EquivocationPosition.Of(equivocation.Duty),
             new EquivocatingMessage(equivocation.FirstHash, CompactSignature.From(equivocation.FirstSignature)),
             new EquivocatingMessage(equivocation.SecondHash, CompactSignature.From(equivocation.SecondSignature)))),
-        Evidence.FalseEntry entry when version >= 3 =>
+        Evidence.FalseEntry entry when !new ContractRules(version).SlashesBrokenLocks =>
             (await FindGapAsync(entry.Slot, view, cancellationToken).ConfigureAwait(false)).Map(gap => gap is null
                 ? new L1Result<Bytes?>.Ok(null)
                 : Of(SlashingCalls.SlashFalseEntry(
@@ -69,10 +69,23 @@ internal sealed class EvidenceCalls(IL1Client client, Address rollup, ulong depl
         Evidence.LockPassedBy passed => (await FindPostedAsync(passed.Lock.Checkpoint, view.Head.Number, cancellationToken).ConfigureAwait(false)).Map(posted =>
             posted is null ? new L1Result<Bytes?>.Ok(null) : Of(RollupCalls.SlashBrokenLock(
                 posted.Number, posted.Record, CompactSignature.From(VoteOf(offender, passed.Lock)), CompactSignature.From(passed.Attestation), AttestationKind.Executed, passed.Later, passed.Below))),
+        Evidence.SkippedCommit skipped => Of(CallOf(skipped)),
         _ => throw new ArgumentException("The contract cannot judge it.", nameof(evidence)),
     };
 
     private static L1Result<Bytes?> Of(Bytes call) => new L1Result<Bytes?>.Ok(call);
+
+    private static Bytes CallOf(Evidence.SkippedCommit evidence)
+    {
+        SignedSkip skip = evidence.Skip;
+        CompactSignature commit = CompactSignature.From(evidence.Commit);
+        CompactSignature skipped = CompactSignature.From(skip.Signature);
+        Bytes judged = new AbiTuple().Add(evidence.Slot).Add((ulong)evidence.Index).Add(evidence.Producer)
+            .Add(RollupCalls.Encode(new EquivocatingMessage(evidence.ProposalHash, commit)))
+            .Add(new AbiTuple().Add(skip.Slot).Add((ulong)skip.Index).Add(skip.ToSlot).Add(skipped.R).Add(skipped.Vs))
+            .EncodeCall(ContractArtifact.FaultJudge.Selector("slashSkippedCommit").Span);
+        return new AbiTuple().AddBytes(judged.Span).EncodeCall(ContractArtifact.Rollup.Selector("slash").Span);
+    }
 
     private static Signature VoteOf(Address offender, LockCertificate held)
     {

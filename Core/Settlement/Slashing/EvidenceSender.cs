@@ -104,7 +104,8 @@ public sealed class EvidenceSender
                 return new EvidenceStep.Punished(offender, position, mined.Receipt.TransactionHash, slashed?.Amount ?? default);
             case ContractCallOutcome.Refused { Rule: not "AlreadyPunished" } refused:
                 return Forget(offender, entry, refused.Reason);
-            case ContractCallOutcome.Refused when entry.Evidence is Evidence.FalseEntry && _options.Version >= 3:
+            case ContractCallOutcome.Refused when entry.Evidence is Evidence.FalseEntry or Evidence.SkippedCommit
+                && !new ContractRules(_options.Version).SlashesBrokenLocks:
                 // The punishment may be for another slot, and then no view ever shows one for this evidence.
                 return Forget(offender, entry, "it has paid for this false claim already");
             case ContractCallOutcome.Refused other:

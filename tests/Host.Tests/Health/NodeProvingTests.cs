@@ -7,6 +7,7 @@ using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Proving;
 using Cloud.Settlement.Publishing;
 using Cloud.Silo.Hosting;
+using Cloud.Silo.Rollups;
 using Cloud.Testing;
 using Cloud.Testing.L1;
 using Microsoft.Extensions.Configuration;
@@ -104,6 +105,40 @@ public sealed class NodeProvingTests : IDisposable
         {
             await PauseAsync();
         }
+    }
+
+    [Fact]
+    public async Task A_node_with_the_standby_key_proves_for_a_lost_prover_and_raises_an_alarm()
+    {
+        await using SignerServer signer = await SignerServer.StartAsync(_key);
+        await using RollupHost host = await StartAsync(
+            new RollupSafeguards
+            {
+                Provers = [Address.Parse(new string('1', 40))],
+                StandbyProvers = [Remote],
+                StandbyDelay = TimeSpan.FromMinutes(10),
+            },
+            new() { ["Silo:Keys:Signer"] = signer.Address, ["Silo:Keys:Prover"] = $"{Remote}" });
+        await _l1.Chain.GiveAsync(Remote, Funds, Cancel);
+        ProvingMonitor monitor = host.Services.GetRequiredService<ProvingMonitor>();
+        while (monitor.Present is null || host.Services.GetRequiredService<L1Duties>().Followed.Number == 0)
+        {
+            await PauseAsync();
+        }
+
+        Assert.Contains("standby prover", monitor.Describe(), StringComparison.Ordinal);
+        Assert.DoesNotContain(
+            host.Alarms.Active, alarm => alarm.Kind.Name is "standby-took-over" or "prover-not-registered");
+
+        await host.Replica.SettleAsync(Cancel);
+        await _l1.AdvanceAsync(TimeSpan.FromMinutes(11), Cancel);
+        while (!host.Alarms.Active.Any(alarm => alarm.Kind.Name == "standby-took-over"))
+        {
+            await _l1.Chain.MineAsync(Cancel);
+            await PauseAsync();
+        }
+
+        Assert.Equal([Remote], monitor.Present.Terms.Provers);
     }
 
     private static async Task<(int Code, string Output)> CloudAsync(params string[] arguments)

@@ -29,6 +29,8 @@ internal static class Signers
 
     internal static Address OtherMember => Committee.Members.First(member => member != Proposer);
 
+    internal static Signature Sign(Address signer, Hash256 digest) => Secp256k1.Sign(Keys[signer], digest);
+
     internal static Signature Sign(Address signer, Statement statement, SigningDomains? domains = null) =>
         Secp256k1.Sign(Keys[signer], (domains ?? Domains).Digest(statement));
 

@@ -7,6 +7,7 @@ using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Proofs;
+using Cloud.Protocol.Voting;
 using Cloud.Settlement.Blobs;
 using Cloud.Settlement.BlobStores;
 using Cloud.Settlement.Deployment;
@@ -145,6 +146,38 @@ public sealed class PromiseChallengeTests : IAsyncLifetime
         Assert.StartsWith("the proof promises nothing", foreign.Fate, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(3)]
+    [InlineData(4)]
+    public async Task A_committed_proof_slashes_who_commits_twice_and_from_version_4_who_skips(int version)
+    {
+        await StartAsync(version);
+        (CheckpointData first, CheckpointData second) = BuildTwo();
+        SignedPromise promise = CommitOf(first, signers: 0..3);
+        await _rollup.ProposeAsync(second.Header, BlobsOf(second));
+        SignedPromise kept = CommitOf(second, signers: 1..4);
+        Assert.StartsWith("the promise holds", (await ChallengeAsync(kept)).Fate, StringComparison.Ordinal);
+        Assert.StartsWith("the promise is broken", (await ChallengeAsync(promise)).Fate, StringComparison.Ordinal);
+        ChallengeStep.Slashed[] twice = Slashed(await SlashAsync(promise, [.. SignedStatement.In(kept.Proof)]));
+        Assert.Equal(Committee.Members[1..3], twice.Select(static step => step.Validator));
+
+        ((Duty duty, Hash256 proposal), Signature commit) = SignedStatement.In(promise.Proof).First();
+        Hash256 skip = new SkipRange(default, 2, IsStandIn: false).MessageOf(_rollup.Context).Digest;
+        SignedSkip signed = new(0, 0, 2, Secp256k1.Sign(_rollup.KeyOf(Committee.Members[0]), skip));
+        Evidence listed = new Evidence.SkippedCommit(_rollup.Context, 2, 0, duty.Producer, proposal, commit, signed);
+        ChallengeStep step =
+            Assert.Single(await (await ChallengeAsync(promise)).SlashAsync([], [listed], Cancel).ToListAsync(Cancel));
+        if (version == 3)
+        {
+            AssertFruitless("skipped view 0 of slot 2, but this contract takes no stake for that", step);
+        }
+        else
+        {
+            ChallengeStep.Slashed slashed = Assert.IsType<ChallengeStep.Slashed>(step);
+            Assert.Equal((Committee.Members[0], Penalty), (slashed.Validator, slashed.Penalty));
+        }
+    }
+
     private static ChallengeStep.Slashed[] Slashed(List<ChallengeStep> steps) =>
         [.. steps.Select(static step => Assert.IsType<ChallengeStep.Slashed>(step))];
 
@@ -200,6 +233,24 @@ public sealed class PromiseChallengeTests : IAsyncLifetime
 
         byte[] file = TransactionProofJson.Write(new(_rollup.Context, chunk.Transactions[0], Committee, [.. rungs]));
         TransactionProof proof = Assert.IsType<ProofReading.Ok>(TransactionProofJson.Read(file)).Proof;
+        Assert.True(new ProofVerifier().Verify(proof).IsValid);
+        return SignedPromise.Of(proof)!;
+    }
+
+    /// <summary>The proof of the checkpoint's first transaction by the commits of slot 2, which adopts it.</summary>
+    private SignedPromise CommitOf(CheckpointData data, Range signers)
+    {
+        ChunkHeader chunk = data.Chunks[0].Header;
+        Proposal proposal = Proposal.Of(new ViewId(2, 0), null, [data.Header], isLast: true);
+        Statement commit = proposal.StatementOf(AttestationKind.Commit, Committee.ProposerAt(2));
+        SignerSet quorum = SignerSet.Of(
+            Committee.Members[signers].Select(one => KeyValuePair.Create(Committee.IndexOf(one), Sign(one, commit))));
+        ProofRung.Committed rung = new(
+            new ViewCertificate(_rollup.Context, IsCommit: true, proposal, quorum),
+            [data.Header],
+            [chunk.Hash],
+            new ProofRung.Proposed(new ChunkProposal(_rollup.Context, chunk, default), 0, default, []));
+        TransactionProof proof = new(_rollup.Context, chunk.Transactions[0], Committee, [rung]);
         Assert.True(new ProofVerifier().Verify(proof).IsValid);
         return SignedPromise.Of(proof)!;
     }

@@ -8,12 +8,16 @@ namespace Cloud.Settlement.Tests.Proving;
 internal static class Governed
 {
     /// <summary>Schedules a call of the rollup, lets the delay pass, and executes it.</summary>
-    public static async Task ChangeAsync(TestRollup rollup, Bytes call)
+    public static async Task ChangeAsync(TestRollup rollup, Bytes call) => await (await PrepareAsync(rollup, call))();
+
+    /// <summary>Schedules a call of the rollup, and lets the delay pass.</summary>
+    /// <returns>Executes it.</returns>
+    public static async Task<Func<Task>> PrepareAsync(TestRollup rollup, Bytes call)
     {
         ulong delay = rollup.Parameters.GovernanceDelay;
         await SendAsync("schedule", Operation().Add(delay));
         await rollup.Anvil.GoToAsync((await rollup.Anvil.HeadAsync()).Timestamp + delay);
-        await SendAsync("execute", Operation());
+        return () => SendAsync("execute", Operation());
 
         AbiTuple Operation() =>
             new AbiTuple().Add(rollup.Address).Add(0UL).AddBytes(call.Span).Add(0UL).Add(0UL);

@@ -112,7 +112,8 @@ public sealed class ProverTests(Anvil anvil) : IClassFixture<Anvil>
         ProverStep idle = await StepAsync(fresh);
         Assert.Equal((null, 0), (idle.Statement, idle.Sent.Length));
 
-        await ReplaceProversAsync(scene, AddressOf(0), AddressOf(3));
+        Address verifier = await DeployVerifierAsync(anvil, threshold: 2, 0, 3);
+        await Governed.ChangeAsync(scene.Rollup, RollupCalls.Query("setVerifier", verifier));
         await scene.Rollup.SetUpAsync();
         scene.Rollup.Records.RemoveAt(1);
         scene.Chain.Reset(genesis);
@@ -184,20 +185,6 @@ public sealed class ProverTests(Anvil anvil) : IClassFixture<Anvil>
         Assert.Equal([ProverAction.Veto], Mined(await StepAsync(prover)));
     }
 
-    private static ProverAction[] Mined(ProverStep step)
-    {
-        Assert.All(step.Sent, static sent => Assert.True(sent.IsMined, sent.ToString()));
-        return [.. step.Sent.Select(static sent => sent.Action)];
-    }
-
     private static async Task<ulong[]> NoncesAsync(ProvingScene scene) =>
         [await scene.NonceAsync(0), await scene.NonceAsync(1), await scene.NonceAsync(2)];
-
-    private async Task ReplaceProversAsync(ProvingScene scene, Address first, Address second)
-    {
-        byte[] provers = new AbiTuple().AddArray(new AbiTuple().Add(first).Add(second)).Add(2UL).Encode();
-        byte[] creation = [.. ContractArtifact.AttestedVerifier.CreationCode.Span, .. provers];
-        Address verifier = (await anvil.SendAsync(null, creation)).ContractAddress!.Value;
-        await Governed.ChangeAsync(scene.Rollup, RollupCalls.Query("setVerifier", verifier));
-    }
 }

@@ -38,7 +38,7 @@ internal sealed class ProvingScene : IDisposable
     public const ulong CloseDelay = 400_000;
 
     // Time for the proofs of a checkpoint's blobs on a busy machine.
-    private const uint SlotDuration = 360;
+    public const uint SlotDuration = 360;
 
     private static readonly TimeSpan L1BlockTime = TimeSpan.FromSeconds(12);
 
@@ -72,13 +72,18 @@ internal sealed class ProvingScene : IDisposable
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
-    public static async Task<ProvingScene> StartAsync(Anvil anvil, int version = 3, uint proofWindow = 2)
+    public static async Task<ProvingScene> StartAsync(
+        Anvil anvil,
+        int version = TestRollup.Newest,
+        uint proofWindow = 2,
+        Func<RollupParameters, RollupParameters>? change = null)
     {
+        change ??= static same => same;
         ulong before = (await anvil.HeadAsync()).Number;
         TestRollup rollup = await TestRollup.DeployAsync(
             anvil,
             version: version,
-            change: usual => usual with
+            change: usual => change(usual with
             {
                 SlotDuration = SlotDuration,
                 EpochSlots = EpochSlots,
@@ -89,11 +94,11 @@ internal sealed class ProvingScene : IDisposable
                 ChallengePeriod = Period,
                 CloseDelay = CloseDelay,
                 MaxPause = 1,
-            },
+            }),
             genesisHash: static (parameters, address) => GenesisWorld.HashOf(GenesisOf(parameters, address)));
         rollup.Records[0] = CheckpointRecord.Genesis(default);
         await rollup.SetUpAtAsync(0);
-        for (int prover = 0; prover < 4; prover++)
+        for (int prover = 0; prover < 5; prover++)
         {
             await anvil.AskAsync("anvil_setBalance", AddressOf(prover).ToString(), "0x56bc75e2d63100000");
         }
@@ -102,6 +107,22 @@ internal sealed class ProvingScene : IDisposable
     }
 
     public static Address AddressOf(int prover) => TestKeys.Signer($"prover {prover}").Address;
+
+    /// <summary>Deploys a verifier of this release.</summary>
+    public static async Task<Address> DeployVerifierAsync(Anvil anvil, ulong threshold, params int[] provers)
+    {
+        AbiTuple addresses = provers.Aggregate(new AbiTuple(), static (all, prover) => all.Add(AddressOf(prover)));
+        byte[] arguments = new AbiTuple().AddArray(addresses).Add(threshold).Encode();
+        byte[] creation = [.. ContractArtifact.AttestedVerifier.CreationCode.Span, .. arguments];
+        return (await anvil.SendAsync(null, creation)).ContractAddress!.Value;
+    }
+
+    /// <summary>What a step has sent, all of which must be on L1.</summary>
+    public static ProverAction[] Mined(ProverStep step)
+    {
+        Assert.All(step.Sent, static sent => Assert.True(sent.IsMined, sent.ToString()));
+        return [.. step.Sent.Select(static sent => sent.Action)];
+    }
 
     /// <summary>A checkpoint whose last block claims another state root.</summary>
     public static CheckpointData WithRoot(CheckpointData honest, Hash256 root)
@@ -260,6 +281,17 @@ internal sealed class ProvingScene : IDisposable
         Rollup.SubmitProof(Rollup.TipNumber, Rollup.Tip, null, await Rollup.ProofAsync(Rollup.TipNumber)));
 
     public async Task<AcceptedProof> ProofOfAsync(ulong number) => (await Reader.FindProofAsync(number, Cancel))!;
+
+    public async Task<Hash256> DropStatementAsync(ulong number) =>
+        new((await Rollup.QueryAsync("dropStatement", number)).Span);
+
+    /// <summary>Whether enough provers of a verifier, by default the first one, object to a checkpoint.</summary>
+    public async Task<bool> IsBlockedAsync(ulong number, Address? verifier = null)
+    {
+        AbiTuple arguments = new AbiTuple().Add(await DropStatementAsync(number)).AddBytes([]);
+        L1Call call = new(verifier ?? Rollup.Parameters.Verifier, ProofCalls.OfVerifier("isBlocking", arguments));
+        return (await L1.CallAsync(call)).Span[^1] == 1;
+    }
 
     public async Task<ulong> NonceAsync(int prover) =>
         (await L1.Client.GetNonceAsync(AddressOf(prover), BlockTag.Latest, Cancel)).Require();

@@ -17,12 +17,14 @@ public sealed class VetoTests(Anvil anvil) : IClassFixture<Anvil>
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
     [Theory]
-    [InlineData("root")]
-    [InlineData("body")]
-    [InlineData("attestations")]
-    public async Task A_prover_that_has_stopped_at_a_false_checkpoint_vetoes_its_proof_once(string fault)
+    [InlineData("root", 3, 0)]
+    [InlineData("root", 4, 1)]
+    [InlineData("body", 4, 0)]
+    [InlineData("attestations", 4, 0)]
+    public async Task A_prover_that_has_stopped_at_a_false_checkpoint_vetoes_its_proof_once(
+        string fault, int version, int objections)
     {
-        using ProvingScene scene = await StartAsync(anvil);
+        using ProvingScene scene = await StartAsync(anvil, version);
         CheckpointData data = scene.Build(0);
         await (fault switch
         {
@@ -32,7 +34,8 @@ public sealed class VetoTests(Anvil anvil) : IClassFixture<Anvil>
         });
         Prover honest = scene.Open(2);
         ProverStep before = await StepAsync(honest);
-        Assert.Equal((HaltCause.Refuted, 0), (honest.Follower.Halt?.Cause, before.Sent.Length));
+        Assert.Equal(HaltCause.Refuted, honest.Follower.Halt?.Cause);
+        Assert.Equal(Enumerable.Repeat(ProverAction.Objection, objections), Mined(before));
 
         await scene.ProveBlindlyAsync();
         Assert.Contains("refutes", (await StepAsync(honest)).Warning, StringComparison.Ordinal);

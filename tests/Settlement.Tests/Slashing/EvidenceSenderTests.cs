@@ -2,6 +2,7 @@ using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Voting;
 using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Slashing;
 using Cloud.Settlement.Tests.Support;
@@ -212,6 +213,39 @@ public sealed class EvidenceSenderTests : IAsyncLifetime
         Assert.Single((await ViewAsync()).State.Punishments);
     }
 
+    [Fact]
+    public async Task A_skipped_commit_costs_stake_once_for_a_skip_and_a_stand_in_costs_nothing()
+    {
+        EvidenceSender sender = await SenderAsync();
+        sender.Learn(Offender, SkippedCommit(slot: 7));
+        EvidenceStep? first = await sender.TickAsync(await ViewAsync(), Cancel);
+        Assert.Equal(Penalty, Assert.IsType<EvidenceStep.Punished>(first).Amount);
+        Assert.Equal(Offender, Assert.Single((await ViewAsync()).State.Punishments).Validator);
+        Assert.Null(await sender.TickAsync(await ViewAsync(), Cancel));
+
+        foreach ((Evidence more, string reason) in
+            ((Evidence, string)[])[(SkippedCommit(slot: 8), "already"), (SkippedCommit(9, isStandIn: true), "Signers")])
+        {
+            sender.Learn(Offender, more);
+            EvidenceStep? step = await sender.TickAsync(await ViewAsync(), Cancel);
+            Assert.Contains(reason, Assert.IsType<EvidenceStep.Useless>(step).Reason, StringComparison.Ordinal);
+        }
+    }
+
+    [Fact]
+    public async Task Version_3_refuses_a_skipped_commit_and_its_keeper_sends_none()
+    {
+        Follow(await TestRollup.DeployAsync(_anvil, version: 3));
+        EvidenceSender sender = await SenderAsync();
+        sender.Learn(Offender, SkippedCommit(slot: 7));
+        Assert.Null(await sender.TickAsync(await ViewAsync(), Cancel));
+        Assert.Equal(0, sender.Waiting);
+
+        EvidenceCall call = await new EvidenceCalls(_anvil.Client, _rollup.Address, 0, version: 4)
+            .PrepareAsync(Offender, SkippedCommit(slot: 7), await ViewAsync(), Cancel);
+        Assert.False((await _anvil.SendAsync(_rollup.Address, Assert.IsType<EvidenceCall.Ready>(call).Data)).Succeeded);
+    }
+
     private UInt256 Penalty => _rollup.Parameters.Stake * _rollup.Parameters.EquivocationPenalty / 10_000UL;
 
     private Evidence.Equivocation TwoChunks(ulong slot, uint index, string signer = "validator 0")
@@ -219,6 +253,14 @@ public sealed class EvidenceSenderTests : IAsyncLifetime
         Duty duty = Duty.ChunkProposal(slot, index);
         Signature Sign(in Hash256 payload) => Secp256k1.Sign(TestRollup.Key(signer), _rollup.Domains.Digest(new Statement(duty, payload)));
         return new(_rollup.Context, duty, One, Sign(One), Two, Sign(Two));
+    }
+
+    private Evidence.SkippedCommit SkippedCommit(ulong slot, bool isStandIn = false)
+    {
+        Hash256 skip = new SkipRange(new ViewId(6, 3), 9, isStandIn).MessageOf(_rollup.Context).Digest;
+        Statement commit = new(Duty.ChunkAttestation(slot, Anvil.Rich, 2, AttestationKind.Commit), One);
+        SignedSkip signed = new(6, 3, 9, Secp256k1.Sign(_rollup.ValidatorKeys[0], skip));
+        return new(_rollup.Context, slot, 2, Anvil.Rich, One, Sign(commit), signed);
     }
 
     private Signature Sign(in Statement statement) => Secp256k1.Sign(_rollup.ValidatorKeys[0], _rollup.Domains.Digest(statement));

@@ -19,6 +19,10 @@ public sealed class SeededRunTests
         Assert.Empty(Failures(from, through, Setup.WithAllFaults() with { ContractVersion = version }, 1));
 
     [Fact]
+    public void No_invariant_breaks_where_nodes_look_for_skipped_commits() =>
+        Assert.Empty(Failures(1, 12, Setup.WithAllFaults() with { ContractVersion = 4 }, 1));
+
+    [Fact]
     public void No_invariant_breaks_where_silos_take_over_what_the_signing_ledger_kept()
     {
         PipelineSetup setup =

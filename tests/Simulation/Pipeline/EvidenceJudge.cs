@@ -5,7 +5,7 @@ using Cloud.Simulation.Doubles;
 
 namespace Cloud.Simulation.Pipeline;
 
-/// <summary>Keeps every signature of the keys, and judges their pairs as contract versions 2 and 3 do.</summary>
+/// <summary>Keeps every signature of the keys, and judges their pairs as contract versions 2 to 4 do.</summary>
 /// <remarks>
 /// It never asks the product's own rules. Where it differs from the contracts it is stricter: it takes every checkpoint
 /// on L1 for proven, and does not compare the blobs that signatures name.

@@ -84,8 +84,8 @@ public sealed record PipelineSetup
     public SimulationFaults Faults { get; init; } = SimulationFaults.None;
 
     /// <summary>
-    /// The contract's version, by default the newest. Version 1 takes nothing late. Version 3 has prefixes, calls, a
-    /// backlog, and lock votes that name blobs.
+    /// The contract's version. Version 1 takes nothing late. Version 3 has prefixes, calls, a backlog, and lock votes
+    /// that name blobs. Of version 4 only this is simulated: nodes look for skipped commits.
     /// </summary>
     public int ContractVersion { get; init; } = 3;
 

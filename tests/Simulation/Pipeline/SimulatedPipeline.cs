@@ -88,6 +88,7 @@ public sealed partial class SimulatedPipeline
         Settings = new RollupSettings(Genesis.Context, Protocol.Time.Timetable.Create(timing, setup.Budgets).OrThrow(), Genesis.Committee, scheme: SimulatedSignatures.Instance, batches: setup.Batches)
         {
             LocksNameBlobs = setup.ContractVersion >= 3,
+            JudgesSkips = setup.ContractVersion >= 4,
         };
         Invariants = new PipelineInvariants(this);
         Registry = new SimulatedRegistry(Genesis.Committee, Validators, Genesis.Randao);
