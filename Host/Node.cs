@@ -195,6 +195,12 @@ internal static class Node
                 await ((Task)load).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
 
+            if (failure is Silo.Governance.RollupUpgradedException)
+            {
+                Say(failure.Message);
+                return RepairingRun.Again;
+            }
+
             return failure is StorageException storage
                 ? Fail($"{storage.File}: {storage.Rule}", storage.Remedy)
                 : Fail($"the node has stopped: {failure.Message}", "start again; nothing that was published is lost");

@@ -40,9 +40,9 @@ internal static class DeployCommand
         Option<TimeSpan?> batchInterval = IngestOptions.BatchInterval();
         Option<BatchScheme?> batchSignatures = IngestOptions.BatchSignatures();
         Option<int?> epochSlots = new("--epoch-slots") { Description = "Slots per epoch, 1 to 1024; one proof covers an epoch (default: those of --max-backlog; 4 on a development chain)", CustomParser = result => OptionValues.Number(result, 1, 1024) };
-        Option<int?> proofWindow = new("--proof-window") { Description = "Proof window: how many epochs after its end an epoch can still be proven (default: those of two days)", CustomParser = result => OptionValues.Number(result, 1, 1_000_000) };
+        Option<int?> proofWindow = new("--proof-window") { Description = "Proof window: how many epochs after its end an epoch can still be proven (default: those of 7 days)", CustomParser = result => OptionValues.Number(result, 1, 1_000_000) };
         Option<TimeSpan?> withdrawalDelay = new("--withdrawal-delay") { Description = "Time from a withdrawal's proof on L1 to its payment (default: 60m)", CustomParser = OptionValues.Duration };
-        Option<TimeSpan?> closeDelay = new("--close-delay") { Description = "Time without a proof after which anyone may end the chain; at least the proof window plus one epoch (default: 14d)", CustomParser = OptionValues.Duration };
+        Option<TimeSpan?> closeDelay = new("--close-delay") { Description = "Time without a proof after which anyone may end the chain; at least the proof window plus one epoch (default: 17d)", CustomParser = OptionValues.Duration };
         Option<int?> withholding = new("--withholding-penalty") { Description = "Share of stake that a proposer loses for passing by a locked checkpoint that was called for on L1, in basis points; 0 for none (default: 1700)", CustomParser = result => OptionValues.Number(result, 0, 10_000) };
         Option<Address[]> fund = new("--fund")
         {
@@ -87,13 +87,13 @@ internal static class DeployCommand
                 BatchInterval = arguments.GetValue(batchInterval),
                 BatchScheme = arguments.GetValue(batchSignatures),
                 MaxBacklog = arguments.GetValue(maxBacklog),
-                CloseDelay = arguments.GetValue(closeDelay) ?? plan.CloseDelay,
                 WithholdingPenalty = (ushort)(arguments.GetValue(withholding) ?? plan.WithholdingPenalty),
                 WithdrawalDelay = arguments.GetValue(withdrawalDelay) ?? plan.WithdrawalDelay,
                 Accounts = [.. (arguments.GetValue(fund) ?? []).Distinct().Select(static account => new GenesisAccount(account, Funds))],
             };
             plan = arguments.GetValue(epochSlots) is { } slots ? plan with { EpochSlots = (uint)slots } : plan;
             plan = arguments.GetValue(proofWindow) is { } epochs ? plan with { ProofWindow = (uint)epochs } : plan;
+            plan = arguments.GetValue(closeDelay) is { } delay ? plan with { CloseDelay = delay } : plan;
             plan = safeguards.ApplyTo(plan, arguments);
             if (!Fits(terminal, plan, arguments.GetValue(network)))
             {
@@ -151,6 +151,12 @@ internal static class DeployCommand
             return false;
         }
 
+        // L1 is not known yet, and a period may fit only the defaults of a public one.
+        return plan.For((ulong)L1Network.Mainnet).Check().IsEmpty || IsSound(terminal, plan);
+    }
+
+    private static bool IsSound(Terminal terminal, RollupPlan plan)
+    {
         if (plan.Check() is { IsEmpty: false } faults)
         {
             terminal.Fail($"these options are incompatible: {string.Join(' ', faults)}", "change --slot, --chunk, --l1-block, --profile, --committee, --epoch-slots or the option of that value");
@@ -192,12 +198,38 @@ internal static class DeployCommand
         return true;
     }
 
-    private static Task<int> DryRunAsync(
+    private static async Task<int> DryRunAsync(
         Terminal terminal, RollupPlan plan, L1Client client, DirectoryInfo data, bool isJson,
-        CancellationToken cancellationToken) =>
-        HoldsRollup(terminal, data)
-            ? Task.FromResult(ExitCode.Unusable)
-            : DeployDryRun.RunAsync(terminal, client, plan, data.FullName, isJson, cancellationToken);
+        CancellationToken cancellationToken)
+    {
+        if (HoldsRollup(terminal, data))
+        {
+            return ExitCode.Unusable;
+        }
+
+        if (!(await client.GetChainIdAsync(cancellationToken).ConfigureAwait(false))
+            .TryGet(out ulong l1ChainId, out L1Failure? failure))
+        {
+            return L1Options.Fail(terminal, failure);
+        }
+
+        plan = plan.For(l1ChainId).Resuming(data.FullName);
+        if (!IsSound(terminal, plan))
+        {
+            return ExitCode.Unusable;
+        }
+
+        if (await plan.Safeguards.CheckCouncilAsync(client, l1ChainId, cancellationToken).ConfigureAwait(false)
+            is { } fault)
+        {
+            terminal.Fail(fault, "correct --council");
+            return ExitCode.Unusable;
+        }
+
+        plan.Risks().ToList().ForEach(terminal.Warn);
+        return await DeployDryRun.RunAsync(terminal, client, plan, data.FullName, isJson, cancellationToken)
+            .ConfigureAwait(false);
+    }
 
     private static async Task<int> RunAsync(
         Terminal terminal, RollupPlan plan, L1Client client, DirectoryInfo data, FileInfo? keystore,
@@ -247,7 +279,13 @@ internal static class DeployCommand
             return L1Options.Fail(terminal, failure);
         }
 
-        foreach (string risk in plan.For(l1ChainId).Risks())
+        plan = plan.For(l1ChainId).Resuming(data.FullName);
+        if (!IsSound(terminal, plan))
+        {
+            return ExitCode.Unusable;
+        }
+
+        foreach (string risk in plan.Risks())
         {
             terminal.Warn(risk);
         }

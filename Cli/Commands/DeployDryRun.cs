@@ -55,6 +55,7 @@ internal static class DeployDryRun
                 feesWei = quote.Fees.ToString(),
                 valueWei = quote.Value.ToString(),
                 totalWei = (quote.Fees + quote.Value).ToString(),
+                reactionSeconds = plan.SecondsToReact(),
                 operation = new
                 {
                     floorWei = operation.Floor.ToString(CultureInfo.InvariantCulture),
@@ -87,6 +88,15 @@ internal static class DeployDryRun
         terminal.Console.WriteLine(operation.BreakEven is { } rate
             ? $"it breaks even at {Rate(rate)} transfers a second, at a base fee of {floor} gwei"
             : $"no load breaks even: the base fee's greatest floor, {floor} gwei, does not pay for a transfer's data");
+        terminal.Console.WriteLine(plan.SecondsToReact() is { } time
+            ? $"users have {ReactionTime.InDays(time)} to react to a change by the owner"
+            : "nobody can schedule a change");
+        if (plan.Safeguards.Council is { } council)
+        {
+            terminal.Console.WriteLine(
+                $"after one prover's veto or on a stalled chain, the council {council} can take all funds at once");
+        }
+
         terminal.Console.WriteLine("nothing was sent");
         return ExitCode.Right;
     }

@@ -16,6 +16,8 @@ internal static class GovernCommand
     {
         Show(terminal),
         ScheduleCommand.Create(terminal),
+        UpgradeCommand.Create(terminal, byCouncil: false),
+        ScheduleCommand.CreateForCouncil(terminal),
         WithId(terminal, "cancel", "Cancels a scheduled change, by the owner.", static (all, id) => all.Cancel(id)),
         WithId(
             terminal,
@@ -35,8 +37,8 @@ internal static class GovernCommand
         GovernOptions options = new(terminal);
         Command command = options.Reading(
             "show",
-            "Shows owner, delay, guardian, pause, provers, terms, forks, vetoes and scheduled changes. "
-                + "Exit code 2: they cannot be read.");
+            "Shows owner, delay, guardian, council, pause, provers, standby, terms, forks, vetoes and scheduled "
+                + "changes. Exit code 2: they cannot be read.");
         command.SetAction((arguments, token) => options.ReadAsync(
             arguments,
             async (rollup, state) =>

@@ -1,7 +1,6 @@
 using System.CommandLine;
 using Cloud.Cli.CommandLine;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Deployment;
 using Cloud.Silo.Rollups;
 
 namespace Cloud.Cli.Commands;
@@ -30,7 +29,8 @@ internal sealed class SafeguardOptions
     };
 
     private readonly Option<TimeSpan?> _governanceDelay = Duration(
-        "--governance-delay", "Time from the scheduling of a change to its execution (default: 10d)");
+        "--governance-delay",
+        "Time from the scheduling of a change to its execution (default: what leaves users 7 days to react, 16d)");
 
     private readonly Option<Address?> _guardian = Account("--guardian", "Who can pause payouts (default: nobody)");
 
@@ -46,7 +46,7 @@ internal sealed class SafeguardOptions
     };
 
     private readonly Option<TimeSpan?> _absenceWindow =
-        Duration("--absence-window", "Time in which a validator that is reported absent can answer (default: 1d)");
+        Duration("--absence-window", "Time in which a validator that is reported absent can answer (default: 4d)");
 
     private readonly Option<UInt256?> _stake = new("--stake")
     {
@@ -57,6 +57,8 @@ internal sealed class SafeguardOptions
     private readonly Option<Address?> _feeRecipient =
         Account("--fee-recipient", "Who gets the tips (default: --owner, or without it the proposer)");
 
+    private readonly RemedyOptions _remedies = new();
+
     public void AddTo(Command command)
     {
         Option[] options =
@@ -65,13 +67,14 @@ internal sealed class SafeguardOptions
             _minCommittee, _openRegistration, _absenceWindow, _stake, _feeRecipient,
         ];
         Array.ForEach(options, command.Add);
+        _remedies.AddTo(command);
     }
 
     public RollupPlan ApplyTo(RollupPlan plan, ParseResult arguments) => plan with
     {
         Owner = arguments.GetValue(_owner),
         FeeRecipient = arguments.GetValue(_feeRecipient),
-        Safeguards = new RollupSafeguards
+        Safeguards = _remedies.Read(arguments) with
         {
             Provers = [.. arguments.GetValue(_provers) ?? []],
             Threshold = arguments.GetValue(_threshold),

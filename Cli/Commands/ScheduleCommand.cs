@@ -10,56 +10,116 @@ using Cloud.Settlement.Vault;
 namespace Cloud.Cli.Commands;
 
 /// <summary><c>cloud govern schedule</c>: one form for each kind of change.</summary>
-internal static class ScheduleCommand
+internal sealed class ScheduleCommand(Terminal terminal, bool byCouncil)
 {
     /// <summary>Makes the command.</summary>
-    public static Command Create(Terminal terminal) => new(
+    public static Command Create(Terminal terminal) => new ScheduleCommand(terminal, byCouncil: false).ForOwner();
+
+    /// <summary>Makes <c>cloud govern council</c>: the same forms of the changes that a council can make.</summary>
+    public static Command CreateForCouncil(Terminal terminal) =>
+        new ScheduleCommand(terminal, byCouncil: true).ForCouncil();
+
+    private Command ForOwner() => new(
         "schedule", "Schedules a change, by the owner. Anyone can execute it after the governance delay.")
     {
-        Provers(terminal),
-        Term(terminal),
-        Fork(terminal),
+        Provers(),
+        Standby(),
+        Form("no-standby", "Removes the standby.", static _ => new GovernedChange.SetStandby(default)),
         ForAccount(
-            terminal,
+            "council",
+            "Names the council, which can replace all code at once while the chain is stalled or vetoed.",
+            static account => new GovernedChange.SetCouncil(account)),
+        Form("no-council", "Removes the council.", static _ => new GovernedChange.SetCouncil(default)),
+        Term(),
+        Fork(),
+        Seats(),
+        Eject(),
+        ForAccount(
             "allow",
             "Puts a payer or a validator on the allow-list for registrations.",
             static account => new GovernedChange.SetAdmitted(account, IsAdmitted: true)),
         ForAccount(
-            terminal,
             "disallow",
             "Takes an account off the allow-list. Registered validators stay.",
             static account => new GovernedChange.SetAdmitted(account, IsAdmitted: false)),
-        ForAccount(
-            terminal, "guardian", "Replaces the guardian.", static account => new GovernedChange.SetGuardian(account)),
-        Form(terminal, "no-guardian", "Removes the guardian.", static _ => new GovernedChange.SetGuardian(default)),
-        ForAccount(terminal, "owner", "Replaces the owner.", static account => new GovernedChange.SetOwner(account)),
+        ForAccount("guardian", "Replaces the guardian.", static account => new GovernedChange.SetGuardian(account)),
+        Form("no-guardian", "Removes the guardian.", static _ => new GovernedChange.SetGuardian(default)),
+        ForAccount("owner", "Replaces the owner.", static account => new GovernedChange.SetOwner(account)),
         Form(
-            terminal,
             "renounce",
             "Removes the owner for ever: not even a lost prover can be replaced after it.",
             static _ => new GovernedChange.SetOwner(default)),
+        Overrule(),
+        Payee(),
         ForAccount(
-            terminal,
-            "overrule",
-            "Lifts a prover's veto, and takes its right to another.",
-            static account => new GovernedChange.Overrule(account)),
-        Payee(terminal),
-        ForAccount(
-            terminal,
             "no-payee",
             "Ends the treasury's refills of a key.",
             static account => new GovernedChange.RemovePayee(account)),
         ForAccount(
-            terminal,
             "recipient",
             "Names who gets the treasury's surplus.",
             static account => new GovernedChange.SetRecipient(account)),
-        Fees(terminal),
-        Upgrade(terminal, "core", static (code, call) => new GovernedChange.UpgradeCore(code, call)),
-        Upgrade(terminal, "portal", static (code, call) => new GovernedChange.UpgradePortal(code, call)),
+        Fees(),
+        Upgrade("core", static (code, call) => new GovernedChange.UpgradeCore(code, call)),
+        Upgrade("portal", static (code, call) => new GovernedChange.UpgradePortal(code, call)),
     };
 
-    private static Command Provers(Terminal terminal)
+    private Command ForCouncil() => new(
+        "council", "Makes a change at once, by the council, while a veto stands or the chain is stalled.")
+    {
+        new GovernOptions(terminal).Sending(
+            "pause",
+            "Stops all payouts on L1 for a limited time. The council can repeat it.",
+            static (_, all, _) => Task.FromResult(all.Hold())),
+        new GovernOptions(terminal).Sending(
+            "unpause", "Ends the council's pause early.", static (_, all, _) => Task.FromResult(all.Release())),
+        Provers(),
+        Overrule(),
+        Seats(),
+        Eject(),
+        UpgradeCommand.Create(terminal, byCouncil: true),
+        Upgrade("core", static (code, call) => new GovernedChange.UpgradeCore(code, call)),
+        Upgrade("portal", static (code, call) => new GovernedChange.UpgradePortal(code, call)),
+    };
+
+    private Command Overrule() => ForAccount(
+        "overrule",
+        "Lifts a prover's veto, and takes its right to another.",
+        static account => new GovernedChange.Overrule(account));
+
+    private Command Eject() => ForAccount(
+        "eject",
+        "Begins a validator's exit, and takes it off the allow-list. It keeps its stake.",
+        static account => new GovernedChange.Eject(account));
+
+    private Command Seats()
+    {
+        Argument<Address?> payer = Account("payer", "Who pays the stakes");
+        Argument<int?> count = new("count")
+        {
+            Description = "How many more validators it may register; 0 for none",
+            Arity = ArgumentArity.ExactlyOne,
+            CustomParser = static result => OptionValues.Number(result, 0, int.MaxValue),
+        };
+        return Form(
+            "seats",
+            "Lets a payer register a number of validators, and takes it off the allow-list, which has no limit.",
+            typed => new GovernedChange.SetSeats(typed.GetValue(payer)!.Value, (ulong)typed.GetValue(count)!.Value),
+            payer,
+            count);
+    }
+
+    private Command Provers() => WithProvers(
+        "provers",
+        $"Deploys a verifier with these provers, and {(byCouncil ? "switches" : "schedules the switch")} to it.",
+        static set => new GovernedChange.SetVerifier(set.Verifier, set));
+
+    private Command Standby() => WithProvers(
+        "standby",
+        "Deploys a verifier with these provers, which can take over when proofs have stopped.",
+        static set => new GovernedChange.SetStandby(set.Verifier, set));
+
+    private Command WithProvers(string name, string description, Func<ProverSet, GovernedChange> change)
     {
         Option<Address[]> provers = new("--prover")
         {
@@ -73,20 +133,18 @@ internal static class ScheduleCommand
             CustomParser = static result => OptionValues.Number(result, 1, int.MaxValue),
         };
         return Form(
-            terminal,
-            "provers",
-            "Deploys a verifier with these provers, and schedules the switch to it.",
+            name,
+            description,
             arguments =>
             {
                 Address[] all = arguments.GetRequiredValue(provers);
-                ProverSet set = new([.. all], (ulong)(arguments.GetValue(threshold) ?? ((all.Length / 2) + 1)));
-                return new GovernedChange.SetVerifier(set.Verifier, set);
+                return change(new([.. all], (ulong)(arguments.GetValue(threshold) ?? ((all.Length / 2) + 1))));
             },
             provers,
             threshold);
     }
 
-    private static Command Term(Terminal terminal)
+    private Command Term()
     {
         Argument<string> name = new("name") { Description = $"One of {ChangeInput.TermNames}" };
         Argument<string> value = new("value")
@@ -95,7 +153,6 @@ internal static class ScheduleCommand
                 + "on or off, or a count",
         };
         return Form(
-            terminal,
             "term",
             "Changes a term.",
             arguments => ChangeInput.Term(arguments.GetRequiredValue(name), arguments.GetRequiredValue(value)),
@@ -103,12 +160,12 @@ internal static class ScheduleCommand
             value);
     }
 
-    private static Command Fork(Terminal terminal)
+    private Command Fork()
     {
         Argument<string> name = new("name") { Description = "Name of the L2's new rules, such as osaka" };
         Option<string?> at = new("--at") { Description = "Its time: Unix seconds, or such as 2027-03-01T12:00Z" };
         Option<bool> cancel = new("--cancel") { Description = "Take the fork off the contract's list" };
-        return Form(terminal, "fork", "Sets, moves or cancels the time of a fork of the L2.", Read, name, at, cancel);
+        return Form("fork", "Sets, moves or cancels the time of a fork of the L2.", Read, name, at, cancel);
 
         Checked<GovernedChange> Read(ParseResult arguments)
         {
@@ -124,7 +181,7 @@ internal static class ScheduleCommand
         }
     }
 
-    private static Command Payee(Terminal terminal)
+    private Command Payee()
     {
         Argument<Address?> account = Account("account", "The key's address on L1");
         Option<UInt256?> target = new("--target")
@@ -138,7 +195,7 @@ internal static class ScheduleCommand
             Description = "Most ETH that it gets in a day (default: a quarter of the target)",
             CustomParser = Ether.Read,
         };
-        return Form(terminal, "payee", "Adds or changes a key that is refilled.", Read, account, target, limit);
+        return Form("payee", "Adds or changes a key that is refilled.", Read, account, target, limit);
 
         Checked<GovernedChange> Read(ParseResult arguments)
         {
@@ -149,13 +206,12 @@ internal static class ScheduleCommand
         }
     }
 
-    private static Command Fees(Terminal terminal)
+    private Command Fees()
     {
         Option<string> margin = Required("--margin", "The floor in percent of L1's price of data, 100 to 1000");
         Option<string> least = Required("--min-floor", "The least floor in gwei, above 0");
         Option<string> most = Required("--max-floor", "The greatest floor in gwei, at most 1000");
         return Form(
-            terminal,
             "fees",
             "Changes how the floor of the L2's base fee follows L1's prices.",
             typed => ChangeInput.Fees(
@@ -167,7 +223,7 @@ internal static class ScheduleCommand
         static Option<string> Required(string name, string help) => new(name) { Description = help, Required = true };
     }
 
-    private static Command Upgrade(Terminal terminal, string part, Func<Address, Bytes, GovernedChange> change)
+    private Command Upgrade(string part, Func<Address, Bytes, GovernedChange> change)
     {
         Argument<Address?> code = Account("code", "Address of the new code, which is deployed already");
         Option<Bytes> call = new("--first-call")
@@ -184,7 +240,6 @@ internal static class ScheduleCommand
             },
         };
         return Form(
-            terminal,
             part,
             $"Replaces the code of the rollup's {part}. State and funds stay.",
             arguments => change(arguments.GetValue(code)!.Value, arguments.GetValue(call)),
@@ -192,11 +247,11 @@ internal static class ScheduleCommand
             call);
     }
 
-    private static Command ForAccount(
-        Terminal terminal, string name, string description, Func<Address, GovernedChange> change)
+    private Command ForAccount(
+        string name, string description, Func<Address, GovernedChange> change)
     {
         Argument<Address?> account = Account("account", "Its address");
-        return Form(terminal, name, description, arguments => change(arguments.GetValue(account)!.Value), account);
+        return Form(name, description, arguments => change(arguments.GetValue(account)!.Value), account);
     }
 
     /// <summary>The zero address has forms of its own, so that nobody renounces by mistake.</summary>
@@ -216,8 +271,7 @@ internal static class ScheduleCommand
         },
     };
 
-    private static Command Form(
-        Terminal terminal,
+    private Command Form(
         string name,
         string description,
         Func<ParseResult, Checked<GovernedChange>> read,
@@ -227,7 +281,7 @@ internal static class ScheduleCommand
             name,
             description,
             async (arguments, all, token) => read(arguments).TryGet(out GovernedChange? change, out Refusal? refusal)
-                ? await all.ScheduleAsync(change, token)
+                ? await all.ChangeAsync(change, byCouncil, [], token)
                 : refusal);
         inputs.OfType<Argument>().ToList().ForEach(command.Arguments.Add);
         inputs.OfType<Option>().ToList().ForEach(command.Options.Add);

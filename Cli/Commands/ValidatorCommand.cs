@@ -266,7 +266,9 @@ internal static class ValidatorCommand
         ValidatorRefusal.WouldStopChain =>
             "register another validator first (cloud validator register), or stop the chain with --force",
         ValidatorRefusal.IsNotAllowed =>
-            "pay with a key that is on it, or ask the rollup's owner for cloud govern schedule allow ADDRESS",
+            "pay with a key that is on it, or ask the rollup's owner for cloud govern schedule seats PAYER 1 "
+                + "(on contract version 3: cloud govern schedule allow ADDRESS)",
+        ValidatorRefusal.IsReplayed => "pay with the withdrawer's key, or leave --key out for a new validator key",
         _ => "try again then",
     };
 

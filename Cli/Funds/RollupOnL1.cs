@@ -24,6 +24,9 @@ internal sealed record RollupOnL1(Chain L1, ulong L1ChainId, Address Address, De
     /// <summary>The accounts of its block 0; none where only its address is known.</summary>
     public ImmutableArray<GenesisAccount> GenesisAccounts { get; init; } = [];
 
+    /// <summary>Chain id of its L2; null where only its address is known.</summary>
+    public ulong? ChainId { get; init; }
+
     /// <summary>Checks that an address is a rollup on this L1, and the one of the data folder.</summary>
     /// <param name="l1">L1.</param>
     /// <param name="address">What the user named.</param>
@@ -46,14 +49,18 @@ internal sealed record RollupOnL1(Chain L1, ulong L1ChainId, Address Address, De
             await WithdrawalGuide.FindPortalAsync(l1.Client, address, cancellationToken).ConfigureAwait(false));
         RollupOnL1 found = new(l1, chainId, address, deployed, portal);
         return deployment is null || found.Is(address, deployment.L1ChainId, deployment.Genesis.Timing.Genesis)
-            ? found with { GenesisAccounts = deployment?.Genesis.Accounts ?? [] }
+            ? found with
+            {
+                GenesisAccounts = deployment?.Genesis.Accounts ?? [],
+                ChainId = deployment?.Genesis.Chain.ChainId,
+            }
             : new Refusal($"the rollup {address} on L1 (chain {chainId}) is not that of the data folder", Remedy);
     }
 
     /// <summary>Whether an address is reserved, and neither the version nor block 0 shows a contract there.</summary>
     public bool MayBeVacant(Address address) => ReservedAddresses.All.Contains(address)
         && !(address == Withdrawal.MessagePasser && Portal is not null)
-        && !(address == FeeRules.VaultAddress && Deployed.Version >= 3)
+        && !(address == FeeRules.VaultAddress && Deployed.Rules.IsGoverned)
         && !GenesisAccounts.Any(account => account.Address == address
             && !account.Code.IsEmpty && account.Code != ReservedAddresses.RevertingCode);
 

@@ -1,5 +1,7 @@
 using Cloud.Cli.Funds;
 using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Contracts;
+using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Governance;
 using Cloud.Settlement.L1;
 using Cloud.Settlement.Withdrawals;
@@ -16,51 +18,139 @@ internal sealed class GovernActions(Terminal terminal, RollupOnL1 rollup, Govern
 
     private (string, Address) Guardian => ("guardian", state.Guardian);
 
-    public async Task<Checked<GovernAction>> ScheduleAsync(GovernedChange change, CancellationToken cancellationToken)
+    private (string, Address) Council => ("council", state.Council);
+
+    /// <summary>Plans upgrades of this rollup.</summary>
+    public UpgradeActions Upgrades => new(rollup, state, this);
+
+    /// <summary>Schedules a change, or makes it at once in the council's name.</summary>
+    /// <param name="change">The change.</param>
+    /// <param name="byCouncil">Whether the council makes it.</param>
+    /// <param name="code">Contracts that it needs beside the verifiers that it names.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    public async Task<Checked<GovernAction>> ChangeAsync(
+        GovernedChange change, bool byCouncil, IEnumerable<FixedCreation> code, CancellationToken cancellationToken)
+    {
+        if (((byCouncil ? CheckCouncil() : null) ?? await CheckAsync(change, cancellationToken)) is { } wrong)
+        {
+            return wrong;
+        }
+
+        L1Call call = state.Calls.Encode(change);
+        if (!byCouncil
+            && state.Pending.FirstOrDefault(pending => pending.Call.To == call.To && pending.Call.Data == call.Data)
+                is { } same)
+        {
+            return new Refusal($"this change is scheduled already, as {same.Id}", SeeList);
+        }
+
+        if (!(await FindMissingAsync([.. code, .. VerifiersOf(change)], cancellationToken))
+            .TryGet(out FixedCreation[]? missing, out Refusal? refusal))
+        {
+            return refusal;
+        }
+
+        // The owner's change works only from inside the list, and missing code cannot be simulated yet.
+        L1Call asRun = call with { From = byCouncil ? state.Council : state.Calls.Governor };
+        if ((await rollup.CheckRunsAsync(cancellationToken)
+            ?? (missing.Length > 0 || change is GovernedChange.SetOwner
+                ? null
+                : await SimulateAsync(asRun, cancellationToken))) is { } failure)
+        {
+            return failure;
+        }
+
+        GovernAction action = byCouncil
+            ? new GovernAction("the change", call, Council, change.Describe()) { NeedsCreations = missing.Length > 0 }
+            : Schedule(change, call);
+        return action with
+        {
+            Creations = missing,
+            Rehearse = missing.Length > 0 ? token => SimulateAsync(asRun, token) : null,
+        };
+    }
+
+    /// <summary>Refuses where the council cannot act.</summary>
+    public Refusal? CheckCouncil() =>
+        !state.Rules.HasRemedies ? new Refusal(
+            $"contracts of version {state.Rules.Version} have no council",
+            "nothing was sent; the owner adds one with cloud govern upgrade --council")
+        : state.Council.IsZero ? new Refusal(
+            "the rollup has no council", "nothing was sent; the owner names one with cloud govern schedule council")
+        : !state.CouncilMayAct ? new Refusal(
+            "the council acts only while a veto stands or the chain is stalled, and has not ended",
+            "nothing was sent; on a chain that is well, the owner schedules a change")
+        : null;
+
+    public Checked<GovernAction> Hold() => CheckCouncil() is { } refusal ? refusal : new GovernAction(
+        "the pause", state.Calls.Pause(), Council, $"Payouts are paused for {Period(state.MaxPause)}.");
+
+    /// <summary>The council can end its pause also after the chain is well again.</summary>
+    public Checked<GovernAction> Release() => state.Council.IsZero
+        ? CheckCouncil()!
+        : new GovernAction("the end of the pause", state.Calls.Unpause(), Council, "Payouts go on.");
+
+    /// <summary>Those of the contracts that L1 lacks.</summary>
+    public async Task<Checked<FixedCreation[]>> FindMissingAsync(FixedCreation[] all, CancellationToken token)
+    {
+        List<FixedCreation> missing = [];
+        foreach (FixedCreation creation in all.Distinct())
+        {
+            if (!await HasCodeAsync(creation.Address, token))
+            {
+                missing.Add(creation);
+            }
+        }
+
+        return missing.Count == 0 || await HasCodeAsync(TokenBridge.Deployer, token) ? missing.ToArray() : new Refusal(
+            $"L1 lacks the deterministic deployment proxy at {TokenBridge.Deployer}, which creates {missing[0].Name}",
+            "nothing was sent; deploy the proxy first, which anyone can");
+    }
+
+    /// <summary>Finds what the contracts would refuse, or would take although it defeats a safeguard.</summary>
+    public async Task<Refusal?> CheckAsync(GovernedChange change, CancellationToken token)
     {
         if (ChangeRules.Check(change, state) is var (cause, remedy))
         {
             return new Refusal(cause, $"nothing was sent; {remedy}");
         }
 
-        L1Call call = state.Calls.Encode(change);
-        if (state.Pending.FirstOrDefault(pending => pending.Call.To == call.To && pending.Call.Data == call.Data)
-            is { } same)
-        {
-            return new Refusal($"this change is scheduled already, as {same.Id}", SeeList);
-        }
-
-        L1Call? creation = change is GovernedChange.SetVerifier { Provers: { } provers }
-            && !await HasCodeAsync(provers.Verifier, cancellationToken)
-                ? new L1Call(TokenBridge.Deployer, provers.Creation)
-                : null;
-        if (creation is not null && !await HasCodeAsync(creation.To, cancellationToken))
+        // The contract lets a mistyped address pass.
+        if (change is GovernedChange.Eject { Validator: var validator } && !await IsStakedAsync(validator, token))
         {
             return new Refusal(
-                $"L1 lacks the deterministic deployment proxy at {creation.To}, which creates the verifier",
-                "nothing was sent; deploy the proxy first, which anyone can");
+                $"{validator} is no active validator", "nothing was sent; cloud inspect lists the validators");
         }
 
-        // The owner's change works only from inside the list, and the verifier does not exist yet.
-        if ((await rollup.CheckRunsAsync(cancellationToken)
-            ?? (creation is not null || change is GovernedChange.SetOwner
-                ? null
-                : await SimulateAsync(call, cancellationToken))) is { } refusal)
+        if (!PartyRules.Concern(change))
         {
-            return refusal;
+            return null;
         }
 
-        // The governor remembers executed changes, so an equal one needs another salt.
-        Hash256 salt = new(new Settlement.Contracts.AbiTuple().Add(state.Block).Encode());
-        Hash256 id = GovernanceCalls.IdOf(call, salt);
-        string result = $"{change.Describe()} After {Period(state.Delay)} anyone can execute this: "
-            + $"cloud govern execute {id}{Condition(change)}";
-        return new GovernAction("the change", state.Calls.Schedule(call, salt, state.Delay), Owner, result)
+        IL1Client client = rollup.L1.Client;
+        GovernanceDetails details =
+            rollup.L1.Require(await new GovernanceReader(client, rollup.Address).ReadDetailsAsync(state.Block, token));
+        (string? fault, string[] risks) = PartyRules.Check(change, state, details);
+        Address council = change.Parts().OfType<GovernedChange.SetCouncil>().LastOrDefault()?.Council ?? default;
+        if ((fault ?? await GuardingParties.CheckCodeAsync(client, rollup.L1ChainId, council, token)) is { } found)
         {
-            Creation = creation,
-            Id = id,
-        };
+            return new Refusal(found, "nothing was sent; name another party");
+        }
+
+        Array.ForEach(risks, terminal.Warn);
+        return null;
     }
+
+    /// <summary>The verifiers that a change names with their provers.</summary>
+    public static IEnumerable<FixedCreation> VerifiersOf(GovernedChange change) => change.Parts()
+        .Select(static part => part switch
+        {
+            GovernedChange.SetVerifier { Provers: { } provers } => provers.CreationOf(),
+            GovernedChange.SetStandby { Provers: { } provers } =>
+                provers.CreationOf() with { Name = "the standby's verifier" },
+            _ => null,
+        })
+        .OfType<FixedCreation>();
 
     public Checked<GovernAction> Cancel(Hash256 id) => Find(id) is { } change
         ? new GovernAction("the cancellation", state.Calls.Cancel(id), Owner, $"Cancelled: {change.Description}")
@@ -92,6 +182,16 @@ internal sealed class GovernActions(Terminal terminal, RollupOnL1 rollup, Govern
 
     private static Refusal NotScheduled(Hash256 id) => new($"no change {id} is scheduled", SeeList);
 
+    private GovernAction Schedule(GovernedChange change, L1Call call)
+    {
+        // The governor remembers executed changes, so an equal one needs another salt.
+        Hash256 salt = new(new AbiTuple().Add(state.Block).Encode());
+        Hash256 id = GovernanceCalls.IdOf(call, salt);
+        string result = $"{change.Describe()} After {Period(state.Delay)} anyone can execute this: "
+            + $"cloud govern execute {id}{Condition(change)}";
+        return new GovernAction("the change", state.Calls.Schedule(call, salt, state.Delay), Owner, result) { Id = id };
+    }
+
     private ScheduledChange? Find(Hash256 id) => state.Scheduled.FirstOrDefault(change => change.Id == id);
 
     private string Condition(GovernedChange change) => change switch
@@ -102,14 +202,17 @@ internal sealed class GovernActions(Terminal terminal, RollupOnL1 rollup, Govern
         _ => "",
     };
 
+    private async Task<bool> IsStakedAsync(Address validator, CancellationToken token) =>
+        rollup.L1.Require(await RegisteredValidator.ReadAsync(rollup.L1.Client, rollup.Address, validator, token))
+            .Status is RegistrationStatus.Queued or RegistrationStatus.Active;
+
     private async Task<bool> HasCodeAsync(Address contract, CancellationToken cancellationToken) =>
         !(await rollup.L1.CodeAsync(contract, cancellationToken)).IsEmpty;
 
-    /// <summary>Runs the change in the governor's name, so that a mistake does not show only after the delay.</summary>
+    /// <summary>Runs the change as it will run, so that a mistake does not show only after the delay.</summary>
     private async Task<Refusal?> SimulateAsync(L1Call call, CancellationToken cancellationToken)
     {
-        Simulation simulation =
-            await rollup.L1.SimulateAsync(call with { From = state.Calls.Governor }, cancellationToken);
+        Simulation simulation = await rollup.L1.SimulateAsync(call, cancellationToken);
         if (simulation.Failure is null)
         {
             return null;

@@ -30,6 +30,14 @@ internal static class GovernRefusals
             "TooManyChanges" => ($"{Value(0)} changes are scheduled, which is the limit", "execute or cancel one"),
             "PauseTooSoon" => (
                 "two pauses must be one governance delay apart", $"the next can begin at {Time(0)}"),
+            "OnlyGuardian" => (
+                $"the last pause is not that of {Value(0)}", "guardian and council each end their own pause"),
+            "StandbyHasTakenOver" => ("the standby has taken over from the provers", "replace the provers first"),
+            "AtTheFloor" => (
+                $"fewer validators than the smallest committee, {Value(0)}, would stay", "register another one first"),
+            "BadParameter" when Value(0) == "standbyDelay" => (
+                "the standby delay must be longer than proving takes, and shorter than the proof window",
+                "set the term standby-delay to such a time"),
             "NotPaused" => ("payouts are not paused", "cloud govern show has the end of the last pause"),
             "ForkTooSoon" => (
                 $"the fork at {Time(0)} is closer than a forced withdrawal takes",

@@ -1,4 +1,5 @@
 using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Governance;
 using static Cloud.Settlement.Governance.GovernanceText;
 
@@ -11,14 +12,19 @@ internal static class GovernReport
     public static IEnumerable<string> Lines(GovernanceState state, GovernanceDetails details) =>
     [
         $"Rollup:    {state.Calls.Rollup}, as of L1 block {state.Block} at {Time(state.Time)}",
+        $"Contracts: version {state.Rules.Version}, with a proof window of {state.ProofWindow} epochs",
         $"Governor:  {state.Calls.Governor}",
         $"Owner:     {Optional(state.Owner) ?? "none: no change can be scheduled"}",
         $"Delay:     {Period(state.Delay)}; a forced withdrawal takes {Period(state.ExitTime)}",
+        $"Reaction:  users have {Period(ToReact(state))} to begin one after a change is scheduled",
+        $"Council:   {Optional(state.Council) ?? "none"}{(state.CouncilMayAct ? "; it can act now" : "")}",
         $"Guardian:  {Optional(state.Guardian) ?? "none"}; a pause lasts {Period(state.MaxPause)}",
         $"Payouts:   {(state.IsPaused ? $"paused until {Time(state.PausedUntil)}" : "not paused")}",
         $"Exits:     {(details.UsersCanLeave ? "open" : "blocked now or recently, so changes are held back")}",
         $"Verifier:  {details.Verifier}",
         $"Provers:   {details.Provers?.ToString() ?? "not listed by this verifier"}",
+        $"Standby:   {details.StandbyProvers?.ToString() ?? Optional(state.Standby) ?? "none"}"
+            + (state.IsTakenOver ? "; these were the provers until a standby took over" : ""),
         .. Section("Terms", details.Terms.Select(static term =>
             $"{NameOf(term.Key)}: {ValueOf(term.Key, term.Value)}")),
         .. Section("Treasury", TreasuryReport.Lines(state.Treasury)),
@@ -29,7 +35,7 @@ internal static class GovernReport
         .. Section("Scheduled changes", state.Scheduled.SelectMany(change => (string[])
         [
             change.Id.ToString(),
-            $"  {change.Description}",
+            .. change.Changes.Select(static part => $"  {part.Describe()}"),
             $"  {change.StateAt(state.Time)}: executable from {Time(change.ReadyAt)} until {Time(change.ExpiresAt)}",
         ])),
     ];
@@ -40,9 +46,14 @@ internal static class GovernReport
         rollup = state.Calls.Rollup.ToString(),
         governor = state.Calls.Governor.ToString(),
         l1Block = state.Block,
+        version = state.Rules.Version,
+        proofWindow = state.ProofWindow,
         owner = Optional(state.Owner),
         delaySeconds = state.Delay,
         exitSeconds = state.ExitTime,
+        reactionSeconds = ToReact(state),
+        council = Optional(state.Council),
+        councilMayAct = state.CouncilMayAct,
         guardian = Optional(state.Guardian),
         maxPauseSeconds = state.MaxPause,
         pausedUntil = state.IsPaused ? Time(state.PausedUntil) : null,
@@ -50,6 +61,10 @@ internal static class GovernReport
         verifier = details.Verifier.ToString(),
         provers = details.Provers?.Provers.Select(static prover => prover.ToString()),
         threshold = details.Provers?.Threshold,
+        standby = Optional(state.Standby),
+        standbyProvers = details.StandbyProvers?.Provers.Select(static prover => prover.ToString()),
+        standbyThreshold = details.StandbyProvers?.Threshold,
+        isTakenOver = state.IsTakenOver,
         terms = details.Terms.ToDictionary(static term => NameOf(term.Key), static term => term.Value.ToString()),
         treasury = TreasuryReport.Document(state.Treasury),
         forks = state.Forks.Select(
@@ -67,6 +82,9 @@ internal static class GovernReport
             data = change.Call.Data.ToString(),
         }),
     };
+
+    private static ulong ToReact(GovernanceState state) =>
+        ReactionTime.Of(state.Rules, state.Delay, state.ExitTime, state.MaxPause);
 
     private static string? Optional(Address account) => account.IsZero ? null : account.ToString();
 

@@ -20,15 +20,19 @@ internal sealed class GovernSender(Terminal terminal, RollupOnL1 rollup, bool is
             return stranger.Report(terminal);
         }
 
-        L1Call asSent = action.Call with { From = action.Role?.Account ?? default };
-        if (await rollup.L1.SimulateAsync(asSent, cancellationToken) is { Failure: not null } failed)
+        if (action is { NeedsCreations: false, Call: { } last }
+            && await rollup.L1.SimulateAsync(last with { From = action.Role?.Account ?? default }, cancellationToken)
+                is { Failure: not null } failed)
         {
             return GovernRefusals.Of(action.Purpose, failed).Report(terminal);
         }
 
-        (string Purpose, L1Call Call)[] calls = action.Creation is { } creation
-            ? [("the new verifier", creation), (action.Purpose, action.Call)]
-            : [(action.Purpose, action.Call)];
+        action.Risks.ToList().ForEach(terminal.Warn);
+        (string Purpose, L1Call Call)[] calls =
+        [
+            .. action.Creations.Select(static creation => (creation.Name, creation.Call)),
+            .. action.Call is { } call ? [(action.Purpose, call)] : Array.Empty<(string, L1Call)>(),
+        ];
         return key is null ? Print(action, calls) : await SendAsync(action, calls, key, cancellationToken);
     }
 
@@ -76,6 +80,14 @@ internal sealed class GovernSender(Terminal terminal, RollupOnL1 rollup, bool is
         Hash256 transaction = default;
         foreach ((string purpose, L1Call call) in calls)
         {
+            if (ReferenceEquals(call, action.Call) && action.Rehearse is { } rehearse
+                && await rehearse(cancellationToken) is { } wrong)
+            {
+                string remedy =
+                    wrong.Remedy.Replace("nothing was sent", "only code was deployed", StringComparison.Ordinal);
+                return (wrong with { Remedy = remedy, Code = ExitCode.Wrong }).Report(terminal);
+            }
+
             if (!(await wallet.SendAsync(purpose, call, "try again", cancellationToken))
                 .TryGet(out L1Receipt? receipt, out Refusal? refusal))
             {

@@ -167,7 +167,8 @@ internal sealed partial class OperatorEndpoints
                 $"It needs the scope host: {refused.Message}. Anybody can send this withdrawal at their own cost, "
                 + "with cloud validator withdraw."),
             ValidatorOutcome.Refused { Why: ValidatorRefusal.IsNotAllowed } refused => Problems.Forbidden(
-                $"It is refused: {refused.Message}. The rollup's owner adds one with cloud govern schedule allow."),
+                $"It is refused: {refused.Message}. The rollup's owner admits one with cloud govern schedule seats, "
+                + "or on contract version 3 with cloud govern schedule allow."),
             ValidatorOutcome.Refused refused => Problems.Invalid("address", $"It is refused: {refused.Message}."),
             ValidatorOutcome.Unknown unknown => Problems.NotReady(unknown.Failure.Message),
             ValidatorOutcome.NotDone { Outcome: SenderOutcome.Reverted reverted } => Problems.Invalid("address", $"The contract refused transaction {reverted.Receipt.TransactionHash}."),

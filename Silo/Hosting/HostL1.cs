@@ -2,6 +2,7 @@ using Cloud.Duties;
 using Cloud.Settlement.Alarms;
 using Cloud.Settlement.BlobStores;
 using Cloud.Settlement.Deployment;
+using Cloud.Settlement.Governance;
 using Cloud.Settlement.JsonRpc;
 using Cloud.Settlement.Keys;
 using Cloud.Settlement.L1;
@@ -95,6 +96,22 @@ internal sealed class HostL1(RollupHostOptions options, TimeProvider? peerClock)
                 options.Progress?.Invoke(fault);
             }
         }
+    }
+
+    /// <summary>The folder's rollup, with an upgrade that ran while the node was stopped.</summary>
+    /// <remarks>If L1 does not tell now, or takes the upgrade back, the running node finds that out.</remarks>
+    public async Task<RollupDeployment> TakeUpAsync(RollupDeployment found, CancellationToken cancellationToken)
+    {
+        if (IsDown || !found.Rules.IsGoverned
+            || await UpgradeUptake.FindAsync(Client, found, 0, Clock, cancellationToken).ConfigureAwait(false)
+                is not L1Result<RollupDeployment?>.Ok { Value: { } upgraded })
+        {
+            return found;
+        }
+
+        string news = UpgradeUptake.Keep(upgraded, options.DataFolder);
+        options.Progress?.Invoke(news);
+        return upgraded;
     }
 
     /// <summary>Deploys the rollup of the plan, with a prover that the settings name, if they do.</summary>

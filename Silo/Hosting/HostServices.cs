@@ -1,4 +1,5 @@
 using System.Globalization;
+using Cloud.Duties;
 using Cloud.Gateway;
 using Cloud.Gateway.Health;
 using Cloud.Gateway.Operators;
@@ -11,6 +12,7 @@ using Cloud.Settlement.Rollups;
 using Cloud.Settlement.Slashing;
 using Cloud.Silo.Builders;
 using Cloud.Silo.Clustering;
+using Cloud.Silo.Governance;
 using Cloud.Silo.Health;
 using Cloud.Silo.Operating;
 using Cloud.Silo.Peering;
@@ -108,6 +110,14 @@ internal sealed class HostServices(RollupHostOptions options, SiloOptions silo, 
             WaitsForSilo = () => all.GetRequiredService<SiloNode>().WaitsForSilo,
         });
         services.AddHealthChecks().AddCheck<SyncWatch>(SyncWatch.Name, tags: [HealthEndpoints.ReadyTag]);
+        if (Parts.Deployment.Rules.IsGoverned)
+        {
+            services.AddSingleton(
+                all => ActivatorUtilities.CreateInstance<UpgradeService>(all, Parts.Deployment, options.DataFolder));
+            services.AddLoops(static all => all.GetRequiredService<UpgradeService>().Loops());
+            services.AddHealthChecks().AddCheck<UpgradeService>(UpgradeService.Name, tags: [HealthEndpoints.ReadyTag]);
+        }
+
         services.AddSingleton(
             all => new StakeLog(all.GetRequiredService<RollupL1>().Watcher, Genesis.Timing.L1Slot));
     }

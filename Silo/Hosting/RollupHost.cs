@@ -208,8 +208,9 @@ public sealed class RollupHost : IAsyncDisposable
             _options.Progress?.Invoke($"the keys of the rollup are unencrypted: set {KeystoreFile.PasswordVariable} or give --password-file to encrypt them");
         }
 
-        Deployment = found
-            ?? await _l1.DeployAsync(keys.Value, elsewhere.Prover, cancellationToken).ConfigureAwait(false);
+        Deployment = found is null
+            ? await _l1.DeployAsync(keys.Value, elsewhere.Prover, cancellationToken).ConfigureAwait(false)
+            : await _l1.TakeUpAsync(found, cancellationToken).ConfigureAwait(false);
         elsewhere.CheckProver(Deployment);
         if (SiloName.FindFault(await ClusterStore.FindMembersAsync(silo, cancellationToken).ConfigureAwait(false), silo.ClusterId, Deployment.Genesis.Rollup) is var (what, remedy))
         {

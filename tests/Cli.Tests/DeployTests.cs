@@ -104,6 +104,9 @@ public sealed class DeployTests : IDisposable
         (int code, string output, _) = await CloudProcess.RunAsync(Keyless, command);
         Assert.Equal(0, code);
         Assert.Contains("deploying Portal", output, StringComparison.Ordinal);
+        Assert.Contains("users have 7.7 days to react", output, StringComparison.Ordinal);
+        await CloudProcess.RefusedAsync(
+            "is no contract", "--council", Keyless, [.. command, "--council", $"0x{new string('1', 40)}"]);
         Assert.Matches($"{steps.Length} transactions cost about 34\\.\\d+ ETH at 4 gwei", output);
         Assert.Equal(0UL, (await HeadAsync(l1.Client)).Number);
         Assert.False(Directory.Exists(Data));

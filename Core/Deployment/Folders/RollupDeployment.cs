@@ -2,6 +2,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Genesis;
+using Cloud.Settlement.Contracts;
 using Cloud.Storage;
 
 namespace Cloud.Silo.Rollups;
@@ -34,8 +35,15 @@ public sealed record RollupDeployment(ulong L1ChainId, ulong DeploymentBlock, Ha
     /// <summary>Whether the files came from a peer, so that the folder is a follower's or a joined member's.</summary>
     public bool IsAdopted { get; init; }
 
-    /// <summary>The contract's version at the deployment.</summary>
-    public ulong Version => Governor is not null ? 3UL : Portal is not null ? 2UL : 1UL;
+    /// <summary>The contract's version when the files were written. Up to 3 it follows from the addresses.</summary>
+    public ulong Version
+    {
+        get => field != 0 ? field : Governor is not null ? 3UL : Portal is not null ? 2UL : 1UL;
+        init => field = new ContractRules(value).HasRemedies ? value : 0;
+    }
+
+    /// <summary>What that version allows.</summary>
+    public ContractRules Rules => new(Version);
 
     private const string GenesisFileName = "genesis.json";
 
@@ -79,6 +87,7 @@ public sealed record RollupDeployment(ulong L1ChainId, ulong DeploymentBlock, Ha
                 Owner = OptionalAddress(json, "owner"),
                 FeeRecipient = OptionalAddress(json, "feeRecipient"),
                 Governor = OptionalAddress(json, "governor"),
+                Version = json["version"] is null ? 0 : Field(json, "version", value => value.GetValue<ulong>()),
                 IsAdopted = json["adopted"] is not null && Field(json, "adopted", value => value.GetValue<bool>()),
             };
         }
@@ -105,6 +114,12 @@ public sealed record RollupDeployment(ulong L1ChainId, ulong DeploymentBlock, Ha
     public void Save(string folder)
     {
         DurableFile.Write(Path.Combine(folder, GenesisFileName), System.Text.Encoding.UTF8.GetBytes(GenesisFile.Write(Genesis)));
+        SaveWithoutGenesis(folder);
+    }
+
+    /// <summary>Writes <c>rollup.json</c> alone. Users compare the checksum of the other file.</summary>
+    internal void SaveWithoutGenesis(string folder)
+    {
         JsonObject json = new()
         {
             ["l1ChainId"] = L1ChainId,
@@ -124,6 +139,11 @@ public sealed record RollupDeployment(ulong L1ChainId, ulong DeploymentBlock, Ha
             {
                 json[name] = address.ToString();
             }
+        }
+
+        if (Rules.HasRemedies)
+        {
+            json["version"] = Version;
         }
 
         if (IsAdopted)

@@ -1,5 +1,6 @@
 using Cloud.Protocol.Inputs;
 using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Contracts;
 using Cloud.Settlement.Vault;
 using static Cloud.Settlement.Governance.GovernanceText;
 
@@ -18,7 +19,15 @@ public static class ChangeRules
         ArgumentNullException.ThrowIfNull(state);
         return change switch
         {
+            GovernedChange.SetStandby or GovernedChange.SetCouncil or GovernedChange.SetSeats or GovernedChange.Eject
+                or GovernedChange.SetTerm { Term: RollupTerm.StandbyDelay } when !state.Rules.HasRemedies =>
+                ($"contracts of version {state.Rules.Version} have no standby, council, seats or ejection",
+                    "run cloud govern upgrade first"),
+            GovernedChange.Together all => all.Changes
+                .Select(one => Check(one, state with { Rules = RulesAfter(all, state) }))
+                .FirstOrDefault(static fault => fault is not null),
             GovernedChange.SetVerifier { Provers: { } provers } => Check(provers),
+            GovernedChange.SetStandby { Provers: { } provers } => Check(provers),
             GovernedChange.SetTerm { Term: RollupTerm.ChallengePeriod } term => CheckChallenge(term.Value, state),
             GovernedChange.SetFork fork => Check(fork.Fork, state),
             GovernedChange.OfTreasury when state.Treasury is null =>
@@ -41,6 +50,9 @@ public static class ChangeRules
         ulong first = Math.Min(before, fork.Time == 0 ? ulong.MaxValue : fork.Time);
         return first - Math.Min(first, state.ExitTime);
     }
+
+    private static ContractRules RulesAfter(GovernedChange.Together all, GovernanceState state) =>
+        all.Changes is [GovernedChange.UpgradeCore, ..] ? new(RollupCalls.Version) : state.Rules;
 
     private static (string, string)? Check(ProverSet set) =>
         set.Provers.Length > MaxProvers || set.Provers.Contains(default)

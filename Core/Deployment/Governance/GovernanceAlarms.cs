@@ -40,7 +40,10 @@ public static class GovernanceAlarms
                 : null);
         alarms.Update(
             PayoutsPaused,
-            state is { IsPaused: true } ? $"The guardian has paused payouts until {Time(state.PausedUntil)}." : null);
+            state is { IsPaused: true }
+                ? $"The guardian{(state.Council.IsZero ? "" : " or the council")} has paused payouts until "
+                    + $"{Time(state.PausedUntil)}."
+                : null);
         alarms.Update(
             ForkUnknown,
             obstacle is null && state?.UnknownForks.FirstOrDefault(fork => fork.Time > state.Time) is { } unknown

@@ -32,6 +32,12 @@ public sealed record GovernanceCalls(Address Rollup, Address Governor)
             GovernedChange.SetVerifier c => ToRollup("setVerifier", values.Add(c.Verifier)),
             GovernedChange.SetAdmitted c =>
                 ToRollup("setAdmitted", values.Add(c.Account).Add(c.IsAdmitted ? 1UL : 0UL)),
+            GovernedChange.SetStandby c => ToRollup("setStandby", values.Add(c.Verifier)),
+            GovernedChange.SetCouncil c => ToRollup("setCouncil", values.Add(c.Council)),
+            GovernedChange.SetSeats c => ToRollup("setSeats", values.Add(c.Payer).Add(c.Seats)),
+            GovernedChange.Eject c => ToRollup("eject", values.Add(c.Validator)),
+            GovernedChange.Together c =>
+                new L1Call(Rollup, RollupCalls.Multicall([.. c.Changes.Select(one => Encode(one).Data)])),
             GovernedChange.SetGuardian c => ToRollup("setGuardian", values.Add(c.Guardian)),
             GovernedChange.SetFork c => ToRollup("setFork", values.Add(c.Fork.Id).Add(c.Fork.Time)),
             GovernedChange.Overrule c => ToRollup("overrule", values.Add(c.Verifier)),
@@ -112,10 +118,14 @@ public sealed record GovernanceCalls(Address Rollup, Address Governor)
         bool setsOwner =
             call.To == Governor && call.Data.Span.StartsWith(ContractArtifact.Governor.Selector("setOwner").Span);
         GovernedChange? change = setsOwner ? new GovernedChange.SetOwner(reader.Address())
-            : Is("setTerm") && reader.UInt64() is var term && term <= (ulong)RollupTerm.ShortChallengePeriod
+            : Is("setTerm") && reader.UInt64() is var term && term <= (ulong)RollupTerm.StandbyDelay
                 ? new GovernedChange.SetTerm((RollupTerm)term, reader.UInt256())
             : Is("setVerifier") ? new GovernedChange.SetVerifier(reader.Address())
             : Is("setAdmitted") ? new GovernedChange.SetAdmitted(reader.Address(), reader.Boolean())
+            : Is("setStandby") ? new GovernedChange.SetStandby(reader.Address())
+            : Is("setCouncil") ? new GovernedChange.SetCouncil(reader.Address())
+            : Is("setSeats") ? new GovernedChange.SetSeats(reader.Address(), reader.UInt256())
+            : Is("eject") ? new GovernedChange.Eject(reader.Address())
             : Is("setGuardian") ? new GovernedChange.SetGuardian(reader.Address())
             : Is("setFork") ? new GovernedChange.SetFork(new L2Fork(reader.Hash(), reader.UInt64()))
             : Is("overrule") ? new GovernedChange.Overrule(reader.Address())

@@ -14,4 +14,8 @@ public sealed record GovernanceDetails(
     Address Verifier,
     ProverSet? Provers,
     ImmutableArray<(Address Verifier, ulong Checkpoint, ulong CastAt)> Vetoes,
-    bool UsersCanLeave);
+    bool UsersCanLeave)
+{
+    /// <summary>The standby's provers; null for no standby, and for a verifier of another kind.</summary>
+    public ProverSet? StandbyProvers { get; init; }
+}

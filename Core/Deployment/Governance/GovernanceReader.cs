@@ -11,9 +11,6 @@ namespace Cloud.Settlement.Governance;
 /// <param name="rollup">The rollup contract.</param>
 public sealed class GovernanceReader(IL1Client client, Address rollup)
 {
-    /// <summary>The first version of the contract that has governance.</summary>
-    internal const ulong FirstVersion = 3;
-
     private static readonly TimeSpan NamingLimit = TimeSpan.FromSeconds(10);
 
     /// <summary>Reads the state as of L1's newest block.</summary>
@@ -28,7 +25,8 @@ public sealed class GovernanceReader(IL1Client client, Address rollup)
         }
 
         PinnedViews views = new(client, rollup, BlockTag.Of(head.Number), cancellationToken);
-        if (await views.NumberAsync("VERSION").ConfigureAwait(false) < FirstVersion)
+        ContractRules rules = new(await views.NumberAsync("VERSION").ConfigureAwait(false));
+        if (!rules.IsGoverned)
         {
             return views.Result<GovernanceState?>(null);
         }
@@ -36,12 +34,22 @@ public sealed class GovernanceReader(IL1Client client, Address rollup)
         GovernanceState state = Roles(await views.CallAsync(RollupCalls.Query("governance")).ConfigureAwait(false));
         TreasuryState? treasury = await ReadTreasuryAsync(views, state.Calls).ConfigureAwait(false);
         state = state with { Calls = state.Calls with { Treasury = treasury?.Address }, Treasury = treasury };
+        if (rules.HasRemedies)
+        {
+            state = WithRemedies(
+                state,
+                await views.CallAsync(RollupCalls.Query("standby")).ConfigureAwait(false),
+                await views.CallAsync(RollupCalls.Query("council")).ConfigureAwait(false));
+        }
+
         Bytes owner = await views.CallAsync(state.Calls.ToGovernor("owner", new AbiTuple())).ConfigureAwait(false);
         Bytes list = await views.CallAsync(state.Calls.ToGovernor("scheduled", new AbiTuple())).ConfigureAwait(false);
         return views.Result<GovernanceState?>(state with
         {
             Block = head.Number,
             Time = head.Timestamp,
+            Rules = rules,
+            ProofWindow = (uint)await views.NumberAsync("proofWindow").ConfigureAwait(false),
             Owner = new AbiReader(owner.Span).Address(),
             ExitTime = await views.NumberAsync("exitTime").ConfigureAwait(false),
             ChallengePeriod = await views.NumberAsync("term", (ulong)RollupTerm.ChallengePeriod).ConfigureAwait(false),
@@ -59,7 +67,9 @@ public sealed class GovernanceReader(IL1Client client, Address rollup)
     {
         PinnedViews views = new(client, rollup, BlockTag.Of(block), cancellationToken);
         Dictionary<RollupTerm, UInt256> terms = [];
-        foreach (RollupTerm term in Enum.GetValues<RollupTerm>())
+        ContractRules rules = new(await views.NumberAsync("VERSION").ConfigureAwait(false));
+        foreach (RollupTerm term in Enum.GetValues<RollupTerm>()
+            .Where(term => rules.HasRemedies || term != RollupTerm.StandbyDelay))
         {
             Bytes value = await views.CallAsync(RollupCalls.Query("term", (ulong)term)).ConfigureAwait(false);
             terms[term] = new AbiReader(value.Span).UInt256();
@@ -67,12 +77,32 @@ public sealed class GovernanceReader(IL1Client client, Address rollup)
 
         Bytes word = await views.CallAsync(RollupCalls.Query("verifier")).ConfigureAwait(false);
         Address verifier = new AbiReader(word.Span).Address();
+        word = rules.HasRemedies ? await views.CallAsync(RollupCalls.Query("standby")).ConfigureAwait(false) : default;
+        Address standby = new AbiReader(word.Span).Address();
         return views.Result(new GovernanceDetails(
             terms.ToImmutableSortedDictionary(),
             verifier,
             await ReadProversAsync(views, verifier).ConfigureAwait(false),
             Vetoes(views, await views.CallAsync(RollupCalls.Query("vetoes")).ConfigureAwait(false)),
-            await views.NumberAsync("usersCanLeave").ConfigureAwait(false) == 1));
+            await views.NumberAsync("usersCanLeave").ConfigureAwait(false) == 1)
+        {
+            StandbyProvers = standby.IsZero ? null : await ReadProversAsync(views, standby).ConfigureAwait(false),
+        });
+    }
+
+    private static GovernanceState WithRemedies(GovernanceState state, Bytes standby, Bytes council)
+    {
+        AbiReader reader = new(standby.Span);
+        (Address verifier, _, bool isTakenOver) = (reader.Address(), reader.Boolean(), reader.Boolean());
+        reader = new(council.Span);
+        (Address account, bool mayAct) = (reader.Address(), reader.Boolean());
+        return state with
+        {
+            Standby = verifier,
+            IsTakenOver = isTakenOver,
+            Council = account,
+            CouncilMayAct = mayAct && !account.IsZero,
+        };
     }
 
     private static async Task<TreasuryState?> ReadTreasuryAsync(PinnedViews views, GovernanceCalls calls)
@@ -160,11 +190,17 @@ public sealed class GovernanceReader(IL1Client client, Address rollup)
         {
             for (int i = 0; i < scheduled.Length; i++)
             {
-                if (scheduled[i].Changes is [GovernedChange.SetVerifier change])
+                for (int part = 0; part < scheduled[i].Changes.Length; part++)
                 {
-                    PinnedViews own = new(client, rollup, BlockTag.Of(block), limit.Token);
-                    ProverSet? provers = await ReadProversAsync(own, change.Verifier).ConfigureAwait(false);
-                    scheduled[i] = scheduled[i] with { Changes = [change with { Provers = provers }] };
+                    GovernedChange named = scheduled[i].Changes[part] switch
+                    {
+                        GovernedChange.SetVerifier change =>
+                            change with { Provers = await ProversOfAsync(change.Verifier).ConfigureAwait(false) },
+                        GovernedChange.SetStandby { Verifier.IsZero: false } change =>
+                            change with { Provers = await ProversOfAsync(change.Verifier).ConfigureAwait(false) },
+                        var other => other,
+                    };
+                    scheduled[i] = scheduled[i] with { Changes = scheduled[i].Changes.SetItem(part, named) };
                 }
             }
         }
@@ -174,6 +210,9 @@ public sealed class GovernanceReader(IL1Client client, Address rollup)
         }
 
         return [.. scheduled];
+
+        Task<ProverSet?> ProversOfAsync(Address verifier) =>
+            ReadProversAsync(new PinnedViews(client, rollup, BlockTag.Of(block), limit.Token), verifier);
     }
 
     private GovernanceState Roles(Bytes answer)

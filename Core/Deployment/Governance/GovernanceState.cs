@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Contracts;
 using Cloud.Settlement.Vault;
 
 namespace Cloud.Settlement.Governance;
@@ -15,6 +16,24 @@ public sealed record GovernanceState
 
     /// <summary>Time of the L1 block.</summary>
     public ulong Time { get; init; }
+
+    /// <summary>What the contract's version allows.</summary>
+    public ContractRules Rules { get; init; } = new(RollupCalls.Version);
+
+    /// <summary>Epochs after its own in which an epoch may be proven.</summary>
+    public uint ProofWindow { get; init; }
+
+    /// <summary>The verifier whose provers can take over when proofs stop; zero for none.</summary>
+    public Address Standby { get; init; }
+
+    /// <summary>Whether a standby has taken over. <see cref="Standby"/> is then the former verifier.</summary>
+    public bool IsTakenOver { get; init; }
+
+    /// <summary>Acts without the delay while the chain is stalled or vetoed; zero for nobody.</summary>
+    public Address Council { get; init; }
+
+    /// <summary>Whether there is a council, and the chain is in a state in which it can act.</summary>
+    public bool CouncilMayAct { get; init; }
 
     /// <summary>Schedules and cancels changes; zero once that is renounced.</summary>
     public Address Owner { get; init; }

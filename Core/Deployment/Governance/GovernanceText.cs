@@ -34,7 +34,8 @@ public static class GovernanceText
 
     /// <summary>Whether a term counts seconds.</summary>
     public static bool IsPeriod(RollupTerm term) =>
-        term is RollupTerm.AbsenceWindow or RollupTerm.ChallengePeriod or RollupTerm.ShortChallengePeriod;
+        term is RollupTerm.AbsenceWindow or RollupTerm.ChallengePeriod or RollupTerm.ShortChallengePeriod
+            or RollupTerm.StandbyDelay;
 
     /// <summary>A number of seconds, such as <c>3d 2h</c>.</summary>
     public static string Period(ulong seconds)

@@ -1,5 +1,7 @@
+using System.Collections.Immutable;
 using Cloud.Protocol.Inputs;
 using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Contracts;
 using Cloud.Settlement.Fees;
 using Cloud.Settlement.Vault;
 
@@ -16,9 +18,18 @@ public abstract record GovernedChange
     public string Describe() => this switch
     {
         SetTerm c => $"The term {GovernanceText.NameOf(c.Term)} becomes {GovernanceText.ValueOf(c.Term, c.Value)}.",
-        SetVerifier { Provers: { } set } c when set.Verifier == c.Verifier =>
+        SetVerifier { Provers: { } set } c when set.IsAt(c.Verifier) =>
             $"A proof needs {set}, by the verifier {c.Verifier}.",
         SetVerifier c => $"The contract {c.Verifier} judges proofs; this release cannot vouch for its code.",
+        SetStandby { Verifier.IsZero: true } => "No standby takes over from the provers any more.",
+        SetStandby { Provers: { } set } c when set.IsAt(c.Verifier) =>
+            $"When proofs stop, {set} can take over, by the verifier {c.Verifier}.",
+        SetStandby c => $"When proofs stop, {c.Verifier} can judge them; this release cannot vouch for its code.",
+        SetCouncil { Council.IsZero: true } => "There is no council any more.",
+        SetCouncil c => $"{c.Council} becomes the council, which can replace all code at once under a veto or a stall.",
+        SetSeats c => $"The validators that {c.Payer} may still register become {c.Seats}, without the allow-list.",
+        Eject c => $"The validator {c.Validator} begins its exit, and keeps its stake.",
+        Together c => string.Join(' ', c.Changes.Select(static change => change.Describe())),
         SetAdmitted { IsAdmitted: true } c => $"{c.Account} joins the allow-list for validators.",
         SetAdmitted c => $"{c.Account} leaves the allow-list for validators.",
         SetGuardian { Guardian.IsZero: true } => "Nobody can pause payouts any more.",
@@ -39,7 +50,31 @@ public abstract record GovernedChange
         _ => throw new InvalidOperationException("A change of an unknown kind."),
     };
 
-    private static string Then(Bytes firstCall) => firstCall.IsEmpty ? "" : ", and a call runs on it at once";
+    /// <summary>The changes that it is made of: itself, unless it is <see cref="Together"/>.</summary>
+    internal ImmutableArray<GovernedChange> Parts() => this is Together all ? all.Changes : [this];
+
+    private static string Then(Bytes firstCall) =>
+        firstCall.IsEmpty ? ""
+        : firstCall.Span.StartsWith(ContractArtifact.Rollup.Selector("growRing").Span)
+            ? ", and growRing fits the stored checkpoints to it"
+        : ", and a call runs on it at once";
+
+    /// <summary>Names the provers that take over when proofs stop.</summary>
+    /// <param name="Verifier">Their contract; zero for no standby.</param>
+    /// <param name="Provers">The provers that it names; null where that is not known.</param>
+    public sealed record SetStandby(Address Verifier, ProverSet? Provers = null) : GovernedChange;
+
+    /// <summary>Replaces the council; zero for nobody.</summary>
+    public sealed record SetCouncil(Address Council) : GovernedChange;
+
+    /// <summary>Lets a payer register so many more validators, and takes it off the allow-list.</summary>
+    public sealed record SetSeats(Address Payer, UInt256 Seats) : GovernedChange;
+
+    /// <summary>Begins a validator's exit.</summary>
+    public sealed record Eject(Address Validator) : GovernedChange;
+
+    /// <summary>Changes of the rollup contract that run in this order, all or none.</summary>
+    public sealed record Together(ImmutableArray<GovernedChange> Changes) : GovernedChange;
 
     /// <summary>Changes a term.</summary>
     public sealed record SetTerm(RollupTerm Term, UInt256 Value) : GovernedChange;

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Contracts;
 using Cloud.Settlement.Withdrawals;
@@ -11,30 +10,25 @@ namespace Cloud.Settlement.Governance;
 /// <param name="Threshold">How many of them a proof needs.</param>
 public sealed record ProverSet(ImmutableArray<Address> Provers, ulong Threshold)
 {
+    private const ulong EarlierVersion = 3;
+
     /// <summary>Calldata with which <see cref="TokenBridge.Deployer"/> creates the verifier.</summary>
-    public Bytes Creation => (byte[])[.. new byte[Hash256.Length], .. Code];
+    public Bytes Creation => CreationOf().Call.Data;
 
     /// <summary>Where <see cref="Creation"/> puts the verifier. No other code can be at this address.</summary>
-    public Address Verifier
-    {
-        get
-        {
-            byte[] saltAndCode = new AbiTuple().Add(Hash256.Zero).Add(Keccak256.Hash(Code)).Encode();
-            byte[] hash = Keccak256.Hash([0xff, .. TokenBridge.Deployer.ToArray(), .. saltAndCode]).ToArray();
-            return new Address(hash.AsSpan(Hash256.Length - Address.Length));
-        }
-    }
-
-    private byte[] Code
-    {
-        get
-        {
-            AbiTuple provers = Provers.Aggregate(new AbiTuple(), static (list, prover) => list.Add(prover));
-            byte[] arguments = new AbiTuple().AddArray(provers).Add(Threshold).Encode();
-            return [.. ContractArtifact.AttestedVerifier.CreationCode.Span, .. arguments];
-        }
-    }
+    public Address Verifier => CreationOf().Address;
 
     /// <summary>Such as <c>2 of 0x…, 0x…, 0x…</c>.</summary>
     public override string ToString() => $"{Threshold} of {string.Join(", ", Provers)}";
+
+    /// <summary>Whether an address is that of these provers' verifier, by this release or by an earlier one.</summary>
+    internal bool IsAt(Address verifier) => verifier == Verifier || verifier == CreationOf(EarlierVersion).Address;
+
+    internal FixedCreation CreationOf(ulong version = RollupCalls.Version)
+    {
+        AbiTuple provers = Provers.Aggregate(new AbiTuple(), static (list, prover) => list.Add(prover));
+        byte[] arguments = new AbiTuple().AddArray(provers).Add(Threshold).Encode();
+        Bytes code = ContractArtifact.Of(version, nameof(ContractArtifact.AttestedVerifier)).CreationCode;
+        return new FixedCreation("the new verifier", (byte[])[.. code.Span, .. arguments]);
+    }
 }

@@ -29,13 +29,15 @@ internal readonly record struct BacklogPlan(long Slots, uint EpochSlots, uint Pr
     /// On a development chain the default bound is what two short epochs allow, so that joins and proofs stay quick.
     /// </remarks>
     internal static BacklogPlan Of(
-        TimeSpan slot, bool isPublic, TimeSpan? bound, uint? epochSlots, uint? proofWindow, uint? forcedAfter)
+        TimeSpan slot, PublicPeriods? periods, TimeSpan? bound, uint? epochSlots, uint? proofWindow, uint? forcedAfter)
     {
+        bool isPublic = periods is not null;
         long? wanted = bound is { } given ? CountIn(given, slot)
             : isPublic ? Math.Min(CountIn(TimeSpan.FromHours(1), slot), MostSlots)
             : null;
         uint epoch = epochSlots ?? (uint)Math.Clamp(wanted ?? 0, ShortEpoch, MostSlots);
-        uint window = proofWindow ?? (isPublic ? (uint)CountIn(TimeSpan.FromDays(2), slot * epoch) : ShortProofWindow);
+        uint window = proofWindow
+            ?? (periods is null ? ShortProofWindow : (uint)CountIn(periods.ProofWindow, slot * epoch));
         uint forced = forcedAfter ?? ((uint)Math.Clamp(wanted ?? 0, 0, MostSlots) + ForcedSlack);
         long known = (long)epoch * (isPublic ? MostLag : LeastLag);
         long room = Math.Min(Math.Min(forced, known) - Margin, (long)window * epoch);

@@ -16,6 +16,7 @@ public sealed record RollupPlan
     private readonly uint? _forcedAfter;
     private readonly uint? _proofWindow;
     private readonly uint? _callWindow;
+    private readonly TimeSpan? _closeDelay;
 
     /// <summary>Chain id of the L2.</summary>
     public ulong ChainId { get; init; } = 7_357;
@@ -57,7 +58,7 @@ public sealed record RollupPlan
     public uint EpochSlots { get => Backlog.EpochSlots; init => _epochSlots = value; }
 
     /// <summary>
-    /// Epochs after its own in which an epoch may be proven; by default two days on a public L1, and otherwise 30.
+    /// Epochs after its own in which an epoch may be proven; by default 7 days on a public L1, and otherwise 30.
     /// </summary>
     public uint ProofWindow
     {
@@ -74,9 +75,14 @@ public sealed record RollupPlan
 
     /// <summary>
     /// Time without a proof after which anyone may end the chain, so that users get their money without it; longer
-    /// where a proof may still come. The default ends before Ethereum drops the last blobs, after 18 days.
+    /// where a proof may still come. The default ends before Ethereum drops the last blobs, after 18 days: it is
+    /// 17 days on a public L1, and otherwise 14.
     /// </summary>
-    public TimeSpan CloseDelay { get; init; } = TimeSpan.FromDays(14);
+    public TimeSpan CloseDelay
+    {
+        get => _closeDelay ?? Periods?.CloseDelay ?? TimeSpan.FromDays(14);
+        init => _closeDelay = value;
+    }
 
     /// <summary>
     /// Slots for which a call on L1 reserves the next place for a locked checkpoint; fewer where it cannot be proven
@@ -146,7 +152,14 @@ public sealed record RollupPlan
     public CommitteeRules Committee => new((int)EpochSlots, CommitteeSize, CommitteeLag, CommitteeLag);
 
     internal BacklogPlan Backlog =>
-        BacklogPlan.Of(Slot, IsOnPublicL1, MaxBacklog, _epochSlots, _proofWindow, _forcedAfter);
+        BacklogPlan.Of(Slot, Periods, MaxBacklog, _epochSlots, _proofWindow, _forcedAfter);
+
+    /// <summary>The version of its contracts: this release's, or 3 for a deployment that began with it.</summary>
+    internal ulong Version { get; init; } = RollupCalls.Version;
+
+    private ContractRules Rules => new(Version);
+
+    private PublicPeriods? Periods => IsOnPublicL1 ? PublicPeriods.Of(Rules) : null;
 
     private int CommitteeLag => Backlog.CommitteeLag;
 
@@ -214,7 +227,9 @@ public sealed record RollupPlan
 
         if (faults.Count == 0)
         {
-            faults.AddRange(Safeguards.Check(ParametersFrom(timing.Genesis, default)));
+            RollupParameters parameters = ParametersFrom(timing.Genesis, default);
+            faults.AddRange(Safeguards.Check(parameters));
+            faults.AddRange(Safeguards.CheckRemedies(parameters, Rules));
         }
 
         return faults.ToImmutable();
@@ -230,10 +245,21 @@ public sealed record RollupPlan
         }
 
         // The inbox sells 1,000,000 gas in each L1 block at a steady price, and a slot has room for 8,000,000.
-        IEnumerable<string> risks = Safeguards.Risks(ParametersFrom(DateTimeOffset.UnixEpoch.AddDays(365), default));
+        IEnumerable<string> risks =
+            Safeguards.Risks(ParametersFrom(DateTimeOffset.UnixEpoch.AddDays(365), default), Rules);
         return Slot < L1Slot * 8
             ? risks
             : risks.Append("a slot has 8 L1 blocks or more, so anybody can fill the inbox faster than it drains");
+    }
+
+    /// <summary>How long users have to react to a scheduled change.</summary>
+    /// <returns>Seconds; null where nobody can schedule one.</returns>
+    public ulong? SecondsToReact()
+    {
+        RollupParameters parameters = ParametersFrom(DateTimeOffset.UnixEpoch.AddDays(365), default);
+        return Safeguards.IsRenounced
+            ? null
+            : ReactionTime.Of(Rules, parameters.GovernanceDelay, parameters.ExitTime, parameters.MaxPause);
     }
 
     /// <summary>What this program cannot put into block 0.</summary>
@@ -247,12 +273,6 @@ public sealed record RollupPlan
     public RollupParameters ParametersFrom(DateTimeOffset genesis, Protocol.Primitives.Address verifier)
     {
         uint slot = (uint)Slot.TotalSeconds;
-        uint ring = 1;
-        while (ring <= EpochSlots * (ProofWindow + 2))
-        {
-            ring <<= 1;
-        }
-
         RollupParameters parameters = new()
         {
             ChainId = ChainId,
@@ -264,7 +284,7 @@ public sealed record RollupPlan
             ChurnLimit = (uint)Math.Max(8, CommitteeSize),
             InclusionWindow = (uint)InclusionWindow,
             ProofWindow = ProofWindow,
-            RingSize = ring,
+            RingSize = RollupParameters.MinRingSize(EpochSlots, ProofWindow),
             ExitDelay = RollupParameters.MinExitDelay(slot, EpochSlots, (uint)CommitteeLag, ProofWindow),
             Verifier = verifier,
             ForcedAfter = ForcedAfter,
@@ -277,7 +297,7 @@ public sealed record RollupPlan
             Owner = Safeguards.IsRenounced ? default : Owner ?? default,
             UnbackedEther = UnbackedEther,
         };
-        return Safeguards.ApplyTo(parameters, IsOnPublicL1);
+        return Safeguards.ApplyTo(parameters, IsOnPublicL1, Rules);
     }
 
     private static uint CountIn(TimeSpan time, TimeSpan unit) =>

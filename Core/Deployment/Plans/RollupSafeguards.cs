@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Contracts;
+using Cloud.Settlement.L1;
 
 namespace Cloud.Settlement.Deployment;
 
@@ -10,7 +11,6 @@ public sealed record RollupSafeguards
     private const int MostProvers = 256;
 
     private static readonly TimeSpan LongestPause = TimeSpan.FromDays(14);
-    private static readonly TimeSpan BlobRetention = TimeSpan.FromDays(18);
 
     /// <summary>The provers, each of which can also veto a proof; none for the data folder's own prover key.</summary>
     public ImmutableArray<Address> Provers { get; init; } = [];
@@ -45,14 +45,41 @@ public sealed record RollupSafeguards
     /// <summary>Wei that a validator deposits; null for 1 ETH.</summary>
     public UInt256? Stake { get; init; }
 
+    /// <summary>The provers that take over when proofs have stopped; none for no standby.</summary>
+    public ImmutableArray<Address> StandbyProvers { get; init; } = [];
+
+    /// <summary>How many of them a proof needs; null for more than half.</summary>
+    public int? StandbyThreshold { get; init; }
+
+    /// <summary>Time without a proof after which they can take over.</summary>
+    public TimeSpan? StandbyDelay { get; init; }
+
+    /// <summary>Who can replace all code at once while the chain is stalled or vetoed; null for nobody.</summary>
+    public Address? Council { get; init; }
+
+    internal int NeededStandby => StandbyThreshold ?? ((StandbyProvers.Length / 2) + 1);
+
     internal int ProverCount => Math.Max(1, Provers.Length);
 
     internal int NeededProvers => Threshold ?? ((ProverCount / 2) + 1);
 
+    /// <summary>Refuses a council that is no contract on a public L1.</summary>
+    /// <param name="client">L1.</param>
+    /// <param name="l1ChainId">Its chain id.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    /// <returns>A sentence; null where all is well.</returns>
+    public Task<string?> CheckCouncilAsync(IL1Client client, ulong l1ChainId, CancellationToken cancellationToken) =>
+        GuardingParties.CheckCodeAsync(client, l1ChainId, Council ?? default, cancellationToken);
+
+    /// <summary>The parties, with an owner and with the prover that stands in for none; zero where unknown.</summary>
+    internal GuardingParties PartiesWith(Address owner, Address ownProver) => new(
+        IsRenounced ? default : owner, Provers.IsEmpty ? [ownProver] : Provers, StandbyProvers, Council ?? default);
+
     /// <summary>Adds these values to parameters that have all others.</summary>
     /// <param name="parameters">The others.</param>
     /// <param name="isPublic">Whether the defaults are those for real money, or short ones for tests.</param>
-    internal RollupParameters ApplyTo(RollupParameters parameters, bool isPublic)
+    /// <param name="rules">The rules of the contract.</param>
+    internal RollupParameters ApplyTo(RollupParameters parameters, bool isPublic, ContractRules rules)
     {
         TimeSpan epoch = TimeSpan.FromSeconds((long)parameters.SlotDuration * parameters.EpochSlots);
         ulong challenge = Math.Max(Seconds(Default(days: 3)), parameters.WithdrawalDelay);
@@ -61,16 +88,20 @@ public sealed record RollupSafeguards
             Stake = Stake ?? parameters.Stake,
             MinCommittee = (uint?)MinCommittee ?? parameters.MinCommittee,
             OpenRegistration = OpenRegistration,
-            AbsenceWindow = Seconds(AbsenceWindow ?? (isPublic ? TimeSpan.FromDays(1) : epoch * 4)),
+            AbsenceWindow = Seconds(AbsenceWindow ?? (isPublic ? PublicPeriods.Of(rules).AbsenceWindow : epoch * 4)),
             ChallengePeriod =
                 ChallengePeriod is { } given ? Seconds(given) : Math.Min(challenge, parameters.CloseDelay),
             Guardian = Guardian ?? default,
             MaxPause = Seconds(MaxPause ?? Default(days: 3)),
+            Council = Council ?? default,
+            StandbyDelay = StandbyDelay is { } wait
+                ? Seconds(wait)
+                : PublicPeriods.StandbyDelayOf(parameters, isPublic),
         };
         return guarded with
         {
-            GovernanceDelay = GovernanceDelay is { } delay
-                ? Seconds(delay)
+            GovernanceDelay = GovernanceDelay is { } delay ? Seconds(delay)
+                : isPublic && rules.HasRemedies ? ReactionTime.DelayFor(guarded)
                 : Math.Max(Seconds(Default(days: 10)), guarded.MinGovernanceDelay),
         };
 
@@ -102,7 +133,7 @@ public sealed record RollupSafeguards
             yield return "The stake must be above 0, and below 79 billion ETH.";
         }
 
-        TimeSpan?[] periods = [ChallengePeriod, GovernanceDelay, MaxPause, AbsenceWindow];
+        TimeSpan?[] periods = [ChallengePeriod, GovernanceDelay, MaxPause, AbsenceWindow, StandbyDelay];
         if (periods.Any(period => period < TimeSpan.Zero || period?.TotalSeconds > uint.MaxValue))
         {
             yield return "A period must be from 0 to 136 years.";
@@ -132,9 +163,53 @@ public sealed record RollupSafeguards
         }
     }
 
+    /// <summary>The same for the standby and the council.</summary>
+    internal IEnumerable<string> CheckRemedies(RollupParameters parameters, ContractRules rules)
+    {
+        if (!rules.HasRemedies && (!StandbyProvers.IsEmpty || Council is not null))
+        {
+            yield return $"This deployment began with contracts of version {rules.Version}, which have no standby and "
+                + "no council. Finish it without them, and add them with cloud govern upgrade.";
+            yield break;
+        }
+
+        foreach (string fault in PartiesWith(parameters.Owner, default).Faults())
+        {
+            yield return fault;
+        }
+
+        int count = StandbyProvers.Length;
+        if (count == 0)
+        {
+            if (StandbyThreshold is not null || StandbyDelay is not null)
+            {
+                yield return "A threshold and a delay of the standby need --standby-provers.";
+            }
+
+            yield break;
+        }
+
+        if (count > MostProvers || StandbyProvers.Distinct().Count() < count || StandbyProvers.Contains(default))
+        {
+            yield return $"The standby provers must be at most {MostProvers} different addresses, none of them zero.";
+        }
+
+        if (NeededStandby < 1 || NeededStandby > count)
+        {
+            yield return $"The standby's threshold is {NeededStandby}; it is from 1 to its number of provers, {count}.";
+        }
+
+        if (parameters.StandbyDelay <= parameters.ProvingTime || parameters.StandbyDelay >= parameters.ProofTime)
+        {
+            yield return $"The standby delay is {parameters.StandbyDelay} s; it is longer than proving takes, "
+                + $"{parameters.ProvingTime} s, and shorter than the proof window, {parameters.ProofTime} s.";
+        }
+    }
+
     /// <summary>See <see cref="Silo.Rollups.RollupPlan.Risks"/>.</summary>
     /// <param name="parameters">The result of <see cref="ApplyTo"/>.</param>
-    internal IEnumerable<string> Risks(RollupParameters parameters)
+    /// <param name="rules">The rules of the contract.</param>
+    internal IEnumerable<string> Risks(RollupParameters parameters, ContractRules rules)
     {
         if (NeededProvers == ProverCount)
         {
@@ -148,10 +223,22 @@ public sealed record RollupSafeguards
                 + "chain before the owner can overrule it";
         }
 
-        if (parameters.CloseDelay > Seconds(BlobRetention))
+        if (parameters.CloseDelay > Seconds(PublicPeriods.BlobRetention))
         {
-            yield return $"the close delay is above the {BlobRetention.Days} days for which L1 keeps blobs, so users "
-                + "could claim their money only with somebody's archive";
+            yield return $"the close delay is above the {PublicPeriods.BlobRetention.Days} days for which L1 keeps "
+                + "blobs, so users could claim their money only with somebody's archive";
+        }
+
+        ulong toReact = ReactionTime.Of(rules, parameters.GovernanceDelay, parameters.ExitTime, parameters.MaxPause);
+        if (!IsRenounced && toReact < ReactionTime.Wanted)
+        {
+            yield return $"users have only {ReactionTime.InDays(toReact)} to react to a change; a longer governance "
+                + $"delay gives them {ReactionTime.InDays(ReactionTime.Wanted)}";
+        }
+
+        foreach (string risk in PartiesWith(parameters.Owner, default).Risks())
+        {
+            yield return risk;
         }
     }
 

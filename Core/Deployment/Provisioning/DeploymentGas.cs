@@ -31,15 +31,18 @@ internal sealed record DeploymentGas(
     ulong DrawnMember)
 {
     /// <summary>
-    /// The code's address, the tips, checkpoint 0, the price, the verifier, the allow-list, the terms.
+    /// The code's address, the tips, checkpoint 0, the price, the verifier, the allow-list, the terms, the ring's size.
     /// </summary>
-    private const ulong SlotsOfRollup = 16;
+    private const ulong SlotsOfRollup = 18;
 
     /// <summary>The delay, the owner, and four roles.</summary>
     private const ulong SlotsOfGovernor = 6;
 
     /// <summary>The recipient, the fee terms, the number of payees, and two for each of three payees.</summary>
     private const ulong SlotsOfTreasury = 9;
+
+    /// <summary>Calldata of a byte of a constructor, which in a small module is longer than the code.</summary>
+    private const ulong ConstructorByte = 12;
 
     private static readonly DeploymentGas Osaka =
         new(21_000, 60_000, 219, 22_500, 124_000, 156_000, 156_000, 135_000, 7_500);
@@ -55,8 +58,10 @@ internal sealed record DeploymentGas(
         DeploymentStep.FundDeposits => GasLimits.Transfer,
         DeploymentStep.Verifier =>
             For(ContractArtifact.AttestedVerifier) + ((1 + (ulong)plan.Safeguards.ProverCount) * NewSlot),
+        DeploymentStep.Standby =>
+            For(ContractArtifact.AttestedVerifier) + ((1 + (ulong)plan.Safeguards.StandbyProvers.Length) * NewSlot),
         DeploymentStep.Treasury => For(TreasuryCalls.Artifact) + (SlotsOfTreasury * NewSlot),
-        DeploymentStep.Create create => For(ContractArtifact.Of(create.Part)) + create.Part switch
+        DeploymentStep.Create create => For(ContractArtifact.Of(create.Part, plan.Version)) + create.Part switch
         {
             // Its second contract needs no transaction of its own.
             RollupPart.RollupFactory => For(ContractArtifact.RollupCreator) - (Creation / 2),
@@ -74,5 +79,6 @@ internal sealed record DeploymentGas(
         _ => throw new InvalidOperationException($"Unknown step {step}."),
     };
 
-    private ulong For(ContractArtifact contract) => Creation + ((ulong)contract.Code.Length * CodeByte);
+    private ulong For(ContractArtifact contract) => Creation + ((ulong)contract.Code.Length * CodeByte)
+        + ((ulong)(contract.CreationCode.Length - contract.Code.Length) * ConstructorByte);
 }

@@ -50,6 +50,7 @@ public sealed record DeploymentQuote(L1Fork Fork, UInt256 GasPrice, ImmutableArr
         }
 
         DeploymentGas gas = DeploymentGas.Of(head.Fork);
+        plan = plan.Resuming(dataFolder);
         ImmutableArray<DeploymentStep> steps = DeploymentStep.Of(plan.For(l1ChainId));
         int done = DeploymentRecord.Load(dataFolder)?.MinedSteps ?? 0;
 

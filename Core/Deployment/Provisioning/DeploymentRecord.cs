@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Contracts;
 using Cloud.Storage;
 
 namespace Cloud.Settlement.Deployment;
@@ -16,6 +17,12 @@ internal sealed record DeploymentRecord(ulong L1ChainId, Address Payer)
 {
     internal const string FileName = "deploying.json";
     internal const string JournalFileName = "deploying.transactions";
+
+    /// <summary>The version of a record that names none.</summary>
+    private const ulong UnnamedVersion = 3;
+
+    /// <summary>The version of its contracts. Parts of two versions do not fit each other.</summary>
+    internal ulong Version { get; init; } = RollupCalls.Version;
 
     /// <summary>How many steps were seen mined.</summary>
     internal int MinedSteps { get; init; }
@@ -59,6 +66,9 @@ internal sealed record DeploymentRecord(ulong L1ChainId, Address Payer)
             JsonElement genesis = json.GetProperty("genesis");
             return new(json.GetProperty("l1ChainId").GetUInt64(), Address.Parse(Text(json.GetProperty("payer"))))
             {
+                Version = json.TryGetProperty("version", out JsonElement version)
+                    ? version.GetUInt64()
+                    : UnnamedVersion,
                 MinedSteps = json.GetProperty("minedSteps").GetInt32(),
                 LastMined = Hash256.Parse(Text(json.GetProperty("lastMined"))),
                 Genesis = genesis.ValueKind == JsonValueKind.Null ? null : genesis.GetInt64(),
@@ -109,6 +119,7 @@ internal sealed record DeploymentRecord(ulong L1ChainId, Address Payer)
         {
             ["l1ChainId"] = L1ChainId,
             ["payer"] = Payer.ToString(),
+            ["version"] = Version,
             ["minedSteps"] = MinedSteps,
             ["lastMined"] = LastMined.ToString(),
             ["genesis"] = Genesis,

@@ -31,6 +31,7 @@ internal sealed class DeploymentRun(
 
     private L1Receipt? _lastRegistration;
     private Hash256? _genesisHash;
+    private Address _standby;
 
     /// <summary>Stores the record durably; null to keep it in memory.</summary>
     internal Action<DeploymentRecord>? Store { get; init; }
@@ -45,7 +46,7 @@ internal sealed class DeploymentRun(
 
     internal DeploymentRecord Record { get; private set; } = record;
 
-    internal RollupContracts Contracts { get; private set; } = new(record.L1ChainId);
+    internal RollupContracts Contracts { get; private set; } = new(record.L1ChainId) { Version = record.Version };
 
     internal Address Verifier { get; private set; }
 
@@ -59,6 +60,7 @@ internal sealed class DeploymentRun(
     private RollupParameters Parameters =>
         plan.ParametersFrom(DateTimeOffset.FromUnixTimeSeconds(Record.Genesis ?? int.MaxValue), Verifier) with
         {
+            Standby = _standby,
             Registrar = payer.Address,
             Owner = plan.Safeguards.IsRenounced ? default : plan.Owner ?? payer.Address,
         };
@@ -66,7 +68,8 @@ internal sealed class DeploymentRun(
     /// <summary>What must stay the same once a contract has the parameters.</summary>
     internal static Hash256 HashOf(RollupPlan plan, RollupKeys keys, long genesis)
     {
-        AbiTuple values = plan.ParametersFrom(DateTimeOffset.FromUnixTimeSeconds(genesis), default).ToAbi();
+        AbiTuple values =
+            plan.ParametersFrom(DateTimeOffset.FromUnixTimeSeconds(genesis), default).ToAbi(plan.Version);
         foreach (IL1Signer key in (IL1Signer[])[keys.Publisher, keys.Keeper, keys.Prover, .. keys.Signers])
         {
             values.Add(key.Address);
@@ -80,6 +83,11 @@ internal sealed class DeploymentRun(
         foreach (Address prover in plan.Safeguards.Provers)
         {
             values.Add(prover);
+        }
+
+        foreach (Address prover in plan.Safeguards.StandbyProvers)
+        {
+            values.Add(prover).Add((ulong)plan.Safeguards.NeededStandby);
         }
 
         values.Add((ulong)plan.Safeguards.NeededProvers).Add(plan.Owner ?? default);
@@ -182,7 +190,10 @@ internal sealed class DeploymentRun(
         DeploymentStep.FundDeposits => new(keys.Keeper.Address, default, step.Value),
         DeploymentStep.Verifier => RollupDeployer.VerifierRequest(
             plan.Safeguards.Provers.IsEmpty ? [keys.Prover.Address] : plan.Safeguards.Provers,
-            plan.Safeguards.NeededProvers),
+            plan.Safeguards.NeededProvers,
+            Record.Version),
+        DeploymentStep.Standby =>
+            RollupDeployer.VerifierRequest(plan.Safeguards.StandbyProvers, plan.Safeguards.NeededStandby),
         DeploymentStep.Treasury => new(null, TreasuryCalls.Creation(
             Contracts.Rollup, plan.FeeRecipient ?? plan.Owner ?? payer.Address, FeeTerms.Default, Payees())),
         DeploymentStep.Create create => RollupDeployer.PartRequest(Contracts, create.Part, ParametersOf(create.Part)),
@@ -219,6 +230,9 @@ internal sealed class DeploymentRun(
         {
             case DeploymentStep.Verifier:
                 Verifier = receipt.ContractAddress!.Value;
+                break;
+            case DeploymentStep.Standby:
+                _standby = receipt.ContractAddress!.Value;
                 break;
             case DeploymentStep.Treasury:
                 Contracts = Contracts with { Treasury = receipt.ContractAddress!.Value };

@@ -27,6 +27,7 @@ internal abstract record DeploymentStep(string Name, UInt256 Value = default)
             new Fund("funding the keeper", plan.KeyFunds, keys => keys.Keeper.Address),
             new Fund("funding the prover", plan.KeyFunds, keys => keys.Prover.Address),
             new Verifier(),
+            .. plan.Safeguards.StandbyProvers.IsEmpty ? [] : (DeploymentStep[])[new Standby()],
             .. RollupContracts.Order.Where(part => part < RollupPart.Governor).Select(part => new Create(part)),
             new Treasury(),
             .. RollupContracts.Order.Where(part => part >= RollupPart.Governor).Select(part => new Create(part)),
@@ -56,6 +57,8 @@ internal abstract record DeploymentStep(string Name, UInt256 Value = default)
     internal sealed record FundDeposits(UInt256 Value) : DeploymentStep("funding the deposits", Value);
 
     internal sealed record Verifier() : DeploymentStep("deploying AttestedVerifier");
+
+    internal sealed record Standby() : DeploymentStep("deploying the standby's AttestedVerifier");
 
     /// <summary>It needs the rollup's address, and the governor and block 0 need its own.</summary>
     internal sealed record Treasury() : DeploymentStep("deploying Treasury");

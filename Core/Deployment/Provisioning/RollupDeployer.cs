@@ -132,7 +132,8 @@ public sealed class RollupDeployer
     public Task<SenderOutcome> SetUpEpochAsync(Address rollup, CancellationToken cancellationToken = default) =>
         _sender.SendAsync(new L1Request(rollup, RollupCalls.SetUpEpoch()), cancellationToken);
 
-    internal static L1Request VerifierRequest(IReadOnlyList<Address> provers, int threshold)
+    internal static L1Request VerifierRequest(
+        IReadOnlyList<Address> provers, int threshold, ulong version = RollupCalls.Version)
     {
         AbiTuple list = new();
         foreach (Address prover in provers)
@@ -141,7 +142,8 @@ public sealed class RollupDeployer
         }
 
         byte[] arguments = new AbiTuple().AddArray(list).Add((ulong)threshold).Encode();
-        return new L1Request(null, (byte[])[.. ContractArtifact.AttestedVerifier.CreationCode.Span, .. arguments]);
+        Bytes code = ContractArtifact.Of(version, nameof(ContractArtifact.AttestedVerifier)).CreationCode;
+        return new L1Request(null, (byte[])[.. code.Span, .. arguments]);
     }
 
     internal static L1Request PartRequest(RollupContracts contracts, RollupPart part, RollupParameters parameters)

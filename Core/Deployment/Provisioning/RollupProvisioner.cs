@@ -96,12 +96,14 @@ public sealed class RollupProvisioner
         ArgumentNullException.ThrowIfNull(plan);
         ArgumentNullException.ThrowIfNull(keys);
         plan = plan.For(_l1ChainId);
-        if (RefusalOf(plan, progress) is { } refusal)
+        if ((RefusalOf(plan, progress) ?? await CheckPartiesAsync(plan, keys, cancellationToken).ConfigureAwait(false))
+            is { } refusal)
         {
             return refusal;
         }
 
-        DeploymentRecord record = new(_l1ChainId, _payer.Address) { Genesis = genesis.ToUnixTimeSeconds() };
+        DeploymentRecord record =
+            new(_l1ChainId, _payer.Address) { Version = plan.Version, Genesis = genesis.ToUnixTimeSeconds() };
         SendJournal journal = new();
         DeploymentRun run = new(_client, Sender(_payer, journal), Sender(keys.Keeper, journal), plan, keys, record)
         {
@@ -130,8 +132,9 @@ public sealed class RollupProvisioner
     {
         ArgumentNullException.ThrowIfNull(plan);
         ArgumentNullException.ThrowIfNull(keys);
-        plan = plan.For(_l1ChainId);
-        if (RefusalOf(plan, progress) is { } refusal)
+        plan = plan.For(_l1ChainId).Resuming(dataFolder);
+        if ((RefusalOf(plan, progress) ?? await CheckPartiesAsync(plan, keys, cancellationToken).ConfigureAwait(false))
+            is { } refusal)
         {
             return refusal;
         }
@@ -151,7 +154,7 @@ public sealed class RollupProvisioner
         {
             // A journal without a record is of a deployment that was given up.
             DeploymentRecord.Delete(dataFolder);
-            record = new DeploymentRecord(_l1ChainId, _payer.Address);
+            record = new DeploymentRecord(_l1ChainId, _payer.Address) { Version = plan.Version };
             record.Save(dataFolder);
         }
 
@@ -236,6 +239,15 @@ public sealed class RollupProvisioner
         return error is null ? null : new(error, "Install the program again; nothing was paid.");
     }
 
+    /// <summary>The plan alone knows neither the default owner and prover, nor what has code on L1.</summary>
+    private async Task<ProvisioningOutcome.Failed?> CheckPartiesAsync(
+        RollupPlan plan, RollupKeys keys, CancellationToken cancellationToken) =>
+        (plan.Safeguards.PartiesWith(plan.Owner ?? _payer.Address, keys.Prover.Address).Faults().FirstOrDefault()
+            ?? await plan.Safeguards.CheckCouncilAsync(_client, _l1ChainId, cancellationToken).ConfigureAwait(false))
+        is { } fault
+            ? new(fault, "Correct the plan of the rollup; nothing was paid.")
+            : null;
+
     private L1Sender Sender(IL1Signer key, SendJournal journal) =>
         new(_client, key, _l1ChainId, MineLimit, _poll, _time) { Journal = journal, FeeCap = FeeCap };
 
@@ -276,6 +288,7 @@ public sealed class RollupProvisioner
             _l1ChainId, created.BlockNumber, created.BlockHash, run.Verifier, keys.Prover.Address, plan.ProofWindow,
             GenesisWorld.RootOf(config), config)
         {
+            Version = run.Contracts.Version,
             Portal = run.Contracts.Addresses[RollupPart.Portal],
             Governor = run.Contracts.Addresses[RollupPart.Governor],
             Owner = plan.Owner,

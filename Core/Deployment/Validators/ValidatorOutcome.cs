@@ -33,6 +33,9 @@ public abstract record ValidatorOutcome
                 $"the exit of {Validator.Address} would stop the chain: too few validators for a committee would stay",
             ValidatorRefusal.IsNotAllowed =>
                 $"neither the payer {Payer} nor the validator {Validator.Address} is on the rollup's allow-list",
+            ValidatorRefusal.IsReplayed =>
+                $"{Validator.Address} has been a validator before, so anybody could replay its old registration, and "
+                    + $"the contract takes none from the payer {Payer} for another withdrawer",
             ValidatorRefusal.PaysAnother =>
                 $"the stake of {Validator.Address} goes to {Validator.Withdrawer}, and {Payer} would pay the gas",
             _ => $"the stake of {Validator.Address} cannot be withdrawn: {Validator.Describe()}",

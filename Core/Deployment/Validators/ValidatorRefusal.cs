@@ -29,4 +29,7 @@ public enum ValidatorRefusal
 
     /// <summary>Registration is not open, and neither the payer nor the validator is on the allow-list.</summary>
     IsNotAllowed,
+
+    /// <summary>The key has left before, and the payer is not its withdrawer, the key, or on the allow-list.</summary>
+    IsReplayed,
 }

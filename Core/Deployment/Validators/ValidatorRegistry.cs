@@ -82,9 +82,19 @@ public sealed class ValidatorRegistry(IL1Client client, L1Sender payer, Address 
             return new ValidatorOutcome.Refused(ValidatorRefusal.IsNotAllowed, found, Payer);
         }
 
-        return await keep(stake).ConfigureAwait(false)
-            ? await ReportAsync(validator.Address, await new RollupDeployer(payer).RegisterAsync(rollup, chainId, stake, validator, withdrawer ?? Payer, cancellationToken).ConfigureAwait(false), cancellationToken).ConfigureAwait(false)
-            : null;
+        if (!await keep(stake).ConfigureAwait(false))
+        {
+            return null;
+        }
+
+        // No view says that a key has left before. The sender's simulation does, and nothing is paid then.
+        SenderOutcome outcome = await new RollupDeployer(payer)
+            .RegisterAsync(rollup, chainId, stake, validator, withdrawer ?? Payer, cancellationToken)
+            .ConfigureAwait(false);
+        return outcome is SenderOutcome.NotSent unsent
+            && unsent.Message.Contains("RegistrationReplayed", StringComparison.Ordinal)
+                ? new ValidatorOutcome.Refused(ValidatorRefusal.IsReplayed, found, Payer)
+                : await ReportAsync(validator.Address, outcome, cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>Begins a validator's exit, unless the chain would stop. It has duties until it has left.</summary>

@@ -18,7 +18,7 @@ internal sealed record ValidatorSetSize(ulong Validators, ulong Floor)
         IL1Client client, Address rollup, ulong block, CancellationToken cancellationToken)
     {
         PinnedViews views = new(client, rollup, BlockTag.Of(block), cancellationToken);
-        ulong floor = await views.NumberAsync("VERSION").ConfigureAwait(false) < GovernanceReader.FirstVersion
+        ulong floor = !new ContractRules(await views.NumberAsync("VERSION").ConfigureAwait(false)).IsGoverned
             ? await views.NumberAsync("committeeSize").ConfigureAwait(false)
             : await views.NumberAsync("term", (ulong)RollupTerm.MinCommittee).ConfigureAwait(false);
         ulong count = await views.NumberAsync("validatorCount").ConfigureAwait(false);

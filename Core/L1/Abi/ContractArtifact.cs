@@ -110,13 +110,19 @@ public sealed class ContractArtifact
     public ContractError? Explain(Bytes data) =>
         data.Length >= 4 && _errors.TryGetValue(Hex.Encode(data.Span[..4]), out AbiError? error) ? error.Read(data.Span[4..]) : null;
 
-    internal static ContractArtifact Of(RollupPart part) => Load(part switch
+    internal static ContractArtifact Of(RollupPart part, ulong version = RollupCalls.Version) => Of(version, part switch
     {
         RollupPart.PortalCode => "Portal",
         RollupPart.Core => "Rollup",
         RollupPart.Portal or RollupPart.Rollup => "UpgradeableProxy",
         _ => part.ToString(),
     });
+
+    /// <summary>A contract as a version has it. Only those that have changed since are kept under its number.</summary>
+    internal static ContractArtifact Of(ulong version, string name) => Load(
+        typeof(ContractArtifact).Assembly.GetManifestResourceInfo($"{name}.{version}.json") is null
+            ? name
+            : $"{name}.{version}");
 
     internal static ContractArtifact Load(string name) => Loaded.GetOrAdd(name, Read);
 

@@ -11,6 +11,9 @@ internal sealed record RollupContracts(ulong L1ChainId)
 {
     internal static ImmutableArray<RollupPart> Order { get; } = [.. Enum.GetValues<RollupPart>()];
 
+    /// <summary>The version whose code is deployed, 3 or later.</summary>
+    internal ulong Version { get; init; } = RollupCalls.Version;
+
     /// <summary>Where each deployed part is.</summary>
     internal ImmutableDictionary<RollupPart, Address> Addresses { get; init; } =
         ImmutableDictionary<RollupPart, Address>.Empty;
@@ -30,7 +33,9 @@ internal sealed record RollupContracts(ulong L1ChainId)
     }
 
     /// <summary>The rollup's address, known once the factory is deployed: the creator's creation of nonce 1.</summary>
-    internal Address Rollup => AddressOf([0xd6, 0x94, .. Creator.ToArray(), 0x01]);
+    internal Address Rollup => Addresses.TryGetValue(RollupPart.Rollup, out Address deployed)
+        ? deployed
+        : AddressOf([0xd6, 0x94, .. Creator.ToArray(), 0x01]);
 
     /// <summary>The transaction that deploys a part, once those before it are deployed.</summary>
     /// <returns>Its receiver, which is null for a creation, and its data.</returns>
@@ -51,10 +56,12 @@ internal sealed record RollupContracts(ulong L1ChainId)
                 .Add(Addresses[RollupPart.ProofModule]).Add(Addresses[RollupPart.EvidenceModule])
                 .Add(Addresses[RollupPart.GovernanceModule]),
             RollupPart.Rollup => ProxyOf(
-                RollupPart.Core, parameters.ToAbi().EncodeCall(ContractArtifact.Rollup.Selector("initialize").Span)),
+                RollupPart.Core,
+                parameters.ToAbi(Version)
+                    .EncodeCall(ContractArtifact.Of(RollupPart.Core, Version).Selector("initialize").Span)),
             _ => WithLinks(parameters),
         };
-        byte[] code = [.. ContractArtifact.Of(part).CreationCode.Span, .. arguments.Encode()];
+        byte[] code = [.. ContractArtifact.Of(part, Version).CreationCode.Span, .. arguments.Encode()];
         if (part != RollupPart.Rollup)
         {
             return (null, code);
@@ -77,7 +84,7 @@ internal sealed record RollupContracts(ulong L1ChainId)
         new AbiTuple().Add(Addresses[code]).AddBytes(firstCall.Span);
 
     /// <summary>The structs Parameters and Links, whose fields all have a fixed size and so stand in a row.</summary>
-    private AbiTuple WithLinks(RollupParameters parameters) => parameters.ToAbi()
+    private AbiTuple WithLinks(RollupParameters parameters) => parameters.ToAbi(Version)
         .Add(Rollup).Add(Addresses[RollupPart.Portal]).Add(Addresses[RollupPart.AttestationJudge])
         .Add(Addresses[RollupPart.FaultJudge]).Add(Addresses[RollupPart.Governor]);
 }

@@ -128,10 +128,24 @@ public sealed record RollupParameters
     /// <summary>Slots that the chain may run ahead of L1 on locked checkpoints; 0 for none.</summary>
     public uint MaxBacklog { get; init; }
 
+    /// <summary>The verifier whose provers take over when proofs have stopped; zero for none.</summary>
+    public Address Standby { get; init; }
+
+    /// <summary>Seconds without a proof after which they can.</summary>
+    public ulong StandbyDelay { get; init; }
+
+    /// <summary>Acts without a delay while the chain is stalled or vetoed; zero for nobody.</summary>
+    public Address Council { get; init; }
+
     /// <summary>Seconds that a forced withdrawal takes, as the contract counts them.</summary>
-    public ulong ExitTime =>
-        (((ulong)ForcedAfter + 2 + InclusionWindow + MaxBacklog + (2UL * EpochSlots)) * SlotDuration)
-        + ChallengePeriod + WithdrawalDelay;
+    public ulong ExitTime => ProvingTime + ChallengePeriod + WithdrawalDelay;
+
+    /// <summary>Seconds from a message on L1 to the proof that covers it, while all goes well.</summary>
+    public ulong ProvingTime =>
+        ((ulong)ForcedAfter + 2 + InclusionWindow + MaxBacklog + (2UL * EpochSlots)) * SlotDuration;
+
+    /// <summary>Seconds of <see cref="ProofWindow"/>.</summary>
+    public ulong ProofTime => (ulong)ProofWindow * EpochSlots * SlotDuration;
 
     /// <summary>The shortest governance delay that lets users leave before a change, in seconds.</summary>
     public ulong MinGovernanceDelay => ExitTime + MaxPause + 1;
@@ -152,7 +166,18 @@ public sealed record RollupParameters
     /// <returns>Creation code and arguments.</returns>
     public Bytes CreationData() => (byte[])[.. ContractArtifact.RollupVersion2.CreationCode.Span, .. ToVersion2Abi().Encode()];
 
-    internal AbiTuple ToAbi() => ToVersion2Abi()
+    /// <summary>The smallest ring that the contract takes.</summary>
+    /// <param name="epochSlots">Slots of an epoch.</param>
+    /// <param name="proofWindow">See <see cref="ProofWindow"/>.</param>
+    /// <returns>Its places.</returns>
+    public static uint MinRingSize(uint epochSlots, uint proofWindow) => (uint)Math.Min(
+        System.Numerics.BitOperations.RoundUpToPowerOf2((epochSlots * ((ulong)proofWindow + 2)) + 1), 1U << 31);
+
+    internal AbiTuple ToAbi(ulong version = RollupCalls.Version) => new ContractRules(version).HasRemedies
+        ? ToVersion3Abi().Add(Standby).Add(StandbyDelay).Add(Council)
+        : ToVersion3Abi();
+
+    private AbiTuple ToVersion3Abi() => ToVersion2Abi()
         .Add(MinCommittee).Add(OpenRegistration ? 1UL : 0UL).Add(Registrar).Add(AbsenceWindow).Add(ChallengePeriod)
         .Add(ShortChallengePeriod).Add(Owner).Add(GovernanceDelay).Add(Guardian).Add(MaxPause).Add(UnbackedEther)
         .Add(MaxBacklog);

@@ -31,7 +31,7 @@ public sealed class RollupAdopter(IL1Client l1)
     public static Adoption.Refused? RefuseMembers(RollupDeployment deployment)
     {
         ArgumentNullException.ThrowIfNull(deployment);
-        string? reason = deployment.Version < 3 ? Invariant($"has contracts of version {deployment.Version}")
+        string? reason = !deployment.Rules.LocksNameBlobs ? Invariant($"has contracts of version {deployment.Version}")
             : deployment.Genesis.Batches is not null ? "uses certified batches (--ingest certified)"
             : null;
         return reason is null ? null : new(
@@ -68,6 +68,15 @@ public sealed class RollupAdopter(IL1Client l1)
 
         try
         {
+            // A peer takes an upgrade up only when it is settled.
+            if (deployment.Rules.IsGoverned
+                && await DeployedRollup.ReadAsync(l1, deployment.Genesis.Rollup, cancellationToken)
+                    .ConfigureAwait(false) is L1Result<DeployedRollup>.Ok { Value: var now }
+                && now.Version > deployment.Version)
+            {
+                deployment = deployment with { Version = now.Version, ProofWindow = now.Clock.ProofWindow };
+            }
+
             return await FindMismatchAsync(deployment, cancellationToken).ConfigureAwait(false) is { } mismatch
                 ? new Adoption.Refused($"L1 does not confirm the rollup that {url} describes: {mismatch}.", OtherPeer)
                 : new Adoption.Adopted(deployment);
@@ -176,11 +185,12 @@ public sealed class RollupAdopter(IL1Client l1)
             : portal != deployment.Portal ? "portal"
             : deployed.Clock != clock ? "timing"
             : GenesisWorld.RootOf(genesis) != deployment.GenesisStateRoot
-                || (deployed.Version >= 3 && PeerDescription.GenesisHashOf(deployment) != deployed.GenesisHash)
+                || (deployed.Rules.CommitsToGenesis
+                    && PeerDescription.GenesisHashOf(deployment) != deployed.GenesisHash)
                 ? "block 0"
             : await DiffersAsync("committeeSize", (ulong)genesis.Committee.CommitteeSize).ConfigureAwait(false)
                 ? "committee size"
-            : deployed.Version < 3 ? null
+            : !deployed.Rules.CommitsToGenesis ? null
             : await DiffersAsync("maxChunks", (ulong)genesis.Timing.MaxChunksPerSlot).ConfigureAwait(false)
                 ? "number of chunks in a slot"
             : await DiffersAsync("maxBacklog", genesis.Backlog?.MaxSlots ?? 0).ConfigureAwait(false) ? "backlog bound"

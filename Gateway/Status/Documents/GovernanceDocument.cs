@@ -20,6 +20,14 @@ internal sealed record GovernanceDocument(
     /// <summary>The document of a rollup that never changes.</summary>
     public static GovernanceDocument None { get; } = new(null, null, null, null, null, null, null, [], []);
 
+    public Address? Standby { get; init; }
+
+    public bool IsTakenOver { get; init; }
+
+    public Address? Council { get; init; }
+
+    public bool CouncilMayAct { get; init; }
+
     public static GovernanceDocument Of(GovernanceState state) => new(
         state.Calls.Governor,
         Instant(state.Time),
@@ -38,7 +46,13 @@ internal sealed record GovernanceDocument(
                 change.Call.To,
                 change.Call.Data)),
         ],
-        [.. state.Forks.Select(fork => new ForkDocument(fork.Name, Instant(fork.Time), fork.Rules is not null))]);
+        [.. state.Forks.Select(fork => new ForkDocument(fork.Name, Instant(fork.Time), fork.Rules is not null))])
+    {
+        Standby = state.Standby.IsZero ? null : state.Standby,
+        IsTakenOver = state.IsTakenOver,
+        Council = state.Council.IsZero ? null : state.Council,
+        CouncilMayAct = state.CouncilMayAct,
+    };
 }
 
 /// <summary>Schema ScheduledChange.</summary>

@@ -24,7 +24,7 @@ export function governancePage(context: Context): Page {
 }
 
 function governanceView(governance: Governance): View {
-  const { governor, readAt, owner, guardian, pausedUntil } = governance;
+  const { governor, readAt, owner, guardian, pausedUntil, standby, council } = governance;
   if (governor === null || readAt === null) {
     return html`<p class="empty">This rollup's contracts are of version 1 or 2, and nobody can change them.</p>`;
   }
@@ -40,11 +40,13 @@ function governanceView(governance: Governance): View {
     ${pausedUntil === null
       ? nothing
       : html`<div class="notice warn" role="alert">
-          The guardian has paused payouts until ${instant(pausedUntil)}.
+          The guardian${council ? ' or the council' : ''} has paused payouts until ${instant(pausedUntil)}.
         </div>`}
     ${facts(
       ['Owner', owner === null ? 'Nobody' : hex(owner)],
       ['Guardian', guardian === null ? 'Nobody' : hex(guardian)],
+      ['Council', council ? hex(council) : 'Nobody'],
+      ['Standby provers', standby ? hex(standby) : 'None'],
       ['Governor', hex(governor)],
       ['Delay', duration(governance.delayMs)],
       ['Forced withdrawal', duration(governance.exitMs)],

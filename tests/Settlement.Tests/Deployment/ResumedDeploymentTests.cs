@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Contracts;
 using Cloud.Settlement.Deployment;
+using Cloud.Settlement.Governance;
 using Cloud.Settlement.JsonRpc;
 using Cloud.Settlement.Keys;
 using Cloud.Settlement.L1;
@@ -107,6 +108,45 @@ public sealed class ResumedDeploymentTests : IAsyncLifetime
         Assert.True((await _anvil.SendAsync(TestRollup.Key("payer"), Anvil.Rich, default, 1UL, gas: 21_000)).Succeeded);
         await _anvil.GoToAsync((await _anvil.HeadAsync()).Timestamp + (24 * 3600));
         await AssertWholeAsync(await DeployAsync(), otherTransactions: 1);
+    }
+
+    [Fact]
+    public async Task A_deployment_whose_record_names_no_version_is_finished_as_version_3()
+    {
+        await Assert.ThrowsAsync<OperationCanceledException>(() => DeployAsync(
+            plan: Plan with { Version = 3 },
+            progress: static line => _ = line.StartsWith("deploying ProofModule", StringComparison.Ordinal)
+                ? throw new OperationCanceledException()
+                : line));
+        string file = Path.Combine(_folder.Path, DeploymentRecord.FileName);
+        JsonObject record = JsonNode.Parse(await File.ReadAllTextAsync(file, Cancel))!.AsObject();
+        Assert.True(record.Remove("version"));
+        await File.WriteAllTextAsync(file, record.ToJsonString(), Cancel);
+
+        await AssertWholeAsync(await DeployAsync());
+        RollupDeployment saved = RollupDeployment.Load(_folder.Path)!;
+        Bytes version = await _anvil.CallAsync(new L1Call(saved.Genesis.Rollup, RollupCalls.Query("VERSION")));
+        Assert.Equal((3UL, 3UL), (saved.Version, new AbiReader(version.Span).UInt64()));
+    }
+
+    [Fact]
+    public async Task A_standby_and_a_council_are_deployed_unless_the_council_is_the_payer()
+    {
+        RollupPlan plan = Plan with { ProofWindow = 8, Safeguards = new() { StandbyProvers = [Anvil.Rich] } };
+        ProvisioningOutcome refused =
+            await DeployAsync(plan: plan with { Safeguards = plan.Safeguards with { Council = Payer.Address } });
+        Assert.Contains(
+            "is the owner", Assert.IsType<ProvisioningOutcome.Failed>(refused).What, StringComparison.Ordinal);
+        Assert.Equal(0UL, await NonceAsync(Payer.Address));
+
+        Address council = TestKeys.Signer("council").Address;
+        Assert.IsType<ProvisioningOutcome.Deployed>(
+            await DeployAsync(plan: plan with { Safeguards = plan.Safeguards with { Council = council } }));
+        RollupDeployment saved = RollupDeployment.Load(_folder.Path)!;
+        GovernanceReader reader = new(_anvil.Client, saved.Genesis.Rollup);
+        GovernanceState state = (await reader.ReadAsync(Cancel)).Require()!;
+        ProverSet standby = (await reader.ReadDetailsAsync(state.Block, Cancel)).Require().StandbyProvers!;
+        Assert.Equal((4UL, council, Anvil.Rich), (saved.Version, state.Council, standby.Provers.Single()));
     }
 
     [Fact]

@@ -25,10 +25,15 @@ public sealed class SafeguardTests
         ["different addresses"] = new() { Provers = [First, First] },
         ["users could not leave"] = new() { GovernanceDelay = TimeSpan.FromDays(6) },
         ["at most 14 days"] = new() { Guardian = First, MaxPause = TimeSpan.FromDays(365) },
-        ["at most the close delay"] = new() { ChallengePeriod = TimeSpan.FromDays(15) },
+        ["at most the close delay"] = new() { ChallengePeriod = TimeSpan.FromDays(18) },
         ["smallest committee is 5"] = new() { MinCommittee = 5 },
         ["stake must be above 0"] = new() { Stake = UInt256.Zero },
         ["absence window"] = new() { AbsenceWindow = TimeSpan.FromMilliseconds(200) },
+        ["no prover of its own"] = new() { Provers = [First, Second], StandbyProvers = [Second, First] },
+        ["standby's threshold is 2"] = new() { StandbyProvers = [First], StandbyThreshold = 2 },
+        ["shorter than the proof window"] = new() { StandbyProvers = [First], StandbyDelay = TimeSpan.FromDays(7) },
+        ["need --standby-provers"] = new() { StandbyDelay = TimeSpan.FromDays(3) },
+        ["is a prover"] = new() { Provers = [First], Council = First },
         ["from 0 to 136 years"] = new() { GovernanceDelay = TimeSpan.MaxValue },
     };
 
@@ -37,12 +42,24 @@ public sealed class SafeguardTests
     {
         Assert.Empty(Mainnet.Check());
         RollupParameters p = ParametersOf(Mainnet);
-        Assert.Equal(2 * Day, (ulong)p.ProofWindow * p.EpochSlots * p.SlotDuration);
+        Assert.Equal((7 * Day, 3 * Day), (p.ProofTime, p.StandbyDelay));
+        Assert.InRange(Mainnet.SecondsToReact()!.Value, 7 * Day, 8 * Day);
         Assert.Equal(4 * Hour, (ulong)p.CallWindow * p.SlotDuration);
         Assert.Equal(
-            (3 * Day, Hour, 3 * Day, 10 * Day, 14 * Day, Day),
+            (3 * Day, Hour, 3 * Day, 16 * Day, 17 * Day, 4 * Day),
             (p.ChallengePeriod, p.ShortChallengePeriod, p.MaxPause, p.GovernanceDelay, p.CloseDelay, p.AbsenceWindow));
         Assert.Equal((2U, false), (p.MinCommittee, p.OpenRegistration));
+    }
+
+    [Fact]
+    public void A_deployment_of_version_3_keeps_its_periods_and_has_no_council()
+    {
+        RollupPlan begun = Mainnet with { Version = 3 };
+        RollupParameters p = ParametersOf(begun);
+        Assert.Equal((2 * Day, 10 * Day, 14 * Day), (p.ProofTime, p.GovernanceDelay, p.CloseDelay));
+        Assert.InRange(begun.SecondsToReact()!.Value, 45 * Hour, 46 * Hour);
+        string fault = Assert.Single((begun with { Safeguards = new() { Council = First } }).Check());
+        Assert.Contains("began with contracts of version 3", fault, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -63,7 +80,7 @@ public sealed class SafeguardTests
         };
         RollupParameters p = ParametersOf(plan.For(1));
         Assert.Equal((30U, 9 * Day), (p.ProofWindow, p.ChallengePeriod));
-        Assert.InRange(p.GovernanceDelay, 12 * Day, 13 * Day);
+        Assert.InRange(p.GovernanceDelay, 21 * Day, 22 * Day);
     }
 
     [Fact]
@@ -75,7 +92,11 @@ public sealed class SafeguardTests
         AssertRisk("one lost key", Mainnet);
         AssertRisk("before the owner can overrule", safe with { CloseDelay = TimeSpan.FromDays(10) });
         AssertRisk("fill the inbox", safe with { Slot = RollupPlan.EthereumSlot * 8 });
+        AssertRisk("only 1.8 days to react", Guarded(safe.Safeguards with { GovernanceDelay = TimeSpan.FromDays(10) }));
+        AssertRisk("both can fail together", Guarded(safe.Safeguards with { StandbyProvers = [First, Anvil.Rich] }));
         AssertRisk("archive", safe with { CloseDelay = TimeSpan.FromDays(30) });
+
+        static RollupPlan Guarded(RollupSafeguards safeguards) => Mainnet with { Safeguards = safeguards };
 
         static void AssertRisk(string risk, RollupPlan plan) =>
             Assert.Contains(risk, Assert.Single(plan.Risks()), StringComparison.Ordinal);

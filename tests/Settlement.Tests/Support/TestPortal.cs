@@ -26,7 +26,7 @@ internal sealed class TestPortal(TestRollup rollup, Address address)
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
     /// <summary>The rich account is the guardian, and the sender of all withdrawals.</summary>
-    public static async Task<TestPortal> StartAsync(Anvil anvil, int version = 3)
+    public static async Task<TestPortal> StartAsync(Anvil anvil, int version = TestRollup.Newest)
     {
         TestRollup rollup = await TestRollup.StartAsync(
             anvil,

@@ -14,6 +14,7 @@ namespace Cloud.Settlement.Tests.Support;
 public sealed class TestRollup
 {
     public const ulong L2ChainId = 4242;
+    public const int Newest = (int)RollupCalls.Version;
 
     private readonly Dictionary<Address, byte[]> _keys = [];
     private readonly Dictionary<ulong, Committee> _committees = [];
@@ -53,16 +54,16 @@ public sealed class TestRollup
     /// <summary>Its parts; none before version 3.</summary>
     internal RollupContracts Contracts { get; private init; } = new(Anvil.ChainId);
 
-    public int Version { get; private init; } = 3;
+    public int Version { get; private init; } = Newest;
 
     /// <summary>Whether calls go through a contract that takes them in a form of its own.</summary>
     public bool IsWrapped { get; set; }
 
     public static byte[] Key(string name) => Keccak256.Hash(System.Text.Encoding.UTF8.GetBytes(name)).ToArray();
 
-    /// <summary>Deploys with a committee, before genesis. Versions 1 and 2 are the released contracts.</summary>
+    /// <summary>Deploys with a committee, before genesis. Earlier versions are the released contracts.</summary>
     public static async Task<TestRollup> DeployAsync(
-        Anvil anvil, uint committee = 4, uint validators = 0, Func<RollupParameters, RollupParameters>? change = null, int version = 3,
+        Anvil anvil, uint committee = 4, uint validators = 0, Func<RollupParameters, RollupParameters>? change = null, int version = Newest,
         Func<RollupParameters, Address, Hash256>? genesisHash = null, Func<Address, Task<Address>>? treasury = null)
     {
         byte[][] provers = [Key("prover 0"), Key("prover 1"), Key("prover 2")];
@@ -73,7 +74,8 @@ public sealed class TestRollup
         }
 
         byte[] arguments = new AbiTuple().AddArray(addresses).Add((UInt256)2).Encode();
-        L1Receipt verifier = await anvil.SendAsync(null, (byte[])[.. ContractArtifact.AttestedVerifier.CreationCode.Span, .. arguments]);
+        Bytes code = ContractArtifact.Of((ulong)version, "AttestedVerifier").CreationCode;
+        L1Receipt verifier = await anvil.SendAsync(null, (byte[])[.. code.Span, .. arguments]);
         ulong now = (await anvil.HeadAsync()).Timestamp;
         const uint Slot = 1000;
         const uint Epoch = 4;
@@ -102,12 +104,13 @@ public sealed class TestRollup
         else
         {
             // Block 0 names the rollup's address, which follows from the factory's.
-            RollupContracts contracts = await DeployPartsAsync(anvil, parameters, RollupPart.RollupFactory);
+            RollupContracts contracts = await DeployPartsAsync(
+                anvil, parameters, RollupPart.RollupFactory, new(Anvil.ChainId) { Version = (ulong)version });
             Hash256 block0 = genesisHash?.Invoke(parameters, contracts.Rollup) ?? parameters.GenesisHash;
             parameters = parameters with { GenesisHash = block0 };
             contracts = contracts with { Treasury = treasury is null ? default : await treasury(contracts.Rollup) };
             contracts = await DeployPartsAsync(anvil, parameters, RollupPart.Rollup, contracts);
-            rollup = new(anvil, parameters, contracts.Rollup, provers) { Contracts = contracts };
+            rollup = new(anvil, parameters, contracts.Rollup, provers) { Contracts = contracts, Version = version };
         }
 
         for (int i = 0; i < (validators == 0 ? committee : validators); i++)
@@ -137,7 +140,7 @@ public sealed class TestRollup
     /// <summary>Deploys, passes genesis and draws the first committees.</summary>
     public static async Task<TestRollup> StartAsync(
         Anvil anvil, uint committee = 4, uint validators = 0, Func<RollupParameters, RollupParameters>? change = null,
-        int version = 3)
+        int version = Newest)
     {
         TestRollup rollup = await DeployAsync(anvil, committee, validators, change, version);
         await rollup.GoToSlotAsync(0);
@@ -344,10 +347,11 @@ public sealed class TestRollup
         return AttestationCheck.Accuse(fault, number, record, Records[(int)number - 1], sidecar.VersionedHashes, committee, blob);
     }
 
-    public async Task<byte[]> ProofAsync(ulong to, int signers = 2, int first = 0)
+    public async Task<byte[]> ProofAsync(ulong to, int signers = 2, int first = 0, Address? verifier = null)
     {
         Hash256 statement = new((await QueryAsync("proofStatement", to)).Span);
-        Hash256 digest = Keccak256.Hash(RollupDigests.EpochProof(Anvil.ChainId, Parameters.Verifier, statement));
+        Hash256 digest = Keccak256.Hash(
+            RollupDigests.EpochProof(Anvil.ChainId, verifier ?? Parameters.Verifier, statement));
         byte[] proof = new byte[32 + (64 * signers)];
         for (int i = 0; i < signers; i++)
         {

@@ -46,7 +46,7 @@ internal sealed class TwoChains : IAsyncDisposable
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
     public static async Task<TwoChains> StartAsync(
-        Func<RollupParameters, RollupParameters>? change = null, int version = 3)
+        Func<RollupParameters, RollupParameters>? change = null, int version = TestRollup.Newest)
     {
         Anvil l1 = await Anvil.StartAsync();
         Anvil l2 = await Anvil.StartAsync("--auto-impersonate", "--gas-price", "0", "--base-fee", "0");

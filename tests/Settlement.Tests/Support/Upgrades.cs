@@ -16,7 +16,7 @@ internal static class Upgrades
     private static async Task<Address> DeployAsync(
         TestRollup rollup, RollupParameters parameters, RollupPart first, RollupPart last)
     {
-        RollupContracts contracts = rollup.Contracts;
+        RollupContracts contracts = rollup.Contracts with { Version = RollupCalls.Version };
         foreach (RollupPart part in RollupContracts.Order.Where(part => part >= first && part <= last))
         {
             (Address? to, Bytes data) = contracts.Creation(part, parameters);

@@ -1,0 +1,46 @@
+using System.CommandLine;
+using Cloud.Cli.CommandLine;
+using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Deployment;
+
+namespace Cloud.Cli.Commands;
+
+/// <summary>The options that name a standby and a council, for a deployment and for an upgrade.</summary>
+internal sealed class RemedyOptions
+{
+    private readonly Option<Address[]> _provers = new("--standby-provers")
+    {
+        Description = "Provers that take over when proofs have stopped; can be repeated (default: none)",
+        AllowMultipleArgumentsPerToken = true,
+        CustomParser = OptionValues.Accounts,
+    };
+
+    private readonly Option<int?> _threshold = new("--standby-threshold")
+    {
+        Description = "Standby provers that a proof needs (default: more than half)",
+        CustomParser = static result => OptionValues.Number(result, 1, 256),
+    };
+
+    private readonly Option<TimeSpan?> _delay = new("--standby-delay")
+    {
+        Description = "Time without a proof after which the standby can take over (default: 3d)",
+        CustomParser = OptionValues.Duration,
+    };
+
+    private readonly Option<Address?> _council = new("--council")
+    {
+        Description = "A multisig that can replace all code at once, and so take all funds, while the chain is "
+            + "stalled or vetoed (default: nobody)",
+        CustomParser = OptionValues.Receiver,
+    };
+
+    public void AddTo(Command command) => Array.ForEach<Option>([_provers, _threshold, _delay, _council], command.Add);
+
+    public RollupSafeguards Read(ParseResult arguments) => new()
+    {
+        StandbyProvers = [.. arguments.GetValue(_provers) ?? []],
+        StandbyThreshold = arguments.GetValue(_threshold),
+        StandbyDelay = arguments.GetValue(_delay),
+        Council = arguments.GetValue(_council),
+    };
+}

@@ -1,0 +1,75 @@
+using System.Collections.Immutable;
+using Cloud.Protocol.Primitives;
+using Cloud.Settlement.L1;
+using Cloud.Silo.Rollups;
+
+namespace Cloud.Settlement.Deployment;
+
+/// <summary>Those who check each other. A party that checks itself checks nothing.</summary>
+/// <param name="Owner">Zero for nobody, or where it is not known yet.</param>
+/// <param name="Provers">The provers.</param>
+/// <param name="Standby">The provers that take over from them.</param>
+/// <param name="Council">Zero for none.</param>
+internal sealed record GuardingParties(
+    Address Owner, ImmutableArray<Address> Provers, ImmutableArray<Address> Standby, Address Council)
+{
+    /// <summary>Refuses a council that is one key, where the money is real.</summary>
+    /// <returns>A sentence; null where the council can be named.</returns>
+    internal static async Task<string?> CheckCodeAsync(
+        IL1Client client, ulong l1ChainId, Address council, CancellationToken cancellationToken)
+    {
+        if (council.IsZero || RollupPlan.IsDevelopmentChain(l1ChainId))
+        {
+            return null;
+        }
+
+        if (!(await client.GetCodeAsync(council, BlockTag.Latest, cancellationToken).ConfigureAwait(false))
+            .TryGet(out Bytes code, out L1Failure? failure))
+        {
+            return $"The code of the council {council} cannot be read: {failure.Message}";
+        }
+
+        // No contract begins with 0xef. It marks a key that delegates (EIP-7702), and the key can still act alone.
+        return code.Span is [] or [0xef, ..]
+            ? $"The council {council} is no contract on this L1, so one key could take all funds. Name a multisig."
+            : null;
+    }
+
+    /// <summary>One sentence for each party that would guard against itself.</summary>
+    internal IEnumerable<string> Faults()
+    {
+        if (!Standby.IsEmpty && Standby.All(Provers.Contains))
+        {
+            yield return "The standby has no prover of its own, so it is lost together with the provers.";
+        }
+
+        if (Council.IsZero)
+        {
+            yield break;
+        }
+
+        if (Council == Owner)
+        {
+            yield return $"The council {Council} is the owner, who could stall the chain and skip the delay.";
+        }
+
+        if (Provers.Contains(Council) || Standby.Contains(Council))
+        {
+            yield return $"The council {Council} is a prover, who could veto a proof and then take all funds alone.";
+        }
+    }
+
+    /// <summary>What is allowed, but weakens the standby.</summary>
+    internal IEnumerable<string> Risks()
+    {
+        if (Standby.Where(Provers.Contains).ToArray() is [_, ..] both)
+        {
+            yield return $"the standby shares {string.Join(", ", both)} with the provers, so both can fail together";
+        }
+
+        if (Standby.Contains(Owner))
+        {
+            yield return $"the owner {Owner} is a standby prover, so it gains a say in proofs by stopping the provers";
+        }
+    }
+}

@@ -1,0 +1,30 @@
+using Cloud.Settlement.Contracts;
+
+namespace Cloud.Settlement.Deployment;
+
+/// <summary>The default periods on a public L1 that differ between versions of the contract.</summary>
+/// <param name="ProofWindow">Time in which an epoch may be proven.</param>
+/// <param name="CloseDelay">Above the default governance delay, and below the time for which L1 keeps blobs.</param>
+/// <param name="AbsenceWindow">Time in which a validator answers a report. The present one outlasts a weekend.</param>
+internal sealed record PublicPeriods(TimeSpan ProofWindow, TimeSpan CloseDelay, TimeSpan AbsenceWindow)
+{
+    /// <summary>Time for which L1 keeps blobs.</summary>
+    internal static TimeSpan BlobRetention { get; } = TimeSpan.FromDays(18);
+
+    /// <summary>Those of a new rollup.</summary>
+    internal static PublicPeriods Present { get; } =
+        new(TimeSpan.FromDays(7), TimeSpan.FromDays(17), TimeSpan.FromDays(4));
+
+    /// <summary>An unfinished deployment of version 3 has paid for parts that hold the periods of its time.</summary>
+    internal static PublicPeriods Of(ContractRules rules) =>
+        rules.HasRemedies ? Present : new(TimeSpan.FromDays(2), TimeSpan.FromDays(14), TimeSpan.FromDays(1));
+
+    /// <summary>Seconds without a proof after which a standby takes over, where nobody has chosen them.</summary>
+    internal static ulong StandbyDelayOf(RollupParameters parameters, bool isPublic)
+    {
+        ulong wanted = isPublic ? (ulong)TimeSpan.FromDays(3).TotalSeconds : 0;
+        return wanted > parameters.ProvingTime && wanted < parameters.ProofTime
+            ? wanted
+            : (parameters.ProvingTime + parameters.ProofTime) / 2;
+    }
+}

@@ -1,0 +1,151 @@
+using System.Collections.Immutable;
+using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Contracts;
+using Cloud.Settlement.Deployment;
+using Cloud.Silo.Rollups;
+using static Cloud.Settlement.Governance.GovernanceText;
+
+namespace Cloud.Settlement.Governance;
+
+/// <summary>The step of a running rollup to this release's code: the contracts to create, and one change.</summary>
+/// <remarks>The same rollup and wishes give the same addresses, so a run can be repeated, also by a user.</remarks>
+/// <param name="running">The rollup's code.</param>
+/// <param name="state">Its governance.</param>
+/// <param name="provers">Its provers; null for a verifier of another kind.</param>
+/// <param name="wishes">What else changes.</param>
+internal sealed class CodeUpgrade(RunningCode running, GovernanceState state, ProverSet? provers, UpgradeWishes wishes)
+{
+    private const ulong LargestRing = 1UL << 31;
+
+    /// <summary>All checkpoints move to a larger ring in one transaction, for 25,000 gas or more each.</summary>
+    private const ulong MostMoved = 500;
+    private const ulong Day = 86_400;
+
+    private RollupParameters Former => running.Parameters;
+
+    private bool IsPublic => !RollupPlan.IsDevelopmentChain(running.Contracts.L1ChainId);
+
+    private ulong Epoch => (ulong)Former.EpochSlots * Former.SlotDuration;
+
+    private uint Window => wishes.ProofWindow ?? Math.Max(
+        Former.ProofWindow,
+        IsPublic && !wishes.KeepsRing ? (uint)Math.Ceiling(PublicPeriods.Present.ProofWindow.TotalSeconds / Epoch) : 0);
+
+    private bool GrowsRing => Parameters.RingSize != Former.RingSize;
+
+    /// <summary>With less, one veto could close the chain before the owner's overrule is ready.</summary>
+    private ulong LeastCloseDelay =>
+        IsPublic ? Math.Min(state.Delay + Day, (ulong)PublicPeriods.BlobRetention.TotalSeconds) : 0;
+
+    /// <summary>What the new code holds.</summary>
+    internal RollupParameters Parameters
+    {
+        get
+        {
+            RollupParameters next = Former with
+            {
+                ChainId = wishes.ChainId,
+                ProofWindow = Window,
+                RingSize = Math.Max(Former.RingSize, RollupParameters.MinRingSize(Former.EpochSlots, Window)),
+                ExitDelay = Math.Max(
+                    Former.ExitDelay,
+                    RollupParameters.MinExitDelay(Former.SlotDuration, Former.EpochSlots, Former.CommitteeLag, Window)),
+                CloseDelay = Math.Max(Math.Max(Former.CloseDelay, LeastCloseDelay), (Window + 1UL) * Epoch),
+            };
+            return next with
+            {
+                StandbyDelay = wishes.StandbyDelay
+                    ?? (Former.StandbyDelay != 0 ? Former.StandbyDelay : PublicPeriods.StandbyDelayOf(next, IsPublic)),
+            };
+        }
+    }
+
+    /// <summary>Finds what the contracts would refuse.</summary>
+    /// <returns>Cause and remedy; null for nothing.</returns>
+    internal (string Cause, string Remedy)? Check()
+    {
+        RollupParameters next = Parameters;
+        bool usesDelay = wishes.Standby is not null || wishes.StandbyDelay is not null;
+        return !running.IsOf(wishes.ChainId)
+                ? ($"{wishes.ChainId} is not the chain id of this rollup", "correct --chain-id")
+            : Window < Former.ProofWindow
+                ? ($"the proof window has {Former.ProofWindow} epochs, and can only grow", "give no fewer")
+            : Former.EpochSlots * (Window + 2UL) >= LargestRing
+                ? ($"no ring of checkpoints holds a proof window of {Window} epochs", "give fewer")
+            : GrowsRing && wishes.KeepsRing
+                ? ($"a proof window of {Window} epochs needs a larger ring of checkpoints", "leave that to the owner")
+            : GrowsRing && running.Unproven > MostMoved
+                ? ($"{running.Unproven} unproven checkpoints are too many to move to a larger ring", "prove them first")
+            : !state.Rules.HasRemedies && provers is null
+                ? ($"the verifier {Former.Verifier} lists no provers, and the new code needs a new verifier",
+                    "schedule the provers first")
+            : usesDelay && (next.StandbyDelay <= next.ProvingTime || next.StandbyDelay >= next.ProofTime)
+                ? ($"the standby delay is {Period(next.StandbyDelay)}",
+                    $"give more than proving takes, {Period(next.ProvingTime)}, and less than the proof window, "
+                        + Period(next.ProofTime))
+            : null;
+    }
+
+    /// <summary>What is allowed, but the owner should know.</summary>
+    internal IEnumerable<string> Risks()
+    {
+        if (!state.Rules.HasRemedies)
+        {
+            yield return "accounts on the allow-list can still pay for any number of validators; after the upgrade, "
+                + "limit each with cloud govern schedule seats";
+        }
+
+        if (GrowsRing)
+        {
+            yield return "the ring of checkpoints grows, so a publication fund pays no reward for earlier checkpoints "
+                + "afterwards; claim those before the execution";
+        }
+
+        if (IsPublic && Parameters.CloseDelay <= state.Delay)
+        {
+            yield return "the close delay is no longer than the governance delay, so one veto can end the chain";
+        }
+
+        if (IsPublic && Parameters.CloseDelay > PublicPeriods.BlobRetention.TotalSeconds)
+        {
+            yield return $"the close delay becomes {Period(Parameters.CloseDelay)}, longer than L1 keeps blobs";
+        }
+
+        ulong toReact = ReactionTime.Of(new(RollupCalls.Version), state.Delay, state.ExitTime, state.MaxPause);
+        if (IsPublic && toReact < ReactionTime.Wanted)
+        {
+            yield return $"users have only {ReactionTime.InDays(toReact)} to react to later changes, because the "
+                + "governance delay is fixed";
+        }
+    }
+
+    /// <summary>The code to create, in order, and the change. The change names the verifiers that it needs.</summary>
+    internal (ImmutableArray<FixedCreation> Code, GovernedChange.Together Change) Plan()
+    {
+        RollupParameters next = Parameters;
+        RollupContracts contracts = running.Contracts;
+        List<FixedCreation> code = [];
+        foreach (RollupPart part in (RollupPart[])
+            [RollupPart.FaultJudge, RollupPart.AttestationJudge, .. RunningCode.Modules, RollupPart.Core])
+        {
+            code.Add(new FixedCreation($"the new {part}", contracts.Creation(part, next).Data));
+            contracts = contracts with { Addresses = contracts.Addresses.SetItem(part, code[^1].Address) };
+        }
+
+        // From version 3 the call also records the ring's size, so that it cannot run again with another one.
+        Bytes grow = GrowsRing || !state.Rules.HasRemedies ? RollupCalls.Query("growRing", Former.RingSize) : default;
+        GovernedChange?[] changes =
+        [
+            new GovernedChange.UpgradeCore(code[^1].Address, grow),
+
+            // The verifier of version 3 cannot say whether provers block a proof.
+            state.Rules.HasRemedies ? null : new GovernedChange.SetVerifier(provers!.Verifier, provers),
+            next.StandbyDelay == Former.StandbyDelay
+                ? null
+                : new GovernedChange.SetTerm(RollupTerm.StandbyDelay, next.StandbyDelay),
+            wishes.Standby is { } standby ? new GovernedChange.SetStandby(standby.Verifier, standby) : null,
+            wishes.Council is { } council ? new GovernedChange.SetCouncil(council) : null,
+        ];
+        return ([.. code], new GovernedChange.Together([.. changes.OfType<GovernedChange>()]));
+    }
+}

@@ -1,0 +1,30 @@
+using Cloud.Settlement.Deployment;
+
+namespace Cloud.Settlement.Governance;
+
+/// <summary>Finds changes after which a standby or a council would guard against itself.</summary>
+internal static class PartyRules
+{
+    /// <summary>Whether a change names provers, the standby, the council or the owner.</summary>
+    internal static bool Concern(GovernedChange change) => change.Parts().Any(static part => part
+        is GovernedChange.SetVerifier or GovernedChange.SetStandby or GovernedChange.SetCouncil
+        or GovernedChange.SetOwner);
+
+    /// <summary>The faults and risks that a change adds. Those that are there already must not block a mend.</summary>
+    internal static (string? Fault, string[] Risks) Check(
+        GovernedChange change, GovernanceState state, GovernanceDetails details)
+    {
+        GuardingParties before = new(
+            state.Owner, details.Provers?.Provers ?? [], details.StandbyProvers?.Provers ?? [], state.Council);
+        GuardingParties after = change.Parts().Aggregate(before, static (parties, part) => part switch
+        {
+            // The standby may become the provers.
+            GovernedChange.SetVerifier next => parties with { Provers = next.Provers?.Provers ?? [], Standby = [] },
+            GovernedChange.SetStandby next => parties with { Standby = next.Provers?.Provers ?? [] },
+            GovernedChange.SetCouncil next => parties with { Council = next.Council },
+            GovernedChange.SetOwner next => parties with { Owner = next.Owner },
+            _ => parties,
+        });
+        return (after.Faults().Except(before.Faults()).FirstOrDefault(), [.. after.Risks().Except(before.Risks())]);
+    }
+}

@@ -1,0 +1,69 @@
+using Cloud.Settlement.Contracts;
+using Cloud.Settlement.L1;
+using Cloud.Silo.Rollups;
+using Cloud.Storage;
+
+namespace Cloud.Settlement.Governance;
+
+/// <summary>Finds that governance has changed the two values of a deployment that a process starts with.</summary>
+internal static class UpgradeUptake
+{
+    /// <summary>An endpoint whose newest block is older is still syncing, and may show the former code.</summary>
+    private static readonly TimeSpan OldestHead = TimeSpan.FromMinutes(10);
+
+    /// <summary>Reads the contract's version and proof window.</summary>
+    /// <param name="client">L1.</param>
+    /// <param name="known">What the process has.</param>
+    /// <param name="depth">The L1 blocks for which a change must have held.</param>
+    /// <param name="time">The clock.</param>
+    /// <param name="token">Ends the wait.</param>
+    /// <returns>The deployment with L1's values; null where it has them, or L1's are not settled or known.</returns>
+    internal static async Task<L1Result<RollupDeployment?>> FindAsync(
+        IL1Client client, RollupDeployment known, ulong depth, TimeProvider time, CancellationToken token)
+    {
+        _ = (await client.GetBlockAsync(BlockTag.Latest, token).ConfigureAwait(false))
+            .TryGet(out L1Block? head, out L1Failure? failure);
+        if (head is null || time.GetUtcNow() - GovernanceText.Instant(head.Timestamp) > OldestHead)
+        {
+            return new L1Result<RollupDeployment?>.Failed(failure ?? new L1Failure.Unavailable("L1 is behind."));
+        }
+
+        PinnedViews views = At(head.Number);
+        (ulong Version, uint Window) newest = await ReadAsync(views).ConfigureAwait(false);
+        if (newest == (known.Version, known.ProofWindow) || !IsKnown(new(newest.Version)))
+        {
+            return views.Result<RollupDeployment?>(null);
+        }
+
+        views = At(head.Number - Math.Min(head.Number, depth));
+        return views.Result(await ReadAsync(views).ConfigureAwait(false) == newest
+            ? known with { Version = newest.Version, ProofWindow = newest.Window }
+            : null);
+
+        PinnedViews At(ulong block) => new(client, known.Genesis.Rollup, BlockTag.Of(block), token);
+    }
+
+    /// <summary>Whether this release can run a governed rollup of a version.</summary>
+    internal static bool IsKnown(ContractRules rules) => rules is { IsGoverned: true, Version: <= RollupCalls.Version };
+
+    /// <summary>Stores the new values. A folder that cannot take them is no reason to stop: L1 has them.</summary>
+    /// <returns>What has changed, in sentences.</returns>
+    internal static string Keep(RollupDeployment upgraded, string folder)
+    {
+        string news = $"the rollup's contracts are now of version {upgraded.Version}, with a proof window of "
+            + $"{upgraded.ProofWindow} epochs";
+        try
+        {
+            upgraded.SaveWithoutGenesis(folder);
+            return news;
+        }
+        catch (StorageException unwritable)
+        {
+            return $"{news}; {unwritable.File} keeps the former values ({unwritable.Rule})";
+        }
+    }
+
+    private static async Task<(ulong, uint)> ReadAsync(PinnedViews views) => (
+        await views.NumberAsync("VERSION").ConfigureAwait(false),
+        (uint)await views.NumberAsync("proofWindow").ConfigureAwait(false));
+}

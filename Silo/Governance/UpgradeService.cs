@@ -1,0 +1,80 @@
+using Cloud.Duties;
+using Cloud.Replica.Node;
+using Cloud.Settlement.Contracts;
+using Cloud.Settlement.Governance;
+using Cloud.Settlement.L1;
+using Cloud.Silo.Rollups;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Logging;
+
+namespace Cloud.Silo.Governance;
+
+/// <summary>Stops the node for a new start when an upgrade is settled, and says whether one is to be had.</summary>
+/// <remarks>Many parts take version and proof window when they are made, so a change needs a new start.</remarks>
+internal sealed partial class UpgradeService(
+    RollupDeployment deployment,
+    string dataFolder,
+    GovernanceWatch watch,
+    IL1Client client,
+    ReplicaNode replica,
+    TimeProvider time,
+    ILogger<UpgradeService> logger) : IDutyService, IHealthCheck
+{
+    /// <summary>The name of its health check.</summary>
+    internal const string Name = "contracts";
+
+    private bool _isOver;
+
+    private ContractRules Rules => watch.State?.Rules ?? deployment.Rules;
+
+    /// <inheritdoc/>
+    public IEnumerable<DutyLoop> Loops()
+    {
+        if (!Rules.HasRemedies)
+        {
+            LogOutdated(Describe());
+        }
+
+        return [DutyLoop.Every("take-up-upgrade", deployment.Genesis.Timing.L1Slot, time, StepAsync)];
+    }
+
+    /// <inheritdoc/>
+    public Task<HealthCheckResult> CheckHealthAsync(
+        HealthCheckContext context, CancellationToken cancellationToken = default) =>
+        Task.FromResult(UpgradeUptake.IsKnown(Rules)
+            ? HealthCheckResult.Healthy(Describe())
+            : HealthCheckResult.Degraded(
+                $"this release does not know the contracts' version {Rules.Version}: upgrade Preconf Cloud"));
+
+    private string Describe() => Rules.HasRemedies
+        ? $"version {Rules.Version}"
+        : $"version {Rules.Version}, which one proposer can stop for a proof window; the owner should run "
+            + $"cloud govern upgrade for version {RollupCalls.Version}";
+
+    private async Task StepAsync(CancellationToken cancellationToken)
+    {
+        if (_isOver || watch.State is not { } state || !UpgradeUptake.IsKnown(state.Rules)
+            || (state.Rules, state.ProofWindow) == (deployment.Rules, deployment.ProofWindow))
+        {
+            return;
+        }
+
+        ulong depth = replica.Options.Chain.SettleDepth ?? 0;
+        _ = (await UpgradeUptake.FindAsync(client, deployment, depth, time, cancellationToken))
+            .TryGet(out RollupDeployment? upgraded, out L1Failure? failure);
+        if (failure is not null)
+        {
+            // The runner tries again, and raises its alarm if the step keeps failing.
+            throw new IOException($"The rollup has new code, and L1 does not confirm it: {failure.Message}");
+        }
+
+        if (upgraded is not null)
+        {
+            _isOver = true;
+            replica.Fail(new RollupUpgradedException(UpgradeUptake.Keep(upgraded, dataFolder)));
+        }
+    }
+
+    [LoggerMessage(1, LogLevel.Warning, "The rollup's contracts are of {Version}")]
+    private partial void LogOutdated(string version);
+}

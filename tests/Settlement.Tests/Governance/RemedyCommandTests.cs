@@ -1,0 +1,114 @@
+using System.Text.Json;
+using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Contracts;
+using Cloud.Settlement.Deployment;
+using Cloud.Settlement.Governance;
+using Cloud.Settlement.Keys;
+using Cloud.Settlement.L1;
+using Cloud.Settlement.Proving;
+using Cloud.Settlement.Tests.Support;
+
+namespace Cloud.Settlement.Tests.Governance;
+
+/// <summary>The forms of <c>cloud govern</c> for the council, the standby, seats and ejection.</summary>
+[Collection(OwnAnvilCollection.Name)]
+[Trait("Category", "EndToEnd")]
+public sealed class RemedyCommandTests(Anvil anvil) : IClassFixture<Anvil>
+{
+    private static readonly byte[] OwnerKey = TestRollup.Key("owner with remedies");
+    private static readonly byte[] CouncilKey = TestRollup.Key("council at a terminal");
+    private static readonly Address Council = Anvil.AddressOf(CouncilKey);
+    private static readonly Address Other = Anvil.AddressOf(TestRollup.Key("other"));
+
+    private TestRollup _rollup = null!;
+    private Governing _governing = null!;
+
+    private static CancellationToken Cancel => TestContext.Current.CancellationToken;
+
+    private Address Validator => Anvil.AddressOf(_rollup.ValidatorKeys[1]);
+
+    [Fact]
+    public async Task The_council_acts_at_once_but_only_under_a_veto()
+    {
+        await StartAsync(Council);
+        GovernTerminal council = new(_rollup, await _governing.FundAsync(CouncilKey));
+        await council.RefusedAsync($"council provers --prover {Other}", "only while a veto stands");
+
+        await _rollup.ProposeInAsync(0);
+        await _rollup.SendAsync(_rollup.SubmitProof(1, _rollup.Tip, null, await _rollup.ProofAsync(1)));
+        byte[] vetoing = await _governing.FundAsync(_rollup.ProverKeys[2]);
+        await _rollup.SendAsync(ProofCalls.Veto(1), key: vetoing);
+        await new GovernTerminal(_rollup, OwnerKey).RefusedAsync("council pause", "is not the council");
+        await _governing.SendAsync(Assert.Single(await council.CalldataAsync("council pause")), CouncilKey);
+        await council.JsonAsync($"council eject {Validator}");
+        await council.RefusedAsync("council upgrade --chain-id 4242 --proof-window 30", "needs a larger ring");
+        await council.JsonAsync("council upgrade --chain-id 4242 --proof-window 13");
+        await council.JsonAsync($"council provers --prover {Other}");
+        GovernanceState state = await _governing.StateAsync();
+        Assert.Equal((true, true, 13U), (state.IsPaused, state.CouncilMayAct, state.ProofWindow));
+        Assert.Equal(UInt256.One, await _rollup.NumberAsync("activeCount"));
+
+        await council.JsonAsync($"council overrule {Anvil.AddressOf(vetoing)}");
+        await council.JsonAsync("council unpause");
+        JsonElement shown = await council.JsonAsync("show");
+        Assert.Equal(
+            ($"{Other}", 0, false, null),
+            ($"{shown.GetProperty("provers")[0]}", shown.GetProperty("vetoes").GetArrayLength(),
+                shown.GetProperty("councilMayAct").GetBoolean(), shown.GetProperty("pausedUntil").GetString()));
+    }
+
+    [Fact]
+    public async Task The_owner_names_standby_and_council_and_a_seat_does_not_bring_an_ejected_key_back()
+    {
+        await StartAsync(council: default);
+        GovernTerminal owner = new(_rollup, await _governing.FundAsync(OwnerKey));
+        await owner.RefusedAsync("council pause", "has no council");
+        await owner.RefusedAsync($"schedule eject {Other}", "no active validator");
+        await owner.JsonAsync($"schedule standby --prover {Other}");
+        await owner.JsonAsync($"schedule council {Council}");
+        await owner.JsonAsync($"schedule seats {Anvil.Rich} 2");
+        await owner.JsonAsync($"schedule eject {Validator}");
+        ScheduledChange[] changes = [.. (await _governing.StateAsync()).Scheduled];
+        await anvil.GoToAsync(changes.Max(static change => change.ReadyAt));
+        foreach (ScheduledChange change in changes)
+        {
+            await _governing.SendAsync(_governing.Execution(change));
+        }
+
+        (_, string shown, _) = await owner.RunAsync("show");
+        Assert.Contains($"Standby:   1 of {Other}", shown, StringComparison.Ordinal);
+        Assert.Contains($"Council:   {Council}", shown, StringComparison.Ordinal);
+
+        await WaitAsync(_rollup.Parameters.EpochSlots * _rollup.Parameters.SlotDuration);
+        await _rollup.SetUpAsync();
+        await WaitAsync(_rollup.Parameters.ExitDelay);
+        await _rollup.SendAsync(RollupCalls.WithdrawStake(Validator));
+        await _rollup.RegisterAsync(TestRollup.Key("the first seat"));
+        L1Sender payer = new(
+            anvil.Client, Signer(Anvil.RichKey), Anvil.ChainId, TimeSpan.FromMinutes(1), TimeSpan.FromMilliseconds(10),
+            TimeProvider.System);
+        ValidatorOutcome? outcome = await new ValidatorRegistry(anvil.Client, payer, _rollup.Address)
+            .RegisterAsync(Signer(_rollup.ValidatorKeys[1]), TestRollup.L2ChainId, Other, static _ => true, Cancel);
+        Assert.Equal(ValidatorRefusal.IsReplayed, Assert.IsType<ValidatorOutcome.Refused>(outcome).Why);
+
+        async Task WaitAsync(ulong seconds) => await anvil.GoToAsync((await anvil.HeadAsync()).Timestamp + seconds);
+
+        static IL1Signer Signer(byte[] key) => ((KeyResult.Loaded)LocalSigner.Create(key)).Signer;
+    }
+
+    private async Task StartAsync(Address council)
+    {
+        _rollup = await TestRollup.StartAsync(anvil, 1, 2, p => p with
+        {
+            Owner = Anvil.AddressOf(OwnerKey),
+            Council = council,
+            ChallengePeriod = 5_000,
+            ProofWindow = 10,
+            RingSize = 64,
+            ExitDelay = RollupParameters.MinExitDelay(p.SlotDuration, p.EpochSlots, p.CommitteeLag, 10),
+            StandbyDelay = 30_000,
+        });
+        _governing = await Governing.OfAsync(_rollup);
+        await _governing.FundAsync(OwnerKey);
+    }
+}

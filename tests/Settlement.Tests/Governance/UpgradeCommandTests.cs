@@ -1,0 +1,146 @@
+using System.Text.Json;
+using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Governance;
+using Cloud.Settlement.L1;
+using Cloud.Settlement.Tests.Support;
+using Cloud.Silo.Rollups;
+
+namespace Cloud.Settlement.Tests.Governance;
+
+/// <summary><c>cloud govern upgrade</c> on a rollup of version 3.</summary>
+[Collection(OwnAnvilCollection.Name)]
+[Trait("Category", "EndToEnd")]
+public sealed class UpgradeCommandTests(Anvil anvil) : IClassFixture<Anvil>
+{
+    private const string Upgrade = "upgrade --chain-id 4242";
+
+    private static readonly byte[] OwnerKey = TestRollup.Key("owner who upgrades");
+    private static readonly Address Owner = Anvil.AddressOf(OwnerKey);
+    private static readonly Address Standby = Anvil.AddressOf(TestRollup.Key("standby"));
+    private static readonly Address Council = Anvil.AddressOf(TestRollup.Key("council"));
+
+    private TestRollup _rollup = null!;
+    private Governing _governing = null!;
+    private GovernTerminal _owner = null!;
+
+    [Fact]
+    public async Task An_interrupted_upgrade_is_one_change_and_grows_a_ring_that_has_wrapped()
+    {
+        await StartAsync();
+        string command = $"{Upgrade} --proof-window 8 --standby-provers {Standby} --council {Council}";
+        L1Call[] all = await _owner.CalldataAsync(command);
+        foreach (L1Call creation in all[..3])
+        {
+            await _governing.SendAsync(creation);
+        }
+
+        Assert.Equal(all.Length - 3, (await _owner.CalldataAsync(command)).Length);
+        string id = $"{(await _owner.JsonAsync(command)).GetProperty("id")}";
+        await _owner.RefusedAsync(command, $"scheduled already, as {id}");
+        await _owner.RefusedAsync(Upgrade, "one would undo the other");
+        Assert.Collection(
+            Assert.Single((await _governing.StateAsync()).Scheduled).Changes.Select(static part => part.Describe()),
+            Says("growRing"),
+            Says($"A proof needs 2 of {Anvil.AddressOf(_rollup.ProverKeys[0])},"),
+            Says("standby-delay becomes"),
+            Says($"1 of {Standby} can take over"),
+            Says($"{Council} becomes the council"));
+
+        // The ring has 16 places. Checkpoint 20 is proven, and 21 and 22 are pending.
+        for (ulong slot = 0; slot < 22; slot++)
+        {
+            await PostAsync(slot, provenBy: slot < 20 ? _rollup.Parameters.Verifier : null);
+        }
+
+        Bytes[] kept = await HashesAsync();
+        await _governing.SendAsync(_governing.Execution((await _governing.StateAsync()).Scheduled.Single()));
+        Assert.Equal(kept, await HashesAsync());
+        Assert.Equal((UInt256)64UL, await _rollup.NumberAsync("ringSize"));
+        Assert.Equal(UInt256.Zero, await _rollup.NumberAsync("provenHash", 4));
+
+        JsonElement shown = await _owner.JsonAsync("show");
+        Assert.Equal(
+            ("4", "8", $"{Council}", $"{Standby}"),
+            ($"{shown.GetProperty("version")}", $"{shown.GetProperty("proofWindow")}",
+                $"{shown.GetProperty("council")}", $"{shown.GetProperty("standbyProvers")[0]}"));
+        await PostAsync(22, provenBy: Address.Parse($"{shown.GetProperty("verifier")}"));
+        Assert.NotEqual(UInt256.Zero, await _rollup.NumberAsync("provenHash", 23));
+        await _owner.RefusedAsync(Upgrade, "has this release's code");
+        await _owner.RefusedAsync($"{Upgrade} --proof-window 7", "can only grow");
+
+        static Action<string> Says(string words) => text => Assert.Contains(words, text, StringComparison.Ordinal);
+
+        async Task<Bytes[]> HashesAsync() =>
+        [
+            await _rollup.QueryAsync("provenHash", 20),
+            await _rollup.QueryAsync("checkpointHash", 21),
+            await _rollup.QueryAsync("checkpointHash", 22),
+        ];
+    }
+
+    [Fact]
+    public async Task A_stranger_deploys_the_code_and_a_process_takes_the_upgrade_up_once_it_is_settled()
+    {
+        await StartAsync();
+        byte[] stranger = await _governing.FundAsync(TestRollup.Key("who pays for code"));
+        await new GovernTerminal(_rollup, stranger).JsonAsync($"{Upgrade} --code-only");
+        await _governing.SendAsync(Assert.Single(await _owner.CalldataAsync(Upgrade)), OwnerKey);
+        ScheduledChange change = (await _governing.StateAsync()).Scheduled.Single();
+        await anvil.GoToAsync(change.ReadyAt);
+        RollupDeployment known = new(
+            Anvil.ChainId, 0, default, default, default, 1, default,
+            Settlement.Deployment.RollupProvisioner.GenesisOf(
+                new RollupPlan { WithPredeploys = false }, _rollup.Address, default, DateTimeOffset.UnixEpoch))
+        {
+            Governor = _governing.Calls.Governor,
+        };
+        Assert.Null(await FindAsync(depth: 0));
+
+        await _governing.SendAsync(_governing.Execution(change));
+        Assert.Null(await FindAsync(depth: 1));
+        await anvil.AskAsync("evm_mine");
+        Assert.Equal(4UL, (await FindAsync(depth: 1))!.Version);
+
+        async Task<RollupDeployment?> FindAsync(ulong depth) => (await UpgradeUptake.FindAsync(
+            anvil.Client, known, depth, TimeProvider.System, TestContext.Current.CancellationToken)).Require();
+    }
+
+    [Fact]
+    public async Task Bad_input_is_refused_by_name_before_anything_is_paid()
+    {
+        await StartAsync();
+        Address prover = Anvil.AddressOf(_rollup.ProverKeys[0]);
+        await _owner.RefusedAsync("upgrade", "needs the L2's chain id");
+        await _owner.RefusedAsync("upgrade --chain-id 7", "not the chain id");
+        await _owner.RefusedAsync($"{Upgrade} --council {Owner}", "is the owner");
+        await _owner.RefusedAsync($"{Upgrade} --council {prover}", "is a prover");
+        await _owner.RefusedAsync($"{Upgrade} --proof-window 8 --standby-provers {prover}", "no prover of its own");
+        await _owner.RefusedAsync($"{Upgrade} --standby-provers {Standby}", "standby delay is");
+        await _owner.RefusedAsync($"schedule eject {Standby}", "version 3 have no");
+        await _owner.RefusedAsync("council pause", "version 3 have no council");
+        await new GovernTerminal(_rollup, TestRollup.Key("standby")).RefusedAsync(Upgrade, "is not the owner");
+    }
+
+    private async Task StartAsync()
+    {
+        _rollup = await TestRollup.DeployAsync(
+            anvil, 1, change: p => p with { Owner = Owner, MaxPause = 0 }, version: 3);
+        _governing = await Governing.OfAsync(_rollup);
+        _owner = new GovernTerminal(_rollup, await _governing.FundAsync(OwnerKey));
+    }
+
+    private async Task PostAsync(ulong slot, Address? provenBy)
+    {
+        if (slot % _rollup.Parameters.EpochSlots == 0)
+        {
+            await _rollup.SetUpAtAsync(slot);
+        }
+
+        await _rollup.ProposeInAsync(slot);
+        if (provenBy is not null)
+        {
+            byte[] proof = await _rollup.ProofAsync(_rollup.TipNumber, verifier: provenBy);
+            await _rollup.SendAsync(_rollup.SubmitProof(_rollup.TipNumber, _rollup.Tip, null, proof));
+        }
+    }
+}
