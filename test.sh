@@ -121,10 +121,10 @@ lint_width() {
   if LC_ALL=C.UTF-8 grep -Hn '.\{121\}' /dev/null "${files[@]}"; then return 1; fi
 }
 
-# Three seeds of the chaos drill, without the items that cost the most CPU or are known to halt the chain.
+# Three seeds of the chaos drill, without the item that costs the most CPU.
 run_chaos() {
   [ ${#compiled[@]} = 0 ] || export PROGRAMS=$precompiled
-  tests/driven/run.sh dotnet "$(program Load)" chaos --seeds 6,11,18 --without large-calldata wrong-body
+  tests/driven/run.sh dotnet "$(program Load)" chaos --seeds 6,11,18 --without large-calldata
 }
 
 # run_check NAME: a linter, a type checker, the contracts' invariants, a model, or the tests of a TypeScript folder.
@@ -141,6 +141,7 @@ run_check() {
     line-width) lint_width ;;
     solhint) "${solhint[@]}" --max-warnings 0 --config contracts/.solhint.json 'contracts/{src,test}/**/*.sol' ;;
     solhint-bench) "${solhint[@]}" --quiet --config $bench/.solhint.json 'bench/Bench/**/*.sol' ;;
+    contract-checks) node_tests contracts test ;;
     invariants) node contracts/test/run.mjs --calls 100000 --seed 1 ;;
     model) tests/model/check.sh ;;
     weakenings) tests/model/weaken.sh "$(program Protocol)" ;;
@@ -168,7 +169,7 @@ if [ -z "$filter" ] && [[ $group =~ ^(unit|lint|all)$ ]]; then
   # ESLint checks the types once more, and is the slowest of all.
   [ "$group" = unit ] || jobs+=(eslint)
   jobs+=(tsc-dashboard tsc-verify tsc-clients tsc-replay shellcheck solhint solhint-bench)
-  [ "$group" = lint ] || jobs+=(dashboard verify infra derivation)
+  [ "$group" = lint ] || jobs+=(dashboard verify infra derivation contract-checks)
   if git -C "$root" cat-file -e $last_release 2>/dev/null; then
     jobs+=(line-width)
   else

@@ -1,10 +1,12 @@
 // Compiles src/*.sol and writes artifacts/*.json. A contract whose sources are unchanged keeps its code.
 // With --check, compiles all and compares with what is there instead. With --sizes, prints the sizes of the code.
+// With --types, stops after the checks of types, selectors and storage layouts.
 import { createHash } from 'node:crypto';
 import { mkdirSync, readdirSync, readFileSync, writeFileSync, existsSync, rmSync } from 'node:fs';
 import { dirname, join, posix } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import solc from 'solc';
+import { describeEnums, describeLayout, findMoved } from './layouts.mjs';
 
 const here = dirname(fileURLToPath(import.meta.url));
 const modules = ['ValidatorModule', 'InboxModule', 'ProofModule', 'EvidenceModule', 'GovernanceModule'];
@@ -13,6 +15,10 @@ const deployable = ['Rollup', ...modules, 'RollupFactory', 'RollupCreator', 'Upg
   'PublicationFund', 'AttestedVerifier', 'Portal', 'MessagePasser', 'L1StandardBridge', 'L2StandardBridge', 'BridgedToken'];
 // Under Amsterdam a byte of code costs 1,530 gas, and no transaction of a deployment may need more than 30 million.
 const maxCodeBytes = 16_384;
+// The code behind the proxies is optimised for size, so that it has room to grow. The others keep their setting,
+// because the addresses of a token bridge and its tokens depend on their code.
+const upgradeable = ['Rollup', ...modules, 'Portal'];
+const optimizerOf = (name) => ({ enabled: true, runs: upgradeable.includes(name) ? 500 : 100_000 });
 const folder = join(here, 'artifacts');
 const isCheck = process.argv.includes('--check');
 const sources = {};
@@ -39,32 +45,30 @@ function freshArtifact(name) {
   const path = join(folder, `${name}.json`);
   const digests = JSON.stringify(digestsOf(name));
   const old = !isCheck && existsSync(path) ? JSON.parse(readFileSync(path, 'utf8')) : undefined;
-  return old?.compiler === solc.version() && JSON.stringify(old.sources) === digests ? old : undefined;
+  return old?.compiler === solc.version() && old.optimizer.runs === optimizerOf(name).runs
+    && JSON.stringify(old.sources) === digests ? old : undefined;
 }
 
 const fresh = new Map(deployable.map((name) => [name, freshArtifact(name)]));
-const outputsOf = (name) => ['abi', 'storageLayout', 'evm.methodIdentifiers',
-  ...(fresh.get(name) ? [] : ['evm.bytecode.object', 'evm.deployedBytecode.object'])];
-const settings = {
-  optimizer: { enabled: true, runs: 100_000 },
-  viaIR: true,
-  evmVersion: 'cancun',
-  metadata: { bytecodeHash: 'none', appendCBOR: false },
-  outputSelection: Object.fromEntries(deployable.map((name) => [`${name}.sol`, { [name]: outputsOf(name) }])),
-};
+const settings = { viaIR: true, evmVersion: 'cancun', metadata: { bytecodeHash: 'none', appendCBOR: false } };
 
-const output = JSON.parse(solc.compile(JSON.stringify({ language: 'Solidity', sources, settings })));
-const problems = (output.errors ?? [])
-  .filter(({ severity, sourceLocation }) => severity === 'error' || !sourceLocation?.file.startsWith('@'));
-for (const problem of problems) {
-  console.error(problem.formattedMessage);
+function compile(names, outputs) {
+  const outputSelection = Object.fromEntries(names.map((name) => [`${name}.sol`, { [name]: outputs }]));
+  const output = JSON.parse(solc.compile(JSON.stringify({
+    language: 'Solidity', sources, settings: { ...settings, optimizer: optimizerOf(names[0]), outputSelection },
+  })));
+  const problems = (output.errors ?? [])
+    .filter(({ severity, sourceLocation }) => severity === 'error' || !sourceLocation?.file.startsWith('@'));
+  if (problems.length > 0) {
+    fail(problems.map((problem) => problem.formattedMessage).join('\n'));
+  }
+
+  return new Map(names.map((name) => [name, output.contracts[`${name}.sol`][name]]));
 }
 
-if (problems.length > 0) {
-  process.exit(1);
-}
-
-const compiled = (name) => output.contracts[`${name}.sol`][name];
+// This takes seconds, and code takes minutes. So every check that needs no code comes first.
+const described = compile(deployable, ['abi', 'storageLayout', 'evm.methodIdentifiers']);
+const compiled = (name) => described.get(name);
 
 function fail(message) {
   console.error(message);
@@ -102,6 +106,24 @@ for (const name of ['Rollup', ...modules]) {
   }
 }
 
+for (const file of readdirSync(join(here, 'released')).filter((name) => name.startsWith('layouts.'))) {
+  for (const [name, released] of Object.entries(JSON.parse(readFileSync(join(here, 'released', file), 'utf8')))) {
+    const enums = [...closureOf(`${name}.sol`)].flatMap((source) => describeEnums(sources[source].content));
+    const [moved] = findMoved(released, [...describeLayout(compiled(name).storageLayout), ...enums]);
+    if (moved) {
+      fail(`${name} lacks "${moved}" of released/${file}; only append variables, and only to the last contract`);
+    }
+  }
+}
+
+if (process.argv.includes('--types')) {
+  process.exit(0);
+}
+
+const unbuilt = deployable.filter((name) => !fresh.get(name));
+const built = new Map([true, false].map((wanted) => unbuilt.filter((name) => upgradeable.includes(name) === wanted))
+  .filter((names) => names.length > 0)
+  .flatMap((names) => [...compile(names, ['evm.bytecode.object', 'evm.deployedBytecode.object'])]));
 const wanted = new Map();
 for (const name of deployable) {
   const contract = compiled(name);
@@ -109,12 +131,12 @@ for (const name of deployable) {
     contract: name,
     compiler: solc.version(),
     evmVersion: settings.evmVersion,
-    optimizer: { ...settings.optimizer, viaIR: settings.viaIR },
+    optimizer: { ...optimizerOf(name), viaIR: settings.viaIR },
     sources: digestsOf(name),
     abi: name === 'Rollup' ? rollupAbi() : contract.abi,
     storageLayout: layoutOf(name),
-    bytecode: fresh.get(name)?.bytecode ?? `0x${contract.evm.bytecode.object}`,
-    deployedBytecode: fresh.get(name)?.deployedBytecode ?? `0x${contract.evm.deployedBytecode.object}`,
+    bytecode: fresh.get(name)?.bytecode ?? `0x${built.get(name).evm.bytecode.object}`,
+    deployedBytecode: fresh.get(name)?.deployedBytecode ?? `0x${built.get(name).evm.deployedBytecode.object}`,
   };
   const size = artifact.deployedBytecode.length / 2 - 1;
   if (size > maxCodeBytes) {

@@ -104,7 +104,7 @@ internal sealed class RollCallCommand
     private async Task<int> RunAsync(
         ParseResult arguments, RollupOnL1 rollup, IL1Signer payer, ulong chainId, CancellationToken token)
     {
-        if (rollup.Deployed.Version < 3)
+        if (!rollup.Deployed.Rules.IsGoverned)
         {
             return rollup.Lacks("a roll call").Report(_terminal);
         }

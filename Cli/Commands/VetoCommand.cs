@@ -78,7 +78,7 @@ internal static class VetoCommand
             return L1Options.Fail(terminal, failure);
         }
 
-        if (deployed.Version < 3)
+        if (!deployed.Rules.HasVetoes)
         {
             terminal.Fail(
                 $"the rollup {rollup} has contract version {deployed.Version}, which has no veto",

@@ -17,7 +17,7 @@ internal static class CollectRun
     public static async Task<int> RunAsync(
         BridgeSession session, Address? token, Address to, CancellationToken cancellationToken)
     {
-        if (session.Rollup.Deployed.Version < 3)
+        if (!session.Rollup.Deployed.Rules.HasTokenClaims)
         {
             return session.Rollup.Lacks("payments to collect").Report(session.Terminal);
         }

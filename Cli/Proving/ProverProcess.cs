@@ -74,7 +74,7 @@ internal static class ProverProcess
         L1Client client = L1Client.Create(l1, time);
         ulong chainId = Require(await client.GetChainIdAsync(cancellationToken).ConfigureAwait(false), "--l1");
         DeployedRollup deployed = Require(await DeployedRollup.ReadAsync(client, rollup, cancellationToken).ConfigureAwait(false), "--rollup");
-        bool hasVetoes = deployed.Version >= 3;
+        bool hasVetoes = deployed.Rules.HasVetoes;
         if (!hasVetoes && !deployed.Provers.Contains(key.Address))
         {
             throw new SettingException($"the verifier {deployed.Verifier} does not know the prover {key.Address}", "use the key of a prover that the deployment names");
@@ -110,7 +110,7 @@ internal static class ProverProcess
         using StoredWatcher watcher = StoredWatcher.Open(
             Path.Combine(settings.Data.FullName, StoredWatcher.FolderName),
             client,
-            RebuiltRollup.WatcherOptionsOf(deployment, deployed.Version < 3 ? deployed.GenesisHash : default));
+            RebuiltRollup.WatcherOptionsOf(deployment, deployed.FirstParent));
         Follower follower = RebuiltRollup.Follow(deployment, watcher, blobs, world, new SenderCache(), time);
         L1Sender own = new(client, key, chainId, SubmitLimit, Rest, time);
         L1Sender? sender = settings.PayerVariable is { } variable

@@ -62,7 +62,7 @@ internal sealed class NodeServices(NodeParts node, NodeRole role, SiloOptions si
             node.Clock,
             node.Publisher?.Queue,
             node.Blobs,
-            needsData: node.Deployment.Version >= 3));
+            needsData: node.Deployment.Rules.LocksNameBlobs));
         services.AddSingleton<ILatePublications>(static services => services.GetRequiredService<ReplicaLocks>());
         services.AddSingleton<ICertificateSource, TallyCertificates>();
         node.Posting.AddPackerTo(services);

@@ -126,7 +126,13 @@ public sealed class RollupNode : IAsyncDisposable
                     : null,
 
                 // Contracts of version 1, which have no portal, take nothing late.
-                Chain = new ReplicaOptions().Chain with { Late = deployment.Portal is null ? null : new LateInclusion(genesis.Committee.SlotsPerEpoch, deployment.ProofWindow) },
+                Chain = new ReplicaOptions().Chain with
+                {
+                    Late = deployment.Portal is null
+                        ? null
+                        : new LateInclusion(genesis.Committee.SlotsPerEpoch, deployment.ProofWindow),
+                    MendsData = deployment.Rules.MendsData,
+                },
             },
             new() { Time = time, Alarms = options.Alarms, Governance = governance, Builder = options.Builder })
             .ConfigureAwait(false);

@@ -76,7 +76,7 @@ internal sealed class HostKeys : IDisposable
     /// <summary>Refuses a prover key that a contract of version 1 or 2 can never know.</summary>
     internal void CheckProver(RollupDeployment deployment)
     {
-        if (deployment.Version < 3 && Prover is { } named && named.Address != deployment.Prover)
+        if (!deployment.Rules.IsGoverned && Prover is { } named && named.Address != deployment.Prover)
         {
             throw Wrong(
                 nameof(KeySettings.Prover),

@@ -1,4 +1,5 @@
 using System.Diagnostics.Metrics;
+using Cloud.Protocol.Locks;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Alarms;
 using Cloud.Settlement.LatePublishing;
@@ -13,6 +14,7 @@ namespace Cloud.Silo.Rollups;
 internal sealed partial class LockDuties(
     LatePublisher? publisher,
     CheckpointRepairer repairer,
+    CheckpointMender? mender,
     WithholdingSender? withholding,
     ReplicaLocks locks,
     CallRule? calls,
@@ -27,7 +29,7 @@ internal sealed partial class LockDuties(
         "called-checkpoint-missing",
         AlarmSeverity.Degraded,
         "Run cloud publish with the --url of a gateway that has the checkpoint, or start a silo that has it. "
-        + "Otherwise the chain resumes when the checkpoint expires.")
+        + "Otherwise the chain resumes in the slot that the cause names.")
     {
         Lifetime = TimeSpan.FromMinutes(5),
     };
@@ -44,8 +46,9 @@ internal sealed partial class LockDuties(
     {
         string? cause = await FindUnansweredCallAsync(view, cancellationToken).ConfigureAwait(false);
         alarms.Update(CalledCheckpointMissing, cause);
-        Task<LateStep?> step = await locks.FindDamagedAsync(view.State.Pending).ConfigureAwait(false) is { } damaged
-            ? repairer.TickAsync(view, damaged, locks, cancellationToken)
+        Task<LateStep?> step = await locks.FindDamagedAsync(view.State).ConfigureAwait(false)
+            is var (wrong, locked, lacksData)
+            ? RepairAsync(view, wrong, locked, lacksData ? mender : null, cancellationToken)
             : publisher?.TickAsync(view, locks, cancellationToken) ?? Task.FromResult<LateStep?>(null);
         switch (await step.ConfigureAwait(false))
         {
@@ -86,11 +89,28 @@ internal sealed partial class LockDuties(
         }
     }
 
+    /// <summary>A rival replaces L1's tip without the provers, so that is tried before it is dropped.</summary>
+    private async Task<LateStep?> RepairAsync(
+        WatcherView view,
+        PostedCheckpoint wrong,
+        LockCertificate locked,
+        CheckpointMender? mends,
+        CancellationToken token)
+    {
+        bool isRival = locked.Checkpoint.Hash != wrong.Record.PayloadHash;
+        LateStep? replaced = wrong == view.State.Pending && (mends is null || isRival)
+            ? await repairer.TickAsync(view, locked, locks, token).ConfigureAwait(false)
+            : null;
+        return mends is null || replaced is LateStep.Posted
+            ? replaced
+            : await mends.TickAsync(view, wrong, locked, locks, token).ConfigureAwait(false) ?? replaced;
+    }
+
     private async Task<string?> FindUnansweredCallAsync(WatcherView view, CancellationToken cancellationToken) =>
         calls?.FindOpen(view) is { } call
         && !await locks.HasAsync(call.PayloadHash, cancellationToken).ConfigureAwait(false)
             ? $"L1 reserves the next place for the locked checkpoint of slot {call.Slot}, which this node does not "
-                + $"have. Publishing another one would cost stake, so none is sent before slot {calls.ExpiryOf(call)}."
+                + $"have. Publishing another one would cost stake, so none is sent before slot {calls.EndOf(call)}."
             : null;
 
     private void Count(string outcome) => _steps.Add(1, new KeyValuePair<string, object?>("outcome", outcome));

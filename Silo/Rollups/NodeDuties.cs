@@ -68,7 +68,7 @@ internal sealed class NodeDuties(NodeParts node, SiloOptions silo, IL1Signer kee
     /// <param name="expected">The installation's validators, even if no process has their keys.</param>
     public void AddRollCall(IServiceCollection services, ImmutableArray<Address> expected)
     {
-        if (node.Deployment is { Version: >= 3, Genesis: var genesis })
+        if (node.Deployment is { Rules.IsGoverned: true, Genesis: var genesis })
         {
             services.AddDuties(all => ActivatorUtilities.CreateInstance<RollCallService>(
                 all,
@@ -150,9 +150,8 @@ internal sealed class NodeDuties(NodeParts node, SiloOptions silo, IL1Signer kee
         GenesisConfig genesis = node.Deployment.Genesis;
         IL1Signer key = _senders.Key;
         ReplicaLocks locks = services.GetRequiredService<ReplicaLocks>();
-        L1Sender payer = _senders.LatePublisher;
-        LockedCheckpointPoster poster =
-            new(new ContractCaller(payer, node.Client, genesis.Rollup), key, genesis.Context);
+        ContractCaller payer = new(_senders.LatePublisher, node.Client, genesis.Rollup);
+        LockedCheckpointPoster poster = new(payer, key, genesis.Context);
         WithholdingSender withholding = new(
             new ContractCaller(_senders.KeeperUpTo(EvidenceCeiling), node.Client, genesis.Rollup),
             node.Clock,
@@ -170,6 +169,7 @@ internal sealed class NodeDuties(NodeParts node, SiloOptions silo, IL1Signer kee
                 (late, blobs, token) => locks.SignAsync(node.Keys.Known, late, blobs, token),
                 options,
                 node.Time),
+            node.Deployment.Rules.MendsData ? new CheckpointMender(payer, options, node.Time) : null,
             silo.EvidenceMaxGwei == 0 ? null : withholding,
             locks,
             node.Calls,

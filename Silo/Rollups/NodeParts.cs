@@ -50,7 +50,8 @@ internal sealed class NodeParts : IAsyncDisposable
         Timetable timetable = Timetable.Create(genesis.Timing, budgets).OrThrow();
         Settings = new RollupSettings(genesis.Context, timetable, genesis.Committee, batches: genesis.Batches)
         {
-            LocksNameBlobs = deployment.Version >= 3,
+            LocksNameBlobs = deployment.Rules.LocksNameBlobs,
+            JudgesSkips = deployment.Rules.JudgesSkips,
         };
         Clock = new RollupClock(
             (ulong)genesis.Timing.Genesis.ToUnixTimeSeconds(),
@@ -145,7 +146,9 @@ internal sealed class NodeParts : IAsyncDisposable
 
     public AlarmRegistry Alarms => Options.Alarms!;
 
-    public CallRule? Calls => Deployment.Version >= 3 ? new CallRule(Clock) : null;
+    public CallRule? Calls => Deployment.Rules.ReservesCalledPlace
+        ? new CallRule(Clock) { YieldsToRivals = Deployment.Rules.YieldsToRivals }
+        : null;
 
     /// <summary>The L1 blocks after which the draw of a committee counts.</summary>
     /// <remarks>At most those of an epoch. With very short epochs every draw would otherwise count too late.</remarks>

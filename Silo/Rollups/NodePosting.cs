@@ -26,7 +26,7 @@ internal sealed class NodePosting(
     public WaitRule Wait =>
         PostDelay.RuleOf(Backlog is null ? TimeSpan.Zero : options.MaxPostDelay, deployment.Genesis.Timing, clock);
 
-    private bool HasBatches => deployment.Version >= 3;
+    private bool HasBatches => deployment.Rules.LocksNameBlobs;
 
     /// <summary>Lets the process's validators sign batches, and its peers exchange the blobs of locks.</summary>
     public void AddPackerTo(IServiceCollection services)

@@ -24,7 +24,7 @@ internal sealed class NodeProving(RollupDeployment deployment, IL1Signer? own, I
     /// </summary>
     public bool StandsBy => HasVetoes && named is not null;
 
-    private bool HasVetoes => deployment.Version >= 3;
+    private bool HasVetoes => deployment.Rules.HasVetoes;
 
     private IL1Signer? Key => named ?? own;
 

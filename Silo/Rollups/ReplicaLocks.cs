@@ -103,21 +103,23 @@ internal sealed class ReplicaLocks(
         replica.View.Locks.FirstOrDefault(held => held.Checkpoint.Hash == checkpoint) is { } locked
         && await CompleteAsync(locked, cancellationToken).ConfigureAwait(false) is not null;
 
-    /// <summary>The lock that belongs in the place of L1's tip if the replica skips that tip; null otherwise.</summary>
-    internal async Task<LockCertificate?> FindDamagedAsync(PostedCheckpoint tip)
+    /// <summary>The first checkpoint on L1 that the replica skips, and the lock that belongs in its place.</summary>
+    /// <returns>Null for none. Bad attestations below the tip, or under a rival, are for <c>invalidate</c>.</returns>
+    internal async Task<(PostedCheckpoint Wrong, LockCertificate Locked, bool LacksData)?> FindDamagedAsync(
+        RollupState state)
     {
         // A lock on top of the tip is the usual case. Only other ones are worth a turn of the replica.
-        ImmutableArray<LockCertificate> unposted = replica.View.Locks;
-        LockCertificate? own = unposted.FirstOrDefault(held => held.Checkpoint.Hash == tip.Record.PayloadHash);
-        LockCertificate? locked = own
-            ?? (unposted is [{ Data: not null } next, ..] && next.Checkpoint.Parent != tip.Record.PayloadHash
-                ? next
-                : null);
-        return locked is not null
-            && await replica.FindL1TipAsync().ConfigureAwait(false) is var seen && seen.FirstSkipped == tip.Number
-            && (own is not null || !seen.CanBeInvalidated)
-                ? locked
-                : null;
+        if (replica.View.Locks is not [var next, ..] || next.Checkpoint.Parent == state.Pending.Record.PayloadHash
+            || await replica.FindL1TipAsync().ConfigureAwait(false) is not { FirstSkipped: { } number } seen
+            || state.At(number) is not { } wrong)
+        {
+            return null;
+        }
+
+        bool belongs = next.Checkpoint.Hash == wrong.Record.PayloadHash
+            ? wrong == state.Pending || !seen.CanBeInvalidated
+            : next.Data is not null && !seen.CanBeInvalidated;
+        return belongs ? (wrong, next, !seen.CanBeInvalidated) : null;
     }
 
     /// <summary>Has a local member of the checkpoint's committee sign, through its slashing protection.</summary>

@@ -60,7 +60,9 @@ abstract contract Attestations {
         TooFewAttestations,
         BadAttestation,
         /// Nothing is wrong with it, but another one in its place is locked.
-        Replaced
+        Replaced,
+        /// The committee has given it up, and the provers will not prove it.
+        Dropped
     }
 
     error WrongOpenings(uint256 count, uint256 expected);

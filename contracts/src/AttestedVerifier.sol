@@ -55,6 +55,11 @@ contract AttestedVerifier is IProofVerifier {
     }
 
     /// @inheritdoc IProofVerifier
+    function isBlocking(bytes32 statement, bytes calldata proof) external view returns (bool) {
+        return _endorsements(statement, proof) > provers.length - threshold;
+    }
+
+    /// @inheritdoc IProofVerifier
     function mayVeto(address account) external view returns (bool) {
         return _bitOf(account) != 0;
     }

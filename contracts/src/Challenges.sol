@@ -11,6 +11,9 @@ abstract contract Challenges is CheckpointChain {
     error NoVeto(address verifier);
 
     event VetoLifted(address indexed verifier);
+    event VerifierChanged(address indexed verifier);
+
+    uint256 private constant MOST_SLACK = 2 days;
 
     function _liftVeto(address verifier) internal {
         uint256 place = _vetoOf(verifier);
@@ -33,10 +36,28 @@ abstract contract Challenges is CheckpointChain {
     }
 
     /// Whether a message has waited so long for its proof that, as a forced withdrawal, it might miss a change. Of the
-    /// time that the governance delay has to spare, the chain gets one half, and the user the other to react.
+    /// time that the governance delay has to spare, the chain gets one half and at most MOST_SLACK. The user gets the
+    /// rest to react.
     function _isStalled() internal view returns (bool) {
         uint256 wait = _waitAfter((_proven >> 40) & FIELD_MASK);
-        return wait > _provingTime && 2 * (wait - _provingTime) + _exitTime() + _maxPause > _governanceDelay;
+        if (wait <= _provingTime) return false;
+        uint256 late = wait - _provingTime;
+        return late > MOST_SLACK || 2 * late + _exitTime() + _maxPause > _governanceDelay;
+    }
+
+    /// Whether an unproven checkpoint has waited for the standby's delay, or for as long as proving takes if a message
+    /// has. A proof of a few checkpoints does not begin that anew, and one that is posted late has not waited yet.
+    function _isStandbyDue() internal view returns (bool) {
+        uint256 tips_ = _tips;
+        if (address(_standby) == address(0) || tips_ & FIELD_MASK == (tips_ >> 120) & FIELD_MASK) return false;
+        uint256 since = _genesisTime + ((tips_ >> 160) + 1) * _slotDuration;
+        if (since < _caughtUpAt) since = _caughtUpAt;
+        uint256 delay = _terms[Term.StandbyDelay];
+        return block.timestamp >= since + (_waitAfter((_proven >> 40) & FIELD_MASK) < delay ? delay : _provingTime);
+    }
+
+    function _mayVeto(address account) internal view returns (bool) {
+        return _verifier.mayVeto(account) || (_isTakenOver && _standby.mayVeto(account));
     }
 
     /// The place of a verifier's veto; the number of vetoes where it has none.

@@ -71,6 +71,12 @@ abstract contract CheckpointChain is CommitteeChecks, InboxChecks, Attestations 
         _checkMessages(tipSlot, consumed, deposits, h.inHash);
     }
 
+    /// Refuses a checkpoint that is proven, or that the chain does not have.
+    function _checkPending(uint256 number, uint256 tips_) internal pure {
+        uint256 proven = (tips_ >> 120) & FIELD_MASK;
+        if (number <= proven || number > tips_ & FIELD_MASK) revert NotPending(number, proven, tips_ & FIELD_MASK);
+    }
+
     function _checkCheckpoint(uint256 number, Checkpoint calldata c) internal view {
         if (_kept(number) != _hash(c.payloadHash, c.blobsHash, c.slot, c.depositCount))
             revert CheckpointMismatch(number);
@@ -78,7 +84,11 @@ abstract contract CheckpointChain is CommitteeChecks, InboxChecks, Attestations 
 
     /// What the ring has in a checkpoint's place; zero for a checkpoint inside a batch.
     function _kept(uint256 number) internal view returns (bytes32) {
-        return (_insideBatch[number >> 8] >> (number & 255)) & 1 == 0 ? _ring[number & (_ringSize - 1)] : bytes32(0);
+        return _isInsideBatch(number) ? bytes32(0) : _ring[number & (_ringSize - 1)];
+    }
+
+    function _isInsideBatch(uint256 number) internal view returns (bool) {
+        return (_insideBatch[number >> 8] >> (number & 255)) & 1 != 0;
     }
 
     function _pruneDue(uint256 tips_) internal view returns (bool) {

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 pragma solidity 0.8.37;
 
-import {CheckpointChain} from "./CheckpointChain.sol";
+import {Challenges} from "./Challenges.sol";
+import {Checkpoint} from "./Checkpoint.sol";
 import {Faults} from "./Faults.sol";
+import {IProofVerifier} from "./IProofVerifier.sol";
 import {Links} from "./Links.sol";
 import {Module} from "./Module.sol";
 import {Parameters} from "./Parameters.sol";
@@ -14,7 +16,7 @@ import {Term} from "./Term.sol";
 /// two judges say what signatures prove.
 /// Every charge rests on something that the validator signed. Doing nothing never costs stake, since L1 cannot tell it
 /// from an outage or a fee spike.
-contract EvidenceModule is Module, Stakes, CheckpointChain, Faults {
+contract EvidenceModule is Module, Stakes, Challenges, Faults {
     error UnknownValidator(address signer);
     error AlreadyPunished(address validator, uint256 slot);
     error AlreadyCalled(bytes32 payloadHash);
@@ -22,6 +24,8 @@ contract EvidenceModule is Module, Stakes, CheckpointChain, Faults {
     error DataNotSigned(address proposer);
     error StillTime(uint256 currentSlot, uint256 lastSlot);
     error BlobHashesMismatch();
+    error NotGivenUp(uint256 number);
+    error ProversDoNotObject(bytes32 statement);
 
     event EquivocationProven(
         address indexed validator,
@@ -33,6 +37,7 @@ contract EvidenceModule is Module, Stakes, CheckpointChain, Faults {
     event CheckpointCalled(bytes32 indexed payloadHash, uint64 indexed slot, uint64 firstSlot, uint64 lastSlot);
     event WithholdingProven(address indexed validator, bytes32 indexed payloadHash, uint64 indexed slot);
 
+    bytes32 private constant DROP = keccak256("drop");
     uint256 private constant FALSE_CLAIM_FAULT = 253;
     uint256 private constant WITHHOLDING_FAULT = 254;
     uint256 private constant PUBLICATION_FAULT = 255;
@@ -60,8 +65,7 @@ contract EvidenceModule is Module, Stakes, CheckpointChain, Faults {
     function invalidate(Accusation calldata a) external onlyThroughRollup {
         uint256 tips_ = _tips;
         uint256 number = a.number;
-        uint256 proven = (tips_ >> 120) & FIELD_MASK;
-        if (number <= proven || number > tips_ & FIELD_MASK) revert NotPending(number, proven, tips_ & FIELD_MASK);
+        _checkPending(number, tips_);
         _checkCheckpoint(number, a.checkpoint);
         _checkCheckpoint(number - 1, a.parent);
         if (a.blobHashes.length == 0 || keccak256(abi.encodePacked(a.blobHashes)) != a.checkpoint.blobsHash)
@@ -84,8 +88,38 @@ contract EvidenceModule is Module, Stakes, CheckpointChain, Faults {
         }
     }
 
+    /// Removes a checkpoint that can never be proven, and all that follow it, by anyone. The lock of a rival on its
+    /// parent, of its slot or a later one, shows that the committee has given it up. Enough provers for a proof, or to
+    /// block one, have approved `dropStatement`; the standby's count once it is due. Nobody pays.
+    /// @param blobsHash Of the blobs that the lock names.
+    /// @param data Of the locked checkpoint, as for propose, without a path.
+    /// @param lock Its records are the wrong checkpoint, or the last one of its batch, and the one below.
+    /// @param objection The provers' signatures; empty where they have approved on L1.
+    function drop(
+        uint256 number,
+        bytes32 blobsHash,
+        bytes calldata data,
+        Lock calldata lock,
+        bytes calldata objection
+    ) external onlyThroughRollup {
+        bytes32 statement = dropStatement(number);
+        if (lock.records.length != 2) revert NotGivenUp(number);
+        _checkCheckpoint(_entryOf(number), lock.records[0]);
+        _checkCheckpoint(number - 1, lock.records[1]);
+        (Header memory h, uint256 headerLength) = _readHeader(data);
+        Checkpoint calldata wrong = lock.records[0];
+        if (h.parent != lock.records[1].payloadHash || h.slot < wrong.slot || h.hash == wrong.payloadHash)
+            revert NotGivenUp(number);
+        _checkLock(h, blobsHash, data[headerLength:], lock);
+        bool isObjected = _objects(_verifier, statement, objection) ||
+            (_isStandbyDue() && _objects(_standby, statement, objection));
+        if (!isObjected) revert ProversDoNotObject(statement);
+        _removeFrom(number, _tips, lock.records[1]);
+        emit CheckpointInvalidated(number, wrong.payloadHash, Fault.Dropped, address(0));
+    }
+
     /// Calls for a locked checkpoint that did not come in its window. For callWindow slots the next place is reserved
-    /// for it.
+    /// for it, once.
     /// @param blobsHash Of the blobs that the lock names.
     /// @param data As for propose, without a path.
     function callForCheckpoint(
@@ -104,8 +138,8 @@ contract EvidenceModule is Module, Stakes, CheckpointChain, Faults {
         if (_epochOf(last) > _epochOf(h.slot) + _proofWindow) revert SlotClosed(h.slot, current);
         _tips = _prunedTips();
         _checkNext(_tips, h, parentBlobsHash, _word(tail, 0) >> 192);
-        if (_called == h.hash || _calls[h.hash].passedBy != address(0)) revert AlreadyCalled(h.hash);
-        delete _calls[_called];
+        // Calls for two rivals in turn could otherwise keep the place reserved for ever.
+        if (_calls[h.hash].lastSlot != 0) revert AlreadyCalled(h.hash);
         _calls[h.hash] = Call(h.parent, blobsHash, uint40(h.slot), uint40(last), address(0));
         _called = h.hash;
         emit CheckpointCalled(h.hash, uint64(h.slot), uint64(current + 1), uint64(last));
@@ -155,13 +189,20 @@ contract EvidenceModule is Module, Stakes, CheckpointChain, Faults {
         return _callWindow;
     }
 
+    /// What a prover approves to say that it will never endorse an unproven checkpoint.
+    function dropStatement(uint256 number) public view returns (bytes32) {
+        _checkPending(number, _tips);
+        return keccak256(abi.encode(DROP, block.chainid, address(this), number, _kept(_entryOf(number))));
+    }
+
     function _slashProven(bytes calldata evidence) private {
         (bool isProven, bytes memory answer) = _faultJudge.staticcall(evidence);
         if (!isProven) _revertWith(answer);
         Verdict memory v = abi.decode(answer, (Verdict));
         emit EquivocationProven(v.validator, v.kind, v.slot, v.first, v.second);
-        // One false claim denies many votes, and an entry of every slot repeats it.
-        if (v.kind == FALSE_ENTRY && !_punish(v.validator, FALSE_CLAIM_FAULT, uint256(v.second)))
+        // One false claim denies many votes or commits, and its key repeats it in every slot.
+        bool isClaim = v.kind == FALSE_ENTRY || v.kind == SKIPPED_COMMIT;
+        if (isClaim && !_punish(v.validator, FALSE_CLAIM_FAULT, uint256(v.second)))
             revert AlreadyPunished(v.validator, v.slot);
         _charge(v.validator, v.kind, v.slot, _terms[Term.EquivocationPenalty]);
     }
@@ -171,6 +212,16 @@ contract EvidenceModule is Module, Stakes, CheckpointChain, Faults {
         if (!_isRegistered(validator)) revert UnknownValidator(validator);
         if (!_punish(validator, fault, slot)) revert AlreadyPunished(validator, slot);
         _slash(validator, penalty, fault != WITHHOLDING_FAULT);
+    }
+
+    function _objects(IProofVerifier provers, bytes32 statement, bytes calldata proof) private view returns (bool) {
+        return provers.verify(statement, proof) || provers.isBlocking(statement, proof);
+    }
+
+    /// The pending checkpoint itself, or the last one of its batch.
+    function _entryOf(uint256 number) private view returns (uint256) {
+        while (_isInsideBatch(number)) ++number;
+        return number;
     }
 
     /// Remembers a fault; false where it is known already.

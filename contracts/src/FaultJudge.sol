@@ -17,6 +17,7 @@ contract FaultJudge is IPart, Faults {
     uint8 private constant CHECKPOINT_PUBLICATION = 9;
 
     uint8 private constant LOCKED = 3;
+    uint8 private constant COMMIT = 7;
 
     bytes32 private constant FLASHBLOCK_TYPE = keccak256("Flashblock(uint64 slot,uint32 chunk,uint32 index,bytes32 payloadHash)");
     bytes32 private constant CHUNK_PROPOSAL_TYPE = keccak256("ChunkProposal(uint64 slot,uint32 index,bytes32 payloadHash)");
@@ -24,6 +25,7 @@ contract FaultJudge is IPart, Faults {
     bytes32 private constant CHUNK_ATTESTATION_TYPE = keccak256("ChunkAttestation(uint64 slot,address producer,uint32 index,uint8 kind,bytes32 payloadHash)");
     bytes32 private constant CHECKPOINT_ATTESTATION_TYPE = keccak256("CheckpointAttestation(uint64 slot,uint8 kind,bytes32 payloadHash)");
     bytes32 private constant SLOT_ENTRY_TYPE = keccak256("SlotEntry(uint64 slot,uint64 unlockedFrom)");
+    bytes32 private constant SKIP_TYPE = keccak256("Skip(uint64 slot,uint32 index,uint64 toSlot)");
     bytes32 private constant PUBLICATION_TYPE = keccak256("CheckpointPublication(uint64 slot,bytes32 payloadHash,bytes32 blobsHash)");
 
     /// Anybody can call any function here through the rollup's `slash`. This one word is too short to decode as a
@@ -33,7 +35,8 @@ contract FaultJudge is IPart, Faults {
 
     /// @param chainId Of the L2.
     constructor(uint256 chainId) {
-        partId = keccak256(abi.encode("FaultJudge", chainId));
+        // With its version, because the judge of version 3 has the same argument and knows no skips.
+        partId = keccak256(abi.encode("FaultJudge 4", chainId));
         _chainId = chainId;
     }
 
@@ -68,6 +71,24 @@ contract FaultJudge is IPart, Faults {
         bytes32 entry = _digestOf("SlotEntry", keccak256(abi.encode(SLOT_ENTRY_TYPE, entered, unlockedFrom)));
         _checkSame(signer, _recover(entry, r, vs));
         return Verdict(signer, FALSE_ENTRY, slot, vote.payloadHash, bytes32(uint256(unlockedFrom)));
+    }
+
+    /// A commit of a view, and the same key's skip of views that include it, in either order. A stand-in is no skip.
+    /// @param producer The proposer that the commit names.
+    /// @return A verdict whose second value is the skip's first view, with the highest bit set.
+    function slashSkippedCommit(
+        uint64 slot,
+        uint32 index,
+        address producer,
+        SignedMessage calldata commit,
+        SignedSkip calldata skip
+    ) external view returns (Verdict memory) {
+        uint256 from = (uint256(skip.slot) << 32) | skip.index;
+        if ((uint256(slot) << 32) | index < from || slot > skip.toSlot) revert NotSkipped(slot, index);
+        address signer = _signer(Position(CHUNK_ATTESTATION, slot, producer, index, 0, COMMIT), commit);
+        bytes32 digest = _digestOf("Skip", keccak256(abi.encode(SKIP_TYPE, skip.slot, skip.index, skip.toSlot)));
+        _checkSame(signer, _recover(digest, skip.r, skip.vs));
+        return Verdict(signer, SKIPPED_COMMIT, slot, commit.payloadHash, bytes32((1 << 255) | from));
     }
 
     function _isPassedBy(uint256 slot, Gap calldata gap) private view returns (bool) {

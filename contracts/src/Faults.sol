@@ -27,6 +27,15 @@ abstract contract Faults {
         bytes32 vs;
     }
 
+    /// A member's word that it commits nothing from a view to the end of a slot.
+    struct SignedSkip {
+        uint64 slot;
+        uint32 index;
+        uint64 toSlot;
+        bytes32 r;
+        bytes32 vs;
+    }
+
     /// A fault that is proven. Validator, kind and slot are its identity: it costs once.
     struct Verdict {
         address validator;
@@ -50,7 +59,10 @@ abstract contract Faults {
     error UnknownKind(uint8 kind);
     error NotPassedBy(bytes32 payloadHash);
     error EntryIsTrue(uint64 slot);
+    error NotSkipped(uint64 slot, uint32 index);
 
     /// The kind of a verdict on a false entry. It is no kind of message.
     uint8 internal constant FALSE_ENTRY = 101;
+    /// The same for a commit that its signer has skipped.
+    uint8 internal constant SKIPPED_COMMIT = 102;
 }

@@ -2,7 +2,7 @@
 pragma solidity 0.8.37;
 
 import {ERC1967Utils} from "@openzeppelin/contracts/proxy/ERC1967/ERC1967Utils.sol";
-import {Challenges} from "./Challenges.sol";
+import {Authority} from "./Authority.sol";
 import {IProofVerifier} from "./IProofVerifier.sol";
 import {IRouter} from "./IRouter.sol";
 import {IStoredShape} from "./IStoredShape.sol";
@@ -14,12 +14,11 @@ import {Term} from "./Term.sol";
 /// A rollup's first state, the changes that its governor makes to it, and the guardian's pause.
 /// The governor's delay is longer than a forced withdrawal and one pause take together, so that users can leave before
 /// a change. Two pauses are at least that delay apart. A veto or a stalled chain has no limit, so it holds
-/// changes back instead.
-contract GovernanceModule is Module, Challenges {
+/// changes back instead. Only then can the council act, and without any delay.
+contract GovernanceModule is Module, Authority {
     error AlreadyInitialized();
-    error OnlyGovernor(address caller);
     error OnlyGuardian(address caller);
-    error UsersCannotLeave();
+    error StandbyHasTakenOver();
     error AlreadyOverruled(address verifier);
     error PauseTooSoon(uint256 earliest);
     error NotPaused();
@@ -28,7 +27,8 @@ contract GovernanceModule is Module, Challenges {
     error WrongCode(address code);
 
     event TermChanged(Term indexed term, uint256 value);
-    event VerifierChanged(address indexed verifier);
+    event StandbyChanged(address indexed standby);
+    event CouncilChanged(address indexed council);
     event AdmissionChanged(address indexed account, bool isAdmitted);
     event GuardianChanged(address indexed guardian);
     event VerifierOverruled(address indexed verifier);
@@ -36,12 +36,6 @@ contract GovernanceModule is Module, Challenges {
     event PauseChanged(uint256 until);
 
     uint256 private immutable _unbackedEther;
-
-    modifier governed() {
-        _checkGovernor();
-        if (!usersCanLeave()) revert UsersCannotLeave();
-        _;
-    }
 
     constructor(Parameters memory p, Links memory links) Module("GovernanceModule", p, links) {
         _unbackedEther = p.unbackedEther;
@@ -52,13 +46,17 @@ contract GovernanceModule is Module, Challenges {
         if (_market != 0) revert AlreadyInitialized();
         Links memory links = Links(_rollup, address(_portal), address(_attestationJudge), _faultJudge, _governor);
         if (keccak256(abi.encode("GovernanceModule", p, links)) != partId) revert BadParameter("parameters");
+        if (p.council == _governor) revert BadParameter("council");
         _market = MIN_PRICE << 128;
         _ring[0] = _hash(0, 0, 0, 0);
+        _placesInUse = _ringSize;
         // Without a pending checkpoint this field means nothing: it only spares the first propose the price of a new
         // storage slot.
         _tips = 1 << 160;
         _verifier = p.verifier;
+        _standby = p.standby;
         _guardian = p.guardian;
+        _council = p.council;
         _admitted[p.registrar] = true;
         _admitted[p.owner] = true;
         _terms[Term.Stake] = p.stake;
@@ -72,6 +70,24 @@ contract GovernanceModule is Module, Challenges {
         _terms[Term.ReporterReward] = p.reporterReward;
         _terms[Term.ChallengePeriod] = p.challengePeriod;
         _terms[Term.ShortChallengePeriod] = p.shortChallengePeriod;
+        _terms[Term.StandbyDelay] = p.standbyDelay;
+    }
+
+    /// Moves the proven and the pending checkpoints to their places in a larger ring, as new code's first call. The
+    /// step from version 3 calls it also for a ring of the same size, so that it cannot run again.
+    /// @param formerSize Of the ring of the code that is replaced, which compares it with its own.
+    function growRing(uint256 formerSize) external onlyThroughRollup mends {
+        if (formerSize == 0 || formerSize > _ringSize || (_placesInUse != 0 && _placesInUse != formerSize))
+            revert BadParameter("formerSize");
+        (_formerRingSize, _placesInUse) = (formerSize, _ringSize);
+        if (formerSize == _ringSize) return;
+        uint256 tips_ = _tips;
+        _keptFrom = (tips_ >> 120) & FIELD_MASK;
+        for (uint256 number = _keptFrom; number <= tips_ & FIELD_MASK; ++number) {
+            // Of a batch, only the last two places are in use.
+            if (_isInsideBatch(number) && _isInsideBatch(number + 1)) continue;
+            _ring[number & (_ringSize - 1)] = _ring[number & (formerSize - 1)];
+        }
     }
 
     function setTerm(Term name, uint256 value) external onlyThroughRollup governed {
@@ -83,17 +99,36 @@ contract GovernanceModule is Module, Challenges {
 
     /// Changes the provers and their threshold, or the kind of proof. It waits for users to be able to leave like any
     /// other change, although lost provers stall the chain: an owner could stall it on purpose, and name itself.
-    function setVerifier(IProofVerifier verifier) external onlyThroughRollup governed {
+    /// After a take-over the standby goes back to its place, and the provers that have failed lose their veto.
+    function setVerifier(IProofVerifier verifier) external onlyThroughRollup mends {
         if (address(verifier).code.length == 0) revert BadParameter("verifier");
-        delete _overruled;
+        if (_isTakenOver) _setStandby(_isSwapped ? _verifier : _standby);
+        if (address(verifier) == address(_standby)) _setStandby(IProofVerifier(address(0)));
+        // A prover that stays must not get its veto back by a change of the others.
+        if (!verifier.mayVeto(_overruled)) delete _overruled;
         _verifier = verifier;
         emit VerifierChanged(address(verifier));
     }
 
+    /// Names the provers that take over when proofs stop; zero for none.
+    function setStandby(IProofVerifier standby) external onlyThroughRollup governed {
+        // It would remove the former provers and their veto, and leave those that the owner meant to remove.
+        if (_isTakenOver) revert StandbyHasTakenOver();
+        if (address(standby) != address(0) && address(standby).code.length == 0) revert BadParameter("standby");
+        _setStandby(standby);
+        _checkTerms(_parameters());
+    }
+
+    function setCouncil(address council_) external onlyThroughRollup governed {
+        // The governor would no longer wait for users to be able to leave.
+        if (council_ == _governor) revert BadParameter("council");
+        _council = council_;
+        emit CouncilChanged(council_);
+    }
+
     /// Changes the allow-list. Validators that are registered stay. It runs on a stalled chain too, whose remedy new
     /// validators can be: without the provers they have no power over money.
-    function setAdmitted(address account, bool admitted) external onlyThroughRollup {
-        _checkGovernor();
+    function setAdmitted(address account, bool admitted) external onlyThroughRollup staffs {
         _admitted[account] = admitted;
         emit AdmissionChanged(account, admitted);
     }
@@ -123,12 +158,14 @@ contract GovernanceModule is Module, Challenges {
         emit ForkScheduled(name, time);
     }
 
-    /// Replaces the core, and with it the modules and the fixed parameters.
-    /// @param firstCall Runs on the new code at once; empty for nothing.
-    function upgradeCore(address code, bytes calldata firstCall) external onlyThroughRollup governed {
+    /// Replaces the core, and with it the modules and the fixed parameters. The proof window can only grow, because
+    /// `provenHash` tells from it which places of the ring have been used again.
+    /// @param firstCall Runs on the new code at once; empty for nothing. A larger ring needs `growRing`.
+    function upgradeCore(address code, bytes calldata firstCall) external onlyThroughRollup mends {
         (Links memory links, ) = IRouter(code).parts();
         if (links.rollup != _rollup || links.portal != address(_portal) || links.governor != _governor)
             revert WrongCode(code);
+        delete _formerRingSize;
         ERC1967Utils.upgradeToAndCall(code, firstCall);
         // Asked through the proxy, which also finds code that is a proxy itself and would never answer.
         IStoredShape shape = IStoredShape(_rollup);
@@ -136,45 +173,56 @@ contract GovernanceModule is Module, Challenges {
             shape.genesisTime() != _genesisTime ||
             shape.slotDuration() != _slotDuration ||
             shape.epochSlots() != _epochSlots ||
-            shape.ringSize() != _ringSize
+            shape.ringSize() != _ringSize ||
+            shape.proofWindow() < _proofWindow
         ) revert WrongCode(code);
     }
 
     /// @param firstCall Runs on the new code at once; empty for nothing.
-    function upgradePortal(address code, bytes calldata firstCall) external onlyThroughRollup governed {
+    function upgradePortal(address code, bytes calldata firstCall) external onlyThroughRollup mends {
         _portal.upgradeTo(code, firstCall);
         if (address(_portal.rollup()) != _rollup || _portal.FINALIZATION_PERIOD_SECONDS() != _withdrawalDelay)
             revert WrongCode(code);
     }
 
-    /// Lifts a prover's veto, if it has one, and takes its right to another. It is the remedy for one bad key, so it
-    /// works for one prover until the next setVerifier. The other provers get a whole challenge period again.
+    /// Lifts a prover's veto, if it has one, and takes its right to another. It is the remedy for one bad key, so the
+    /// governor can do it to one prover until a setVerifier drops that one. The council can lift any veto. The other
+    /// provers get a whole challenge period again.
     function overrule(address verifier) external onlyThroughRollup {
-        _checkGovernor();
-        if (_overruled != address(0)) revert AlreadyOverruled(_overruled);
-        // Executed after a setVerifier that drops this prover, it would use up the new verifier's only one.
-        if (!_verifier.mayVeto(verifier)) revert BadParameter("verifier");
-        _overruled = verifier;
-        emit VerifierOverruled(verifier);
+        if (!_isCouncil()) {
+            _checkGovernor();
+            if (_overruled != address(0)) revert AlreadyOverruled(_overruled);
+        }
+
         uint256 place = _vetoOf(verifier);
+        // Executed after a setVerifier that drops this prover, it would use up the new verifier's only one.
+        if (_mayVeto(verifier)) _overruled = verifier;
+        else if (msg.sender == _governor || place == _vetoes.length) revert BadParameter("verifier");
+        emit VerifierOverruled(verifier);
         if (place == _vetoes.length) return;
-        // An earlier reopening is over: the setVerifier between the two has waited for longer than it lasts.
-        _reopenedFrom = _vetoes[place].proof;
+        uint40 from = _vetoes[place].proof;
+        if (block.timestamp >= _reopenedUntil || from < _reopenedFrom) _reopenedFrom = from;
         _reopenedUntil = uint64(block.timestamp + _terms[Term.ChallengePeriod]);
         _liftVeto(verifier);
     }
 
-    /// Stops all payouts of the portal for maxPause. The chain and its deposits go on.
+    /// Stops all payouts of the portal for maxPause. The chain and its deposits go on. The guardian can do it once in a
+    /// governance delay, and the council whenever the chain is in trouble.
     function pause() external onlyThroughRollup {
-        if (msg.sender != _guardian) revert OnlyGuardian(msg.sender);
-        uint256 earliest = _pausedUntil == 0 ? 0 : uint256(_pausedUntil) + _governanceDelay;
-        if (block.timestamp < earliest) revert PauseTooSoon(earliest);
+        _isHeld = _isCouncil();
+        if (!_isHeld) {
+            if (msg.sender != _guardian) revert OnlyGuardian(msg.sender);
+            uint256 earliest = _pausedUntil == 0 ? 0 : uint256(_pausedUntil) + _governanceDelay;
+            if (block.timestamp < earliest) revert PauseTooSoon(earliest);
+        }
+
         _pausedUntil = uint64(block.timestamp + _maxPause);
         emit PauseChanged(_pausedUntil);
     }
 
+    /// Ends a pause, by whoever has begun it.
     function unpause() external onlyThroughRollup {
-        if (msg.sender != _guardian) revert OnlyGuardian(msg.sender);
+        if (msg.sender != (_isHeld ? _council : _guardian)) revert OnlyGuardian(msg.sender);
         if (block.timestamp >= _pausedUntil) revert NotPaused();
         _pausedUntil = uint64(block.timestamp);
         emit PauseChanged(block.timestamp);
@@ -209,9 +257,8 @@ contract GovernanceModule is Module, Challenges {
     }
 
     /// False under a veto and on a stalled chain, and afterwards until a forced withdrawal and a pause could be over.
-    function usersCanLeave() public view returns (bool) {
-        if (_vetoes.length != 0 || _isStalled()) return false;
-        return _exitsResumedAt == 0 || block.timestamp > _exitsResumedAt + _exitTime() + _maxPause;
+    function usersCanLeave() external view returns (bool) {
+        return _usersCanLeave();
     }
 
     /// The prover that has lost its veto; zero for none.
@@ -219,9 +266,15 @@ contract GovernanceModule is Module, Challenges {
         return _overruled;
     }
 
-    function _checkGovernor() private view {
-        if (msg.sender != _governor) revert OnlyGovernor(msg.sender);
-        _checkOpen();
+    /// @return account The council; zero for none.
+    /// @return mayAct Whether the chain is stalled or vetoed, and has not ended.
+    function council() external view returns (address account, bool mayAct) {
+        return (_council, _mayCouncilAct());
+    }
+
+    function _setStandby(IProofVerifier standby) private {
+        (_standby, _isTakenOver, _isSwapped) = (standby, false, false);
+        emit StandbyChanged(address(standby));
     }
 
     /// The terms as they are now, and the fixed values that their rules need.
@@ -232,6 +285,10 @@ contract GovernanceModule is Module, Challenges {
         p.inclusionWindow = uint32(_inclusionWindow);
         p.forcedAfter = uint32(_forcedAfter);
         p.maxBacklog = uint32(_maxBacklog);
+        p.proofWindow = uint32(_proofWindow);
+        p.verifier = _verifier;
+        p.standby = _standby;
+        p.standbyDelay = uint64(_terms[Term.StandbyDelay]);
         p.closeDelay = uint64(_closeDelay);
         p.withdrawalDelay = uint64(_withdrawalDelay);
         p.governanceDelay = uint64(_governanceDelay);

@@ -11,6 +11,9 @@ interface IProofVerifier {
     /// Whether all who could veto the statement have endorsed it, so that the short challenge period will do.
     function isUnanimous(bytes32 statement, bytes calldata proof) external view returns (bool);
 
+    /// Whether so many have endorsed the statement that the others cannot prove anything without one of them.
+    function isBlocking(bytes32 statement, bytes calldata proof) external view returns (bool);
+
     /// Whether an account may veto a proof.
     function mayVeto(address account) external view returns (bool);
 }

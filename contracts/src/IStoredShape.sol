@@ -10,4 +10,6 @@ interface IStoredShape {
     function epochSlots() external view returns (uint256);
 
     function ringSize() external view returns (uint256);
+
+    function proofWindow() external view returns (uint256);
 }

@@ -3,8 +3,8 @@ pragma solidity 0.8.37;
 
 import {IProofVerifier} from "./IProofVerifier.sol";
 
-/// What a rollup is deployed with. A field that has a Term is only that term's first value. Verifier, owner and
-/// guardian can change too. All other fields are compiled into the code, and change only with it.
+/// What a rollup is deployed with. A field that has a Term is only that term's first value. Verifier, standby,
+/// owner, guardian and council can change too. All other fields are compiled into the code, and change only with it.
 struct Parameters {
     /// The hash of the L2's block 0, which commits to its state. The first checkpoint's parent is zero.
     bytes32 genesisHash;
@@ -80,4 +80,11 @@ struct Parameters {
     /// Slots that the chain may run ahead of L1 on locked checkpoints; 0 for none. Two fewer, at most, than forcedAfter
     /// and than the slots of committeeLag epochs, and at most the slots of proofWindow epochs.
     uint32 maxBacklog;
+    /// The provers that take over when proofs have stopped; zero for none.
+    IProofVerifier standby;
+    /// Seconds without a proof after which they can. With a standby it is longer than proving takes, and shorter than
+    /// the proof window.
+    uint64 standbyDelay;
+    /// Holds payouts and installs a mend, but only while the chain is stalled or vetoed; zero for nobody.
+    address council;
 }

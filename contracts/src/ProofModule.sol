@@ -49,7 +49,7 @@ contract ProofModule is Module, Challenges {
         uint256 tips_ = _tips;
         uint256 pending = tips_ & FIELD_MASK;
         uint256 proven = (tips_ >> 120) & FIELD_MASK;
-        if (to <= proven || to > pending) revert NotPending(to, proven, pending);
+        _checkPending(to, tips_);
         uint256 epoch = _epochOf(tips_ >> 160);
         if (_currentEpoch() > epoch + _proofWindow) revert ProofWindowClosed(epoch);
         _checkCheckpoint(to, last);
@@ -77,7 +77,7 @@ contract ProofModule is Module, Challenges {
         Proof storage known = _proofs[_proofOf(number)];
         bytes32 statement = known.statement;
         if (statement == 0) revert AlreadyConfirmed(number);
-        if (!_verifier.isUnanimous(statement, proof)) revert ProofRefused(statement);
+        if (!_isUnanimous(statement, proof)) revert ProofRefused(statement);
         uint256 shortened = block.timestamp + _terms[Term.ShortChallengePeriod];
         if (shortened < known.payableAt) known.payableAt = uint64(shortened);
         known.statement = 0;
@@ -89,7 +89,7 @@ contract ProofModule is Module, Challenges {
     /// @param number Of a checkpoint that the proof covers.
     function veto(uint256 number) external onlyThroughRollup {
         _checkOpen();
-        if (msg.sender == _overruled || !_verifier.mayVeto(msg.sender)) revert NotAVerifier(msg.sender);
+        if (msg.sender == _overruled || !_mayVeto(msg.sender)) revert NotAVerifier(msg.sender);
         uint256 index = _proofOf(number);
         // A chain that ended below a proof that has paid would pay that money again.
         if (block.timestamp >= _payableAt(index) || index < _proofsPaid) revert ChallengePeriodOver(number);
@@ -157,7 +157,7 @@ contract ProofModule is Module, Challenges {
     /// stands in the place before its last checkpoint, and zeros in the others.
     function proofStatement(uint256 to) public view returns (bytes32) {
         uint256 proven = (_tips >> 120) & FIELD_MASK;
-        if (to <= proven || to > _tips & FIELD_MASK) revert NotPending(to, proven, _tips & FIELD_MASK);
+        _checkPending(to, _tips);
         bytes32[] memory hashes = new bytes32[](to - proven + 1);
         for (uint256 number = proven; number <= to; ++number) {
             uint256 place = number - proven;
@@ -207,7 +207,7 @@ contract ProofModule is Module, Challenges {
         if (number > last && _tips >= CLOSED) return 0;
         uint256 proven = (_tips >> 120) & FIELD_MASK;
         return
-            number > proven || number + _ringSize <= proven + _epochSlots * (_proofWindow + 2)
+            number > proven || number < _keptFrom || number + _ringSize <= proven + _epochSlots * (_proofWindow + 2)
                 ? bytes32(0)
                 : _kept(number);
     }
@@ -294,8 +294,9 @@ contract ProofModule is Module, Challenges {
         return _proofWindow;
     }
 
+    /// In the transaction that has moved the ring it is the former size, which the code that is replaced then checks.
     function ringSize() external view returns (uint256) {
-        return _ringSize;
+        return _formerRingSize == 0 ? _ringSize : _formerRingSize;
     }
 
     /// Seconds without a proof after which anyone may end the chain.
@@ -307,17 +308,38 @@ contract ProofModule is Module, Challenges {
         return _verifier;
     }
 
+    /// @return provers The standby; zero for none.
+    /// @return isDue Whether a proof of theirs would be accepted now, and make them the verifier.
+    /// @return isTakenOver Whether they are the former verifier, and can still veto.
+    function standby() external view returns (IProofVerifier provers, bool isDue, bool isTakenOver) {
+        return (_standby, _isStandbyDue(), _isTakenOver);
+    }
+
     /// Asks the verifier, and begins the challenge period.
     function _recordProof(uint256 to, bytes calldata proof) private {
         bytes32 statement = proofStatement(to);
-        if (!_verifier.verify(statement, proof)) revert ProofRefused(statement);
-        bool isUnanimous = _verifier.isUnanimous(statement, proof);
+        if (!_verifier.verify(statement, proof)) _takeOver(statement, proof);
+        bool isUnanimous = _isUnanimous(statement, proof);
         Proof storage known = _proofs.push();
         known.to = uint40(to);
         uint256 period = _terms[isUnanimous ? Term.ShortChallengePeriod : Term.ChallengePeriod];
         known.payableAt = uint64(block.timestamp + period);
         known.checkpoint = _ring[to & (_ringSize - 1)];
         if (!isUnanimous) known.statement = statement;
+    }
+
+    /// Lets verifier and standby change places, if the standby is due and has made the proof.
+    function _takeOver(bytes32 statement, bytes calldata proof) private {
+        if (!_isStandbyDue() || !_standby.verify(statement, proof)) revert ProofRefused(statement);
+        (_verifier, _standby, _isTakenOver, _isSwapped) = (_standby, _verifier, true, !_isSwapped);
+        // No scheduled change may take the former provers' veto away while this proof can be challenged.
+        _exitsResumedAt = uint64(block.timestamp);
+        emit VerifierChanged(address(_verifier));
+    }
+
+    /// After a take-over it never holds: the former provers may have had a reason to stop, and need time to veto.
+    function _isUnanimous(bytes32 statement, bytes calldata proof) private view returns (bool) {
+        return !_isTakenOver && _verifier.isUnanimous(statement, proof);
     }
 
     /// The number of a proof's first checkpoint.

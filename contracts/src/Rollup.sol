@@ -18,6 +18,9 @@ contract Rollup is CheckpointChain, Router {
     error MalformedBatch();
     error NotBetter(uint256 number);
     error BlobsNotPosted(bytes32 blobsHash);
+    error TooManyBlobs(uint256 limit);
+    error NoSuchCheckpoint(uint256 number);
+    error OneMendOnly();
     error PlaceReserved(bytes32 payloadHash, uint256 lastSlot);
 
     event CheckpointProposed(
@@ -28,15 +31,23 @@ contract Rollup is CheckpointChain, Router {
         uint64 depositCount
     );
     event BlobsPosted(bytes32 indexed blobsHash);
+    /// The list behind a hash of blobs, where the transaction's own blobs are not all.
+    event BlobsNamed(bytes32 indexed blobsHash, bytes versionedHashes);
+    /// The versioned hashes of the transaction's own blobs, and of those that were posted ahead.
+    event CheckpointMended(uint256 indexed number, bytes own, bytes ahead);
 
     /// Changes with the calldata, the events, the blob format or the way that a rollup is deployed.
-    uint256 public constant VERSION = 3;
+    uint256 public constant VERSION = 4;
 
     bytes32 private constant PUBLICATION_TYPE =
         keccak256("CheckpointPublication(uint64 slot,bytes32 payloadHash,bytes32 blobsHash)");
 
     /// Bytes of a checkpoint in a batch's list.
     uint256 private constant ENTRY_BYTES = 42;
+    /// Most blobs of a checkpoint.
+    uint256 private constant MAX_BLOBS = 96;
+    /// Slots for which blobs that were posted ahead can be named. Readers look that far back for them.
+    uint256 private constant PART_SLOTS = 1024;
 
     bytes32 private immutable _publicationDomain;
 
@@ -94,6 +105,7 @@ contract Rollup is CheckpointChain, Router {
             address publisher = _publisher(h, blobsHash, r, vs);
             if (publisher == address(0)) revert Signatures.BadSignature();
             if (lock.records.length != 0) _replace(h, blobsHash, lock);
+            _noteAge(h.slot);
             _latePublishers[_hash(h.hash, blobsHash, h.slot, _word(tail, 0) >> 192)] = publisher;
         }
 
@@ -127,6 +139,19 @@ contract Rollup is CheckpointChain, Router {
         _checkFollows(tips_, h.slot, deposits, h.inHash);
         _ring[tips_ & FIELD_MASK & (_ringSize - 1)] = keccak256(earlier);
         _store(tips_, h, blobsHash, deposits);
+    }
+
+    /// Posts the data of a checkpoint again, by anyone, for one whose own blobs do not hold it. Its header shows
+    /// whether data is right, and readers take the first that is. So the chain stays as it is. A proven checkpoint can
+    /// be mended too, because a reorganisation can remove a mend and leave the provers' signatures valid.
+    /// @param parts As for proposeWith.
+    function mend(uint256 number, bytes[] calldata parts) external {
+        if (number == 0 || number > _tips & FIELD_MASK) revert NoSuchCheckpoint(number);
+        // Readers try each mend, so each must cost its sender a blob.
+        if (_hasMended) revert OneMendOnly();
+        _hasMended = true;
+        (bytes memory own, bytes memory ahead) = _blobsWith(parts, 0);
+        emit CheckpointMended(number, own, ahead);
     }
 
     /// Several calls in one transaction, such as an invalidation and the checkpoint that replaces the bad one.
@@ -173,12 +198,18 @@ contract Rollup is CheckpointChain, Router {
                 if (_currentEpoch() > _epochOf(h.slot) + _proofWindow) revert SlotClosed(h.slot, _currentSlot());
                 _checkNext(tips_, h, parentBlobsHash, deposits);
                 if (_called != 0) _endCall(h, address(0));
+                _noteAge(h.slot);
             }
 
             _checkFollows(tips_, h.slot, deposits, h.inHash);
             tips_ = _announce(tips_, h, mark, deposits);
             _insideBatch[(tips_ & FIELD_MASK) >> 8] |= 1 << (tips_ & 255);
         }
+    }
+
+    /// Gives the provers their time for an old checkpoint, before the standby is due.
+    function _noteAge(uint256 slot) private {
+        if (block.timestamp > _genesisTime + slot * _slotDuration + _provingTime) _caughtUpAt = block.timestamp;
     }
 
     /// Makes a checkpoint that has passed all checks the tip.
@@ -197,13 +228,14 @@ contract Rollup is CheckpointChain, Router {
         return number | (h.slot << 40) | (deposits << 80) | (proven << 120) | (oldest << 160);
     }
 
-    /// Ends the reservation of the next place. While the called checkpoint could still be posted, only a proposer of a
-    /// slot after the call's window can take the place, and answers for that.
+    /// Ends the reservation of the next place. After the call's window, a locked checkpoint can take it at no cost,
+    /// because the called one's data may be lost. A proposer that takes it without a lock answers for that.
     function _endCall(Header memory h, address proposer) private {
         bytes32 called = _called;
         Call storage call = _calls[called];
         if (h.hash != called && h.parent == call.parent && _currentEpoch() <= _epochOf(call.slot) + _proofWindow) {
-            if (proposer == address(0) || h.slot <= call.lastSlot) revert PlaceReserved(called, call.lastSlot);
+            if ((proposer == address(0) ? _currentSlot() : h.slot) <= call.lastSlot)
+                revert PlaceReserved(called, call.lastSlot);
             call.passedBy = proposer;
         } else {
             delete _calls[called];
@@ -217,7 +249,7 @@ contract Rollup is CheckpointChain, Router {
     function _replace(Header memory h, bytes32 blobsHash, Lock calldata lock) private {
         uint256 tips_ = _tips;
         uint256 number = tips_ & FIELD_MASK;
-        if (number == (tips_ >> 120) & FIELD_MASK) revert NotPending(number, number, number);
+        _checkPending(number, tips_);
         Checkpoint calldata tip = lock.records[0];
         _checkCheckpoint(number, tip);
         _checkCheckpoint(number - 1, lock.records[1]);
@@ -287,21 +319,30 @@ contract Rollup is CheckpointChain, Router {
         if (none) revert NoBlobs();
     }
 
-    /// The hash of the transaction's own blobs and those that were posted since the checkpoint's slot began, or while
+    function _blobsHashWith(bytes[] calldata parts, uint256 slot) private returns (bytes32 blobsHash) {
+        (bytes memory own, bytes memory ahead) = _blobsWith(parts, slot);
+        bytes memory hashes = bytes.concat(own, ahead);
+        blobsHash = keccak256(hashes);
+        if (ahead.length != 0) emit BlobsNamed(blobsHash, hashes);
+    }
+
+    /// The versioned hashes of the transaction's own blobs, and of those that were posted since a slot began, or while
     /// it was built.
-    function _blobsHashWith(bytes[] calldata parts, uint256 slot) private view returns (bytes32) {
-        bytes memory hashes;
+    function _blobsWith(
+        bytes[] calldata parts,
+        uint256 slot
+    ) private view returns (bytes memory own, bytes memory ahead) {
         for (uint256 i; blobhash(i) != 0; ++i) {
-            hashes = bytes.concat(hashes, blobhash(i));
+            own = bytes.concat(own, blobhash(i));
         }
 
-        if (hashes.length == 0) revert NoBlobs();
+        if (own.length == 0) revert NoBlobs();
         for (uint256 i; i < parts.length; ++i) {
             bytes32 part = keccak256(parts[i]);
-            if (_parts[part] < slot) revert BlobsNotPosted(part);
-            hashes = bytes.concat(hashes, parts[i]);
+            uint256 posted = _parts[part];
+            if (posted == 0 || posted < slot || posted + PART_SLOTS <= _currentSlot()) revert BlobsNotPosted(part);
+            ahead = bytes.concat(ahead, parts[i]);
+            if (own.length + ahead.length > MAX_BLOBS * 32) revert TooManyBlobs(MAX_BLOBS);
         }
-
-        return keccak256(hashes);
     }
 }

@@ -86,6 +86,10 @@ abstract contract RollupConfig {
         if (p.shortChallengePeriod > p.challengePeriod) revert BadParameter("shortChallengePeriod");
         if (p.governanceDelay <= _provingTimeOf(p) + p.challengePeriod + p.withdrawalDelay + p.maxPause)
             revert BadParameter("governanceDelay");
+        if (address(p.standby) == address(0)) return;
+        if (address(p.standby) == address(p.verifier)) revert BadParameter("standby");
+        uint256 window = uint256(p.proofWindow) * p.epochSlots * p.slotDuration;
+        if (p.standbyDelay <= _provingTimeOf(p) || p.standbyDelay >= window) revert BadParameter("standbyDelay");
     }
 
     /// The message becomes mandatory, its checkpoint is posted, and its epoch ends and is proven in the next one.
@@ -120,5 +124,6 @@ abstract contract RollupConfig {
         if (p.maxChunks == 0) revert BadParameter("maxChunks");
         if (p.maxPause > LONGEST_PAUSE) revert BadParameter("maxPause");
         if (address(p.verifier).code.length == 0) revert BadParameter("verifier");
+        if (address(p.standby) != address(0) && address(p.standby).code.length == 0) revert BadParameter("standby");
     }
 }

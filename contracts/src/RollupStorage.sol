@@ -6,7 +6,7 @@ import {Term} from "./Term.sol";
 
 /// All storage of a rollup. The core and its modules run on the proxy's storage, so no other contract among them may
 /// declare a state variable. build.mjs refuses a layout that differs from the core's. New code for a deployed rollup
-/// may only append variables.
+/// may only append variables, which build.mjs checks against the released layouts.
 // solhint-disable-next-line max-states-count
 abstract contract RollupStorage {
     enum Status {
@@ -148,4 +148,29 @@ abstract contract RollupStorage {
     /// One bit for each checkpoint number, 256 to a word. It is set for the checkpoints of a batch but its last. Their
     /// places in the ring may hold what was there before, except that the last of them has the hash of the list.
     mapping(uint256 => uint256) internal _insideBatch;
+
+    /// The provers that can take over; zero for none.
+    IProofVerifier internal _standby;
+    /// Whether a standby has taken over since governance last named the provers. Those whom it has replaced are the
+    /// standby then, and can still veto.
+    bool internal _isTakenOver;
+    /// Whether verifier and standby are in each other's places. They can change them more than once.
+    bool internal _isSwapped;
+    address internal _council;
+    /// Whether the last pause is the council's, which the guardian cannot end.
+    bool internal _isHeld;
+    /// How many more validators a payer may register who is not on the allow-list.
+    mapping(address => uint256) internal _seats;
+    /// Keys whose stake was withdrawn. Their registration is public, so a stranger could send it again.
+    mapping(address => bool) internal _retired;
+    /// The ring has no checkpoint below this number, because it has grown since.
+    uint256 internal _keptFrom;
+    /// The size of the ring for which its places are filled; zero where version 3 has filled them.
+    uint256 internal _placesInUse;
+    /// When a checkpoint was last posted that was older than proving takes, in seconds since 1970.
+    uint256 internal _caughtUpAt;
+    /// Whether this transaction has mended a checkpoint.
+    bool internal transient _hasMended;
+    /// The size that the ring had before this transaction has moved it; zero in all others.
+    uint256 internal transient _formerRingSize;
 }

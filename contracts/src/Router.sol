@@ -33,7 +33,7 @@ abstract contract Router is IRouter, RollupConfig {
         if (_ask(links.governor, abi.encodeWithSignature("getMinDelay()")) != bytes32(uint256(p.governanceDelay)))
             revert WrongPart("Governor");
         _checkPart(links.attestationJudge, "AttestationJudge", abi.encode("AttestationJudge", p.chainId, links.rollup));
-        _checkPart(links.faultJudge, "FaultJudge", abi.encode("FaultJudge", p.chainId));
+        _checkPart(links.faultJudge, "FaultJudge", abi.encode("FaultJudge 4", p.chainId));
         _checkPart(modules.validatorModule, "ValidatorModule", abi.encode("ValidatorModule", p, links));
         _checkPart(modules.inboxModule, "InboxModule", abi.encode("InboxModule", p, links));
         _checkPart(modules.proofModule, "ProofModule", abi.encode("ProofModule", p, links));
@@ -119,6 +119,7 @@ abstract contract Router is IRouter, RollupConfig {
             selector == ProofModule.proofWindow.selector ||
             selector == ProofModule.ringSize.selector ||
             selector == ProofModule.closeDelay.selector ||
+            selector == ProofModule.standby.selector ||
             selector == ProofModule.verifier.selector
         ) return _proofModule;
         if (
@@ -128,6 +129,9 @@ abstract contract Router is IRouter, RollupConfig {
             selector == ValidatorModule.removeAbsent.selector ||
             selector == ValidatorModule.absence.selector ||
             selector == ValidatorModule.mayRegister.selector ||
+            selector == ValidatorModule.seatsOf.selector ||
+            selector == ValidatorModule.setSeats.selector ||
+            selector == ValidatorModule.eject.selector ||
             selector == ValidatorModule.activeCount.selector ||
             selector == ValidatorModule.withdrawStake.selector ||
             selector == ValidatorModule.setUpEpoch.selector ||
@@ -147,6 +151,8 @@ abstract contract Router is IRouter, RollupConfig {
             selector == EvidenceModule.slashEquivocation.selector ||
             selector == EvidenceModule.slash.selector ||
             selector == EvidenceModule.invalidate.selector ||
+            selector == EvidenceModule.drop.selector ||
+            selector == EvidenceModule.dropStatement.selector ||
             selector == EvidenceModule.callForCheckpoint.selector ||
             selector == EvidenceModule.slashWithholding.selector ||
             selector == EvidenceModule.callOf.selector ||
@@ -163,6 +169,10 @@ abstract contract Router is IRouter, RollupConfig {
             selector == GovernanceModule.setVerifier.selector ||
             selector == GovernanceModule.setAdmitted.selector ||
             selector == GovernanceModule.setGuardian.selector ||
+            selector == GovernanceModule.setStandby.selector ||
+            selector == GovernanceModule.setCouncil.selector ||
+            selector == GovernanceModule.growRing.selector ||
+            selector == GovernanceModule.council.selector ||
             selector == GovernanceModule.setFork.selector ||
             selector == GovernanceModule.upgradeCore.selector ||
             selector == GovernanceModule.upgradePortal.selector ||

@@ -13,5 +13,6 @@ enum Term {
     WithholdingPenalty,
     ReporterReward,
     ChallengePeriod,
-    ShortChallengePeriod
+    ShortChallengePeriod,
+    StandbyDelay
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 pragma solidity 0.8.37;
 
-import {CommitteeChecks} from "./CommitteeChecks.sol";
+import {Authority} from "./Authority.sol";
 import {Links} from "./Links.sol";
 import {Module} from "./Module.sol";
 import {Parameters} from "./Parameters.sol";
@@ -10,7 +10,7 @@ import {Stakes} from "./Stakes.sol";
 import {Term} from "./Term.sol";
 
 /// Validators, their stake, and the committee of each epoch.
-contract ValidatorModule is Module, Stakes, CommitteeChecks {
+contract ValidatorModule is Module, Stakes, Authority {
     error WrongStake(uint256 sent, uint256 required);
     error ZeroWithdrawer();
     error AlreadyRegistered(address validator);
@@ -24,6 +24,7 @@ contract ValidatorModule is Module, Stakes, CommitteeChecks {
     error NotReported(address validator);
     error MayStillAnswer(address validator, uint256 removableAt);
     error AtTheFloor(uint256 minCommittee);
+    error RegistrationReplayed(address validator);
 
     event ValidatorRegistered(address indexed validator, address indexed withdrawer, uint256 stake);
     event StakeWithdrawn(address indexed validator, address indexed withdrawer, uint256 amount);
@@ -31,6 +32,8 @@ contract ValidatorModule is Module, Stakes, CommitteeChecks {
     event AbsenceReported(address indexed validator, address indexed witness, uint256 removableAt);
     event AbsenceAnswered(address indexed validator);
     event AbsentValidatorRemoved(address indexed validator);
+    event SeatsChanged(address indexed payer, uint256 seats);
+    event ValidatorEjected(address indexed validator);
 
     bytes32 private constant REGISTRATION_TYPE = keccak256("ValidatorRegistration(address withdrawer)");
     bytes32 private constant ROLL_CALL_TYPE = keccak256("RollCall(address validator,uint64 epoch)");
@@ -44,7 +47,8 @@ contract ValidatorModule is Module, Stakes, CommitteeChecks {
     }
 
     /// Registers the validator whose key signed the withdrawer's address; the stake goes back to the withdrawer and to
-    /// nobody else. Unless registration is open, the payer or the validator must be on the allow-list.
+    /// nobody else. Unless registration is open, the payer or the validator must be on the allow-list, or the payer
+    /// must have a seat left. A key that has left is not paid for by strangers, because its old signature is public.
     function register(address withdrawer, bytes32 r, bytes32 vs) external payable onlyThroughRollup {
         if (msg.value != _terms[Term.Stake]) revert WrongStake(msg.value, _terms[Term.Stake]);
         if (withdrawer == address(0)) revert ZeroWithdrawer();
@@ -54,6 +58,9 @@ contract ValidatorModule is Module, Stakes, CommitteeChecks {
         if (!mayRegister(msg.sender, validator)) revert NotAdmitted(msg.sender, validator);
         Validator storage v = _validators[validator];
         if (v.status != Status.None) revert AlreadyRegistered(validator);
+        if (_retired[validator] && msg.sender != withdrawer && msg.sender != validator && !_admitted[msg.sender])
+            revert RegistrationReplayed(validator);
+        if (!_isAdmitted(msg.sender, validator)) --_seats[msg.sender];
         v.withdrawer = withdrawer;
         v.stake = uint96(msg.value);
         v.deposit = uint96(msg.value);
@@ -103,9 +110,27 @@ contract ValidatorModule is Module, Stakes, CommitteeChecks {
         if (!v.isMissing) revert NotReported(validator);
         uint256 removableAt = v.rollCallAt + _terms[Term.AbsenceWindow];
         if (block.timestamp < removableAt) revert MayStillAnswer(validator, removableAt);
-        if (_activeCount <= _terms[Term.MinCommittee]) revert AtTheFloor(_terms[Term.MinCommittee]);
+        _checkAboveFloor();
         emit AbsentValidatorRemoved(validator);
         _beginExit(validator, v);
+    }
+
+    /// Takes a validator off the allow-list, and begins its exit. It keeps its stake. One that is leaving already is no
+    /// error, or it could make a scheduled change fail that ejects several.
+    function eject(address validator) external onlyThroughRollup staffs {
+        delete _admitted[validator];
+        Validator storage v = _validators[validator];
+        if (v.status == Status.None || v.status == Status.Exiting) return;
+        if (v.status == Status.Active) _checkAboveFloor();
+        emit ValidatorEjected(validator);
+        _beginExit(validator, v);
+    }
+
+    /// Lets a payer register so many more validators, and takes it off the allow-list, which has no limit.
+    function setSeats(address payer, uint256 seats) external onlyThroughRollup staffs {
+        delete _admitted[payer];
+        _seats[payer] = seats;
+        emit SeatsChanged(payer, seats);
     }
 
     /// Releases what is left of the stake once the exit delay is over.
@@ -116,6 +141,7 @@ contract ValidatorModule is Module, Stakes, CommitteeChecks {
         address withdrawer = v.withdrawer;
         uint256 amount = v.stake;
         delete _validators[validator];
+        _retired[validator] = true;
         emit StakeWithdrawn(validator, withdrawer, amount);
         _send(withdrawer, amount);
     }
@@ -160,7 +186,12 @@ contract ValidatorModule is Module, Stakes, CommitteeChecks {
     }
 
     function mayRegister(address payer, address validator) public view returns (bool) {
-        return _terms[Term.OpenRegistration] != 0 || _admitted[payer] || _admitted[validator];
+        return _isAdmitted(payer, validator) || _seats[payer] != 0;
+    }
+
+    /// How many more validators a payer may register without being on the allow-list.
+    function seatsOf(address payer) external view returns (uint256) {
+        return _seats[payer];
     }
 
     /// Validators in the set that have not begun to exit.
@@ -204,6 +235,15 @@ contract ValidatorModule is Module, Stakes, CommitteeChecks {
 
     function committeeLag() external view returns (uint256) {
         return _committeeLag;
+    }
+
+    /// Refuses to remove a validator against its will if no committee could be drawn without it.
+    function _checkAboveFloor() private view {
+        if (_activeCount <= _terms[Term.MinCommittee]) revert AtTheFloor(_terms[Term.MinCommittee]);
+    }
+
+    function _isAdmitted(address payer, address validator) private view returns (bool) {
+        return _terms[Term.OpenRegistration] != 0 || _admitted[payer] || _admitted[validator];
     }
 
     function _draw(uint256 epoch) private {

@@ -35,7 +35,7 @@ public sealed class MissingCheckpointTests : IDisposable
     }
 
     [Fact]
-    public async Task A_lock_lands_after_a_long_stop_and_a_call_for_an_unknown_one_raises_an_alarm()
+    public async Task A_lock_lands_after_a_long_stop_and_a_call_for_an_unknown_one_costs_its_window_and_no_stake()
     {
         _limit.CancelAfter(TimeSpan.FromMinutes(8));
         CheckpointHeader missed;
@@ -69,7 +69,15 @@ public sealed class MissingCheckpointTests : IDisposable
         AlarmRegistry alarms = restarted.Services.GetRequiredService<AlarmRegistry>();
         Alarm alarm = await FindAsync(
             () => alarms.Active.FirstOrDefault(static active => active.Kind.Name == "called-checkpoint-missing"));
-        Assert.Contains($"slot {l1.View!.State.Reservation!.Slot},", alarm.Cause, StringComparison.Ordinal);
+        CalledCheckpoint call = l1.View!.State.Reservation!;
+        Assert.Contains($"slot {call.Slot},", alarm.Cause, StringComparison.Ordinal);
+
+        await SetBalanceAsync(restarted, Keys.Publisher.Address, "0x8ac7230489e80000");
+        await FindAsync(() => l1.View.State is { Reservation: null } freed ? freed : null);
+        DateTimeOffset postedAt = DateTimeOffset.FromUnixTimeSeconds((long)l1.View.State.Pending.Timestamp);
+        Assert.True(restarted.Replica.Timetable.Consensus.SlotAt(postedAt) > call.LastSlot);
+        Assert.Empty(l1.View.State.Calls[^1].Paid);
+        await FindAsync(() => l1.View.State.Pending is { } tip && tip.Record.Slot > call.LastSlot + 1 ? tip : null);
     }
 
     /// <summary>Locks a checkpoint with the validators' keys, as they might have done before a restore.</summary>
@@ -125,6 +133,7 @@ public sealed class MissingCheckpointTests : IDisposable
                 CommitteeSize = 4,
                 Slot = TimeSpan.FromSeconds(6),
                 InclusionWindow = 15,
+                CallWindow = 4,
             },
             Payer = LocalL1.Rich,
             OwnL1 = new DevNetL1(static _ => { }),

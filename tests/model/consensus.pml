@@ -13,7 +13,7 @@
  * The model allows more than the rules in three places, so what holds here holds for them:
  *   - A member may vote below its newest vote, and commit a view although it knows a newer certificate.
  *   - Every closed checkpoint counts as locked, and can be extended like a proposal that ends its slot.
- *   - In phase 1 a skip counts for ever, although nodes keep only each member's newest.
+ *   - In phase 1 a skip counts for ever, although nodes keep only each member's newest, and it covers what L1 has.
  *
  * A restored member forgets its commits and stands in for them. That covers an emptied database, and a member that
  * stands in for its own commit after a repair. A sign-off that waits for its parent (rule 9) is a delay like any other.
@@ -348,7 +348,7 @@ inline heal() {
     for (p : FIRST(1) .. SIZE - 1) { owed = (COMMITTED(p) && !bare[p] -> SLOT(p) : owed) };
     healed = 1;
     for (q : 0 .. H - 1) {       /* rule 6: the deadlines have passed, and only the newest skip is left */
-        skipped[q] = RANGE(q, SLOTS);
+        skipped[q] = RANGE(q, SLOTS) & ~BEFORE(SLOT(tip) + 1);
 #ifdef COMMITTERS_NEVER_SKIP
         for (p : 1 .. SLOTS) {
             skipped[q] = (spent[q] > BEFORE(p) -> skipped[q] & ~BEFORE(p + 1) : skipped[q])

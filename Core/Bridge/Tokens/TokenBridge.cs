@@ -31,7 +31,7 @@ public sealed class TokenBridge
     /// <param name="version">Its contract version, which decides the bridge's code and so all addresses.</param>
     public TokenBridge(in Address rollup, ulong version)
     {
-        _isVersion2 = version < 3;
+        _isVersion2 = !new ContractRules(version).HasTokenClaims;
         CreationOnL1 = Creation(CodeOf(nameof(ContractArtifact.L1StandardBridge)), new AbiTuple().Add(rollup));
         OnL1 = Created(Deployer, CreationOnL1);
         _sender = Shift(OnL1);

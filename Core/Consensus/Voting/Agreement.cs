@@ -86,6 +86,9 @@ internal sealed partial class Agreement(
 
     private async Task<Situation> ObserveAsync(bool isBeat)
     {
+        // Read before the chain, so that a sync which ends in between does not vouch for an old anchor.
+        bool isSyncing = !replica.Node.Synced.IsCompleted;
+
         // Only contract version 3 takes a checkpoint without any signature of its proposer, and only a proposer can
         // tell how far a chunk has come in the order of certified batches.
         ChainStanding chain = await replica.Node.FindStandingAsync(rollup is { LocksNameBlobs: true, Batches: null });
@@ -111,9 +114,10 @@ internal sealed partial class Agreement(
             ExpiredBefore = replica.Node.Options.Chain.Late?.FirstOpen(building)
                 ?? building - Math.Min(building, window + ConsensusTimetable.LateSlots),
             ListensSince = _listensSince ??= building,
+            IsSyncing = isSyncing,
 
             // Until then the journal that was set aside may still bring the certificates back.
-            RepairedBefore = replica.Node.Synced.IsCompleted ? options.RepairedBefore : 0,
+            RepairedBefore = isSyncing ? 0 : options.RepairedBefore,
             IsOwnKey = keys.IsInCluster,
             Built = pulse.Built,
             OutOfOrder = rollup.Batches is null ? null : await FindOutOfOrderAsync(chain),

@@ -205,6 +205,23 @@ public sealed record BlobFrame(BlobAttestations Attestations, Bytes Body, int Bo
     /// <summary>The kind of the attestations in a first blob.</summary>
     internal static AttestationKind KindOf(ReadOnlySpan<byte> blob) => (AttestationKind)blob[2];
 
+    /// <summary>The attestations in a first blob, whatever the rest of it holds.</summary>
+    internal static BlobAttestations AttestationsOf(ReadOnlySpan<byte> blob)
+    {
+        UInt128 signers = BinaryPrimitives.ReadUInt128BigEndian(blob[16..]);
+        int count = (int)UInt128.PopCount(signers);
+        byte[] area = new byte[(FirstBodyElement(count) - 1) * PlainBytes];
+        for (int i = 0; i * PlainBytes < area.Length; i++)
+        {
+            blob.Slice(((i + 1) * ElementLength) + 1, PlainBytes).CopyTo(area.AsSpan(i * PlainBytes));
+        }
+
+        return new BlobAttestations(
+            KindOf(blob),
+            signers,
+            [.. Enumerable.Range(0, count).Select(i => CompactSignature.Read(area.AsSpan(i * CompactSignature.Length)))]);
+    }
+
     private static BlobResult<BlobFrame>.Refused Refuse(BlobRefusal reason) => new(reason);
 
     /// <summary>Which blob has a part of the body: the first part, the second, and so on.</summary>

@@ -12,7 +12,7 @@ namespace Cloud.Settlement.Contracts;
 public static class RollupCalls
 {
     /// <summary>The version of the contract that this program deploys.</summary>
-    public const ulong Version = 3;
+    public const ulong Version = 4;
 
     /// <summary>The oldest version of the contract that this program follows: later ones have all its functions and events, and refuse more.</summary>
     public const ulong OldestVersion = 1;

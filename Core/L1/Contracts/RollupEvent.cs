@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Runtime.InteropServices;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.L1;
 
@@ -17,6 +18,8 @@ public abstract record RollupEvent
     private static readonly Hash256 EquivocationProvenTopic = ContractArtifact.Rollup.Topic("EquivocationProven");
     private static readonly Hash256 CheckpointCalledTopic = ContractArtifact.Rollup.Topic("CheckpointCalled");
     private static readonly Hash256 WithholdingProvenTopic = ContractArtifact.Rollup.Topic("WithholdingProven");
+    private static readonly Hash256 BlobsNamedTopic = ContractArtifact.Rollup.Topic("BlobsNamed");
+    private static readonly Hash256 CheckpointMendedTopic = ContractArtifact.Rollup.Topic("CheckpointMended");
 
     private RollupEvent()
     {
@@ -90,6 +93,18 @@ public abstract record RollupEvent
     /// <param name="Slot">The proposer's slot.</param>
     public sealed record WithholdingProven(Address Validator, Hash256 PayloadHash, ulong Slot) : RollupEvent;
 
+    /// <summary>All blobs of a checkpoint of which some were posted ahead.</summary>
+    /// <param name="BlobsHash">The hash of the list.</param>
+    /// <param name="VersionedHashes">The list.</param>
+    public sealed record BlobsNamed(Hash256 BlobsHash, ImmutableArray<Hash256> VersionedHashes) : RollupEvent;
+
+    /// <summary>Somebody has posted blobs that may hold the data of a checkpoint.</summary>
+    /// <param name="Number">The checkpoint.</param>
+    /// <param name="Own">Versioned hashes of the transaction's blobs.</param>
+    /// <param name="Ahead">Those of the blobs that follow them, and were posted ahead.</param>
+    public sealed record CheckpointMended(ulong Number, ImmutableArray<Hash256> Own, ImmutableArray<Hash256> Ahead)
+        : RollupEvent;
+
     /// <summary>Another event of the contract; followers need not act on it.</summary>
     /// <param name="Topic">Hash of its signature; zero for none.</param>
     public sealed record Other(Hash256 Topic) : RollupEvent;
@@ -160,6 +175,14 @@ public abstract record RollupEvent
         {
             read = new WithholdingProven(key.Address(), key.Hash(), key.UInt64());
         }
+        else if (topic == BlobsNamedTopic)
+        {
+            read = new BlobsNamed(key.Hash(), HashesIn(data.Bytes()));
+        }
+        else if (topic == CheckpointMendedTopic)
+        {
+            read = new CheckpointMended(key.UInt64(), HashesIn(data.Bytes()), HashesIn(data.Bytes()));
+        }
         else
         {
             return new Other(topic);
@@ -167,4 +190,7 @@ public abstract record RollupEvent
 
         return key.Failed || data.Failed ? new Malformed(topic) : read;
     }
+
+    private static ImmutableArray<Hash256> HashesIn(Bytes packed) =>
+        [.. MemoryMarshal.Cast<byte, Hash256>(packed.Span)];
 }

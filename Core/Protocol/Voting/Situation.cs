@@ -35,6 +35,9 @@ internal sealed record Situation(ConsensusTimetable Timetable, ulong SlotsPerEpo
     /// <summary>The slot that was being built when the node began to listen.</summary>
     internal ulong ListensSince { get; init; }
 
+    /// <summary>Whether the node has yet to catch up with L1 since its start, so that its anchor may be old.</summary>
+    internal bool IsSyncing { get; init; }
+
     /// <summary>A repair may have lost the certificates of the slots before this one; 0 without a repair.</summary>
     internal ulong RepairedBefore { get; init; }
 
@@ -89,5 +92,5 @@ internal sealed record Situation(ConsensusTimetable Timetable, ulong SlotsPerEpo
         (Skips, Committees, Building, OverdueBefore, WindowsOpenFrom, Built, OutOfOrder)
         == (other.Skips, other.Committees, other.Building, other.OverdueBefore, other.WindowsOpenFrom, other.Built,
             other.OutOfOrder)
-        && Offers.SequenceEqual(other.Offers) && Chain.IsSameAs(other.Chain);
+        && IsSyncing == other.IsSyncing && Offers.SequenceEqual(other.Offers) && Chain.IsSameAs(other.Chain);
 }

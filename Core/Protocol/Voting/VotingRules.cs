@@ -149,12 +149,16 @@ internal sealed class VotingRules(Address self, VotingState stored, Situation no
     // Rule 6: one range above the member's commits, up to the newest slot that is due and has this member.
     private SkipRange? FindSkip(ViewId uncommitted)
     {
-        ulong first = Math.Max(Math.Max(now.Undecided.Slot, uncommitted.Slot), now.ExpiredBefore);
+        // An old copy of a database lacks commits, and a skip of one costs stake. Below the anchor none is needed.
+        bool isAnchorOld = now.IsSyncing && now.Building < now.ListensSince + Patience;
+        ulong floor = Math.Max(Chain.Anchor.NextSlot, isAnchorOld ? now.ListensSince + 2 : 0);
+        ViewId from = ViewId.Max(uncommitted, new ViewId(floor, 0));
+        ulong first = Math.Max(Math.Max(now.Undecided.Slot, from.Slot), now.ExpiredBefore);
         for (ulong before = Math.Max(FindSkipsDue(), State.SkippedBefore); before > first;)
         {
             if (now.IsMember(self, before - 1))
             {
-                return new SkipRange(uncommitted, before - 1, IsStandIn: false);
+                return new SkipRange(from, before - 1, IsStandIn: false);
             }
 
             before = (before - 1) / now.SlotsPerEpoch * now.SlotsPerEpoch;

@@ -26,6 +26,9 @@ public sealed record ChainOptions
     /// <summary>Slots that the chain may be ahead of L1 on locked checkpoints; 0 where it may not.</summary>
     public ulong BacklogSlots { get; init; }
 
+    /// <summary>Whether L1 takes a checkpoint's data again at any depth, so that no child buries a wrong body.</summary>
+    public bool MendsData { get; init; }
+
     /// <summary>L1 blocks that are remembered; a deeper reorganisation means to start again from L1.</summary>
     public int MaxL1Blocks { get; init; } = 1024;
 }

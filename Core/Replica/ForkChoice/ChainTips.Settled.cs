@@ -98,9 +98,10 @@ public sealed partial class ChainTips
 
     private bool IsLost(CheckpointHeader header) => header.Slot < PostableFrom || _displaced.Contains(header.Slot);
 
-    /// <summary>The slot of a checkpoint's parent if L1 lacks that one. Only contract version 3 mends a body.</summary>
+    /// <summary>The slot of a checkpoint's parent if L1 lacks that one, and replaces a body only at its tip.</summary>
     private ulong? FindUnpostedParent(CheckpointHeader header) =>
-        _options.BacklogSlots > 0 && FindHeader(header.Parent)?.Slot is { } slot && slot >= L1Tip.NextSlot
+        _options is { BacklogSlots: > 0, MendsData: false }
+        && FindHeader(header.Parent)?.Slot is { } slot && slot >= L1Tip.NextSlot
             ? slot
             : null;
 

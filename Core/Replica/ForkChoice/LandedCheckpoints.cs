@@ -144,6 +144,13 @@ internal sealed class LandedCheckpoints(ulong settled, L1BlockRef? start, int ma
                     return true;
                 }
 
+                // A mend tells its checkpoint and those above again, also to a node that has had their data.
+                if (landed.Verdict == AttestationVerdict.Valid && list.Find(one => one.Number == landed.Number)
+                    is { Skipped: null } known && known.Header == landed.Header)
+                {
+                    return true;
+                }
+
                 // A lower number than the next one: removals were missed. What is on L1 now is what counts.
                 Truncate(list, landed.Number);
                 SkipReason? skipped = list.Count > 0 && !IsSound(list[^1]) ? SkipReason.DescendantOfSkipped

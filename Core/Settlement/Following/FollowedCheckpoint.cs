@@ -23,4 +23,7 @@ public sealed record FollowedCheckpoint(PostedCheckpoint Posted, CheckpointHeade
 
     /// <summary>Whether the logs bloom of one of its blocks has the message passer; false after a restart.</summary>
     public bool MayHaveWithdrawals { get; init; }
+
+    /// <inheritdoc cref="CheckpointReading.Readable.MendedIn"/>
+    internal ulong? MendedIn { get; init; }
 }

@@ -39,6 +39,9 @@ public sealed class Follower
     private readonly TimeProvider _time;
     private readonly List<FollowedCheckpoint> _chain = [];
     private readonly List<(PostedCheckpoint Posted, PostedCheckpoint Parent, RollupState State)> _queue = [];
+
+    // An unreadable checkpoint and those above it, which a mend puts back into the queue.
+    private readonly List<(PostedCheckpoint Posted, PostedCheckpoint Parent, RollupState State)> _passed = [];
     private readonly KnownBlocks _hashes = new();
 
     // Proofs whose L1 block is not final yet.
@@ -222,6 +225,11 @@ public sealed class Follower
                 break;
             }
 
+            if (Halt is { IsUnreadable: true })
+            {
+                _passed.Add(_queue[0]);
+            }
+
             _queue.RemoveAt(0);
             if (found is FollowerEvent.Followed followed)
             {
@@ -301,7 +309,9 @@ public sealed class Follower
                 events.Add(new FollowerEvent.RolledBack(0));
                 break;
             case WatchStep.Reorged reorged:
-                Remove(posted => posted.Block.Number > reorged.Ancestor.Number, events);
+                // What was followed by a mend that is gone is read again.
+                ulong? unmended = _chain.Find(one => one.MendedIn > reorged.Ancestor.Number)?.Posted.Number;
+                Remove(posted => posted.Block.Number > reorged.Ancestor.Number || posted.Number >= unmended, events);
                 _proofs.RemoveAll(proof => proof.Block > reorged.Ancestor.Number);
                 Restore(reorged.State);
                 break;
@@ -341,6 +351,10 @@ public sealed class Follower
                 case RollupEvent.ChainPruned pruned:
                     Remove(other => other.Number > pruned.ProvenNumber, events);
                     break;
+                case RollupEvent.CheckpointMended mend when Halt?.Checkpoint.Number == mend.Number:
+                    _queue.InsertRange(0, _passed);
+                    _passed.Clear();
+                    break;
                 case RollupEvent.EpochProven proven:
                     _proofs.Add((block.Header.Number, proven.To));
                     events.Add(new FollowerEvent.Proven(proven.To));
@@ -355,6 +369,7 @@ public sealed class Follower
     private void Restore(RollupState state)
     {
         ulong known = _queue.Count > 0 ? _queue[^1].Posted.Number : Tip.Posted.Number;
+        _passed.RemoveAll(item => item.Posted.Number > known);
         for (ulong number = known + 1; number <= state.Pending.Number; number++)
         {
             if (state.At(number) is { } posted && state.At(number - 1) is { } parent)
@@ -367,6 +382,7 @@ public sealed class Follower
     private void Remove(Func<PostedCheckpoint, bool> isGone, List<FollowerEvent> events)
     {
         _queue.RemoveAll(item => isGone(item.Posted));
+        _passed.RemoveAll(item => isGone(item.Posted));
         Halt = Halt is { } halt && isGone(halt.Checkpoint) ? null : Halt;
         int keep = _chain.Count;
         while (keep > 1 && isGone(_chain[keep - 1].Posted))
@@ -437,6 +453,13 @@ public sealed class Follower
         if (data.Header.Parent != Tip.Posted.Record.PayloadHash || data.Header.FirstBlock != Tip.LastBlock.Number + 1)
         {
             return new FollowerEvent.Diverged(posted.Number, 0, $"it must build on block {Tip.LastBlock.Number}, and begins with block {data.Header.FirstBlock}");
+        }
+
+        // Inside a batch the contract applies forced inclusion to a count that it cannot compare with the header.
+        if (state.Inbox.CountAt(data.Header.InHash) is { } consumed && consumed != posted.Record.DepositCount)
+        {
+            return new FollowerEvent.Diverged(
+                posted.Number, 0, $"it consumes {consumed} messages, and L1 was told {posted.Record.DepositCount}");
         }
 
         if (data.Chunks.Length > _options.MaxChunks)
@@ -514,6 +537,7 @@ public sealed class Follower
         return new FollowerEvent.Followed(new FollowedCheckpoint(posted, data.Header, parent, parentHash, layer)
         {
             Attestations = read.Attestations,
+            MendedIn = read.MendedIn,
             MayHaveWithdrawals = data.Chunks.Any(chunk => chunk.Header.Block.LogsBloom.MayContain(passer)),
         });
     }
@@ -552,6 +576,7 @@ public sealed class Follower
     private void StartOver()
     {
         _queue.Clear();
+        _passed.Clear();
         _chain.Clear();
         _proofs.Clear();
         (Halt, _hasReachedDisk) = (null, false);

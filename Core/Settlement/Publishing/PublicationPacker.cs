@@ -83,6 +83,9 @@ public sealed class PublicationPacker(CheckpointReader reader, RollupClock clock
         state.Committees.TryGetValue(clock.EpochOf(header.Slot), out Committee? committee)
         && Calls?.Refuse(state, header.Slot, header.Hash, header.Parent) is null
         && BlobFrame.KindOf(blobs[0].Span) == AttestationKind.Executed
+
+        // Readers take a batch's frame for unreadable unless it was posted as a batch.
+        && !BlobFrame.IsBatch(blobs[0].Span)
         && AttestationCheck.Find(reader.Domains, committee, new(header.Hash, default, header.Slot, 0), blobs[0].Span) is null
         && BlobFrame.Decode(blobs).TryGet(out BlobFrame? frame, out _)
         && CheckpointBatch.Decode(frame).TryGet(out ImmutableArray<CheckpointData> all, out _)

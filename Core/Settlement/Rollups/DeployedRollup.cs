@@ -19,10 +19,16 @@ public sealed record DeployedRollup(Hash256 GenesisHash, RollupClock Clock, Addr
     /// <summary>The contract's version, from <see cref="RollupCalls.OldestVersion"/> to <see cref="RollupCalls.Version"/>.</summary>
     public ulong Version { get; init; } = RollupCalls.Version;
 
+    /// <summary>What that version allows.</summary>
+    public ContractRules Rules => new(Version);
+
+    /// <summary>The hash that the first checkpoint names as its parent.</summary>
+    public Hash256 FirstParent => Rules.CommitsToGenesis ? default : GenesisHash;
+
     /// <summary>Whether L1 commits to another block 0 than a genesis file gives. Before version 3 it has none.</summary>
     /// <param name="genesis">The file's content.</param>
     /// <returns>True where the file is not this rollup's.</returns>
-    public bool Contradicts(GenesisConfig genesis) => Version >= 3 && GenesisWorld.HashOf(genesis) != GenesisHash;
+    public bool Contradicts(GenesisConfig genesis) => Rules.CommitsToGenesis && GenesisWorld.HashOf(genesis) != GenesisHash;
 
     /// <summary>Reads a deployment.</summary>
     /// <param name="client">L1.</param>

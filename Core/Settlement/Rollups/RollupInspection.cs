@@ -57,7 +57,7 @@ public sealed record RollupInspection(
             Reading reading = new(client, rollup, await HeadAsync(client, cancellationToken).ConfigureAwait(false), cancellationToken);
             DeployedRollup deployed = Require(await DeployedRollup.ReadAsync(client, rollup, cancellationToken).ConfigureAwait(false));
             ImmutableArray<(string, UInt256)>.Builder parameters = ImmutableArray.CreateBuilder<(string, UInt256)>();
-            foreach (string name in NamesOf(deployed.Version))
+            foreach (string name in NamesOf(deployed.Rules))
             {
                 parameters.Add((name, await reading.NumberAsync(RollupCalls.Query(name)).ConfigureAwait(false)));
             }
@@ -95,8 +95,8 @@ public sealed record RollupInspection(
 
     private static ImmutableArray<string> NamesOfVersion3 { get; } = ["unbackedEther", "exitTime"];
 
-    private static ImmutableArray<string> NamesOf(ulong version) =>
-        [.. Names, .. version >= 2 ? NamesOfVersion2 : [], .. version >= 3 ? NamesOfVersion3 : []];
+    private static ImmutableArray<string> NamesOf(ContractRules rules) =>
+        [.. Names, .. rules.TakesLocks ? NamesOfVersion2 : [], .. rules.IsGoverned ? NamesOfVersion3 : []];
 
     private static async Task<L1Block> HeadAsync(IL1Client client, CancellationToken cancellationToken) =>
         Require(await client.GetBlockAsync(BlockTag.Latest, cancellationToken).ConfigureAwait(false)) ?? throw new Unreadable(new L1Failure.BadReply(client.Endpoint, "eth_getBlockByNumber", "there is no newest block"));

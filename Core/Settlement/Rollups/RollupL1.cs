@@ -18,7 +18,7 @@ using Cloud.Settlement.Work;
 namespace Cloud.Settlement.Rollups;
 
 /// <summary>The real L1: what the contract does by its events, and the loop of the <see cref="Publisher"/>. Outside of a node, <see cref="RunAsync"/> must be running. Safe for several threads.</summary>
-public sealed class RollupL1 : IL1, IDisposable
+public sealed partial class RollupL1 : IL1, IDisposable
 {
     private const int PackedKept = 8;
 
@@ -164,7 +164,8 @@ public sealed class RollupL1 : IL1, IDisposable
             return new PackingOutcome.Early("L1 was not read yet");
         }
 
-        PackingOutcome outcome = await _packer.PackAsync(publication, view.State, cancellationToken).ConfigureAwait(false);
+        RollupState state = publication.IsForLockVote ? StateForLocks(view) : view.State;
+        PackingOutcome outcome = await _packer.PackAsync(publication, state, cancellationToken).ConfigureAwait(false);
         if (outcome is PackingOutcome.Packed packed && !await _blobs.KeepAsync(packed.VersionedHashes, packed.Request.Payload.Blobs, cancellationToken).ConfigureAwait(false))
         {
             Failed?.Invoke(new L1Failure.Unavailable(
@@ -198,6 +199,7 @@ public sealed class RollupL1 : IL1, IDisposable
     {
         WatchReader reader = new(_watcher, after);
         L1BlockRef? last = after;
+        HashSet<PostedCheckpoint> mended = [];
         while (true)
         {
             Task polled = _watcher.Polled;
@@ -205,7 +207,7 @@ public sealed class RollupL1 : IL1, IDisposable
                 (await reader.PollAsync(cancellationToken).ConfigureAwait(false)).Require();
             foreach (WatchStep step in steps)
             {
-                if (await UpdateOfAsync(step, cancellationToken).ConfigureAwait(false) is not { } told)
+                if (await UpdateOfAsync(step, mended, cancellationToken).ConfigureAwait(false) is not { } told)
                 {
                     reader.GoBackTo(last);
                     break;
@@ -273,7 +275,7 @@ public sealed class RollupL1 : IL1, IDisposable
         ArgumentNullException.ThrowIfNull(header);
         ArgumentNullException.ThrowIfNull(blobs);
         ImmutableArray<Hash256> hashes = blobs.VersionedHashes;
-        return View is { State: var state } && hashes.Length <= BlobFrame.MaxBlobs
+        return View is { } view && StateForLocks(view) is var state && hashes.Length <= BlobFrame.MaxBlobs
             && await _blobs.FindAsync(hashes, cancellationToken).ConfigureAwait(false) is { } stored
             && await BackgroundWork.RunAsync(() => _packer.IsDataOf(header, stored, state), cancellationToken)
                 .ConfigureAwait(false)
@@ -324,27 +326,9 @@ public sealed class RollupL1 : IL1, IDisposable
         : number >= state.Proven.Number ? state.At(number)
         : _watcher.Find(log => log.FindCheckpoint(number));
 
-    /// <summary>Whether L1 has removed a checkpoint since: by a prune, an invalidation or a reorganisation.</summary>
-    private bool IsDropped(PostedCheckpoint posted) =>
-        _watcher.View is { } view && view.Head.Number >= posted.Block.Number
-        && (view.State.Pending.Number < posted.Number || (FindPosted(posted.Number) ?? posted) != posted);
-
-    /// <summary>Whether a checkpoint's own block has left L1's chain. It may come back.</summary>
-    private bool IsOrphaned(PostedCheckpoint posted) =>
-        _watcher.Find(log => log.FindAncestor(posted.Block) is null ? null : posted) is not null;
-
-    /// <summary>Whether a final block has removed a checkpoint.</summary>
-    /// <remarks>A verdict is told with the block of the posting, and outlives the loss of a later block.</remarks>
-    private bool IsDroppedForGood(PostedCheckpoint posted)
-    {
-        return IsDropped(posted) && _watcher.Find(log => IsGone(log) ? posted : null) is not null;
-
-        bool IsGone(WatchLog log) => log.FindAncestor(posted.Block) is null
-            && log.Place is { Finalized.Number: var final, Position.Number: var newest }
-            && final >= posted.Block.Number
-            && log.Restore(Math.Min(final, newest)).State is var state
-            && (posted.Number < state.Proven.Number || state.At(posted.Number) != posted);
-    }
+    /// <summary>The contract without a call that no longer keeps a locked checkpoint out.</summary>
+    private RollupState StateForLocks(WatcherView view) =>
+        _options.Calls?.FindOpen(view) is null ? view.State with { IsReserved = false } : view.State;
 
     private ImmutableArray<ChunkProposal> ChunksOf(CheckpointData data) =>
     [
@@ -419,138 +403,4 @@ public sealed class RollupL1 : IL1, IDisposable
             // It is awake already.
         }
     }
-
-    /// <summary>Null for a block that has left the chain before its checkpoint could be judged.</summary>
-    private async Task<L1Update?> UpdateOfAsync(WatchStep step, CancellationToken cancellationToken) => step switch
-    {
-        WatchStep.Reorged reorged => new L1Update.Reorged(reorged.Ancestor),
-        WatchStep.Finalized finalized => new L1Update.Finalized(finalized.Block),
-        WatchStep.Added added => await BlockOfAsync(added.Block, cancellationToken).ConfigureAwait(false),
-        _ => throw new InvalidOperationException($"Unknown step {step}."),
-    };
-
-    private async Task<L1Update.Block?> BlockOfAsync(WatchedBlock block, CancellationToken cancellationToken)
-    {
-        ImmutableArray<RollupChange>.Builder changes = ImmutableArray.CreateBuilder<RollupChange>();
-        BlockPostings postings = new(block);
-        foreach ((RollupEvent read, L1Log log) in block.Events)
-        {
-            switch (read)
-            {
-                case RollupEvent.CheckpointProposed proposed:
-                    (PostedCheckpoint posted, PostedCheckpoint parent) = postings.Add(proposed, log);
-                    if (await ChangeOfAsync(posted, parent, block.After, cancellationToken).ConfigureAwait(false)
-                        is not { } change)
-                    {
-                        return null;
-                    }
-
-                    changes.Add(change);
-                    break;
-                case RollupEvent.CheckpointInvalidated invalidated:
-                    changes.Add(new RollupChange.CheckpointInvalidated(invalidated.Number, invalidated.PayloadHash));
-                    break;
-                case RollupEvent.ChainPruned pruned:
-                    changes.Add(new RollupChange.ChainPruned(pruned.ProvenNumber));
-                    break;
-                case RollupEvent.EpochProven proven:
-                    changes.Add(new RollupChange.EpochProven(proven.To));
-                    break;
-                default:
-                    break;
-            }
-        }
-
-        L1Block header = block.Header;
-        return new L1Update.Block(
-            new L1BlockRef(header.Number, header.Hash), header.ParentHash, DateTimeOffset.FromUnixTimeSeconds((long)header.Timestamp), changes.ToImmutable())
-        {
-            Inbox = block.After.Inbox,
-        };
-    }
-
-    /// <summary>What became known of a posted checkpoint; null if its block leaves the chain first.</summary>
-    /// <remarks>
-    /// Nothing may be told of one whose attestations are not seen, so it waits until L1 drops it for good.
-    /// </remarks>
-    private async Task<RollupChange?> ChangeOfAsync(PostedCheckpoint posted, PostedCheckpoint parent, RollupState state, CancellationToken cancellationToken)
-    {
-        CheckpointWait wait = new(_options.Alarms, "following");
-        try
-        {
-            while (true)
-            {
-                CheckpointReading reading =
-                    await JudgeAsync(posted, parent, state, cancellationToken).ConfigureAwait(false);
-                if (reading is not CheckpointReading.Unavailable unavailable || IsDroppedForGood(posted))
-                {
-                    return ChangeOf(posted, reading);
-                }
-
-                if (IsOrphaned(posted))
-                {
-                    return null;
-                }
-
-                Failed?.Invoke(new L1Failure.Unavailable(unavailable.Message));
-                wait.Fail(posted.Number, unavailable.Message, _time.GetUtcNow());
-                if (_options.FindLock is { } findLock
-                    && await findLock(posted.Record.Slot).ConfigureAwait(false) is { Data.Blobs: var locked }
-                    && locked.Hash == posted.Record.BlobsHash && locked.VersionedHashes.Length > 1)
-                {
-                    _ = await _blobs.KeepListAsync(locked.VersionedHashes, cancellationToken).ConfigureAwait(false);
-                }
-
-                await _polls.NextAsync(cancellationToken).ConfigureAwait(false);
-            }
-        }
-        finally
-        {
-            wait.End(posted.Number);
-        }
-    }
-
-    private async Task<CheckpointReading> JudgeAsync(
-        PostedCheckpoint posted, PostedCheckpoint parent, RollupState state, CancellationToken cancellationToken)
-    {
-        // A proof vouches only for the checkpoint that stayed under its number.
-        if (posted.Number <= View?.State.Proven.Number && !IsDropped(posted)
-            && (await _watcher.Client.GetTransactionAsync(posted.Transaction, posted.Block.Hash, cancellationToken)
-                .ConfigureAwait(false)).TryGet(out L1TransactionData? transaction, out _)
-            && transaction is not null
-            && HeaderSearch.Find(transaction.Input.Span, posted.Record.PayloadHash) is { } proven)
-        {
-            return new CheckpointReading.Attested(proven);
-        }
-
-        // The contract does not check the body, and anybody may post a locked checkpoint with any blobs.
-        return await (Volatile.Read(ref _packed).Contains(posted.Record.BlobsHash)
-            ? _reader.ReadHeaderAsync(posted, parent, state, cancellationToken)
-            : _reader.ReadAsync(posted, parent, state, cancellationToken)).ConfigureAwait(false);
-    }
-
-    private static RollupChange ChangeOf(PostedCheckpoint posted, CheckpointReading reading) => reading switch
-    {
-        CheckpointReading.Attested attested =>
-            new RollupChange.CheckpointLanded(posted.Number, attested.Header, AttestationVerdict.Valid)
-            {
-                IsPrefix = attested.IsPrefix,
-            },
-        CheckpointReading.Readable readable =>
-            new RollupChange.CheckpointLanded(posted.Number, readable.Data.Header, AttestationVerdict.Valid)
-            {
-                IsPrefix = readable.Attestations?.Kind.IsPrefix() == true,
-            },
-        CheckpointReading.Invalid { Header: { } header } invalid =>
-            new RollupChange.CheckpointLanded(posted.Number, header, invalid.Verdict),
-        CheckpointReading.Invalid invalid =>
-            new RollupChange.UnreadableLanded(posted.Number, posted.Record.PayloadHash, invalid.Verdict),
-        CheckpointReading.Unreadable { Header: { } header } =>
-            new RollupChange.CheckpointLanded(posted.Number, header, AttestationVerdict.Unreadable),
-
-        // One that L1 has dropped takes up its number until the event that removes it.
-        CheckpointReading.Unreadable or CheckpointReading.Unavailable =>
-            new RollupChange.UnreadableLanded(posted.Number, posted.Record.PayloadHash, AttestationVerdict.Valid),
-        _ => throw new InvalidOperationException($"Unknown reading {reading}."),
-    };
 }

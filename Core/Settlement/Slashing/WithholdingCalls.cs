@@ -13,8 +13,10 @@ namespace Cloud.Settlement.Slashing;
 /// <param name="version">The contract's version, from 2.</param>
 internal sealed class WithholdingCalls(RollupClock clock, ulong version)
 {
+    private bool Reserves => new ContractRules(version).ReservesCalledPlace;
+
     /// <summary>On version 3 a call ends when its parent is removed or replaced, and can be made again.</summary>
-    internal bool MayCall(RollupState state, LockCertificate locked) => version >= 3
+    internal bool MayCall(RollupState state, LockCertificate locked) => Reserves
         ? locked.Data is not null && state.Reservation is null
         : !state.Calls.Exists(call => call.PayloadHash == locked.Checkpoint.Hash);
 
@@ -29,7 +31,7 @@ internal sealed class WithholdingCalls(RollupClock clock, ulong version)
         }
 
         Hash256 parent = state.Pending.Record.BlobsHash;
-        return version >= 3
+        return Reserves
             ? SlashingCalls.CallForCheckpoint(parent, deposits, locked, committee)
             : RollupCalls.CallForCheckpoint(parent, header.Encode(), deposits, CheckpointLock.Of(locked, committee));
     }
@@ -40,7 +42,7 @@ internal sealed class WithholdingCalls(RollupClock clock, ulong version)
     /// <param name="called">The lock of the called checkpoint, which has the evidence on version 3.</param>
     internal IEnumerable<(CalledCheckpoint Call, Address Proposer, Bytes Evidence)> FindDebtors(
         RollupState state, ulong current, LockCertificate? called) =>
-        (version >= 3 ? FindSkipper(state, called) : FindIdlers(state, current))
+        (Reserves ? FindSkipper(state, called) : FindIdlers(state, current))
         .Where(static debtor => !debtor.Call.Paid.Contains(debtor.Proposer));
 
     /// <summary>The proposer that has taken the called checkpoint's place, if the lock has its signature.</summary>

@@ -51,7 +51,8 @@ public sealed class WithholdingSender(ContractCaller caller, RollupClock clock, 
     {
         ArgumentNullException.ThrowIfNull(view);
         ArgumentNullException.ThrowIfNull(locks);
-        if (options.Version >= 3 && view.State.Reservation is { } open && _called?.Checkpoint.Hash != open.PayloadHash)
+        bool reserves = new ContractRules(options.Version).ReservesCalledPlace;
+        if (reserves && view.State.Reservation is { } open && _called?.Checkpoint.Hash != open.PayloadHash)
         {
             Hash256 tip = view.State.Pending.Record.PayloadHash;
             LockCertificate? next = await locks.FindLockAfterAsync(tip, cancellationToken).ConfigureAwait(false);
@@ -73,7 +74,7 @@ public sealed class WithholdingSender(ContractCaller caller, RollupClock clock, 
             }
         }
 
-        bool mayCall = options.Version >= 3
+        bool mayCall = reserves
             ? view.State.Committees.Values.LastOrDefault()?.Members.All(own.Contains) == false
             : own.Count == 0;
         return mayCall && !IsPosting() && !Drain.IsUnderWay(view, clock)

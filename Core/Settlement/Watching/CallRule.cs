@@ -5,12 +5,15 @@ namespace Cloud.Settlement.Watching;
 
 /// <summary>Keeps a proposer from putting its checkpoint in the place of a called one, which costs stake.</summary>
 /// <remarks>
-/// The rule is for contract version 3. It reads L1's state alone, so it also protects a validator that has forgotten
-/// the lock and its own vote.
+/// The rule is for contract versions from 3. It reads L1's state alone, so it also protects a validator that has
+/// forgotten the lock and its own vote.
 /// </remarks>
 /// <param name="clock">The contract's time.</param>
 public sealed class CallRule(RollupClock clock)
 {
+    /// <inheritdoc cref="Contracts.ContractRules.YieldsToRivals"/>
+    public bool YieldsToRivals { get; init; }
+
     /// <summary>The first slot in which L1 no longer accepts a called checkpoint, and its place is free.</summary>
     /// <param name="call">The call.</param>
     /// <returns>A slot.</returns>
@@ -20,13 +23,19 @@ public sealed class CallRule(RollupClock clock)
         return (clock.EpochOf(call.Slot) + clock.ProofWindow + 1) * clock.EpochSlots;
     }
 
-    /// <summary>The call that reserves the next place at the time of L1's newest block.</summary>
+    /// <summary>The first slot in which another checkpoint can take the place with its lock, at no cost.</summary>
+    /// <param name="call">The call.</param>
+    /// <returns>A slot.</returns>
+    public ulong EndOf(CalledCheckpoint call) =>
+        Math.Min(ExpiryOf(call), YieldsToRivals ? call.LastSlot + 1 : ulong.MaxValue);
+
+    /// <summary>The call that keeps all other checkpoints out at the time of L1's newest block.</summary>
     /// <param name="view">L1.</param>
-    /// <returns>Null if there is none, or its checkpoint has expired.</returns>
+    /// <returns>Null if there is none, or it has ended.</returns>
     public CalledCheckpoint? FindOpen(WatcherView view)
     {
         ArgumentNullException.ThrowIfNull(view);
-        return view.State.Reservation is { } call && clock.SlotAt(view.Head.Timestamp) < ExpiryOf(call) ? call : null;
+        return view.State.Reservation is { } call && clock.SlotAt(view.Head.Timestamp) < EndOf(call) ? call : null;
     }
 
     /// <summary>Why a checkpoint must be neither signed for L1 nor sent in its inclusion window.</summary>

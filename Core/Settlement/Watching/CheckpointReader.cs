@@ -17,7 +17,7 @@ namespace Cloud.Settlement.Following;
 /// <param name="blobs">Where blobs are read.</param>
 /// <param name="domains">The rollup.</param>
 /// <param name="epochSlots">Slots of an epoch.</param>
-public sealed class CheckpointReader(IL1Client client, IBlobSource blobs, SigningDomains domains, uint epochSlots)
+public sealed partial class CheckpointReader(IL1Client client, IBlobSource blobs, SigningDomains domains, uint epochSlots)
 {
     private readonly PartSearch _parts = new(client, blobs, domains.Context.Rollup);
     private readonly StoredWatcher? _watcher;
@@ -62,13 +62,19 @@ public sealed class CheckpointReader(IL1Client client, IBlobSource blobs, Signin
         if (posted.Record.IsInsideBatch && _batch is { } batch && batch.Mark == posted.Record.BlobsHash
             && batch.Posting.Transaction.Hash == posted.Transaction)
         {
-            return Pick(posted, batch.Posting, batch.Checkpoints, null);
+            CheckpointReading picked = Pick(posted, batch.Posting, batch.Checkpoints, null);
+            return await OrMendedAsync(picked, posted, batch.Posting, default, cancellationToken).ConfigureAwait(false);
         }
 
         (PostingRecord? posting, ImmutableArray<Bytes> data, string? problem) = await ReadDataAsync(posted, cancellationToken).ConfigureAwait(false);
-        return posting is null
-            ? new CheckpointReading.Unavailable(problem!)
-            : await BackgroundWork.RunAsync(() => Read(posted, posting, data), cancellationToken).ConfigureAwait(false);
+        if (posting is null)
+        {
+            return new CheckpointReading.Unavailable(problem!);
+        }
+
+        CheckpointReading reading =
+            await BackgroundWork.RunAsync(() => Read(posted, posting, data), cancellationToken).ConfigureAwait(false);
+        return await OrMendedAsync(reading, posted, posting, data[0], cancellationToken).ConfigureAwait(false);
     }
 
     private async Task<CheckpointReading> ReadAsync(PostedCheckpoint posted, PostedCheckpoint parent, RollupState state, bool wantsChunks, CancellationToken cancellationToken)
@@ -96,7 +102,10 @@ public sealed class CheckpointReader(IL1Client client, IBlobSource blobs, Signin
         }
 
         // Signatures of the committee and a decompression.
-        return await BackgroundWork.RunAsync(() => Read(posted, parent, committee, posting, blobs, wantsChunks), cancellationToken).ConfigureAwait(false);
+        CheckpointReading reading = await BackgroundWork
+            .RunAsync(() => Read(posted, parent, committee, posting, blobs, wantsChunks), cancellationToken)
+            .ConfigureAwait(false);
+        return await OrMendedAsync(reading, posted, posting, blobs[0], cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>The transaction that posted a checkpoint, with the hashes of all its blobs, and the blobs; or why they cannot be had.</summary>
@@ -114,24 +123,32 @@ public sealed class CheckpointReader(IL1Client client, IBlobSource blobs, Signin
             return (null, [], failure.Message);
         }
 
-        BlobReading reading = await blobs.ReadAsync(posted.Block, posted.Timestamp, transaction.BlobHashes, cancellationToken).ConfigureAwait(false);
         PostingRecord posting = new(transaction, parts);
-        if (reading is BlobReading.Found own && !parts.IsEmpty)
+        if (parts.Length >= BlobFrame.MaxBlobs)
         {
-            if (parts.Length >= BlobFrame.MaxBlobs)
-            {
-                BlobRefusal fault = new BlobRefusal.NotBlobs(
-                    $"{posting.BlobHashes.Length} blobs are named, and a checkpoint has at most {BlobFrame.MaxBlobs}");
-                return (posting with { Fault = fault }, own.Blobs, null);
-            }
-
-            BlobReading rest = await ReadPartsAsync(posted, parts, cancellationToken).ConfigureAwait(false);
-            reading = rest is BlobReading.Found ahead ? new BlobReading.Found([.. own.Blobs, .. ahead.Blobs]) : rest;
+            string named = $"{posting.BlobHashes.Length} blobs are named, and a checkpoint has at most {BlobFrame.MaxBlobs}";
+            (posting, parts) = (posting with { Fault = new BlobRefusal.NotBlobs(named) }, []);
         }
 
+        BlobReading reading =
+            await ReadBlobsAsync(posted, transaction.BlobHashes, parts, cancellationToken).ConfigureAwait(false);
         return reading is BlobReading.Found all
             ? (posting, all.Blobs, null)
             : (null, [], ((BlobReading.Unavailable)reading).Message);
+    }
+
+    /// <summary>Reads the blobs of a posting's transaction, and then those that were posted ahead of it.</summary>
+    private async Task<BlobReading> ReadBlobsAsync(
+        PostedCheckpoint posted, ImmutableArray<Hash256> own, ImmutableArray<Hash256> ahead, CancellationToken token)
+    {
+        BlobReading first = await blobs.ReadAsync(posted.Block, posted.Timestamp, own, token).ConfigureAwait(false);
+        if (first is not BlobReading.Found found || ahead.IsEmpty)
+        {
+            return first;
+        }
+
+        BlobReading rest = await ReadPartsAsync(posted, ahead, token).ConfigureAwait(false);
+        return rest is BlobReading.Found parts ? new BlobReading.Found([.. found.Blobs, .. parts.Blobs]) : rest;
     }
 
     /// <summary>Reads the blobs that were posted ahead of a checkpoint.</summary>

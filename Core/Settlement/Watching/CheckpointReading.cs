@@ -18,6 +18,9 @@ public abstract record CheckpointReading
     {
         /// <summary>The quorum's attestations from the first blob.</summary>
         public BlobAttestations? Attestations { get; init; }
+
+        /// <summary>The L1 block of the mend that has its data; null if its own blobs have.</summary>
+        internal ulong? MendedIn { get; init; }
     }
 
     /// <summary>Its committee has attested it; its chunks were not asked for.</summary>
@@ -38,7 +41,7 @@ public abstract record CheckpointReading
         public AttestationVerdict Verdict => Fault is AttestationFault.TooFew ? AttestationVerdict.Insufficient : AttestationVerdict.Incorrect;
     }
 
-    /// <summary>A quorum has signed it, but its blobs do not hold its data: it can never be proven and goes with the prune.</summary>
+    /// <summary>A quorum has signed it, but neither its blobs nor any mend so far hold its data.</summary>
     /// <param name="Reason">What is wrong with the data.</param>
     /// <param name="Header">Its header from the calldata; null where it is not found there.</param>
     public sealed record Unreadable(BlobRefusal Reason, CheckpointHeader? Header) : CheckpointReading;

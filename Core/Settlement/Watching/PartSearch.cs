@@ -23,7 +23,7 @@ internal sealed class PartSearch(IL1Client client, IBlobSource blobs, Address ro
     // A reader that waits asks again at each poll, and must not repeat the work.
     private volatile Attempt? _last;
 
-    /// <summary>Asks the calldata, then whoever has kept the list, then the contract's events.</summary>
+    /// <summary>Asks the calldata, the event of version 4, whoever has kept the list, and older events.</summary>
     /// <returns>Versioned hashes in order; none where its own blobs are all.</returns>
     internal async Task<L1Result<Hashes>> FindAsync(
         PostedCheckpoint posted, L1TransactionData transaction, CancellationToken token)
@@ -40,7 +40,8 @@ internal sealed class PartSearch(IL1Client client, IBlobSource blobs, Address ro
             return FalseHashes(posted.Transaction);
         }
 
-        return await blobs.FindListAsync(posted.Record.BlobsHash, token).ConfigureAwait(false) is not { } all
+        return (await FindNamedAsync(posted, token).ConfigureAwait(false)
+            ?? await blobs.FindListAsync(posted.Record.BlobsHash, token).ConfigureAwait(false)) is not { } all
             ? await SearchAsync(posted, transaction, token).ConfigureAwait(false)
             : all.AsSpan().StartsWith(own.AsSpan())
                 ? new L1Result<Hashes>.Ok(all[own.Length..])
@@ -50,6 +51,15 @@ internal sealed class PartSearch(IL1Client client, IBlobSource blobs, Address ro
     private static L1Result<Hashes>.Failed FalseHashes(Hash256 transaction) => new(new L1Failure.Unavailable(
         $"L1 gives other blob hashes for the transaction {transaction} than the contract saw. "
         + "Name another endpoint (--l1): this one returns false data."));
+
+    /// <summary>The list in the posting's event; null without one. If L1 fails, the search reports that.</summary>
+    private async Task<Hashes?> FindNamedAsync(PostedCheckpoint posted, CancellationToken token) =>
+        (await client.GetLogsAsync(new LogFilter(rollup, posted.Block.Number, posted.Block.Number), token)
+            .ConfigureAwait(false)).TryGet(out ImmutableArray<L1Log> logs, out _)
+            ? logs.Select(RollupEvent.Read).OfType<RollupEvent.BlobsNamed>().FirstOrDefault(
+                named => CheckpointRecord.HashOfBlobs(named.VersionedHashes.AsSpan()) == posted.Record.BlobsHash)
+                ?.VersionedHashes
+            : null;
 
     private async Task<L1Result<Hashes>> SearchAsync(
         PostedCheckpoint posted, L1TransactionData transaction, CancellationToken token)

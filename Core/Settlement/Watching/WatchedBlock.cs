@@ -29,4 +29,8 @@ public sealed record WatchedBlock(L1Block Header, ImmutableArray<(RollupEvent Ev
 
         return (new WatchedBlock(header, events, before, state), null);
     }
+
+    /// <summary>The contract as one of the block's events found it.</summary>
+    internal RollupState StateAt(L1Log log) => Events.TakeWhile(one => !ReferenceEquals(one.Log, log))
+        .Aggregate(Before, (state, one) => state.Apply(Header, one.Log, one.Event).State);
 }

@@ -42,7 +42,7 @@ internal static class Forgeries
         return (new(posting.To, RollupCalls.PostBlobs(), ahead), new(posting.To, data, posting.Slice(..1)));
     }
 
-    /// <summary>A <c>propose</c> whose header its proposer has signed for an empty blob.</summary>
+    /// <summary>A <c>propose</c> whose proposer has signed good attestations with a wrong body.</summary>
     /// <returns>Null if the proposer's key is not among the keys.</returns>
     internal static (PendingCall Posting, Address Proposer)? WithWrongBody(
         PendingCall posting, GenesisConfig genesis, IEnumerable<byte[]> keys)
@@ -60,7 +60,10 @@ internal static class Forgeries
             return null;
         }
 
-        BlobSidecar body = BlobSidecarBuilder.Build([new byte[BlobSidecar.BlobLength]], parallelism: 1);
+        // The attestations are at the beginning of the first blob.
+        byte[] blob = posting.Blobs!.Blobs[0].ToArray();
+        blob[^1] ^= 1;
+        BlobSidecar body = BlobSidecarBuilder.Build([blob], parallelism: 1);
         CompactSignature signature = Sign(proposer, body);
         Bytes forged = new AbiTuple().Add(parent).Add(signature.R).Add(signature.Vs).AddBytes(data.Span)
             .EncodeCall(ContractArtifact.Rollup.Selector("propose").Span);

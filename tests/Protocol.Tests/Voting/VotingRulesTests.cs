@@ -114,6 +114,36 @@ public sealed class VotingRulesTests
     }
 
     [Fact]
+    public void A_lost_database_that_is_taken_for_a_new_one_skips_nothing_that_is_locked()
+    {
+        // The node has gone from nothing to a lock of the slot in which it started.
+        ChainStanding jumped = new() { Anchor = _rollup.LandmarkOf("1a") };
+        Situation now = _rollup.Start with
+        {
+            Chain = jumped,
+            Building = 4,
+            OverdueBefore = 4,
+            ListensSince = 1,
+            Skips = SkipBook.Empty.With(_rollup.Committee.Members[^1], new SkipRange(default, 3, IsStandIn: false)),
+        };
+
+        Assert.Equal(new SkipRange(new ViewId(2, 0), 3, IsStandIn: false), _rollup.Decide(VotingState.New, now).Skip);
+    }
+
+    [Fact]
+    public void An_old_copy_of_a_database_skips_nothing_that_the_chain_has_locked_since()
+    {
+        VotingState old = VotingState.New.AsUsed();
+        Situation behind = _rollup.Start with { Building = 9, OverdueBefore = 9, Skips = _rollup.SkipsOf(1) };
+        Assert.Null(_rollup.Decide(old, behind with { IsSyncing = true, ListensSince = 9 }).Skip);
+        Assert.Equal(
+            new ViewId(5, 0), _rollup.Decide(old, behind with { IsSyncing = true, ListensSince = 3 }).Skip?.From);
+
+        Situation synced = behind with { Chain = new ChainStanding { Anchor = _rollup.LandmarkOf("1a") } };
+        Assert.Equal(new ViewId(2, 0), _rollup.Decide(old, synced).Skip?.From);
+    }
+
+    [Fact]
     public void A_key_that_has_waited_for_its_first_seat_is_not_taken_for_restored_after_a_restart()
     {
         Situation first = _rollup.Start with { Chain = new ChainStanding { Anchor = _rollup.LandmarkOf("1a") } };

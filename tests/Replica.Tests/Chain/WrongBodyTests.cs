@@ -38,6 +38,29 @@ public sealed class WrongBodyTests
     }
 
     [Fact]
+    public void The_child_does_not_wait_where_L1_mends_data_at_any_depth()
+    {
+        ChainDriver d = new(new ChainOptions { Late = new LateInclusion(64, 1), BacklogSlots = 50, MendsData = true });
+        ImmutableArray<ChainChunk> one = d.Slot(1, 1);
+        CheckpointHeader parent = d.Checkpoint(one.AsSpan());
+        ImmutableArray<ChainChunk> two = d.Slot(2, 1, one[0]);
+        d.Execute([.. one, .. two]);
+        d.Lock(parent);
+        CheckpointHeader child = d.Close(two.AsSpan(), parent.Hash);
+        d.L1(40, ChainDriver.Landed(1, parent, AttestationVerdict.Unreadable));
+        Assert.Null(Assert.Single(d.Tips.FindStanding([], recent: 2).Closed).UnpostedParent);
+
+        d.L1(52, ChainDriver.Landed(2, child));
+        Assert.Equal(1UL, d.Tips.FirstSkipped);
+        d.L1(64, ChainDriver.Landed(1, parent), ChainDriver.Landed(2, child));
+        Assert.Equal((null, two[0].Block), (d.Tips.FirstSkipped, d.Tips.Tips.Checkpointed));
+
+        // A second mend takes nothing back, not even for a moment.
+        d.L1(76, ChainDriver.Landed(1, parent), ChainDriver.Landed(2, child));
+        Assert.Empty(d.Effects.OfType<ChainEffect.FellBack>());
+    }
+
+    [Fact]
     public void The_checkpoint_with_the_wrong_body_does_not_wait_because_only_its_lock_replaces_that()
     {
         ChainDriver d = new(new ChainOptions { Late = new LateInclusion(64, 1), BacklogSlots = 50 });

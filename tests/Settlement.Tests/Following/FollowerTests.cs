@@ -123,6 +123,29 @@ public sealed class FollowerTests(ITestOutputHelper output) : IAsyncLifetime
     }
 
     [Fact]
+    public async Task It_goes_on_over_a_wrong_body_with_a_mend_and_goes_back_if_L1_loses_the_mend()
+    {
+        CheckpointData data = await BuildAsync(1, 1, 1, 0);
+        await PostAsync(data.Header, Sidecars.With(_rollup.Attest(data.Header)), 0);
+        await PostAsync(2, 1, transfers: 1);
+        (Follower follower, _) = Open();
+        await FollowAsync(follower);
+        await _rollup.SendAsync(RepairCalls.Mend(1, []), sidecar: Sidecars.One);
+        await FollowAsync(follower);
+        Assert.Equal((0UL, 1UL), (follower.Tip.Posted.Number, follower.Halt?.Checkpoint.Number));
+
+        Assert.True(data.ToFrame(_rollup.Attest(data.Header)).Encode().TryGet(out ImmutableArray<Bytes> right, out _));
+        await _rollup.SendAsync(RepairCalls.Mend(1, []), sidecar: BlobSidecarBuilder.Build(right));
+        await FollowAsync(follower);
+        Assert.Equal((2UL, null), (follower.Tip.Posted.Number, follower.Halt));
+
+        await _anvil.AskAsync("anvil_rollback", 1);
+        await _anvil.AskAsync("anvil_mine", 2);
+        await FollowAsync(follower);
+        Assert.Equal((0UL, 1UL), (follower.Tip.Posted.Number, follower.Halt?.Checkpoint.Number));
+    }
+
+    [Fact]
     public async Task Garbage_in_blobs_and_lies_in_headers_never_stop_it()
     {
         await PostAsync(1, 1, transfers: 1);

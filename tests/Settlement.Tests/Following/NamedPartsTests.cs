@@ -91,7 +91,7 @@ public sealed class NamedPartsTests(Anvil anvil) : IClassFixture<Anvil>, IDispos
     private async Task<RollupL1> PostAsync(ulong slot, int parts, bool isPosted, bool isWrapped)
     {
         ulong before = (await anvil.HeadAsync()).Number;
-        TestRollup rollup = await TestRollup.StartAsync(anvil);
+        TestRollup rollup = await TestRollup.StartAsync(anvil, version: 3);
         _rollup = rollup.Address;
         await rollup.GoToSlotAsync(slot);
         CheckpointData data = SampleCheckpoint.Of(1, 1, 5, slot, rollup.Tip.PayloadHash);

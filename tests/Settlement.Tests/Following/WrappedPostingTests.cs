@@ -14,6 +14,7 @@ using Cloud.Settlement.Watching;
 namespace Cloud.Settlement.Tests.Following;
 
 /// <summary>A publication of three blobs is posted through a contract whose calldata shows nothing of it.</summary>
+/// <remarks>The contract is of version 3, whose events do not name the blobs.</remarks>
 [Collection(OwnAnvilCollection.Name)]
 [Trait("Category", "EndToEnd")]
 public sealed class WrappedPostingTests(Anvil anvil) : IClassFixture<Anvil>, IAsyncLifetime
@@ -31,7 +32,7 @@ public sealed class WrappedPostingTests(Anvil anvil) : IClassFixture<Anvil>, IAs
     private ImmutableArray<Bytes> _blobs;
     private ImmutableArray<Hash256> _hashes;
 
-    public async ValueTask InitializeAsync() => _rollup = await TestRollup.StartAsync(anvil);
+    public async ValueTask InitializeAsync() => _rollup = await TestRollup.StartAsync(anvil, version: 3);
 
     public ValueTask DisposeAsync()
     {

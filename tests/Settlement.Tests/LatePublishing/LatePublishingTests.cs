@@ -47,7 +47,7 @@ public sealed class LatePublishingTests : IAsyncLifetime, ILockedCheckpoints
         _beacon = new BeaconBlobSource(new BeaconOptions { Endpoint = _anvil.Address, BlockId = BeaconBlockId.Number }, TimeProvider.System);
     }
 
-    private async Task StartAsync(int version = 3, uint committee = 48)
+    private async Task StartAsync(int version = TestRollup.Newest, uint committee = 48)
     {
         _rollup = await TestRollup.StartAsync(_anvil, committee, 0, p => p with { CallWindow = 2 }, version);
         _chain = new TestChain(new TestBlockRules(_rollup.Parameters.GenesisTime, _rollup.Parameters.SlotDuration));

@@ -1,9 +1,12 @@
+using System.Collections.Immutable;
 using Cloud.Protocol.Messages;
+using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Blobs;
 using Cloud.Settlement.BlobStores;
 using Cloud.Settlement.Publishing;
 using Cloud.Settlement.Rollups;
 using Cloud.Settlement.Tests.Support;
+using Cloud.Settlement.Transactions;
 using Cloud.Settlement.Watching;
 
 namespace Cloud.Settlement.Tests.Publishing;
@@ -48,6 +51,15 @@ public sealed class LockVotePackingTests(Anvil anvil)
         CheckpointPublication vote = publication with { IsForLockVote = true };
         Assert.False(Assert.IsType<PackingOutcome.Packed>(await l1.PackAsync(vote, Cancel)).IsKept);
         File.Delete(local);
-        Assert.True(Assert.IsType<PackingOutcome.Packed>(await l1.PackAsync(vote, Cancel)).IsKept);
+        PackingOutcome.Packed own = Assert.IsType<PackingOutcome.Packed>(await l1.PackAsync(vote, Cancel));
+        Assert.True(own.IsKept);
+
+        // A member names no blobs in a lock that readers would refuse.
+        Assert.True(CheckpointBatch.Pack([data], rollup.Attest(data.Header))
+            .TryGet(out ImmutableArray<Bytes> framed, out _));
+        ImmutableArray<Hash256> hashes = [.. framed.Select(static blob => KnownBlobs.HashOf(blob.Span)!.Value)];
+        _ = await new BlobArchive(new FileBlobStore(local), null).KeepAsync(hashes, framed, Cancel);
+        Assert.True(await l1.IsDataOfAsync(data.Header, new(own.VersionedHashes), Cancel));
+        Assert.False(await l1.IsDataOfAsync(data.Header, new(hashes), Cancel));
     }
 }

@@ -1,0 +1,111 @@
+using System.Collections.Concurrent;
+using System.Collections.Immutable;
+using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Blobs;
+using Cloud.Settlement.BlobStores;
+using Cloud.Settlement.Contracts;
+using Cloud.Settlement.L1;
+using Cloud.Settlement.L1Events;
+using Cloud.Settlement.Watching;
+using Cloud.Settlement.Work;
+
+namespace Cloud.Settlement.Following;
+
+// A checkpoint whose own blobs lack its data has that of its first mend that fits its header.
+public sealed partial class CheckpointReader
+{
+    private const int MaxUnfit = 4096;
+
+    // Each false mend makes readers try again, and they must not decode all earlier ones for it.
+    private readonly ConcurrentDictionary<(Hash256 Checkpoint, Hash256 Blobs), bool> _unfit = [];
+
+    /// <summary>The reading itself, unless it is unreadable and a mend has the data.</summary>
+    /// <param name="reading">What the checkpoint's own blobs gave.</param>
+    /// <param name="posted">The checkpoint.</param>
+    /// <param name="posting">Its transaction.</param>
+    /// <param name="first">Its first blob. Only the attestations there count, since only they can be accused.</param>
+    /// <param name="token">Ends the wait.</param>
+    private async Task<CheckpointReading> OrMendedAsync(
+        CheckpointReading reading, PostedCheckpoint posted, PostingRecord posting, Bytes first, CancellationToken token)
+    {
+        if (reading is not CheckpointReading.Unreadable)
+        {
+            return reading;
+        }
+
+        if (!(await FindHeadAsync(token).ConfigureAwait(false)).TryGet(out ulong head, out L1Failure? failure))
+        {
+            return new CheckpointReading.Unavailable(failure.Message);
+        }
+
+        await foreach (L1Result<L1Log> listed in
+            PostedMends.ListAsync(client, domains.Context.Rollup, posted, head, token).ConfigureAwait(false))
+        {
+            if (!listed.TryGet(out L1Log? log, out failure))
+            {
+                return new CheckpointReading.Unavailable(failure.Message);
+            }
+
+            RollupEvent.CheckpointMended mend = (RollupEvent.CheckpointMended)RollupEvent.Read(log);
+            (Hash256, Hash256) key =
+                (posted.Record.PayloadHash, CheckpointRecord.HashOfBlobs([.. mend.Own, .. mend.Ahead]));
+            if (_unfit.ContainsKey(key))
+            {
+                continue;
+            }
+
+            BlobReading read = await ReadMendAsync(posted, mend, log, token).ConfigureAwait(false);
+            if (read is not BlobReading.Found found)
+            {
+                // Other readers may have these blobs, so there is no verdict unless a later mend fits.
+                reading = new CheckpointReading.Unavailable(((BlobReading.Unavailable)read).Message);
+            }
+            else if (await BackgroundWork.RunAsync(() => FindData(posted.Record, found.Blobs), token)
+                .ConfigureAwait(false) is { } data)
+            {
+                Complete(posted, posting, data.Header);
+                return new CheckpointReading.Readable(data)
+                {
+                    Attestations = posted.Record.IsInsideBatch ? null : BlobFrame.AttestationsOf(first.Span),
+                    MendedIn = log.BlockNumber,
+                };
+            }
+            else if (_unfit.TryAdd(key, true) && _unfit.Count > MaxUnfit)
+            {
+                _unfit.Clear();
+            }
+        }
+
+        return reading;
+    }
+
+    private static CheckpointData? FindData(CheckpointRecord record, ImmutableArray<Bytes> mend) =>
+        BlobFrame.Decode(mend).TryGet(out BlobFrame? frame, out _)
+        && CheckpointBatch.Decode(frame).TryGet(out ImmutableArray<CheckpointData> all, out _)
+            ? all.FirstOrDefault(one => one.Header.Hash == record.PayloadHash && one.Header.Slot == record.Slot)
+            : null;
+
+    /// <summary>The newest block that the watcher has, so that its readers are told if a mend is reorganised.</summary>
+    private async Task<L1Result<ulong>> FindHeadAsync(CancellationToken token) =>
+        _watcher?.Find(static log => log.Place) is { } place
+            ? new L1Result<ulong>.Ok(place.Position.Number)
+            : (await client.GetBlockAsync(BlockTag.Latest, token).ConfigureAwait(false)).Map<ulong>(static head =>
+                head is null
+                    ? new L1Result<ulong>.Failed(new L1Failure.Unavailable("L1 does not give its newest block."))
+                    : new L1Result<ulong>.Ok(head.Number));
+
+    private async Task<BlobReading> ReadMendAsync(
+        PostedCheckpoint posted, RollupEvent.CheckpointMended mend, L1Log log, CancellationToken token)
+    {
+        if (!(await client.GetBlockAsync(log.BlockHash, token).ConfigureAwait(false))
+            .TryGet(out L1Block? block, out L1Failure? failure) || block is null)
+        {
+            return new BlobReading.Unavailable(
+                failure?.Message ?? $"L1 lacks the block {log.BlockNumber}, which mends checkpoint {posted.Number}.");
+        }
+
+        PostedCheckpoint again =
+            posted with { Block = new L1BlockRef(block.Number, block.Hash), Timestamp = block.Timestamp };
+        return await ReadBlobsAsync(again, mend.Own, mend.Ahead, token).ConfigureAwait(false);
+    }
+}

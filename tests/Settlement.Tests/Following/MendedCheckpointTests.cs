@@ -1,0 +1,226 @@
+using System.Collections.Immutable;
+using Cloud.Protocol.Locks;
+using Cloud.Protocol.Messages;
+using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Blobs;
+using Cloud.Settlement.BlobStores;
+using Cloud.Settlement.Contracts;
+using Cloud.Settlement.Deployment;
+using Cloud.Settlement.Following;
+using Cloud.Settlement.L1;
+using Cloud.Settlement.L1Events;
+using Cloud.Settlement.LatePublishing;
+using Cloud.Settlement.Rollups;
+using Cloud.Settlement.Tests.Support;
+using Cloud.Settlement.Transactions;
+using Cloud.Settlement.Watching;
+
+namespace Cloud.Settlement.Tests.Following;
+
+/// <summary>Readers of contract version 4 that have only L1 and its beacon node.</summary>
+[Collection(OwnAnvilCollection.Name)]
+[Trait("Category", "EndToEnd")]
+public sealed class MendedCheckpointTests(Anvil anvil) : IClassFixture<Anvil>, IAsyncLifetime, ILockedCheckpoints
+{
+    private readonly TemporaryFolder _folder = new();
+    private readonly CancellationTokenSource _limit = new(TimeSpan.FromMinutes(6));
+    private readonly BeaconBlobSource _beacon =
+        new(new BeaconOptions { Endpoint = anvil.Address, BlockId = BeaconBlockId.Number }, TimeProvider.System);
+    private TestRollup _rollup = null!;
+    private RollupL1 _l1 = null!;
+    private ImmutableArray<Bytes> _right;
+
+    public async ValueTask InitializeAsync()
+    {
+        _rollup = await TestRollup.StartAsync(anvil);
+        _l1 = new RollupL1(
+            anvil.Client,
+            null,
+            new BlobArchive(new FileBlobStore(_folder.Path), _beacon),
+            new RollupL1Options
+            {
+                Watcher = new() { Rollup = _rollup.Address, GenesisHash = _rollup.Parameters.GenesisHash },
+                Context = _rollup.Context,
+                Clock = RollupClock.Of(_rollup.Parameters),
+                PollInterval = TimeSpan.FromMilliseconds(50),
+            },
+            TimeProvider.System);
+    }
+
+    public ValueTask DisposeAsync()
+    {
+        _l1.Dispose();
+        _beacon.Dispose();
+        _limit.Dispose();
+        _folder.Dispose();
+        return ValueTask.CompletedTask;
+    }
+
+    Task<LockCertificate?> ILockedCheckpoints.FindLockAfterAsync(Hash256 tip, CancellationToken cancellationToken) =>
+        Task.FromResult<LockCertificate?>(null);
+
+    Task<LockedCheckpoint?> ILockedCheckpoints.CompleteAsync(
+        LockCertificate locked, CancellationToken cancellationToken) =>
+        Task.FromResult<LockedCheckpoint?>(new LockedCheckpoint(locked, _right));
+
+    [Fact]
+    public async Task A_buried_wrong_body_is_told_again_with_its_child_once_and_only_for_a_mend_that_fits()
+    {
+        CheckpointData wrong = await PostWrongAsync(transfers: 4_300);
+        CheckpointData child = await PackAsync(2, transfers: 1);
+        await _rollup.ProposeAsync(child.Header, Sidecars.Of([.. BlobsOf(child)]));
+        await using IAsyncEnumerator<RollupChange> changes = _l1.FollowAsync(null, _limit.Token)
+            .OfType<L1Update.Block>().SelectMany(static block => block.Changes).GetAsyncEnumerator(_limit.Token);
+        Assert.Equal((1UL, AttestationVerdict.Unreadable), await NextAsync());
+        Assert.Equal((2UL, AttestationVerdict.Valid), await NextAsync());
+
+        // Noise, another checkpoint's data, and a mend of a checkpoint that needs none.
+        await _rollup.SendAsync(RepairCalls.Mend(1, []), sidecar: Sidecars.One);
+        await _rollup.SendAsync(RepairCalls.Mend(1, []), sidecar: Sidecars.Of([.. BlobsOf(child)]));
+        await _rollup.SendAsync(RepairCalls.Mend(2, []), sidecar: Sidecars.Of([.. BlobsOf(child)]));
+        Assert.True(_right.Length > BlobSidecar.MaxBlobs, $"{_right.Length} blobs need no second transaction");
+        await _rollup.GoToSlotAsync(3);
+        CheckpointMender mender = await OpenMenderAsync();
+        Assert.IsType<LateStep.Posted>(await MendAsync());
+        Assert.Null(await MendAsync());
+
+        Assert.Equal((1UL, AttestationVerdict.Valid), await NextAsync());
+        Assert.Equal((2UL, AttestationVerdict.Valid), await NextAsync());
+        ImmutableArray<ChunkProposal> chunks = (await _l1.ReadAsync(1, wrong.Header, _limit.Token))!.Value;
+        Assert.Equal(wrong.Chunks.Select(static one => one.Header), chunks.Select(static one => one.Header));
+
+        await _rollup.SendAsync(RepairCalls.Mend(1, []), sidecar: Sidecars.One);
+        CheckpointData next = await PackAsync(4, transfers: 1);
+        await _rollup.ProposeAsync(next.Header, Sidecars.Of([.. BlobsOf(next)]));
+        Assert.Equal((3UL, AttestationVerdict.Valid), await NextAsync());
+
+        async Task<(ulong, AttestationVerdict)> NextAsync()
+        {
+            Assert.True(await changes.MoveNextAsync());
+            RollupChange.CheckpointLanded landed = Assert.IsType<RollupChange.CheckpointLanded>(changes.Current);
+            return (landed.Number, landed.Verdict);
+        }
+
+        async Task<LateStep?> MendAsync()
+        {
+            WatcherView view = await ViewAsync();
+            return await mender.TickAsync(view, view.State.At(1)!, _rollup.Lock(wrong.Header), this, _limit.Token);
+        }
+    }
+
+    [Fact]
+    public async Task A_mend_is_found_for_a_checkpoint_that_its_block_has_posted_removed_and_posted_again()
+    {
+        await _rollup.GoToSlotAsync(1);
+        CheckpointHeader header = _rollup.Header(1);
+        BlobSidecar unsigned = Sidecars.With(_rollup.Attest(header, signers: 1));
+        Bytes posting = _rollup.ProposeData(header, unsigned);
+        _rollup.Remember(header, unsigned);
+        Bytes removal = RollupCalls.Invalidate(_rollup.Accuse(1, unsigned));
+        await _rollup.SendAsync(RollupCalls.Multicall([posting, removal, posting]), sidecar: unsigned);
+        await _rollup.SendAsync(RepairCalls.Mend(1, []), sidecar: Sidecars.One);
+        WatcherView view = await ViewAsync();
+
+        Assert.Single(await PostedMends
+            .ListAsync(anvil.Client, _rollup.Address, view.State.Pending, view.Head.Number, _limit.Token)
+            .Select(static listed => listed.Require()).ToListAsync(_limit.Token));
+    }
+
+    [Fact]
+    public async Task A_mend_cannot_change_the_attestations_that_a_proof_needs()
+    {
+        CheckpointData wrong = await PostWrongAsync(transfers: 1);
+        Assert.True(wrong.ToFrame(_rollup.Attest(wrong.Header, signers: 1)).Encode()
+            .TryGet(out ImmutableArray<Bytes> unsigned, out _));
+        await _rollup.SendAsync(RepairCalls.Mend(1, []), sidecar: Sidecars.Of([.. unsigned]));
+        RollupState state = (await ViewAsync()).State;
+
+        CheckpointReader reader = new(anvil.Client, _beacon, _rollup.Domains, _rollup.Parameters.EpochSlots);
+        CheckpointReading.Readable read = Assert.IsType<CheckpointReading.Readable>(
+            await reader.ReadAsync(state.Pending, state.Proven, state, _limit.Token));
+
+        Assert.Equal((wrong.Header, _rollup.Attest(wrong.Header)), (read.Data.Header, read.Attestations));
+    }
+
+    [Theory]
+    [InlineData(3, false)]
+    [InlineData(4, true)]
+    public async Task A_list_of_blobs_that_only_its_sender_knows_is_in_an_event_from_version_4(int version, bool isRead)
+    {
+        const int Parts = PartOrder.AlwaysFound + 2;
+        _rollup = await TestRollup.StartAsync(anvil, version: version);
+        CheckpointData data = await PackAsync(1, transfers: 6_400);
+        ImmutableArray<Bytes> blobs = BlobsOf(data);
+        Hash256[] hashes = [.. blobs.Select(static blob => KnownBlobs.HashOf(blob.Span)!.Value)];
+        Assert.True(blobs.Length > Parts, $"the order of {blobs.Length} blobs can be guessed");
+        Bytes[] ahead = [.. blobs[1..]];
+        new Random(1).Shuffle(ahead);
+        foreach (Bytes blob in ahead)
+        {
+            await _rollup.SendAsync(RollupCalls.PostBlobs(), sidecar: Sidecars.Of(blob));
+        }
+
+        _rollup.IsWrapped = true;
+        byte[] proposer = _rollup.KeyOf(_rollup.CommitteeOf(1).ProposerAt(1));
+        IReadOnlyList<Hash256>[] parts = [.. hashes[1..].Select(static hash => new[] { hash })];
+        await _rollup.SendAsync(
+            _rollup.ProposeWith(data.Header, [.. hashes], proposer, parts: parts), sidecar: Sidecars.Of(blobs[0]));
+
+        RollupWatcher watcher =
+            new(anvil.Client, new() { Rollup = _rollup.Address, GenesisHash = _rollup.Parameters.GenesisHash });
+        while (watcher.View is null || watcher.Behind > 0)
+        {
+            (await watcher.PollAsync(_limit.Token)).Require();
+        }
+
+        RollupState state = watcher.View.State;
+        CheckpointReader reader = new(anvil.Client, _beacon, _rollup.Domains, _rollup.Parameters.EpochSlots);
+        Assert.IsType(
+            isRead ? typeof(CheckpointReading.Readable) : typeof(CheckpointReading.Unavailable),
+            await reader.ReadAsync(state.Pending, state.Proven, state, _limit.Token));
+    }
+
+    /// <summary>Posts checkpoint 1 with its header and attestations, and without its body.</summary>
+    private async Task<CheckpointData> PostWrongAsync(int transfers)
+    {
+        CheckpointData data = await PackAsync(1, transfers);
+        _right = BlobsOf(data);
+        await _rollup.ProposeAsync(data.Header, Sidecars.With(_rollup.Attest(data.Header)));
+        return data;
+    }
+
+    private async Task<CheckpointData> PackAsync(ulong slot, int transfers)
+    {
+        await _rollup.GoToSlotAsync(slot);
+        return SampleCheckpoint.Of(2, transfers, 5, slot, _rollup.Tip.PayloadHash);
+    }
+
+    private ImmutableArray<Bytes> BlobsOf(CheckpointData data)
+    {
+        Assert.True(data.ToFrame(_rollup.Attest(data.Header)).Encode().TryGet(out ImmutableArray<Bytes> blobs, out _));
+        return blobs;
+    }
+
+    private async Task<CheckpointMender> OpenMenderAsync()
+    {
+        await anvil.AskAsync("anvil_setBalance", $"{TestKeys.Signer("mender").Address}", "0x56bc75e2d63100000");
+        (TimeSpan timeout, TimeSpan poll) = (TimeSpan.FromSeconds(30), TimeSpan.FromMilliseconds(2));
+        L1Sender sender =
+            new(anvil.Client, TestKeys.Signer("mender"), Anvil.ChainId, timeout, poll, TimeProvider.System);
+        return new CheckpointMender(
+            new ContractCaller(sender, anvil.Client, _rollup.Address),
+            new LatePublisherOptions { Clock = RollupClock.Of(_rollup.Parameters) },
+            TimeProvider.System);
+    }
+
+    private async Task<WatcherView> ViewAsync()
+    {
+        ulong head = (await anvil.HeadAsync()).Number;
+        while (!(_l1.View?.Head.Number >= head))
+        {
+            await _l1.StepAsync(_limit.Token);
+        }
+
+        return _l1.View;
+    }
+}

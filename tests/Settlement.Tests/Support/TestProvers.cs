@@ -1,0 +1,61 @@
+using Cloud.Protocol.Crypto;
+using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Contracts;
+using Cloud.Settlement.L1;
+
+namespace Cloud.Settlement.Tests.Support;
+
+/// <summary>A verifier on anvil, with the keys of its provers.</summary>
+internal sealed class TestProvers(Anvil anvil, Address verifier, byte[][] keys)
+{
+    public Address Verifier => verifier;
+
+    public static TestProvers Of(TestRollup rollup) => new(rollup.Anvil, rollup.Parameters.Verifier, rollup.ProverKeys);
+
+    public static async Task<TestProvers> DeployAsync(Anvil anvil, string name, int count = 3, ulong threshold = 2)
+    {
+        byte[][] keys = [.. Enumerable.Range(0, count).Select(place => TestRollup.Key($"{name} {place}"))];
+        AbiTuple addresses = new();
+        foreach (byte[] key in keys)
+        {
+            addresses.Add(Anvil.AddressOf(key));
+        }
+
+        byte[] arguments = new AbiTuple().AddArray(addresses).Add(threshold).Encode();
+        L1Receipt receipt =
+            await anvil.SendAsync(null, (byte[])[.. ContractArtifact.AttestedVerifier.CreationCode.Span, .. arguments]);
+        return new TestProvers(anvil, receipt.ContractAddress!.Value, keys);
+    }
+
+    /// <summary>The signatures of the first so many provers.</summary>
+    public byte[] Sign(Hash256 statement, int signers)
+    {
+        Hash256 digest = Keccak256.Hash(RollupDigests.EpochProof(Anvil.ChainId, verifier, statement));
+        byte[] proof = [.. new AbiTuple().Add((1UL << signers) - 1).Encode(), .. new byte[64 * signers]];
+        for (int i = 0; i < signers; i++)
+        {
+            CompactSignature.From(Secp256k1.Sign(keys[i], digest)).CopyTo(proof.AsSpan(32 + (64 * i)));
+        }
+
+        return proof;
+    }
+
+    /// <summary>The calldata of their proof up to a rollup's tip.</summary>
+    public async Task<Bytes> ProofAsync(TestRollup rollup, int signers = 2)
+    {
+        Hash256 statement = new((await rollup.QueryAsync("proofStatement", rollup.TipNumber)).Span);
+        return rollup.SubmitProof(rollup.TipNumber, rollup.Tip, null, Sign(statement, signers));
+    }
+
+    /// <summary>The provers at some places approve the drop of a checkpoint.</summary>
+    public async Task ObjectAsync(TestRollup rollup, ulong number, params int[] places)
+    {
+        Hash256 statement = new((await rollup.QueryAsync("dropStatement", number)).Span);
+        Bytes approval =
+            new AbiTuple().Add(statement).EncodeCall(ContractArtifact.AttestedVerifier.Selector("approve").Span);
+        foreach (int place in places)
+        {
+            Assert.True((await anvil.SendAsync(await anvil.FundAsync(keys[place]), verifier, approval)).Succeeded);
+        }
+    }
+}
