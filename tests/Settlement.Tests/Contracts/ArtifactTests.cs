@@ -44,12 +44,11 @@ public sealed partial class ArtifactTests
         ];
         Assert.Equal(
             [
-                "callForCheckpoint", "close", "confirmProof", "deposit", "depositFrom", "depositTransaction",
-                "initialize",
-                "invalidate", "liftVeto", "multicall", "overrule", "pause", "postBlobs", "propose", "proposeBatch",
-                "proposeWith",
-                "prune", "register", "releasePayouts", "removeAbsent", "requestExit", "rollCall", "setAdmitted",
-                "setFork", "setGuardian", "setTerm", "setUpEpoch", "setVerifier", "slash", "slashEquivocation",
+                "callForCheckpoint", "close", "confirmProof", "deposit", "depositFrom", "depositTransaction", "drop",
+                "eject", "growRing", "initialize", "invalidate", "liftVeto", "mend", "multicall", "overrule", "pause",
+                "postBlobs", "propose", "proposeBatch", "proposeWith", "prune", "register", "releasePayouts",
+                "removeAbsent", "requestExit", "rollCall", "setAdmitted", "setCouncil", "setFork", "setGuardian",
+                "setSeats", "setStandby", "setTerm", "setUpEpoch", "setVerifier", "slash", "slashEquivocation",
                 "slashWithholding", "submitProof", "unpause", "upgradeCore", "upgradePortal", "veto", "warmRing",
                 "withdrawStake",
             ],

@@ -34,6 +34,7 @@ public sealed class BridgePaymentTests : IAsyncDisposable
     [Theory]
     [InlineData(2, 0UL)]
     [InlineData(3, 100UL)]
+    [InlineData(4, 100UL)]
     public async Task A_token_whose_transfer_takes_274_000_gas_comes_out_from_version_3_on(int version, ulong paid)
     {
         await OpenAsync(version);
@@ -198,7 +199,7 @@ public sealed class BridgePaymentTests : IAsyncDisposable
         Assert.Contains(HashOf(signature), receipt.Logs.Select(log => log.Topics[0]));
 
     /// <summary>Starts the chains, gives the user 1,000 units of a token, and opens the bridge.</summary>
-    private async Task OpenAsync(int version = 3)
+    private async Task OpenAsync(int version = TestRollup.Newest)
     {
         _chains = await TwoChains.StartAsync(p => p with { CloseDelay = CloseDelay, Guardian = User }, version);
         _bridge = new TokenBridge(_chains.Rollup.Address, (ulong)version);

@@ -66,6 +66,7 @@ public sealed class BrokenLockTests(Anvil anvil)
     [Theory]
     [InlineData(2)]
     [InlineData(3)]
+    [InlineData(4)]
     public async Task An_entry_that_forgets_votes_for_checkpoints_on_L1_costs_stake_on_version_2_only(int version)
     {
         TestRollup rollup = await ProveAsync(version, 1, 2, 3);
@@ -95,7 +96,7 @@ public sealed class BrokenLockTests(Anvil anvil)
     [Fact]
     public async Task Denying_a_vote_for_a_slot_that_the_proven_chain_skips_costs_stake_once_for_each_claim()
     {
-        TestRollup rollup = await ProveAsync(3, 0, 3);
+        TestRollup rollup = await ProveAsync(TestRollup.Newest, 0, 3);
         byte[] key = rollup.ValidatorKeys[1];
         Assert.Equal("EntryIsTrue", (await rollup.RevertAsync(Slash(1, Entry(rollup, 3, 2, key)))).Name);
         Assert.Equal("EntryIsTrue", (await rollup.RevertAsync(Slash(1, Entry(rollup, 1, 0, key)))).Name);

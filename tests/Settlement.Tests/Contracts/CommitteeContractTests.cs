@@ -83,6 +83,7 @@ public sealed class CommitteeContractTests(Anvil anvil)
     [Theory]
     [InlineData(2, 0)]
     [InlineData(3, 3)]
+    [InlineData(4, 3)]
     public async Task After_one_of_four_has_left_only_version_3_still_draws_a_committee(int version, int members)
     {
         TestRollup rollup = await TestRollup.StartAsync(anvil, version: version);

@@ -94,6 +94,7 @@ public sealed class ForcedInclusionTests(Anvil anvil, ITestOutputHelper output)
     [Theory]
     [InlineData(2, 0.98, 1.02)]
     [InlineData(3, 1.24, 1.29)]
+    [InlineData(4, 1.24, 1.29)]
     public async Task Two_blocks_of_twice_the_target_raise_the_price_from_version_3_on(
         int version, double least, double most)
     {
@@ -152,6 +153,7 @@ public sealed class ForcedInclusionTests(Anvil anvil, ITestOutputHelper output)
     [Theory]
     [InlineData(2, false)]
     [InlineData(3, true)]
+    [InlineData(4, true)]
     public async Task An_estimate_in_the_block_of_another_message_is_enough_later_from_version_3_on(
         int version, bool isEnough)
     {

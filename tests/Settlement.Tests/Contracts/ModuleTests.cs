@@ -56,7 +56,7 @@ public sealed class ModuleTests(Anvil anvil)
             Bytes data = (byte[])[.. ContractArtifact.Rollup.Selector(function).Span, .. Zeros];
             string expected = function switch
             {
-                "VERSION" => $"0x{3:x64}",
+                "VERSION" => $"0x{4:x64}",
                 "portal" => Bytes.CopyOf(new AbiTuple().Add(present.Contracts.Addresses[RollupPart.Portal]).Encode())
                     .ToString(),
                 _ => await AnswerAsync(released.Address, data),

@@ -32,13 +32,15 @@ public sealed class ProposeWithTests(Anvil anvil, ITestOutputHelper output)
         Assert.Equal("NoBlobs()", (await rollup.RevertAsync(good)).ToString());
         L1Receipt receipt = await rollup.SendAsync(good, sidecar: Sidecars.One);
         CheckpointRecord record = new(header.Hash, CheckpointRecord.HashOfBlobs(all), 1, 0);
-        Assert.Equal(new RollupEvent.CheckpointProposed(1, record), RollupEvent.Read(Assert.Single(receipt.Logs)));
+        Assert.Equal(
+            new RollupEvent.CheckpointProposed(1, record), RollupEvent.Read(receipt.LogOf("CheckpointProposed")));
         output.WriteLine($"part {part.GasUsed} gas, checkpoint {receipt.GasUsed}");
     }
 
     [Theory]
     [InlineData(2)]
     [InlineData(3)]
+    [InlineData(4)]
     public async Task Anybody_posts_a_locked_checkpoint_late_and_answers_for_its_blobs_on_version_2_only(int version)
     {
         TestRollup rollup = await TestRollup.StartAsync(anvil, committee: 48, validators: 49, version: version);
@@ -91,6 +93,7 @@ public sealed class ProposeWithTests(Anvil anvil, ITestOutputHelper output)
     [Theory]
     [InlineData(2)]
     [InlineData(3)]
+    [InlineData(4)]
     public async Task A_key_without_stake_posts_a_locked_checkpoint_with_a_damaged_byte_on_version_2_only(int version)
     {
         TestRollup rollup = await TestRollup.StartAsync(anvil, version: version);

@@ -71,6 +71,7 @@ public sealed class RegistryTests(Anvil anvil)
     [Theory]
     [InlineData(2, true)]
     [InlineData(3, false)]
+    [InlineData(4, false)]
     public async Task A_stranger_with_the_stake_joins_version_2_but_not_version_3(int version, bool joins)
     {
         TestRollup rollup = await TestRollup.DeployAsync(anvil, committee: 1, version: version);

@@ -20,6 +20,7 @@ public sealed class WithdrawalDeliveryTests(Anvil anvil)
     [Theory]
     [InlineData(2, false)]
     [InlineData(3, true)]
+    [InlineData(4, true)]
     public async Task The_gas_limit_is_a_minimum_from_version_3_on(int version, bool isPaid)
     {
         TestPortal portal = await TestPortal.StartAsync(anvil, version);
@@ -33,6 +34,7 @@ public sealed class WithdrawalDeliveryTests(Anvil anvil)
     [Theory]
     [InlineData(2, true)]
     [InlineData(3, false)]
+    [InlineData(4, false)]
     public async Task A_sender_takes_a_withdrawal_from_a_willing_receiver_in_version_2_only(int version, bool isTaken)
     {
         TestPortal portal = await TestPortal.StartAsync(anvil, version);

@@ -40,11 +40,6 @@ public sealed class WithholdingTests(Anvil anvil, ITestOutputHelper output)
             (await rollup.RevertAsync(rollup.ProposeData(rollup.Header(4), Sidecars.One), sidecar: Sidecars.One))
                 .ToString());
 
-        // A late publisher answers for nothing, so it never gets the place.
-        await rollup.GoToSlotAsync(5);
-        Bytes other = PostLate(rollup, rollup.Lock(rollup.Header(5)));
-        Assert.Equal("PlaceReserved", (await rollup.RevertAsync(other, sidecar: Sidecars.One)).Name);
-
         await rollup.ProposeInAsync(5);
         byte[] proposer = ProposerOf(rollup, 5);
         byte[] bystander = rollup.ValidatorKeys.First(key => key != proposer);
@@ -60,6 +55,45 @@ public sealed class WithholdingTests(Anvil anvil, ITestOutputHelper output)
         Assert.Equal("AlreadyPunished", (await rollup.RevertAsync(Slash(locked, proposer))).Name);
         await rollup.SetUpAtAsync(8);
         Assert.Equal(4UL, await rollup.NumberAsync("validatorCount"));
+    }
+
+    [Theory]
+    [InlineData(3)]
+    [InlineData(4)]
+    public async Task A_locked_rival_ends_a_call_after_its_window_at_no_cost_from_version_4_on(int version)
+    {
+        (TestRollup rollup, LockCertificate locked) = await CallAsync(version);
+        LockCertificate rival = rollup.Lock(rollup.Header(3));
+        await rollup.GoToSlotAsync(4);
+        Assert.Equal("PlaceReserved", await rollup.ErrorOfAsync(PostLate(rollup, rival), sidecar: Sidecars.One));
+        await rollup.GoToSlotAsync(5);
+        if (version == 3)
+        {
+            // A late publisher answers for nothing, so it never gets the place.
+            Bytes other = PostLate(rollup, rollup.Lock(rollup.Header(5)));
+            Assert.Equal("PlaceReserved", await rollup.ErrorOfAsync(other, sidecar: Sidecars.One));
+            return;
+        }
+
+        await PostLateAsync(rollup, rival);
+        Assert.False(await rollup.IsAsync("calledCheckpoint"));
+        Assert.Equal("NotWithheld", await rollup.ErrorOfAsync(Slash(locked, ProposerOf(rollup, 3))));
+
+        // The place is free again, and the call cannot be made again.
+        await rollup.SendAsync(RollupCalls.Invalidate(rollup.Accuse(1, Sidecars.One)));
+        rollup.Records.RemoveAt(1);
+        Assert.Equal("AlreadyCalled", await rollup.ErrorOfAsync(Call(rollup, locked)));
+    }
+
+    [Theory]
+    [InlineData(3, null)]
+    [InlineData(4, "AlreadyCalled")]
+    public async Task Two_rivals_cannot_be_called_for_in_turn_from_version_4_on(int version, string? error)
+    {
+        (TestRollup rollup, LockCertificate locked) = await CallAsync(version);
+        await rollup.GoToSlotAsync(3);
+        await rollup.SendAsync(Call(rollup, rollup.Lock(rollup.Header(2))));
+        Assert.Equal(error, await rollup.ErrorOfAsync(Call(rollup, locked)));
     }
 
     [Fact]
@@ -188,9 +222,10 @@ public sealed class WithholdingTests(Anvil anvil, ITestOutputHelper output)
     }
 
     /// <summary>Slot 1 is locked and called for. The window ends with slot 4, and the lock with slot 7.</summary>
-    private async Task<(TestRollup Rollup, LockCertificate Locked)> CallAsync()
+    private async Task<(TestRollup Rollup, LockCertificate Locked)> CallAsync(int version = TestRollup.Newest)
     {
-        TestRollup rollup = await TestRollup.StartAsync(anvil, change: p => p with { CallWindow = 2 });
+        TestRollup rollup =
+            await TestRollup.StartAsync(anvil, change: p => p with { CallWindow = 2 }, version: version);
         LockCertificate locked = rollup.Lock(rollup.Header(1));
         await rollup.GoToSlotAsync(2);
         L1Receipt receipt = await rollup.SendAsync(Call(rollup, locked));

@@ -1,0 +1,189 @@
+using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Contracts;
+using Cloud.Settlement.L1;
+using Cloud.Settlement.Tests.Support;
+
+namespace Cloud.Settlement.Tests.Contracts;
+
+/// <summary>What the council can do, and when.</summary>
+[Collection(AnvilCollection.Name)]
+[Trait("Category", "EndToEnd")]
+public sealed class CouncilContractTests(Anvil anvil)
+{
+    private const ulong Pause = 2_000;
+    private const ulong Challenge = 5_000;
+
+    private static readonly byte[] CouncilKey = TestRollup.Key("council");
+    private static readonly Address Council = Anvil.AddressOf(CouncilKey);
+    private static readonly Bytes Hold = RollupCalls.Query("pause");
+    private static readonly Bytes Release = RollupCalls.Query("unpause");
+
+    private TestRollup _rollup = null!;
+
+    [Theory]
+    [InlineData(3)]
+    [InlineData(4)]
+    public async Task Two_vetoes_block_every_mend_on_version_3_and_the_council_ends_them_on_version_4(int version)
+    {
+        await StartAsync(version);
+        await _rollup.VetoAsync(0, 1);
+        await _rollup.VetoAsync(1, 1);
+        Bytes upgrade = Upgrade("upgradeCore", RollupPart.Core);
+        Assert.Equal("UsersCannotLeave", await _rollup.GovernorErrorAsync(upgrade));
+        await _rollup.GovernAsync(Overrule(0));
+        Assert.Equal("AlreadyOverruled", await _rollup.GovernorErrorAsync(Overrule(1)));
+        Bytes payout = RollupCalls.Query("releasePayouts", 1);
+        if (version == 3)
+        {
+            Assert.Equal("OnlyGovernor", await _rollup.ErrorOfAsync(upgrade, Council));
+            await anvil.WaitAsync(_rollup.Parameters.CloseDelay);
+            await _rollup.SendAsync(RollupCalls.Close());
+            Assert.Equal("RootVetoed", await _rollup.ErrorOfAsync(payout));
+            return;
+        }
+
+        await _rollup.SendAsync(upgrade, key: CouncilKey);
+        await _rollup.SendAsync(Overrule(1), key: CouncilKey);
+        Assert.Equal("InChallengePeriod", await _rollup.ErrorOfAsync(payout));
+        await anvil.WaitAsync(Challenge);
+        Assert.Null(await _rollup.ErrorOfAsync(payout));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task It_only_mends_and_only_while_an_open_chain_is_stalled_or_vetoed(bool isVetoed)
+    {
+        await StartAsync();
+        Bytes[] mends =
+        [
+            Upgrade("upgradeCore", RollupPart.Core), Upgrade("upgradePortal", RollupPart.PortalCode), Overrule(0),
+            RollupCalls.Query("setVerifier", _rollup.Parameters.Verifier), RollupCalls.Query("eject", Anvil.Rich),
+            RollupCalls.Query("growRing", _rollup.Parameters.RingSize), WithOne("setAdmitted"), WithOne("setSeats"),
+        ];
+        Bytes[] others =
+        [
+            RollupCalls.Query("setGuardian", Council), RollupCalls.Query("setCouncil", Council),
+            RollupCalls.Query("setStandby", default(Address)), WithOne("setFork"),
+            RollupSteps.Call("setTerm", new AbiTuple().Add(0UL).Add(1UL)),
+        ];
+        await ExpectAsync(mayAct: false);
+        if (isVetoed)
+        {
+            await _rollup.VetoAsync(0, 1);
+        }
+        else
+        {
+            await _rollup.SendAsync(RollupCalls.Deposit(Anvil.Rich, 30_000, []));
+            await _rollup.GoToSlotAsync(21);
+        }
+
+        await ExpectAsync(mayAct: true);
+        await anvil.WaitAsync(_rollup.Parameters.CloseDelay);
+        await _rollup.SendAsync(RollupCalls.Close());
+        await ExpectAsync(mayAct: false);
+
+        static Bytes WithOne(string function) => RollupSteps.Call(function, new AbiTuple().Add(Council).Add(1UL));
+
+        async Task ExpectAsync(bool mayAct)
+        {
+            Assert.Equal(mayAct, await _rollup.IsAsync("council", word: 1));
+            Assert.Equal(mayAct ? null : "OnlyGuardian", await _rollup.ErrorOfAsync(Hold, Council));
+            foreach (Bytes call in mends.Concat(others))
+            {
+                string? expected = mayAct && mends.Contains(call) ? null : "OnlyGovernor";
+                Assert.Equal((call, expected), (call, await _rollup.ErrorOfAsync(call, Council)));
+                Assert.Equal((call, "OnlyGovernor"), (call, await _rollup.ErrorOfAsync(call)));
+            }
+        }
+    }
+
+    [Fact]
+    public async Task It_renews_a_hold_while_the_trouble_lasts_and_a_pause_is_ended_only_by_who_began_it()
+    {
+        await StartAsync();
+        await _rollup.VetoAsync(0, 1);
+        await _rollup.SendAsync(Hold);
+        Assert.Equal("OnlyGuardian", await _rollup.ErrorOfAsync(Release, Council));
+
+        Bytes payout = RollupCalls.Query("releasePayouts", 0);
+        for (int i = 0; i < 2; i++)
+        {
+            await _rollup.SendAsync(Hold, key: CouncilKey);
+            await anvil.WaitAsync(Pause - 100);
+            Assert.Equal("PayoutsPaused", await _rollup.ErrorOfAsync(payout));
+        }
+
+        Assert.Equal("OnlyGuardian", await _rollup.ErrorOfAsync(Release));
+        await _rollup.SendAsync(RollupCalls.Query("liftVeto"), key: _rollup.ProverKeys[0]);
+        Assert.Equal("OnlyGuardian", await _rollup.ErrorOfAsync(Hold, Council));
+        await _rollup.SendAsync(Release, key: CouncilKey);
+        Assert.Null(await _rollup.ErrorOfAsync(payout));
+    }
+
+    [Fact]
+    public async Task A_council_that_is_a_prover_cannot_act_under_its_own_veto()
+    {
+        Address prover = Anvil.AddressOf(TestRollup.Key("prover 0"));
+        await StartAsync(council: prover);
+        await _rollup.VetoAsync(0, 1);
+        Assert.Equal("OnlyGovernor", await _rollup.ErrorOfAsync(Upgrade("upgradeCore", RollupPart.Core), prover));
+        Assert.Equal("OnlyGuardian", await _rollup.ErrorOfAsync(Hold, prover));
+    }
+
+    [Fact]
+    public async Task An_overruled_prover_gets_no_veto_back_by_a_new_verifier_that_keeps_it()
+    {
+        await StartAsync();
+        await _rollup.VetoAsync(0, 1);
+        await _rollup.SendAsync(Overrule(1), key: CouncilKey);
+        await SetVerifierAsync("prover");
+        Assert.Equal(Anvil.AddressOf(_rollup.ProverKeys[1]), await _rollup.AddressAsync("overruled"));
+        await SetVerifierAsync("other prover");
+        Assert.False(await _rollup.IsAsync("overruled"));
+
+        // The veto of a prover that is gone stands, and only the council can lift it.
+        Assert.Equal("BadParameter", await _rollup.GovernorErrorAsync(Overrule(0)));
+        Assert.Equal("BadParameter", await _rollup.ErrorOfAsync(Overrule(1), Council));
+        await _rollup.SendAsync(Overrule(0), key: CouncilKey);
+        Assert.False(await _rollup.IsAsync("council", word: 1));
+
+        async Task SetVerifierAsync(string name) => await _rollup.SendAsync(
+            RollupCalls.Query("setVerifier", (await TestProvers.DeployAsync(anvil, name)).Verifier), key: CouncilKey);
+    }
+
+    [Fact]
+    public async Task The_owner_replaces_it_after_the_delay_but_never_by_the_governor()
+    {
+        await StartAsync();
+        Address governor = _rollup.Contracts.Addresses[RollupPart.Governor];
+        Assert.Equal("BadParameter", await _rollup.GovernorErrorAsync(RollupCalls.Query("setCouncil", governor)));
+        L1Receipt receipt = await _rollup.GovernAsync(RollupCalls.Query("setCouncil", Anvil.Rich));
+        Assert.Equal(Anvil.Rich.AsTopic(), receipt.LogOf("CouncilChanged").Topics[1]);
+
+        await _rollup.SendAsync(RollupCalls.Deposit(Anvil.Rich, 30_000, []));
+        await anvil.WaitAsync(_rollup.Parameters.ProvingTime + 2_000);
+        Assert.Equal("OnlyGovernor", await _rollup.ErrorOfAsync(Overrule(0), Council));
+        Assert.Null(await _rollup.ErrorOfAsync(Overrule(0)));
+    }
+
+    private Bytes Overrule(int prover) => RollupCalls.Query("overrule", Anvil.AddressOf(_rollup.ProverKeys[prover]));
+
+    private Bytes Upgrade(string function, RollupPart code) =>
+        RollupSteps.Call(function, new AbiTuple().Add(_rollup.Contracts.Addresses[code]).AddBytes([]));
+
+    /// <summary>With one proof in its challenge period. The rich account is the guardian.</summary>
+    private async Task StartAsync(int version = TestRollup.Newest, Address? council = null)
+    {
+        await anvil.FundAsync(CouncilKey);
+        _rollup = await TestRollup.StartAsync(anvil, committee: 1, version: version, change: p => p with
+        {
+            Council = council ?? Council,
+            Guardian = Anvil.Rich,
+            MaxPause = Pause,
+            ChallengePeriod = Challenge,
+        });
+        await _rollup.ProposeInAsync(0);
+        await _rollup.ProveTipAsync();
+    }
+}

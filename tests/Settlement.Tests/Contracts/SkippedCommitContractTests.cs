@@ -1,0 +1,77 @@
+using Cloud.Protocol.Crypto;
+using Cloud.Protocol.Messages;
+using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Contracts;
+using Cloud.Settlement.L1;
+using Cloud.Settlement.Tests.Support;
+
+namespace Cloud.Settlement.Tests.Contracts;
+
+/// <summary>A member skips from view 2 of slot 5 to the end of slot 7, and commits a chunk.</summary>
+[Collection(AnvilCollection.Name)]
+[Trait("Category", "EndToEnd")]
+public sealed class SkippedCommitContractTests(Anvil anvil)
+{
+    private static readonly byte[] Member = TestRollup.Key("validator 0");
+
+    [Theory]
+    [InlineData(3)]
+    [InlineData(4)]
+    public async Task To_commit_a_chunk_and_skip_it_costs_stake_from_version_4_on(int version)
+    {
+        TestRollup rollup = await TestRollup.StartAsync(anvil, version: version);
+        if (version == 3)
+        {
+            Assert.Equal(RollupSteps.NoSuchFunction, await rollup.ErrorOfAsync(Slash(rollup, 5, 2)));
+            return;
+        }
+
+        L1Receipt receipt = await rollup.SendAsync(Slash(rollup, 5, 2));
+        RollupEvent.ValidatorSlashed slashed =
+            Assert.Single(receipt.Logs.Select(RollupEvent.Read).OfType<RollupEvent.ValidatorSlashed>());
+        Assert.Equal(Anvil.AddressOf(Member), slashed.Validator);
+        Assert.Equal(rollup.Parameters.Stake * 17UL / 100UL, slashed.Amount);
+        Assert.Equal(3UL, await rollup.NumberAsync("activeCount"));
+
+        // One skip costs once, however many commits it covers. So does one slot, however many skips cover it.
+        Assert.Equal("AlreadyPunished", await rollup.ErrorOfAsync(Slash(rollup, 6, 0)));
+        Assert.Equal("AlreadyPunished", await rollup.ErrorOfAsync(Slash(rollup, 5, 2, from: 1)));
+        Assert.Null(await rollup.ErrorOfAsync(Slash(rollup, 6, 0, from: 1)));
+    }
+
+    [Fact]
+    public async Task Only_a_commit_inside_the_range_of_the_same_keys_skip_is_a_fault()
+    {
+        TestRollup rollup = await TestRollup.StartAsync(anvil);
+        Assert.Equal("NotSkipped", await rollup.ErrorOfAsync(Slash(rollup, 4, 9)));
+        Assert.Equal("NotSkipped", await rollup.ErrorOfAsync(Slash(rollup, 5, 1)));
+        Assert.Equal("NotSkipped", await rollup.ErrorOfAsync(Slash(rollup, 8, 0)));
+        Assert.Null(await rollup.ErrorOfAsync(Slash(rollup, 7, uint.MaxValue)));
+        Bytes[] others =
+        [
+            Slash(rollup, 6, 0, isStandIn: true), Slash(rollup, 6, 0, kind: AttestationKind.Vote),
+            Slash(rollup, 6, 0, committer: rollup.ValidatorKeys[1]),
+        ];
+        foreach (Bytes evidence in others)
+        {
+            Assert.Equal("DifferentSigners", await rollup.ErrorOfAsync(evidence));
+        }
+    }
+
+    private static Bytes Slash(
+        TestRollup rollup, ulong slot, uint index, uint from = 2, bool isStandIn = false,
+        AttestationKind kind = AttestationKind.Commit, byte[]? committer = null)
+    {
+        Hash256 chunk = Keccak256.Hash([1]);
+        Statement commit = new(Duty.ChunkAttestation(slot, Anvil.Rich, index, kind), chunk);
+        CompactSignature committed =
+            CompactSignature.From(Secp256k1.Sign(committer ?? Member, rollup.Domains.Digest(commit)));
+        CompactSignature skipped = CompactSignature.From(
+            Secp256k1.Sign(Member, SignedSkip.MessageOf(rollup.Context, 5, from, 7, isStandIn).Digest));
+        Bytes evidence = new AbiTuple()
+            .Add(slot).Add(index).Add(Anvil.Rich).Add(RollupCalls.Encode(new EquivocatingMessage(chunk, committed)))
+            .Add(new AbiTuple().Add(5UL).Add(from).Add(7UL).Add(skipped.R).Add(skipped.Vs))
+            .EncodeCall(ContractArtifact.FaultJudge.Selector("slashSkippedCommit").Span);
+        return RollupSteps.Call("slash", new AbiTuple().AddBytes(evidence.Span));
+    }
+}

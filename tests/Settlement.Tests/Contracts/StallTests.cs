@@ -1,0 +1,68 @@
+using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Contracts;
+using Cloud.Settlement.Tests.Support;
+
+namespace Cloud.Settlement.Tests.Contracts;
+
+/// <summary>When a chain counts as stalled, and what follows the end of a stall or a veto.</summary>
+[Collection(AnvilCollection.Name)]
+[Trait("Category", "EndToEnd")]
+public sealed class StallTests(Anvil anvil)
+{
+    private const ulong Day = 24 * 3600;
+
+    [Theory]
+    [InlineData(3, 20 * Day, 10 * Day)]
+    [InlineData(4, 20 * Day, 2 * Day)]
+    [InlineData(4, 2 * Day, Day)]
+    public async Task A_message_may_be_late_by_half_of_the_spare_delay_and_from_version_4_on_by_two_days_at_most(
+        int version, ulong spare, ulong slack)
+    {
+        TestRollup rollup = await TestRollup.StartAsync(
+            anvil, committee: 1, change: p => p with { GovernanceDelay = p.MinGovernanceDelay + spare },
+            version: version);
+        await rollup.SendAsync(RollupCalls.Deposit(Anvil.Rich, 30_000, []));
+        RollupParameters p = rollup.Parameters;
+        ulong last = p.GenesisTime + p.SlotDuration + p.ProvingTime + slack;
+        await anvil.GoToAsync(last);
+        Assert.True(await rollup.IsAsync("usersCanLeave"));
+        await anvil.GoToAsync(last + 1);
+        Assert.False(await rollup.IsAsync("usersCanLeave"));
+    }
+
+    [Fact]
+    public async Task The_proof_that_ends_a_stall_starts_a_new_exit_window()
+    {
+        TestRollup rollup = await TestRollup.StartAsync(anvil, committee: 1);
+        await rollup.SendAsync(RollupCalls.Deposit(Anvil.Rich, 30_000, []));
+        await rollup.SetUpAtAsync(24);
+        Hash256 inHash = new((await rollup.QueryAsync("inHashOf", 1)).Span);
+        await rollup.ProposeAsync(rollup.Header(24, inHash: inHash), Sidecars.One, 1);
+        await rollup.ProveTipAsync();
+        Assert.False(await rollup.IsAsync("council", word: 1));
+
+        ulong last = (await anvil.HeadAsync()).Timestamp + rollup.Parameters.ExitTime + rollup.Parameters.MaxPause;
+        await anvil.GoToAsync(last);
+        Assert.False(await rollup.IsAsync("usersCanLeave"));
+        await anvil.GoToAsync(last + 1);
+        Assert.True(await rollup.IsAsync("usersCanLeave"));
+    }
+
+    [Fact]
+    public async Task The_chain_is_not_closed_while_an_overruled_proof_can_be_challenged()
+    {
+        TestRollup rollup =
+            await TestRollup.StartAsync(anvil, committee: 1, change: p => p with { ChallengePeriod = Day });
+        await rollup.ProposeInAsync(0);
+        await rollup.ProveTipAsync();
+        await rollup.VetoAsync(2, 1);
+        await anvil.WaitAsync(rollup.Parameters.CloseDelay);
+        Assert.Null(await rollup.ErrorOfAsync(RollupCalls.Close()));
+
+        await rollup.GovernAsync(RollupCalls.Query("overrule", Anvil.AddressOf(rollup.ProverKeys[2])));
+        await anvil.WaitAsync(Day - 100);
+        Assert.Equal("ChainAlive", await rollup.ErrorOfAsync(RollupCalls.Close()));
+        await anvil.WaitAsync(100);
+        Assert.Null(await rollup.ErrorOfAsync(RollupCalls.Close()));
+    }
+}
