@@ -192,12 +192,13 @@ abstract contract Consensus is L2Model {
         return keccak256(abi.encode(id));
     }
 
-    /// A checkpoint has one blob.
-    function _versionedHash(uint256 id, Blobs blobs) internal pure returns (bytes32) {
-        return bytes32((1 << 248) | (id << 8) | uint256(blobs));
+    /// Every fourth checkpoint has two blobs, and the others one.
+    function _blobHashes(uint256 id, Blobs blobs) internal pure returns (bytes32[] memory hashes) {
+        hashes = new bytes32[](id % 4 == 0 ? 2 : 1);
+        for (uint256 i; i < hashes.length; ++i) hashes[i] = bytes32((1 << 248) | (id << 8) | (i << 7) | uint256(blobs));
     }
 
     function _blobsHash(uint256 id, Blobs blobs) internal pure returns (bytes32) {
-        return id == 0 ? bytes32(0) : keccak256(abi.encode(_versionedHash(id, blobs)));
+        return id == 0 ? bytes32(0) : keccak256(abi.encodePacked(_blobHashes(id, blobs)));
     }
 }

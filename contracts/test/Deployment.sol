@@ -19,17 +19,23 @@ abstract contract Deployment is Campaign {
     uint64 internal constant GENESIS = 1_000_000;
     uint32 internal constant SLOT = 12;
     uint32 internal constant EPOCH_SLOTS = 4;
-    uint32 internal constant PROOF_WINDOW = 3;
+    uint32 internal constant PROOF_WINDOW = 5;
+    uint32 internal constant RING_SIZE = 32;
+    uint32 internal constant FORCED_AFTER = 4;
     uint32 internal constant CALL_WINDOW = 2;
     uint64 internal constant WITHDRAWAL_DELAY = 1 * SLOT;
     uint64 internal constant MAX_PAUSE = 5 * SLOT;
     uint64 internal constant GOVERNANCE_DELAY = 36 * SLOT;
     uint64 internal constant CLOSE_DELAY = 48 * SLOT;
+    uint64 internal constant PROVING_TIME = 16 * SLOT;
     uint256 internal constant THRESHOLD = 2;
+    /// In the place of a verifier's index.
+    uint256 internal constant NO_VERIFIER = 3;
     uint256 internal constant PROVER_KEYS = 200;
     address internal constant OWNER = address(0xa001);
     address internal constant GUARDIAN = address(0xa002);
     address internal constant STRANGER = address(0xa003);
+    address internal constant COUNCIL = address(0xa004);
     /// Of secp256k1. The generator's y is even.
     uint256 private constant GENERATOR_X = 0x79BE667EF9DCBBAC55A06295CE870B07029BFCDB2DCE28D959F2815B16F81798;
     uint256 private constant CURVE_ORDER = 0xFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFFEBAAEDCE6AF48A03BBFD25E8CD0364141;
@@ -37,11 +43,16 @@ abstract contract Deployment is Campaign {
     address internal _rollup;
     address internal _portal;
     address internal _governor;
-    address internal _coreCode;
-    address internal _portalCode;
-    /// The first verifier has the provers 0, 1 and 2. The second has prover 3 in place of prover 0.
-    address[2] internal _verifiers;
-    address[4] internal _provers;
+    address internal _factory;
+    /// The first code, and two with a ring twice as large. The last one has a proof window of one epoch more.
+    address[3] internal _coreCodes;
+    /// This release's code, and that of version 3. They must read each other's storage.
+    address[2] internal _portalCodes;
+    /// Their provers are 0, 1 and 2; 3, 1 and 2; 4, 5 and 2. The last one begins as the standby.
+    address[NO_VERIFIER + 1] internal _verifiers;
+    address[6] internal _provers;
+    /// In epochs, of the code that runs now.
+    uint256 internal _proofWindow = PROOF_WINDOW;
     /// What the terms must be now.
     mapping(Term => uint256) internal _terms;
 
@@ -50,16 +61,18 @@ abstract contract Deployment is Campaign {
         // A deposit burns gas in a loop, and less of it at a high base fee.
         VM.fee(1000 gwei);
         for (uint256 i; i < _provers.length; ++i) _provers[i] = VM.addr(PROVER_KEYS + i);
-        _verifiers = [_deployVerifier(0), _deployVerifier(3)];
+        for (uint256 i; i < NO_VERIFIER; ++i) _verifiers[i] = _deployVerifier(i);
         Parameters memory p = _parameters();
-        RollupFactory factory = RollupFactory(_deploy("RollupFactory", ""));
-        _rollup = factory.rollup();
-        _portalCode = _deploy("Portal", abi.encode(_rollup, WITHDRAWAL_DELAY));
-        _portal = _deploy("UpgradeableProxy", abi.encode(_portalCode, abi.encodeWithSignature("rollup()")));
+        _factory = _deploy("RollupFactory", "");
+        _rollup = RollupFactory(_factory).rollup();
+        _portalCodes[0] = _deploy("Portal", abi.encode(_rollup, WITHDRAWAL_DELAY));
+        _portalCodes[1] = _create("released/Portal.3.json", abi.encode(_rollup, WITHDRAWAL_DELAY));
+        _portal = _deploy("UpgradeableProxy", abi.encode(_portalCodes[0], abi.encodeWithSignature("rollup()")));
         _governor = _deploy("Governor", abi.encode(OWNER, GOVERNANCE_DELAY, address(0)));
-        _coreCode = _deployCore(p);
+        _coreCodes[0] = _deployCore(p);
         bytes memory firstCall = abi.encodeCall(GovernanceModule.initialize, (p));
-        factory.create(bytes.concat(_code("UpgradeableProxy"), abi.encode(_coreCode, firstCall)));
+        bytes memory proxy = _code(_pathOf("UpgradeableProxy"));
+        RollupFactory(_factory).create(bytes.concat(proxy, abi.encode(_coreCodes[0], firstCall)));
         _terms[Term.Stake] = p.stake;
         _terms[Term.EquivocationPenalty] = p.equivocationPenalty;
         _terms[Term.PublicationPenalty] = p.publicationPenalty;
@@ -67,6 +80,23 @@ abstract contract Deployment is Campaign {
         _terms[Term.ReporterReward] = p.reporterReward;
         _terms[Term.ChallengePeriod] = p.challengePeriod;
         _terms[Term.ShortChallengePeriod] = p.shortChallengePeriod;
+        _terms[Term.StandbyDelay] = p.standbyDelay;
+        p.ringSize *= 2;
+        _coreCodes[1] = _deployCore(p);
+        p.proofWindow += 1;
+        p.exitDelay += EPOCH_SLOTS * SLOT;
+        _coreCodes[2] = _deployCore(p);
+    }
+
+    function _deploy(string memory name, bytes memory arguments) internal returns (address) {
+        return _create(_pathOf(name), arguments);
+    }
+
+    /// The number of the prover at a place of a verifier.
+    function _proverAt(uint256 verifier, uint256 place) internal pure returns (uint256) {
+        if (place == 2) return 2;
+        if (verifier == 2) return 4 + place;
+        return verifier == 1 && place == 0 ? 3 : place;
     }
 
     function _slot() internal view returns (uint256) {
@@ -116,23 +146,26 @@ abstract contract Deployment is Campaign {
         return _deploy("Rollup", bytes.concat(arguments, abi.encode(modules)));
     }
 
-    function _deployVerifier(uint256 first) private returns (address) {
+    function _deployVerifier(uint256 verifier) private returns (address) {
         address[] memory provers = new address[](3);
-        (provers[0], provers[1], provers[2]) = (_provers[first], _provers[1], _provers[2]);
+        for (uint256 place; place < 3; ++place) provers[place] = _provers[_proverAt(verifier, place)];
         return _deploy("AttestedVerifier", abi.encode(provers, THRESHOLD));
     }
 
-    function _deploy(string memory name, bytes memory arguments) private returns (address created) {
-        bytes memory code = bytes.concat(_code(name), arguments);
+    function _create(string memory path, bytes memory arguments) private returns (address created) {
+        bytes memory code = bytes.concat(_code(path), arguments);
         assembly ("memory-safe") {
             created := create(0, add(code, 32), mload(code))
         }
 
-        _check(created != address(0), string.concat(name, " refuses the parameters in Deployment.sol"));
+        _check(created != address(0), string.concat(path, " refuses the parameters in Deployment.sol"));
     }
 
-    function _code(string memory name) private view returns (bytes memory) {
-        string memory path = string.concat(VM.envString("INVARIANTS_ARTIFACTS"), "/", name, ".json");
+    function _pathOf(string memory name) internal view returns (string memory) {
+        return string.concat(VM.envString("INVARIANTS_ARTIFACTS"), "/", name, ".json");
+    }
+
+    function _code(string memory path) internal view returns (bytes memory) {
         return VM.parseJsonBytes(VM.readFile(path), ".bytecode");
     }
 
@@ -148,16 +181,15 @@ abstract contract Deployment is Campaign {
         p.inclusionWindow = 2;
         p.proofWindow = PROOF_WINDOW;
         p.callWindow = CALL_WINDOW;
-        p.ringSize = 32;
+        p.ringSize = RING_SIZE;
         p.maxChunks = 2;
-        p.forcedAfter = 4;
+        p.forcedAfter = FORCED_AFTER;
         p.stake = 1 ether;
         p.equivocationPenalty = 3000;
         p.publicationPenalty = 1700;
         p.withholdingPenalty = 1000;
         p.reporterReward = 1000;
         p.exitDelay = (p.committeeLag + PROOF_WINDOW + 2) * EPOCH_SLOTS * SLOT;
-        p.openRegistration = true;
         p.absenceWindow = 3 * SLOT;
         p.verifier = IProofVerifier(_verifiers[0]);
         p.challengePeriod = 6 * SLOT;
@@ -169,5 +201,8 @@ abstract contract Deployment is Campaign {
         p.governanceDelay = GOVERNANCE_DELAY;
         p.guardian = GUARDIAN;
         p.maxPause = MAX_PAUSE;
+        p.standby = IProofVerifier(_verifiers[2]);
+        p.standbyDelay = PROVING_TIME + SLOT;
+        p.council = COUNCIL;
     }
 }

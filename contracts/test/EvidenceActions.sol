@@ -21,6 +21,10 @@ abstract contract EvidenceActions is PortalActions {
     uint8 private constant CHUNK_ATTESTATION = 4;
     uint8 private constant CHECKPOINT_ATTESTATION = 5;
     uint8 private constant PUBLICATION = 9;
+    uint8 private constant COMMIT = 7;
+    bytes32 private constant CHUNK_ATTESTATION_TYPE =
+        keccak256("ChunkAttestation(uint64 slot,address producer,uint32 index,uint8 kind,bytes32 payloadHash)");
+    bytes32 private constant SKIP_TYPE = keccak256("Skip(uint64 slot,uint32 index,uint64 toSlot)");
 
     /// The faults that the dishonest validator has paid for.
     mapping(bytes32 => bool) internal _charged;
@@ -90,6 +94,24 @@ abstract contract EvidenceActions is PortalActions {
         _count("withholdings slashed");
     }
 
+    /// Presents a commit with a skip. An honest member's skips end before its commit's slot, or begin after its view.
+    function slashSkippedCommit(bytes32 seed) external action(seed) {
+        uint256 v = _roll(VALIDATORS);
+        // Few views, so that the same evidence comes again.
+        uint64 slot = uint64((_slot() / 32) * 32 + 2 + _roll(2));
+        uint32 index = uint32(_roll(2));
+        Faults.SignedSkip memory skip;
+        (skip.slot, skip.index) = (slot - uint64(_roll(2)), uint32(_roll(3)));
+        skip.toSlot = skip.slot + uint64(_roll(2));
+        bool isSkipped = (skip.slot < slot || skip.index <= index) && slot <= skip.toSlot;
+        if (isSkipped && v != DISHONEST) return;
+        (bool done, uint256 reward) = _report(v, _skippedCommit(v, slot, index, skip));
+        if (!done) return;
+        _chargeOnce(v, abi.encode("skip", skip.slot, skip.index), Term.EquivocationPenalty, reward);
+        _check(isSkipped, "a commit was slashed that no skip covers");
+        _count("skipped commits slashed");
+    }
+
     /// @param v The accused validator.
     function _report(uint256 v, bytes memory data) internal returns (bool done, uint256 reward) {
         (done, reward) = _collect(address(_payee), _rollup, data);
@@ -119,6 +141,22 @@ abstract contract EvidenceActions is PortalActions {
         (bytes32 r, bytes32 vs) = _signAs(v, "SlotEntry", data);
         uint64 slot = _proposals[id].slot;
         data = abi.encodeCall(FaultJudge.slashFalseEntry, (slot, vote, e.slot, e.unlockedFrom, r, vs, _gapAt(slot)));
+        return abi.encodeCall(EvidenceModule.slash, (data));
+    }
+
+    function _skippedCommit(
+        uint256 v,
+        uint64 slot,
+        uint32 index,
+        Faults.SignedSkip memory skip
+    ) private view returns (bytes memory) {
+        Faults.SignedMessage memory commit;
+        commit.payloadHash = keccak256(abi.encode(slot, index));
+        bytes memory data = abi.encode(CHUNK_ATTESTATION_TYPE, slot, STRANGER, index, COMMIT, commit.payloadHash);
+        (commit.r, commit.vs) = _signAs(v, "ChunkAttestation", data);
+        data = abi.encode(SKIP_TYPE, skip.slot, skip.index, skip.toSlot);
+        (skip.r, skip.vs) = _signAs(v, "Skip", data);
+        data = abi.encodeCall(FaultJudge.slashSkippedCommit, (slot, index, STRANGER, commit, skip));
         return abi.encodeCall(EvidenceModule.slash, (data));
     }
 
@@ -175,9 +213,7 @@ abstract contract EvidenceActions is PortalActions {
         }
 
         p.attestationKind = EXECUTED;
-        typeHash = keccak256(
-            "ChunkAttestation(uint64 slot,address producer,uint32 index,uint8 kind,bytes32 payloadHash)"
-        );
+        typeHash = CHUNK_ATTESTATION_TYPE;
         return _signAs(v, "ChunkAttestation", abi.encode(typeHash, p.slot, p.producer, p.chunk, EXECUTED, hash));
     }
 

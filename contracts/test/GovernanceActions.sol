@@ -1,60 +1,31 @@
 // SPDX-License-Identifier: Apache-2.0
 pragma solidity 0.8.37;
 
+import {IAccessControl} from "@openzeppelin/contracts/access/IAccessControl.sol";
 import {GovernanceModule} from "../src/GovernanceModule.sol";
 import {Governor} from "../src/Governor.sol";
 import {IProofVerifier} from "../src/IProofVerifier.sol";
+import {Parameters} from "../src/Parameters.sol";
+import {Portal} from "../src/Portal.sol";
 import {ProofModule} from "../src/ProofModule.sol";
 import {Rollup} from "../src/Rollup.sol";
+import {RollupFactory} from "../src/RollupFactory.sol";
 import {Term} from "../src/Term.sol";
-import {InvalidationActions} from "./InvalidationActions.sol";
+import {Changes} from "./Changes.sol";
 
-/// Changes are scheduled, cancelled and executed, and tried without the governor. The owner leaves the honest prover
-/// alone: an owner that overrules it, with enough provers, can take the money.
-abstract contract GovernanceActions is InvalidationActions {
-    enum Kind {
-        SetTerm,
-        SetVerifier,
-        SetGuardian,
-        UpgradeCore,
-        UpgradePortal,
-        Overrule
-    }
-
-    struct Change {
-        Kind kind;
-        Term term;
-        uint128 value;
-        uint64 scheduledAt;
-        /// False once it is executed or cancelled.
-        bool isOpen;
-    }
-
+/// Changes are scheduled, cancelled and executed, made by the council, and tried by those who may not.
+abstract contract GovernanceActions is Changes {
     /// The index of a change is its salt.
     Change[] private _changes;
 
     function schedule(bytes32 seed) external action(seed) {
-        Change memory change = _anyChange();
-        address sender = _oneIn(8) ? STRANGER : OWNER;
+        Kind kind = _oneIn(3) ? (_oneIn(2) ? Kind.SetTerm : Kind.Overrule) : _anyKind();
         uint256 delay = _oneIn(4) ? _roll(GOVERNANCE_DELAY) : GOVERNANCE_DELAY;
-        bytes memory data = abi.encodeCall(
-            Governor.schedule,
-            (_rollup, 0, _callOf(change), 0, bytes32(_changes.length), delay)
-        );
-        if (!_tryAs(sender, _governor, 0, data)) return;
-        _check(sender == OWNER, "a stranger scheduled a change");
-        _changes.push(change);
+        _schedule(_changeOf(kind), _oneIn(8) ? STRANGER : OWNER, delay);
     }
 
     function cancel(bytes32 seed) external action(seed) {
-        if (_changes.length == 0) return;
-        uint256 index = _roll(_changes.length);
-        bytes32 id = keccak256(abi.encode(_rollup, 0, _callOf(_changes[index]), 0, index));
-        address sender = _oneIn(2) ? STRANGER : OWNER;
-        if (!_tryAs(sender, _governor, 0, abi.encodeCall(Governor.cancel, (id)))) return;
-        _check(sender == OWNER, "a stranger cancelled a change");
-        _changes[index].isOpen = false;
-        _count("changes cancelled");
+        if (_changes.length != 0) _cancel(_roll(_changes.length), _oneIn(2) ? STRANGER : OWNER);
     }
 
     function execute(bytes32 seed) external action(seed) {
@@ -63,91 +34,141 @@ abstract contract GovernanceActions is InvalidationActions {
         if (_oneIn(2)) index = _roll(index + 1);
         Change storage change = _changes[index];
         // One overrule is all that a verifier allows, so it mostly waits for a veto.
-        if (change.kind == Kind.Overrule && _vetoes[change.value] == 0 && !_oneIn(8)) return;
-        if (!_try(_governor, abi.encodeCall(Governor.execute, (_rollup, 0, _callOf(change), 0, bytes32(index)))))
-            return;
-        _check(change.isOpen, "a change ran twice, or after it was cancelled");
-        _check(block.timestamp >= change.scheduledAt + GOVERNANCE_DELAY, "a change took effect before its delay");
-        _check(!_isClosed, "a change took effect after the end of the chain");
-        change.isOpen = false;
-        _apply(change);
-        _count("changes executed");
+        if (change.kind != Kind.Overrule || _vetoes[change.value] != 0 || _oneIn(8)) _executeChange(index);
+    }
+
+    /// The council, or one that was replaced, tries changes at any time.
+    function mendByCouncil(bytes32 seed) external action(seed) {
+        for (uint256 left = _mayCouncilAct() ? 3 : 1; left != 0; --left) {
+            // An overrule is rare, so that vetoes stand for a while.
+            Kind kind = _oneIn(4) ? _anyKind() : Kind(1 + _roll(uint256(Kind.UpgradePortal)));
+            _changeAsCouncil(_changeOf(kind), _oneIn(8) ? COUNCIL : _council);
+        }
+    }
+
+    /// Late in a run, a veto stands until the chain could end. Its overrule then races with the end.
+    function overruleLate(bytes32 seed) external action(seed) {
+        Change memory change = _changeOf(Kind.Overrule);
+        if (_slot() <= 75 || _vetoes[change.value] == 0) return;
+        _warp(block.timestamp + CLOSE_DELAY);
+        if (_changeAsCouncil(change, _council) && !_close()) _count("closes after overrule rejected");
     }
 
     function bypassGovernor(bytes32 seed) external action(seed) {
         address sender = [OWNER, OWNER, GUARDIAN, STRANGER][_roll(4)];
+        Change memory change = _changeOf(_anyKind());
         bytes[] memory calls = new bytes[](1);
-        calls[0] = _callOf(_anyChange());
+        calls[0] = _callOf(change);
         bytes memory data = _oneIn(3) ? abi.encodeCall(Rollup.multicall, (calls)) : calls[0];
-        _check(!_tryAs(sender, _rollup, 0, data), "a change took effect without its delay");
+        _check(!_tryAs(sender, _targetOf(change), 0, data), "a change took effect without its delay");
+    }
+
+    /// Calls a function that only another contract may call, or nobody.
+    function intrude(bytes32 seed) external action(seed) {
+        (address to, bytes memory data) = _intrusion(_roll(10));
+        _check(!_tryAs(_oneIn(2) ? STRANGER : GUARDIAN, to, 0, data), "a function of the contracts' own was called");
+    }
+
+    /// The owner makes room for an overrule, schedules it, and waits for it.
+    function _overruleByOwner(Change memory change) internal returns (bool) {
+        for (uint256 i; i < _changes.length; ++i) {
+            if (_changes[i].isOpen && _cancel(i, OWNER)) break;
+        }
+
+        if (!_schedule(change, OWNER, GOVERNANCE_DELAY)) return false;
+        _warp(block.timestamp + GOVERNANCE_DELAY);
+        return _executeChange(_changes.length - 1);
+    }
+
+    function _changeAsCouncil(Change memory change, address sender) internal returns (bool) {
+        if (!_tryChange(sender, _targetOf(change), _callOf(change))) return false;
+        _check(sender == _council, "a council acted that was replaced");
+        _check(_mayCouncilAct(), "the council acted on a chain without trouble");
+        _check(change.kind <= Kind.UpgradePortal, "the council made a change that mends nothing");
+        _apply(change);
+        _count("changes of the council");
+        return true;
     }
 
     function _checkGoverned() internal view {
         _checkTerm(Term.Stake);
-        for (uint8 term = uint8(Term.EquivocationPenalty); term <= uint8(Term.ShortChallengePeriod); ++term) {
+        for (uint8 term = uint8(Term.EquivocationPenalty); term <= uint8(Term.StandbyDelay); ++term) {
             _checkTerm(Term(term));
         }
 
         _check(address(ProofModule(_rollup).verifier()) == _verifiers[_verifier], "the verifier changed by itself");
+        (IProofVerifier standby, , ) = ProofModule(_rollup).standby();
+        _check(address(standby) == _verifiers[_standby], "the standby changed by itself");
+        _check(GovernanceModule(_rollup).usersCanLeave() == _canUsersLeave(), "the exit window is not the model's");
     }
 
-    function _apply(Change memory change) private {
-        if (change.kind == Kind.Overrule) return _overrule(change.value);
-        _check(_paying() == _proofs.length, "a change took effect while a veto kept users from leaving");
+    function _schedule(Change memory change, address sender, uint256 delay) private returns (bool) {
+        bytes memory data = _callOf(change);
+        data = abi.encodeCall(Governor.schedule, (_targetOf(change), 0, data, 0, bytes32(_changes.length), delay));
+        if (!_tryAs(sender, _governor, 0, data)) return false;
+        _check(sender == OWNER, "a stranger scheduled a change");
+        _changes.push(change);
+        return true;
+    }
+
+    function _cancel(uint256 index, address sender) private returns (bool) {
+        bytes32 id = keccak256(abi.encode(_targetOf(_changes[index]), 0, _callOf(_changes[index]), 0, index));
+        if (!_tryAs(sender, _governor, 0, abi.encodeCall(Governor.cancel, (id)))) return false;
+        _check(sender == OWNER, "a stranger cancelled a change");
+        _changes[index].isOpen = false;
+        _count("changes cancelled");
+        return true;
+    }
+
+    function _executeChange(uint256 index) private returns (bool) {
+        Change memory change = _changes[index];
+        bytes memory data = _callOf(change);
+        data = abi.encodeCall(Governor.execute, (_targetOf(change), 0, data, 0, bytes32(index)));
+        if (!_tryChange(STRANGER, _governor, data)) return false;
+        _check(change.isOpen, "a change ran twice, or after it was cancelled");
+        _check(block.timestamp >= change.scheduledAt + GOVERNANCE_DELAY, "a change took effect before its delay");
+        _check(!_isClosed || change.kind >= Kind.SetPayee, "a change took effect after the end of the chain");
+        _check(change.kind != Kind.Overrule || _overruled == 0, "two provers of one verifier were overruled");
+        if (change.kind > Kind.Eject && change.kind < Kind.SetPayee) _checkExitWindow(change.scheduledAt);
+        _changes[index].isOpen = false;
+        _apply(change);
+        _count("changes executed");
+        return true;
+    }
+
+    function _checkExitWindow(uint256 scheduledAt) private view {
+        _check(!_isVetoed(), "a change took effect while a veto kept users from leaving");
         uint256 unproven = _proposalAt(_proven).state.deposits;
         _check(
-            unproven == _deposits.length || _deposits[unproven].queuedAt > change.scheduledAt,
+            unproven == _deposits.length || _deposits[unproven].queuedAt > scheduledAt,
             "a change overtook a message that was queued before it"
         );
-        if (change.kind == Kind.SetTerm) _terms[change.term] = change.value;
-        if (change.kind == Kind.SetVerifier) (_verifier, _overruled) = (change.value, 0);
-        if (change.kind == Kind.SetGuardian) _guardian = address(uint160(change.value));
+        _check(_canUsersLeave(), "a change took effect before the exit window was over");
     }
 
-    /// The other provers get a new challenge period for the proofs that the veto had stopped.
-    function _overrule(uint256 prover) private {
-        _check(_overruled == 0, "two provers of one verifier were overruled");
-        _overruled = 1 << prover;
-        if (_vetoes[prover] == 0) return;
-        uint64 reopenedUntil = uint64(block.timestamp + _terms[Term.ChallengePeriod]);
-        for (uint256 i = _vetoes[prover] - 1; i < _proofs.length; ++i) {
-            if (_proofs[i].payableAt < reopenedUntil) _proofs[i].payableAt = reopenedUntil;
-        }
-
-        _vetoes[prover] = 0;
-        _count("vetoes overruled");
-    }
-
-    function _anyChange() private returns (Change memory change) {
-        change.scheduledAt = uint64(block.timestamp);
-        change.isOpen = true;
-        change.kind = _oneIn(2) ? (_oneIn(2) ? Kind.SetTerm : Kind.Overrule) : Kind(_roll(6));
-        if (change.kind == Kind.SetTerm) {
-            change.term = _oneIn(7) ? Term.Stake : Term(uint8(Term.EquivocationPenalty) + _roll(6));
-            if (change.term == Term.Stake) change.value = uint128(1 + _roll(2 ether));
-            else if (change.term == Term.ChallengePeriod) change.value = uint128(3 * SLOT + _roll(4 * SLOT));
-            else change.value = uint128(_roll(change.term == Term.ShortChallengePeriod ? 3 * SLOT : 5000));
-        } else if (change.kind == Kind.SetGuardian) {
-            change.value = uint128(uint160(_oneIn(2) ? GUARDIAN : STRANGER));
-        } else if (change.kind == Kind.Overrule && _vetoes[0] + _vetoes[1] != 0) {
-            change.value = _vetoes[0] != 0 ? 0 : 1;
-        } else {
-            change.value = uint128(_roll(2));
-        }
-    }
-
-    function _callOf(Change memory change) private view returns (bytes memory) {
-        if (change.kind == Kind.SetTerm) return abi.encodeCall(GovernanceModule.setTerm, (change.term, change.value));
-        if (change.kind == Kind.SetVerifier)
-            return abi.encodeCall(GovernanceModule.setVerifier, (IProofVerifier(_verifiers[change.value])));
-        if (change.kind == Kind.SetGuardian)
-            return abi.encodeCall(GovernanceModule.setGuardian, (address(uint160(change.value))));
-        if (change.kind == Kind.UpgradeCore) return abi.encodeCall(GovernanceModule.upgradeCore, (_coreCode, ""));
-        if (change.kind == Kind.UpgradePortal) return abi.encodeCall(GovernanceModule.upgradePortal, (_portalCode, ""));
-        return abi.encodeCall(GovernanceModule.overrule, (_provers[change.value]));
+    function _canUsersLeave() private view returns (bool) {
+        return !_isVetoed() && !_isStalled() && block.timestamp > _exitsResumedAt + _timeToLeave();
     }
 
     function _checkTerm(Term term) private view {
         _check(GovernanceModule(_rollup).term(term) == _terms[term], "a term changed by itself");
+    }
+
+    function _intrusion(uint256 choice) private view returns (address, bytes memory) {
+        Parameters memory none;
+        bytes32 role = keccak256("PROPOSER_ROLE");
+        if (choice == 0) return (_rollup, abi.encodeCall(GovernanceModule.initialize, (none)));
+        if (choice == 1) return (_rollup, abi.encodeCall(GovernanceModule.growRing, (RING_SIZE)));
+        if (choice == 2) return (_rollup, _mintCall());
+        if (choice == 3) return (_portal, abi.encodeCall(Portal.upgradeTo, (_portalCodes[0], "")));
+        if (choice == 4) return (_portal, abi.encodeCall(Portal.recordDeposit, (STRANGER, STRANGER, 1, 1, 1, "")));
+        if (choice == 5) return (_factory, abi.encodeCall(RollupFactory.create, (hex"00")));
+        if (choice == 6) return (_governor, abi.encodeCall(Governor.setOwner, (STRANGER)));
+        if (choice == 7) return (_governor, abi.encodeCall(IAccessControl.revokeRole, (role, OWNER)));
+        if (choice == 8) return (_governor, abi.encodeCall(IAccessControl.renounceRole, (role, OWNER)));
+        return (
+            _governor,
+            abi.encodeCall(Governor.executeBatch, (new address[](0), new uint256[](0), new bytes[](0), 0, 0))
+        );
     }
 }

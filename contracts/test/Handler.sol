@@ -1,15 +1,27 @@
 // SPDX-License-Identifier: Apache-2.0
 pragma solidity 0.8.37;
 
-import {GovernanceActions} from "./GovernanceActions.sol";
+import {BridgeHandler} from "./BridgeHandler.sol";
+import {Recovery} from "./Recovery.sol";
 
 /// All actions on one rollup. An action reverts only where the contracts accept what the model forbids.
-contract Handler is GovernanceActions {
+contract Handler is Recovery {
+    BridgeHandler private _bridges;
+
+    function setBridges(BridgeHandler bridges) external {
+        _bridges = bridges;
+    }
+
+    function useBridges(bytes32 seed) external {
+        _bridges.act(seed);
+    }
+
     /// Compares the contracts' ether and state with the model's.
     function checkAll() external view {
         _checkStakes();
         _checkPortal();
         _checkChain();
         _checkGoverned();
+        _bridges.checkAll();
     }
 }

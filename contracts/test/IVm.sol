@@ -12,6 +12,7 @@ interface IVm {
     function addr(uint256 key) external pure returns (address);
     function prank(address sender, address origin) external;
     function deal(address account, uint256 balance) external;
+    function etch(address account, bytes calldata code) external;
     function warp(uint256 time) external;
     function roll(uint256 number) external;
     function fee(uint256 baseFee) external;

@@ -43,8 +43,7 @@ abstract contract InvalidationActions is EvidenceActions {
     function _accusation(uint256 number) private returns (Attestations.Accusation memory a) {
         Posted memory posted = _chain[number];
         (a.number, a.checkpoint, a.parent) = (uint64(number), _checkpoint(number), _checkpoint(number - 1));
-        a.blobHashes = new bytes32[](1);
-        a.blobHashes[0] = _versionedHash(posted.id, posted.blobs);
+        a.blobHashes = _blobHashes(posted.id, posted.blobs);
         a.seed = _committeeOf(a.checkpoint.slot).seed;
         a.committee = _accountsOf(_committeeOf(a.checkpoint.slot).members);
         a.commitment = new bytes(48);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 pragma solidity 0.8.37;
 
+import {BridgeHandler} from "./BridgeHandler.sol";
 import {Handler} from "./Handler.sol";
 import {VM} from "./IVm.sol";
 
@@ -12,55 +13,72 @@ contract Invariants {
     }
 
     Handler private _handler;
+    BridgeHandler private _bridges;
     /// An action stands here as often as its weight says.
     bytes4[] private _actions;
 
     function setUp() external {
         Handler h = new Handler();
         _handler = h;
-        _add(h.propose.selector, 22);
-        _add(h.submitProof.selector, 9);
+        _bridges = new BridgeHandler();
+        h.setBridges(_bridges);
+        _add(h.propose.selector, 25);
+        _add(h.submitProof.selector, 11);
+        _add(h.useBridges.selector, 6);
         _add(h.finalizeWithdrawal.selector, 5);
         _add(h.deposit.selector, 4);
         _add(h.proveWithdrawal.selector, 4);
         _add(h.execute.selector, 4);
         _add(h.callForCheckpoint.selector, 4);
+        _add(h.slashFalseEntry.selector, 4);
         _add(h.passTime.selector, 3);
         _add(h.postLate.selector, 3);
         _add(h.proposeOutput.selector, 3);
         _add(h.slashEquivocation.selector, 3);
         _add(h.liftVeto.selector, 3);
         _add(h.withdrawStake.selector, 3);
-        _add(h.slashFalseEntry.selector, 2);
         _add(h.invalidate.selector, 2);
         _add(h.changeView.selector, 2);
         _add(h.outage.selector, 2);
-        _add(h.schedule.selector, 2);
-        _add(h.claimBalance.selector, 2);
+        _add(h.schedule.selector, 3);
+        _add(h.claimBalance.selector, 3);
         _add(h.refundDeposit.selector, 2);
         _add(h.close.selector, 2);
         _add(h.veto.selector, 2);
         _add(h.vetoBelowPayment.selector, 2);
         _add(h.slashWithholding.selector, 2);
+        _add(h.proposeBatch.selector, 2);
+        _add(h.drop.selector, 2);
+        _add(h.mendByCouncil.selector, 2);
         _add(h.redirectWithdrawal.selector, 1);
         _add(h.releasePayouts.selector, 1);
         _add(h.confirmProof.selector, 1);
         _add(h.approve.selector, 1);
-        _add(h.pause.selector, 1);
+        _add(h.pause.selector, 2);
         _add(h.prune.selector, 1);
         _add(h.repost.selector, 1);
         _add(h.voteLate.selector, 1);
-        _add(h.register.selector, 1);
+        _add(h.register.selector, 2);
         _add(h.requestExit.selector, 1);
         _add(h.rollCall.selector, 1);
         _add(h.setUpEpoch.selector, 1);
         _add(h.cancel.selector, 1);
         _add(h.bypassGovernor.selector, 1);
+        _add(h.intrude.selector, 1);
+        _add(h.mend.selector, 1);
+        _add(h.slashSkippedCommit.selector, 1);
+        _add(h.proverOutage.selector, 1);
+        _add(h.overruleLate.selector, 1);
+        _add(h.warmRing.selector, 1);
+        _add(h.donate.selector, 1);
+        _add(h.distribute.selector, 1);
+        _add(h.claimReward.selector, 1);
+        _add(h.tryRecovery.selector, 1);
     }
 
     /// Forge calls this after each run. It forgets the state of a run, so the counts go to a file that run.mjs adds up.
     function afterInvariant() external {
-        VM.writeLine(VM.envString("INVARIANTS_COUNTS"), string(_handler.counts()));
+        VM.writeLine(VM.envString("INVARIANTS_COUNTS"), string(bytes.concat(_handler.counts(), _bridges.counts())));
         _handler.withdrawEverything();
         _handler.checkAll();
     }

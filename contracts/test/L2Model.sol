@@ -37,6 +37,10 @@ abstract contract L2Model is ValidatorActions {
 
     uint256 internal constant USERS = 4;
     uint256 internal constant WITHDRAWALS = 16;
+    /// The withdrawal that has no ether, and asks the rollup to mint some. It must never be delivered.
+    uint256 internal constant MINTING = 14;
+    /// The withdrawal that only a recovery makes, so that it is new in every state.
+    uint256 internal constant FRESH = 15;
     /// The account after the users.
     uint256 internal constant PASSER = USERS;
     uint64 internal constant DEPOSIT_GAS = 100_000;
@@ -83,14 +87,19 @@ abstract contract L2Model is ValidatorActions {
             uint256 sent = _roll(20 ether);
             value |= (sent + 1) << 128;
             data = abi.encodeCall(InboxModule.depositTransaction, (_l2Accounts[user], sent, DEPOSIT_GAS, false, ""));
-            if (_oneIn(2)) to = _portal;
+            if (_oneIn(2)) {
+                to = _portal;
+                data = abi.encodeCall(Portal.depositTransaction, (_l2Accounts[user], sent, DEPOSIT_GAS, false, ""));
+            }
         }
 
-        if (!_tryAs(_users[user], to, amount, data)) return;
-        _check(!_isClosed, "a deposit was accepted after the end of the chain");
-        _deposits.push(Deposit(uint8(user), false, uint64(block.timestamp), value));
-        _deposited += amount;
-        _count("deposits");
+        if (_tryAs(_users[user], to, amount, data)) _addDeposit(user, value);
+    }
+
+    function _deposit(uint256 user, uint256 amount) internal returns (bool done) {
+        bytes memory data = abi.encodeCall(InboxModule.deposit, (_l2Accounts[user], DEPOSIT_GAS, ""));
+        done = _tryAs(_users[user], _rollup, amount, data);
+        if (done) _addDeposit(user, amount);
     }
 
     /// Changes a state by the deposits and transactions of one slot.
@@ -98,11 +107,7 @@ abstract contract L2Model is ValidatorActions {
         uint256 deposits = _deposits.length;
         if (deposits > state.deposits && _oneIn(4)) --deposits;
         hasChanged = deposits > state.deposits;
-        for (; state.deposits < deposits; ++state.deposits) {
-            Deposit storage queued = _deposits[state.deposits];
-            state.balances[queued.user] += uint128(queued.value);
-        }
-
+        _consume(state, deposits);
         if (!_oneIn(3)) return hasChanged;
         uint256 user = _roll(USERS);
         uint128 amount = uint128(_roll(state.balances[user]));
@@ -110,7 +115,7 @@ abstract contract L2Model is ValidatorActions {
             state.balances[user] -= amount;
             state.balances[_roll(USERS)] += amount;
         } else if (amount != 0) {
-            uint256 index = _roll(WITHDRAWALS);
+            uint256 index = _roll(FRESH);
             Withdrawal storage withdrawal = _withdrawalAt(index, user, amount);
             if (_has(state.withdrawals, index) || withdrawal.value > state.balances[withdrawal.user])
                 return hasChanged;
@@ -121,9 +126,22 @@ abstract contract L2Model is ValidatorActions {
         return true;
     }
 
+    /// Credits the deposits up to a count.
+    function _consume(State memory state, uint256 deposits) internal view {
+        for (; state.deposits < deposits; ++state.deposits) {
+            Deposit storage queued = _deposits[state.deposits];
+            state.balances[queued.user] += uint128(queued.value);
+        }
+    }
+
+    /// The slot in which a deposit was queued.
+    function _slotOfDeposit(uint256 index) internal view returns (uint256) {
+        return (_deposits[index].queuedAt - GENESIS) / SLOT;
+    }
+
     /// Adds a balance and a withdrawal that nothing backs.
     function _falsify(State memory state) internal {
-        uint256 index = _roll(WITHDRAWALS);
+        uint256 index = _roll(MINTING);
         _withdrawalAt(index, _roll(USERS), 1 ether);
         state.withdrawals |= uint16(1 << index);
         state.balances[_roll(USERS)] += 1 ether;
@@ -162,17 +180,28 @@ abstract contract L2Model is ValidatorActions {
         return Tries.branch(children);
     }
 
-    function _transactionOf(uint256 index) internal view returns (Portal.WithdrawalTransaction memory) {
+    function _transactionOf(uint256 index) internal view returns (Portal.WithdrawalTransaction memory t) {
         Withdrawal storage w = _withdrawals[index];
-        return Portal.WithdrawalTransaction(w.nonce, _l2Accounts[w.user], address(_payee), w.value, 1_000_000, "");
+        t = Portal.WithdrawalTransaction(w.nonce, _l2Accounts[w.user], address(_payee), w.value, 1_000_000, "");
+        if (index == MINTING) (t.target, t.data) = (_rollup, _mintCall());
+    }
+
+    /// What only the portal may ask of the rollup: ether on the L2 that the call does not bring.
+    function _mintCall() internal pure returns (bytes memory) {
+        return abi.encodeCall(InboxModule.depositFrom, (STRANGER, 1 ether, STRANGER, 0, DEPOSIT_GAS, false, ""));
     }
 
     /// The withdrawal of an index. Where it has none yet, it gets this one with a nonce that fits the index.
-    function _withdrawalAt(uint256 index, uint256 user, uint128 value) private returns (Withdrawal storage withdrawal) {
+    function _withdrawalAt(
+        uint256 index,
+        uint256 user,
+        uint128 value
+    ) internal returns (Withdrawal storage withdrawal) {
         withdrawal = _withdrawals[index];
         if (withdrawal.key != 0) return withdrawal;
-        (withdrawal.user, withdrawal.value) = (uint8(user), value);
-        bytes memory fields = abi.encode(0, _l2Accounts[user], _payee, value, 1_000_000, "");
+        (withdrawal.user, withdrawal.value) = (uint8(user), index == MINTING ? 0 : value);
+        Portal.WithdrawalTransaction memory t = _transactionOf(index);
+        bytes memory fields = abi.encode(0, t.sender, t.target, t.value, t.gasLimit, t.data);
         for (uint64 nonce = 1; ; ++nonce) {
             assembly ("memory-safe") {
                 mstore(add(fields, 32), nonce)
@@ -183,6 +212,13 @@ abstract contract L2Model is ValidatorActions {
             (withdrawal.nonce, withdrawal.key) = (nonce, key);
             return withdrawal;
         }
+    }
+
+    function _addDeposit(uint256 user, uint256 value) private {
+        _check(!_isClosed, "a deposit was accepted after the end of the chain");
+        _deposits.push(Deposit(uint8(user), false, uint64(block.timestamp), value));
+        _deposited += uint128(value);
+        _count("deposits");
     }
 
     function _accountLeaf(State memory state, uint256 account) private returns (bytes memory) {

@@ -23,6 +23,7 @@ abstract contract PortalActions is ProofActions {
     uint256 private _claimed;
     /// Wei.
     uint256 private _paidOut;
+    uint256 private _donated;
 
     function proposeOutput(bytes32 seed) external action(seed) {
         uint256 number = _oneIn(3) ? _recent(_pending + 1, 8) : (_oneIn(2) ? _proven : _lastPaying());
@@ -42,6 +43,7 @@ abstract contract PortalActions is ProofActions {
         uint256 number = _provenWithdrawals[index].number;
         if (_finalize(index)) _count("withdrawals paid");
         else if (_has(_everPaid, index)) _count("second payments rejected");
+        else if (index == MINTING && number != 0) _count("calls of the rollup rejected");
         else if (number > _lastPaying()) _count("vetoed payments rejected");
         else if (number != 0 && block.timestamp < _pausedUntil) _count("paused payments rejected");
     }
@@ -74,6 +76,11 @@ abstract contract PortalActions is ProofActions {
         if (_refund(index, user, _claimedState())) _count("deposits refunded");
     }
 
+    function donate(bytes32 seed) external action(seed) {
+        uint256 amount = _roll(1 ether);
+        if (_tryAs(STRANGER, _portal, amount, abi.encodeCall(Portal.donateETH, ()))) _donated += amount;
+    }
+
     /// Ends the chain and asks for everything that its last state owes. All of it must be paid, and nothing be left.
     function withdrawEverything() external {
         _warp(block.timestamp + CLOSE_DELAY);
@@ -89,7 +96,7 @@ abstract contract PortalActions is ProofActions {
             _check(_has(_claimed, user) || _claim(user, last), "a balance is stuck");
         }
 
-        uint256 owed = state.withdrawals & ~_everPaid;
+        uint256 owed = state.withdrawals & ~_everPaid & ~(1 << MINTING);
         if (owed != 0) _proposeOutput(last);
         for (uint256 i; owed >> i != 0; ++i) {
             if (_has(owed, i)) _prove(i, Portal(payable(_portal)).nextOutputIndex() - 1);
@@ -97,16 +104,31 @@ abstract contract PortalActions is ProofActions {
 
         _warp(block.timestamp + WITHDRAWAL_DELAY);
         for (uint256 i; owed >> i != 0; ++i) _check(!_has(owed, i) || _finalize(i), "a withdrawal is stuck");
-        _check(_portal.balance == 0, "the portal holds ether that nobody can get");
+        _check(_portal.balance == _donated, "the portal holds ether that nobody can get");
     }
 
     function _checkPortal() internal view {
-        _check(_deposited == _paidOut + _portal.balance, "the portal's ether in is not ether out plus ether held");
+        uint256 held = _portal.balance;
+        _check(_deposited + _donated == _paidOut + held, "the portal's ether in is not ether out plus ether held");
         (bool isEnded, uint256 last) = ProofModule(_rollup).ended();
         _check(isEnded == _isClosed && last == _lastPaying(), "the chain would end at a wrong checkpoint");
     }
 
-    function _proposeOutput(uint256 number) private returns (bool) {
+    /// New code must know what the old code has proven and paid.
+    function _checkPayments() internal view {
+        Portal portal = Portal(payable(_portal));
+        for (uint256 i; _everProven >> i != 0; ++i) {
+            if (!_has(_everProven, i)) continue;
+            bytes32 id = portal.hashOf(_transactionOf(i));
+            _check(
+                portal.finalizedWithdrawals(id) == _has(_everPaid, i) &&
+                    portal.waitsOf(id).delayedUntil == _provenWithdrawals[i].time + WITHDRAWAL_DELAY,
+                "the portal forgot a proof or a payment"
+            );
+        }
+    }
+
+    function _proposeOutput(uint256 number) internal returns (bool) {
         bytes[] memory proof = _accountProof(_proposalAt(number).state, PASSER);
         Portal portal = Portal(payable(_portal));
         bytes memory header = _header(_chain[number].id);
@@ -119,7 +141,7 @@ abstract contract PortalActions is ProofActions {
         return true;
     }
 
-    function _prove(uint256 index, uint256 output) private returns (bool) {
+    function _prove(uint256 index, uint256 output) internal returns (bool) {
         uint256 number = _outputs[output];
         Proposal storage p = _proposalAt(number);
         uint256 recorded = p.state.withdrawals;
@@ -139,7 +161,7 @@ abstract contract PortalActions is ProofActions {
         return true;
     }
 
-    function _finalize(uint256 index) private returns (bool) {
+    function _finalize(uint256 index) internal returns (bool) {
         bytes memory data = abi.encodeCall(Portal.finalizeWithdrawalTransaction, (_transactionOf(index)));
         (bool done, uint256 amount) = _collect(STRANGER, _portal, data);
         if (done) _recordWithdrawal(index, amount);
@@ -148,6 +170,7 @@ abstract contract PortalActions is ProofActions {
 
     function _recordWithdrawal(uint256 index, uint256 amount) private {
         ProvenWithdrawal storage proven = _provenWithdrawals[index];
+        _check(index != MINTING, "a withdrawal called the rollup");
         _check(proven.number != 0, "a withdrawal was paid without a proof");
         _check(block.timestamp >= proven.time + WITHDRAWAL_DELAY, "a withdrawal was paid before its delay");
         _check(!_has(_everPaid, index), "a withdrawal was paid twice");

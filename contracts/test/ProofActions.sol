@@ -7,36 +7,25 @@ import {GovernanceModule} from "../src/GovernanceModule.sol";
 import {ProofModule} from "../src/ProofModule.sol";
 import {Term} from "../src/Term.sol";
 import {ChainActions} from "./ChainActions.sol";
+import {ProofModel} from "./ProofModel.sol";
 
-/// Proofs, vetoes, pauses and the end of the chain. The model says which checkpoints may pay.
+/// Proofs, vetoes, pauses and the end of the chain.
 /// One prover is honest: it endorses no false root, and vetoes one in the last second of its challenge period. The
 /// other provers endorse and veto anything.
-abstract contract ProofActions is ChainActions {
-    struct Proof {
-        uint64 to;
-        uint64 payableAt;
-        bytes32 statement;
-    }
-
-    /// Its number, and its place in both verifiers.
-    uint256 internal constant HONEST_PROVER = 2;
-    uint256 private constant ALL_PROVERS = 7;
-
-    Proof[] internal _proofs;
-    /// Index of the rollup's verifier.
-    uint256 internal _verifier;
-    address internal _guardian = GUARDIAN;
-    /// For each prover, one more than the index of the proof that it has vetoed; zero for none.
-    uint256[4] internal _vetoes;
-    /// Bitmap of provers.
-    uint256 internal _overruled;
-    uint256 internal _pausedUntil;
+abstract contract ProofActions is ProofModel {
+    /// The number of the first false checkpoint that is proven.
+    uint256 internal _firstFalse;
+    uint256 private _provenAt = GENESIS;
+    /// Whether the last pause is the council's.
+    bool private _isHeld;
+    /// The slots before which the verifier's provers, and the standby's, sign nothing.
+    uint256 private _proversBack;
+    uint256 private _standbyBack;
     /// Bitmaps of places, by verifier and statement.
-    mapping(bytes32 => uint256)[2] private _approvals;
+    mapping(bytes32 => uint256)[NO_VERIFIER + 1] private _approvals;
     /// The number of proofs up to the newest one that has paid.
     uint256 private _proofsPaid;
-    /// The number of the first false checkpoint that is proven, and when the first false proof can pay.
-    uint256 private _firstFalse;
+    /// When the first false proof can pay.
     uint256 private _falsePayableAt = type(uint256).max;
 
     function passTime(bytes32 seed) external action(seed) {
@@ -45,27 +34,20 @@ abstract contract ProofActions is ChainActions {
         _warp(block.timestamp + (_slot() > 75 && !_isClosed && _oneIn(8) ? CLOSE_DELAY : 1 + _roll(span)));
     }
 
+    /// The provers stop for about as long as the proof window, and sometimes the standby too.
+    function proverOutage(bytes32 seed) external action(seed) {
+        if (!_oneIn(5)) return;
+        _proversBack = _slot() + 18 + _roll(12);
+        if (_oneIn(2)) _standbyBack = _proversBack;
+    }
+
     function submitProof(bytes32 seed) external action(seed) {
         uint256 to = _provable();
-        if (to == 0) return;
-        Proposal storage p = _proposalAt(to);
-        bytes32 statement = ProofModule(_rollup).proofStatement(to);
-        uint256 attesters = _oneIn(10) ? p.attesters & _roll(1 << VALIDATORS) : p.attesters;
-        uint256 signers = _endorsers(to);
-        bytes memory data = abi.encodeCall(
-            ProofModule.submitProof,
-            (to, _checkpoint(to), _checkpoint(to + 1), _proof(statement, signers), _certificate(to, attesters))
-        );
-        signers |= _approvals[_verifier][statement];
-        if (!_try(_rollup, data)) {
-            if (_popCount(attesters) < QUORUM) _count("proofs without quorum rejected");
-            else if (_popCount(signers) < THRESHOLD) _count("proofs of few provers rejected");
-            return;
-        }
-
-        _check(_popCount(attesters) >= QUORUM, "a proof without a quorum was accepted");
-        _check(_popCount(signers) >= THRESHOLD, "a proof with too few provers was accepted");
-        _addProof(to, statement, signers == ALL_PROVERS);
+        bool byStandby = _slot() < _proversBack || _oneIn(12);
+        if (to == 0 || (byStandby && (_standby == NO_VERIFIER || _slot() < _standbyBack))) return;
+        uint256 attesters = _proposalAt(to).attesters;
+        if (_oneIn(10)) attesters &= _roll(1 << VALIDATORS);
+        _submitProof(to, attesters, byStandby ? _standby : _verifier, _endorsers(to));
     }
 
     /// A prover endorses the next proof, or a recent one, by a transaction.
@@ -81,7 +63,7 @@ abstract contract ProofActions is ChainActions {
 
         uint256 place = _roll(4);
         if (place == HONEST_PROVER && _proposalAt(to).state.isFalse) return;
-        address sender = place == 3 ? STRANGER : _provers[_proverAt(place)];
+        address sender = place == 3 ? STRANGER : _provers[_proverAt(_verifier, place)];
         if (!_tryAs(sender, _verifiers[_verifier], 0, abi.encodeCall(AttestedVerifier.approve, (statement)))) return;
         _check(sender != STRANGER, "a stranger approved a statement");
         _approvals[_verifier][statement] |= 1 << place;
@@ -92,8 +74,9 @@ abstract contract ProofActions is ChainActions {
         if (_proofs.length == 0) return;
         Proof storage proof = _proofs[_recent(_proofs.length, 2)];
         uint256 signers = _endorsers(proof.to);
-        bytes memory data = abi.encodeCall(ProofModule.confirmProof, (proof.to, _proof(proof.statement, signers)));
-        if (!_try(_rollup, data)) return;
+        bytes memory signatures = _proof(_verifier, proof.statement, signers);
+        if (!_try(_rollup, abi.encodeCall(ProofModule.confirmProof, (proof.to, signatures)))) return;
+        _check(!_isTakenOver, "a challenge period was shortened after a take-over");
         signers |= _approvals[_verifier][proof.statement];
         _check(signers == ALL_PROVERS, "a challenge period was shortened without all provers");
         uint256 shortened = block.timestamp + _terms[Term.ShortChallengePeriod];
@@ -104,18 +87,20 @@ abstract contract ProofActions is ChainActions {
     /// A veto without a cause.
     function veto(bytes32 seed) external action(seed) {
         if (_proofs.length == 0) return;
-        uint256 prover = _roll(4);
+        uint256 verifier = _isTakenOver ? _standby : _verifier;
+        uint256 prover = _oneIn(2) ? _proverAt(verifier, _roll(2)) : _roll(_provers.length);
         uint256 number = _recent(_proven, _oneIn(3) ? 6 : 30) + 1;
         if (prover != HONEST_PROVER) _veto(prover, number);
         else _check(!_tryAs(STRANGER, _rollup, 0, abi.encodeCall(ProofModule.veto, (number))), "a stranger vetoed");
     }
 
     function liftVeto(bytes32 seed) external action(seed) {
-        uint256 prover = _roll(4);
+        uint256 prover = _oneIn(8) ? _anyVetoer() : _roll(_provers.length);
         if (prover == HONEST_PROVER) return;
         if (!_tryAs(_provers[prover], _rollup, 0, abi.encodeCall(ProofModule.liftVeto, ()))) return;
         _check(_vetoes[prover] != 0 && !_isClosed, "a veto was lifted that was not the caller's, or after the end");
         _vetoes[prover] = 0;
+        _exitsResumedAt = block.timestamp;
         _count("vetoes lifted");
     }
 
@@ -135,14 +120,25 @@ abstract contract ProofActions is ChainActions {
     }
 
     function pause(bytes32 seed) external action(seed) {
-        address sender = _oneIn(2) ? GUARDIAN : STRANGER;
-        bool ends = _oneIn(2);
-        bytes4 selector = ends ? GovernanceModule.unpause.selector : GovernanceModule.pause.selector;
-        if (!_tryAs(sender, _rollup, 0, abi.encodePacked(selector))) return;
-        _check(sender == _guardian, "somebody else than the guardian changed the pause");
-        _check(ends || _pausedUntil == 0 || block.timestamp >= _pausedUntil + GOVERNANCE_DELAY, "a pause came early");
-        _pausedUntil = block.timestamp + (ends ? 0 : MAX_PAUSE);
-        if (!ends) _count("pauses");
+        address sender = [GUARDIAN, GUARDIAN, STRANGER, _council][_roll(4)];
+        if (_oneIn(2)) {
+            if (!_tryAs(sender, _rollup, 0, abi.encodeCall(GovernanceModule.unpause, ()))) return;
+            _check(sender == (_isHeld ? _council : _guardian), "a pause was ended by somebody who had not begun it");
+            _pausedUntil = block.timestamp;
+            return;
+        }
+
+        if (!_tryAs(sender, _rollup, 0, abi.encodeCall(GovernanceModule.pause, ()))) return;
+        _isHeld = sender == _council;
+        if (_isHeld) {
+            _check(_mayCouncilAct(), "the council acted on a chain without trouble");
+        } else {
+            _check(sender == _guardian, "somebody else than the guardian began a pause");
+            _check(_pausedUntil == 0 || block.timestamp >= _pausedUntil + GOVERNANCE_DELAY, "a pause came early");
+        }
+
+        _pausedUntil = block.timestamp + MAX_PAUSE;
+        _count(_isHeld ? bytes32("holds") : bytes32("pauses"));
     }
 
     function close(bytes32 seed) external action(seed) {
@@ -153,6 +149,8 @@ abstract contract ProofActions is ChainActions {
     function _close() internal returns (bool) {
         if (!_try(_rollup, abi.encodeCall(ProofModule.close, ()))) return false;
         _check(!_isClosed, "the chain ended twice");
+        _check(block.timestamp >= _reopenedUntil, "the chain ended while an overruled proof could be challenged");
+        _check(_isVetoed() || block.timestamp >= _provenAt + CLOSE_DELAY, "a chain ended that had proofs");
         _isClosed = true;
         _pending = _proven;
         return true;
@@ -181,28 +179,59 @@ abstract contract ProofActions is ChainActions {
         if (index >= _proofsPaid) _proofsPaid = index + 1;
     }
 
-    /// The number of proofs below every veto.
-    function _paying() internal view returns (uint256 count) {
-        count = _proofs.length;
-        for (uint256 i; i < _vetoes.length; ++i) {
-            if (_vetoes[i] != 0 && _vetoes[i] <= count) count = _vetoes[i] - 1;
+    /// @param signedFor The verifier whose provers sign.
+    /// @param signers Bitmap of their places.
+    function _submitProof(uint256 to, uint256 attesters, uint256 signedFor, uint256 signers) internal returns (bool) {
+        bytes32 statement = ProofModule(_rollup).proofStatement(to);
+        bool done = _try(_rollup, _proofCall(to, attesters, _proof(signedFor, statement, signers)));
+        uint256 endorsers = _endorsements(_verifier, statement, signedFor, signers);
+        if (!done) {
+            if (_popCount(attesters) < QUORUM) _count("proofs without quorum rejected");
+            else if (_popCount(endorsers) < THRESHOLD) _count("proofs of few provers rejected");
+            return false;
         }
+
+        _check(_popCount(attesters) >= QUORUM, "a proof without a quorum was accepted");
+        _check(!_chain[to].isInside, "a proof ended inside a batch");
+        if (_popCount(endorsers) < THRESHOLD) _takeOver(_endorsements(_standby, statement, signedFor, signers));
+        _addProof(to, statement, endorsers == ALL_PROVERS && !_isTakenOver);
+        return true;
     }
 
-    /// The number of the newest checkpoint below every veto.
-    function _lastPaying() internal view returns (uint256) {
-        uint256 count = _paying();
-        return count == 0 ? 0 : _proofs[count - 1].to;
+    /// A prover whose veto has no cause; any but the honest one where there is none.
+    function _anyVetoer() internal returns (uint256 prover) {
+        uint256 first = _roll(_provers.length);
+        for (uint256 i; i < _provers.length; ++i) {
+            prover = (first + i) % _provers.length;
+            if (prover != HONEST_PROVER && _vetoes[prover] != 0) return prover;
+        }
+
+        return _roll(2);
     }
 
     function _addProof(uint256 to, bytes32 statement, bool isUnanimous) private {
         uint256 payableAt = block.timestamp + _terms[isUnanimous ? Term.ShortChallengePeriod : Term.ChallengePeriod];
         _proofs.push(Proof(uint64(to), uint64(payableAt), statement));
-        _proven = to;
+        if (_isStalled()) {
+            _exitsResumedAt = block.timestamp;
+            _count("stalls ended");
+        }
+
+        (_proven, _provenAt) = (to, block.timestamp);
         _count("proofs");
         if (!_proposalAt(to).state.isFalse) return;
         if (_firstFalse == 0) _firstFalse = to;
         if (payableAt < _falsePayableAt) _falsePayableAt = payableAt;
+    }
+
+    /// @param endorsers Bitmap of the standby's places.
+    function _takeOver(uint256 endorsers) private {
+        _check(_popCount(endorsers) >= THRESHOLD, "a proof with too few provers was accepted");
+        _check(_isStandbyDue(), "the standby took over before its delay");
+        _exitsResumedAt = block.timestamp;
+        (_verifier, _standby, _isTakenOver) = (_standby, _verifier, true);
+        (_proversBack, _standbyBack) = (_standbyBack, _proversBack);
+        _count("take-overs");
     }
 
     function _release(uint256 number) private returns (bool done) {
@@ -211,8 +240,16 @@ abstract contract ProofActions is ChainActions {
     }
 
     function _veto(uint256 prover, uint256 number) private returns (bool) {
-        if (!_tryAs(_provers[prover], _rollup, 0, abi.encodeCall(ProofModule.veto, (number)))) return false;
         uint256 index = _proofOf(number);
+        if (!_tryAs(_provers[prover], _rollup, 0, abi.encodeCall(ProofModule.veto, (number)))) {
+            bool isOpen = !_isClosed && index >= _proofsPaid && block.timestamp < _proofs[index].payableAt;
+            bool isEntitled = _mayVeto(prover) && !_has(_overruled, prover) && _vetoes[prover] == 0;
+            _check(!isOpen || !isEntitled, "a prover could not veto in the challenge period");
+            return false;
+        }
+
+        _check(_mayVeto(prover), "a stranger vetoed");
+        if (!_isProverOf(_verifier, prover)) _count("vetoes of former provers");
         _check(!_has(_overruled, prover) && !_isClosed, "a veto by an overruled prover, or after the end");
         _check(index >= _proofsPaid, "a root was vetoed after it had paid");
         _check(_vetoes[prover] == 0 || index + 1 < _vetoes[prover], "a veto was moved to a later proof");
@@ -227,6 +264,7 @@ abstract contract ProofActions is ChainActions {
         to = _proven + 1;
         uint256 epoch = _proposalAt(to).slot / EPOCH_SLOTS;
         while (to < _pending && (_proposalAt(to + 1).slot / EPOCH_SLOTS == epoch) != _oneIn(12)) ++to;
+        while (_chain[to].isInside && !_oneIn(12)) ++to;
     }
 
     /// Bitmap of the places of the provers that sign.
@@ -244,18 +282,29 @@ abstract contract ProofActions is ChainActions {
         (c.signers, c.signatures) = _gather(slot, attesters, domain, _attestation(_chain[to].id, EXECUTED));
     }
 
-    function _proof(bytes32 statement, uint256 signers) private view returns (bytes memory proof) {
+    function _proofCall(uint256 to, uint256 attesters, bytes memory proof) private returns (bytes memory) {
+        Attestations.Certificate memory certificate = _certificate(to, attesters);
+        return abi.encodeCall(ProofModule.submitProof, (to, _checkpoint(to), _checkpoint(to + 1), proof, certificate));
+    }
+
+    /// Bitmap of the places that count for a verifier. Signatures for another one spoil the proof.
+    function _endorsements(
+        uint256 verifier,
+        bytes32 statement,
+        uint256 signedFor,
+        uint256 signers
+    ) private view returns (uint256) {
+        return signers != 0 && signedFor != verifier ? 0 : signers | _approvals[verifier][statement];
+    }
+
+    function _proof(uint256 verifier, bytes32 statement, uint256 signers) internal view returns (bytes memory proof) {
         if (signers == 0) return "";
-        bytes32 domain = _domain(keccak256("EpochProof"), block.chainid, _verifiers[_verifier]);
+        bytes32 domain = _domain(keccak256("EpochProof"), block.chainid, _verifiers[verifier]);
         bytes memory fields = abi.encode(keccak256("EpochProof(bytes32 statement)"), statement);
         proof = abi.encode(signers);
         for (uint256 place; place < 3; ++place) {
-            if (_has(signers, place)) proof = _append(proof, PROVER_KEYS + _proverAt(place), domain, fields);
+            if (_has(signers, place)) proof = _append(proof, PROVER_KEYS + _proverAt(verifier, place), domain, fields);
         }
-    }
-
-    function _proverAt(uint256 place) private view returns (uint256) {
-        return place == 0 && _verifier == 1 ? 3 : place;
     }
 
     function _proofOf(uint256 number) private view returns (uint256 index) {

@@ -36,6 +36,11 @@ abstract contract ValidatorActions is Deployment {
     /// Bitmap of the validators that sign nothing now.
     uint256 internal _offline;
     uint256 internal _epochsSetUp;
+    /// What governance allows the stranger as a payer. The handler itself is on the allow-list.
+    bool internal _isStrangerAdmitted;
+    uint256 internal _strangerSeats = 1;
+    /// Bitmap of the validators whose stake was ever withdrawn.
+    uint256 private _retired;
     mapping(address => uint8) private _indexOf;
     /// Wei: stakes that came in, stakes and rewards that went out, and penalties that stay in the rollup.
     uint256 private _staked;
@@ -44,10 +49,13 @@ abstract contract ValidatorActions is Deployment {
 
     constructor() {
         VM.deal(address(this), 1e9 ether);
+        VM.deal(STRANGER, 1e6 ether);
+        VM.prank(_governor, _governor);
+        ValidatorModule(_rollup).setSeats(STRANGER, _strangerSeats);
         for (uint8 v; v < VALIDATORS; ++v) {
             _validators[v].account = VM.addr(VALIDATOR_KEYS + v);
             _indexOf[_validators[v].account] = v;
-            if (v != VALIDATORS - 1) _register(v, _terms[Term.Stake]);
+            if (v != VALIDATORS - 1) _register(v, address(this), _terms[Term.Stake]);
         }
 
         VM.warp(GENESIS);
@@ -56,7 +64,8 @@ abstract contract ValidatorActions is Deployment {
     function register(bytes32 seed) external action(seed) {
         uint256 v = _roll(VALIDATORS);
         for (uint256 i; i < VALIDATORS && _validators[v].deposit != 0; ++i) v = (v + 1) % VALIDATORS;
-        if (_register(v, _terms[Term.Stake] - (_oneIn(8) ? 1 : 0))) _count("registrations");
+        address payer = _oneIn(2) ? STRANGER : address(this);
+        if (_register(v, payer, _terms[Term.Stake] - (_oneIn(8) ? 1 : 0))) _count("registrations");
     }
 
     function requestExit(bytes32 seed) external action(seed) {
@@ -69,16 +78,7 @@ abstract contract ValidatorActions is Deployment {
     }
 
     function withdrawStake(bytes32 seed) external action(seed) {
-        Validator storage validator = _validators[_roll(VALIDATORS)];
-        bytes memory data = abi.encodeCall(ValidatorModule.withdrawStake, (validator.account));
-        (bool done, uint256 amount) = _collect(STRANGER, _rollup, data);
-        if (!done) return;
-        _check(validator.deposit != 0 && amount <= validator.stake, "a stake was paid twice");
-        _check(amount == validator.stake, "a stake was not paid in full");
-        _check(_epoch() > validator.liableUntil, "a stake was paid while its validator was still liable");
-        _released += amount;
-        (validator.deposit, validator.stake) = (0, 0);
-        _count("stakes paid");
+        _withdrawStake(_roll(VALIDATORS));
     }
 
     /// Reports a validator, answers a report, or removes a validator that has not answered.
@@ -103,6 +103,20 @@ abstract contract ValidatorActions is Deployment {
 
     function setUpEpoch(bytes32 seed) external action(seed) {
         _setUpEpoch();
+    }
+
+    function _withdrawStake(uint256 v) internal {
+        Validator storage validator = _validators[v];
+        bytes memory data = abi.encodeCall(ValidatorModule.withdrawStake, (validator.account));
+        (bool done, uint256 amount) = _collect(STRANGER, _rollup, data);
+        if (!done) return;
+        _check(validator.deposit != 0 && amount <= validator.stake, "a stake was paid twice");
+        _check(amount == validator.stake, "a stake was not paid in full");
+        _check(_epoch() > validator.liableUntil, "a stake was paid while its validator was still liable");
+        _released += amount;
+        (validator.deposit, validator.stake) = (0, 0);
+        _retired |= 1 << v;
+        _count("stakes paid");
     }
 
     function _setUpEpoch() internal {
@@ -144,6 +158,7 @@ abstract contract ValidatorActions is Deployment {
             locked += _validators[v].stake;
         }
 
+        _check(ValidatorModule(_rollup).seatsOf(STRANGER) == _strangerSeats, "a payer kept or lost a seat");
         _check(_staked == _released + _rollup.balance, "the rollup's ether in is not ether out plus ether held");
         _check(_rollup.balance == locked, "the rollup does not hold the stakes and the penalties");
     }
@@ -157,19 +172,28 @@ abstract contract ValidatorActions is Deployment {
         for (uint256 i; i < members.length; ++i) accounts[i] = _validators[uint8(members[i])].account;
     }
 
-    function _register(uint256 v, uint256 value) private returns (bool) {
+    function _register(uint256 v, address payer, uint256 value) internal returns (bool) {
         (bytes32 r, bytes32 vs) = _sign(
             VALIDATOR_KEYS + v,
             _domain(keccak256("ValidatorRegistration")),
             abi.encode(keccak256("ValidatorRegistration(address withdrawer)"), _payee)
         );
         bytes memory data = abi.encodeCall(ValidatorModule.register, (address(_payee), r, vs));
-        if (!_tryAs(address(this), _rollup, value, data)) return false;
+        if (!_tryAs(payer, _rollup, value, data)) return false;
+        if (payer == STRANGER && !_isStrangerAdmitted) _takeSeat(v);
         _check(_validators[v].deposit == 0, "a registration replaced a stake");
         _check(value == _terms[Term.Stake], "a validator registered with a wrong stake");
         (_validators[v].deposit, _validators[v].stake) = (value, value);
         _staked += value;
         return true;
+    }
+
+    function _takeSeat(uint256 v) private {
+        _check(!_has(_retired, v), "a stranger replayed a registration");
+        if (_terms[Term.OpenRegistration] != 0) return;
+        _check(_strangerSeats != 0, "a payer registered a validator without a seat");
+        --_strangerSeats;
+        _count("seats taken");
     }
 
     function _addCommittee(IVm.Log memory log) private {
@@ -182,7 +206,7 @@ abstract contract ValidatorActions is Deployment {
             uint8 v = _indexOf[accounts[i]];
             members[i] = bytes1(v);
             _check(_validators[v].deposit != 0, "a member has no deposit");
-            _validators[v].liableUntil = epoch + PROOF_WINDOW;
+            _validators[v].liableUntil = epoch + _proofWindow;
         }
 
         _committees[epoch] = Committee(seed, members, epoch < _epoch() + 2);

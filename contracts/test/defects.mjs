@@ -1,10 +1,12 @@
 // Plants defects in copies of the contracts, one at a time. Exits with 0 only if the invariant tests catch each.
+// Arguments choose the defects whose names contain one of them.
 import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import solc from 'solc';
 import { compileTests, contracts, depth, fail, runCampaign, withFolder } from './campaign.mjs';
 
-// Each defect replaces one text in a contract's source. It counts as caught only by the rule that it names.
+// Each defect replaces one text in a contract's source, or in the `file` of one of its bases. It counts as caught only
+// by the rule that it names.
 const defects = [
   {
     name: 'The portal forgets that it has paid a withdrawal',
@@ -72,9 +74,147 @@ const defects = [
   {
     name: 'The guardian can make changes without the governor',
     contract: 'GovernanceModule',
+    file: 'Authority',
     text: 'if (msg.sender != _governor)',
     replacement: 'if (msg.sender != _governor && msg.sender != _guardian)',
     rule: /without its delay/,
+  },
+  {
+    name: 'A withdrawal may call the rollup, and so mint',
+    contract: 'Portal',
+    text: ' || target == address(rollup)',
+    replacement: '',
+    rule: /withdrawal called the rollup/,
+  },
+  {
+    name: 'Batches escape forced inclusion',
+    contract: 'Rollup',
+    text: '_checkMessages(tipSlot, (tips_ >> 80) & FIELD_MASK, deposits, inHash);',
+    replacement: '',
+    rule: /left an old message behind/,
+  },
+  {
+    name: 'Claims are paid during a pause',
+    contract: 'Portal',
+    file: 'ProvenStates',
+    text: 'rollup.releasePayouts(0);',
+    replacement: '',
+    rule: /payment during a pause/,
+  },
+  {
+    name: 'No new exit window follows a stall',
+    contract: 'ProofModule',
+    text: 'if (_isStalled()) _exitsResumedAt = uint64(block.timestamp);',
+    replacement: '',
+    rule: /exit window/,
+  },
+  {
+    name: 'The chain can end while an overruled proof can be challenged',
+    contract: 'ProofModule',
+    text: 'provenAt + _closeDelay < _reopenedUntil ? _reopenedUntil : ',
+    replacement: '',
+    rule: /ended while an overruled proof/,
+  },
+  {
+    name: "The portal's storage shifts by one slot",
+    contract: 'Portal',
+    file: 'OutputOracle',
+    text: 'uint256 private _stored;',
+    replacement: '$& uint256 private _appended;',
+    rule: /portal forgot a proof or a payment/,
+  },
+  {
+    name: 'No event names the blobs that were posted ahead',
+    contract: 'Rollup',
+    text: 'if (ahead.length != 0) emit',
+    replacement: 'if (ahead.length == 1) emit',
+    rule: /no event names the blobs/,
+  },
+  {
+    name: 'A locked rival takes a called place in the window of the call',
+    contract: 'Rollup',
+    text: '? _currentSlot() : h.slot',
+    replacement: '? type(uint40).max : h.slot',
+    rule: /took a reserved place/,
+  },
+  {
+    name: 'A call never yields to a locked rival',
+    contract: 'Rollup',
+    text: '? _currentSlot() : h.slot',
+    replacement: '? 0 : h.slot',
+    rule: /no recovery: a call/,
+  },
+  {
+    name: 'A rival of an earlier slot drops a checkpoint',
+    contract: 'EvidenceModule',
+    text: ' || h.slot < wrong.slot',
+    replacement: '',
+    rule: /committee had not given up/,
+  },
+  {
+    name: 'One prover of three blocks a proof',
+    contract: 'AttestedVerifier',
+    text: '> provers.length - threshold',
+    replacement: '>= provers.length - threshold',
+    rule: /dropped that provers could prove/,
+  },
+  {
+    name: 'The standby takes over at any time',
+    contract: 'ProofModule',
+    text: '!_isStandbyDue() || ',
+    replacement: '',
+    rule: /took over before its delay/,
+  },
+  {
+    name: 'The former provers lose their veto in a take-over',
+    contract: 'ProofModule',
+    file: 'Challenges',
+    text: ' || (_isTakenOver && _standby.mayVeto(account))',
+    replacement: '',
+    rule: /could not veto in the challenge period/,
+  },
+  {
+    name: 'The council acts on a chain without trouble',
+    contract: 'GovernanceModule',
+    file: 'Authority',
+    text: ' && _mayCouncilAct()',
+    replacement: '',
+    rule: /without trouble/,
+  },
+  {
+    name: 'The council cannot lift a second veto',
+    contract: 'GovernanceModule',
+    text: 'uint256 place = _vetoOf(verifier);',
+    replacement: '$& require(_overruled == address(0));',
+    rule: /no recovery: a veto without a cause/,
+  },
+  {
+    name: 'A growing ring leaves the tip behind',
+    contract: 'GovernanceModule',
+    text: 'number <= tips_ & FIELD_MASK;',
+    replacement: 'number < tips_ & FIELD_MASK;',
+    rule: /ring has lost a checkpoint/,
+  },
+  {
+    name: 'A registration uses no seat up',
+    contract: 'ValidatorModule',
+    text: 'if (!_isAdmitted(msg.sender, validator)) --_seats[msg.sender];',
+    replacement: '',
+    rule: /without a seat|kept or lost a seat/,
+  },
+  {
+    name: 'A stranger can replay a registration',
+    contract: 'ValidatorModule',
+    text: '_retired[validator] = true;',
+    replacement: '',
+    rule: /replayed a registration/,
+  },
+  {
+    name: 'A skip covers the whole of its first slot',
+    contract: 'FaultJudge',
+    text: '(uint256(slot) << 32) | index < from',
+    replacement: 'slot < skip.slot',
+    rule: /honest validator was slashed|no skip covers/,
   },
 ];
 // The campaign of ./test.sh.
@@ -82,17 +222,17 @@ const campaign = { runs: 100_000 / depth, seed: '1' };
 
 const read = (file) => readFileSync(join(contracts, file.startsWith('@') ? 'node_modules' : 'src', file), 'utf8');
 
-function plant({ name, contract, text, replacement }) {
-  const source = read(`${contract}.sol`);
-  const planted = source.replace(text, replacement);
-  if (planted === source || planted.replace(text, replacement) !== planted) {
-    fail(`${contract}.sol no longer has ${text} exactly once; update the defect "${name}" in defects.mjs`);
+function plant({ name, contract, file = contract, text, replacement }) {
+  const source = read(`${file}.sol`);
+  const found = text instanceof RegExp ? source.match(new RegExp(text, 'g'))?.length : source.split(text).length - 1;
+  if (found !== 1) {
+    fail(`${file}.sol no longer has ${text} exactly once; update the defect "${name}" in defects.mjs`);
   }
 
-  return planted;
+  return { [`${file}.sol`]: { content: source.replace(text, replacement) } };
 }
 
-function compile(contract, content) {
+function compile(contract, planted) {
   const file = `${contract}.sol`;
   const settings = {
     // Far quicker than the full optimizer, and enough to keep variables within the stack's reach.
@@ -101,7 +241,8 @@ function compile(contract, content) {
     evmVersion: 'cancun',
     outputSelection: { [file]: { [contract]: ['evm.bytecode.object'] } },
   };
-  const input = JSON.stringify({ language: 'Solidity', sources: { [file]: { content } }, settings });
+  const sources = { [file]: { content: read(file) }, ...planted };
+  const input = JSON.stringify({ language: 'Solidity', sources, settings });
   const output = JSON.parse(solc.compile(input, { import: (path) => ({ contents: read(path) }) }));
   const errors = (output.errors ?? []).filter(({ severity }) => severity === 'error');
   if (errors.length > 0) {
@@ -112,11 +253,17 @@ function compile(contract, content) {
 }
 
 // A defect that no longer applies shows before anything is compiled.
-const sources = defects.map(plant);
+const plantings = new Map(defects.map((defect) => [defect.name, plant(defect)]));
+const words = process.argv.slice(2);
+const chosen = defects.filter(({ name }) => words.length === 0 || words.some((word) => name.includes(word)));
+if (chosen.length === 0) {
+  fail(`no defect's name contains: ${words.join(', ')}`);
+}
+
 await compileTests();
 let caught = 0;
-for (const [index, { name, contract, rule }] of defects.entries()) {
-  const bytecode = compile(contract, sources[index]);
+for (const { name, contract, rule } of chosen) {
+  const bytecode = compile(contract, plantings.get(name));
   const result = await withFolder((artifacts) => {
     cpSync(join(contracts, 'artifacts'), artifacts, { recursive: true });
     writeFileSync(join(artifacts, `${contract}.json`), JSON.stringify({ bytecode }));
@@ -129,5 +276,5 @@ for (const [index, { name, contract, rule }] of defects.entries()) {
   console.log(`${isCaught ? 'caught' : 'MISSED'}: ${name} (${outcome})`);
 }
 
-console.log(`${caught} of ${defects.length} defects were caught.`);
-process.exitCode = caught === defects.length ? 0 : 1;
+console.log(`${caught} of ${chosen.length} defects were caught.`);
+process.exitCode = caught === chosen.length ? 0 : 1;

@@ -1,6 +1,7 @@
 // Runs the contracts' invariant tests. Exits with 0 only if all invariants hold and the runs reached every deep state.
 import { parseArgs } from 'node:util';
 import { compileTests, depth, fail, runCampaign } from './campaign.mjs';
+import { compareWriters } from './writers.mjs';
 
 const usage = `Usage: node contracts/test/run.mjs [--calls N] [--seed N] [--jobs N]
 
@@ -22,6 +23,15 @@ const required = [
   'second payments rejected', 'vetoed payments rejected', 'paused payments rejected',
   'equivocations slashed', 'false entries slashed', 'withholdings slashed', 'publications slashed', 'invalidations',
   'accusations of honest rejected', 'changes executed', 'changes cancelled',
+  'batches', 'censoring batches rejected', 'blobs named', 'mends', 'drops', 'batches dropped',
+  'calls ended by a locked rival', 'skipped commits slashed', 'calls of the rollup rejected',
+  'stalls ended', 'take-overs', 'vetoes of former provers', 'holds', 'changes of the council',
+  'closes after overrule rejected', 'ejections', 'seats taken', 'rings grown', 'portals upgraded',
+  'refills', 'surpluses paid', 'rewards',
+  'bridge deposits', 'bridge deposits returned', 'bridge withdrawals', 'bridge claims collected',
+  'bridge deposits refunded',
+  'recoveries', 'recoveries by the standby', 'recoveries by the owner', 'recoveries by the council',
+  'no recovery from a false proof',
 ];
 
 function readOptions() {
@@ -70,6 +80,15 @@ async function runBatches() {
     result.counts.forEach((count, name) => totals.set(name, (totals.get(name) ?? 0) + count));
     console.log(`${made} calls in ${Math.round((Date.now() - begun) / 1000)} s`);
   }
+}
+
+const { missing, stale } = compareWriters();
+if (missing.length > 0) {
+  fail(`the handler never calls: ${missing.join(', ')}; add an action, or name the gap in writers.mjs`);
+}
+
+if (stale.length > 0) {
+  fail(`these are no gaps: ${stale.join(', ')}; remove them from writers.mjs`);
 }
 
 await compileTests();

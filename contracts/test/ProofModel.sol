@@ -1,0 +1,93 @@
+// SPDX-License-Identifier: Apache-2.0
+pragma solidity 0.8.37;
+
+import {Term} from "../src/Term.sol";
+import {BatchActions} from "./BatchActions.sol";
+
+/// The proofs and vetoes that stand, and what follows from them: which checkpoints pay, and who may act.
+abstract contract ProofModel is BatchActions {
+    struct Proof {
+        uint64 to;
+        uint64 payableAt;
+        bytes32 statement;
+    }
+
+    /// Its number, and its place in every verifier.
+    uint256 internal constant HONEST_PROVER = 2;
+    uint256 internal constant ALL_PROVERS = 7;
+
+    Proof[] internal _proofs;
+    /// Index of the rollup's verifier.
+    uint256 internal _verifier;
+    uint256 internal _standby = 2;
+    /// Whether the standby is the former verifier.
+    bool internal _isTakenOver;
+    /// The standby that governance has named.
+    uint256 internal _namedStandby = 2;
+    address internal _guardian = GUARDIAN;
+    address internal _council = COUNCIL;
+    /// For each prover, one more than the index of the proof that it has vetoed; zero for none.
+    uint256[6] internal _vetoes;
+    /// Bitmap of provers.
+    uint256 internal _overruled;
+    uint256 internal _pausedUntil;
+    /// The end of the challenge period that the last overrule has begun.
+    uint256 internal _reopenedUntil;
+    /// When a veto or a stall last ended.
+    uint256 internal _exitsResumedAt;
+
+    function _mayVeto(uint256 prover) internal view returns (bool) {
+        return _isProverOf(_verifier, prover) || (_isTakenOver && _isProverOf(_standby, prover));
+    }
+
+    function _isVetoed() internal view returns (bool) {
+        return _paying() != _proofs.length;
+    }
+
+    /// Whether a message has waited for its proof for half the time that the governance delay has to spare.
+    function _isStalled() internal view returns (bool) {
+        return block.timestamp > _waitingSince() + PROVING_TIME + (GOVERNANCE_DELAY - _timeToLeave()) / 2;
+    }
+
+    /// Whether the oldest unproven checkpoint has waited for the delay, or for the proving time if a message has.
+    function _isStandbyDue() internal view returns (bool) {
+        if (_standby == NO_VERIFIER || _pending == _proven) return false;
+        uint256 since = GENESIS + (_proposalAt(_proven + 1).slot + 1) * SLOT;
+        if (since < _caughtUpAt) since = _caughtUpAt;
+        uint256 delay = _terms[Term.StandbyDelay];
+        return block.timestamp >= since + (block.timestamp < _waitingSince() + delay ? delay : PROVING_TIME);
+    }
+
+    /// Seconds that a forced withdrawal and a pause take.
+    function _timeToLeave() internal view returns (uint256) {
+        return PROVING_TIME + _terms[Term.ChallengePeriod] + WITHDRAWAL_DELAY + MAX_PAUSE;
+    }
+
+    function _mayCouncilAct() internal view returns (bool) {
+        return !_isClosed && (_isVetoed() || _isStalled());
+    }
+
+    /// The number of proofs below every veto.
+    function _paying() internal view returns (uint256 count) {
+        count = _proofs.length;
+        for (uint256 i; i < _vetoes.length; ++i) {
+            if (_vetoes[i] != 0 && _vetoes[i] <= count) count = _vetoes[i] - 1;
+        }
+    }
+
+    /// The number of the newest checkpoint below every veto.
+    function _lastPaying() internal view returns (uint256) {
+        uint256 count = _paying();
+        return count == 0 ? 0 : _proofs[count - 1].to;
+    }
+
+    function _isProverOf(uint256 verifier, uint256 prover) internal pure returns (bool) {
+        return prover == HONEST_PROVER || prover == _proverAt(verifier, 0) || prover == _proverAt(verifier, 1);
+    }
+
+    /// The end of the slot of the oldest unproven message; now where there is none.
+    function _waitingSince() private view returns (uint256) {
+        uint256 next = _proposalAt(_proven).state.deposits;
+        return next == _deposits.length ? block.timestamp : GENESIS + (_slotOfDeposit(next) + 1) * SLOT;
+    }
+}
