@@ -6,6 +6,7 @@ using Cloud.Execution.Ordering;
 using Cloud.Protocol.Crypto;
 using Cloud.Settlement.Keys;
 using Cloud.Silo.Builders;
+using Cloud.Silo.Governance;
 using Cloud.Silo.Hosting;
 using Cloud.Silo.Peering;
 using Cloud.Silo.Rollups;
@@ -138,11 +139,19 @@ internal sealed class BuilderCommand(Terminal terminal)
             Configure = host => host.Services.AddSingleton(policy),
             Progress = terminal.Say,
         };
-        await using RollupHost builder = await RollupHost.StartAsync(options, cancellationToken).ConfigureAwait(false);
-        terminal.Say($"builder of chain {builder.ChainId}: Engine API at {listen}, gateway at {builder.Address}");
-        await Task.WhenAny(builder.WaitForShutdownAsync(cancellationToken), builder.Replica.Completion)
-            .ConfigureAwait(false);
-        if (builder.Replica.Completion.Exception?.GetBaseException() is not { } failure)
+        Exception? failure;
+        do
+        {
+            await using RollupHost builder =
+                await RollupHost.StartAsync(options, cancellationToken).ConfigureAwait(false);
+            terminal.Say($"builder of chain {builder.ChainId}: Engine API at {listen}, gateway at {builder.Address}");
+            await Task.WhenAny(builder.WaitForShutdownAsync(cancellationToken), builder.Replica.Completion)
+                .ConfigureAwait(false);
+            failure = builder.Replica.Completion.Exception?.GetBaseException();
+        }
+        while (failure is RollupUpgradedException);
+
+        if (failure is null)
         {
             return ExitCode.Right;
         }

@@ -1,4 +1,5 @@
 using Cloud.Cli.Funds;
+using Cloud.Deployment.Upgrades;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Contracts;
 using Cloud.Settlement.Deployment;
@@ -42,6 +43,16 @@ internal sealed class GovernActions(Terminal terminal, RollupOnL1 rollup, Govern
                 is { } same)
         {
             return new Refusal($"this change is scheduled already, as {same.Id}", SeeList);
+        }
+
+        // Anybody can execute two changes in either order.
+        if (!byCouncil && change is GovernedChange.SetVerifier && state.Pending.FirstOrDefault(static pending =>
+            pending.Changes.OfType<GovernedChange.UpgradeCore>().Any()
+            && pending.Changes.OfType<GovernedChange.SetVerifier>().Any()) is { } upgrade)
+        {
+            return new Refusal(
+                $"the scheduled upgrade {upgrade.Id} names the present provers, and could bring them back",
+                "nothing was sent; cancel the upgrade, and schedule it again after this change");
         }
 
         if (!(await FindMissingAsync([.. code, .. VerifiersOf(change)], cancellationToken))

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Cloud.Cli.Funds;
+using Cloud.Deployment.Upgrades;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Contracts;
 using Cloud.Settlement.Deployment;

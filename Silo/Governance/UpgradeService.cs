@@ -1,3 +1,4 @@
+using Cloud.Deployment.Upgrades;
 using Cloud.Duties;
 using Cloud.Replica.Node;
 using Cloud.Settlement.Contracts;

@@ -1,8 +1,8 @@
+using Cloud.Deployment.Upgrades;
 using Cloud.Duties;
 using Cloud.Settlement.Alarms;
 using Cloud.Settlement.BlobStores;
 using Cloud.Settlement.Deployment;
-using Cloud.Settlement.Governance;
 using Cloud.Settlement.JsonRpc;
 using Cloud.Settlement.Keys;
 using Cloud.Settlement.L1;

@@ -207,9 +207,11 @@ contract Rollup is CheckpointChain, Router {
         }
     }
 
-    /// Gives the provers their time for an old checkpoint, before the standby is due.
+    /// Gives the provers their time for an old checkpoint, unless an older one waits for them already.
     function _noteAge(uint256 slot) private {
-        if (block.timestamp > _genesisTime + slot * _slotDuration + _provingTime) _caughtUpAt = block.timestamp;
+        if (block.timestamp <= _genesisTime + slot * _slotDuration + _provingTime) return;
+        uint256 tips_ = _tips;
+        if (tips_ & FIELD_MASK == (tips_ >> 120) & FIELD_MASK || _pruneDue(tips_)) _caughtUpAt = block.timestamp;
     }
 
     /// Makes a checkpoint that has passed all checks the tip.

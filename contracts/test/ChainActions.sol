@@ -37,7 +37,7 @@ abstract contract ChainActions is Consensus {
     uint256 internal _nextSlot;
     /// Whether the honest parties are at work, who leave no step out.
     bool internal _isRecovering;
-    /// When a checkpoint last came that was older than proving takes.
+    /// When a checkpoint last came that was older than proving takes, with no unproven one below it.
     uint256 internal _caughtUpAt;
     /// The proposals that were ever posted alone with their lock.
     mapping(uint256 => bool) internal _cameLate;
@@ -127,7 +127,8 @@ abstract contract ChainActions is Consensus {
 
         _addToChain(id, blobs, true);
         _cameLate[id] = true;
-        if (block.timestamp > GENESIS + p.slot * SLOT + PROVING_TIME) _caughtUpAt = block.timestamp;
+        bool isOldest = _pending == _proven + 1;
+        if (isOldest && block.timestamp > GENESIS + p.slot * SLOT + PROVING_TIME) _caughtUpAt = block.timestamp;
         _count(replaces ? bytes32("replacements") : bytes32("late checkpoints"));
         return true;
     }

@@ -2,10 +2,11 @@ using System.Collections.Immutable;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Contracts;
 using Cloud.Settlement.Deployment;
+using Cloud.Settlement.Governance;
 using Cloud.Silo.Rollups;
 using static Cloud.Settlement.Governance.GovernanceText;
 
-namespace Cloud.Settlement.Governance;
+namespace Cloud.Deployment.Upgrades;
 
 /// <summary>The step of a running rollup to this release's code: the contracts to create, and one change.</summary>
 /// <remarks>The same rollup and wishes give the same addresses, so a run can be repeated, also by a user.</remarks>

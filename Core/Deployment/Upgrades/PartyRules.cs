@@ -1,6 +1,7 @@
 using Cloud.Settlement.Deployment;
+using Cloud.Settlement.Governance;
 
-namespace Cloud.Settlement.Governance;
+namespace Cloud.Deployment.Upgrades;
 
 /// <summary>Finds changes after which a standby or a council would guard against itself.</summary>
 internal static class PartyRules

@@ -2,9 +2,10 @@ using System.Collections.Immutable;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Contracts;
+using Cloud.Settlement.Governance;
 using Cloud.Settlement.L1;
 
-namespace Cloud.Settlement.Governance;
+namespace Cloud.Deployment.Upgrades;
 
 /// <summary>What the code of a running rollup holds, and new code for it must hold too.</summary>
 /// <param name="Parameters">The fixed values and the present terms, without roles and the L2's chain id.</param>

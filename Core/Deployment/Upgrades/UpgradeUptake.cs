@@ -1,9 +1,10 @@
 using Cloud.Settlement.Contracts;
+using Cloud.Settlement.Governance;
 using Cloud.Settlement.L1;
 using Cloud.Silo.Rollups;
 using Cloud.Storage;
 
-namespace Cloud.Settlement.Governance;
+namespace Cloud.Deployment.Upgrades;
 
 /// <summary>Finds that governance has changed the two values of a deployment that a process starts with.</summary>
 internal static class UpgradeUptake
@@ -30,7 +31,10 @@ internal static class UpgradeUptake
 
         PinnedViews views = At(head.Number);
         (ulong Version, uint Window) newest = await ReadAsync(views).ConfigureAwait(false);
-        if (newest == (known.Version, known.ProofWindow) || !IsKnown(new(newest.Version)))
+
+        // Both only grow. With a false endpoint's shorter window the node would give up locks that L1 still takes.
+        if (newest == (known.Version, known.ProofWindow) || !IsKnown(new(newest.Version))
+            || newest.Version < known.Version || newest.Window < known.ProofWindow)
         {
             return views.Result<RollupDeployment?>(null);
         }

@@ -1,6 +1,7 @@
 using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Governance;
 
-namespace Cloud.Settlement.Governance;
+namespace Cloud.Deployment.Upgrades;
 
 /// <summary>What an upgrade changes beside the code. A value that is null stays, or takes its default.</summary>
 /// <param name="ChainId">Chain id of the L2. The code holds it, and no view gives it.</param>

@@ -110,7 +110,7 @@ public sealed class ContractArtifact
     public ContractError? Explain(Bytes data) =>
         data.Length >= 4 && _errors.TryGetValue(Hex.Encode(data.Span[..4]), out AbiError? error) ? error.Read(data.Span[4..]) : null;
 
-    internal static ContractArtifact Of(RollupPart part, ulong version = RollupCalls.Version) => Of(version, part switch
+    internal static ContractArtifact Of(RollupPart part, ulong? version = null) => Of(version, part switch
     {
         RollupPart.PortalCode => "Portal",
         RollupPart.Core => "Rollup",
@@ -118,8 +118,8 @@ public sealed class ContractArtifact
         _ => part.ToString(),
     });
 
-    /// <summary>A contract as a version has it. Only those that have changed since are kept under its number.</summary>
-    internal static ContractArtifact Of(ulong version, string name) => Load(
+    /// <summary>A contract as a version has it, or null for the newest. Only changed ones have a numbered file.</summary>
+    internal static ContractArtifact Of(ulong? version, string name) => Load(
         typeof(ContractArtifact).Assembly.GetManifestResourceInfo($"{name}.{version}.json") is null
             ? name
             : $"{name}.{version}");

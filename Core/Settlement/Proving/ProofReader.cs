@@ -38,14 +38,14 @@ public sealed class ProofReader(IL1Client client, Address rollup)
         // A verifier's provers never change.
         ProvingTerms terms = known?.Verifier == verifier && known.Rules == rules
             ? known
-            : await ReadProversAsync(verifier, cancellationToken).ConfigureAwait(false) with
-            {
-                Rules = rules,
-                ProofWindow = (uint)await ReadNumberAsync(RollupCalls.Query("proofWindow"), cancellationToken)
-                    .ConfigureAwait(false),
-            };
+            : await ReadProversAsync(verifier, cancellationToken).ConfigureAwait(false) with { Rules = rules };
         return _known = terms with
         {
+            // From version 4 an upgrade can change nothing but this.
+            ProofWindow = terms.ProofWindow != 0 && !rules.HasRemedies
+                ? terms.ProofWindow
+                : (uint)await ReadNumberAsync(RollupCalls.Query("proofWindow"), cancellationToken)
+                    .ConfigureAwait(false),
             Standby = rules.HasRemedies
                 ? await ReadStandbyAsync(known?.Standby, cancellationToken).ConfigureAwait(false)
                 : null,

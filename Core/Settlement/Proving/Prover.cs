@@ -122,7 +122,7 @@ public sealed class Prover
                 };
             }
 
-            if (disputed is null && IsRegistered
+            if (disputed is null && (IsRegistered || Terms.MayVeto(_key.Address))
                 && await FindDoubtAsync(view, cancellationToken).ConfigureAwait(false) is { } doubt)
             {
                 return step with { Warning = doubt };

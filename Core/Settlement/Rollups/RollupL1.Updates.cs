@@ -105,7 +105,7 @@ public sealed partial class RollupL1
         };
     }
 
-    /// <summary>Tells a mended checkpoint and those above it again; null if one of them leaves the chain first.</summary>
+    /// <summary>Tells a mended checkpoint and those above it again; null if one leaves the chain first.</summary>
     /// <remarks>Anybody can mend anything, so a mend that changes nothing costs at most one reading.</remarks>
     private async Task<List<RollupChange>?> RetellAsync(
         ulong number, RollupState state, ulong block, HashSet<PostedCheckpoint> mended, CancellationToken token)

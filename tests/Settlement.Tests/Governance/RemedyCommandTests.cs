@@ -4,7 +4,6 @@ using Cloud.Settlement.Contracts;
 using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Governance;
 using Cloud.Settlement.Keys;
-using Cloud.Settlement.L1;
 using Cloud.Settlement.Proving;
 using Cloud.Settlement.Tests.Support;
 

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Cloud.Deployment.Upgrades;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Governance;
 using Cloud.Settlement.L1;
