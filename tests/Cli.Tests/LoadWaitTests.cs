@@ -15,7 +15,7 @@ public sealed class LoadWaitTests
 {
     [Theory]
     [InlineData("checkpointed", 1, 20, true)]
-    [InlineData("checkpointed", 1, 1_800, false)]
+    [InlineData("checkpointed", 1, 6_300, false)]
     [InlineData("checkpointed", 31_337, 20, false)]
     [InlineData("attested", 1, 20, false)]
     public async Task A_load_waits_for_a_tip_as_long_as_a_sound_chain_can_leave_it_standing(
