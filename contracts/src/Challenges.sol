@@ -46,7 +46,7 @@ abstract contract Challenges is CheckpointChain {
     }
 
     /// Whether an unproven checkpoint has waited for the standby's delay, or for as long as proving takes if a message
-    /// has. A proof of a few checkpoints does not begin that anew, and one that is posted late has not waited yet.
+    /// has. A proof of a few checkpoints does not begin that anew. A late posting does, if no older checkpoint waits.
     function _isStandbyDue() internal view returns (bool) {
         uint256 tips_ = _tips;
         if (address(_standby) == address(0) || tips_ & FIELD_MASK == (tips_ >> 120) & FIELD_MASK) return false;

@@ -167,7 +167,7 @@ abstract contract RollupStorage {
     uint256 internal _keptFrom;
     /// The size of the ring for which its places are filled; zero where version 3 has filled them.
     uint256 internal _placesInUse;
-    /// When a checkpoint was last posted that was older than proving takes, in seconds since 1970.
+    /// When the oldest unproven checkpoint last came later than proving takes, in seconds since 1970.
     uint256 internal _caughtUpAt;
     /// Whether this transaction has mended a checkpoint.
     bool internal transient _hasMended;

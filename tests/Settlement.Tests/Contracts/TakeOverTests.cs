@@ -87,6 +87,28 @@ public sealed class TakeOverTests(Anvil anvil)
         Assert.True(await IsDueAsync());
     }
 
+    [Theory]
+    [InlineData(false, true, 1UL + 24)]
+    [InlineData(true, true, 1UL + 24)]
+    [InlineData(true, false, 22UL + 24)]
+    public async Task A_very_late_posting_delays_the_standby_only_if_no_older_checkpoint_waits(
+        bool isBatch, bool olderWaits, ulong dueIn)
+    {
+        await StartAsync();
+        if (olderWaits)
+        {
+            await _rollup.ProposeInAsync(0);
+        }
+
+        await _rollup.GoToSlotAsync(22);
+        ulong slot = olderWaits ? 1UL : 0;
+        await (isBatch ? _rollup.PostBatchAsync(slot, slot + 1) : _rollup.PostLockedAsync(_rollup.Header(slot)));
+        await _rollup.GoToSlotAsync(dueIn - 1);
+        Assert.False(await IsDueAsync());
+        await _rollup.GoToSlotAsync(dueIn + 1);
+        Assert.True(await IsDueAsync());
+    }
+
     [Fact]
     public async Task After_a_take_over_the_former_provers_have_the_long_challenge_period_for_a_veto()
     {
