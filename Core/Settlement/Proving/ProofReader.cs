@@ -42,7 +42,7 @@ public sealed class ProofReader(IL1Client client, Address rollup)
         return _known = terms with
         {
             // From version 4 an upgrade can change nothing but this.
-            ProofWindow = terms.ProofWindow != 0 && !rules.HasRemedies
+            ProofWindow = terms.ProofWindow is not null && !rules.HasRemedies
                 ? terms.ProofWindow
                 : (uint)await ReadNumberAsync(RollupCalls.Query("proofWindow"), cancellationToken)
                     .ConfigureAwait(false),

@@ -192,7 +192,9 @@ public sealed class Prover
     {
         ulong origin = _follower.Origin;
         _trustsOrigin = _trustsOrigin || origin == 0;
-        if (_trustsOrigin || _account is null || Terms.Provers.Length < 2)
+
+        // A sole prover has made the proof itself, but a former one has not.
+        if (_trustsOrigin || _account is null || (IsRegistered && Terms.Provers.Length < 2))
         {
             return null;
         }

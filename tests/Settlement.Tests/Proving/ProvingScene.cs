@@ -225,6 +225,23 @@ internal sealed class ProvingScene : IDisposable
         return new Prover(follower, TestKeys.Signer(name), shares, sender, options, account);
     }
 
+    /// <summary>Gives a new prover a snapshot of the newest checkpoint, which another one executes.</summary>
+    public async Task InstallSnapshotAsync(int prover, int source)
+    {
+        Follower follower = Open(source).Follower;
+        while (follower.Tip.Posted.Number < Rollup.TipNumber)
+        {
+            await follower.StepAsync(Cancel);
+        }
+
+        (FollowedCheckpoint tip, WorldState world) = (follower.Tip, (WorldState)_running[$"prover {source}"][0]);
+        Assert.True(world.FlattenedHash == tip.BlockHash || world.TryFlatten(tip.State!, tip.BlockHash));
+        using StateImport import = new(PathOf($"prover {prover} state"));
+        import.Add(world.Export(tip.LastBlock.Number, 1 << 24).Single());
+        new FollowerOrigin(tip with { State = null }, [tip.BlockHash]).AddTo(import);
+        import.Finish(tip.LastBlock);
+    }
+
     /// <summary>Lets the time pass for which a prover waits for another.</summary>
     public void PassTurn() => _time.Advance(L1BlockTime * 3);
 

@@ -75,6 +75,17 @@ public sealed class StandbyTests(Anvil anvil) : IClassFixture<Anvil>
     }
 
     [Fact]
+    public async Task A_former_prover_that_begins_with_a_snapshot_of_the_standbys_proof_says_that_it_cannot_check_it()
+    {
+        using ProvingScene scene = await StartWithAsync(provers: [0], threshold: 1, standby: [3]);
+        await scene.PostEpochAsync();
+        await anvil.GoToAsync(DueAt(scene));
+        Assert.IsType<SenderOutcome.Mined>((await StepAsync(scene.Open(3))).Submitted);
+        await scene.InstallSnapshotAsync(0, source: 1);
+        Assert.Contains("cannot check that proof", (await StepAsync(scene.Open(0))).Warning, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task The_standby_objects_to_a_false_checkpoint_only_once_it_is_due()
     {
         using ProvingScene scene = await StartWithAsync(provers: [0], threshold: 1, standby: [3]);
@@ -106,6 +117,7 @@ public sealed class StandbyTests(Anvil anvil) : IClassFixture<Anvil>
         await scene.PostEpochAsync(epoch);
         (Prover first, Prover second) = (scene.Open(0, sharesFolder: true), scene.Open(1, sharesFolder: true));
         Assert.Equal(1, (await StepAsync(first)).Shares);
+        Assert.Equal(rollup.Parameters.ProofWindow, first.Terms.ProofWindow);
         foreach (Func<Task> execute in changes)
         {
             await execute();
