@@ -148,6 +148,10 @@ internal sealed class BuilderCommand(Terminal terminal)
             await Task.WhenAny(builder.WaitForShutdownAsync(cancellationToken), builder.Replica.Completion)
                 .ConfigureAwait(false);
             failure = builder.Replica.Completion.Exception?.GetBaseException();
+            if (failure is RollupUpgradedException)
+            {
+                terminal.Say(failure.Message);
+            }
         }
         while (failure is RollupUpgradedException);
 

@@ -5,6 +5,7 @@ using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Contracts;
 using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Governance;
+using Cloud.Settlement.L1;
 
 namespace Cloud.Cli.Governance;
 
@@ -82,15 +83,19 @@ internal sealed class UpgradeActions(RollupOnL1 rollup, GovernanceState state, G
             part is GovernedChange.UpgradeCore || (part is GovernedChange.SetVerifier && !state.Rules.HasRemedies)));
 
     /// <summary>
-    /// Whether each module is this release's. An artifact has zeros for the values that a constructor sets, so this
-    /// saves an owner a needless upgrade, and proves nothing to a user.
+    /// Whether the core and each module are this release's. An artifact has zeros for the values that a constructor
+    /// sets, so this saves an owner a needless upgrade, and proves nothing to a user.
     /// </summary>
     private async Task<bool> IsCurrentAsync(RunningCode running, CancellationToken token)
     {
-        foreach (RollupPart part in RunningCode.Modules)
+        Hash256 word = rollup.L1.Require(
+            await rollup.L1.Client.GetStorageAsync(rollup.Address, RunningCode.CoreSlot, BlockTag.Latest, token));
+        ImmutableDictionary<RollupPart, Address> addresses =
+            running.Contracts.Addresses.Add(RollupPart.Core, new AbiReader(word.ToArray()).Address());
+        foreach (RollupPart part in RunningCode.Modules.Add(RollupPart.Core))
         {
             byte[] own = ContractArtifact.Of(part).Code.Span.ToArray();
-            Bytes found = await rollup.L1.CodeAsync(running.Contracts.Addresses[part], token);
+            Bytes found = await rollup.L1.CodeAsync(addresses[part], token);
             if (found.Length != own.Length || own.Where((value, at) => value != 0 && value != found.Span[at]).Any())
             {
                 return false;

@@ -42,10 +42,10 @@ internal sealed partial class UpgradeService(
     /// <inheritdoc/>
     public Task<HealthCheckResult> CheckHealthAsync(
         HealthCheckContext context, CancellationToken cancellationToken = default) =>
-        Task.FromResult(UpgradeUptake.IsKnown(Rules)
-            ? HealthCheckResult.Healthy(Describe())
-            : HealthCheckResult.Degraded(
-                $"this release does not know the contracts' version {Rules.Version}: upgrade Preconf Cloud"));
+        Task.FromResult(
+            UpgradeUptake.FindFault(deployment, Rules, watch.State?.ProofWindow ?? deployment.ProofWindow) is { } fault
+                ? HealthCheckResult.Degraded(fault)
+                : HealthCheckResult.Healthy(Describe()));
 
     private string Describe() => Rules.HasRemedies
         ? $"version {Rules.Version}"
@@ -54,14 +54,14 @@ internal sealed partial class UpgradeService(
 
     private async Task StepAsync(CancellationToken cancellationToken)
     {
-        if (_isOver || watch.State is not { } state || !UpgradeUptake.IsKnown(state.Rules)
+        if (_isOver || watch.State is not { } state
+            || UpgradeUptake.FindFault(deployment, state.Rules, state.ProofWindow) is not null
             || (state.Rules, state.ProofWindow) == (deployment.Rules, deployment.ProofWindow))
         {
             return;
         }
 
-        ulong depth = replica.Options.Chain.SettleDepth ?? 0;
-        _ = (await UpgradeUptake.FindAsync(client, deployment, depth, time, cancellationToken))
+        _ = (await UpgradeUptake.FindAsync(client, deployment, time, cancellationToken))
             .TryGet(out RollupDeployment? upgraded, out L1Failure? failure);
         if (failure is not null)
         {

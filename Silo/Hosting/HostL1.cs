@@ -98,12 +98,12 @@ internal sealed class HostL1(RollupHostOptions options, TimeProvider? peerClock)
         }
     }
 
-    /// <summary>The folder's rollup, with an upgrade that ran while the node was stopped.</summary>
-    /// <remarks>If L1 does not tell now, or takes the upgrade back, the running node finds that out.</remarks>
+    /// <summary>The folder's rollup, with an upgrade that has settled while the node was stopped.</summary>
+    /// <remarks>If L1 does not tell now, or the upgrade settles later, the running node finds that out.</remarks>
     public async Task<RollupDeployment> TakeUpAsync(RollupDeployment found, CancellationToken cancellationToken)
     {
         if (IsDown || !found.Rules.IsGoverned
-            || await UpgradeUptake.FindAsync(Client, found, 0, Clock, cancellationToken).ConfigureAwait(false)
+            || await UpgradeUptake.FindAsync(Client, found, Clock, cancellationToken).ConfigureAwait(false)
                 is not L1Result<RollupDeployment?>.Ok { Value: { } upgraded })
         {
             return found;

@@ -90,6 +90,18 @@ internal sealed class CodeUpgrade(RunningCode running, GovernanceState state, Pr
     /// <summary>What is allowed, but the owner should know.</summary>
     internal IEnumerable<string> Risks()
     {
+        // The new code holds these periods, so the change's own description cannot show them.
+        (string Name, ulong From, ulong To)[] periods =
+        [
+            ("the proof window", Former.ProofWindow * Epoch, Window * Epoch),
+            ("the close delay", Former.CloseDelay, Parameters.CloseDelay),
+            ("the exit delay of validators", Former.ExitDelay, Parameters.ExitDelay),
+        ];
+        foreach ((string name, ulong from, ulong to) in periods.Where(static period => period.To != period.From))
+        {
+            yield return $"{name} grows from {Period(from)} to {Period(to)}";
+        }
+
         if (!state.Rules.HasRemedies)
         {
             yield return "accounts on the allow-list can still pay for any number of validators; after the upgrade, "
@@ -109,7 +121,7 @@ internal sealed class CodeUpgrade(RunningCode running, GovernanceState state, Pr
 
         if (IsPublic && Parameters.CloseDelay > PublicPeriods.BlobRetention.TotalSeconds)
         {
-            yield return $"the close delay becomes {Period(Parameters.CloseDelay)}, longer than L1 keeps blobs";
+            yield return "the close delay is longer than L1 keeps blobs";
         }
 
         ulong toReact = ReactionTime.Of(new(RollupCalls.Version), state.Delay, state.ExitTime, state.MaxPause);

@@ -9,18 +9,20 @@ namespace Cloud.Deployment.Upgrades;
 /// <summary>Finds that governance has changed the two values of a deployment that a process starts with.</summary>
 internal static class UpgradeUptake
 {
+    /// <summary>The L1 blocks for which a change must have held, because a node never takes one back.</summary>
+    internal const ulong Depth = 12;
+
     /// <summary>An endpoint whose newest block is older is still syncing, and may show the former code.</summary>
     private static readonly TimeSpan OldestHead = TimeSpan.FromMinutes(10);
 
     /// <summary>Reads the contract's version and proof window.</summary>
     /// <param name="client">L1.</param>
     /// <param name="known">What the process has.</param>
-    /// <param name="depth">The L1 blocks for which a change must have held.</param>
     /// <param name="time">The clock.</param>
     /// <param name="token">Ends the wait.</param>
     /// <returns>The deployment with L1's values; null where it has them, or L1's are not settled or known.</returns>
     internal static async Task<L1Result<RollupDeployment?>> FindAsync(
-        IL1Client client, RollupDeployment known, ulong depth, TimeProvider time, CancellationToken token)
+        IL1Client client, RollupDeployment known, TimeProvider time, CancellationToken token)
     {
         _ = (await client.GetBlockAsync(BlockTag.Latest, token).ConfigureAwait(false))
             .TryGet(out L1Block? head, out L1Failure? failure);
@@ -31,15 +33,13 @@ internal static class UpgradeUptake
 
         PinnedViews views = At(head.Number);
         (ulong Version, uint Window) newest = await ReadAsync(views).ConfigureAwait(false);
-
-        // Both only grow. With a false endpoint's shorter window the node would give up locks that L1 still takes.
-        if (newest == (known.Version, known.ProofWindow) || !IsKnown(new(newest.Version))
-            || newest.Version < known.Version || newest.Window < known.ProofWindow)
+        if (newest == (known.Version, known.ProofWindow)
+            || FindFault(known, new(newest.Version), newest.Window) is not null)
         {
             return views.Result<RollupDeployment?>(null);
         }
 
-        views = At(head.Number - Math.Min(head.Number, depth));
+        views = At(head.Number - Math.Min(head.Number, Depth));
         return views.Result(await ReadAsync(views).ConfigureAwait(false) == newest
             ? known with { Version = newest.Version, ProofWindow = newest.Window }
             : null);
@@ -47,8 +47,16 @@ internal static class UpgradeUptake
         PinnedViews At(ulong block) => new(client, known.Genesis.Rollup, BlockTag.Of(block), token);
     }
 
-    /// <summary>Whether this release can run a governed rollup of a version.</summary>
-    internal static bool IsKnown(ContractRules rules) => rules is { IsGoverned: true, Version: <= RollupCalls.Version };
+    /// <summary>Why a process does not take up the version and window that L1 shows; null for no reason.</summary>
+    /// <remarks>Both only grow. With a false, shorter window the node would give up locks that L1 takes.</remarks>
+    internal static string? FindFault(RollupDeployment known, ContractRules rules, uint window) =>
+        rules is not { IsGoverned: true, Version: <= RollupCalls.Version }
+            ? $"this release does not know the contracts' version {rules.Version}: upgrade Preconf Cloud"
+        : rules.Version < known.Version || window < known.ProofWindow
+            ? $"L1 shows version {rules.Version} and a proof window of {window} epochs, but the node has version "
+                + $"{known.Version} and {known.ProofWindow}: check the L1 endpoint, and if it is right, put its "
+                + "values into rollup.json and restart"
+        : null;
 
     /// <summary>Stores the new values. A folder that cannot take them is no reason to stop: L1 has them.</summary>
     /// <returns>What has changed, in sentences.</returns>

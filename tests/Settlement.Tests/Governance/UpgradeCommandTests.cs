@@ -24,6 +24,8 @@ public sealed class UpgradeCommandTests(Anvil anvil) : IClassFixture<Anvil>
     private Governing _governing = null!;
     private GovernTerminal _owner = null!;
 
+    private static CancellationToken Cancel => TestContext.Current.CancellationToken;
+
     [Fact]
     public async Task An_interrupted_upgrade_is_one_change_and_grows_a_ring_that_has_wrapped()
     {
@@ -39,6 +41,7 @@ public sealed class UpgradeCommandTests(Anvil anvil) : IClassFixture<Anvil>
         string id = $"{(await _owner.JsonAsync(command)).GetProperty("id")}";
         await _owner.RefusedAsync(command, $"scheduled already, as {id}");
         await _owner.RefusedAsync(Upgrade, "one would undo the other");
+        await _owner.RefusedAsync($"schedule provers --prover {Standby}", "could bring them back");
         Assert.Collection(
             Assert.Single((await _governing.StateAsync()).Scheduled).Changes.Select(static part => part.Describe()),
             Says("growRing"),
@@ -69,6 +72,13 @@ public sealed class UpgradeCommandTests(Anvil anvil) : IClassFixture<Anvil>
         await _owner.RefusedAsync(Upgrade, "has this release's code");
         await _owner.RefusedAsync($"{Upgrade} --proof-window 7", "can only grow");
 
+        // A release can differ in the core alone.
+        string core = $"0x{(await anvil.Client.GetStorageAsync(
+            _rollup.Address, RunningCode.CoreSlot, BlockTag.Latest, Cancel)).Require().ToString()[^40..]}";
+        Bytes code = (await anvil.Client.GetCodeAsync(Address.Parse(core), BlockTag.Latest, Cancel)).Require();
+        await anvil.AskAsync("anvil_setCode", core, $"{code}00");
+        Assert.NotEmpty(await _owner.CalldataAsync(Upgrade));
+
         static Action<string> Says(string words) => text => Assert.Contains(words, text, StringComparison.Ordinal);
 
         async Task<Bytes[]> HashesAsync() =>
@@ -88,6 +98,7 @@ public sealed class UpgradeCommandTests(Anvil anvil) : IClassFixture<Anvil>
         await _governing.SendAsync(Assert.Single(await _owner.CalldataAsync(Upgrade)), OwnerKey);
         ScheduledChange change = (await _governing.StateAsync()).Scheduled.Single();
         await anvil.GoToAsync(change.ReadyAt);
+        await anvil.AskAsync("anvil_mine", "0xc");
         RollupDeployment known = new(
             Anvil.ChainId, 0, default, default, default, 1, default,
             Settlement.Deployment.RollupProvisioner.GenesisOf(
@@ -95,15 +106,39 @@ public sealed class UpgradeCommandTests(Anvil anvil) : IClassFixture<Anvil>
         {
             Governor = _governing.Calls.Governor,
         };
-        Assert.Null(await FindAsync(depth: 0));
+        Assert.Null(await FindAsync());
 
         await _governing.SendAsync(_governing.Execution(change));
-        Assert.Null(await FindAsync(depth: 1));
-        await anvil.AskAsync("evm_mine");
-        Assert.Equal(4UL, (await FindAsync(depth: 1))!.Version);
+        for (ulong above = 0; above < UpgradeUptake.Depth; above++)
+        {
+            Assert.Null(await FindAsync());
+            await anvil.AskAsync("evm_mine");
+        }
 
-        async Task<RollupDeployment?> FindAsync(ulong depth) => (await UpgradeUptake.FindAsync(
-            anvil.Client, known, depth, TimeProvider.System, TestContext.Current.CancellationToken)).Require();
+        RollupDeployment upgraded = (await FindAsync())!;
+        Assert.Equal(4UL, upgraded.Version);
+
+        // An endpoint that shows a shorter window than the process has is not believed.
+        known = upgraded with { ProofWindow = upgraded.ProofWindow + 1 };
+        Assert.Null(await FindAsync());
+        string? fault = UpgradeUptake.FindFault(known, upgraded.Rules, upgraded.ProofWindow);
+        Assert.Contains("check the L1 endpoint", fault, StringComparison.Ordinal);
+
+        async Task<RollupDeployment?> FindAsync() => (await UpgradeUptake.FindAsync(
+            anvil.Client, known, TimeProvider.System, Cancel)).Require();
+    }
+
+    [Fact]
+    public async Task An_upgrade_names_each_period_that_it_lengthens()
+    {
+        await StartAsync();
+        (_, string output, string error) = await _owner.RunAsync($"{Upgrade} --proof-window 2000 --calldata");
+        Assert.All(
+            ["the proof window grows from", "the close delay grows from", "the exit delay of validators grows from"],
+            words => Assert.Contains(words, output + error, StringComparison.Ordinal));
+
+        (_, output, error) = await _owner.RunAsync($"{Upgrade} --calldata");
+        Assert.DoesNotContain("the proof window grows", output + error, StringComparison.Ordinal);
     }
 
     [Fact]
