@@ -1,3 +1,4 @@
+using Cloud.Deployment.Upgrades;
 using Cloud.Duties;
 using Cloud.Settlement.Alarms;
 using Cloud.Settlement.BlobStores;
@@ -95,6 +96,22 @@ internal sealed class HostL1(RollupHostOptions options, TimeProvider? peerClock)
                 options.Progress?.Invoke(fault);
             }
         }
+    }
+
+    /// <summary>The folder's rollup, with an upgrade that has settled while the node was stopped.</summary>
+    /// <remarks>If L1 does not tell now, or the upgrade settles later, the running node finds that out.</remarks>
+    public async Task<RollupDeployment> TakeUpAsync(RollupDeployment found, CancellationToken cancellationToken)
+    {
+        if (IsDown || !found.Rules.IsGoverned
+            || await UpgradeUptake.FindAsync(Client, found, Clock, cancellationToken).ConfigureAwait(false)
+                is not L1Result<RollupDeployment?>.Ok { Value: { } upgraded })
+        {
+            return found;
+        }
+
+        string news = UpgradeUptake.Keep(upgraded, options.DataFolder);
+        options.Progress?.Invoke(news);
+        return upgraded;
     }
 
     /// <summary>Deploys the rollup of the plan, with a prover that the settings name, if they do.</summary>
