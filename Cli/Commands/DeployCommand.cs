@@ -198,8 +198,23 @@ internal static class DeployCommand
         return true;
     }
 
+    /// <summary>Fits the plan to L1 and to an interrupted deployment; null after a fault was reported.</summary>
+    private static async Task<(RollupPlan Plan, ulong L1ChainId)?> FitAsync(
+        Terminal terminal, RollupPlan wanted, L1Client client, DirectoryInfo data, CancellationToken cancellationToken)
+    {
+        if (!(await client.GetChainIdAsync(cancellationToken).ConfigureAwait(false))
+            .TryGet(out ulong l1ChainId, out L1Failure? failure))
+        {
+            _ = L1Options.Fail(terminal, failure);
+            return null;
+        }
+
+        RollupPlan plan = wanted.For(l1ChainId).Resuming(data.FullName);
+        return IsSound(terminal, plan) ? (plan, l1ChainId) : null;
+    }
+
     private static async Task<int> DryRunAsync(
-        Terminal terminal, RollupPlan plan, L1Client client, DirectoryInfo data, bool isJson,
+        Terminal terminal, RollupPlan wanted, L1Client client, DirectoryInfo data, bool isJson,
         CancellationToken cancellationToken)
     {
         if (HoldsRollup(terminal, data))
@@ -207,14 +222,8 @@ internal static class DeployCommand
             return ExitCode.Unusable;
         }
 
-        if (!(await client.GetChainIdAsync(cancellationToken).ConfigureAwait(false))
-            .TryGet(out ulong l1ChainId, out L1Failure? failure))
-        {
-            return L1Options.Fail(terminal, failure);
-        }
-
-        plan = plan.For(l1ChainId).Resuming(data.FullName);
-        if (!IsSound(terminal, plan))
+        if (await FitAsync(terminal, wanted, client, data, cancellationToken).ConfigureAwait(false)
+            is not var (plan, l1ChainId))
         {
             return ExitCode.Unusable;
         }
@@ -271,24 +280,16 @@ internal static class DeployCommand
     }
 
     private static async Task<int> DeployAsync(
-        Terminal terminal, RollupPlan plan, RollupKeys keys, L1Client client, IL1Signer payer, DirectoryInfo data, bool isJson, CancellationToken cancellationToken)
+        Terminal terminal, RollupPlan wanted, RollupKeys keys, L1Client client, IL1Signer payer, DirectoryInfo data,
+        bool isJson, CancellationToken cancellationToken)
     {
-        if (!(await client.GetChainIdAsync(cancellationToken).ConfigureAwait(false))
-            .TryGet(out ulong l1ChainId, out L1Failure? failure))
-        {
-            return L1Options.Fail(terminal, failure);
-        }
-
-        plan = plan.For(l1ChainId).Resuming(data.FullName);
-        if (!IsSound(terminal, plan))
+        if (await FitAsync(terminal, wanted, client, data, cancellationToken).ConfigureAwait(false)
+            is not var (plan, l1ChainId))
         {
             return ExitCode.Unusable;
         }
 
-        foreach (string risk in plan.Risks())
-        {
-            terminal.Warn(risk);
-        }
+        plan.Risks().ToList().ForEach(terminal.Warn);
 
         // Without --json the deployment's progress has it.
         if (isJson && plan.CheckPredeploys().Warning is { } lack)
