@@ -255,4 +255,5 @@ for name in "${jobs[@]}"; do
   [ -f "$results/$name.counts" ] || { echo "$name was not finished"; count "$name" 0 1 0; }
 done
 show_slowest
+name_failures
 sum_up $require_tools

@@ -34,6 +34,13 @@ judge() {
   esac
 }
 
+# show_failures LOG: what xunit said of each failed test. The logs of the tests' nodes fill the rest of the file.
+show_failures() {
+  local said
+  said=$(grep -E -m 5 -A 40 '\[(FAIL|FATAL)[^]]*\]' "$1") || said=$(tail -n 40 "$1")
+  echo "$said"
+}
+
 judge_project() {
   local name=$1 outcome=$2 xml="$results/$1.xml" good bad left_out
   if ! grep -qs '<assembly ' "$xml"; then
@@ -48,7 +55,7 @@ judge_project() {
   bad=$(($(attribute "$xml" failed) + $(attribute "$xml" errors)))
   left_out=$(attribute "$xml" skipped)
   if [ "$outcome" -ne 0 ] && [ $bad -eq 0 ] && [ $((good + left_out)) -gt 0 ]; then bad=1; fi
-  if [ $bad -gt 0 ]; then grep -m 200 -vE '^\s*$' "$results/$name.log" || true; fi
+  if [ $bad -gt 0 ]; then show_failures "$results/$name.log"; fi
   grep -E '\[SKIP\]' -A1 "$results/$name.log" | head -n 40 || true
   grep -o '<reason><!\[CDATA\[[^]]*' "$xml" | cut -d[ -f3- >"$results/$name.skips" || true
   count "$name" "$good" $bad "$left_out"
@@ -107,6 +114,19 @@ show_slowest() {
   echo "== the slowest tests"
   durations | LC_ALL=C sort -gr \
     | LC_ALL=C awk 'NR <= 20 { time = $1; $1 = ""; printf "%6.1f s%s\n", time, $0 }'
+}
+
+# name_failures: each failed job, with the names of its failed .NET tests, for a reader who sees only the last lines.
+name_failures() {
+  local file name failed
+  for file in "$results"/*.counts; do
+    name=$(basename "$file" .counts)
+    read -r _ failed _ <"$file"
+    [ "$failed" != 0 ] || continue
+    echo "== $failed failed in $name; see artifacts/test-results/$name.log"
+    grep -so '<test [^>]*result="Fail"[^>]*' "$results/$name.xml" | head -n 20 \
+      | sed -n 's/.* type="Cloud\.\([^"]*\)" method="\([^"]*\)".*/   \1.\2/p' || true
+  done
 }
 
 # sum_up REQUIRE_TOOLS: prints the last line, and fails if a test did. With "yes", a skip without an excuse fails.

@@ -9,8 +9,13 @@ import { fileURLToPath } from 'node:url';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 
-// Each project's "assembly" holds its result file. An empty one crashes.
-const dotnet = '#!/bin/sh\n[ -s "$1" ] || exit 134\ncp "$1" "$5"\n';
+// Each project's "assembly" holds its result file. An empty one crashes. A failure is printed behind a long log.
+const dotnet = `#!/bin/sh
+[ -s "$1" ] || exit 134
+cp "$1" "$5"
+seq 1000
+if grep -q '"Fail"' "$1"; then printf '    Cloud.Some.AnyOther [FAIL]\\n      Values differ\\n'; fi
+`;
 
 const results = (tests) => {
   const count = (result) => tests.filter((each) => each.result === result).length;
@@ -53,6 +58,13 @@ test('every project runs once, whichever lane it is in', (t) => {
 test('a failed test and a program that leaves no results fail the run', (t) => {
   const { end } = run(t, { Host: [pass, { result: 'Fail' }], Settlement: null });
   assert.deepEqual(end, [1, '1 passed, 2 failed, 0 skipped']);
+});
+
+test('a failed test is shown behind a long log, and is named again at the end', (t) => {
+  const { lines } = run(t, { Host: [pass, { result: 'Fail', method: 'AnyOther' }], Protocol: [pass] });
+  assert.ok(lines.includes('      Values differ'));
+  assert.deepEqual(
+    lines.slice(-3, -1), ['== 1 failed in Host.Tests; see artifacts/test-results/Host.Tests.log', '   Some.AnyOther']);
 });
 
 test('with --require-tools only missing data may skip a test', (t) => {
