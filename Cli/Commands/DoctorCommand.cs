@@ -200,7 +200,7 @@ internal static class DoctorCommand
                 check.GetProperty("name").GetString()!, said, isOk ? null : check.GetProperty("reason").GetString()));
         }
 
-        // The overview has the checks of its last poll, which may be old, or none. Readiness runs them now.
+        // The overview has the checks of its last poll, which may be old. Readiness runs them now.
         if (await client.GetHealthReasonsAsync(cancellationToken).ConfigureAwait(false) is { } present)
         {
             Finding[] news = [.. present.EnumerateArray().Select(FindingOf)

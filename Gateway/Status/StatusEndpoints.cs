@@ -61,7 +61,7 @@ internal sealed class StatusEndpoints(
     /// <param name="application">The host.</param>
     public void Map(IEndpointRouteBuilder application)
     {
-        Get(application, "overview", _ => Answer(book.Overview(network.Document, positions.Present, health.Present, book.Publishers(settlement.Alarms))));
+        Get(application, "overview", OverviewAsync);
         GetAtOnce(application, "network", _ => Answer(network.Document));
         GetAtOnce(application, "tips", _ => Answer(StatusBook.TipsOf(node.View)));
         Get(application, "slots", context => Numbered(context, book.Slots));
@@ -86,7 +86,7 @@ internal sealed class StatusEndpoints(
         Get(application, "reorgs", context => Named(context, book.Reorgs));
         Get(application, "broken-promises", context => Named(context, book.BrokenPromises));
         Get(application, "evidence", context => Named(context, book.Evidences));
-        GetAtOnce(application, "health", _ => Answer(health.Present));
+        GetAtOnce(application, "health", HealthAsync);
         Get(application, "search", SearchAnswer);
         GetAtOnce(application, "openapi.json", _ => Answer(OpenApi.Value));
         application.MapGet($"{Root}/events", events.HandleSseAsync);
@@ -98,6 +98,15 @@ internal sealed class StatusEndpoints(
         new("status-damaged", AlarmSeverity.Degraded, "Until then, requests for that record fail with status 500.");
 
     private static object Answer(object document) => document;
+
+    private async Task<object> HealthAsync(HttpContext context) =>
+        await health.ReadAsync(context.RequestAborted).ConfigureAwait(false);
+
+    private async Task<object> OverviewAsync(HttpContext context)
+    {
+        HealthDocument present = await health.ReadAsync(context.RequestAborted).ConfigureAwait(false);
+        return book.Overview(network.Document, positions.Present, present, book.Publishers(settlement.Alarms));
+    }
 
     /// <summary>Maps a resource that is read from the book.</summary>
     private void Get(IEndpointRouteBuilder application, string path, Func<HttpContext, object> answer) =>

@@ -25,7 +25,7 @@ internal sealed class StatusHealth
     private readonly TimeProvider _time;
     private readonly DateTimeOffset _startedAt;
     private readonly Dictionary<string, (string Status, DateTimeOffset Since)> _since = [];
-    private ImmutableArray<HealthCheckDocument> _present = [];
+    private volatile HealthCheckDocument[]? _present;
     private (TimeSpan Used, long At)? _processor;
     private double? _cpuPercent;
 
@@ -42,26 +42,41 @@ internal sealed class StatusHealth
     /// <summary>Of the program.</summary>
     public static string Version => ProductVersion.Current;
 
-    /// <summary>The health as it was seen last.</summary>
-    public HealthDocument Present
-    {
-        get
-        {
-            ImmutableArray<HealthCheckDocument> checks = _present;
-            return new HealthDocument(
-                Worst(checks), Version, _startedAt, checks, new ProcessDocument(Environment.WorkingSet, _cpuPercent, _log.Streams));
-        }
-    }
+    /// <summary>The health as it was seen last. Before the first poll it runs the checks itself.</summary>
+    /// <param name="cancellationToken">Gives up.</param>
+    public async Task<HealthDocument> ReadAsync(CancellationToken cancellationToken) =>
+        DocumentOf(_present ?? (await RunAsync([], cancellationToken).ConfigureAwait(false)).Checks);
 
-    /// <summary>Runs the checks.</summary>
+    /// <summary>Whether the last poll found a check well; false before the first.</summary>
+    /// <param name="name">The check.</param>
+    public bool WasOk(string name) => _present?.Any(check => check.Name == name && check.Status == "ok") == true;
+
+    /// <summary>Runs the checks. Not thread-safe.</summary>
     /// <param name="cancellationToken">Gives up.</param>
     /// <returns>The health where a check changed; otherwise null.</returns>
     public async Task<HealthDocument?> RefreshAsync(CancellationToken cancellationToken)
     {
         MeasureProcessor();
+        (HealthCheckDocument[] checks, bool isChanged) =
+            await RunAsync(_since, cancellationToken).ConfigureAwait(false);
+        isChanged |= !checks.Select(check => check.Name).SequenceEqual((_present ?? []).Select(check => check.Name));
+        _present = checks;
+        return isChanged ? DocumentOf(checks) : null;
+    }
+
+    private HealthDocument DocumentOf(HealthCheckDocument[] checks) => new(
+        Worst(checks),
+        Version,
+        _startedAt,
+        [.. checks],
+        new ProcessDocument(Environment.WorkingSet, _cpuPercent, _log.Streams));
+
+    private async Task<(HealthCheckDocument[] Checks, bool IsChanged)> RunAsync(
+        Dictionary<string, (string Status, DateTimeOffset Since)> since, CancellationToken cancellationToken)
+    {
         DateTimeOffset now = _time.GetUtcNow();
         bool isChanged = false;
-        ImmutableArray<HealthCheckDocument>.Builder checks = ImmutableArray.CreateBuilder<HealthCheckDocument>();
+        List<HealthCheckDocument> checks = [];
         foreach (HealthCheckRegistration registration in _checks)
         {
             string name = registration.Name;
@@ -72,10 +87,10 @@ internal sealed class StatusHealth
                 HealthStatus.Degraded => "degraded",
                 _ => "unavailable",
             };
-            if (!_since.TryGetValue(name, out (string Status, DateTimeOffset Since) known) || known.Status != status)
+            if (!since.TryGetValue(name, out (string Status, DateTimeOffset Since) known) || known.Status != status)
             {
                 isChanged = true;
-                _since[name] = known = (status, now);
+                since[name] = known = (status, now);
             }
 
             if (AlarmHealthCheck.AlarmsIn(entry.Data) is { IsEmpty: false } alarms)
@@ -96,9 +111,7 @@ internal sealed class StatusHealth
             });
         }
 
-        isChanged |= !checks.Select(check => check.Name).SequenceEqual(_present.Select(check => check.Name));
-        _present = checks.ToImmutable();
-        return isChanged ? Present : null;
+        return ([.. checks], isChanged);
     }
 
     /// <summary>Not by the health check service, which logs every check that is not healthy each time.</summary>
@@ -126,7 +139,7 @@ internal sealed class StatusHealth
             Remedy = alarm.Remedy,
         };
 
-    private static string Worst(ImmutableArray<HealthCheckDocument> checks) =>
+    private static string Worst(HealthCheckDocument[] checks) =>
         checks.Any(check => check.Status == "unavailable") ? "unavailable" : checks.Any(check => check.Status == "degraded") ? "degraded" : "ok";
 
     private void MeasureProcessor()

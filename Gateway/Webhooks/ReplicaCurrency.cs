@@ -13,6 +13,6 @@ internal sealed class ReplicaCurrency(ReplicaNode node, StatusHealth health, Tim
     {
         double age = time.GetUtcNow().ToUnixTimeSeconds() - (double)node.View.Latest.Header.Timestamp;
         return age <= ((node.Genesis.Timing.Slot * MostSlotsBehind) + node.Options.LongestRest).TotalSeconds
-            && health.Present.Checks.Any(static check => check is { Name: "silo", Status: "ok" });
+            && health.WasOk("silo");
     }
 }
