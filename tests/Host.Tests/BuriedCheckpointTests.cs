@@ -78,18 +78,13 @@ public sealed class BuriedCheckpointTests : IAsyncLifetime
         byte[] blob = Assert.Single(first.Checkpoint.Blobs).ToArray();
         blob[5_000] ^= 1;
 
-        // The keeper's key would mend the body before the child is on top.
-        await SetBalanceAsync(Keys.Keeper, None);
         Hash256 wrong = await ProposeAsync(header, first.Committee, first.ParentBlobsHash, blob);
         await ProposeAsync(
             second.Checkpoint.Header, second.Committee, wrong, Assert.Single(second.Checkpoint.Blobs).ToArray());
         await UntilAsync(() => State.Find(second.Checkpoint.Header.Hash) is not null);
         Assert.True(_host.Replica.View.Tips.Checkpointed.Number < header.FirstBlock);
 
-        await SetBalanceAsync(Keys.Keeper, TenEther);
-        await SetBalanceAsync(Keys.Publisher, TenEther);
-
-        await AssertProvenAsync(second.Checkpoint.Header);
+        await AssertRepairedAsync(second.Checkpoint.Header);
     }
 
     [Fact]
@@ -109,13 +104,15 @@ public sealed class BuriedCheckpointTests : IAsyncLifetime
         }
 
         await UntilAsync(() => State.Find(parent) is not null);
-        await SetBalanceAsync(Keys.Publisher, TenEther);
-
-        await AssertProvenAsync(second.Checkpoint.Header);
+        await AssertRepairedAsync(second.Checkpoint.Header);
     }
 
-    private async Task AssertProvenAsync(CheckpointHeader header)
+    /// <summary>Gives the node its ETH back, and waits for the proof.</summary>
+    private async Task AssertRepairedAsync(CheckpointHeader header)
     {
+        await SetBalanceAsync(Keys.Keeper, TenEther);
+        await SetBalanceAsync(Keys.Publisher, TenEther);
+
         // The prover reads L1 and the blobs alone.
         ulong last = header.FirstBlock + header.Chunks - 1;
         await UntilAsync(() => _host.Replica.View.Tips.Proven.Number >= last);
@@ -123,13 +120,16 @@ public sealed class BuriedCheckpointTests : IAsyncLifetime
         Assert.Empty(State.Punishments);
     }
 
-    /// <summary>Takes the publisher's ETH, and waits until L1 would take the next two locked checkpoints.</summary>
+    /// <summary>Takes the node's ETH, and waits until L1 would take the next two locked checkpoints.</summary>
     private async Task<(LatePublication, LatePublication)> HoldBackTwoAsync()
     {
         await UntilAsync(() => _host.Replica.View.CheckpointedSlot is not null);
         await SetBalanceAsync(Keys.Publisher, None);
         await UntilAsync(() => _host.Replica.View.Locks is [var next, _, _, _, ..]
             && next.Checkpoint.Parent == State.Pending.Record.PayloadHash);
+
+        // The keeper's key would mend or replace the first checkpoint before the child is on top.
+        await SetBalanceAsync(Keys.Keeper, None);
         ReplicaLocks locks = _host.Services.GetRequiredService<ReplicaLocks>();
         return (await CompleteAsync(0), await CompleteAsync(1));
 
@@ -175,8 +175,9 @@ public sealed class BuriedCheckpointTests : IAsyncLifetime
             []);
         (TimeSpan timeout, TimeSpan poll) = (TimeSpan.FromMinutes(1), TimeSpan.FromMilliseconds(100));
         L1Sender sender = new(_host.L1Client, LocalL1.Rich, AnvilProcess.ChainId, timeout, poll, TimeProvider.System);
-        Assert.IsType<ContractCallOutcome.Mined>(
-            await new ContractCaller(sender, _host.L1Client, rollup).SendAsync(call, sidecar, _limit.Token));
+        ContractCallOutcome outcome =
+            await new ContractCaller(sender, _host.L1Client, rollup).SendAsync(call, sidecar, _limit.Token);
+        Assert.True(outcome is ContractCallOutcome.Mined, $"{outcome}");
         return blobsHash;
     }
 
