@@ -79,7 +79,7 @@ internal sealed partial class ProposerDuty(
 
     /// <summary>
     /// For a while after a transaction empty chunks keep the pace. Where the chain may rest they do so for those who
-    /// look for its next block. They also do for a transaction that waits for the base fee: only blocks lower it.
+    /// look for its next block. They also do while the base fee is too high: only blocks lower it.
     /// </summary>
     private DateTimeOffset? NewestTransactionAt => replica.Node.AwaitsLowerBaseFee ? scope.Now
         : options.LongestRest > TimeSpan.Zero && scope.Now - sync.AwaitedAt > Attention

@@ -14,6 +14,9 @@ public sealed class HonestTarget(GenesisConfig genesis, int chunksPerSlot)
     private const ulong SlotsPerFloor = 2;
     private const ulong MaxFloors = 16;
 
+    // L1's prices often halve, and that must not wake a resting chain.
+    private const ulong IdleFloors = 4;
+
     /// <summary>Bytes of a chunk, as they land in blobs, at which the base fee stays.</summary>
     public ulong DataTarget { get; } =
         Math.Max(1, genesis.SlotLimits.DataBytes / (ulong)chunksPerSlot / genesis.Fees.Elasticity);
@@ -31,6 +34,14 @@ public sealed class HonestTarget(GenesisConfig genesis, int chunksPerSlot)
         ulong excess = Math.Min(fullBlobs - Math.Min(fullBlobs, FreeSlots * slot), (MaxFloors - 1) * step);
         return terms.Clamp((UInt256)floor * (step + excess) / step);
     }
+
+    /// <summary>Whether a base fee is so far above the floor that an idle chain builds blocks to lower it.</summary>
+    /// <remarks>Otherwise a dishonest proposer, who builds all its blocks, would outrun the honest ones.</remarks>
+    /// <param name="floor">The floor with its surcharge, in wei.</param>
+    /// <param name="baseFee">Base fee of the next block, in wei.</param>
+    /// <returns>True above four times the least base fee that blocks can reach.</returns>
+    public bool IsFarAbove(ulong floor, in UInt256 baseFee) =>
+        baseFee / IdleFloors > UInt256.Max(floor, genesis.Fees.MinBaseFee);
 
     /// <summary>The target: the larger of the floor and of EIP-1559 applied to data.</summary>
     /// <param name="floor">The floor with its surcharge, in wei.</param>

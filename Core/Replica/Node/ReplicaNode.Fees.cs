@@ -14,8 +14,10 @@ public sealed partial class ReplicaNode
     /// <summary>Bytes of a block above which the base fee rises; no bound where it follows gas alone.</summary>
     public ulong DataTarget => _fees.DataTarget;
 
-    /// <summary>Whether a transaction pays the floor but not the base fee, so that empty blocks help it.</summary>
+    /// <summary>
+    /// Whether empty blocks should lower the base fee: it is far above the floor, or a transaction pays only the floor.
+    /// </summary>
     public bool AwaitsLowerBaseFee =>
         FeeFloor is { } floor && Pool.Head.BaseFeePerGas is var baseFee && floor < baseFee
-        && Pool.HasNextWithFeeCap(floor, baseFee);
+        && (_fees.IsFarAbove(floor, baseFee) || Pool.HasNextWithFeeCap(floor, baseFee));
 }

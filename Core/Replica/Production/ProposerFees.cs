@@ -30,6 +30,8 @@ internal sealed class ProposerFees(GenesisConfig genesis, HonestTarget target, F
 
     internal ulong DataTarget => genesis.Fees.HasTarget ? target.DataTarget : ulong.MaxValue;
 
+    internal bool IsFarAbove(ulong floor, in UInt256 baseFee) => target.IsFarAbove(floor, baseFee);
+
     /// <summary>The extraData of a new chunk.</summary>
     internal Bytes ExtraDataAfter(ParentState parent) => Floor is { } floor
         ? FeeTarget.Encode(target.For(floor, genesis.Fees.BaseFeeAfter(parent.Header), parent.Data))

@@ -136,6 +136,20 @@ public sealed class DeclaredTargetTests
         Assert.Equal([cheap.Hash], (await node.BuildAsync(1, 1)).Header.Transactions);
     });
 
+    [Fact]
+    public void An_idle_node_takes_back_what_another_proposer_has_added_to_the_base_fee() => Run(async () =>
+    {
+        TestNode node = await OpenAsync(floor: Initial * 2 / 9);
+        uint built = 0;
+        for (; node.Node.AwaitsLowerBaseFee; built++)
+        {
+            await node.BuildAsync(1, built);
+        }
+
+        // Block 0 is empty too, so the first block has 4.22 floors, and the second would have 3.96.
+        Assert.Equal(1U, built);
+    });
+
     private static NodeRollup RollupWith(ulong baseFee) =>
         new() { Genesis = new NodeRollup().Genesis with { Fees = FeeRules.ForNewRollup(baseFee) } };
 

@@ -1,3 +1,4 @@
+using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Genesis;
 using Cloud.Replica.Tests.Node;
@@ -28,6 +29,34 @@ public sealed class HonestTargetTests
         L1Prices prices = new(baseFee, blobFee);
 
         Assert.Equal((floor, isExceeded), (FeeTerms.Default.FloorAt(prices), FeeTerms.Default.IsExceededAt(prices)));
+    }
+
+    [Theory]
+    [InlineData(false, 500, 2_000)]
+    [InlineData(true, 4, 9)]
+    public void One_proposer_of_four_outruns_the_others_for_an_hour_only_if_they_idle(bool lowers, int least, int most)
+    {
+        const ulong Floor = Gwei / 50;
+        FeeRules rules = FeeRules.ForNewRollup(Floor);
+        BlockHeader block = new() { GasLimit = 30_000_000, BaseFeePerGas = Floor };
+        UInt256 peak = Floor;
+        for (int slot = 0; slot < 50; slot++)
+        {
+            bool isHonest = slot % 4 != 0;
+            for (int index = 0; index < 12; index++)
+            {
+                UInt256 fee = rules.BaseFeeAfter(block);
+                if (isHonest && index > 0 && !(lowers && Target.IsFarAbove(Floor, fee)))
+                {
+                    break;
+                }
+
+                Bytes declared = FeeTarget.Encode(isHonest ? Target.For(Floor, fee, 0) : ulong.MaxValue);
+                (block, peak) = (block with { BaseFeePerGas = fee, ExtraData = declared }, UInt256.Max(peak, fee));
+            }
+        }
+
+        Assert.InRange((int)(ulong)(peak / Floor), least, most);
     }
 
     [Fact]
