@@ -1,0 +1,58 @@
+using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Contracts;
+using Cloud.Settlement.Governance;
+using Cloud.Settlement.Tests.Support;
+using Cloud.Silo.Rollups;
+
+namespace Cloud.Settlement.Tests.Contracts;
+
+/// <summary>The contracts of versions 3 and 4, each with its default periods on Ethereum.</summary>
+[Collection(OwnAnvilCollection.Name)]
+[Trait("Category", "EndToEnd")]
+public sealed class PublicPeriodTests(Anvil anvil) : IClassFixture<Anvil>
+{
+    private const ulong Hour = 3_600;
+
+    [Theory]
+    [InlineData(3, "ProofWindowClosed")]
+    [InlineData(TestRollup.Newest, null)]
+    public async Task Provers_that_are_away_from_Friday_night_to_Monday_can_still_prove(int version, string? error)
+    {
+        TestRollup rollup = await StartAsync(version);
+        await rollup.ProposeInAsync(0);
+        await anvil.GoToAsync(rollup.Parameters.GenesisTime + (63 * Hour));
+
+        Bytes proof = rollup.SubmitProof(1, rollup.Tip, null, await rollup.ProofAsync(1));
+        Assert.Equal(error, await rollup.ErrorOfAsync(proof));
+    }
+
+    [Theory]
+    [InlineData(3, false)]
+    [InlineData(TestRollup.Newest, true)]
+    public async Task A_forced_withdrawal_on_the_seventh_day_and_a_pause_end_before_a_change(int version, bool isInTime)
+    {
+        TestRollup rollup = await StartAsync(version);
+        Governing owner = await Governing.OfAsync(rollup);
+        ScheduledChange change = await owner.ScheduleAsync(new GovernedChange.SetGuardian(default));
+        GovernanceState state = await owner.StateAsync();
+
+        await anvil.GoToAsync(state.Time + (7 * 24 * Hour) + state.ExitTime + state.MaxPause);
+        Assert.Equal(
+            isInTime ? "TimelockUnexpectedOperationState" : null, await owner.ErrorAsync(owner.Execution(change)));
+    }
+
+    private Task<TestRollup> StartAsync(int version)
+    {
+        RollupPlan plan = RollupPlan.On(TimeSpan.FromSeconds(12)) with { CommitteeSize = 1, Version = (ulong)version };
+        return TestRollup.StartAsync(anvil, committee: 1, change: Public, version: version);
+
+        RollupParameters Public(RollupParameters given) => plan.For(l1ChainId: 1)
+            .ParametersFrom(GovernanceText.Instant(given.GenesisTime), given.Verifier) with
+        {
+            ChainId = given.ChainId,
+            Stake = given.Stake,
+            Registrar = given.Registrar,
+            Owner = given.Owner,
+        };
+    }
+}
