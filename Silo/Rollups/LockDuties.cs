@@ -53,7 +53,7 @@ internal sealed partial class LockDuties(
         switch (await step.ConfigureAwait(false))
         {
             case LateStep.Posted posted:
-                LogPosted(posted.Slot, posted.Transaction);
+                LogPosted(posted.Slot, posted.Deed, posted.Transaction);
                 Count(nameof(posted));
 
                 // The view still lacks the checkpoint, and would show a reason to call for it.
@@ -115,8 +115,8 @@ internal sealed partial class LockDuties(
 
     private void Count(string outcome) => _steps.Add(1, new KeyValuePair<string, object?>("outcome", outcome));
 
-    [LoggerMessage(1, LogLevel.Warning, "The locked checkpoint of slot {Slot} was posted in its proposer's place, in L1 transaction {Transaction}")]
-    private partial void LogPosted(ulong slot, Hash256 transaction);
+    [LoggerMessage(1, LogLevel.Warning, "The locked checkpoint of slot {Slot} {Deed}, in L1 transaction {Transaction}")]
+    private partial void LogPosted(ulong slot, string deed, Hash256 transaction);
 
     [LoggerMessage(2, LogLevel.Warning, "The locked checkpoint of slot {Slot} is not on L1 yet: {Reason}. Next attempt in {Wait}")]
     private partial void LogDelayed(ulong slot, string reason, TimeSpan wait);

@@ -22,6 +22,9 @@ internal sealed class CheckpointMender(ContractCaller caller, LatePublisherOptio
     // The wait doubles, because the cause can also be that this node does not read L1.
     private const ulong FirstWait = 16;
 
+    // Under an hour on Ethereum: at most 30 blobs a day are paid in vain, and the chain never waits longer for a mend.
+    private const ulong LongestWait = 256;
+
     // What an attempt has paid for, so that the next one goes on from there.
     private readonly HashSet<Hash256> _postedParts = [];
     private Retries _retries = new(options.FirstRetry, options.LongestRetry, time);
@@ -57,14 +60,20 @@ internal sealed class CheckpointMender(ContractCaller caller, LatePublisherOptio
             return null;
         }
 
-        ContractCallOutcome outcome = locked.Checkpoint.Hash == wrong.Record.PayloadHash
+        bool isOwn = locked.Checkpoint.Hash == wrong.Record.PayloadHash;
+        ContractCallOutcome outcome = isOwn
             ? await MendAsync(wrong.Number, locked, locks, token).ConfigureAwait(false)
             : await DropAsync(wrong.Number, locked, view.State, token).ConfigureAwait(false);
         switch (outcome)
         {
             case ContractCallOutcome.Mined { Receipt: { } receipt }:
-                (_againFrom, _wait) = (receipt.BlockNumber + _wait, 2 * _wait);
-                return new LateStep.Posted(slot, receipt.TransactionHash, receipt.GasUsed);
+                (_againFrom, _wait) = (receipt.BlockNumber + _wait, Math.Min(2 * _wait, LongestWait));
+                return new LateStep.Posted(slot, receipt.TransactionHash, receipt.GasUsed)
+                {
+                    Deed = isOwn
+                        ? $"had a wrong body as checkpoint {wrong.Number}, and was mended"
+                        : $"has made L1 drop its rival, checkpoint {wrong.Number}",
+                };
             case ContractCallOutcome.Refused refused:
                 _postedParts.Clear();
                 return new LateStep.Delayed(slot, refused.Reason, _retries.Failed());

@@ -21,6 +21,9 @@ public abstract record LateStep
 
         /// <summary>Its gas.</summary>
         public ulong GasUsed { get; }
+
+        /// <summary>What the transaction did, as the end of a sentence about the locked checkpoint.</summary>
+        internal string Deed { get; init; } = "was posted in its proposer's place";
     }
 
     /// <summary>It is not there, and is tried again.</summary>
