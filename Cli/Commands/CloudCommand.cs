@@ -47,6 +47,7 @@ internal static class CloudCommand
             (StatusCommand.Create(terminal), "Show the rollup's status"),
             (DoctorCommand.Create(terminal), "Find what is wrong, and say what to fix"),
             (InspectCommand.Create(terminal), "Show a rollup's contract on L1"),
+            (FetchCommand.Create(terminal), "Get a rollup's files from L1"),
             (KeysCommand.Create(terminal), "Create, import and list keystores"),
             (BackupCommand.CreateBackup(terminal), "Back up what L1 cannot rebuild"),
             (BackupCommand.CreateRestore(terminal), "Create a data folder from a backup"),

@@ -95,8 +95,8 @@ internal sealed class JoinCommand(Terminal terminal)
         }
 
         string folder = arguments.GetRequiredValue(_data).FullName;
-        RollupDeployment deployment = ((Adoption.Adopted)outcome).Deployment;
-        if (Store(folder, deployment, password) is not { } keys)
+        Adoption.Adopted adopted = (Adoption.Adopted)outcome;
+        if (Store(folder, adopted.Deployment, password) is not { } keys)
         {
             return ExitCode.Unusable;
         }
@@ -106,7 +106,7 @@ internal sealed class JoinCommand(Terminal terminal)
             : ExitCode.Right;
         if (code == ExitCode.Right)
         {
-            Show(folder, deployment, keys, isFunded: fund is not null, arguments.GetValue(_json));
+            Show(folder, adopted, keys, isFunded: fund is not null, arguments.GetValue(_json));
         }
 
         return code;
@@ -182,8 +182,9 @@ internal sealed class JoinCommand(Terminal terminal)
         return ExitCode.Right;
     }
 
-    private void Show(string folder, RollupDeployment deployment, RollupKeys keys, bool isFunded, bool isJson)
+    private void Show(string folder, Adoption.Adopted adopted, RollupKeys keys, bool isFunded, bool isJson)
     {
+        RollupDeployment deployment = adopted.Deployment;
         if (isJson)
         {
             terminal.Json(PayersOf(keys).Prepend((Role: "rollup", Key: deployment.Genesis.Rollup))
@@ -197,7 +198,7 @@ internal sealed class JoinCommand(Terminal terminal)
             terminal.Say($"{role,-10} {key}{(isFunded ? "" : "  needs ETH on L1: send it, or repeat with --fund")}");
         }
 
-        terminal.Say(RollupAdopter.Caveat);
+        terminal.Say(adopted.Caveat ?? "L1 confirms the rollup's files.");
         terminal.Say($"Next:  {Launcher.Cli} validator register --data {folder} --l1 L1");
         terminal.Say($"       {Launcher.Node} --join URL --data {folder} --l1 L1");
     }

@@ -13,8 +13,8 @@ internal static class ProveCommand
         Option<string> beacon = new("--beacon") { Description = "Beacon node for the blobs of L1" };
         Option<bool> byNumber = new("--beacon-by-number") { Description = "The beacon endpoint names blocks by number (default: it is asked)" };
         Option<string> rollup = new("--rollup") { Description = "Address of the rollup contract", Required = true };
-        Option<ulong> deploymentBlock = new("--deployment-block") { Description = "L1 block of the rollup's deployment, or one before it" };
-        Option<FileInfo> genesis = new("--genesis") { Description = "Genesis file of the rollup", Required = true };
+        Option<ulong> deploymentBlock = new("--deployment-block") { Description = "With --genesis: L1 block of the rollup's deployment, or one before it" };
+        Option<FileInfo> genesis = new("--genesis") { Description = "Genesis file of the rollup (default: the one on L1)" };
         Option<DirectoryInfo> data = new("--data") { Description = "Folder for the state, used by this process alone", DefaultValueFactory = _ => new DirectoryInfo("prover-data") };
         Option<DirectoryInfo> shares = new("--shares")
         {
@@ -53,7 +53,7 @@ internal static class ProveCommand
             BeaconByNumber = arguments.GetValue(byNumber),
             Rollup = arguments.GetRequiredValue(rollup),
             DeploymentBlock = arguments.GetValue(deploymentBlock),
-            Genesis = arguments.GetRequiredValue(genesis),
+            Genesis = arguments.GetValue(genesis),
             Data = arguments.GetRequiredValue(data),
             Shares = arguments.GetValue(shares),
             Blobs = arguments.GetValue(blobs),

@@ -43,7 +43,7 @@ internal sealed class UpgradeActions(RollupOnL1 rollup, GovernanceState state, G
         (ImmutableArray<FixedCreation> code, GovernedChange.Together change) = upgrade.Plan();
 
         // The council cannot change a term, and the code runs without this one.
-        change = typed.ByCouncil ? new([change.Changes[0]]) : change;
+        change = typed.ByCouncil ? new([.. change.Changes.Where(ReplacesCode)]) : change;
         if (!typed.ByCouncil && FindRival(change) is { } rival)
         {
             return new Refusal(
@@ -56,6 +56,9 @@ internal sealed class UpgradeActions(RollupOnL1 rollup, GovernanceState state, G
             : await actions.ChangeAsync(change, typed.ByCouncil, code, token);
         return planned.TryGet(out GovernAction? action, out _) ? action with { Risks = [.. upgrade.Risks()] } : planned;
     }
+
+    private static bool ReplacesCode(GovernedChange change) =>
+        change is GovernedChange.UpgradeCore or GovernedChange.UpgradePortal;
 
     private Refusal? Check(Request typed) =>
         (typed.ChainId ?? rollup.ChainId) is null ? new Refusal(
@@ -80,19 +83,18 @@ internal sealed class UpgradeActions(RollupOnL1 rollup, GovernanceState state, G
     private ScheduledChange? FindRival(GovernedChange change) => state.Pending.FirstOrDefault(pending =>
         pending.Call.Data != state.Calls.Encode(change).Data
         && pending.Changes.Any(part =>
-            part is GovernedChange.UpgradeCore || (part is GovernedChange.SetVerifier && !state.Rules.HasRemedies)));
+            ReplacesCode(part) || (part is GovernedChange.SetVerifier && !state.Rules.HasRemedies)));
 
     /// <summary>
-    /// Whether the core and each module are this release's. An artifact has zeros for the values that a constructor
+    /// Whether core, modules and portal are this release's. An artifact has zeros for the values that a constructor
     /// sets, so this saves an owner a needless upgrade, and proves nothing to a user.
     /// </summary>
     private async Task<bool> IsCurrentAsync(RunningCode running, CancellationToken token)
     {
-        Hash256 word = rollup.L1.Require(
-            await rollup.L1.Client.GetStorageAsync(rollup.Address, RunningCode.CoreSlot, BlockTag.Latest, token));
-        ImmutableDictionary<RollupPart, Address> addresses =
-            running.Contracts.Addresses.Add(RollupPart.Core, new AbiReader(word.ToArray()).Address());
-        foreach (RollupPart part in RunningCode.Modules.Add(RollupPart.Core))
+        ImmutableDictionary<RollupPart, Address> addresses = running.Contracts.Addresses
+            .Add(RollupPart.Core, await CodeBehindAsync(rollup.Address, token))
+            .Add(RollupPart.PortalCode, await CodeBehindAsync(running.Contracts.Addresses[RollupPart.Portal], token));
+        foreach (RollupPart part in RunningCode.Modules.Add(RollupPart.Core).Add(RollupPart.PortalCode))
         {
             byte[] own = ContractArtifact.Of(part).Code.Span.ToArray();
             Bytes found = await rollup.L1.CodeAsync(addresses[part], token);
@@ -104,6 +106,9 @@ internal sealed class UpgradeActions(RollupOnL1 rollup, GovernanceState state, G
 
         return state.Rules.Version == RollupCalls.Version;
     }
+
+    private async Task<Address> CodeBehindAsync(Address proxy, CancellationToken token) => ContractWord.ToAddress(
+        rollup.L1.Require(await rollup.L1.Client.GetStorageAsync(proxy, RunningCode.CodeSlot, BlockTag.Latest, token)));
 
     private async Task<Checked<GovernAction>> DeployOnlyAsync(
         ImmutableArray<FixedCreation> code, GovernedChange change, CancellationToken token)

@@ -11,6 +11,7 @@ using Cloud.Settlement.BlobStores;
 using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Following;
 using Cloud.Settlement.Governance;
+using Cloud.Settlement.Joining;
 using Cloud.Settlement.Keys;
 using Cloud.Settlement.L1;
 using Cloud.Settlement.Proving;
@@ -58,7 +59,7 @@ internal static class ProverProcess
         ProverSettings settings, IL1Signer key, Terminal terminal, CancellationToken cancellationToken)
     {
         TimeProvider time = terminal.Time;
-        GenesisConfig genesis = ReadGenesis(settings.Genesis);
+        GenesisConfig? given = settings.Genesis is { } file ? ReadGenesis(file) : null;
         if (TypedAddress.Read(settings.Rollup, out Address rollup) is { } rule)
         {
             throw new SettingException(
@@ -80,6 +81,10 @@ internal static class ProverProcess
             throw new SettingException($"the verifier {deployed.Verifier} does not know the prover {key.Address}", "use the key of a prover that the deployment names");
         }
 
+        RollupDeployment? published = given is null
+            ? await FetchAsync(client, rollup, settings.Data.FullName, cancellationToken).ConfigureAwait(false)
+            : null;
+        GenesisConfig genesis = given ?? published!.Genesis;
         if (genesis.Rollup != rollup || (ulong)genesis.Timing.Genesis.ToUnixTimeSeconds() != deployed.Clock.GenesisTime || genesis.Timing.Slot.TotalSeconds != deployed.Clock.SlotDuration
             || genesis.Committee.SlotsPerEpoch != deployed.Clock.EpochSlots)
         {
@@ -93,20 +98,23 @@ internal static class ProverProcess
                 "name a folder that all provers share with --shares");
         }
 
-        // With another genesis state this prover would refute, and veto, every honest proof.
+        // With another genesis this prover would refute, and veto, every honest proof.
         if (deployed.Contradicts(genesis))
         {
             throw new SettingException(
-                $"block 0 of the genesis file is not the block {deployed.GenesisHash} that L1 names",
+                GenesisWorld.HashOf(genesis) == deployed.GenesisHash
+                    ? "the genesis file has other rules than the one that L1 names"
+                    : $"block 0 of the genesis file is not the block {deployed.GenesisHash} that L1 names",
                 "give --genesis the rollup's own genesis.json, unchanged");
         }
 
         using DirectoryLock folder = DirectoryLock.Take(settings.Data.FullName);
+        published?.Save(settings.Data.FullName);
         using WorldState world = RebuiltRollup.OpenWorld(Path.Combine(settings.Data.FullName, "state"), genesis);
         using BeaconBlobSource? beacon = Beacon(settings, time);
         IBlobSource blobs = settings.Blobs is { } archive ? new BlobArchive(new FileBlobStore(archive.FullName), beacon)
             : beacon ?? throw new SettingException("neither --beacon nor --blobs is given", "name a beacon node, a folder with blobs, or both");
-        RollupDeployment deployment = new(chainId, settings.DeploymentBlock, default, deployed.Verifier, key.Address, deployed.Clock.ProofWindow, GenesisWorld.RootOf(genesis), genesis);
+        RollupDeployment deployment = new(chainId, published?.DeploymentBlock ?? settings.DeploymentBlock, default, deployed.Verifier, key.Address, deployed.Clock.ProofWindow, GenesisWorld.RootOf(genesis), genesis);
         using StoredWatcher watcher = StoredWatcher.Open(
             Path.Combine(settings.Data.FullName, StoredWatcher.FolderName),
             client,
@@ -204,6 +212,18 @@ internal static class ProverProcess
     }
 
     private static bool Waits(ProverStep step) => step.Events.OfType<FollowerEvent.Waiting>().Any();
+
+    /// <summary>The folder keeps the files, since L1 may drop the history that has them.</summary>
+    private static async Task<RollupDeployment> FetchAsync(
+        IL1Client client, Address rollup, string folder, CancellationToken token) =>
+        RollupDeployment.Load(folder) ?? await new RollupAdopter(client).AdoptFromL1Async(rollup, token)
+            .ConfigureAwait(false) switch
+        {
+            Adoption.Adopted adopted => adopted.Deployment,
+            Adoption.Refused refused => throw new SettingException(
+                refused.What, $"{refused.Remedy} --genesis and --deployment-block take the operator's."),
+            var other => throw new InvalidOperationException($"Unknown adoption {other}."),
+        };
 
     private static GenesisConfig ReadGenesis(FileInfo file)
     {

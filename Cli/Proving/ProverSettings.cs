@@ -13,7 +13,8 @@ internal sealed record ProverSettings
 
     public ulong DeploymentBlock { get; init; }
 
-    public required FileInfo Genesis { get; init; }
+    /// <summary>Null for the file on L1.</summary>
+    public FileInfo? Genesis { get; init; }
 
     public required DirectoryInfo Data { get; init; }
 

@@ -1,4 +1,6 @@
+using Cloud.Deployment.Provisioning;
 using Cloud.Deployment.Upgrades;
+using Cloud.Protocol.Primitives;
 using Cloud.Duties;
 using Cloud.Settlement.Alarms;
 using Cloud.Settlement.BlobStores;
@@ -95,6 +97,21 @@ internal sealed class HostL1(RollupHostOptions options, TimeProvider? peerClock)
             {
                 options.Progress?.Invoke(fault);
             }
+        }
+    }
+
+    /// <summary>Refuses a changed genesis file: provers that have L1's would veto this node's blocks.</summary>
+    /// <remarks>An L1 that does not answer is no reason to stay down. The next start asks again.</remarks>
+    public async Task CheckGenesisAsync(RollupDeployment found, CancellationToken cancellationToken)
+    {
+        Address rollup = found.Genesis.Rollup;
+        if (!IsDown && await GenesisRecord.ReadAsync(Client, rollup, found.Rules, cancellationToken)
+                .ConfigureAwait(false) is L1Result<GenesisRecord?>.Ok { Value: { } record }
+            && record.Contradicts(found.Genesis))
+        {
+            throw new RollupStartException(
+                $"The genesis.json in {options.DataFolder} is not the one that the rollup {rollup} has on L1.",
+                "Put the original file back. cloud fetch writes it into another folder.");
         }
     }
 

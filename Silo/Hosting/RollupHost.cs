@@ -196,6 +196,8 @@ public sealed class RollupHost : IAsyncDisposable
         _l1 = new HostL1(_options, start.Clock);
         Own(() => _l1.DisposeAsync());
         await _l1.OpenAsync(found, silo, HasSnapshots(silo), cancellationToken).ConfigureAwait(false);
+        await (found is null ? Task.CompletedTask : _l1.CheckGenesisAsync(found, cancellationToken))
+            .ConfigureAwait(false);
         Alarms = new AlarmRegistry(Clock);
         Lazy<RollupKeys> keys = new(() => elsewhere.Open(
             Path.Combine(_options.DataFolder, RollupKeys.FileName),

@@ -114,7 +114,6 @@ internal sealed class PeerStart(
         if (isNew)
         {
             deployment.Save(folder);
-            progress?.Invoke($"rollup {deployment.Genesis.Rollup}. {RollupAdopter.Caveat}");
         }
 
         await MeetAsync(deployment, isNew ? AttemptsWhileUp : 1, cancellationToken).ConfigureAwait(false);
@@ -126,9 +125,11 @@ internal sealed class PeerStart(
         using FailoverJsonRpc rpc = connect();
         Adoption outcome =
             await new RollupAdopter(new L1Client(rpc)).AdoptAsync(peers, cancellationToken).ConfigureAwait(false);
-        return outcome is Adoption.Refused refused
+        Adoption.Adopted adopted = outcome is Adoption.Refused refused
             ? throw new RollupStartException(refused.What, refused.Remedy)
-            : ((Adoption.Adopted)outcome).Deployment;
+            : (Adoption.Adopted)outcome;
+        progress?.Invoke($"rollup {adopted.Deployment.Genesis.Rollup}. {adopted.Caveat ?? "L1 confirms its files."}");
+        return adopted.Deployment;
     }
 
     /// <summary>Waits for the first peer of this rollup. Without one the node starts, and keeps dialing.</summary>

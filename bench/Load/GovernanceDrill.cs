@@ -60,8 +60,10 @@ internal static class GovernanceDrill
             Directory.Delete(folder, recursive: true);
         }
 
-        async Task<DrillChain> StartAsync() =>
-            new(await PreconfCloud.StartAsync(new() { Plan = Plan, DataFolder = folder }, token), token);
+        // A later version records the genesis file on L1, and this drill has to change it.
+        async Task<DrillChain> StartAsync() => new(
+            await PreconfCloud.StartAsync(new() { Plan = Plan with { Version = 3 }, DataFolder = folder }, token),
+            token);
     }
 
     private static async Task<(ulong Osaka, ulong Unknown)> ScheduleAsync(DrillChain chain, CancellationToken token)

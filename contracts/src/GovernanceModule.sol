@@ -17,6 +17,8 @@ import {Term} from "./Term.sol";
 /// changes back instead. Only then can the council act, and without any delay.
 contract GovernanceModule is Module, Authority {
     error AlreadyInitialized();
+    error OnlyDeployer(address caller);
+    error GenesisIsFixed();
     error OnlyGuardian(address caller);
     error StandbyHasTakenOver();
     error AlreadyOverruled(address verifier);
@@ -26,6 +28,7 @@ contract GovernanceModule is Module, Authority {
     error UnknownFork(bytes32 name);
     error WrongCode(address code);
 
+    event GenesisPublished(bytes32 indexed fileHash, bytes packed);
     event TermChanged(Term indexed term, uint256 value);
     event StandbyChanged(address indexed standby);
     event CouncilChanged(address indexed council);
@@ -36,9 +39,11 @@ contract GovernanceModule is Module, Authority {
     event PauseChanged(uint256 until);
 
     uint256 private immutable _unbackedEther;
+    address private immutable _deployer;
 
     constructor(Parameters memory p, Links memory links) Module("GovernanceModule", p, links) {
         _unbackedEther = p.unbackedEther;
+        _deployer = p.registrar;
     }
 
     /// Writes the first state. The proxy's constructor calls it.
@@ -50,6 +55,7 @@ contract GovernanceModule is Module, Authority {
         _market = MIN_PRICE << 128;
         _ring[0] = _hash(0, 0, 0, 0);
         _placesInUse = _ringSize;
+        _createdIn = uint64(block.number);
         // Without a pending checkpoint this field means nothing: it only spares the first propose the price of a new
         // storage slot.
         _tips = 1 << 160;
@@ -71,6 +77,17 @@ contract GovernanceModule is Module, Authority {
         _terms[Term.ChallengePeriod] = p.challengePeriod;
         _terms[Term.ShortChallengePeriod] = p.shortChallengePeriod;
         _terms[Term.StandbyDelay] = p.standbyDelay;
+    }
+
+    /// Records the genesis file, which has the L2's rules, so that nobody needs the operator for it. The deployer does
+    /// so once, before the first proof: provers that took other rules later would veto true proofs.
+    /// @param fileHash The file's Keccak-256.
+    /// @param packed The file, compressed with Brotli; empty for one that fits in no transaction.
+    function publishGenesis(bytes32 fileHash, bytes calldata packed) external onlyThroughRollup {
+        if (msg.sender != _deployer) revert OnlyDeployer(msg.sender);
+        if (_publishedIn != 0 || _proofs.length != 0) revert GenesisIsFixed();
+        (_genesisFileHash, _publishedIn) = (fileHash, uint64(block.number));
+        emit GenesisPublished(fileHash, packed);
     }
 
     /// Moves the proven and the pending checkpoints to their places in a larger ring, as new code's first call. The
@@ -244,6 +261,13 @@ contract GovernanceModule is Module, Authority {
     /// All forks of the L2, past and scheduled, in no order.
     function forks() external view returns (Fork[] memory) {
         return _forks;
+    }
+
+    /// @return fileHash The Keccak-256 of the genesis file; zero where it is not published.
+    /// @return publishedIn The L1 block with its event GenesisPublished.
+    /// @return createdIn The L1 block in which the rollup was created.
+    function genesisFile() external view returns (bytes32 fileHash, uint256 publishedIn, uint256 createdIn) {
+        return (_genesisFileHash, _publishedIn, _createdIn);
     }
 
     /// Wei that block 0 gives to accounts, as the deployer declared it. The genesis file shows whether that is true.

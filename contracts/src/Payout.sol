@@ -12,4 +12,6 @@ struct Payout {
     /// Seconds that the challenge of a new proof lasts.
     uint256 challengePeriod;
     bool isVetoed;
+    /// The end of its proof's long challenge period, also where all verifiers have shortened it.
+    uint256 longChallengeUntil;
 }

@@ -2,6 +2,7 @@
 pragma solidity 0.8.37;
 
 import {ERC1967Utils} from "@openzeppelin/contracts/proxy/ERC1967/ERC1967Utils.sol";
+import {Math} from "@openzeppelin/contracts/utils/math/Math.sol";
 import {Aliasing} from "./Aliasing.sol";
 import {Checkpoint} from "./Checkpoint.sol";
 import {IRollup} from "./IRollup.sol";
@@ -38,13 +39,16 @@ contract Portal is OutputOracle {
         uint64 timestamp;
         uint64 l2OutputIndex;
         uint64 checkpoint;
+        /// Its value in whole gwei, for the daily share.
+        uint64 amount;
     }
 
     /// What the payment of a withdrawal waits for. Times are seconds since 1970.
     struct Waits {
         /// The end of the withdrawal's own delay; zero while it is not proven.
         uint256 delayedUntil;
-        /// The end of the challenge period of the state that it is proven against.
+        /// The end of the challenge period of the state that it is proven against: the long one while the withdrawal
+        /// is above what is left of the daily share.
         uint256 challengedUntil;
         uint256 pausedUntil;
         /// From when its sender may redirect it.
@@ -56,6 +60,7 @@ contract Portal is OutputOracle {
     error AlreadyPaid(bytes32 id);
     error AlreadyProven(bytes32 withdrawalHash);
     error CallFailed(address target, bytes reason);
+    error InChallengePeriod(uint256 number, uint256 payableAt);
     error MessageConsumed(uint256 index);
     error NothingToRedirect();
     error NotReady(bytes32 withdrawalHash, uint256 readyAt);
@@ -83,6 +88,9 @@ contract Portal is OutputOracle {
     uint64 private constant RECEIVE_GAS = 100_000;
     /// Most bytes of a target's revert data that are passed on. Copying costs the caller gas.
     uint256 private constant MAX_REASON = 256;
+    /// One part in so many of the portal's ether is its daily share: what can leave before the long challenge period
+    /// is over. A bug that all provers have thus leaves a council time to save the rest.
+    uint256 private constant SHARES = 10;
 
     // solhint-disable-next-line var-name-mixedcase
     uint256 public immutable FINALIZATION_PERIOD_SECONDS;
@@ -93,6 +101,8 @@ contract Portal is OutputOracle {
     mapping(bytes32 => bool) public finalizedWithdrawals;
     /// Balances and deposits that were paid out after the end of the chain, by the hash of what they are.
     mapping(bytes32 => bool) private _paid;
+    /// When the daily share is whole again, in seconds since 1970. It grows back evenly within a day.
+    uint256 private _shareWholeAt;
 
     /// @param rollup_ The core, which is deployed later.
     /// @param delay Seconds from a withdrawal's proof to its payment.
@@ -132,7 +142,8 @@ contract Portal is OutputOracle {
     }
 
     /// Shows that a withdrawal is in the state of an output; its delay begins. A second proof is taken only where it
-    /// pays sooner than the first, as after a veto, so that nobody can put a payment off.
+    /// pays sooner than the first, as after a veto, and no later whatever becomes of the daily share. So nobody can put
+    /// a payment off.
     function proveWithdrawalTransaction(
         WithdrawalTransaction calldata withdrawal,
         uint256 l2OutputIndex,
@@ -144,9 +155,19 @@ contract Portal is OutputOracle {
         if (l2OutputIndex >= nextOutputIndex() || output.outputRoot != outputRoot) revert OutputMismatch(l2OutputIndex);
         bytes32 id = hashOf(withdrawal);
         bool isFirst = _proven[id].timestamp == 0;
-        uint256 before = isFirst ? 0 : _dueAt(waitsOf(id));
-        _proven[id] = ProvenWithdrawal(outputRoot, uint64(block.timestamp), uint64(l2OutputIndex), output.checkpoint);
-        if (!isFirst && _dueAt(waitsOf(id)) >= before) revert AlreadyProven(id);
+        (uint256 earliest, uint256 latest) = _dueBetween(_proven[id]);
+        _proven[id] = ProvenWithdrawal(
+            outputRoot,
+            uint64(block.timestamp),
+            uint64(l2OutputIndex),
+            output.checkpoint,
+            uint64(Math.min(withdrawal.value / 1 gwei, type(uint64).max))
+        );
+        if (!isFirst) {
+            (uint256 from, uint256 to) = _dueBetween(_proven[id]);
+            if (from > earliest || to >= latest) revert AlreadyProven(id);
+        }
+
         // The place of a mapping's value in slot 0.
         bytes32 key = keccak256(abi.encode(keccak256(abi.encode(id, uint256(0)))));
         bytes calldata sent = StateProof.value(outputRootProof.messagePasserStorageRoot, key, withdrawalProof);
@@ -173,7 +194,7 @@ contract Portal is OutputOracle {
         bytes32 id = _finish(withdrawal);
         uint256 earliest = waitsOf(id).redirectableAt;
         if (block.timestamp < earliest) revert RedirectTooSoon(earliest);
-        uint256 gasLimit = _max(withdrawal.gasLimit, Refusals.AMPLE_GAS);
+        uint256 gasLimit = Math.max(withdrawal.gasLimit, Refusals.AMPLE_GAS);
         if (!_isOwn(withdrawal.target) && _deliver(withdrawal, gasLimit, gasLimit))
             revert TargetAccepts(withdrawal.target);
         _pay(to, withdrawal.value);
@@ -228,7 +249,7 @@ contract Portal is OutputOracle {
         Waits memory waits = waitsOf(withdrawalHash);
         if (waits.delayedUntil == 0 || waits.isVetoed) return (0, 0, 0);
         ProvenWithdrawal storage proven = _proven[withdrawalHash];
-        uint256 payableAt = _max(_dueAt(waits), waits.pausedUntil);
+        uint256 payableAt = Math.max(Math.max(waits.delayedUntil, waits.challengedUntil), waits.pausedUntil);
         return (proven.outputRoot, uint128(payableAt - FINALIZATION_PERIOD_SECONDS), proven.l2OutputIndex);
     }
 
@@ -255,9 +276,12 @@ contract Portal is OutputOracle {
         waits.isVetoed = payout.isVetoed;
         if (proven.timestamp == 0) return waits;
         waits.delayedUntil = proven.timestamp + FINALIZATION_PERIOD_SECONDS;
-        waits.challengedUntil = payout.challengedUntil;
-        uint256 due = _max(waits.delayedUntil, payout.challengedUntil);
-        uint256 openSince = _max(due, _max(payout.pausedUntil, payout.vetoLiftedAt));
+        uint256 surelyAt = Math.max(payout.challengedUntil, payout.longChallengeUntil);
+        bool isAboveShare = _shareWholeAfter(proven.amount) > block.timestamp + 1 days;
+        waits.challengedUntil = isAboveShare ? surelyAt : payout.challengedUntil;
+        // The sender could use the share up, so the receiver's time begins when that no longer matters.
+        uint256 due = Math.max(waits.delayedUntil, surelyAt);
+        uint256 openSince = Math.max(due, Math.max(payout.pausedUntil, payout.vetoLiftedAt));
         waits.redirectableAt = openSince + payout.challengePeriod + FINALIZATION_PERIOD_SECONDS;
     }
 
@@ -275,7 +299,16 @@ contract Portal is OutputOracle {
         if (block.timestamp < readyAt) revert NotReady(id, readyAt);
         if (finalizedWithdrawals[id]) revert AlreadyPaid(id);
         rollup.releasePayouts(proven.checkpoint);
+        if (proven.amount != 0) _takeShare(proven);
         finalizedWithdrawals[id] = true;
+    }
+
+    /// Counts a payment against the daily share, unless the long challenge period of its state is over.
+    function _takeShare(ProvenWithdrawal storage proven) private {
+        uint256 until = rollup.payoutOf(proven.checkpoint).longChallengeUntil;
+        if (block.timestamp >= until) return;
+        _shareWholeAt = _shareWholeAfter(proven.amount);
+        if (_shareWholeAt > block.timestamp + 1 days) revert InChallengePeriod(proven.checkpoint, until);
     }
 
     /// Calls a withdrawal's target with at least and at most so much gas.
@@ -322,6 +355,24 @@ contract Portal is OutputOracle {
         revert CallFailed(target, reason);
     }
 
+    /// When a withdrawal pays if no pause stands: with room in the daily share, and without. Never under a veto, or
+    /// before its proof.
+    function _dueBetween(ProvenWithdrawal storage proven) private view returns (uint256 earliest, uint256 latest) {
+        (earliest, latest) = (type(uint256).max, type(uint256).max);
+        if (proven.timestamp == 0) return (earliest, latest);
+        Payout memory payout = rollup.payoutOf(proven.checkpoint);
+        if (payout.isVetoed) return (earliest, latest);
+        earliest = Math.max(proven.timestamp + FINALIZATION_PERIOD_SECONDS, payout.challengedUntil);
+        latest = proven.amount == 0 ? earliest : Math.max(earliest, payout.longChallengeUntil);
+    }
+
+    /// When the daily share would be whole again after a payment of so many gwei. Rounded up, so that many small
+    /// payments never add up to more.
+    function _shareWholeAfter(uint256 amount) private view returns (uint256) {
+        uint256 used = Math.ceilDiv(amount * 1 gwei * SHARES * 1 days, Math.max(address(this).balance, 1));
+        return Math.max(_shareWholeAt, block.timestamp) + used;
+    }
+
     function _checkRollup() private view {
         if (msg.sender != address(rollup)) revert OnlyRollup();
     }
@@ -333,14 +384,5 @@ contract Portal is OutputOracle {
 
     function _isOwn(address target) private view returns (bool) {
         return target == address(this) || target == address(rollup);
-    }
-
-    /// When a proven withdrawal pays if no pause stands; never under a veto.
-    function _dueAt(Waits memory waits) private pure returns (uint256) {
-        return waits.isVetoed ? type(uint256).max : _max(waits.delayedUntil, waits.challengedUntil);
-    }
-
-    function _max(uint256 a, uint256 b) private pure returns (uint256) {
-        return a < b ? b : a;
     }
 }

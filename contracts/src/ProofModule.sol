@@ -12,6 +12,14 @@ import {Term} from "./Term.sol";
 
 /// Proofs of epochs, their challenge, what happens without them, and the state of the chain as others read it.
 contract ProofModule is Module, Challenges {
+    /// A stored proof in the form that programs for version 3 decode.
+    struct ShownProof {
+        uint40 to;
+        uint64 payableAt;
+        bytes32 checkpoint;
+        bytes32 statement;
+    }
+
     error ChainAlive(uint256 provenAt, uint256 closable);
     error NothingToPrune();
     error ProofWindowClosed(uint256 epoch);
@@ -222,21 +230,23 @@ contract ProofModule is Module, Challenges {
     /// @return from Number of its first checkpoint.
     /// @return proof The proof, with the end of its challenge period.
     /// @return isVetoed Whether a veto stands against it or an earlier one.
-    function proofOf(uint256 number) external view returns (uint256 from, Proof memory proof, bool isVetoed) {
+    function proofOf(uint256 number) external view returns (uint256 from, ShownProof memory proof, bool isVetoed) {
         uint256 index = _proofOf(number);
         (uint256 count, ) = _unvetoed();
-        (from, proof, isVetoed) = (_firstOf(index), _proofs[index], index >= count);
-        proof.payableAt = _payableAt(index);
+        Proof storage known = _proofs[index];
+        proof = ShownProof(known.to, _payableAt(index), known.checkpoint, known.statement);
+        (from, isVetoed) = (_firstOf(index), index >= count);
     }
 
     /// What the payouts under a checkpoint wait for. For the number zero: whether any veto or pause stands.
     function payoutOf(uint256 number) external view returns (Payout memory payout) {
-        payout = Payout(0, _pausedUntil, _exitsResumedAt, _terms[Term.ChallengePeriod], _vetoes.length != 0);
+        payout = Payout(0, _pausedUntil, _exitsResumedAt, _terms[Term.ChallengePeriod], _vetoes.length != 0, 0);
         if (number == 0) return payout;
         uint256 index = _proofOf(number);
         (uint256 count, ) = _unvetoed();
         payout.challengedUntil = _payableAt(index);
         payout.isVetoed = index >= count;
+        payout.longChallengeUntil = _proofs[index].longChallengeUntil;
     }
 
     /// The vetoes that stand: who cast each, the first checkpoint that it stops, and when it was cast.
@@ -324,6 +334,7 @@ contract ProofModule is Module, Challenges {
         known.to = uint40(to);
         uint256 period = _terms[isUnanimous ? Term.ShortChallengePeriod : Term.ChallengePeriod];
         known.payableAt = uint64(block.timestamp + period);
+        known.longChallengeUntil = uint64(block.timestamp + _terms[Term.ChallengePeriod]);
         known.checkpoint = _ring[to & (_ringSize - 1)];
         if (!isUnanimous) known.statement = statement;
     }

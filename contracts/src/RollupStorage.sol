@@ -57,6 +57,8 @@ abstract contract RollupStorage {
         uint40 to;
         /// The end of its challenge period, in seconds since 1970.
         uint64 payableAt;
+        /// The end of the long period, also where all verifiers have shortened it; zero for a proof of version 3.
+        uint64 longChallengeUntil;
         /// The ring's hash of its last checkpoint. A chain can end there long after the ring has forgotten it.
         bytes32 checkpoint;
         /// What the provers signed; zero once all of them have.
@@ -169,6 +171,11 @@ abstract contract RollupStorage {
     uint256 internal _placesInUse;
     /// When the oldest unproven checkpoint last came later than proving takes, in seconds since 1970.
     uint256 internal _caughtUpAt;
+    /// The Keccak-256 of the genesis file; zero where the deployer has not published it.
+    bytes32 internal _genesisFileHash;
+    /// The L1 blocks of that publication and of the rollup's creation; zero for a rollup that began as version 3.
+    uint64 internal _publishedIn;
+    uint64 internal _createdIn;
     /// Whether this transaction has mended a checkpoint.
     bool internal transient _hasMended;
     /// The size that the ring had before this transaction has moved it; zero in all others.

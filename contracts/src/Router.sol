@@ -165,6 +165,8 @@ abstract contract Router is IRouter, RollupConfig {
         ) return _evidenceModule;
         if (
             selector == GovernanceModule.initialize.selector ||
+            selector == GovernanceModule.publishGenesis.selector ||
+            selector == GovernanceModule.genesisFile.selector ||
             selector == GovernanceModule.setTerm.selector ||
             selector == GovernanceModule.setVerifier.selector ||
             selector == GovernanceModule.setAdmitted.selector ||

@@ -59,7 +59,7 @@ abstract contract Changes is FundActions {
         else if (kind == Kind.Eject) _checkEjection(value);
         else if (kind == Kind.SetVerifier) _setVerifier(value);
         else if (kind == Kind.UpgradeCore) _upgradeCore(value % 3);
-        else if (kind == Kind.UpgradePortal) _upgradePortal();
+        else if (kind == Kind.UpgradePortal) _upgradePortal(value);
         else if (kind == Kind.SetTerm) _terms[change.term] = value;
         else if (kind == Kind.SetGuardian) _guardian = address(uint160(value));
         else if (kind == Kind.SetStandby) _setStandby(value);
@@ -164,7 +164,8 @@ abstract contract Changes is FundActions {
         _checkChain();
     }
 
-    function _upgradePortal() private {
+    function _upgradePortal(uint256 code) private {
+        _hasShare = code == 0;
         _checkPayments();
         _count("portals upgraded");
     }

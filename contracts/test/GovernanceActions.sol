@@ -65,7 +65,7 @@ abstract contract GovernanceActions is Changes {
 
     /// Calls a function that only another contract may call, or nobody.
     function intrude(bytes32 seed) external action(seed) {
-        (address to, bytes memory data) = _intrusion(_roll(10));
+        (address to, bytes memory data) = _intrusion(_roll(11));
         _check(!_tryAs(_oneIn(2) ? STRANGER : GUARDIAN, to, 0, data), "a function of the contracts' own was called");
     }
 
@@ -166,6 +166,7 @@ abstract contract GovernanceActions is Changes {
         if (choice == 6) return (_governor, abi.encodeCall(Governor.setOwner, (STRANGER)));
         if (choice == 7) return (_governor, abi.encodeCall(IAccessControl.revokeRole, (role, OWNER)));
         if (choice == 8) return (_governor, abi.encodeCall(IAccessControl.renounceRole, (role, OWNER)));
+        if (choice == 9) return (_rollup, abi.encodeCall(GovernanceModule.publishGenesis, (role, "")));
         return (
             _governor,
             abi.encodeCall(Governor.executeBatch, (new address[](0), new uint256[](0), new bytes[](0), 0, 0))

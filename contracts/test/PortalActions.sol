@@ -12,8 +12,14 @@ abstract contract PortalActions is ProofActions {
         /// Of the checkpoint; zero while the withdrawal is not proven.
         uint64 number;
         uint64 time;
+        /// Whether code with a daily share has taken the proof.
+        bool isCounted;
     }
 
+    /// False while the portal has the code of version 3.
+    bool internal _hasShare = true;
+    /// When a tenth of the portal can leave again before the long challenge period is over.
+    uint256 private _shareWholeAt;
     /// The checkpoint of each index that an output ever had.
     uint256[] private _outputs;
     ProvenWithdrawal[WITHDRAWALS] private _provenWithdrawals;
@@ -156,7 +162,7 @@ abstract contract PortalActions is ProofActions {
         );
         if (!_try(_portal, data)) return false;
         _check(_has(recorded, index), "a withdrawal was proven that is not in the state");
-        _provenWithdrawals[index] = ProvenWithdrawal(uint64(number), uint64(block.timestamp));
+        _provenWithdrawals[index] = ProvenWithdrawal(uint64(number), uint64(block.timestamp), _hasShare);
         _everProven |= 1 << index;
         return true;
     }
@@ -176,6 +182,11 @@ abstract contract PortalActions is ProofActions {
         _check(!_has(_everPaid, index), "a withdrawal was paid twice");
         _everPaid |= 1 << index;
         _recordPayment(proven.number, amount, _withdrawals[index].value);
+        if (!_hasShare || !proven.isCounted || block.timestamp >= _proofs[_proofOf(proven.number)].longChallengeUntil)
+            return;
+        if (_shareWholeAt < block.timestamp) _shareWholeAt = block.timestamp;
+        if (amount > 1 gwei) _shareWholeAt += ((amount - 1 gwei) * 10 days) / (_portal.balance + amount);
+        _check(_shareWholeAt <= block.timestamp + 1 days, "more than the daily share left before the long period");
     }
 
     function _claim(uint256 user, uint256 number) private returns (bool) {

@@ -209,9 +209,15 @@ abstract contract ProofActions is ProofModel {
         return _roll(2);
     }
 
+    function _proofOf(uint256 number) internal view returns (uint256 index) {
+        index = _proofs.length - 1;
+        while (index != 0 && _proofs[index - 1].to >= number) --index;
+    }
+
     function _addProof(uint256 to, bytes32 statement, bool isUnanimous) private {
         uint256 payableAt = block.timestamp + _terms[isUnanimous ? Term.ShortChallengePeriod : Term.ChallengePeriod];
-        _proofs.push(Proof(uint64(to), uint64(payableAt), statement));
+        uint256 longUntil = block.timestamp + _terms[Term.ChallengePeriod];
+        _proofs.push(Proof(uint64(to), uint64(payableAt), uint64(longUntil), statement));
         if (_isStalled()) {
             _exitsResumedAt = block.timestamp;
             _count("stalls ended");
@@ -305,10 +311,5 @@ abstract contract ProofActions is ProofModel {
         for (uint256 place; place < 3; ++place) {
             if (_has(signers, place)) proof = _append(proof, PROVER_KEYS + _proverAt(verifier, place), domain, fields);
         }
-    }
-
-    function _proofOf(uint256 number) private view returns (uint256 index) {
-        index = _proofs.length - 1;
-        while (index != 0 && _proofs[index - 1].to >= number) --index;
     }
 }

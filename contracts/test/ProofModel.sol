@@ -9,6 +9,7 @@ abstract contract ProofModel is BatchActions {
     struct Proof {
         uint64 to;
         uint64 payableAt;
+        uint64 longChallengeUntil;
         bytes32 statement;
     }
 

@@ -19,6 +19,7 @@ abstract contract Recovery is GovernanceActions {
     /// Enough for an exit, a new registration, a prune and a take-over, one after the other.
     uint256 private constant MOST_SLOTS = 120;
     uint256 private constant USER = 1;
+    bytes32 private constant EARLY = "recoveries in the short period";
 
     /// Runs a recovery, and leaves the state as it was.
     function tryRecovery(bytes32 seed) external action(seed) {
@@ -54,14 +55,20 @@ abstract contract Recovery is GovernanceActions {
         bytes32 outcome = _liftVetoes();
         // The provers may be lost for good.
         bool byStandby = _standby != NO_VERIFIER && _oneIn(6);
+        bool isUnanimous = !byStandby && _oneIn(3);
         _check(_deposit(USER, 1 ether), "no recovery: a deposit is refused");
         for (uint256 slots; !_hasWithdrawal(_proven); ++slots) {
             _check(slots < MOST_SLOTS, "no recovery: no new checkpoint gets proven");
-            _advance(byStandby);
+            _advance(byStandby, isUnanimous ? ALL_PROVERS : ALL_PROVERS - 1);
         }
 
         _check(_proposeOutput(_proven), "no recovery: the new state gets no output");
         _check(_prove(FRESH, Portal(payable(_portal)).nextOutputIndex() - 1), "no recovery: no withdrawal is proven");
+        if (isUnanimous) {
+            _warp(block.timestamp + _terms[Term.ShortChallengePeriod] + WITHDRAWAL_DELAY);
+            if (_finalize(FRESH)) revert Recovered(outcome == "recoveries" ? EARLY : outcome);
+        }
+
         _warp(block.timestamp + _terms[Term.ChallengePeriod] + MAX_PAUSE);
         _check(_finalize(FRESH), "no recovery: the new withdrawal is not paid");
         revert Recovered(byStandby ? bytes32("recoveries by the standby") : outcome);
@@ -82,10 +89,11 @@ abstract contract Recovery is GovernanceActions {
     }
 
     /// What the honest parties do in one slot.
-    function _advance(bool byStandby) private {
+    /// @param signers Bitmap of the provers' places.
+    function _advance(bool byStandby, uint256 signers) private {
         _nextTurn();
         if (!_hasWithdrawal(_tip()) && !_postWithdrawal(byStandby)) return;
-        _submitProof(_pending, _proposalAt(_pending).attesters, byStandby ? _standby : _verifier, ALL_PROVERS - 1);
+        _submitProof(_pending, _proposalAt(_pending).attesters, byStandby ? _standby : _verifier, signers);
     }
 
     /// Locks and posts a checkpoint with the new withdrawal, above the last one that is good.

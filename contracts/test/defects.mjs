@@ -16,6 +16,13 @@ const defects = [
     rule: /withdrawal was paid twice/,
   },
   {
+    name: 'The daily share is the whole portal',
+    contract: 'Portal',
+    text: 'SHARES = 10;',
+    replacement: 'SHARES = 1;',
+    rule: /more than the daily share/,
+  },
+  {
     name: 'The portal refunds the last deposit that the L2 consumed',
     contract: 'Portal',
     text: 'index <= last.depositCount',

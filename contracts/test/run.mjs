@@ -31,7 +31,7 @@ const required = [
   'bridge deposits', 'bridge deposits returned', 'bridge withdrawals', 'bridge claims collected',
   'bridge deposits refunded',
   'recoveries', 'recoveries by the standby', 'recoveries by the owner', 'recoveries by the council',
-  'no recovery from a false proof',
+  'recoveries in the short period', 'no recovery from a false proof',
 ];
 
 function readOptions() {

@@ -2,6 +2,7 @@ using System.Text.Json;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.L1;
 using Cloud.Settlement.Rollups;
+using Cloud.Silo.Rollups;
 using Cloud.Testing;
 using Cloud.Testing.L1;
 using Microsoft.Extensions.DependencyInjection;
@@ -59,13 +60,14 @@ public sealed class ClaimTests : IDisposable
         await CloudProcess.RefusedAsync(
             $"L1 rejects the claim: {token} rejects the call", "--to", user, "claim", "--to", token, "--data", _folder);
 
-        // This claim has only an archive, as after the node has pruned its blobs.
-        (string blobs, string archive) = (Path.Combine(_folder, "blobs"), Path.Combine(_folder, "archive"));
-        Directory.Move(blobs, archive);
+        // This claim has only L1 and an archive of blobs, and no file of the operator.
+        (string own, string archive) = (Path.Combine(_folder, "own"), Path.Combine(_folder, "blobs"));
+        string[] fetch = ["fetch", "--rollup", $"{RollupDeployment.Load(_folder)!.Genesis.Rollup}", "--data"];
+        await CloudProcess.RefusedAsync("holds files of a rollup already", "--data", user, [.. fetch, _folder]);
+        (code, _, errors) = await CloudProcess.RunAsync(user, [.. fetch, own]);
+        Assert.True(code == 0, errors);
         JsonElement claimed = await CloudProcess.JsonAsync(
-            user, "claim", "--to", Receiver.ToString(), "--blobs", archive, "--data", _folder);
-        Directory.Delete(blobs, recursive: true);
-        Directory.Move(archive, blobs);
+            user, "claim", "--to", Receiver.ToString(), "--blobs", archive, "--data", own);
 
         // The bridge's side on the L2 was paid by this account.
         UInt256 wei = UInt256.Parse(claimed.GetProperty("wei").GetString()!);

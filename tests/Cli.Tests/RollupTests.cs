@@ -117,8 +117,8 @@ public sealed class RollupTests : IDisposable
         Dictionary<string, string?> prover = new(Payer) { ["PROVER_KEY"] = keys.RootElement.GetProperty("prover").GetString() };
         string l1 = cloud.L1!.Address.ToString();
         (int code, string output, string errors) = await CloudProcess.RunAsync(
-            prover, "prove", "--l1", l1, "--beacon", l1, "--beacon-by-number", "--rollup", cloud.Deployment.Genesis.Rollup.ToString(), "--deployment-block", $"{cloud.Deployment.DeploymentBlock}",
-            "--genesis", Path.Combine(cloud.DataFolder, "genesis.json"), "--shares", Path.Combine(_folder, "shares"), "--data", Path.Combine(_folder, "prover"), "--key-env", "PROVER_KEY", "--until", "1");
+            prover, "prove", "--l1", l1, "--beacon", l1, "--beacon-by-number", "--rollup", cloud.Deployment.Genesis.Rollup.ToString(),
+            "--shares", Path.Combine(_folder, "shares"), "--data", Path.Combine(_folder, "prover"), "--key-env", "PROVER_KEY", "--until", "1");
         Assert.True(code == 0, errors);
         Match last = Regex.Matches(output, @"L2 block (\d+), state (0x[0-9a-f]{64})").Last();
         ulong number = ulong.Parse(last.Groups[1].Value, CultureInfo.InvariantCulture);

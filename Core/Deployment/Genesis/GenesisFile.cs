@@ -16,9 +16,11 @@ namespace Cloud.Replica.Genesis;
 /// <summary>The genesis of a rollup as a JSON file. Names are Ethereum's where it has them; numbers of wei are decimal or 0x strings; durations are seconds.</summary>
 public static class GenesisFile
 {
-    private const int MaxLength = 64 << 20;
+    /// <summary>The most characters of a file.</summary>
+    internal const int MaxLength = 64 << 20;
 
-    private static readonly JsonSerializerOptions Indented = new() { WriteIndented = true };
+    // L1 has the hash of what is written, so a genesis must give the same bytes on every system and in every release.
+    private static readonly JsonSerializerOptions Indented = new() { WriteIndented = true, NewLine = "\n" };
 
     /// <summary>Reads a file's text. Total: any text gives a genesis or the list of its faults.</summary>
     /// <param name="json">The text.</param>

@@ -38,7 +38,7 @@ public sealed class GovernanceReader(IL1Client client, Address rollup)
         {
             state = WithRemedies(
                 state,
-                await views.CallAsync(RollupCalls.Query("standby")).ConfigureAwait(false),
+                await StandbyRole.ReadAsync(views, rules).ConfigureAwait(false),
                 await views.CallAsync(RollupCalls.Query("council")).ConfigureAwait(false));
         }
 
@@ -77,29 +77,26 @@ public sealed class GovernanceReader(IL1Client client, Address rollup)
 
         Bytes word = await views.CallAsync(RollupCalls.Query("verifier")).ConfigureAwait(false);
         Address verifier = new AbiReader(word.Span).Address();
-        word = rules.HasRemedies ? await views.CallAsync(RollupCalls.Query("standby")).ConfigureAwait(false) : default;
-        Address standby = new AbiReader(word.Span).Address();
+        Address standby = (await StandbyRole.ReadAsync(views, rules).ConfigureAwait(false)).Verifier;
         return views.Result(new GovernanceDetails(
             terms.ToImmutableSortedDictionary(),
             verifier,
-            await ReadProversAsync(views, verifier).ConfigureAwait(false),
+            await ProverSet.ReadAsync(views, verifier).ConfigureAwait(false),
             Vetoes(views, await views.CallAsync(RollupCalls.Query("vetoes")).ConfigureAwait(false)),
             await views.NumberAsync("usersCanLeave").ConfigureAwait(false) == 1)
         {
-            StandbyProvers = standby.IsZero ? null : await ReadProversAsync(views, standby).ConfigureAwait(false),
+            StandbyProvers = standby.IsZero ? null : await ProverSet.ReadAsync(views, standby).ConfigureAwait(false),
         });
     }
 
-    private static GovernanceState WithRemedies(GovernanceState state, Bytes standby, Bytes council)
+    private static GovernanceState WithRemedies(GovernanceState state, StandbyRole standby, Bytes council)
     {
-        AbiReader reader = new(standby.Span);
-        (Address verifier, _, bool isTakenOver) = (reader.Address(), reader.Boolean(), reader.Boolean());
-        reader = new(council.Span);
+        AbiReader reader = new(council.Span);
         (Address account, bool mayAct) = (reader.Address(), reader.Boolean());
         return state with
         {
-            Standby = verifier,
-            IsTakenOver = isTakenOver,
+            Standby = standby.Verifier,
+            IsTakenOver = standby.IsTakenOver,
             Council = account,
             CouncilMayAct = mayAct && !account.IsZero,
         };
@@ -121,17 +118,6 @@ public sealed class GovernanceReader(IL1Client client, Address rollup)
             .. Enumerable.Range(0, entries.Count).Select(i => Entry(views, entries.Dynamic(i), calls))
                 .OrderBy(static entry => entry.ReadyAt),
         ];
-    }
-
-    private static async Task<ProverSet?> ReadProversAsync(PinnedViews views, Address verifier)
-    {
-        Bytes list = await views.TryCallAsync(Query("allProvers")).ConfigureAwait(false);
-        Bytes threshold = await views.TryCallAsync(Query("threshold")).ConfigureAwait(false);
-        return new AbiReader(list.Span).Addresses() is { IsEmpty: false } provers
-            ? new ProverSet(provers, new AbiReader(threshold.Span).UInt64())
-            : null;
-
-        L1Call Query(string function) => new(verifier, ContractArtifact.AttestedVerifier.Selector(function));
     }
 
     private static ScheduledChange Entry(PinnedViews views, Bytes entry, GovernanceCalls calls)
@@ -212,7 +198,7 @@ public sealed class GovernanceReader(IL1Client client, Address rollup)
         return [.. scheduled];
 
         Task<ProverSet?> ProversOfAsync(Address verifier) =>
-            ReadProversAsync(new PinnedViews(client, rollup, BlockTag.Of(block), limit.Token), verifier);
+            ProverSet.ReadAsync(new PinnedViews(client, rollup, BlockTag.Of(block), limit.Token), verifier);
     }
 
     private GovernanceState Roles(Bytes answer)

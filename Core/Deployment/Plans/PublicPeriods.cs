@@ -23,7 +23,7 @@ internal sealed record PublicPeriods(TimeSpan ProofWindow, TimeSpan CloseDelay, 
     internal static ulong StandbyDelayOf(RollupParameters parameters, bool isPublic)
     {
         ulong wanted = isPublic ? (ulong)TimeSpan.FromDays(3).TotalSeconds : 0;
-        return wanted > parameters.ProvingTime && wanted < parameters.ProofTime
+        return (parameters with { StandbyDelay = wanted }).HasValidStandbyDelay
             ? wanted
             : (parameters.ProvingTime + parameters.ProofTime) / 2;
     }

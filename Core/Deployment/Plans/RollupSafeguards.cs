@@ -199,7 +199,7 @@ public sealed record RollupSafeguards
             yield return $"The standby's threshold is {NeededStandby}; it is from 1 to its number of provers, {count}.";
         }
 
-        if (parameters.StandbyDelay <= parameters.ProvingTime || parameters.StandbyDelay >= parameters.ProofTime)
+        if (!parameters.HasValidStandbyDelay)
         {
             yield return $"The standby delay is {parameters.StandbyDelay} s; it is longer than proving takes, "
                 + $"{parameters.ProvingTime} s, and shorter than the proof window, {parameters.ProofTime} s.";

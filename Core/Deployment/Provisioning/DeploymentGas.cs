@@ -1,3 +1,4 @@
+using Cloud.Deployment.Genesis;
 using Cloud.Settlement.Contracts;
 using Cloud.Settlement.L1;
 using Cloud.Settlement.Publishing;
@@ -19,6 +20,7 @@ namespace Cloud.Settlement.Deployment;
 /// <param name="Deposit">A later one.</param>
 /// <param name="Drawing">The first drawing, without its members.</param>
 /// <param name="DrawnMember">A member of the first drawing.</param>
+/// <param name="DataByte">A byte of compressed calldata, at the floor price of data.</param>
 internal sealed record DeploymentGas(
     ulong Funding,
     ulong Creation,
@@ -28,12 +30,14 @@ internal sealed record DeploymentGas(
     ulong FirstDeposit,
     ulong Deposit,
     ulong Drawing,
-    ulong DrawnMember)
+    ulong DrawnMember,
+    ulong DataByte)
 {
     /// <summary>
-    /// The code's address, the tips, checkpoint 0, the price, the verifier, the allow-list, the terms, the ring's size.
+    /// The code's address, the tips, checkpoint 0, the price, the verifier, the allow-list, the terms, the ring's size,
+    /// the block of its creation.
     /// </summary>
-    private const ulong SlotsOfRollup = 18;
+    private const ulong SlotsOfRollup = 19;
 
     /// <summary>The delay, the owner, and four roles.</summary>
     private const ulong SlotsOfGovernor = 6;
@@ -44,11 +48,14 @@ internal sealed record DeploymentGas(
     /// <summary>Calldata of a byte of a constructor, which in a small module is longer than the code.</summary>
     private const ulong ConstructorByte = 12;
 
+    /// <summary>A transaction through proxy and core to a module, without its data and storage.</summary>
+    private const ulong CallOverhead = 45_000;
+
     private static readonly DeploymentGas Osaka =
-        new(21_000, 60_000, 219, 22_500, 124_000, 156_000, 156_000, 135_000, 7_500);
+        new(21_000, 60_000, 219, 22_500, 124_000, 156_000, 156_000, 135_000, 7_500, 40);
 
     private static readonly DeploymentGas Amsterdam =
-        new(204_600, 215_000, 1_548, 110_200, 403_000, 516_000, 320_000, 481_000, 7_500);
+        new(204_600, 215_000, 1_548, 110_200, 403_000, 516_000, 320_000, 481_000, 7_500, 64);
 
     internal static DeploymentGas Of(L1Fork fork) => fork == L1Fork.Osaka ? Osaka : Amsterdam;
 
@@ -75,9 +82,14 @@ internal sealed record DeploymentGas(
         DeploymentStep.Register register => Registration + (register.Index == 0 ? 2 * NewSlot : 0),
         DeploymentStep.Warm warm => (warm.To - warm.From) * NewSlot,
         DeploymentStep.Deposit deposit => deposit.Index == 0 ? FirstDeposit : Deposit,
+        DeploymentStep.Publish => Math.Max(NewSlot + CallOverhead, (PackedLength(plan) * DataByte) + CallOverhead),
         DeploymentStep.Draw => Drawing + (2 * NewSlot) + ((ulong)plan.CommitteeSize * DrawnMember),
         _ => throw new InvalidOperationException($"Unknown step {step}."),
     };
+
+    /// <summary>The validators' keys are not known yet, and add a few percent.</summary>
+    private static ulong PackedLength(RollupPlan plan) => (ulong)GenesisPackage.Pack(
+        RollupProvisioner.GenesisOf(plan, default, default, DateTimeOffset.UnixEpoch.AddDays(365))).Length;
 
     private ulong For(ContractArtifact contract) => Creation + ((ulong)contract.Code.Length * CodeByte)
         + ((ulong)(contract.CreationCode.Length - contract.Code.Length) * ConstructorByte);

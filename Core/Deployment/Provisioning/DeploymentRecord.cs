@@ -1,6 +1,8 @@
 using System.Collections.Immutable;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Cloud.Protocol.Batches;
+using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Contracts;
 using Cloud.Storage;
@@ -50,6 +52,9 @@ internal sealed record DeploymentRecord(ulong L1ChainId, Address Payer)
     /// <summary>Calldata of the registrations so far. A remote signer need not give the same signature twice.</summary>
     internal ImmutableArray<Bytes> Registrations { get; init; } = [];
 
+    /// <summary>The validators' BLS keys so far, for the same reason: the published genesis file has them.</summary>
+    internal ImmutableArray<BlsKey> BlsKeys { get; init; } = [];
+
     /// <summary>Reads the record of a folder; null where it has none.</summary>
     internal static DeploymentRecord? Load(string folder)
     {
@@ -81,6 +86,8 @@ internal sealed record DeploymentRecord(ulong L1ChainId, Address Payer)
                 Plan = Hash256.Parse(Text(json.GetProperty("plan"))),
                 Registrations = [.. json.GetProperty("registrations").EnumerateArray().Select(Text)
                     .Select(hex => Bytes.FromHex(hex))],
+                BlsKeys =
+                    json.TryGetProperty("blsKeys", out JsonElement keys) ? [.. keys.EnumerateArray().Select(Key)] : [],
             };
         }
         catch (Exception exception)
@@ -95,6 +102,10 @@ internal sealed record DeploymentRecord(ulong L1ChainId, Address Payer)
         }
 
         static string Text(JsonElement value) => value.GetString() ?? throw new FormatException("A value is null.");
+
+        static BlsKey Key(JsonElement value) => BlsKey.Decode(Bytes.FromHex(Text(value)).Span) is Decoded<BlsKey>.Ok ok
+            ? ok.Value
+            : throw new FormatException("A BLS key is invalid.");
     }
 
     /// <summary>Removes the record, and the journal after it.</summary>
@@ -127,6 +138,7 @@ internal sealed record DeploymentRecord(ulong L1ChainId, Address Payer)
             ["fillsReserved"] = FillsReserved,
             ["plan"] = Plan.ToString(),
             ["registrations"] = new JsonArray([.. Registrations.Select(call => JsonValue.Create(call.ToString()))]),
+            ["blsKeys"] = new JsonArray([.. BlsKeys.Select(static key => JsonValue.Create(Hex.Encode(key.Encode())))]),
         };
         DurableFile.Write(Path.Combine(folder, FileName), JsonSerializer.SerializeToUtf8Bytes(json));
     }

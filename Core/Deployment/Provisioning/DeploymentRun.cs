@@ -1,5 +1,8 @@
 using System.Collections.Immutable;
+using Cloud.Deployment.Provisioning;
+using Cloud.Protocol.Batches;
 using Cloud.Protocol.Crypto;
+using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Genesis;
 using Cloud.Settlement.Contracts;
@@ -53,6 +56,9 @@ internal sealed class DeploymentRun(
     /// <summary>The receipt of the rollup's creation.</summary>
     internal L1Receipt? Creation { get; private set; }
 
+    /// <summary>The whole genesis, known before the last steps.</summary>
+    internal GenesisConfig? Genesis { get; private set; }
+
     /// <summary>Whether a transaction of this deployment is or may be mined.</summary>
     internal bool HasSent { get; private set; } = record.MinedSteps > 0;
 
@@ -102,6 +108,12 @@ internal sealed class DeploymentRun(
         for (int i = 0; i < steps.Length; i++)
         {
             DeploymentStep step = steps[i];
+            if (step is DeploymentStep.Publish or DeploymentStep.Draw && Genesis is null
+                && await CompleteGenesisAsync(cancellationToken).ConfigureAwait(false) is { } incomplete)
+            {
+                return incomplete;
+            }
+
             if (i < Record.MinedSteps)
             {
                 if (await RecallAsync(step, cancellationToken).ConfigureAwait(false) is { } lost)
@@ -200,6 +212,7 @@ internal sealed class DeploymentRun(
         DeploymentStep.Register register => new(Contracts.Rollup, Record.Registrations[register.Index], register.Value),
         DeploymentStep.Warm warm => new(Contracts.Rollup, RollupCalls.WarmRing(warm.From, warm.To)),
         DeploymentStep.Deposit deposit => RollupDeployer.DepositRequest(Contracts.Rollup, deposit.To, deposit.Amount),
+        DeploymentStep.Publish => new(Contracts.Rollup, GenesisRecord.Publish(Genesis!)),
         DeploymentStep.Draw => new(Contracts.Rollup, RollupCalls.SetUpEpoch()),
         _ => throw new InvalidOperationException($"Unknown step {step}."),
     };
@@ -218,10 +231,43 @@ internal sealed class DeploymentRun(
             return Parameters;
         }
 
-        DateTimeOffset start = DateTimeOffset.FromUnixTimeSeconds(Record.Genesis!.Value);
-        _genesisHash ??= GenesisWorld.HashOf(
-            RollupProvisioner.GenesisOf(plan, Contracts.Rollup, Contracts.Treasury, start, Record));
+        _genesisHash ??= GenesisWorld.HashOf(GenesisWithoutKeys());
         return Parameters with { GenesisHash = _genesisHash.Value };
+    }
+
+    private GenesisConfig GenesisWithoutKeys() => RollupProvisioner.GenesisOf(
+        plan, Contracts.Rollup, Contracts.Treasury, DateTimeOffset.FromUnixTimeSeconds(Record.Genesis!.Value), Record);
+
+    /// <summary>Adds the validators and their BLS keys.</summary>
+    private async Task<ProvisioningOutcome.Failed?> CompleteGenesisAsync(CancellationToken cancellationToken)
+    {
+        bool usesBls = plan.BatchScheme == BatchScheme.Bls;
+        BlsSecrets secrets = new(new SigningContext(plan.ChainId, Contracts.Rollup), keys.Keeper);
+        foreach (IL1Signer validator in usesBls ? keys.Signers.Skip(Record.BlsKeys.Length) : [])
+        {
+            BlsKey key;
+            try
+            {
+                key = await secrets.CreateAsync(validator, cancellationToken).ConfigureAwait(false);
+            }
+            catch (IOException exception)
+            {
+                return new(
+                    $"Validator {validator.Address} did not sign its BLS key: {exception.Message}",
+                    "Check its signer, then start again.");
+            }
+
+            Update(Record with { BlsKeys = Record.BlsKeys.Add(key) });
+        }
+
+        Genesis = GenesisWithoutKeys() with
+        {
+            Validators = [.. keys.Signers.Select(static validator => validator.Address)],
+            Batches = plan.Batches is { } batches ? batches with { BlsKeys = usesBls ? Record.BlsKeys : [] } : null,
+        };
+        return Genesis.Validate() is { IsEmpty: false } faults
+            ? new(string.Join(" ", faults), "Correct the plan of the rollup.")
+            : null;
     }
 
     private void Apply(DeploymentStep step, L1Receipt receipt)

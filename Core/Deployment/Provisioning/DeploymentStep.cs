@@ -35,6 +35,7 @@ internal abstract record DeploymentStep(string Name, UInt256 Value = default)
             .. Warming(Math.Min(parameters.RingSize, MostWarm)),
             .. plan.Deposits.IsEmpty ? [] : (DeploymentStep[])[new FundDeposits(deposited)],
             .. plan.Deposits.Select((deposit, index) => new Deposit(index, deposit.To, deposit.Value)),
+            .. new ContractRules(plan.Version).PublishesGenesis ? (DeploymentStep[])[new Publish()] : [],
             new Draw(),
         ];
     }
@@ -76,6 +77,9 @@ internal abstract record DeploymentStep(string Name, UInt256 Value = default)
     /// </summary>
     internal sealed record Deposit(int Index, Address To, UInt256 Amount)
         : DeploymentStep($"making deposit {Index + 1}");
+
+    /// <summary>After the registrations, which must be mined before genesis, while this step need not.</summary>
+    internal sealed record Publish() : DeploymentStep("publishing the genesis file");
 
     internal sealed record Draw() : DeploymentStep("drawing the first committees");
 }

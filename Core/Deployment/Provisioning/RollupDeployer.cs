@@ -1,5 +1,6 @@
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Contracts;
+using Cloud.Settlement.Governance;
 using Cloud.Settlement.Keys;
 using Cloud.Settlement.L1;
 using Cloud.Settlement.Publishing;
@@ -133,18 +134,8 @@ public sealed class RollupDeployer
         _sender.SendAsync(new L1Request(rollup, RollupCalls.SetUpEpoch()), cancellationToken);
 
     internal static L1Request VerifierRequest(
-        IReadOnlyList<Address> provers, int threshold, ulong version = RollupCalls.Version)
-    {
-        AbiTuple list = new();
-        foreach (Address prover in provers)
-        {
-            list.Add(prover);
-        }
-
-        byte[] arguments = new AbiTuple().AddArray(list).Add((ulong)threshold).Encode();
-        Bytes code = ContractArtifact.Of(version, nameof(ContractArtifact.AttestedVerifier)).CreationCode;
-        return new L1Request(null, (byte[])[.. code.Span, .. arguments]);
-    }
+        IReadOnlyList<Address> provers, int threshold, ulong version = RollupCalls.Version) =>
+        new(null, new ProverSet([.. provers], (ulong)threshold).CodeOf(version));
 
     internal static L1Request PartRequest(RollupContracts contracts, RollupPart part, RollupParameters parameters)
     {

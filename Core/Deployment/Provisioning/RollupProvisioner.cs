@@ -1,7 +1,5 @@
 using System.Collections.Immutable;
 using Cloud.Execution.Processing;
-using Cloud.Protocol.Batches;
-using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Genesis;
 using Cloud.Settlement.Contracts;
@@ -111,7 +109,7 @@ public sealed class RollupProvisioner
             Progress = progress,
         };
         return await run.RunAsync(cancellationToken).ConfigureAwait(false)
-            ?? await DescribeAsync(run, plan, keys, cancellationToken).ConfigureAwait(false);
+            ?? (ProvisioningOutcome)Describe(run, plan, keys);
     }
 
     /// <summary>Deploys, or resumes the deployment that a data folder has begun, and saves the rollup there.</summary>
@@ -167,7 +165,7 @@ public sealed class RollupProvisioner
             Progress = progress,
         };
         ProvisioningOutcome outcome = await run.RunAsync(cancellationToken).ConfigureAwait(false)
-            ?? await DescribeAsync(run, plan, keys, cancellationToken).ConfigureAwait(false);
+            ?? (ProvisioningOutcome)Describe(run, plan, keys);
         (outcome as ProvisioningOutcome.Deployed)?.Deployment.Save(dataFolder);
 
         // Where nothing was sent, the next attempt is free to take another payer or another L1.
@@ -252,38 +250,9 @@ public sealed class RollupProvisioner
         new(_client, key, _l1ChainId, MineLimit, _poll, _time) { Journal = journal, FeeCap = FeeCap };
 
     /// <summary>What a node has to know of a rollup whose steps are all mined.</summary>
-    private async Task<ProvisioningOutcome> DescribeAsync(
-        DeploymentRun run, RollupPlan plan, RollupKeys keys, CancellationToken cancellationToken)
+    private ProvisioningOutcome.Deployed Describe(DeploymentRun run, RollupPlan plan, RollupKeys keys)
     {
-        Address rollup = run.Contracts.Rollup;
-        List<BlsKey> blsKeys = [];
-        foreach (IL1Signer validator in plan.BatchScheme == BatchScheme.Bls ? keys.Signers : [])
-        {
-            try
-            {
-                BlsSecrets secrets = new(new SigningContext(plan.ChainId, rollup), keys.Keeper);
-                blsKeys.Add(await secrets.CreateAsync(validator, cancellationToken).ConfigureAwait(false));
-            }
-            catch (IOException exception)
-            {
-                return new ProvisioningOutcome.Failed(
-                    $"Validator {validator.Address} did not sign its BLS key: {exception.Message}",
-                    "Check its signer, then start again.");
-            }
-        }
-
-        DateTimeOffset start = DateTimeOffset.FromUnixTimeSeconds(run.Record.Genesis!.Value);
-        GenesisConfig config = GenesisOf(plan, rollup, run.Contracts.Treasury, start, run.Record) with
-        {
-            Validators = [.. keys.Signers.Select(validator => validator.Address)],
-            Batches = plan.Batches is { } batches ? batches with { BlsKeys = [.. blsKeys] } : null,
-        };
-        if (config.Validate() is { IsEmpty: false } faults)
-        {
-            return new ProvisioningOutcome.Failed(string.Join(" ", faults), "Correct the plan of the rollup.");
-        }
-
-        L1Receipt created = run.Creation!;
+        (L1Receipt created, GenesisConfig config) = (run.Creation!, run.Genesis!);
         return new ProvisioningOutcome.Deployed(new RollupDeployment(
             _l1ChainId, created.BlockNumber, created.BlockHash, run.Verifier, keys.Prover.Address, plan.ProofWindow,
             GenesisWorld.RootOf(config), config)

@@ -80,7 +80,7 @@ internal sealed class CodeUpgrade(RunningCode running, GovernanceState state, Pr
             : !state.Rules.HasRemedies && provers is null
                 ? ($"the verifier {Former.Verifier} lists no provers, and the new code needs a new verifier",
                     "schedule the provers first")
-            : usesDelay && (next.StandbyDelay <= next.ProvingTime || next.StandbyDelay >= next.ProofTime)
+            : usesDelay && !next.HasValidStandbyDelay
                 ? ($"the standby delay is {Period(next.StandbyDelay)}",
                     $"give more than proving takes, {Period(next.ProvingTime)}, and less than the proof window, "
                         + Period(next.ProofTime))
@@ -139,7 +139,10 @@ internal sealed class CodeUpgrade(RunningCode running, GovernanceState state, Pr
         RollupContracts contracts = running.Contracts;
         List<FixedCreation> code = [];
         foreach (RollupPart part in (RollupPart[])
-            [RollupPart.FaultJudge, RollupPart.AttestationJudge, .. RunningCode.Modules, RollupPart.Core])
+        [
+            RollupPart.FaultJudge, RollupPart.AttestationJudge, RollupPart.PortalCode, .. RunningCode.Modules,
+            RollupPart.Core,
+        ])
         {
             code.Add(new FixedCreation($"the new {part}", contracts.Creation(part, next).Data));
             contracts = contracts with { Addresses = contracts.Addresses.SetItem(part, code[^1].Address) };
@@ -149,7 +152,10 @@ internal sealed class CodeUpgrade(RunningCode running, GovernanceState state, Pr
         Bytes grow = GrowsRing || !state.Rules.HasRemedies ? RollupCalls.Query("growRing", Former.RingSize) : default;
         GovernedChange?[] changes =
         [
-            new GovernedChange.UpgradeCore(code[^1].Address, grow),
+            new GovernedChange.UpgradeCore(contracts.Addresses[RollupPart.Core], grow),
+
+            // After the core, of which it asks more than version 3 answers.
+            new GovernedChange.UpgradePortal(contracts.Addresses[RollupPart.PortalCode], default),
 
             // The verifier of version 3 cannot say whether provers block a proof.
             state.Rules.HasRemedies ? null : new GovernedChange.SetVerifier(provers!.Verifier, provers),

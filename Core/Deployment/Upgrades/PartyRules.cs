@@ -17,15 +17,24 @@ internal static class PartyRules
     {
         GuardingParties before = new(
             state.Owner, details.Provers?.Provers ?? [], details.StandbyProvers?.Provers ?? [], state.Council);
-        GuardingParties after = change.Parts().Aggregate(before, static (parties, part) => part switch
+        GuardingParties after = change.Parts().Aggregate(before, (parties, part) => part switch
         {
-            // The standby may become the provers.
-            GovernedChange.SetVerifier next => parties with { Provers = next.Provers?.Provers ?? [], Standby = [] },
+            // The contract removes a standby that becomes the verifier. After a take-over it has the former provers.
+            GovernedChange.SetVerifier next => parties with
+            {
+                Provers = next.Provers?.Provers ?? [],
+                Standby = next.Verifier == state.Standby || state.IsTakenOver ? [] : parties.Standby,
+            },
             GovernedChange.SetStandby next => parties with { Standby = next.Provers?.Provers ?? [] },
             GovernedChange.SetCouncil next => parties with { Council = next.Council },
             GovernedChange.SetOwner next => parties with { Owner = next.Owner },
             _ => parties,
         });
-        return (after.Faults().Except(before.Faults()).FirstOrDefault(), [.. after.Risks().Except(before.Risks())]);
+
+        // Provers may be chosen from the standby when no others are left, so that is only a risk.
+        bool isMend = change.Parts().All(static part => part is GovernedChange.SetVerifier);
+        return (
+            (isMend ? after with { Standby = [] } : after).Faults().Except(before.Faults()).FirstOrDefault(),
+            [.. after.Risks().Except(before.Risks())]);
     }
 }

@@ -15,8 +15,8 @@ namespace Cloud.Deployment.Upgrades;
 internal sealed record RunningCode(
     RollupParameters Parameters, RollupContracts Contracts, Hash256 JudgeId, ulong Unproven)
 {
-    /// <summary>Where the rollup's proxy keeps the address of the core (ERC-1967).</summary>
-    internal static UInt256 CoreSlot { get; } =
+    /// <summary>Where the proxies of rollup and portal keep the address of their code (ERC-1967).</summary>
+    internal static UInt256 CodeSlot { get; } =
         UInt256.FromBigEndian(Keccak256.Hash("eip1967.proxy.implementation"u8).ToArray()) - UInt256.One;
 
     internal static ImmutableArray<RollupPart> Modules { get; } =

@@ -9,9 +9,6 @@ namespace Cloud.Deployment.Upgrades;
 /// <summary>Finds that governance has changed the two values of a deployment that a process starts with.</summary>
 internal static class UpgradeUptake
 {
-    /// <summary>The L1 blocks for which a change must have held, because a node never takes one back.</summary>
-    internal const ulong Depth = 12;
-
     /// <summary>An endpoint whose newest block is older is still syncing, and may show the former code.</summary>
     private static readonly TimeSpan OldestHead = TimeSpan.FromMinutes(10);
 
@@ -39,7 +36,8 @@ internal static class UpgradeUptake
             return views.Result<RollupDeployment?>(null);
         }
 
-        views = At(head.Number - Math.Min(head.Number, Depth));
+        // The change must be settled, because a node never takes one back.
+        views = At(head.Number - Math.Min(head.Number, L1Depth.Settled));
         return views.Result(await ReadAsync(views).ConfigureAwait(false) == newest
             ? known with { Version = newest.Version, ProofWindow = newest.Window }
             : null);

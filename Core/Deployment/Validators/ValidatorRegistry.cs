@@ -91,8 +91,8 @@ public sealed class ValidatorRegistry(IL1Client client, L1Sender payer, Address 
         SenderOutcome outcome = await new RollupDeployer(payer)
             .RegisterAsync(rollup, chainId, stake, validator, withdrawer ?? Payer, cancellationToken)
             .ConfigureAwait(false);
-        return outcome is SenderOutcome.NotSent unsent
-            && unsent.Message.Contains("RegistrationReplayed", StringComparison.Ordinal)
+        return outcome is SenderOutcome.NotSent { RevertData: { } revert }
+            && ContractArtifact.Rollup.Explain(revert)?.Name == "RegistrationReplayed"
                 ? new ValidatorOutcome.Refused(ValidatorRefusal.IsReplayed, found, Payer)
                 : await ReportAsync(validator.Address, outcome, cancellationToken).ConfigureAwait(false);
     }

@@ -147,6 +147,9 @@ public sealed record RollupParameters
     /// <summary>Seconds of <see cref="ProofWindow"/>.</summary>
     public ulong ProofTime => (ulong)ProofWindow * EpochSlots * SlotDuration;
 
+    /// <summary>Whether a standby would wait longer than proving takes, and less than the proof window.</summary>
+    internal bool HasValidStandbyDelay => StandbyDelay > ProvingTime && StandbyDelay < ProofTime;
+
     /// <summary>The shortest governance delay that lets users leave before a change, in seconds.</summary>
     public ulong MinGovernanceDelay => ExitTime + MaxPause + 1;
 

@@ -4,6 +4,7 @@ using Cloud.Protocol.Time;
 using Cloud.Replica.Chain;
 using Cloud.Replica.Feed;
 using Cloud.Replica.Statuses;
+using Cloud.Settlement.L1;
 
 namespace Cloud.Replica.Node;
 
@@ -29,7 +30,7 @@ public sealed record ReplicaOptions
     public FeedOptions Feed { get; init; } = new();
 
     /// <summary>Bounds of the chain in memory.</summary>
-    public ChainOptions Chain { get; init; } = new() { SettleDepth = 12 };
+    public ChainOptions Chain { get; init; } = new() { SettleDepth = L1Depth.Settled };
 
     /// <summary>Bounds of the statuses in memory.</summary>
     public StatusOptions Statuses { get; init; } = new() { MaxDropped = 10_000 };

@@ -2,7 +2,7 @@ using Cloud.Silo.Rollups;
 
 namespace Cloud.Settlement.Joining;
 
-/// <summary>The outcome of fetching a rollup's files from peers.</summary>
+/// <summary>The outcome of fetching a rollup's files from peers or from L1.</summary>
 public abstract record Adoption
 {
     private Adoption()
@@ -11,7 +11,11 @@ public abstract record Adoption
 
     /// <summary>L1 confirms the files.</summary>
     /// <param name="Deployment">The rollup, to be saved in a data folder.</param>
-    public sealed record Adopted(RollupDeployment Deployment) : Adoption;
+    public sealed record Adopted(RollupDeployment Deployment) : Adoption
+    {
+        /// <summary>What the user still has to check; null where L1 confirms the whole genesis file.</summary>
+        public string? Caveat { get; init; }
+    }
 
     /// <summary>There are no files that can be used.</summary>
     /// <param name="What">The cause.</param>

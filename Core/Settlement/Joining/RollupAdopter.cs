@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Cloud.Deployment.Provisioning;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Genesis;
 using Cloud.Settlement.Contracts;
@@ -7,16 +8,17 @@ using Cloud.Settlement.Rollups;
 using Cloud.Settlement.Withdrawals;
 using Cloud.Silo.Rollups;
 using Cloud.Storage;
+using static Cloud.Settlement.Joining.PublishedRollup;
 using static System.FormattableString;
 
 namespace Cloud.Settlement.Joining;
 
-/// <summary>Fetches <c>rollup.json</c> and <c>genesis.json</c> from peers, and checks them against L1.</summary>
-/// <remarks>L1 does not record every value, so all peers that answer must also agree with each other.</remarks>
+/// <summary>Fetches <c>rollup.json</c> and <c>genesis.json</c> from peers or L1, and checks them against L1.</summary>
+/// <remarks>L1 lacks the genesis file of an older rollup, so all peers that answer must also agree.</remarks>
 /// <param name="l1">The caller's own L1.</param>
 public sealed class RollupAdopter(IL1Client l1)
 {
-    /// <summary>What a user has to check after an adoption.</summary>
+    /// <summary>What a user has to check after an adoption, where L1 does not record the genesis file.</summary>
     public const string Caveat = "L1 confirms the contract, block 0 and the timing. It does not record the chain ID, "
         + "the fee rules or the limits: compare the checksum of genesis.json with the operator's.";
 
@@ -68,23 +70,33 @@ public sealed class RollupAdopter(IL1Client l1)
 
         try
         {
-            // A peer takes an upgrade up only when it is settled.
-            if (deployment.Rules.IsGoverned
-                && await DeployedRollup.ReadAsync(l1, deployment.Genesis.Rollup, cancellationToken)
-                    .ConfigureAwait(false) is L1Result<DeployedRollup>.Ok { Value: var now }
-                && now.Version > deployment.Version)
-            {
-                deployment = deployment with { Version = now.Version, ProofWindow = now.Clock.ProofWindow };
-            }
-
-            return await FindMismatchAsync(deployment, cancellationToken).ConfigureAwait(false) is { } mismatch
-                ? new Adoption.Refused($"L1 does not confirm the rollup that {url} describes: {mismatch}.", OtherPeer)
-                : new Adoption.Adopted(deployment);
+            return await ConfirmAsync(deployment, $"{url}", cancellationToken).ConfigureAwait(false);
         }
         catch (IOException failure)
         {
             return new Adoption.Refused(
                 $"L1 does not answer: {failure.Message}", "Start the L1 node, or correct --l1.");
+        }
+    }
+
+    /// <summary>Reads a rollup's files from L1 alone.</summary>
+    /// <param name="rollup">The rollup contract.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    /// <returns>The rollup, or why there is none.</returns>
+    public async Task<Adoption> AdoptFromL1Async(Address rollup, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await PublishedRollup.ReadAsync(l1, rollup, cancellationToken).ConfigureAwait(false) is { } found
+                ? await ConfirmAsync(found, "its genesis file", cancellationToken).ConfigureAwait(false)
+                : new Adoption.Refused(
+                    $"L1 does not have the genesis file of the rollup {rollup}. The rollup began before contract "
+                        + "version 4, or its file is too long for a transaction.",
+                    "Get genesis.json and rollup.json from the operator, or from a gateway's /peer/ routes.");
+        }
+        catch (IOException failure)
+        {
+            return new Adoption.Refused(failure.Message, "Check --l1 and --rollup.");
         }
     }
 
@@ -126,14 +138,20 @@ public sealed class RollupAdopter(IL1Client l1)
         }
     }
 
-    private static T Require<T>(L1Result<T> result) =>
-        result.TryGet(out T? value, out L1Failure? failure) || failure is null
-            ? value!
-            : throw new IOException(failure.Message);
-
     /// <summary>A node that began at a later block would miss the first validators and committees.</summary>
-    private async Task<bool> IsCreationAsync(RollupDeployment deployment, L1Block block, CancellationToken token)
+    /// <param name="deployment">Names the block.</param>
+    /// <param name="record">Has its number; null for an older rollup, which has only its events.</param>
+    /// <param name="block">L1's block of that number; null if L1 has expired it.</param>
+    /// <param name="token">Ends the wait.</param>
+    private async Task<bool> IsCreationAsync(
+        RollupDeployment deployment, GenesisRecord? record, L1Block? block, CancellationToken token)
     {
+        if (record is not null || block is null)
+        {
+            return (record is null || record.CreatedIn == deployment.DeploymentBlock)
+                && (block is null || block.Hash == deployment.DeploymentHash);
+        }
+
         if (block.Hash != deployment.DeploymentHash
             || block.Timestamp > (ulong)deployment.Genesis.Timing.Genesis.ToUnixTimeSeconds())
         {
@@ -149,26 +167,44 @@ public sealed class RollupAdopter(IL1Client l1)
     }
 
     /// <exception cref="IOException">L1 does not answer.</exception>
-    private async Task<string?> FindMismatchAsync(RollupDeployment deployment, CancellationToken token)
+    private async Task<Adoption> ConfirmAsync(RollupDeployment deployment, string source, CancellationToken token)
+    {
+        Address rollup = deployment.Genesis.Rollup;
+        ulong chainId = Require(await l1.GetChainIdAsync(token).ConfigureAwait(false));
+        L1Result<DeployedRollup> read = await DeployedRollup.ReadAsync(l1, rollup, token).ConfigureAwait(false);
+        string? mismatch = chainId != deployment.L1ChainId
+                ? Invariant($"it is on chain {deployment.L1ChainId}, and L1 is chain {chainId}")
+            : read is L1Result<DeployedRollup>.Failed { Failure: L1Failure.WrongVersion }
+                ? $"{rollup} is no rollup contract that this release knows"
+            : await FindOtherValueAsync(deployment, Require(read), token).ConfigureAwait(false) is { } value
+                ? $"the contract has another {value}"
+            : null;
+        return mismatch is null
+            ? new Adoption.Adopted(deployment) { Caveat = Require(read).GenesisRecord is null ? Caveat : null }
+            : new Adoption.Refused($"L1 does not confirm the rollup that {source} describes: {mismatch}.", OtherPeer);
+    }
+
+    /// <remarks>
+    /// A peer takes an upgrade up only once it is settled, so its version and proof window can be behind L1's. The
+    /// adopting node then takes it up by the same rule.
+    /// </remarks>
+    private async Task<string?> FindOtherValueAsync(
+        RollupDeployment deployment, DeployedRollup deployed, CancellationToken token)
     {
         GenesisConfig genesis = deployment.Genesis;
-        ulong chainId = Require(await l1.GetChainIdAsync(token).ConfigureAwait(false));
-        if (chainId != deployment.L1ChainId)
+        if (deployment.Rules.IsGoverned)
         {
-            return Invariant($"it is on chain {deployment.L1ChainId}, and L1 is chain {chainId}");
-        }
-
-        L1Result<DeployedRollup> read = await DeployedRollup.ReadAsync(l1, genesis.Rollup, token).ConfigureAwait(false);
-        if (read is L1Result<DeployedRollup>.Failed { Failure: L1Failure.WrongVersion })
-        {
-            return $"{genesis.Rollup} is no rollup contract that this release knows";
+            deployment = deployment with
+            {
+                Version = Math.Max(deployment.Version, deployed.Version),
+                ProofWindow = Math.Max(deployment.ProofWindow, deployed.Clock.ProofWindow),
+            };
         }
 
         // An L1 node may have expired the block of an old deployment.
         _ = (await l1.GetBlockAsync(BlockTag.Of(deployment.DeploymentBlock), token).ConfigureAwait(false))
             .TryGet(out L1Block? first, out _);
         ulong head = Require(await l1.GetBlockAsync(BlockTag.Latest, token).ConfigureAwait(false))?.Number ?? 0;
-        DeployedRollup deployed = Require(read);
         Address? portal =
             Require(await WithdrawalGuide.FindPortalAsync(l1, genesis.Rollup, token).ConfigureAwait(false));
         RollupClock clock = new(
@@ -178,8 +214,8 @@ public sealed class RollupAdopter(IL1Client l1)
             (uint)genesis.Timing.InclusionWindow,
             (uint)genesis.Committee.ValidatorSetLag,
             deployment.ProofWindow);
-        string? value = deployment.DeploymentBlock > head
-                || (first is not null && !await IsCreationAsync(deployment, first, token).ConfigureAwait(false))
+        return deployment.DeploymentBlock > head
+                || !await IsCreationAsync(deployment, deployed.GenesisRecord, first, token).ConfigureAwait(false)
                 ? "deployment block"
             : deployed.Version != deployment.Version ? "contract version"
             : portal != deployment.Portal ? "portal"
@@ -197,8 +233,8 @@ public sealed class RollupAdopter(IL1Client l1)
             : genesis.Backlog is { } backlog
                 && await DiffersAsync("forcedAfter", backlog.ForcedAfter).ConfigureAwait(false)
                 ? "deadline of forced inclusion"
+            : deployed.GenesisRecord?.Contradicts(genesis) == true ? "genesis file"
             : null;
-        return value is null ? null : $"the contract has another {value}";
 
         async Task<bool> DiffersAsync(string function, ulong expected) =>
             Require(await ContractWord.ReadAsync(l1, genesis.Rollup, RollupCalls.Query(function), token)

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Contracts;
+using Cloud.Settlement.Governance;
 using Cloud.Settlement.L1;
 
 namespace Cloud.Settlement.Proving;
@@ -11,9 +12,7 @@ namespace Cloud.Settlement.Proving;
 /// <param name="rollup">The rollup contract.</param>
 public sealed class ProofReader(IL1Client client, Address rollup)
 {
-    // Places in contracts/src/Term.sol.
-    private const ulong ChallengePeriodTerm = 9;
-    private const ulong ShortChallengePeriodTerm = 10;
+    private const string Malformed = "L1's answer about proofs is malformed. Check that the endpoint is in sync.";
     private const int Word = Hash256.Length;
 
     private ProvingTerms? _known;
@@ -25,34 +24,36 @@ public sealed class ProofReader(IL1Client client, Address rollup)
     /// <returns>The terms.</returns>
     public async Task<ProvingTerms> ReadTermsAsync(CancellationToken cancellationToken = default)
     {
-        Address verifier = Decode(
-            await CallAsync(rollup, RollupCalls.Query("verifier"), cancellationToken).ConfigureAwait(false),
-            static (ref reader) => reader.Address());
-
-        // A failed reading forgets what is known: a reorganisation may have taken an upgrade back.
-        (ProvingTerms? known, _known) = (_known, null);
-        ContractRules rules = known is { Rules.HasRemedies: true }
-            ? known.Rules
-            : new(await ReadNumberAsync(RollupCalls.Query("VERSION"), cancellationToken).ConfigureAwait(false));
-
-        // A verifier's provers never change.
-        ProvingTerms terms = known?.Verifier == verifier && known.Rules == rules
-            ? known
-            : await ReadProversAsync(verifier, cancellationToken).ConfigureAwait(false) with { Rules = rules };
-        return _known = terms with
+        PinnedViews views = new(client, rollup, BlockTag.Latest, cancellationToken);
+        Bytes word = await views.CallAsync(RollupCalls.Query("verifier")).ConfigureAwait(false);
+        Address verifier = new AbiReader(word.Span).Address();
+        ContractRules rules = new(await views.NumberAsync("VERSION").ConfigureAwait(false));
+        StandbyRole role = await StandbyRole.ReadAsync(views, rules).ConfigureAwait(false);
+        (ImmutableArray<Address> provers, int threshold) = await ProversOfAsync(verifier).ConfigureAwait(false);
+        (ImmutableArray<Address> reserve, int needed) = await ProversOfAsync(role.Verifier).ConfigureAwait(false);
+        ProvingTerms terms = new(
+            verifier,
+            provers,
+            threshold,
+            await views.NumberAsync("term", (ulong)RollupTerm.ChallengePeriod).ConfigureAwait(false),
+            await views.NumberAsync("term", (ulong)RollupTerm.ShortChallengePeriod).ConfigureAwait(false))
         {
-            // From version 4 an upgrade can change nothing but this.
-            ProofWindow = terms.ProofWindow is not null && !rules.HasRemedies
-                ? terms.ProofWindow
-                : (uint)await ReadNumberAsync(RollupCalls.Query("proofWindow"), cancellationToken)
-                    .ConfigureAwait(false),
-            Standby = rules.HasRemedies
-                ? await ReadStandbyAsync(known?.Standby, cancellationToken).ConfigureAwait(false)
-                : null,
-            ChallengePeriod = await ReadTermAsync(ChallengePeriodTerm, cancellationToken).ConfigureAwait(false),
-            ShortChallengePeriod =
-                await ReadTermAsync(ShortChallengePeriodTerm, cancellationToken).ConfigureAwait(false),
+            Rules = rules,
+            ProofWindow = (uint)await views.NumberAsync("proofWindow").ConfigureAwait(false),
+            Standby = role.Verifier.IsZero
+                ? null
+                : new StandbyProvers(role.Verifier, reserve, needed, role.IsDue, role.IsTakenOver),
         };
+        return _known = views.Result(terms).TryGet(out _, out L1Failure? failure) ? terms
+            : throw new IOException(failure is L1Failure.WrongVersion ? Malformed : failure.Message);
+
+        // A verifier's provers never change. One that has shown none is asked again, since the endpoint may lag.
+        async Task<(ImmutableArray<Address>, int)> ProversOfAsync(Address one) =>
+            _known is { Threshold: > 0 } known && known.Verifier == one ? (known.Provers, known.Threshold)
+            : _known?.Standby is { Threshold: > 0 } other && other.Verifier == one ? (other.Provers, other.Threshold)
+            : !one.IsZero && await ProverSet.ReadAsync(views, one).ConfigureAwait(false) is { } set
+                ? (set.Provers, (int)set.Threshold)
+            : ([], 0);
     }
 
     /// <summary>Finds the proof that covers a checkpoint.</summary>
@@ -110,51 +111,8 @@ public sealed class ProofReader(IL1Client client, Address rollup)
         Bytes data = answer.GetValueOrDefault();
         AbiReader reader = new(data.Span[(int)Math.Min(offset, (ulong)data.Length)..]);
         T value = decode(ref reader);
-        return reader.Failed
-            ? throw new IOException("L1's answer about proofs is malformed. Check that the endpoint is in sync.")
-            : value;
+        return reader.Failed ? throw new IOException(Malformed) : value;
     }
-
-    private async Task<ProvingTerms> ReadProversAsync(Address verifier, CancellationToken cancellationToken)
-    {
-        if (await CallAsync(verifier, ProofCalls.OfVerifier("allProvers"), cancellationToken).ConfigureAwait(false)
-            is not { } provers)
-        {
-            return new ProvingTerms(verifier, [], 0, 0, 0);
-        }
-
-        ulong threshold = Decode(
-            await CallAsync(verifier, ProofCalls.OfVerifier("threshold"), cancellationToken).ConfigureAwait(false),
-            static (ref reader) => reader.UInt64());
-        return new ProvingTerms(
-            verifier, Decode(provers, static (ref reader) => reader.Addresses()), (int)threshold, 0, 0);
-    }
-
-    private async Task<StandbyProvers?> ReadStandbyAsync(StandbyProvers? known, CancellationToken cancellationToken)
-    {
-        (Address verifier, bool isDue, bool isTakenOver) = Decode(
-            await CallAsync(rollup, RollupCalls.Query("standby"), cancellationToken).ConfigureAwait(false),
-            static (ref reader) => (reader.Address(), reader.Boolean(), reader.Boolean()));
-        if (verifier == default)
-        {
-            return null;
-        }
-
-        if (known?.Verifier == verifier)
-        {
-            return known with { IsDue = isDue, IsTakenOver = isTakenOver };
-        }
-
-        ProvingTerms set = await ReadProversAsync(verifier, cancellationToken).ConfigureAwait(false);
-        return new StandbyProvers(verifier, set.Provers, set.Threshold, isDue, isTakenOver);
-    }
-
-    private Task<ulong> ReadTermAsync(ulong term, CancellationToken cancellationToken) =>
-        ReadNumberAsync(RollupCalls.Query("term", term), cancellationToken);
-
-    private async Task<ulong> ReadNumberAsync(Bytes query, CancellationToken cancellationToken) => Decode(
-        await CallAsync(rollup, query, cancellationToken).ConfigureAwait(false),
-        static (ref reader) => reader.UInt64());
 
     /// <summary>Returns null if the call reverts.</summary>
     private async Task<Bytes?> CallAsync(Address contract, Bytes data, CancellationToken cancellationToken)

@@ -20,9 +20,6 @@ namespace Cloud.Settlement.Proving;
 /// </remarks>
 public sealed class Prover
 {
-    // Blocks of L1 after which a mend counts as settled, unless it is final before.
-    private const ulong MendDepth = 12;
-
     private readonly Follower _follower;
     private readonly IL1Signer _key;
     private readonly IBlobStore? _shares;
@@ -162,7 +159,7 @@ public sealed class Prover
 
     /// <summary>An endorsement outlasts a reorganisation, which could take the only copy of the data away.</summary>
     private bool AwaitsMend(ulong to, WatcherView view) => _follower.Chain.Any(one => one.Posted.Number <= to
-        && one.MendedIn > view.FinalizedNumber && one.MendedIn + MendDepth > view.Head.Number);
+        && one.MendedIn > view.FinalizedNumber && one.MendedIn + L1Depth.Settled > view.Head.Number);
 
     /// <summary>The proof window sets the range, so all provers must take the one that L1 has now.</summary>
     private EpochStatement? FindStatement(WatcherView view) => EpochStatement.Of(

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Cloud.Deployment.Provisioning;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Genesis;
 using Cloud.Settlement.Contracts;
@@ -25,10 +26,14 @@ public sealed record DeployedRollup(Hash256 GenesisHash, RollupClock Clock, Addr
     /// <summary>The hash that the first checkpoint names as its parent.</summary>
     public Hash256 FirstParent => Rules.CommitsToGenesis ? default : GenesisHash;
 
-    /// <summary>Whether L1 commits to another block 0 than a genesis file gives. Before version 3 it has none.</summary>
+    /// <summary>What L1 records of the genesis file; null for nothing.</summary>
+    internal GenesisRecord? GenesisRecord { get; init; }
+
+    /// <summary>Whether L1 commits to another block 0 or to another file. Before version 3 it has neither.</summary>
     /// <param name="genesis">The file's content.</param>
     /// <returns>True where the file is not this rollup's.</returns>
-    public bool Contradicts(GenesisConfig genesis) => Rules.CommitsToGenesis && GenesisWorld.HashOf(genesis) != GenesisHash;
+    public bool Contradicts(GenesisConfig genesis) => GenesisRecord?.Contradicts(genesis) == true
+        || (Rules.CommitsToGenesis && GenesisWorld.HashOf(genesis) != GenesisHash);
 
     /// <summary>Reads a deployment.</summary>
     /// <param name="client">L1.</param>
@@ -81,8 +86,13 @@ public sealed record DeployedRollup(Hash256 GenesisHash, RollupClock Clock, Addr
             provers.Add(ContractWord.ToAddress(word.Value));
         }
 
-        return new L1Result<DeployedRollup>.Ok(
-            new DeployedRollup(words[1], clock, verifier, provers.ToImmutable(), needed is { } count ? (int)ToUInt64(count) : 0) { Version = ToUInt64(words[0]) });
+        DeployedRollup deployed =
+            new(words[1], clock, verifier, provers.ToImmutable(), needed is { } count ? (int)ToUInt64(count) : 0)
+            {
+                Version = ToUInt64(words[0]),
+            };
+        return (await GenesisRecord.ReadAsync(client, rollup, deployed.Rules, cancellationToken).ConfigureAwait(false))
+            .Map<DeployedRollup>(record => new L1Result<DeployedRollup>.Ok(deployed with { GenesisRecord = record }));
     }
 
     private static ImmutableArray<string> Functions { get; } =

@@ -14,7 +14,8 @@ internal sealed record ProvingDocument(
     ulong ShortChallengePeriodSeconds,
     ProvingDocument.Proof? NewestProof,
     ImmutableArray<ProvingDocument.Veto> Vetoes,
-    ulong? EndedAt)
+    ulong? EndedAt,
+    StandbyProvers? Standby)
 {
     public static ProvingDocument Of(ProvingStatus status) => new(
         status.L1Block,
@@ -27,7 +28,8 @@ internal sealed record ProvingDocument(
             ? new Proof(proof.From, proof.To, Instant(proof.PayableAt), proof.IsUnanimous, proof.IsVetoed)
             : null,
         [.. status.Vetoes.Select(static veto => new Veto(veto.Prover, veto.From, Instant(veto.CastAt)))],
-        status.EndedAt);
+        status.EndedAt,
+        status.Terms.Standby);
 
     private static DateTimeOffset Instant(ulong seconds) => DateTimeOffset.FromUnixTimeSeconds((long)seconds);
 

@@ -137,12 +137,12 @@ internal sealed class Site(Run run, PublicL1 l1, CloudCommand cloud) : IAsyncDis
 
     internal void KillAll() => _all.ForEach(static machine => machine.Kill());
 
-    /// <summary>Adds a follower whose only peer does not exist, and which has no snapshot.</summary>
-    internal Machine AddStranger()
+    /// <summary>Adds a follower whose only peer does not exist, and which has no snapshot and no file.</summary>
+    internal async Task<Machine> AddStrangerAsync()
     {
         Machine stranger = AddNode("stranger", "--follow", Loopback.FreeAddress());
         stranger.Settings.Clear();
-        (Deployment with { IsAdopted = true }).Save(stranger.Data);
+        await cloud.InsistAsync(CloudCommand.Owner, () => ["fetch", "--rollup", $"{Rollup}", "--data", stranger.Data]);
         return stranger;
     }
 
@@ -329,8 +329,6 @@ internal sealed class Site(Run run, PublicL1 l1, CloudCommand cloud) : IAsyncDis
             [
                 "prove", .. l1.Providers.SelectMany(static provider => (string[])["--l1", $"{provider.Address}"]),
                 "--beacon", $"{l1.Beacon}", "--rollup", $"{Rollup}", "--key-env", "PROVER_KEY", "--data", Prover.Data,
-                "--genesis", Path.Combine(Origin, "genesis.json"),
-                "--deployment-block", $"{Deployment.DeploymentBlock}",
             ]);
         }
     }

@@ -47,7 +47,7 @@ internal sealed class Verdict(Run run, PublicL1 l1, Site site, Users users, Prom
                 .Select(evidence => (Address.Parse($"{evidence["offender"]}"), $"{node} has {evidence["offence"]}")));
         }
 
-        Machine stranger = site.AddStranger();
+        Machine stranger = await site.AddStrangerAsync();
         stranger.Start();
         await run.RequireAsync(
             Check.Derivation, CatchUpSlots, "a node with only L1 has the same block", () => HasAsync(stranger, proven));

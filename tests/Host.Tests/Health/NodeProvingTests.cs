@@ -139,6 +139,12 @@ public sealed class NodeProvingTests : IDisposable
         }
 
         Assert.Equal([Remote], monitor.Present.Terms.Provers);
+        using HttpClient http = new() { BaseAddress = host.Address };
+        JsonElement former =
+            JsonElement.Parse(await http.GetStringAsync("/api/v1/proving", Cancel)).GetProperty("standby");
+        Assert.Equal(
+            ($"0x{new string('1', 40)}", true),
+            (former.GetProperty("provers")[0].GetString(), former.GetProperty("isTakenOver").GetBoolean()));
     }
 
     private static async Task<(int Code, string Output)> CloudAsync(params string[] arguments)

@@ -138,6 +138,9 @@ public sealed class MemberTests : IAsyncLifetime
         (adopted with { Genesis = adopted.Genesis with { Rollup = TestAccount.Of(1).Address } })
             .Save(stranger.DataFolder);
         await RefusedAsync("runs another one", "--data", stranger with { Participation = Participation.Follower });
+
+        (adopted with { Genesis = adopted.Genesis with { MaxTransactionsPerChunk = 7 } }).Save(stranger.DataFolder);
+        await RefusedAsync("has on L1", "cloud fetch", stranger with { Participation = Participation.Follower });
     }
 
     /// <summary>A server between the nodes changes one value in the files that it passes on.</summary>
@@ -163,7 +166,8 @@ public sealed class MemberTests : IAsyncLifetime
             ("block 0", "genesis.json", file => file["alloc"]![$"{TestAccount.Of(1).Address}"]!["balance"] = "1"),
             ("no rollup contract", "genesis.json", file => file["rollup"] = $"{TestAccount.Of(1).Address}"),
             ("describe no rollup", "genesis.json", file => file["timing"] = "soon"),
-            ("another timing", "rollup.json", file => file["proofWindow"] = 7),
+            ("another timing", "rollup.json", file => file["proofWindow"] = 7_000_000),
+            ("another genesis file", "genesis.json", file => file["fees"]!["denominator"] = 8),
             ("another portal", "rollup.json", file => file["portal"] = $"{TestAccount.Of(1).Address}"),
             ("another deployment block", "rollup.json", file => file["deploymentBlock"] = 1),
             ("another deployment block", "rollup.json", file =>

@@ -46,11 +46,11 @@ public sealed partial class ArtifactTests
             [
                 "callForCheckpoint", "close", "confirmProof", "deposit", "depositFrom", "depositTransaction", "drop",
                 "eject", "growRing", "initialize", "invalidate", "liftVeto", "mend", "multicall", "overrule", "pause",
-                "postBlobs", "propose", "proposeBatch", "proposeWith", "prune", "register", "releasePayouts",
-                "removeAbsent", "requestExit", "rollCall", "setAdmitted", "setCouncil", "setFork", "setGuardian",
-                "setSeats", "setStandby", "setTerm", "setUpEpoch", "setVerifier", "slash", "slashEquivocation",
-                "slashWithholding", "submitProof", "unpause", "upgradeCore", "upgradePortal", "veto", "warmRing",
-                "withdrawStake",
+                "postBlobs", "propose", "proposeBatch", "proposeWith", "prune", "publishGenesis", "register",
+                "releasePayouts", "removeAbsent", "requestExit", "rollCall", "setAdmitted", "setCouncil", "setFork",
+                "setGuardian", "setSeats", "setStandby", "setTerm", "setUpEpoch", "setVerifier", "slash",
+                "slashEquivocation", "slashWithholding", "submitProof", "unpause", "upgradeCore", "upgradePortal",
+                "veto", "warmRing", "withdrawStake",
             ],
             writing);
     }

@@ -1,9 +1,13 @@
+using System.Collections.Immutable;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Cloud.Protocol.Batches;
 using Cloud.Protocol.Primitives;
+using Cloud.Replica.Genesis;
 using Cloud.Settlement.Contracts;
 using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Governance;
+using Cloud.Settlement.Joining;
 using Cloud.Settlement.JsonRpc;
 using Cloud.Settlement.Keys;
 using Cloud.Settlement.L1;
@@ -123,7 +127,8 @@ public sealed class ResumedDeploymentTests : IAsyncLifetime
         Assert.True(record.Remove("version"));
         await File.WriteAllTextAsync(file, record.ToJsonString(), Cancel);
 
-        await AssertWholeAsync(await DeployAsync());
+        // Version 3 publishes no genesis file.
+        await AssertWholeAsync(await DeployAsync(), otherTransactions: -1);
         RollupDeployment saved = RollupDeployment.Load(_folder.Path)!;
         Bytes version = await _anvil.CallAsync(new L1Call(saved.Genesis.Rollup, RollupCalls.Query("VERSION")));
         Assert.Equal((3UL, 3UL), (saved.Version, new AbiReader(version.Span).UInt64()));
@@ -147,6 +152,18 @@ public sealed class ResumedDeploymentTests : IAsyncLifetime
         GovernanceState state = (await reader.ReadAsync(Cancel)).Require()!;
         ProverSet standby = (await reader.ReadDetailsAsync(state.Block, Cancel)).Require().StandbyProvers!;
         Assert.Equal((4UL, council, Anvil.Rich), (saved.Version, state.Council, standby.Provers.Single()));
+    }
+
+    [Fact]
+    public async Task A_deployment_that_resumes_after_the_publication_keeps_the_BLS_keys_that_it_has_published()
+    {
+        RollupPlan plan = Plan with { Ingest = IngestMode.Certified, BatchScheme = BatchScheme.Bls };
+        await StopBeforeAsync("drawing the first committees", plan);
+        ImmutableArray<BlsKey> published = DeploymentRecord.Load(_folder.Path)!.BlsKeys;
+        Assert.Equal(Plan.CommitteeSize, published.Length);
+
+        await AssertWholeAsync(await DeployAsync(plan: plan));
+        Assert.Equal(published, RollupDeployment.Load(_folder.Path)!.Genesis.Batches!.BlsKeys);
     }
 
     [Fact]
@@ -220,8 +237,8 @@ public sealed class ResumedDeploymentTests : IAsyncLifetime
         return provisioner.DeployIntoAsync(_folder.Path, plan ?? Plan, _keys, progress ?? wire.OnProgress, Cancel);
     }
 
-    private Task<OperationCanceledException> StopBeforeAsync(string step) =>
-        Assert.ThrowsAsync<OperationCanceledException>(() => DeployAsync(progress: line =>
+    private Task<OperationCanceledException> StopBeforeAsync(string step, RollupPlan? plan = null) =>
+        Assert.ThrowsAsync<OperationCanceledException>(() => DeployAsync(plan: plan, progress: line =>
         {
             if (line.StartsWith($"{step} (", StringComparison.Ordinal))
             {
@@ -241,6 +258,13 @@ public sealed class ResumedDeploymentTests : IAsyncLifetime
         Assert.Equal((UInt256)(ulong)saved.Genesis.Timing.Genesis.ToUnixTimeSeconds(), await AskAsync("genesisTime"));
         Assert.NotEqual(UInt256.Zero, await AskAsync("committees", (ulong)await AskAsync("currentEpoch")));
         Assert.Empty(Directory.GetFiles(_folder.Path, "deploying*"));
+        if (saved.Rules.PublishesGenesis)
+        {
+            Adoption fromL1 = await new RollupAdopter(_anvil.Client).AdoptFromL1Async(saved.Genesis.Rollup, Cancel);
+            RollupDeployment read = Assert.IsType<Adoption.Adopted>(fromL1).Deployment;
+            Assert.Equal(GenesisFile.Write(saved.Genesis), GenesisFile.Write(read.Genesis));
+            Assert.Equal(saved with { Genesis = read.Genesis, Prover = default, IsAdopted = true }, read);
+        }
 
         async Task<UInt256> AskAsync(string function, ulong? argument = null) => UInt256.FromBigEndian(
             (await _anvil.CallAsync(new L1Call(saved.Genesis.Rollup, RollupCalls.Query(function, argument)))).Span);

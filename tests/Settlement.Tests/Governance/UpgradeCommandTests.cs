@@ -45,6 +45,7 @@ public sealed class UpgradeCommandTests(Anvil anvil) : IClassFixture<Anvil>
         Assert.Collection(
             Assert.Single((await _governing.StateAsync()).Scheduled).Changes.Select(static part => part.Describe()),
             Says("growRing"),
+            Says("portal"),
             Says($"A proof needs 2 of {Anvil.AddressOf(_rollup.ProverKeys[0])},"),
             Says("standby-delay becomes"),
             Says($"1 of {Standby} can take over"),
@@ -74,7 +75,7 @@ public sealed class UpgradeCommandTests(Anvil anvil) : IClassFixture<Anvil>
 
         // A release can differ in the core alone.
         string core = $"0x{(await anvil.Client.GetStorageAsync(
-            _rollup.Address, RunningCode.CoreSlot, BlockTag.Latest, Cancel)).Require().ToString()[^40..]}";
+            _rollup.Address, RunningCode.CodeSlot, BlockTag.Latest, Cancel)).Require().ToString()[^40..]}";
         Bytes code = (await anvil.Client.GetCodeAsync(Address.Parse(core), BlockTag.Latest, Cancel)).Require();
         await anvil.AskAsync("anvil_setCode", core, $"{code}00");
         Assert.NotEmpty(await _owner.CalldataAsync(Upgrade));
@@ -109,7 +110,7 @@ public sealed class UpgradeCommandTests(Anvil anvil) : IClassFixture<Anvil>
         Assert.Null(await FindAsync());
 
         await _governing.SendAsync(_governing.Execution(change));
-        for (ulong above = 0; above < UpgradeUptake.Depth; above++)
+        for (ulong above = 0; above < L1Depth.Settled; above++)
         {
             Assert.Null(await FindAsync());
             await anvil.AskAsync("evm_mine");

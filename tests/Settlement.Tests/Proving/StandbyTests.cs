@@ -75,6 +75,22 @@ public sealed class StandbyTests(Anvil anvil) : IClassFixture<Anvil>
     }
 
     [Fact]
+    public async Task The_former_prover_vetoes_a_standby_whose_contract_answers_nonsense()
+    {
+        using ProvingScene scene = await StartWithAsync(provers: [0], threshold: 1, standby: [3]);
+
+        // It returns the word 1 to every call, which accepts any proof and is no list of provers.
+        await anvil.AskAsync("anvil_setCode", $"{scene.Rollup.Parameters.Standby}", "0x60015f5260205ff3");
+        await scene.PostAsync(WithRoot(scene.Build(0), Keccak256.Hash([1])));
+        Prover former = scene.Open(0);
+        Assert.Null((await StepAsync(former)).Problem);
+
+        await anvil.GoToAsync(DueAt(scene));
+        await scene.Rollup.SendAsync(scene.Rollup.SubmitProof(1, scene.Rollup.Tip, null, []));
+        Assert.Equal([ProverAction.Veto], Mined(await StepAsync(former)));
+    }
+
+    [Fact]
     public async Task A_former_prover_that_begins_with_a_snapshot_of_the_standbys_proof_says_that_it_cannot_check_it()
     {
         using ProvingScene scene = await StartWithAsync(provers: [0], threshold: 1, standby: [3]);

@@ -17,6 +17,9 @@ internal sealed class TestPortal(TestRollup rollup, Address address)
 
     private ulong _slot;
 
+    /// <summary>How many of the three provers sign a state. With all of them it pays after the delay.</summary>
+    public int Signers { get; set; } = 2;
+
     public TestRollup Rollup => rollup;
 
     public Address Address => address;
@@ -70,7 +73,7 @@ internal sealed class TestPortal(TestRollup rollup, Address address)
             plain.Timestamp, plain.FeeRecipient, plain.GasUsed);
         await rollup.ProposeAsync(header, Sidecars.One, 1);
         ulong number = rollup.TipNumber;
-        await rollup.SendAsync(rollup.SubmitProof(number, rollup.Tip, null, await rollup.ProofAsync(number)));
+        await rollup.SendAsync(rollup.SubmitProof(number, rollup.Tip, null, await rollup.ProofAsync(number, Signers)));
         return new State(number, rollup.Tip, header, tree, messages);
     }
 

@@ -1,0 +1,26 @@
+using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Contracts;
+
+namespace Cloud.Settlement.Governance;
+
+/// <summary>What the contract's view <c>standby</c> answers.</summary>
+/// <param name="Verifier">The contract that judges the standby's proofs; zero for none.</param>
+/// <param name="IsDue">Whether a proof of theirs would be accepted now, and make them the provers.</param>
+/// <param name="IsTakenOver">Whether they are the former provers, and can still veto.</param>
+internal readonly record struct StandbyRole(Address Verifier, bool IsDue, bool IsTakenOver)
+{
+    /// <summary>Reads the role. Contracts before version 4 have no standby.</summary>
+    internal static async Task<StandbyRole> ReadAsync(PinnedViews views, ContractRules rules)
+    {
+        if (!rules.HasRemedies)
+        {
+            return default;
+        }
+
+        Bytes answer = await views.CallAsync(RollupCalls.Query("standby")).ConfigureAwait(false);
+        AbiReader reader = new(answer.Span);
+        StandbyRole role = new(reader.Address(), reader.Boolean(), reader.Boolean());
+        views.Expect(!reader.Failed);
+        return role;
+    }
+}

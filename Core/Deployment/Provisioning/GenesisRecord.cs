@@ -1,0 +1,67 @@
+using System.Collections.Immutable;
+using Cloud.Deployment.Genesis;
+using Cloud.Protocol.Primitives;
+using Cloud.Replica.Genesis;
+using Cloud.Settlement.Contracts;
+using Cloud.Settlement.Governance;
+using Cloud.Settlement.L1;
+
+namespace Cloud.Deployment.Provisioning;
+
+/// <summary>What a rollup's contract records of its genesis file.</summary>
+/// <param name="Rollup">The contract.</param>
+/// <param name="Hash">See <see cref="GenesisPackage.HashOf"/>.</param>
+/// <param name="PublishedIn">The L1 block with the file.</param>
+/// <param name="CreatedIn">The L1 block in which the contract was created.</param>
+internal sealed record GenesisRecord(Address Rollup, Hash256 Hash, ulong PublishedIn, ulong CreatedIn)
+{
+    private static readonly Hash256 Topic = ContractArtifact.Rollup.Topic("GenesisPublished");
+
+    /// <summary>The call with which the deployer makes the record.</summary>
+    internal static Bytes Publish(GenesisConfig genesis) => new AbiTuple()
+        .Add(GenesisPackage.HashOf(genesis)).AddBytes(GenesisPackage.Pack(genesis).Span)
+        .EncodeCall(ContractArtifact.Rollup.Selector("publishGenesis").Span);
+
+    /// <summary>Reads the record; null for a rollup that began before version 4, or whose deployer made none.</summary>
+    internal static async Task<L1Result<GenesisRecord?>> ReadAsync(
+        IL1Client client, Address rollup, ContractRules rules, CancellationToken token)
+    {
+        PinnedViews views = new(client, rollup, BlockTag.Latest, token);
+        if (!rules.PublishesGenesis)
+        {
+            return views.Result<GenesisRecord?>(null);
+        }
+
+        Bytes answer = await views.CallAsync(RollupCalls.Query("genesisFile")).ConfigureAwait(false);
+        AbiReader reader = new(answer.Span);
+        GenesisRecord record = new(rollup, reader.Hash(), reader.UInt64(), reader.UInt64());
+        views.Expect(!reader.Failed);
+        return views.Result(record.Hash.IsZero ? null : record);
+    }
+
+    /// <summary>Whether a genesis has other rules or accounts than the recorded one.</summary>
+    internal bool Contradicts(GenesisConfig genesis) => GenesisPackage.HashOf(genesis) != Hash;
+
+    /// <summary>Reads the file from its event; null where the deployer has published only the hash.</summary>
+    internal async Task<L1Result<GenesisConfig?>> FetchAsync(IL1Client client, CancellationToken token)
+    {
+        if (!(await client.GetLogsAsync(new LogFilter(Rollup, PublishedIn, PublishedIn), token).ConfigureAwait(false))
+            .TryGet(out ImmutableArray<L1Log> logs, out L1Failure? failure))
+        {
+            return new L1Result<GenesisConfig?>.Failed(failure);
+        }
+
+        if (logs.FirstOrDefault(static log => log.Topics is [var topic, ..] && topic == Topic) is not { } published)
+        {
+            return Unavailable("lacks the event with the genesis file. Add an endpoint with full history to --l1.");
+        }
+
+        Bytes packed = new AbiReader(published.Data.Span).Bytes();
+        return packed.IsEmpty ? new L1Result<GenesisConfig?>.Ok(null)
+            : GenesisPackage.Unpack(packed, Hash) is { } genesis ? new L1Result<GenesisConfig?>.Ok(genesis)
+            : Unavailable($"gives no valid genesis file with the hash {Hash}. Try another endpoint, or release.");
+
+        L1Result<GenesisConfig?>.Failed Unavailable(string what) =>
+            new(new L1Failure.Unavailable($"Block {PublishedIn} of L1 endpoint {client.Endpoint} {what}"));
+    }
+}

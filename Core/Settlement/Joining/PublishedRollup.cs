@@ -1,0 +1,58 @@
+using Cloud.Protocol.Primitives;
+using Cloud.Replica.Genesis;
+using Cloud.Settlement.Governance;
+using Cloud.Settlement.L1;
+using Cloud.Settlement.Rollups;
+using Cloud.Settlement.Withdrawals;
+using Cloud.Silo.Rollups;
+
+namespace Cloud.Settlement.Joining;
+
+/// <summary>Makes a rollup's files from what its contract has recorded.</summary>
+internal static class PublishedRollup
+{
+    /// <summary>Reads the deployment; null where L1 does not have the genesis file.</summary>
+    /// <exception cref="IOException">L1 does not answer, or the address is no rollup's.</exception>
+    internal static async Task<RollupDeployment?> ReadAsync(IL1Client l1, Address rollup, CancellationToken token)
+    {
+        DeployedRollup deployed = Require(await DeployedRollup.ReadAsync(l1, rollup, token).ConfigureAwait(false));
+        if (deployed.GenesisRecord is not { } record
+            || Require(await record.FetchAsync(l1, token).ConfigureAwait(false)) is not { } genesis)
+        {
+            return null;
+        }
+
+        // Otherwise a deployer could send its users to another rollup's contract.
+        if (genesis.Rollup != rollup)
+        {
+            throw new IOException($"The genesis file of {rollup} names the rollup {genesis.Rollup}.");
+        }
+
+        L1Block created = Require(await l1.GetBlockAsync(BlockTag.Of(record.CreatedIn), token).ConfigureAwait(false))
+            ?? throw new IOException($"L1 lacks block {record.CreatedIn}. Add an endpoint with full history to --l1.");
+        GovernanceState? governance =
+            Require(await new GovernanceReader(l1, rollup).ReadAsync(token).ConfigureAwait(false));
+        return new RollupDeployment(
+            Require(await l1.GetChainIdAsync(token).ConfigureAwait(false)),
+            created.Number,
+            created.Hash,
+            deployed.Verifier,
+            Prover: default,
+            deployed.Clock.ProofWindow,
+            GenesisWorld.RootOf(genesis),
+            genesis)
+        {
+            Version = deployed.Version,
+            Portal = Require(await WithdrawalGuide.FindPortalAsync(l1, rollup, token).ConfigureAwait(false)),
+            Governor = governance?.Calls.Governor,
+            IsAdopted = true,
+        };
+    }
+
+    /// <summary>The value of a result.</summary>
+    /// <exception cref="IOException">It is a failure.</exception>
+    internal static T Require<T>(L1Result<T> result) =>
+        result.TryGet(out T? value, out L1Failure? failure) || failure is null
+            ? value!
+            : throw new IOException(failure.Message);
+}
