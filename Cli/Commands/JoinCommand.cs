@@ -198,7 +198,7 @@ internal sealed class JoinCommand(Terminal terminal)
             terminal.Say($"{role,-10} {key}{(isFunded ? "" : "  needs ETH on L1: send it, or repeat with --fund")}");
         }
 
-        terminal.Say(adopted.Caveat ?? "L1 confirms the rollup's files.");
+        terminal.Say(adopted.Caveat ?? "L1 confirms the rollup's rules.");
         terminal.Say($"Next:  {Launcher.Cli} validator register --data {folder} --l1 L1");
         terminal.Say($"       {Launcher.Node} --join URL --data {folder} --l1 L1");
     }

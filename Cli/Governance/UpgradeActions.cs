@@ -86,7 +86,7 @@ internal sealed class UpgradeActions(RollupOnL1 rollup, GovernanceState state, G
             ReplacesCode(part) || (part is GovernedChange.SetVerifier && !state.Rules.HasRemedies)));
 
     /// <summary>
-    /// Whether core, modules and portal are this release's. An artifact has zeros for the values that a constructor
+    /// Whether all code is this release's. An artifact has zeros for the values that a constructor
     /// sets, so this saves an owner a needless upgrade, and proves nothing to a user.
     /// </summary>
     private async Task<bool> IsCurrentAsync(RunningCode running, CancellationToken token)
@@ -94,7 +94,7 @@ internal sealed class UpgradeActions(RollupOnL1 rollup, GovernanceState state, G
         ImmutableDictionary<RollupPart, Address> addresses = running.Contracts.Addresses
             .Add(RollupPart.Core, await CodeBehindAsync(rollup.Address, token))
             .Add(RollupPart.PortalCode, await CodeBehindAsync(running.Contracts.Addresses[RollupPart.Portal], token));
-        foreach (RollupPart part in RunningCode.Modules.Add(RollupPart.Core).Add(RollupPart.PortalCode))
+        foreach (RollupPart part in RunningCode.Replaced)
         {
             byte[] own = ContractArtifact.Of(part).Code.Span.ToArray();
             Bytes found = await rollup.L1.CodeAsync(addresses[part], token);

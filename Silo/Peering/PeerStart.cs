@@ -128,7 +128,7 @@ internal sealed class PeerStart(
         Adoption.Adopted adopted = outcome is Adoption.Refused refused
             ? throw new RollupStartException(refused.What, refused.Remedy)
             : (Adoption.Adopted)outcome;
-        progress?.Invoke($"rollup {adopted.Deployment.Genesis.Rollup}. {adopted.Caveat ?? "L1 confirms its files."}");
+        progress?.Invoke($"rollup {adopted.Deployment.Genesis.Rollup}. {adopted.Caveat ?? "L1 confirms its rules."}");
         return adopted.Deployment;
     }
 

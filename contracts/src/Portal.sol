@@ -41,6 +41,8 @@ contract Portal is OutputOracle {
         uint64 checkpoint;
         /// Its value in whole gwei, for the daily share.
         uint64 amount;
+        /// When a second proof has made it pay sooner; zero if none has.
+        uint64 hastenedAt;
     }
 
     /// What the payment of a withdrawal waits for. Times are seconds since 1970.
@@ -91,6 +93,7 @@ contract Portal is OutputOracle {
     /// One part in so many of the portal's ether is its daily share: what can leave before the long challenge period
     /// is over. A bug that all provers have thus leaves a council time to save the rest.
     uint256 private constant SHARES = 10;
+    uint256 private constant NEVER = type(uint256).max;
 
     // solhint-disable-next-line var-name-mixedcase
     uint256 public immutable FINALIZATION_PERIOD_SECONDS;
@@ -142,8 +145,8 @@ contract Portal is OutputOracle {
     }
 
     /// Shows that a withdrawal is in the state of an output; its delay begins. A second proof is taken only where it
-    /// pays sooner than the first, as after a veto, and no later whatever becomes of the daily share. So nobody can put
-    /// a payment off.
+    /// pays sooner than the first, and no later whatever becomes of the daily share. So nobody can put a payment off,
+    /// and a first proof against a needlessly young state can be replaced. The delay begins anew only after a veto.
     function proveWithdrawalTransaction(
         WithdrawalTransaction calldata withdrawal,
         uint256 l2OutputIndex,
@@ -154,16 +157,16 @@ contract Portal is OutputOracle {
         StoredOutput storage output = _outputs[l2OutputIndex];
         if (l2OutputIndex >= nextOutputIndex() || output.outputRoot != outputRoot) revert OutputMismatch(l2OutputIndex);
         bytes32 id = hashOf(withdrawal);
-        bool isFirst = _proven[id].timestamp == 0;
         (uint256 earliest, uint256 latest) = _dueBetween(_proven[id]);
         _proven[id] = ProvenWithdrawal(
             outputRoot,
-            uint64(block.timestamp),
+            latest == NEVER ? uint64(block.timestamp) : _proven[id].timestamp,
             uint64(l2OutputIndex),
             output.checkpoint,
-            uint64(Math.min(withdrawal.value / 1 gwei, type(uint64).max))
+            uint64(Math.min(withdrawal.value / 1 gwei, type(uint64).max)),
+            latest == NEVER ? 0 : uint64(block.timestamp)
         );
-        if (!isFirst) {
+        if (latest != NEVER) {
             (uint256 from, uint256 to) = _dueBetween(_proven[id]);
             if (from > earliest || to >= latest) revert AlreadyProven(id);
         }
@@ -279,8 +282,8 @@ contract Portal is OutputOracle {
         uint256 surelyAt = Math.max(payout.challengedUntil, payout.longChallengeUntil);
         bool isAboveShare = _shareWholeAfter(proven.amount) > block.timestamp + 1 days;
         waits.challengedUntil = isAboveShare ? surelyAt : payout.challengedUntil;
-        // The sender could use the share up, so the receiver's time begins when that no longer matters.
-        uint256 due = Math.max(waits.delayedUntil, surelyAt);
+        // The sender could use the share up, or bring a second proof. Neither may shorten the receiver's time.
+        uint256 due = Math.max(Math.max(waits.delayedUntil, surelyAt), proven.hastenedAt);
         uint256 openSince = Math.max(due, Math.max(payout.pausedUntil, payout.vetoLiftedAt));
         waits.redirectableAt = openSince + payout.challengePeriod + FINALIZATION_PERIOD_SECONDS;
     }
@@ -358,11 +361,11 @@ contract Portal is OutputOracle {
     /// When a withdrawal pays if no pause stands: with room in the daily share, and without. Never under a veto, or
     /// before its proof.
     function _dueBetween(ProvenWithdrawal storage proven) private view returns (uint256 earliest, uint256 latest) {
-        (earliest, latest) = (type(uint256).max, type(uint256).max);
-        if (proven.timestamp == 0) return (earliest, latest);
+        if (proven.timestamp == 0) return (NEVER, NEVER);
         Payout memory payout = rollup.payoutOf(proven.checkpoint);
-        if (payout.isVetoed) return (earliest, latest);
+        if (payout.isVetoed) return (NEVER, NEVER);
         earliest = Math.max(proven.timestamp + FINALIZATION_PERIOD_SECONDS, payout.challengedUntil);
+        earliest = Math.max(earliest, block.timestamp);
         latest = proven.amount == 0 ? earliest : Math.max(earliest, payout.longChallengeUntil);
     }
 

@@ -162,7 +162,10 @@ abstract contract PortalActions is ProofActions {
         );
         if (!_try(_portal, data)) return false;
         _check(_has(recorded, index), "a withdrawal was proven that is not in the state");
-        _provenWithdrawals[index] = ProvenWithdrawal(uint64(number), uint64(block.timestamp), _hasShare);
+        ProvenWithdrawal memory first = _provenWithdrawals[index];
+        bool keepsDelay = _hasShare && first.number != 0 && first.number <= _lastPaying();
+        uint64 time = keepsDelay ? first.time : uint64(block.timestamp);
+        _provenWithdrawals[index] = ProvenWithdrawal(uint64(number), time, _hasShare);
         _everProven |= 1 << index;
         return true;
     }

@@ -138,11 +138,7 @@ internal sealed class CodeUpgrade(RunningCode running, GovernanceState state, Pr
         RollupParameters next = Parameters;
         RollupContracts contracts = running.Contracts;
         List<FixedCreation> code = [];
-        foreach (RollupPart part in (RollupPart[])
-        [
-            RollupPart.FaultJudge, RollupPart.AttestationJudge, RollupPart.PortalCode, .. RunningCode.Modules,
-            RollupPart.Core,
-        ])
+        foreach (RollupPart part in RunningCode.Replaced)
         {
             code.Add(new FixedCreation($"the new {part}", contracts.Creation(part, next).Data));
             contracts = contracts with { Addresses = contracts.Addresses.SetItem(part, code[^1].Address) };

@@ -19,8 +19,12 @@ internal sealed record RunningCode(
     internal static UInt256 CodeSlot { get; } =
         UInt256.FromBigEndian(Keccak256.Hash("eip1967.proxy.implementation"u8).ToArray()) - UInt256.One;
 
-    internal static ImmutableArray<RollupPart> Modules { get; } =
+    private static ImmutableArray<RollupPart> Modules { get; } =
         [.. RollupContracts.Order.Where(static part => part is >= RollupPart.ValidatorModule and < RollupPart.Core)];
+
+    /// <summary>The parts that an upgrade replaces, in the order of their creation.</summary>
+    internal static ImmutableArray<RollupPart> Replaced { get; } =
+        [RollupPart.FaultJudge, RollupPart.AttestationJudge, RollupPart.PortalCode, .. Modules, RollupPart.Core];
 
     /// <summary>Reads it as of the block of a state.</summary>
     internal static async Task<L1Result<RunningCode>> ReadAsync(

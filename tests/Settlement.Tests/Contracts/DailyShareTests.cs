@@ -54,8 +54,7 @@ public sealed class DailyShareTests(Anvil anvil)
     [Fact]
     public async Task A_stranger_cannot_move_a_withdrawal_to_a_state_whose_long_period_ends_later()
     {
-        _portal = await TestPortal.StartAsync(anvil);
-        await _portal.SendAsync(PortalCalls.Query("donateETH"), 10_000 * Finney);
+        await FundAsync(TestRollup.Newest);
         Withdrawal withdrawal = TestPortal.Of(0, await _portal.AccountAsync("receiver"), Finney);
         TestPortal.State first = await _portal.ProveStateAsync(10, withdrawal);
         await _portal.SendAsync(first.Propose());
@@ -68,6 +67,28 @@ public sealed class DailyShareTests(Anvil anvil)
     }
 
     [Fact]
+    public async Task A_strangers_proof_against_a_young_state_gives_way_to_one_against_an_old_state()
+    {
+        await FundAsync(TestRollup.Newest);
+        _portal.Signers = 3;
+        Withdrawal large = TestPortal.Of(0, await _portal.AccountAsync("receiver"), 5_000 * Finney);
+        TestPortal.State old = await _portal.ProveStateAsync(20, large);
+        await _portal.SendAsync(old.Propose());
+        _portal.Skip(1 + (TestPortal.Challenge / _portal.Rollup.Parameters.SlotDuration));
+        TestPortal.State young = await _portal.ProveStateAsync(30, large);
+        await _portal.SendAsync(young.Propose());
+        await _portal.SendAsync(young.Prove(large, 1));
+        await _portal.WaitAsync(TestPortal.Delay);
+        Assert.Equal("InChallengePeriod", (await _portal.ErrorAsync(PortalCalls.Deliver(large))).Name);
+
+        await _portal.WaitAsync(TestPortal.Delay);
+        await _portal.SendAsync(old.Prove(large, 0));
+        ulong redirectableAt = (await anvil.HeadAsync()).Timestamp + TestPortal.Challenge + TestPortal.Delay;
+        Assert.Equal(redirectableAt, await _portal.ReadAsync("waitsOf", new AbiTuple().Add(large.Hash), word: 3));
+        await _portal.SendAsync(PortalCalls.Deliver(large));
+    }
+
+    [Fact]
     public async Task A_sender_that_uses_the_share_up_does_not_shorten_the_time_of_its_receiver()
     {
         await StartAsync(TestRollup.Newest, 1);
@@ -75,12 +96,17 @@ public sealed class DailyShareTests(Anvil anvil)
         Assert.Equal(_longUntil + TestPortal.Challenge + TestPortal.Delay, redirectableAt);
     }
 
+    private async Task FundAsync(int version)
+    {
+        _portal = await TestPortal.StartAsync(anvil, version);
+        await _portal.SendAsync(PortalCalls.Query("donateETH"), 10_000 * Finney);
+    }
+
     /// <summary>Proves withdrawals of so many thousandths of an ETH, and lets the short period pass.</summary>
     private async Task StartAsync(int version, params ulong[] amounts)
     {
-        _portal = await TestPortal.StartAsync(anvil, version);
+        await FundAsync(version);
         _portal.Signers = 3;
-        await _portal.SendAsync(PortalCalls.Query("donateETH"), 10_000 * Finney);
         Address receiver = await _portal.AccountAsync("receiver");
         _withdrawals = [.. amounts.Select((amount, place) => TestPortal.Of((ulong)place, receiver, amount * Finney))];
         TestPortal.State state = await _portal.ProveStateAsync(10, _withdrawals);

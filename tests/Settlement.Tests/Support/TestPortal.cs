@@ -77,6 +77,9 @@ internal sealed class TestPortal(TestRollup rollup, Address address)
         return new State(number, rollup.Tip, header, tree, messages);
     }
 
+    /// <summary>Lets so many slots pass without a checkpoint.</summary>
+    public void Skip(ulong slots) => _slot += slots;
+
     /// <summary>Proves withdrawals against a new state, and lets their delay and its challenge period pass.</summary>
     public async Task MatureAsync(params Withdrawal[] withdrawals)
     {
