@@ -162,7 +162,11 @@ internal sealed class ScheduleCommand(Terminal terminal, bool byCouncil)
 
     private Command Fork()
     {
-        Argument<string> name = new("name") { Description = "Name of the L2's new rules, such as osaka" };
+        Argument<string> name = new("name")
+        {
+            Description = "Name of the L2's new rules, such as osaka. gas-N sets the gas target to N Mgas/s, and "
+                + "data-N the data limit to N kB/s",
+        };
         Option<string?> at = new("--at") { Description = "Its time: Unix seconds, or such as 2027-03-01T12:00Z" };
         Option<bool> cancel = new("--cancel") { Description = "Take the fork off the contract's list" };
         return Form("fork", "Sets, moves or cancels the time of a fork of the L2.", Read, name, at, cancel);
@@ -172,7 +176,7 @@ internal sealed class ScheduleCommand(Terminal terminal, bool byCouncil)
             Checked<GovernedChange> read =
                 ChangeInput.Fork(arguments.GetRequiredValue(name), arguments.GetValue(at), arguments.GetValue(cancel));
             if (read.TryGet(out GovernedChange? change, out _)
-                && change is GovernedChange.SetFork { Fork: { Rules: null, Time: > 0 } fork })
+                && change is GovernedChange.SetFork { Fork: { IsKnown: false, Time: > 0 } fork })
             {
                 terminal.Warn($"this release does not know the fork {fork.Name}, and its nodes stop at that time");
             }

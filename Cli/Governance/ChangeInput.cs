@@ -46,6 +46,14 @@ internal static class ChangeInput
             return new Refusal($"'{name}' is no name of a fork", "give 1 to 32 lower-case letters, digits and hyphens");
         }
 
+        // Nodes would stop at a mistyped one.
+        if (!cancels && name.Split('-')[0] is "gas" or "data" && !new L2Fork(id, 0).IsKnown)
+        {
+            return new Refusal(
+                $"'{name}' sets no limit",
+                "give gas-N or data-N with N from 1 to 99999, and add a word such as -again to use a name twice");
+        }
+
         if (at is null != cancels)
         {
             return new Refusal("a fork needs either --at or --cancel", "give one of them");

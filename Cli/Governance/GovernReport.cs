@@ -29,7 +29,7 @@ internal static class GovernReport
             $"{NameOf(term.Key)}: {ValueOf(term.Key, term.Value)}")),
         .. Section("Treasury", TreasuryReport.Lines(state.Treasury)),
         .. Section("Forks", state.Forks.Select(static fork =>
-            $"{fork.Name} at {Time(fork.Time)}{(fork.Rules is null ? ", which this release does not know" : "")}")),
+            $"{fork.Name} at {Time(fork.Time)}{(fork.IsKnown ? "" : ", which this release does not know")}")),
         .. Section("Vetoes", details.Vetoes.Select(static veto =>
             $"{veto.Verifier} stops payouts from checkpoint {veto.Checkpoint} on, since {Time(veto.CastAt)}")),
         .. Section("Scheduled changes", state.Scheduled.SelectMany(change => (string[])
@@ -68,7 +68,7 @@ internal static class GovernReport
         terms = details.Terms.ToDictionary(static term => NameOf(term.Key), static term => term.Value.ToString()),
         treasury = TreasuryReport.Document(state.Treasury),
         forks = state.Forks.Select(
-            static fork => new { name = fork.Name, time = Time(fork.Time), isKnown = fork.Rules is not null }),
+            static fork => new { name = fork.Name, time = Time(fork.Time), isKnown = fork.IsKnown }),
         vetoes = details.Vetoes.Select(static veto =>
             new { verifier = veto.Verifier.ToString(), checkpoint = veto.Checkpoint, castAt = Time(veto.CastAt) }),
         changes = state.Scheduled.Select(change => new

@@ -47,6 +47,7 @@ internal sealed record PayloadRequest(ChunkPlan Plan, TimeSpan Interval)
             Context = context with
             {
                 Timestamp = attributes.GetProperty("timestamp").AsQuantity(),
+                GasLimit = attributes.GetProperty("gasLimit").AsQuantity(),
                 PrevRandao = attributes.GetProperty("prevRandao").AsHash(),
                 ParentBeaconBlockRoot = attributes.GetProperty("parentBeaconBlockRoot").AsHash(),
                 Deposits = [.. attributes.GetProperty("transactions").EnumerateArray().Select(DepositOf)],

@@ -35,7 +35,7 @@ internal sealed class NetworkDescription(ReplicaNode node, StatusOptions options
                 (long)node.Options.Budgets.FlashblockInterval.TotalMilliseconds,
                 genesis.Committee.CommitteeSize,
                 Quorum.Of(genesis.Committee.CommitteeSize),
-                genesis.GasLimit,
+                node.View.Latest.Header.GasLimit,
                 new LinksDocument(Text(options.RpcUrl), Text(options.FlashblocksUrl), Text(options.L1TransactionUrl), Text(options.L1AddressUrl)));
         }
     }

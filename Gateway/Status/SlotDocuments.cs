@@ -138,7 +138,7 @@ internal sealed class SlotDocuments(
         chunk.IsLast,
         chunk.Transactions,
         chunk.GasUsed,
-        node.Genesis.GasLimit,
+        node.Rules.GasLimitIn(chunk.Slot),
         chunk.Size,
         chunk.OpenedAt,
         chunk.SealedAt,

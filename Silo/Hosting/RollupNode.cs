@@ -108,6 +108,14 @@ public sealed class RollupNode : IAsyncDisposable
             _ = await governance.RefreshAsync().ConfigureAwait(false);
         }
 
+        if (deployment.Rules.IsGoverned && !governance.KnowsForks
+            && Directory.Exists(Path.Combine(folder, ReplicaFolder)))
+        {
+            throw new RollupStartException(
+                $"The file {Path.Combine(folder, ForksFile)} is missing or damaged, and L1 does not give the forks.",
+                "Start again when L1 answers. The node then writes the file anew.");
+        }
+
         ReplicaNode replica = await ReplicaNode.OpenAsync(
             genesis,
             new ReplicaOptions

@@ -49,6 +49,14 @@ public sealed class BacklogCrashTests : IDisposable
             first.KillNow();
         }
 
+        string forks = Path.Combine(_folder, "data", "forks");
+        File.Move(forks, $"{forks}.aside");
+        using (HostProcess blind = Start(proxy))
+        {
+            Assert.Contains("L1 does not give the forks", (await blind.EndedAsync()).Errors, StringComparison.Ordinal);
+        }
+
+        File.Move($"{forks}.aside", forks);
         using HostProcess second = Start(proxy);
         await second.StartedAsync();
         foreach (Transaction transaction in sent.Skip(1))

@@ -7,7 +7,8 @@ import { bytesToHex, hexToBytes, type PrefixedHexString as Hex, setLengthRight }
 import { BLOB_LENGTH, type Frame, pack, Rejection, unpack } from './blobs.js';
 import { Chain } from './chain.js';
 import {
-  Derivation, type Executed, type Fork, inboxOf, type Message, type Proposed, rulesAt, statementOf, type Verdict,
+  Derivation, type Executed, type Fork, inboxOf, limitsIn, type Message, type Proposed, rulesAt, statementOf,
+  type Verdict,
 } from './derivation.js';
 import {
   baseFeeAfter, firstHeader, type Genesis, hashOf, keccak, listOf, type Place, randaoOf, timestampOf, word,
@@ -29,6 +30,7 @@ interface Vectors {
     places: (Variant & Place & { parentHash: Hex; timestamp: number; prevRandao: Hex })[];
     baseFees: (Variant & { baseFee: string; gasUsed: number; extraData: Hex; next: string })[];
     forks: { name: string; osakaTime: number | null; forks: Fork[]; timestamp: number; rules: string }[];
+    limits: (Variant & Pick<Genesis, 'gasLimit' | 'slotLimits'> & { forks: Fork[]; slot: number })[];
   };
   checkpoints: {
     committee: Hex[];
@@ -116,6 +118,14 @@ test('a parent gives the base fee', () => {
 test('a timestamp and the forks give the rules', () => {
   for (const { name, timestamp, osakaTime, forks, rules } of headers.forks) {
     assert.equal(rulesAt(timestamp, osakaTime, forks), rules, name);
+  }
+});
+
+test('a slot and the forks give the limits', () => {
+  for (const vector of headers.limits) {
+    const { gasLimit, slotLimits: { gas, dataBytes, transactions } } =
+      limitsIn(genesisWith(vector), vector.slot, vector.forks);
+    assert.deepEqual([gasLimit, { gas, dataBytes, transactions }], [vector.gasLimit, vector.slotLimits], vector.name);
   }
 });
 

@@ -7,6 +7,7 @@ using Cloud.Protocol.Batches;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
+using Cloud.Replica.Chains;
 using Cloud.Replica.Node;
 
 namespace Cloud.Consensus.Batches;
@@ -114,16 +115,21 @@ internal sealed class BatchProducer(
             return null;
         }
 
+        // A batch that no chunk can hold would keep this producer's later ones out until it expires.
+        BlockRules rules = replica.Node.Rules.In(round.Slot);
+        ChunkLimits most = rules.LimitsAfter(default);
         IReadOnlyList<(Transaction Transaction, Hash256? Anchor)> taken = replica.Node.Pool.Unranked(
-            sender => AccountPartition.WaitOf(committee, position, in sender), Batch.MaxTransactions, _rules.MaxBytes,
-            replica.Node.Options.MaxTransactionGas);
+            sender => AccountPartition.WaitOf(committee, position, in sender),
+            Batch.MaxTransactions,
+            (int)Math.Min(_rules.MaxBytes, most.Data),
+            Math.Min(replica.Node.Options.MaxTransactionGas, most.Gas));
         if (taken.Count == 0)
         {
             return null;
         }
 
         // A batch is listed whole, so it must fit into a chunk beside others. One transaction is always allowed.
-        ChunkLimits share = replica.Node.Rules.ShareAfter(default, 2 * rollup.Timetable.ChunksPerSlot);
+        ChunkLimits share = rules.ShareAfter(default, 2 * rollup.Timetable.ChunksPerSlot);
         ChunkLimits size = default;
         foreach ((Transaction transaction, _) in taken)
         {

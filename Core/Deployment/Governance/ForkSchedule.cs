@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Cloud.Execution.Processing;
 using Cloud.Protocol;
+using Cloud.Replica.Genesis;
 
 namespace Cloud.Settlement.Governance;
 
@@ -8,6 +9,9 @@ namespace Cloud.Settlement.Governance;
 /// <remarks>Whoever builds, attests, proves or vetoes a block asks <see cref="FindObstacle"/> first.</remarks>
 public sealed class ForkSchedule
 {
+    // In the order in which they apply. Of two for one limit at one time, the lower comes last and so counts.
+    private readonly (ulong Time, CapacityFork Capacity)[] _capacities;
+
     /// <summary>Adds L1's forks to those of the genesis file. Of two times for one fork the earlier counts.</summary>
     /// <param name="genesis">The rules of the genesis file.</param>
     /// <param name="forks">The contract's list.</param>
@@ -17,7 +21,14 @@ public sealed class ForkSchedule
         ArgumentNullException.ThrowIfNull(genesis);
         Forks = forks;
         FixedUntil = fixedUntil;
-        Unknown = forks.Where(static fork => fork.Rules is null).MinBy(static fork => fork.Time);
+        Unknown = forks.Where(static fork => !fork.IsKnown).MinBy(static fork => fork.Time);
+        _capacities =
+        [
+            .. from fork in forks
+               where fork.Capacity is not null
+               orderby fork.Time, fork.Capacity!.PerSecond descending
+               select (fork.Time, fork.Capacity!),
+        ];
         Chain = genesis with
         {
             PragueTime = Earliest(Fork.Prague, genesis.PragueTime),
@@ -39,6 +50,11 @@ public sealed class ForkSchedule
 
     /// <summary>The first fork whose rules this release does not have; null for none.</summary>
     public L2Fork? Unknown { get; }
+
+    /// <summary>A genesis with the limits that forks have set by a time; the same object where none has.</summary>
+    internal GenesisConfig LimitsAt(GenesisConfig genesis, ulong timestamp) => _capacities
+        .TakeWhile(fork => fork.Time <= timestamp)
+        .Aggregate(genesis, static (before, fork) => fork.Capacity.ApplyTo(before));
 
     /// <summary>Says why a block must not be executed. Its result could differ from that of correct nodes.</summary>
     /// <param name="timestamp">The block's time by the timetable, never the one that its producer claims.</param>

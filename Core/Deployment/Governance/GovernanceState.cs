@@ -78,5 +78,5 @@ public sealed record GovernanceState
     /// <summary>The forks that this release does not know, in the contract or in a pending change.</summary>
     public IEnumerable<L2Fork> UnknownForks => Pending.SelectMany(static pending => pending.Changes)
         .OfType<GovernedChange.SetFork>().Select(static change => change.Fork).Concat(Forks)
-        .Where(static fork => fork is { Rules: null, Time: > 0 }).OrderBy(static fork => fork.Time);
+        .Where(static fork => fork is { IsKnown: false, Time: > 0 }).OrderBy(static fork => fork.Time);
 }

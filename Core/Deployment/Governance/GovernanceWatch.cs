@@ -48,6 +48,9 @@ public sealed class GovernanceWatch
     /// <summary>Whether the contract was found to be of version 1 or 2, which never change.</summary>
     public bool IsImmutable => _schedule.FixedUntil == ulong.MaxValue;
 
+    /// <summary>Whether L1 or the file has given the forks. Stored blocks cannot be executed without them.</summary>
+    internal bool KnowsForks => _readAt != 0 || IsImmutable;
+
     /// <summary>Takes the stored schedule for as long as it was fixed. For a start without L1.</summary>
     public void Recall()
     {
@@ -77,7 +80,9 @@ public sealed class GovernanceWatch
             else if (state.Time >= _readAt)
             {
                 // First the file: no block may reach the journal under rules that a restart would not find.
-                ForkFile next = state.Forks.SequenceEqual(_stored.Forks) ? _stored : new(state.Time, state.Forks);
+                ForkFile next = _stored.ReadAt != 0 && state.Forks.SequenceEqual(_stored.Forks)
+                    ? _stored
+                    : new(state.Time, state.Forks);
                 next = next with { FixedUntil = KeepsFixedUntil ? state.ForksFixedUntil : 0 };
                 if (_file is not null && next != _stored)
                 {

@@ -37,6 +37,7 @@ public abstract record GovernedChange
         SetOwner { Owner.IsZero: true } => "The owner renounces: nobody can schedule a change again.",
         SetOwner c => $"{c.Owner} becomes the owner.",
         SetFork { Fork.Time: 0 } c => $"The fork {c.Fork.Name} is cancelled.",
+        SetFork { Fork.Capacity: { } capacity } c => $"The L2 gets {capacity} at {GovernanceText.Time(c.Fork.Time)}.",
         SetFork c => $"The L2 switches to the rules of {c.Fork.Name} at {GovernanceText.Time(c.Fork.Time)}.",
         Overrule c => $"The verifier {c.Verifier} loses its veto, and the right to another.",
         UpgradeCore c => $"The rollup's code becomes that at {c.Code}{Then(c.FirstCall)}.",

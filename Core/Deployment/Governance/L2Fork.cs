@@ -13,7 +13,13 @@ public sealed record L2Fork(Hash256 Id, ulong Time)
     public string Name =>
         Encoding.ASCII.GetString(Id.ToArray()).TrimEnd('\0') is var name && IdOf(name) == Id ? name : Id.ToString();
 
-    /// <summary>The rules that it switches on; null where this release does not have them.</summary>
+    /// <summary>Whether this release can apply it.</summary>
+    public bool IsKnown => Rules is not null || Capacity is not null;
+
+    /// <summary>The gas target or data limit that it sets; null for a fork of another kind.</summary>
+    internal CapacityFork? Capacity => CapacityFork.Of(Name);
+
+    /// <summary>The EVM's rules that it switches on; null for none that this release has.</summary>
     public Fork? Rules =>
         Enum.GetValues<Fork>().Cast<Fork?>()
             .FirstOrDefault(fork => string.Equals($"{fork}".ToLowerInvariant(), Name, StringComparison.Ordinal));

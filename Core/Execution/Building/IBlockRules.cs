@@ -25,6 +25,11 @@ public interface IBlockRules
         IBlockHashes? hashes,
         Bytes extraData = default);
 
+    /// <summary>The rules with a slot's limits, which a fork may have changed.</summary>
+    /// <param name="slot">The slot.</param>
+    /// <returns>The rules to ask for <see cref="LimitsAfter"/>.</returns>
+    IBlockRules In(ulong slot) => this;
+
     /// <summary>What a chunk may use at most.</summary>
     /// <param name="usedInSlot">What the slot's chunks before it use.</param>
     /// <returns>The limits.</returns>

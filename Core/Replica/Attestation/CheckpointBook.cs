@@ -5,14 +5,13 @@ using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
 using Cloud.Replica.Chain;
 using Cloud.Replica.Chains;
-using Cloud.Replica.Genesis;
 using Cloud.Replica.Turns;
 
 namespace Cloud.Replica.Node;
 
 /// <summary>Which checkpoint ends with a block, and whether a header is what its chunks give.</summary>
 internal sealed class CheckpointBook(
-    BlockTree tree, ConsensusTimetable timetable, GenesisConfig genesis, TurnQueue turns, SecondExecutions second)
+    BlockTree tree, ConsensusTimetable timetable, BlockRules rules, TurnQueue turns, SecondExecutions second)
 {
     private readonly SortedDictionary<ulong, CheckpointProposal> _proposed = [];
     private readonly List<Waiter> _waiters = [];
@@ -153,8 +152,8 @@ internal sealed class CheckpointBook(
         }
 
         Hash256 expected = parent == below.Hash ? header.Parent : EndingWith(below).Hash;
-        return CheckpointAssembly.Check(timetable, header, expected, [.. chunks], Hash256.Zero, genesis.SlotLimits)
-            is { } fault
+        SlotLimits limits = rules.In(header.Slot).Genesis.SlotLimits;
+        return CheckpointAssembly.Check(timetable, header, expected, [.. chunks], Hash256.Zero, limits) is { } fault
             ? new CheckpointCheck.Invalid(fault)
             : parent is null || parent == below.Hash ? CheckpointCheck.Valid.Instance
             : new CheckpointCheck.Invalid(CheckpointFault.WrongParent);

@@ -191,7 +191,7 @@ internal sealed class SecondExecutions(
                 $"L1's inbox does not have the deposits of block {header.Number}."));
         }
 
-        ChunkLimits limits = rules.LimitsAfter(parent.UsedInSlot(slot));
+        ChunkLimits limits = rules.In(slot).LimitsAfter(parent.UsedInSlot(slot));
         ChunkContext context = rules.ContextOf(
             parent.Header, parent.Hash, slot, index, header.FeeRecipient,
             pending.HashesAbove(parent.Hash, parent.Header.Number), header.ExtraData) with

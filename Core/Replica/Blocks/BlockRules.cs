@@ -32,6 +32,28 @@ public sealed class BlockRules(GenesisConfig genesis, ConsensusTimetable timetab
     /// <summary>The EVM's rules, with the forks that L1 has scheduled.</summary>
     public ChainConfig Chain => Governance?.Schedule.Chain ?? genesis.Chain;
 
+    /// <summary>The genesis file's values, with the limits of these rules.</summary>
+    internal GenesisConfig Genesis => genesis;
+
+    /// <summary>The rules with a slot's limits. All its blocks have those of its first block's time.</summary>
+    /// <param name="slot">The slot.</param>
+    /// <returns>The rules to ask for limits and shares.</returns>
+    public BlockRules In(ulong slot) => At(timetable.ChunkTimestamp(slot, 0));
+
+    /// <inheritdoc/>
+    IBlockRules IBlockRules.In(ulong slot) => In(slot);
+
+    /// <summary>The gas limit of a slot's blocks.</summary>
+    /// <param name="slot">The slot.</param>
+    /// <returns>Gas.</returns>
+    public ulong GasLimitIn(ulong slot) => In(slot).Genesis.GasLimit;
+
+    /// <summary>The rules with the limits of a time, for estimates that have no slot.</summary>
+    internal BlockRules At(ulong timestamp) =>
+        Governance?.Schedule.LimitsAt(genesis, timestamp) is { } forked && !ReferenceEquals(forked, genesis)
+            ? new BlockRules(forked, timetable) { Governance = Governance }
+            : this;
+
     /// <summary>Says why this process does not know a slot's rules, and so must not build or execute it.</summary>
     /// <param name="slot">The slot.</param>
     /// <returns>Cause and remedy; null where it knows them for all of the slot's blocks.</returns>
@@ -67,7 +89,7 @@ public sealed class BlockRules(GenesisConfig genesis, ConsensusTimetable timetab
             Number = parent.Number + 1,
             Timestamp = timetable.ChunkTimestamp(slot, index),
             FeeRecipient = feeRecipient,
-            GasLimit = genesis.GasLimit,
+            GasLimit = GasLimitIn(slot),
             BaseFeePerGas = BaseFeeAfter(parent),
             BaseFeeVault = genesis.Fees.Vault,
             ExtraData = genesis.Fees.Allows(extraData) ? extraData : default,

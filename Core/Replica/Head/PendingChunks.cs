@@ -296,7 +296,8 @@ internal sealed class PendingChunks(BlockTree tree, L1Inbox inbox, IChainStorage
 
         session.RawLeft = rules.RawRoomAfter(TransactionsOf(session.Slot, parent.Hash))
             - (session.Block?.Transactions.Sum(static one => (long)one.Raw.Length) ?? 0);
-        session.Verification = verifier.Open(parent.State, context, rules.LimitsAfter(session.UsedBelow));
+        session.Verification =
+            verifier.Open(parent.State, context, rules.In(session.Slot).LimitsAfter(session.UsedBelow));
         session.IsBroken = session.Block is { } shown
             && session.Verification.Append(shown.Transactions, shown.Header, DateTimeOffset.MaxValue, CancellationToken.None) is not VerificationResult.Valid;
         return !session.IsBroken;

@@ -26,8 +26,13 @@ internal sealed class PoolFollower(
     // What has left the chain during a replay. It came with a chunk or a flashblock, and perhaps from nowhere else.
     private List<Transaction> _left = [];
 
-    internal static PoolHead HeadOf(ExecutedBlock block, GenesisConfig genesis, BlockRules rules) =>
-        new(block.Number, block.Hash, block.State, rules.BaseFeeAfter(block.Header), genesis.GasLimit, rules.Chain.ForkAt(block.Header.Timestamp));
+    internal static PoolHead HeadOf(ExecutedBlock block, BlockRules rules) => new(
+        block.Number,
+        block.Hash,
+        block.State,
+        rules.BaseFeeAfter(block.Header),
+        rules.At(block.Header.Timestamp).Genesis.GasLimit,
+        rules.Chain.ForkAt(block.Header.Timestamp));
 
     internal void MoveHead(BlockTree tree, List<ExecutedBlock> removed, List<ExecutedBlock> added)
     {
@@ -44,7 +49,7 @@ internal sealed class PoolFollower(
         else
         {
             pool.SetHead(
-                HeadOf(tree.Head, genesis, rules),
+                HeadOf(tree.Head, rules),
                 [.. removed.Select(PoolBlockOf)],
                 [.. added.Select(PoolBlockOf)],
                 removed.Count > 0 ? terms.Lost : null);
@@ -65,7 +70,7 @@ internal sealed class PoolFollower(
             pool.Commit(new PoolFlashblock(
                 block.Number, block.Flashblocks.Length - 1, [.. block.Transactions.AsSpan()[first..]], block.State, [block.Changes[^1]])
             {
-                RoomEach = RoomEachOf(block.Used),
+                RoomEach = RoomEachOf(block.Used, rules.In(session.Slot).Genesis.SlotLimits),
             });
         }
     }
@@ -88,7 +93,7 @@ internal sealed class PoolFollower(
     internal List<(Hash256 Transaction, string Reason)> Refill(
         BlockTree tree, TransactionStatuses statuses, List<Transaction> submitted)
     {
-        pool.SetHead(HeadOf(tree.Head, genesis, rules), [], []);
+        pool.SetHead(HeadOf(tree.Head, rules), [], []);
         HashSet<Hash256> inChain = [.. tree.Chain.SelectMany(block => block.Transactions).Select(transaction => transaction.Hash)];
 
         // An anchor that memory does not know is below it, and stays.
@@ -147,9 +152,8 @@ internal sealed class PoolFollower(
     });
 
     /// <summary>A slot's room comes evenly over the time in which it is built.</summary>
-    private TimeSpan RoomEachOf(in ChunkLimits used)
+    private TimeSpan RoomEachOf(in ChunkLimits used, SlotLimits slot)
     {
-        SlotLimits slot = genesis.SlotLimits;
         double share = Math.Max(Math.Max(used.Gas / (slot.Gas + 1.0), used.Data / (slot.DataBytes + 1.0)), used.Transactions / (slot.Transactions + 1.0));
         return genesis.Timing.Chunk * (timetable.ChunksPerSlot * Math.Min(1, share) / Math.Max(1, used.Transactions));
     }

@@ -428,7 +428,7 @@ internal sealed class ChunkExecutions(
             Context = rules.ContextOf(
                 parent.Header, parent.Hash, header.Slot, header.Index, header.Block.FeeRecipient,
                 pending.HashesAbove(parent.Hash, parent.Number), header.Block.ExtraData) with { Deposits = deposits },
-            Limits = rules.LimitsAfter(in used),
+            Limits = rules.In(header.Slot).LimitsAfter(in used),
             Header = header.Block,
             TransactionHashes = header.Transactions,
             Transactions = work.Bodies,

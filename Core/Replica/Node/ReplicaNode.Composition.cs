@@ -90,7 +90,7 @@ public sealed partial class ReplicaNode
         Batches = genesis.Batches is { } batchRules ? new BatchStore(batchRules, consensus) : null;
         TransactionTerms terms = new(statuses);
         Pool = new TransactionPool(
-            options.Pool, genesis.Chain.ChainId, PoolFollower.HeadOf(_tree.Head, genesis, Rules), Senders, time)
+            options.Pool, genesis.Chain.ChainId, PoolFollower.HeadOf(_tree.Head, Rules), Senders, time)
         {
             Order = Batches,
             FindTerms = terms.Find,
@@ -112,12 +112,12 @@ public sealed partial class ReplicaNode
         _secondLane = new WorkLane(_work, _turns);
         _verdicts = new ChunkVerdicts(_turns);
         _second = new SecondExecutions(_tree, pending, inbox, Rules, _verifier, _verdicts, _turns, _secondLane);
-        _checkpoints = new CheckpointBook(_tree, consensus, genesis, _turns, _second);
+        _checkpoints = new CheckpointBook(_tree, consensus, Rules, _turns, _second);
         _second.Progressed += _checkpoints.Answer;
 
         // Settling. Compaction keeps the flashblocks that this node may have signed.
         Fees.Terms = () => services.Governance?.State?.Treasury?.Terms ?? FeeTerms.Default;
-        _fees = new ProposerFees(genesis, new HonestTarget(genesis, timetable.ChunksPerSlot), Fees, _view);
+        _fees = new ProposerFees(Rules, timetable.ChunksPerSlot, Fees, _view);
         _evmFaults = new EvmFaults(services.Alarms);
         if (Batches is not null)
         {

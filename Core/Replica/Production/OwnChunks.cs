@@ -88,7 +88,7 @@ internal sealed class OwnChunks(
             Context = rules.ContextOf(
                 parent.Header, parent.Hash, request.Slot, request.Index, in feeRecipient,
                 pending.HashesAbove(parent.Hash, parent.Header.Number), extraData) with { Deposits = deposits },
-            Limits = rules.ShareAfter(in used, request.ChunksLeft),
+            Limits = rules.In(request.Slot).ShareAfter(in used, request.ChunksLeft),
             Schedule = timetable.Flashblocks(begun > earliest ? begun : earliest, request.Deadline, request.Index == 0),
             MaxTransactionGas = options.MaxTransactionGas,
             FlashblockSpacing = SpacingIn(timetable),
@@ -137,7 +137,7 @@ internal sealed class OwnChunks(
             [.. chunk.Block.Transactions.Select(transaction => transaction.Hash)]);
         ChunkLimits used = new(plan.UsedBelow.Gas + chunk.Used.Gas, plan.UsedBelow.Transactions + chunk.Used.Transactions, plan.UsedBelow.Data + chunk.Used.Data);
         _built[chunk.Block.Hash] = new Built(chunk, state, used);
-        return new BuildOutcome.Sealed(header, chunk.Block.Hash, rules.IsSlotFull(in used));
+        return new BuildOutcome.Sealed(header, chunk.Block.Hash, rules.In(request.Slot).IsSlotFull(in used));
     }
 
     /// <summary>A chunk that was built here, with its signature; null for another one.</summary>

@@ -1,13 +1,14 @@
 using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Primitives;
+using Cloud.Replica.Chains;
 using Cloud.Replica.Genesis;
 using Cloud.Settlement.Fees;
 
 namespace Cloud.Replica.Node;
 
 /// <summary>Gives <see cref="HonestTarget"/> what this node knows. Safe for several threads.</summary>
-internal sealed class ProposerFees(GenesisConfig genesis, HonestTarget target, FeePolicy policy, CurrentView view)
+internal sealed class ProposerFees(BlockRules rules, int chunksPerSlot, FeePolicy policy, CurrentView view)
 {
     // Stands in for L1's prices until there are any. It is read once: a target that fed on itself could only rise.
     private readonly Lazy<UInt256> _inherited = new(() => TargetIn(view.Value.Latest.Header));
@@ -17,24 +18,26 @@ internal sealed class ProposerFees(GenesisConfig genesis, HonestTarget target, F
     {
         get
         {
-            if (!genesis.Fees.HasTarget)
+            if (!rules.Genesis.Fees.HasTarget)
             {
                 return null;
             }
 
             FeeTerms terms = policy.Terms();
             ulong floor = policy.Prices is { } prices ? terms.FloorAt(prices) : terms.Clamp(_inherited.Value);
-            return target.WithBacklog(floor, (ulong)view.Value.Locks.Sum(FullBlobsOf), terms);
+            return Target.WithBacklog(floor, (ulong)view.Value.Locks.Sum(FullBlobsOf), terms);
         }
     }
 
-    internal ulong DataTarget => genesis.Fees.HasTarget ? target.DataTarget : ulong.MaxValue;
+    internal ulong DataTarget => rules.Genesis.Fees.HasTarget ? Target.DataTarget : ulong.MaxValue;
 
-    internal bool IsFarAbove(ulong floor, in UInt256 baseFee) => target.IsFarAbove(floor, baseFee);
+    private HonestTarget Target => new(rules.At(view.Value.Latest.Header.Timestamp).Genesis, chunksPerSlot);
+
+    internal bool IsFarAbove(ulong floor, in UInt256 baseFee) => Target.IsFarAbove(floor, baseFee);
 
     /// <summary>The extraData of a new chunk.</summary>
     internal Bytes ExtraDataAfter(ParentState parent) => Floor is { } floor
-        ? FeeTarget.Encode(target.For(floor, genesis.Fees.BaseFeeAfter(parent.Header), parent.Data))
+        ? FeeTarget.Encode(Target.For(floor, rules.Genesis.Fees.BaseFeeAfter(parent.Header), parent.Data))
         : default;
 
     /// <summary>A checkpoint's last blob may be nearly empty, so a quiet rollup that waits has no backlog.</summary>

@@ -566,7 +566,8 @@ public sealed class Follower
         ChunkContext context = _rules.ContextOf(
             parent, in parentHash, header.Slot, header.Index, header.Block.FeeRecipient, _hashes,
             header.Block.ExtraData) with { Deposits = expected.Transactions };
-        using ChunkVerification session = _verifier.Open(new WorldStateLayer(layer, header.Block.Number), context, _rules.LimitsAfter(in used));
+        using ChunkVerification session = _verifier.Open(
+            new WorldStateLayer(layer, header.Block.Number), context, _rules.In(header.Slot).LimitsAfter(in used));
         VerificationResult result = session.Append(transactions.DrainToImmutable(), header.Block, _time.GetUtcNow() + _options.ChunkTimeout, cancellationToken);
         return result is VerificationResult.Valid valid
             ? (valid.Chunk, null, false)

@@ -46,7 +46,7 @@ internal sealed record GovernanceDocument(
                 change.Call.To,
                 change.Call.Data)),
         ],
-        [.. state.Forks.Select(fork => new ForkDocument(fork.Name, Instant(fork.Time), fork.Rules is not null))])
+        [.. state.Forks.Select(fork => new ForkDocument(fork.Name, Instant(fork.Time), fork.IsKnown))])
     {
         Standby = state.Standby.IsZero ? null : state.Standby,
         IsTakenOver = state.IsTakenOver,

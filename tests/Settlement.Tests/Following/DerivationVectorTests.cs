@@ -99,13 +99,23 @@ public sealed class DerivationVectorTests
     [Fact]
     public void A_timestamp_and_the_forks_give_the_rules() => Assert.All(Cases("headers", "forks"), vector =>
     {
-        ImmutableArray<L2Fork> forks =
-            [.. Items(vector, "forks").Select(fork => new L2Fork(HashOf(fork["name"]), Number(fork["time"])))];
         ForkSchedule schedule =
-            new(Genesis.Chain with { OsakaTime = (ulong?)vector["osakaTime"] }, forks, ulong.MaxValue);
+            new(Genesis.Chain with { OsakaTime = (ulong?)vector["osakaTime"] }, ForksOf(vector), ulong.MaxValue);
         ulong time = Number(vector["timestamp"]);
         string rules = schedule.FindObstacle(time) is null ? $"{schedule.Chain.ForkAt(time)}" : "unknown";
         Assert.Equal($"{vector["rules"]}", rules, ignoreCase: true);
+    });
+
+    [Fact]
+    public void A_slot_and_the_forks_give_the_limits() => Assert.All(Cases("headers", "limits"), vector =>
+    {
+        GenesisConfig genesis = GenesisWith(vector);
+        ulong start = ConsensusTimetable.Create(genesis.Timing).OrThrow().ChunkTimestamp(Number(vector["slot"]), 0);
+        GenesisConfig found = new ForkSchedule(genesis.Chain, ForksOf(vector), ulong.MaxValue).LimitsAt(genesis, start);
+        JsonNode slot = vector["slotLimits"]!;
+        Assert.Equal(
+            (Number(vector["gasLimit"]), Number(slot["gas"]), Number(slot["dataBytes"]), Number(slot["transactions"])),
+            (found.GasLimit, found.SlotLimits.Gas, found.SlotLimits.DataBytes, found.SlotLimits.Transactions));
     });
 
     [Fact]
@@ -200,6 +210,9 @@ public sealed class DerivationVectorTests
     private static InboxMessage MessageOf(JsonNode vector) => new(
         Number(vector["index"]), AddressOf(vector["sender"]), AddressOf(vector["to"]), Wei(vector["value"]),
         Number(vector["gasLimit"]), BytesOf(vector["data"]));
+
+    private static ImmutableArray<L2Fork> ForksOf(JsonNode vector) =>
+        [.. Items(vector, "forks").Select(fork => new L2Fork(HashOf(fork["name"]), Number(fork["time"])))];
 
     private static GenesisConfig GenesisWith(JsonNode vector)
     {

@@ -70,6 +70,7 @@ public sealed class GovernCommandTests(Anvil anvil) : IClassFixture<Anvil>
         await RefusedAsync($"schedule provers --prover {Owner} --threshold 2", "threshold is 2");
         await RefusedAsync("schedule term challenge-period 1s", "would outlast the governance delay");
         await RefusedAsync("schedule term min-committee 2", "rule for minCommittee");
+        await RefusedAsync("schedule fork gas-0 --at 2040-01-01T00:00Z", "sets no limit");
         await RefusedAsync("schedule fork osaka --at 2020-01-01T00:00Z", "is in the past");
         await RefusedAsync($"schedule fork osaka --at {state.Time + state.Delay + state.ExitTime}", "too close");
         await RefusedAsync($"schedule core {Owner}", "L1 rejects the change");
