@@ -99,20 +99,22 @@ public sealed class RollupNode : IAsyncDisposable
         {
             KeepsFixedUntil = genesis.Backlog is not null,
         };
+        L1Failure? unread = null;
         if (options.StartsWithoutL1)
         {
             governance.Recall();
         }
         else
         {
-            _ = await governance.RefreshAsync().ConfigureAwait(false);
+            unread = await governance.RefreshAsync().ConfigureAwait(false);
         }
 
         if (deployment.Rules.IsGoverned && !governance.KnowsForks
             && Directory.Exists(Path.Combine(folder, ReplicaFolder)))
         {
             throw new RollupStartException(
-                $"The file {Path.Combine(folder, ForksFile)} is missing or damaged, and L1 does not give the forks.",
+                $"The file {Path.Combine(folder, ForksFile)} is missing or damaged, and L1 does not give the forks. "
+                    + (unread?.Message ?? "No endpoint answers."),
                 "Start again when L1 answers. The node then writes the file anew.");
         }
 

@@ -49,7 +49,8 @@ public sealed class GovernanceWatch
     public bool IsImmutable => _schedule.FixedUntil == ulong.MaxValue;
 
     /// <summary>Whether L1 or the file has given the forks. Stored blocks cannot be executed without them.</summary>
-    internal bool KnowsForks => _readAt != 0 || IsImmutable;
+    /// <remarks>Release 19255904 stored an empty list without the time of its reading.</remarks>
+    internal bool KnowsForks => _readAt != 0 || _stored.FixedUntil != 0 || IsImmutable;
 
     /// <summary>Takes the stored schedule for as long as it was fixed. For a start without L1.</summary>
     public void Recall()

@@ -112,6 +112,23 @@ public sealed class ForkSwitchTests(Anvil anvil)
         Assert.Null(await restarted.FindObstacleAsync(now, Cancel));
     }
 
+    [Theory]
+    [InlineData(null, false)]
+    [InlineData("no list", false)]
+    [InlineData("0 1800000000\n", true)]
+    [InlineData("1700000000\n", true)]
+    public void Without_L1_the_forks_are_known_only_from_an_intact_file_also_of_19255904(string? stored, bool isKnown)
+    {
+        using TemporaryFolder folder = new();
+        string file = Path.Combine(folder.Path, "forks");
+        if (stored is not null)
+        {
+            File.WriteAllText(file, stored);
+        }
+
+        Assert.Equal(isKnown, new GovernanceWatch(anvil.Client, NeedsOsaka, Prague, file).KnowsForks);
+    }
+
     [Fact]
     public async Task A_scheduled_verifier_whose_calls_fail_in_any_way_does_not_stop_the_reading_of_forks()
     {
