@@ -70,7 +70,6 @@ public sealed class GovernCommandTests(Anvil anvil) : IClassFixture<Anvil>
         await RefusedAsync($"schedule provers --prover {Owner} --threshold 2", "threshold is 2");
         await RefusedAsync("schedule term challenge-period 1s", "would outlast the governance delay");
         await RefusedAsync("schedule term min-committee 2", "rule for minCommittee");
-        await RefusedAsync("schedule fork gas-0 --at 2040-01-01T00:00Z", "sets no limit");
         await RefusedAsync("schedule fork osaka --at 2020-01-01T00:00Z", "is in the past");
         await RefusedAsync($"schedule fork osaka --at {state.Time + state.Delay + state.ExitTime}", "too close");
         await RefusedAsync($"schedule core {Owner}", "L1 rejects the change");
@@ -79,6 +78,15 @@ public sealed class GovernCommandTests(Anvil anvil) : IClassFixture<Anvil>
 
         _rollup = await TestRollup.DeployAsync(anvil, committee: 1, version: 2);
         await RefusedAsync("schedule renounce", "of a version without governance");
+    }
+
+    [Fact]
+    public async Task A_mistyped_fork_of_a_limit_is_refused_with_the_right_form()
+    {
+        await StartAsync();
+        (int code, string output, string errors) = await RunAsync("schedule fork gas-0 --at 2040-01-01T00:00Z");
+        Assert.Equal((2, ""), (code, output));
+        Assert.Matches("^error: 'gas-0' sets no limit\n +give gas-N or data-N", errors);
     }
 
     [Fact]
