@@ -84,7 +84,7 @@ public sealed class GovernanceWatch
                 ForkFile next = _stored.ReadAt != 0 && state.Forks.SequenceEqual(_stored.Forks)
                     ? _stored
                     : new(state.Time, state.Forks);
-                next = next with { FixedUntil = KeepsFixedUntil ? state.ForksFixedUntil : 0 };
+                next = next with { FixedUntil = KeepsFixedUntil ? state.ForksFixedUntil : 0, HasChecksum = true };
                 if (_file is not null && next != _stored)
                 {
                     next.Write(_file);

@@ -117,6 +117,7 @@ public sealed class ForkSwitchTests(Anvil anvil)
     [InlineData("no list", false)]
     [InlineData("0 1800000000\n", true)]
     [InlineData("1700000000\n", true)]
+    [InlineData("17000", false)]
     public void Without_L1_the_forks_are_known_only_from_an_intact_file_also_of_19255904(string? stored, bool isKnown)
     {
         using TemporaryFolder folder = new();
@@ -127,6 +128,32 @@ public sealed class ForkSwitchTests(Anvil anvil)
         }
 
         Assert.Equal(isKnown, new GovernanceWatch(anvil.Client, NeedsOsaka, Prague, file).KnowsForks);
+    }
+
+    [Fact]
+    public async Task A_file_of_forks_that_is_cut_or_changed_anywhere_counts_as_missing_also_an_older_one_once_read()
+    {
+        await DeployAsync();
+        L2Fork fork = ForkAt("gas-75", slot: 1);
+        await _owner.ApplyAsync(new GovernedChange.SetFork(fork));
+        using TemporaryFolder folder = new();
+        string file = Path.Combine(folder.Path, "forks");
+        await File.WriteAllTextAsync(file, $"1\n{fork.Id} {fork.Time}\n", Cancel);
+        Assert.Null(await Open().RefreshAsync(Cancel));
+        Assert.True(Open().KnowsForks);
+        byte[] intact = await File.ReadAllBytesAsync(file, Cancel);
+        for (int place = 0; place < intact.Length; place++)
+        {
+            byte[] changed = [.. intact];
+            changed[place] ^= 1;
+            foreach (byte[] damaged in (byte[][])[intact[..place], changed])
+            {
+                await File.WriteAllBytesAsync(file, damaged, Cancel);
+                Assert.False(Open().KnowsForks, $"damaged at byte {place}");
+            }
+        }
+
+        GovernanceWatch Open() => new(anvil.Client, _rollup.Address, Prague, file);
     }
 
     [Fact]
