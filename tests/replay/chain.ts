@@ -9,7 +9,10 @@ import {
   Account, Address, bytesToBigInt, concatBytes, createAccountFromRLP, createAddressFromString, hexToBytes,
 } from '@ethereumjs/util';
 import { Bloom, createVM, encodeReceipt, runTx, type RunTxResult, type VM } from '@ethereumjs/vm';
-import { firstHeader, type Genesis, hashOf, type Header, listOf, nextHeader, type Place, word } from './header.js';
+import { type Fork, limitsIn } from './forks.js';
+import {
+  firstHeader, type Genesis, hashOf, type Header, listOf, nextHeader, type Place, placeOf, word,
+} from './header.js';
 
 export const DEPOSIT_TYPE = 0x7e;
 
@@ -50,7 +53,7 @@ export class Chain {
   readonly #state: MerkleStateManager;
   #vm!: VM;
 
-  private constructor(readonly genesis: Genesis) {
+  private constructor(readonly genesis: Genesis, readonly forks: Fork[]) {
     const common = createCustomCommon({ chainId: genesis.chainId }, Mainnet, { hardfork: Hardfork.Osaka });
     this.#common = common;
     this.#trie = new MerklePatriciaTrie({ useKeyHashing: true, common });
@@ -59,8 +62,8 @@ export class Chain {
 
   get head(): Header { return this.#headers.at(-1)!; }
 
-  static async open(genesis: Genesis): Promise<Chain> {
-    const chain = new Chain(genesis), state = chain.#state;
+  static async open(genesis: Genesis, forks: Fork[]): Promise<Chain> {
+    const chain = new Chain(genesis, forks), state = chain.#state;
     const blockchain = {
       getBlock: (number: number | bigint) => Promise.resolve({ hash: () => hashOf(chain.#headers[Number(number)]!) }),
       putBlock: () => Promise.resolve(),
@@ -79,9 +82,13 @@ export class Chain {
     return chain;
   }
 
+  /** The genesis file with the limits that hold in a slot. */
+  rulesIn(slot: number): Genesis { return limitsIn(this.genesis, slot, this.forks); }
+
   /** Executes the next block, and makes it the head. Returns the gas that each transaction used. */
-  async execute(claimed: Header, transactions: Uint8Array[], place?: Place): Promise<bigint[]> {
-    const state = this.#state, header = nextHeader(this.genesis, this.head, claimed, place), gas: bigint[] = [];
+  async execute(claimed: Header, transactions: Uint8Array[], known?: Place): Promise<bigint[]> {
+    const state = this.#state, place = known ?? placeOf(this.genesis, hashOf(this.head), claimed);
+    const header = nextHeader(this.rulesIn(place.slot), this.head, claimed, place), gas: bigint[] = [];
     const block = this.#blockOf(header), receipts: Uint8Array[] = [], bloom = new Bloom();
     await state.checkpoint();
     const roots = createAddressFromString(BEACON_ROOTS), hashes = createAddressFromString(BLOCK_HASHES);

@@ -7,9 +7,9 @@ import { bytesToHex, hexToBytes, type PrefixedHexString as Hex, setLengthRight }
 import { BLOB_LENGTH, type Frame, pack, Rejection, unpack } from './blobs.js';
 import { Chain } from './chain.js';
 import {
-  Derivation, type Executed, type Fork, inboxOf, limitsIn, type Message, type Proposed, rulesAt, statementOf,
-  type Verdict,
+  Derivation, type Executed, inboxOf, type Message, type Proposed, statementOf, type Verdict,
 } from './derivation.js';
+import { type Fork, limitsIn, rulesAt } from './forks.js';
 import {
   baseFeeAfter, firstHeader, type Genesis, hashOf, keccak, listOf, type Place, randaoOf, timestampOf, word,
 } from './header.js';
@@ -52,7 +52,7 @@ const blobOf = (hex: Hex): Uint8Array => setLengthRight(hexToBytes(hex), BLOB_LE
 const genesisWith = ({ timing, fees }: Variant): Genesis =>
   ({ ...genesis, timing: { ...genesis.timing, ...timing }, fees: { ...genesis.fees, ...fees } });
 const start = async (): Promise<Derivation> =>
-  new Derivation(await Chain.open(genesis), checkpoints.committee, inboxOf(messages));
+  new Derivation(await Chain.open(genesis, []), checkpoints.committee, inboxOf(messages));
 
 function frameOf({ kind, signers, format, storedLength, bodyLength }: FrameCase): Frame {
   const signatures = pattern(64 * BigInt(signers).toString(2).replaceAll('0', '').length);
@@ -93,7 +93,7 @@ test('a message gives its running hash and its transaction', () => {
 });
 
 test('the genesis file gives block 0', async () => {
-  const { head } = await Chain.open(genesis);
+  const { head } = await Chain.open(genesis, []);
   const [stateRoot, rlp, hash] = [head.stateRoot, RLP.encode(listOf(head)), hashOf(head)].map(bytesToHex);
   assert.deepEqual({ stateRoot, rlp, hash }, headers.block0);
 });

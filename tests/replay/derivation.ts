@@ -1,19 +1,16 @@
-// Checkpoints, deposits, limits, forks and proof statements, as docs/internals/derivation.md has them.
+// Checkpoints, deposits, limits and proof statements, as docs/internals/derivation.md has them.
 import { brotliDecompressSync } from 'node:zlib';
 import { type NestedUint8Array, RLP } from '@ethereumjs/rlp';
 import { bytesToBigInt, bytesToHex, concatBytes, hexToBytes, type PrefixedHexString as Hex } from '@ethereumjs/util';
 import { type Frame, isAttested, must, type Posted, Rejection, same, unpack } from './blobs.js';
 import { type Chain, DEPOSIT_TYPE } from './chain.js';
-import {
-  differences, type Genesis, hashOf, type Header, headerOf, isFeeTarget, keccak, timestampOf, word,
-} from './header.js';
+import { differences, hashOf, type Header, headerOf, isFeeTarget, keccak, word } from './header.js';
 
 type Item = Uint8Array | NestedUint8Array;
 
 export interface Message { index: number; sender: Hex; to: Hex; value: string; gasLimit: number; data: Hex }
 export interface Queued { inHash: Uint8Array; gasLimit: number; transaction: Uint8Array }
 export interface Proposed extends Posted { blobsHash: Hex; depositCount: number }
-export interface Fork { name: Hex; time: number }
 export interface Executed { header: Header; dataUsed: number }
 export type Verdict = 'invalid' | 'unreadable' | 'diverged' | 'followed';
 
@@ -159,7 +156,7 @@ export class Derivation {
 
   /** Returns how many messages are consumed after the checkpoint. */
   async #execute({ slot, parent, inHash, chunks }: Checkpoint): Promise<number> {
-    const { chain } = this, { timing, fees, slotLimits, maxTransactionsPerChunk } = chain.genesis;
+    const { chain } = this, { timing, fees, slotLimits, maxTransactionsPerChunk } = chain.rulesIn(slot);
     must(parent === this.#parent.payloadHash && chunks.length <= timing.maxChunksPerSlot, 'it extends its parent');
     const consumed = [word(0), ...this.inbox.map((one) => one.inHash)].findIndex((hash) => same(hash, inHash));
     must(consumed >= this.#parent.consumed, 'inHash is of the inbox, and does not go back');
@@ -190,35 +187,6 @@ export class Derivation {
     }
     return consumed;
   }
-}
-
-const LIMIT_FORK = /^(gas|data)-([1-9]\d{0,4})(-[a-z]+)?$/;
-const nameOf = ({ name }: Fork): string => new TextDecoder().decode(hexToBytes(name)).replace(/\0+$/, '');
-
-export function rulesAt(timestamp: number, osakaTime: number | null, forks: Fork[]): string {
-  const begun = forks.filter(({ time }) => time <= timestamp).map(nameOf);
-  if (begun.some((name) => !['cancun', 'prague', 'osaka'].includes(name) && !LIMIT_FORK.test(name))) return 'unknown';
-  return begun.includes('osaka') || (osakaTime ?? Infinity) <= timestamp ? 'osaka' : 'prague';
-}
-
-/** The genesis file with the limits that hold in a slot. */
-export function limitsIn(genesis: Genesis, slot: number, forks: Fork[]): Genesis {
-  const start = Number(timestampOf(genesis, { slot, index: 0 }));
-  const valueOf = (kind: string): number | undefined => forks
-    .map((fork) => ({ time: fork.time, parts: LIMIT_FORK.exec(nameOf(fork)) }))
-    .filter(({ time, parts }) => time <= start && parts?.[1] === kind)
-    .map(({ time, parts }) => ({ time, value: Number(parts![2]) }))
-    .sort((a, b) => b.time - a.time || a.value - b.value)[0]?.value;
-  const over = (seconds: number, rate: number): number =>
-    Math.min(Math.round(seconds * 1000) * rate, Number.MAX_SAFE_INTEGER);
-  const { timing, fees } = genesis, slotLimits = { ...genesis.slotLimits };
-  const gas = valueOf('gas'), data = valueOf('data');
-  if (data !== undefined) slotLimits.dataBytes = Math.min(Math.max(over(timing.slot, data), 262_144), 11_520_000);
-  if (gas === undefined) return { ...genesis, slotLimits };
-  const gasLimit = Math.max(over(timing.chunk, gas * 1000 * fees.elasticity), 8_000_000);
-  slotLimits.gas = Math.max(over(timing.slot, gas * 1000 * fees.elasticity), gasLimit);
-  slotLimits.transactions = Math.floor(slotLimits.gas / 21_000);
-  return { ...genesis, gasLimit, slotLimits };
 }
 
 /** `events` has every checkpoint under its number. */

@@ -89,8 +89,8 @@ export const firstHeader = (genesis: Genesis, stateRoot: Uint8Array): Header => 
 });
 
 /** The header after a parent, before execution. It takes only the proposer's choices from the claimed one. */
-export function nextHeader(genesis: Genesis, parent: Header, claimed: Header, known?: Place): Header {
-  const parentHash = hashOf(parent), place = known ?? placeOf(genesis, parentHash, claimed);
+export function nextHeader(genesis: Genesis, parent: Header, claimed: Header, place: Place): Header {
+  const parentHash = hashOf(parent);
   return {
     ...BLANK, parentHash, coinbase: claimed.coinbase, extraData: claimed.extraData, number: parent.number + 1n,
     gasLimit: BigInt(genesis.gasLimit), timestamp: timestampOf(genesis, place), prevRandao: randaoOf(parentHash, place),
@@ -98,8 +98,8 @@ export function nextHeader(genesis: Genesis, parent: Header, claimed: Header, kn
   };
 }
 
-// A header does not name its slot and index, but only one place near its timestamp gives its prevRandao.
-function placeOf(genesis: Genesis, parentHash: Uint8Array, claimed: Header): Place {
+/** A header does not name its slot and index, but only one place near its timestamp gives its prevRandao. */
+export function placeOf(genesis: Genesis, parentHash: Uint8Array, claimed: Header): Place {
   const { slot: slotLength, chunk } = genesis.timing;
   const near = Math.floor(Number(claimed.timestamp - timestampOf(genesis, { slot: 0, index: 0 })) / slotLength);
   for (let slot = Math.max(0, near - 1); slot <= near + 1; slot++) {

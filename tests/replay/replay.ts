@@ -30,6 +30,7 @@ function must(holds: boolean, fault: string): void {
 }
 
 const wordAt = (data: Uint8Array, index: number): Uint8Array => data.slice(32 * index, 32 * (index + 1));
+const selectorOf = (signature: string): Uint8Array => keccak(utf8ToBytes(signature)).slice(0, 4);
 const sum = (amounts: bigint[]): bigint => amounts.reduce((total, amount) => total + amount, 0n);
 
 // L1 goes on, so all its answers are of one block.
@@ -42,7 +43,13 @@ const inbox = (await ask<{ data: Hex }[]>(l1, 'eth_getLogs', filter)).map(({ dat
 }));
 const held = BigInt(await ask(l1, 'eth_getBalance', portal, l1Block));
 
-const chain = await Chain.open(genesis);
+// The answer is an offset, a length, and a name and a time for each fork.
+const query = { to: genesis.rollup, data: bytesToHex(selectorOf('forks()')) };
+const listed = hexToBytes(await ask(l1, 'eth_call', query, l1Block));
+const forks = Array.from({ length: Number(bytesToBigInt(wordAt(listed, 1))) }, (_, i) =>
+  ({ name: bytesToHex(wordAt(listed, 2 + 2 * i)), time: Number(bytesToBigInt(wordAt(listed, 3 + 2 * i))) }));
+
+const chain = await Chain.open(genesis, forks);
 let consumed = 0;
 for (let number = 0; number <= Number(lastBlock); number++) {
   const block = RLP.decode(await ask(node, 'debug_getRawBlock', `0x${number.toString(16)}`));
@@ -61,7 +68,7 @@ const supply = await chain.supply(), minted = sum(inbox.slice(0, consumed).map((
 must(supply === minted, `the L2 has ${supply} wei, and its deposits were ${minted}`);
 
 let paid = 0n;
-const selector = keccak(utf8ToBytes('finalizedWithdrawals(bytes32)')).slice(0, 4);
+const selector = selectorOf('finalizedWithdrawals(bytes32)');
 for (const [, , data] of chain.logs.filter(([address]) => bytesToHex(address) === MESSAGE_PASSER)) {
   const call = { to: portal, data: bytesToHex(concatBytes(selector, wordAt(data, 3))) };
   if (BigInt(await ask(l1, 'eth_call', call, l1Block))) paid += bytesToBigInt(wordAt(data, 0));

@@ -25,6 +25,7 @@ internal enum Item
     Snapshots,
     Pruning,
     RemoteSigner,
+    CapacityForks,
 
     // Traffic, besides transfers.
     DemoMix,

@@ -55,6 +55,7 @@ internal sealed record Scenario(int Seed, ImmutableSortedSet<Item> Items)
         // A restored key counts as a faulty one, and a committee of four bears one.
         (TwinMember, 0.65, static it => it.Has(Item.Operators) && !it.Has(Restore)),
         (WrongBody, 0.3, static it => !it.Has(PostingBatches) && !it.Has(TwinMember)),
+        (Item.CapacityForks, 0.2, null),
     ];
 
     /// <summary>An item as the command line has it, such as <c>one-process</c>.</summary>

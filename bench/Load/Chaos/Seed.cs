@@ -19,6 +19,7 @@ internal sealed class Seed : IAsyncDisposable
     private readonly Users _users;
     private readonly Mishaps _mishaps;
     private readonly Errands _errands;
+    private readonly CapacityForks _forks;
     private readonly List<Task> _actors = [];
 
     private Seed(Run run)
@@ -29,6 +30,7 @@ internal sealed class Seed : IAsyncDisposable
         _users = new Users(run, _site, _promises);
         _mishaps = new Mishaps(run, _site, cloud);
         _errands = new Errands(run, _l1, _site, cloud, _users, _mishaps);
+        _forks = new CapacityForks(run, _site, cloud);
     }
 
     public async ValueTask DisposeAsync()
@@ -82,7 +84,9 @@ internal sealed class Seed : IAsyncDisposable
         await _l1.StartAsync(_run);
         _ = Begin(_l1.MineAsync(_run.Token));
         await _site.DeployAsync();
+        await _forks.ScheduleAsync();
         await _errands.PrepareAsync();
+        await _forks.ApproachAsync();
         await _site.StartAsync();
         _ = Begin(_site.SuperviseAsync(_run.Token));
         StallWatch stalls = new(_run, _users);
@@ -120,7 +124,7 @@ internal sealed class Seed : IAsyncDisposable
             Random random = _run.Scenario.RandomOf($"{item}");
             await _run.WaitAsync(1 + (random.NextDouble() * (FaultSlots - 1)));
             await Task.WhenAll(_mishaps.RunAsync(item, random), l1Faults.RunAsync(item, random));
-        })));
+        }).Append(_forks.PassAsync())));
         try
         {
             await _run.RequireAsync(
