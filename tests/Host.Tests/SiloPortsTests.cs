@@ -26,4 +26,14 @@ public sealed class SiloPortsTests
         string dynamic = File.ReadAllText("/proc/sys/net/ipv4/ip_local_port_range").Split('\t')[0];
         Assert.All(Enumerable.Range(0, 100), _ => Assert.InRange(SiloPorts.FindFree(), 1024, int.Parse(dynamic) - 1));
     }
+
+    [Fact]
+    public void A_port_for_later_is_not_given_again_before_anybody_listens_on_it()
+    {
+        // Without a claim, one in 16 of these rounds would have a port twice.
+        for (int round = 0; round < 200; round++)
+        {
+            Assert.Distinct([.. Enumerable.Range(0, 48).Select(static _ => SiloPorts.FindFree())]);
+        }
+    }
 }
