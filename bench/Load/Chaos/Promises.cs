@@ -113,10 +113,11 @@ internal sealed class Promises(Run run, Site site)
             ? ($"flashblock {detail["flashblock"]} of {place}", detail["payloadHash"])
             : ($"chunk {place}", detail["chunkHash"]);
         string producer = $"{detail["producer"]}";
-        if (hash is not null && _signed.GetOrAdd((producer, position), $"{hash}") != $"{hash}"
-            && Address.Parse(producer) != site.Faulty)
+        string shown = $"{hash} as {state} at {node}";
+        if (hash is not null && _signed.GetOrAdd((producer, position), shown) is var first
+            && !first.StartsWith($"{hash}", StringComparison.Ordinal) && Address.Parse(producer) != site.Faulty)
         {
-            run.Fail(Check.Slashing, $"{producer} has signed two payloads for {position}");
+            run.Fail(Check.Slashing, $"{producer} has signed two payloads for {position}: {first}, and {shown}");
         }
     }
 
