@@ -78,6 +78,16 @@ internal sealed class BlockReplay(
         return null;
     }
 
+    /// <summary>Executes a whole block on its parent's state, and notes what it reads.</summary>
+    public RecordedReads Record(BlockView block, IStateReader parent)
+    {
+        Scene scene = SceneOf(block, parent);
+        RecordedReads reads = new(parent, scene.Block);
+        scene = scene with { State = reads, Block = scene.Block with { BlockHashes = reads } };
+        Execute(block, block.Transactions.Length, scene);
+        return reads;
+    }
+
     /// <summary>Executes a block's first transactions. The scene has the state before the block.</summary>
     private RpcError? Open(BlockView block, int count, out Scene scene)
     {
@@ -87,16 +97,22 @@ internal sealed class BlockReplay(
             return PrunedErrors.OfState(view, block.Number - 1);
         }
 
-        ForkRules rules = chain.Rules.Chain.RulesAt(block.Header.Timestamp);
-        scene = new Scene(block.Header, state, chain.ContextOf(block.Header, view), rules);
-        execution.Open(state, rules, scene.Block);
+        scene = SceneOf(block, state);
+        Execute(block, count, scene);
+        return null;
+    }
+
+    private Scene SceneOf(BlockView block, IStateReader state) => new(
+        block.Header, state, chain.ContextOf(block.Header, view), chain.Rules.Chain.RulesAt(block.Header.Timestamp));
+
+    private void Execute(BlockView block, int count, Scene scene)
+    {
+        execution.Open(scene.State, scene.Rules, scene.Block);
         execution.RunSystemCalls(block.Header.ParentHash, block.Header.ParentBeaconBlockRoot);
         for (int i = 0; i < count; i++)
         {
             cancellationToken.ThrowIfCancellationRequested();
             execution.Execute(block.Transactions[i]);
         }
-
-        return null;
     }
 }

@@ -29,6 +29,7 @@ internal sealed class TraceMethods(ChainReader chain, CallMethods calls, CallGat
         },
         new("debug_traceBlockByNumber", 2, TraceBlockAsync) { Cost = BlockCost, Duration = RpcDuration.Trace, BlockAt = 0 },
         new("debug_traceBlockByHash", 2, TraceBlockAsync) { Cost = BlockCost, Duration = RpcDuration.Trace },
+        .. new WitnessMethods(chain, gate, options).All(),
         .. new FlatTraceMethods(chain, gate, options).All(),
         .. new FlatCallMethods(chain, calls, gate, options).All(),
     ];

@@ -41,6 +41,10 @@ public sealed class WorldStateLayer(StateLayer layer, ulong blockNumber) : IStat
     /// <inheritdoc/>
     public ReadOnlyMemory<byte> GetCode(in Hash256 codeHash) => layer.GetCode(in codeHash);
 
+    /// <summary>The layer behind a state; null for a state without a trie.</summary>
+    internal static StateLayer? LayerOf(IStateReader? state) =>
+        (state as WorldStateLayer)?.Layer ?? state as StateLayer;
+
     private sealed class Extension(LayerExtension extension, ulong blockNumber) : IStateExtension
     {
         public bool IsIdle => extension.IsIdle;

@@ -17,8 +17,9 @@ internal sealed class DiskSnapshot(DiskState disk) : INodeSource, IDisposable
     public Hash256? RootOf(ulong blockNumber) => disk.TryReadBlock(_transaction, blockNumber, out Hash256 root, out _) ? root : null;
 
     /// <inheritdoc cref="DiskState.CollectChanges"/>
-    public void CollectChanges(ulong blockNumber, in Hash256 owner, HashSet<Hash256> accounts, HashSet<Hash256> slots) =>
-        disk.CollectChanges(_transaction, blockNumber, in owner, accounts, slots);
+    public int CollectChanges(
+        ulong blockNumber, HashSet<Hash256> accounts, Dictionary<Hash256, HashSet<Hash256>> slots) =>
+        disk.CollectChanges(_transaction, blockNumber, accounts, slots);
 
     /// <summary>An account after a block in the history, by its hashed address; null where it did not exist.</summary>
     public AccountRecord? AccountAt(ulong blockNumber, in Hash256 key) => disk.TryGetAccount(_transaction, blockNumber, in key, out AccountRecord record) ? record : null;

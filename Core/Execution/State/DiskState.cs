@@ -258,19 +258,19 @@ internal sealed class DiskState(LmdbEnvironment environment) : INodeSource, IDis
         PutVerified(transaction);
     }
 
-    /// <summary>Reads what a block in the history changed.</summary>
-    /// <param name="transaction">A snapshot.</param>
-    /// <param name="blockNumber">Which block.</param>
-    /// <param name="owner">Whose slots are wanted.</param>
-    /// <param name="accounts">Gets the hashed addresses of all changed accounts.</param>
-    /// <param name="slots">Gets the hashed slots of that account.</param>
-    internal void CollectChanges(LmdbReadTransaction transaction, ulong blockNumber, in Hash256 owner, HashSet<Hash256> accounts, HashSet<Hash256> slots)
+    /// <summary>Adds the accounts that a block changed, and its slots of the owners that have a set.</summary>
+    /// <returns>The number of slots that are new.</returns>
+    internal int CollectChanges(
+        LmdbReadTransaction transaction,
+        ulong blockNumber,
+        HashSet<Hash256> accounts,
+        Dictionary<Hash256, HashSet<Hash256>> slots)
     {
         Span<byte> key = stackalloc byte[BlockKeyLength];
         StateKeys.WriteBlock(key, blockNumber);
         if (!transaction.TryGet(_blocks, key, out ReadOnlySpan<byte> stored))
         {
-            return;
+            return 0;
         }
 
         int count = BinaryPrimitives.ReadInt32LittleEndian(stored[(2 * Hash256.Length)..]);
@@ -280,13 +280,16 @@ internal sealed class DiskState(LmdbEnvironment environment) : INodeSource, IDis
             accounts.Add(new Hash256(keys.Slice(i * Hash256.Length, Hash256.Length)));
         }
 
+        int added = 0;
         for (keys = keys[(count * Hash256.Length)..]; !keys.IsEmpty; keys = keys[StateKeys.SlotLength..])
         {
-            if (keys[..Hash256.Length].SequenceEqual(Hash256.AsSpan(in owner)))
+            if (slots.TryGetValue(new Hash256(keys[..Hash256.Length]), out HashSet<Hash256>? changed))
             {
-                slots.Add(new Hash256(keys.Slice(Hash256.Length, Hash256.Length)));
+                added += changed.Add(new Hash256(keys.Slice(Hash256.Length, Hash256.Length))) ? 1 : 0;
             }
         }
+
+        return added;
     }
 
     public bool TryReadBlock(ulong blockNumber, out Hash256 stateRoot, out Hash256 blockHash)

@@ -4,20 +4,19 @@ using Cloud.Protocol.Primitives;
 
 namespace Cloud.Execution.State;
 
-/// <summary>Proves accounts of the history: the trie on disk with everything undone that changed since. Works on one snapshot of the disk, beside whoever writes.</summary>
+/// <summary>A trie of the history: the trie on disk with everything undone that changed since. Works on one snapshot of the disk, beside whoever writes.</summary>
 /// <param name="disk">One snapshot of the disk.</param>
 internal sealed class PastTrie(DiskSnapshot disk)
 {
     /// <summary>Most accounts and slots to undo: so many take about a second.</summary>
     private const int MaxChanges = 250_000;
 
-    /// <summary>Proves an account against the root of a flattened block.</summary>
+    /// <summary>Restores the trie of a flattened block.</summary>
     /// <param name="blockNumber">The block.</param>
     /// <param name="stateRoot">Its root.</param>
-    /// <param name="address">Which account.</param>
-    /// <param name="slots">Which slots, before hashing.</param>
-    /// <returns>The proof; null where the block has left the history, has another root, or is too many changes away.</returns>
-    public AccountProof? Prove(ulong blockNumber, in Hash256 stateRoot, in Address address, ReadOnlySpan<UInt256> slots)
+    /// <param name="owners">The hashed addresses whose storage is restored too.</param>
+    /// <returns>Null where the block has left the history, has another root, or is too many changes away.</returns>
+    public TrieSlot? Restore(ulong blockNumber, in Hash256 stateRoot, IEnumerable<Hash256> owners)
     {
         if (disk.Head is not { } head || blockNumber < head.OldestBlock || blockNumber > head.BlockNumber || disk.RootOf(blockNumber) != stateRoot)
         {
@@ -30,13 +29,14 @@ internal sealed class PastTrie(DiskSnapshot disk)
             return null;
         }
 
-        Hash256 owner = StateKeys.OfAddress(in address);
         HashSet<Hash256> accounts = [];
-        HashSet<Hash256> changed = [];
+        Dictionary<Hash256, HashSet<Hash256>> changed =
+            owners.ToDictionary(static owner => owner, static _ => new HashSet<Hash256>());
+        int slots = 0;
         for (ulong number = blockNumber + 1; number <= head.BlockNumber; number++)
         {
-            disk.CollectChanges(number, in owner, accounts, changed);
-            if (accounts.Count + changed.Count > MaxChanges)
+            slots += disk.CollectChanges(number, accounts, changed);
+            if (accounts.Count + slots > MaxChanges)
             {
                 return null;
             }
@@ -45,7 +45,8 @@ internal sealed class PastTrie(DiskSnapshot disk)
         TrieSlot root = new(TrieSlotKind.Unknown, null, head.StateRoot, isInline: false);
         if (accounts.Count > 0)
         {
-            TrieNode? storage = accounts.Contains(owner) ? StorageAt(blockNumber, in owner, changed) : null;
+            Dictionary<Hash256, TrieNode?> storage =
+                changed.ToDictionary(static one => one.Key, one => StorageAt(blockNumber, one.Key, one.Value));
             TrieItem[] items = ItemsOf(accounts);
             AccountRecord?[] records = new AccountRecord?[items.Length];
             for (int i = 0; i < items.Length; i++)
@@ -53,10 +54,10 @@ internal sealed class PastTrie(DiskSnapshot disk)
                 records[items[i].Index] = disk.AccountAt(blockNumber, in items[i].Key);
             }
 
-            root = new TrieUpdate(disk, new PastAccounts(records, owner, storage), null, new StaleNodes(), alone: true).Apply(in root, items);
+            root = new TrieUpdate(disk, new PastAccounts(records, storage), null, new StaleNodes(), alone: true).Apply(in root, items);
         }
 
-        return TrieProver.Prove(disk, in root, in stateRoot, in address, slots);
+        return root;
     }
 
     private static TrieItem[] ItemsOf(HashSet<Hash256> keys)
@@ -94,10 +95,10 @@ internal sealed class PastTrie(DiskSnapshot disk)
     }
 
     /// <summary>Puts accounts back to what they were.</summary>
-    private sealed class PastAccounts(AccountRecord?[] records, Hash256 proven, TrieNode? storage) : ILeafEditor
+    private sealed class PastAccounts(AccountRecord?[] records, Dictionary<Hash256, TrieNode?> storage) : ILeafEditor
     {
         public TrieLeaf? Edit(int index, in Hash256 key, TrieLeaf? old) => records[index] is not { } record ? null
             : old is AccountLeaf leaf && leaf.ToRecord() == record ? old
-            : new AccountLeaf(in key, record.Account, ContractLeaf.Of(record.Account.CodeHash, record.StorageRoot, key == proven ? storage : null));
+            : new AccountLeaf(in key, record.Account, ContractLeaf.Of(record.Account.CodeHash, record.StorageRoot, storage.GetValueOrDefault(key)));
     }
 }

@@ -196,7 +196,23 @@ public sealed class StateLayer : IStateReader
     /// <param name="address">Which account; that there is none is proven, too.</param>
     /// <param name="slots">Which slots, before hashing.</param>
     /// <returns>The proof; null where another fork was flattened, or where the block has left the history or is too many changes away.</returns>
-    public AccountProof? TryProve(in Address address, ReadOnlySpan<UInt256> slots) => _world.TryProve(this, in address, slots);
+    public AccountProof? TryProve(in Address address, ReadOnlySpan<UInt256> slots)
+    {
+        (Address owner, UInt256[] keys) = (address, slots.ToArray());
+        return _world.TryProve(
+            this,
+            [StateKeys.OfAddress(in address)],
+            (source, root) => TrieProver.Prove(source, in root, StateRoot, in owner, keys));
+    }
+
+    /// <summary>The trie nodes that an execution needs for some accounts and slots; null as for a proof.</summary>
+    internal Bytes[]? TryWitness(Dictionary<Address, HashSet<UInt256>> used)
+    {
+        Dictionary<Hash256, Hash256[]> keys = used.ToDictionary(
+            static account => StateKeys.OfAddress(account.Key),
+            static account => account.Value.Select(static slot => StateKeys.OfSlot(in slot)).ToArray());
+        return _world.TryProve(this, keys.Keys, (source, root) => new TrieWitness(source, keys).Collect(in root));
+    }
 
     /// <summary>Lets the disk answer from now on.</summary>
     /// <param name="isPart">Whether the block has later parts: then nobody knows this layer's state any more.</param>

@@ -350,15 +350,18 @@ public sealed class WorldState : IDisposable
         }
     }
 
-    internal AccountProof? TryProve(StateLayer layer, in Address address, ReadOnlySpan<UInt256> slots)
+    internal T? TryProve<T>(StateLayer layer, IEnumerable<Hash256> owners, Func<INodeSource, TrieSlot, T> prove)
+        where T : class
     {
-        if (ProveInMemory(layer, in address, slots) is { } proof)
+        if (ProveInMemory(layer, prove) is { } proof)
         {
             return proof;
         }
 
         using DiskSnapshot snapshot = new(Disk);
-        return new PastTrie(snapshot).Prove(layer.BlockNumber, layer.StateRoot, in address, slots);
+        return new PastTrie(snapshot).Restore(layer.BlockNumber, layer.StateRoot, owners) is { } root
+            ? prove(snapshot, root)
+            : null;
     }
 
     private List<TrieBranch> Write(List<(StateLayer Layer, LayerContent Content)> layers, StateHead head, TrieSlot root)
@@ -383,7 +386,8 @@ public sealed class WorldState : IDisposable
         }
     }
 
-    private AccountProof? ProveInMemory(StateLayer layer, in Address address, ReadOnlySpan<UInt256> slots)
+    private T? ProveInMemory<T>(StateLayer layer, Func<INodeSource, TrieSlot, T> prove)
+        where T : class
     {
         if (layer.Trie is not { } trie || (trie.Slot.IsEmpty && layer.StateRoot != Keccak256.OfEmptyRlpString))
         {
@@ -392,7 +396,7 @@ public sealed class WorldState : IDisposable
 
         try
         {
-            AccountProof proof = TrieProver.Prove(Disk, in trie.Slot, layer.StateRoot, in address, slots);
+            T proof = prove(Disk, trie.Slot);
             lock (_chain)
             {
                 return BaseOf(layer) is null ? null : proof;

@@ -194,12 +194,8 @@ public sealed class DiskChainStorage : IChainStorage
     public bool TryGetState(ulong number, out IStateReader? state) => _world.TryGetSnapshot(number, out state);
 
     /// <inheritdoc/>
-    public AccountProof? TryProve(IStateReader state, in Address address, ReadOnlySpan<UInt256> slots) => state switch
-    {
-        WorldStateLayer view => view.Layer.TryProve(in address, slots),
-        StateLayer layer => layer.TryProve(in address, slots),
-        _ => null,
-    };
+    public AccountProof? TryProve(IStateReader state, in Address address, ReadOnlySpan<UInt256> slots) =>
+        WorldStateLayer.LayerOf(state)?.TryProve(in address, slots);
 
     /// <inheritdoc/>
     public void Dispose()
