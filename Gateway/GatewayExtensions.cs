@@ -19,6 +19,7 @@ using Cloud.Gateway.Webhooks;
 using Cloud.Gateway.WebSockets;
 using Cloud.Replica.Node;
 using Cloud.Replica.Work;
+using Cloud.Settlement.Proving;
 using Cloud.Tenants;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.ResponseCompression;
@@ -257,10 +258,12 @@ public static class GatewayExtensions
         AddressIndexer indexer = services.GetRequiredService<AddressIndexer>();
         SealGate seals = new(chain, services.GetRequiredService<PositionGate>());
         StandingMethods standing = new(chain, services.GetService<INodeStanding>());
+        ProverMethods provers = new(services.GetService<ReportBook>());
         IEnumerable<RpcMethod> methods =
         [
             .. new NodeMethods(chain.Genesis.Chain.ChainId).All(),
             .. standing.All(),
+            .. provers.All(),
             .. new BlockMethods(chain).All(),
             .. new StateMethods(chain, gate, options).All(),
             .. new ConfigMethods(chain).All(),
@@ -282,6 +285,6 @@ public static class GatewayExtensions
                 services.GetRequiredService<SubscriptionHub>(), options,
                 services.GetRequiredService<PushOptions>().MaxQueuedMessages).All(),
         ];
-        return new RpcMethodTable(methods.Select(standing.Guard), seals.EnterAsync);
+        return new RpcMethodTable(methods.Select(standing.Guard).Select(provers.Guard), seals.EnterAsync);
     }
 }

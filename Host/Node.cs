@@ -66,7 +66,8 @@ internal static class Node
                 return Done;
             }
 
-            host = await RollupHost.StartAsync(OptionsOf(options) with { KeyPassword = password }, stopped.Token).ConfigureAwait(false);
+            RollupHostOptions start = OptionsOf(options) with { KeyPassword = password };
+            host = await RollupHost.StartAsync(start, stopped.Token).ConfigureAwait(false);
             ImmutableArray<TestAccount> accounts = await FundedAccounts.FindAsync(host, LoadOptions.FundedAccounts, Say, stopped.Token).ConfigureAwait(false);
             Say(RoleChoice.Describe(options.Participation));
             if (options.L1 is not null && !RoleChoice.NeedsPeer(options.Participation) && !accounts.IsEmpty)
@@ -88,6 +89,9 @@ internal static class Node
                     "leave --demo, --tps and --duration out, and send with cloud load from a funded account");
             }
 
+            using LocalSecondProver? prover = start.OwnL1 is DevNetL1 local
+                ? await LocalSecondProver.StartAsync(host, local.Chain, options, Say, stopped.Token)
+                : null;
             if (host.IsGateway)
             {
                 Greet(host, accounts.FirstOrDefault(), options);

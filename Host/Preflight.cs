@@ -49,6 +49,13 @@ internal static class Preflight
             return misuse;
         }
 
+        if (options.SecondProver && options.L1 is not null)
+        {
+            return (
+                "--second-prover is for the local L1, because its key is public",
+                $"name your own with {Cli.CommandLine.Launcher.Cli} deploy --second-prover, and run preconf-prover");
+        }
+
         if (options.L1Habits is not null && options.L1 is not null)
         {
             return ("--realistic-l1 is for the local L1, and --l1 names another one", "leave one of the two out");

@@ -45,6 +45,11 @@ internal sealed class RunCommand : RootCommand
         Description = "File with the Engine API's JWT secret: 32 bytes in hex",
     };
 
+    private readonly Option<bool> _secondProver = new("--second-prover")
+    {
+        Description = "Let the proofs of a new rollup on the local L1 need preconf-prover, and run that too",
+    };
+
     private readonly Option<bool> _realisticL1 = new("--realistic-l1")
     {
         Description = "Make a new local L1 behave like Ethereum: finality after 64 blocks, the proof window of cloud deploy, "
@@ -91,7 +96,7 @@ internal sealed class RunCommand : RootCommand
     {
         foreach (Option option in (Option[])[
             _data, _rollups, _follow, _join, _listen, _l1, _realisticL1, _l1Beacon, _blobs, _passwordFile,
-            _builder, _builderSecret,
+            _builder, _builderSecret, _secondProver,
             _committee, _profile, _slot, _chunk, _l1Block, _maxGas, _maxData, _maxBlobs,
             _maxBacklog, _ingest, _batchInterval, _batchSignatures, _l1Reserve, _flashblock, _demo, _duration, _rate,
             _programs, _report, Config])
@@ -148,6 +153,7 @@ internal sealed class RunCommand : RootCommand
             BatchScheme = arguments.GetValue(_batchSignatures),
             L1Reserve = arguments.GetValue(_l1Reserve),
             Flashblock = arguments.GetValue(_flashblock),
+            SecondProver = arguments.GetValue(_secondProver),
             Demo = arguments.GetValue(_demo),
             Duration = arguments.GetValue(_duration),
             Rate = arguments.GetValue(_rate),

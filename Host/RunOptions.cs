@@ -89,6 +89,9 @@ internal sealed record RunOptions
 
     public TimeSpan? Flashblock { get; init; }
 
+    /// <summary>Whether a new rollup's proofs need <see cref="LocalSecondProver"/>.</summary>
+    public bool SecondProver { get; init; }
+
     public bool Demo { get; init; }
 
     public TimeSpan? Duration { get; init; }
@@ -111,7 +114,7 @@ internal sealed record RunOptions
         get
         {
             RollupPlan plan = L1 is null ? DevNetL1.PlanWith(DevNetL1.Plan, L1Habits) : RollupPlan.On(L1Block ?? RollupPlan.EthereumSlot);
-            return plan with
+            return (SecondProver ? LocalSecondProver.AddTo(plan) : plan) with
             {
                 Profile = Profile ?? plan.Profile,
                 L1Slot = L1Block ?? plan.L1Slot,

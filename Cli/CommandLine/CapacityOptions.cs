@@ -10,7 +10,8 @@ internal static class CapacityOptions
     /// <summary>Gas by what the machines execute.</summary>
     public static Option<int?> MaxGas() => new("--max-gas")
     {
-        Description = "Gas target of a new rollup in Mgas/s. Choose what your slowest node can execute. Blocks can use twice as much for a while, at a rising base fee (default: 150, or 7,000 transfers/s)",
+        Description = "Gas target of a new rollup in Mgas/s. Choose what your slowest node can execute. Blocks can use twice as much for a while, at a rising base fee (default: 150, or 7,000 transfers/s; "
+            + $"{RollupCapacity.SecondProverMegagas} with second provers)",
         CustomParser = result => OptionValues.Number(result, 1, RollupCapacity.MaxMegagas),
     };
 

@@ -13,6 +13,11 @@ internal static class Launcher
     /// <summary>Starts a node.</summary>
     public static string Node => IsCheckout ? "./run.sh" : "preconf-cloud";
 
+    /// <summary>The program and first arguments that start the second prover.</summary>
+    public static string[] SecondProver => IsCheckout
+        ? ["node", Path.GetFullPath("../../../../clients/prover/dist/cli.js", AppContext.BaseDirectory)]
+        : ["preconf-prover"];
+
     /// <summary>What to do about a native library that is missing.</summary>
     public static string NativeRemedy => IsCheckout
         ? "run ./run.sh, which installs and builds the native libraries"

@@ -61,6 +61,7 @@ internal static class CloudCommand
         [
             (new JoinCommand(terminal).Create(), "Prepare a data folder for another operator's rollup"),
             (ValidatorCommand.Create(terminal), "Register and exit validators, and withdraw stake"),
+            (new RollbackCommand(terminal).Create(), "Remove the checkpoints that the provers dispute"),
             (LedgerCommand.Create(terminal), "Export, import and check slashing protection"),
         ]),
         new("For owners",

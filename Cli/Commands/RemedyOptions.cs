@@ -34,12 +34,17 @@ internal sealed class RemedyOptions
         CustomParser = OptionValues.Receiver,
     };
 
-    public void AddTo(Command command) => Array.ForEach<Option>([_provers, _threshold, _delay, _council], command.Add);
+    private readonly SecondProverOptions _second = new(isStandby: true);
+
+    public void AddTo(Command command) =>
+        Array.ForEach<Option>([_provers, _threshold, .. _second.All, _delay, _council], command.Add);
 
     public RollupSafeguards Read(ParseResult arguments) => new()
     {
         StandbyProvers = [.. arguments.GetValue(_provers) ?? []],
         StandbyThreshold = arguments.GetValue(_threshold),
+        StandbySecondProvers = _second.ProversIn(arguments),
+        StandbySecondThreshold = _second.ThresholdIn(arguments),
         StandbyDelay = arguments.GetValue(_delay),
         Council = arguments.GetValue(_council),
     };

@@ -7,7 +7,6 @@ using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Governance;
 using Cloud.Settlement.Keeping;
 using Cloud.Settlement.Keys;
-using Cloud.Storage;
 
 namespace Cloud.Cli.Commands;
 
@@ -17,14 +16,9 @@ internal sealed class RollCallCommand
     private readonly Terminal _terminal;
     private readonly Step _step;
     private readonly PayerOptions _payer = new();
-    private readonly SignerOptions _signer = new();
+    private readonly ValidatorKeyOptions _keys;
     private readonly Option<DirectoryInfo> _data = RollupOptions.Data();
     private readonly Option<bool> _json = CommonOptions.Json();
-
-    private readonly Option<FileInfo?> _key = new("--key")
-    {
-        Description = "Keystore file with the key of the validator that signs (default: a key of the data folder)",
-    };
 
     private readonly Argument<Address?> _validator = new("validator")
     {
@@ -33,7 +27,8 @@ internal sealed class RollCallCommand
         CustomParser = OptionValues.Account,
     };
 
-    private RollCallCommand(Terminal terminal, Step step) => (_terminal, _step) = (terminal, step);
+    private RollCallCommand(Terminal terminal, Step step) =>
+        (_terminal, _step, _keys) = (terminal, step, new(terminal, _data, _payer.Password));
 
     private enum Step
     {
@@ -79,8 +74,7 @@ internal sealed class RollCallCommand
         };
         if (_step != Step.Remove)
         {
-            command.Options.Add(_key);
-            _signer.AddTo(command);
+            _keys.AddTo(command);
         }
 
         command.SetAction(async (arguments, token) =>
@@ -110,7 +104,7 @@ internal sealed class RollCallCommand
         }
 
         Address validator = arguments.GetValue(_validator)!.Value;
-        using HttpClient? http = _signer.Open(_terminal, arguments, arguments.GetValue(_payer.Password));
+        using HttpClient? http = _keys.Connect(arguments);
         IL1Signer? key = null;
         if (http is null
             || (_step != Step.Remove && (key = await FindKeyAsync(arguments, rollup, validator, http, token)) is null)
@@ -159,7 +153,7 @@ internal sealed class RollCallCommand
     private async Task<IL1Signer?> FindKeyAsync(
         ParseResult arguments, RollupOnL1 rollup, Address validator, HttpClient http, CancellationToken token)
     {
-        if (await ReadKeysAsync(arguments, http, token) is not { } keys)
+        if (await _keys.ReadAsync(arguments, http, [], token) is not { } keys)
         {
             return null;
         }
@@ -179,41 +173,5 @@ internal sealed class RollCallCommand
                 : "no key of another active validator is here",
             "nothing was sent; name the key with --key, or with --signer and --address");
         return null;
-    }
-
-    private async Task<IL1Signer[]?> ReadKeysAsync(ParseResult arguments, HttpClient http, CancellationToken token)
-    {
-        (FileInfo? keystore, FileInfo? passwordFile) = (arguments.GetValue(_key), arguments.GetValue(_payer.Password));
-        bool isRemote = arguments.GetValue(_signer.Url) is not null;
-        if (isRemote != arguments.GetValue(_signer.Account).HasValue || (isRemote && keystore is not null))
-        {
-            _terminal.Fail(
-                "--signer and --address belong together, and replace --key",
-                "name the signer and the address of its key, or a keystore file");
-            return null;
-        }
-
-        if (isRemote || keystore is not null)
-        {
-            IL1Signer? named = isRemote
-                ? await _signer.FindKeyAsync(_terminal, arguments, http, token)
-                : KeyOptions.ReadPayer(_terminal, keystore, passwordFile, L1Options.PayerVariable);
-            return named is null ? null : [named];
-        }
-
-        try
-        {
-            string file = Path.Combine(arguments.GetRequiredValue(_data).FullName, RollupKeys.FileName);
-            string? password = null;
-            return !File.Exists(file) ? []
-                : RollupKeys.IsSealed(file) && (password = KeyOptions.ReadPassword(_terminal, passwordFile)) is null
-                    ? null
-                    : [.. RollupKeys.LoadOrCreate(file, 0, password).Signers];
-        }
-        catch (StorageException exception)
-        {
-            _terminal.Fail($"{exception.File}: {exception.Rule}", exception.Remedy);
-            return null;
-        }
     }
 }

@@ -57,14 +57,15 @@ internal sealed class SafeguardOptions
     private readonly Option<Address?> _feeRecipient =
         Account("--fee-recipient", "Who gets the tips (default: --owner, or without it the proposer)");
 
+    private readonly SecondProverOptions _second = new();
     private readonly RemedyOptions _remedies = new();
 
     public void AddTo(Command command)
     {
         Option[] options =
         [
-            _provers, _threshold, _challengePeriod, _owner, _renounce, _governanceDelay, _guardian, _maxPause,
-            _minCommittee, _openRegistration, _absenceWindow, _stake, _feeRecipient,
+            _provers, _threshold, .. _second.All, _challengePeriod, _owner, _renounce, _governanceDelay, _guardian,
+            _maxPause, _minCommittee, _openRegistration, _absenceWindow, _stake, _feeRecipient,
         ];
         Array.ForEach(options, command.Add);
         _remedies.AddTo(command);
@@ -78,6 +79,8 @@ internal sealed class SafeguardOptions
         {
             Provers = [.. arguments.GetValue(_provers) ?? []],
             Threshold = arguments.GetValue(_threshold),
+            SecondProvers = _second.ProversIn(arguments),
+            SecondThreshold = _second.ThresholdIn(arguments),
             ChallengePeriod = arguments.GetValue(_challengePeriod),
             IsRenounced = arguments.GetValue(_renounce),
             GovernanceDelay = arguments.GetValue(_governanceDelay),

@@ -132,16 +132,16 @@ internal sealed class ScheduleCommand(Terminal terminal, bool byCouncil)
             Description = "How many provers a proof needs (default: more than half)",
             CustomParser = static result => OptionValues.Number(result, 1, int.MaxValue),
         };
+        SecondProverOptions second = new();
         return Form(
             name,
             description,
-            arguments =>
-            {
-                Address[] all = arguments.GetRequiredValue(provers);
-                return change(new([.. all], (ulong)(arguments.GetValue(threshold) ?? ((all.Length / 2) + 1))));
-            },
-            provers,
-            threshold);
+            arguments => change(ProverSet.Of(
+                [.. arguments.GetRequiredValue(provers)],
+                arguments.GetValue(threshold),
+                second.ProversIn(arguments),
+                second.ThresholdIn(arguments))),
+            [provers, threshold, .. second.All]);
     }
 
     private Command Term()

@@ -84,6 +84,31 @@ internal sealed class SignerOptions(string role = "validator", string instead = 
         }
     }
 
+    /// <summary>Those of some keys that the signer holds.</summary>
+    /// <returns>Null after an error was reported.</returns>
+    public async Task<IL1Signer[]?> FindKeysAsync(
+        Terminal terminal, ParseResult arguments, HttpClient http, IEnumerable<Address> among, CancellationToken token)
+    {
+        Web3Signer signer = new(http, arguments.GetValue(Url)!, Name, RequestTimeout, terminal.Time);
+        List<IL1Signer> held = [];
+        foreach (Address address in among)
+        {
+            switch (await signer.FindFaultAsync([address], token).ConfigureAwait(false))
+            {
+                case null:
+                    held.Add(signer.KeyOf(address));
+                    break;
+                case { IsTransient: true } fault:
+                    terminal.Fail(fault.Message, "nothing was sent to L1; correct it and try again");
+                    return null;
+                default:
+                    break;
+            }
+        }
+
+        return [.. held];
+    }
+
     /// <summary>Checks that the signer is reachable and holds the key.</summary>
     /// <returns>The key; null after an error was reported.</returns>
     public async Task<IL1Signer?> FindKeyAsync(

@@ -61,6 +61,8 @@ internal static class GovernReport
         verifier = details.Verifier.ToString(),
         provers = details.Provers?.Provers.Select(static prover => prover.ToString()),
         threshold = details.Provers?.Threshold,
+        secondProvers = details.Provers?.Second.Select(static prover => prover.ToString()),
+        secondThreshold = details.Provers?.SecondThreshold,
         standby = Optional(state.Standby),
         standbyProvers = details.StandbyProvers?.Provers.Select(static prover => prover.ToString()),
         standbyThreshold = details.StandbyProvers?.Threshold,

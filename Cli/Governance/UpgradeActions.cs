@@ -72,9 +72,7 @@ internal sealed class UpgradeActions(RollupOnL1 rollup, GovernanceState state, G
     {
         ProofWindow = typed.ProofWindow,
         KeepsRing = typed.ByCouncil,
-        Standby = typed.Remedies.StandbyProvers is { IsEmpty: false } provers
-            ? new ProverSet(provers, (ulong)typed.Remedies.NeededStandby)
-            : null,
+        Standby = typed.Remedies.Standby is { Provers.IsEmpty: false } provers ? provers : null,
         StandbyDelay = (ulong?)typed.Remedies.StandbyDelay?.TotalSeconds,
         Council = typed.Remedies.Council,
     };

@@ -55,6 +55,10 @@ internal sealed class ProverReport(Terminal terminal, Address key, Address verif
         {
             Once(terminal.Output, $"{key} is a standby prover; it proves once proofs have stopped");
         }
+        else if (terms.Set.Second.Contains(key))
+        {
+            Once(terminal.Errors, $"warning: {key} is a second prover's key, which only preconf-prover endorses with");
+        }
         else if (!terms.Provers.Contains(key))
         {
             Once(

@@ -278,7 +278,8 @@ internal sealed class StatusEndpoints(
     private object ProvingAnswer() =>
         services.GetService<ProvingMonitor>() is not { } monitor
             ? Problems.NotFound("Challenge periods and vetoes exist from contract version 3 on.")
-            : monitor.Present is { } status ? ProvingDocument.Of(status)
+            : monitor.Present is { } status ? ProvingDocument.Of(
+                status, services.GetRequiredService<ProverRoster>(), services.GetRequiredService<ReportBook>())
             : Problems.NotReady("L1 is not read yet.");
 
     private object LatePublicationAnswer(HttpContext context) => FindLatePublicationAsync(services.GetService<ILatePublications>(), context.RequestAborted);

@@ -1,6 +1,6 @@
 namespace Cloud.Silo.Admission;
 
-/// <summary>The share of a chain's capacity that blob proofs, L1 and the prover keep up with.</summary>
+/// <summary>The share of a chain's capacity that blob proofs, L1 and the provers keep up with.</summary>
 /// <remarks>
 /// While L1 is away, or checkpoints wait to be posted together, only the second half of the backlog's bound slows
 /// admission. Not safe for several threads.
@@ -20,6 +20,7 @@ internal sealed class AdmissionPace(TimeSpan slot, ulong bound)
     private readonly Throttle _proofs = new(cut: 0.8, growth: 0.005);
     private readonly Throttle _l1 = new(cut: 0.7, growth: 0.05);
     private readonly Throttle _prover = new(cut: 0.7, growth: 0.05);
+    private readonly Throttle _secondProvers = new(cut: 0.7, growth: 0.05);
     private SettlementLag _slotBefore;
     private double _loads;
     private int _steps;
@@ -38,12 +39,15 @@ internal sealed class AdmissionPace(TimeSpan slot, ulong bound)
             _l1.Observe(lag.Unposted > UsuallyUnposted, lag.UnpostedBlobs, mean, lag.Posted <= _slotBefore.Posted);
             _prover.Observe(
                 lag.Followed < _slotBefore.Posted, lag.UnfollowedBlocks, mean, lag.Followed == _slotBefore.Followed);
+            ulong unverified = lag.Locked - Math.Min(lag.Locked, lag.Verified ?? lag.Locked);
+            _secondProvers.Observe(
+                lag.Verified < _slotBefore.Locked, unverified, mean, lag.Verified == _slotBefore.Verified);
             (_slotBefore, _loads, _steps) = (lag, 0, 0);
         }
 
         double nearBound = bound == 0 || lag.Unposted <= UsuallyUnposted
             ? 1
             : Math.Clamp(2 - (2.0 * lag.Unposted / bound), LeastNearBound, 1);
-        return Math.Min(Math.Min(_proofs.Share, nearBound), Math.Min(_l1.Share, _prover.Share));
+        return new[] { _proofs.Share, nearBound, _l1.Share, _prover.Share, _secondProvers.Share }.Min();
     }
 }

@@ -12,6 +12,7 @@ namespace Cloud.Silo.Admission;
 /// <param name="replica">The process's replica.</param>
 /// <param name="proofs">Stays empty in a process that does not publish.</param>
 /// <param name="followed">How far the process's prover is; null without one.</param>
+/// <param name="verified">The block that the second provers have reached; null if they do not report.</param>
 /// <param name="meters">For the metric.</param>
 /// <param name="time">The clock.</param>
 /// <param name="logger">The log.</param>
@@ -19,6 +20,7 @@ internal sealed partial class AdmissionService(
     ReplicaNode replica,
     ProofQueue proofs,
     Func<FollowerProgress?> followed,
+    Func<ulong?> verified,
     IMeterFactory meters,
     TimeProvider time,
     ILogger<AdmissionService> logger) : IDutyService
@@ -64,6 +66,8 @@ internal sealed partial class AdmissionService(
             Posted = view.Checkpoints,
             Followed = prover?.Number,
             UnfollowedBlocks = posted - Math.Min(posted, prover?.Block ?? posted),
+            Locked = view.Tips.Locked.Number,
+            Verified = verified(),
         };
     }
 

@@ -20,4 +20,10 @@ internal readonly record struct SettlementLag
 
     /// <summary>L2 blocks on L1 that the prover has not executed.</summary>
     public ulong UnfollowedBlocks { get; init; }
+
+    /// <summary>The newest locked block.</summary>
+    public ulong Locked { get; init; }
+
+    /// <summary>The newest block that enough second provers have verified; null if they do not report.</summary>
+    public ulong? Verified { get; init; }
 }

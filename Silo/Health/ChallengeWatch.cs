@@ -10,6 +10,9 @@ namespace Cloud.Silo.Health;
 
 /// <summary>Polls provers and vetoes for alarms, metrics and the status API, from contract version 3 on.</summary>
 /// <param name="monitor">What it refreshes.</param>
+/// <param name="roster">Reads what each prover has done.</param>
+/// <param name="reports">What the provers have told this node.</param>
+/// <param name="rules">Judges both.</param>
 /// <param name="expectsToProve">Whether a setting names the key, so that it is a fault if L1 does not know it.</param>
 /// <param name="interval">L1's block time.</param>
 /// <param name="l1">L1.</param>
@@ -19,6 +22,9 @@ namespace Cloud.Silo.Health;
 /// <param name="logger">The log.</param>
 internal sealed partial class ChallengeWatch(
     ProvingMonitor monitor,
+    ProverRoster roster,
+    ReportBook reports,
+    ProverRules rules,
     bool expectsToProve,
     TimeSpan interval,
     RollupL1 l1,
@@ -42,8 +48,11 @@ internal sealed partial class ChallengeWatch(
         {
             if (l1.View is { } view)
             {
+                // First, because a report needs no answer from L1.
+                rules.Observe(roster.All, reports, view.Head.Timestamp);
                 await monitor.RefreshAsync(view, cancellationToken).ConfigureAwait(false);
                 Report(monitor.Present!);
+                await roster.RefreshAsync(view, monitor.Present!, cancellationToken).ConfigureAwait(false);
             }
         }
         catch (IOException exception)

@@ -48,6 +48,16 @@ internal static class NodeAlarms
         AlarmSeverity.Degraded,
         "Correct Silo:Keys:Prover, remove it, or have the owner register the key with cloud govern.");
 
+    public static AlarmKind ProverSilent { get; } = new(
+        "prover-silent",
+        AlarmSeverity.Degraded,
+        "Ask the prover's operator to check its process and its balance, or have the owner replace it.");
+
+    public static AlarmKind ProversDisagree { get; } = new(
+        "provers-disagree",
+        AlarmSeverity.Degraded,
+        "Find out which implementation is wrong, and install its mend. If it is the node's, also run cloud rollback.");
+
     public static AlarmKind StandbyTookOver { get; } = new(
         "standby-took-over",
         AlarmSeverity.Degraded,

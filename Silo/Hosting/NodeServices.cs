@@ -8,6 +8,7 @@ using Cloud.Replica.Genesis;
 using Cloud.Settlement.BlobStores;
 using Cloud.Settlement.Deployment;
 using Cloud.Settlement.LatePublishing;
+using Cloud.Settlement.Proving;
 using Cloud.Settlement.Rollups;
 using Cloud.Silo.Admission;
 using Cloud.Silo.Books;
@@ -88,7 +89,11 @@ internal sealed class NodeServices(NodeParts node, NodeRole role, SiloOptions si
 
         ProofQueue proofs = new();
         services.AddDuties(services => ActivatorUtilities.CreateInstance<AdmissionService>(
-            services, proofs, () => services.GetService<L1Duties>()?.Followed, node.Time));
+            services,
+            proofs,
+            () => services.GetService<L1Duties>()?.Followed,
+            () => services.GetService<ReportBook>()?.Verified,
+            node.Time));
         if (node.Publisher is not null && node.Deployment.Genesis.SlotLimits.Blobs is not null)
         {
             services.AddDuties(services => new EarlyProofsService(
@@ -135,7 +140,7 @@ internal sealed class NodeServices(NodeParts node, NodeRole role, SiloOptions si
         services.AddBooks(node.Sent, balances, node.IsPublisher);
         services.AddDuties(all => OpenWatch(all, balances));
         services.AddSingleton(node.Replica.Rules.Governance!).AddDuties<GovernanceService>();
-        node.Proving.AddWatchTo(services);
+        node.Proving.AddWatchTo(services, node.Clock);
     }
 
     private TransportChoice ChooseTransport()

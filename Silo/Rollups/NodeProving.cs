@@ -1,5 +1,9 @@
 using Cloud.Duties;
 using Cloud.Gateway.Health;
+using Cloud.Protocol.Primitives;
+using Cloud.Replica.Node;
+using Cloud.Replica.Views;
+using Cloud.Settlement.Alarms;
 using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Following;
 using Cloud.Settlement.Keys;
@@ -30,11 +34,21 @@ internal sealed class NodeProving(RollupDeployment deployment, IL1Signer? own, I
 
     private TimeSpan L1BlockTime => deployment.Genesis.Timing.L1Slot;
 
-    public void AddWatchTo(IServiceCollection services)
+    public void AddWatchTo(IServiceCollection services, RollupClock clock)
     {
         if (HasVetoes)
         {
-            services.AddSingleton(new ProvingMonitor(new ProofReader(client, deployment.Genesis.Rollup), Key?.Address));
+            Address rollup = deployment.Genesis.Rollup;
+            ProvingMonitor monitor = new(new ProofReader(client, rollup), Key?.Address);
+            services.AddSingleton(monitor);
+            services.AddSingleton(new ProverRoster(client, deployment.L1ChainId, rollup, clock));
+            services.AddSingleton(all => new ReportBook(
+                rollup,
+                () => monitor.Present,
+                found => IsOpen(found, all.GetRequiredService<ReplicaNode>().View),
+                all.GetRequiredService<TimeProvider>()));
+            services.AddSingleton(all => new ProverRules(
+                all.GetRequiredService<AlarmRegistry>(), deployment.Genesis.Timing.Slot * clock.EpochSlots));
             services.AddDuties(
                 all => ActivatorUtilities.CreateInstance<ChallengeWatch>(all, named is not null, L1BlockTime));
             services.AddHealthChecks().AddCheck<ProverHealthCheck>("prover", tags: [HealthEndpoints.ReadyTag]);
@@ -61,4 +75,7 @@ internal sealed class NodeProving(RollupDeployment deployment, IL1Signer? own, I
         };
         return new Prover(follower, Key!, null, sender, options, HasVetoes ? account : null);
     }
+
+    private static bool IsOpen(Disagreement found, ReplicaView view) =>
+        found.Block > view.Tips.Proven.Number && view.FindHeader(found.Block)?.ComputeHash() == found.Hash;
 }

@@ -62,7 +62,9 @@ abstract contract Attestations {
         /// Nothing is wrong with it, but another one in its place is locked.
         Replaced,
         /// The committee has given it up, and the provers will not prove it.
-        Dropped
+        Dropped,
+        /// The provers dispute its execution, and its committee has voted to remove it. It never comes back.
+        RolledBack
     }
 
     error WrongOpenings(uint256 count, uint256 expected);

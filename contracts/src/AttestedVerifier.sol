@@ -5,6 +5,8 @@ import {IProofVerifier} from "./IProofVerifier.sol";
 import {Signatures} from "./Signatures.sol";
 
 /// Takes an epoch as proven when enough of its provers have endorsed the statement. Each prover can also veto a proof.
+/// The last provers can form a second group, which runs another implementation. A proof then needs enough of each
+/// group, so a bug in one implementation proves nothing.
 /// The provers are fixed: governance changes them by pointing the rollup to another verifier.
 /// A prover endorses by a signature in the proof, or by `approve`, so that provers need no channel but L1. A proof is
 /// empty, or a 32-byte bitmap of the signers and their compact signatures (EIP-2098) in the order of the bits.
@@ -16,14 +18,21 @@ contract AttestedVerifier is IProofVerifier {
 
     bytes32 private constant STATEMENT_TYPE = keccak256("EpochProof(bytes32 statement)");
 
+    /// The provers that a proof needs, of both groups together.
     uint256 public immutable threshold;
+    /// The size of the second group, and how many of it a proof needs; both zero for none.
+    uint256 public immutable secondCount;
+    uint256 public immutable secondThreshold;
     bytes32 private immutable _domain;
     address[] public provers;
     /// Who has approved a statement, by place among the provers.
     mapping(bytes32 => uint256) public approvals;
 
-    constructor(address[] memory provers_, uint256 threshold_) {
-        if (threshold_ == 0 || threshold_ > provers_.length || provers_.length > 256) revert BadProvers();
+    constructor(address[] memory provers_, uint256 threshold_, uint256 secondCount_, uint256 secondThreshold_) {
+        if (provers_.length > 256 || secondCount_ >= provers_.length) revert BadProvers();
+        if (secondThreshold_ > secondCount_ || (secondThreshold_ == 0 && secondCount_ != 0)) revert BadProvers();
+        if (threshold_ <= secondThreshold_ || threshold_ - secondThreshold_ > provers_.length - secondCount_)
+            revert BadProvers();
         for (uint256 i; i < provers_.length; ++i) {
             if (provers_[i] == address(0)) revert BadProvers();
             for (uint256 j; j < i; ++j) {
@@ -32,7 +41,7 @@ contract AttestedVerifier is IProofVerifier {
         }
 
         provers = provers_;
-        threshold = threshold_;
+        (threshold, secondCount, secondThreshold) = (threshold_, secondCount_, secondThreshold_);
         _domain = Signatures.domain("EpochProof", block.chainid, address(this));
     }
 
@@ -46,17 +55,22 @@ contract AttestedVerifier is IProofVerifier {
 
     /// @inheritdoc IProofVerifier
     function verify(bytes32 statement, bytes calldata proof) external view returns (bool) {
-        return _endorsements(statement, proof) >= threshold;
+        (uint256 first, uint256 second) = _endorsements(statement, proof);
+        return first >= threshold - secondThreshold && second >= secondThreshold;
     }
 
     /// @inheritdoc IProofVerifier
     function isUnanimous(bytes32 statement, bytes calldata proof) external view returns (bool) {
-        return _endorsements(statement, proof) == provers.length;
+        (uint256 first, uint256 second) = _endorsements(statement, proof);
+        return first + second == provers.length;
     }
 
     /// @inheritdoc IProofVerifier
     function isBlocking(bytes32 statement, bytes calldata proof) external view returns (bool) {
-        return _endorsements(statement, proof) > provers.length - threshold;
+        (uint256 first, uint256 second) = _endorsements(statement, proof);
+        return
+            provers.length - secondCount - first < threshold - secondThreshold ||
+            secondCount - second < secondThreshold;
     }
 
     /// @inheritdoc IProofVerifier
@@ -73,14 +87,19 @@ contract AttestedVerifier is IProofVerifier {
         return Signatures.digest(_domain, keccak256(abi.encode(STATEMENT_TYPE, statement)));
     }
 
-    /// How many provers have signed or approved; zero for a proof with anything wrong in it.
-    function _endorsements(bytes32 statement, bytes calldata proof) private view returns (uint256 count) {
+    /// How many provers of each group have signed or approved; none for a proof with anything wrong in it.
+    function _endorsements(bytes32 statement, bytes calldata proof) private view returns (uint256, uint256) {
         uint256 bits = approvals[statement];
         if (proof.length != 0) {
-            if (!_isSigned(statement, proof)) return 0;
+            if (!_isSigned(statement, proof)) return (0, 0);
             bits |= uint256(bytes32(proof[:32]));
         }
 
+        uint256 second = _count(bits >> (provers.length - secondCount));
+        return (_count(bits) - second, second);
+    }
+
+    function _count(uint256 bits) private pure returns (uint256 count) {
         for (; bits != 0; bits &= bits - 1) ++count;
     }
 

@@ -52,10 +52,15 @@ abstract contract CheckpointChain is CommitteeChecks, InboxChecks, Attestations 
     /// Refuses a slot that is not open for a lock, and a lock that names another committee than the slot's.
     function _checkLate(Header memory h, bytes calldata tail, Lock calldata lock) internal view {
         uint256 current = _currentSlot();
-        uint256 epoch = _epochOf(h.slot);
         if (h.slot > current) revert SlotNotOpen(h.slot, current);
-        if (_epochOf(current) > epoch + _proofWindow) revert SlotClosed(h.slot, current);
-        _checkCommittee(epoch, bytes32(_word(tail, 8)), lock.committee);
+        _checkProvable(h.slot);
+        _checkCommittee(_epochOf(h.slot), bytes32(_word(tail, 8)), lock.committee);
+    }
+
+    /// Refuses a slot that has expired, or was rolled back.
+    function _checkProvable(uint256 slot) internal view {
+        if (_currentEpoch() > _epochOf(slot) + _proofWindow || _rolledBack[slot])
+            revert SlotClosed(slot, _currentSlot());
     }
 
     /// Refuses what does not extend the tip.

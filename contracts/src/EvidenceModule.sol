@@ -17,6 +17,16 @@ import {Term} from "./Term.sol";
 /// Every charge rests on something that the validator signed. Doing nothing never costs stake, since L1 cannot tell it
 /// from an outage or a fee spike.
 contract EvidenceModule is Module, Stakes, Challenges, Faults {
+    /// Some members' signatures of RollBack.
+    struct Votes {
+        /// Of the epoch's committee.
+        bytes32 seed;
+        /// All members in the order drawn.
+        address[] committee;
+        /// A bitmap of the signers' places in 32 bytes, and 64 bytes for each signature (EIP-2098) in that order.
+        bytes signatures;
+    }
+
     error UnknownValidator(address signer);
     error AlreadyPunished(address validator, uint256 slot);
     error AlreadyCalled(bytes32 payloadHash);
@@ -38,6 +48,7 @@ contract EvidenceModule is Module, Stakes, Challenges, Faults {
     event WithholdingProven(address indexed validator, bytes32 indexed payloadHash, uint64 indexed slot);
 
     bytes32 private constant DROP = keccak256("drop");
+    bytes32 private constant ROLL_BACK_TYPE = keccak256("RollBack(bytes32 statement)");
     uint256 private constant FALSE_CLAIM_FAULT = 253;
     uint256 private constant WITHHOLDING_FAULT = 254;
     uint256 private constant PUBLICATION_FAULT = 255;
@@ -111,11 +122,34 @@ contract EvidenceModule is Module, Stakes, Challenges, Faults {
         if (h.parent != lock.records[1].payloadHash || h.slot < wrong.slot || h.hash == wrong.payloadHash)
             revert NotGivenUp(number);
         _checkLock(h, blobsHash, data[headerLength:], lock);
-        bool isObjected = _objects(_verifier, statement, objection) ||
-            (_isStandbyDue() && _objects(_standby, statement, objection));
-        if (!isObjected) revert ProversDoNotObject(statement);
+        _checkObjection(statement, objection);
         _removeFrom(number, _tips, lock.records[1]);
         emit CheckpointInvalidated(number, wrong.payloadHash, Fault.Dropped, address(0));
+    }
+
+    /// Counts votes to remove a checkpoint whose execution the provers dispute, by anyone. With a quorum of its
+    /// committee it goes for good, and all that follow it. Votes add up, so that each operator can send its own.
+    /// @param entry The checkpoint, or the last one of its batch.
+    /// @param objection As for drop.
+    function rollBack(
+        uint256 number,
+        Checkpoint calldata entry,
+        Checkpoint calldata parent,
+        Votes calldata votes,
+        bytes calldata objection
+    ) external onlyThroughRollup {
+        bytes32 statement = dropStatement(number);
+        _checkCheckpoint(_entryOf(number), entry);
+        _checkCheckpoint(number - 1, parent);
+        _checkObjection(statement, objection);
+        // In its window a checkpoint needs no lock, so anybody could send its publication again.
+        _checkWindowOver(entry.slot);
+        _checkCommittee(_epochOf(entry.slot), votes.seed, votes.committee);
+        if (_countVotes(statement, votes) <= (votes.committee.length * 2) / 3) return;
+        // A batch skips no slot.
+        _rolledBack[entry.slot - (_entryOf(number) - number)] = true;
+        _removeFrom(number, _tips, parent);
+        emit CheckpointInvalidated(number, entry.payloadHash, Fault.RolledBack, address(0));
     }
 
     /// Calls for a locked checkpoint that did not come in its window. For callWindow slots the next place is reserved
@@ -131,8 +165,8 @@ contract EvidenceModule is Module, Stakes, Challenges, Faults {
         (Header memory h, uint256 headerLength) = _readHeader(data);
         bytes calldata tail = data[headerLength:];
         _checkLock(h, blobsHash, tail, lock);
+        _checkWindowOver(h.slot);
         uint256 current = _currentSlot();
-        if (current < h.slot + _inclusionWindow) revert StillTime(current, h.slot + _inclusionWindow - 1);
         uint256 last = current + _callWindow;
         // It must be possible to post it throughout the window.
         if (_epochOf(last) > _epochOf(h.slot) + _proofWindow) revert SlotClosed(h.slot, current);
@@ -189,6 +223,11 @@ contract EvidenceModule is Module, Stakes, Challenges, Faults {
         return _callWindow;
     }
 
+    /// The members who have voted to roll an unproven checkpoint back, as a bitmap of their places.
+    function rollBackVotes(uint256 number) external view returns (uint256) {
+        return _rollBackVotes[dropStatement(number)];
+    }
+
     /// What a prover approves to say that it will never endorse an unproven checkpoint.
     function dropStatement(uint256 number) public view returns (bytes32) {
         _checkPending(number, _tips);
@@ -212,6 +251,41 @@ contract EvidenceModule is Module, Stakes, Challenges, Faults {
         if (!_isRegistered(validator)) revert UnknownValidator(validator);
         if (!_punish(validator, fault, slot)) revert AlreadyPunished(validator, slot);
         _slash(validator, penalty, fault != WITHHOLDING_FAULT);
+    }
+
+    /// Adds votes to those of earlier calls, and gives the number of all.
+    function _countVotes(bytes32 statement, Votes calldata votes) private returns (uint256 count) {
+        bytes32 digest = Signatures.digest(
+            Signatures.domain("RollBack", block.chainid, address(this)),
+            keccak256(abi.encode(ROLL_BACK_TYPE, statement))
+        );
+        uint256 voters = _rollBackVotes[statement];
+        uint256 signers = _word(votes.signatures, 0);
+        uint256 offset = 32;
+        for (uint256 member; member < votes.committee.length; ++member) {
+            if ((signers >> member) & 1 != 0) {
+                bytes32 r = bytes32(_word(votes.signatures, offset));
+                bytes32 vs = bytes32(_word(votes.signatures, offset + 32));
+                if (Signatures.recover(digest, r, vs) != votes.committee[member]) revert BadVote(member);
+                voters |= 1 << member;
+                offset += 64;
+            }
+
+            count += (voters >> member) & 1;
+        }
+
+        _rollBackVotes[statement] = voters;
+    }
+
+    function _checkWindowOver(uint256 slot) private view {
+        uint256 current = _currentSlot();
+        if (current < slot + _inclusionWindow) revert StillTime(current, slot + _inclusionWindow - 1);
+    }
+
+    function _checkObjection(bytes32 statement, bytes calldata objection) private view {
+        bool isObjected = _objects(_verifier, statement, objection) ||
+            (_isStandbyDue() && _objects(_standby, statement, objection));
+        if (!isObjected) revert ProversDoNotObject(statement);
     }
 
     function _objects(IProofVerifier provers, bytes32 statement, bytes calldata proof) private view returns (bool) {

@@ -195,7 +195,7 @@ contract Rollup is CheckpointChain, Router {
             h.hash = bytes32(_word(earlier, offset + 10));
             h.inHash = _hashes[deposits];
             if (offset == 32) {
-                if (_currentEpoch() > _epochOf(h.slot) + _proofWindow) revert SlotClosed(h.slot, _currentSlot());
+                _checkProvable(h.slot);
                 _checkNext(tips_, h, parentBlobsHash, deposits);
                 if (_called != 0) _endCall(h, address(0));
                 _noteAge(h.slot);

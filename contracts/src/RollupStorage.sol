@@ -176,6 +176,10 @@ abstract contract RollupStorage {
     /// The L1 blocks of that publication and of the rollup's creation; zero for a rollup that began as version 3.
     uint64 internal _publishedIn;
     uint64 internal _createdIn;
+    /// The members who have voted to roll a checkpoint back, by their places in its committee, for its dropStatement.
+    mapping(bytes32 => uint256) internal _rollBackVotes;
+    /// The slots at which a roll-back began. Their locks are void, and so no descendant finds its parent.
+    mapping(uint256 => bool) internal _rolledBack;
     /// Whether this transaction has mended a checkpoint.
     bool internal transient _hasMended;
     /// The size that the ring had before this transaction has moved it; zero in all others.

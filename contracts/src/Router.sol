@@ -152,6 +152,8 @@ abstract contract Router is IRouter, RollupConfig {
             selector == EvidenceModule.slash.selector ||
             selector == EvidenceModule.invalidate.selector ||
             selector == EvidenceModule.drop.selector ||
+            selector == EvidenceModule.rollBack.selector ||
+            selector == EvidenceModule.rollBackVotes.selector ||
             selector == EvidenceModule.dropStatement.selector ||
             selector == EvidenceModule.callForCheckpoint.selector ||
             selector == EvidenceModule.slashWithholding.selector ||

@@ -149,7 +149,7 @@ abstract contract Deployment is Campaign {
     function _deployVerifier(uint256 verifier) private returns (address) {
         address[] memory provers = new address[](3);
         for (uint256 place; place < 3; ++place) provers[place] = _provers[_proverAt(verifier, place)];
-        return _deploy("AttestedVerifier", abi.encode(provers, THRESHOLD));
+        return _deploy("AttestedVerifier", abi.encode(provers, THRESHOLD, 0, 0));
     }
 
     function _create(string memory path, bytes memory arguments) private returns (address created) {

@@ -53,8 +53,8 @@ const defects = [
   {
     name: 'One prover is enough for a proof',
     contract: 'AttestedVerifier',
-    text: '>= threshold;',
-    replacement: '!= 0;',
+    text: '>= threshold - secondThreshold',
+    replacement: '!= 0',
     rule: /too few provers/,
   },
   {
@@ -161,8 +161,8 @@ const defects = [
   {
     name: 'One prover of three blocks a proof',
     contract: 'AttestedVerifier',
-    text: '> provers.length - threshold',
-    replacement: '>= provers.length - threshold',
+    text: 'first < threshold',
+    replacement: 'first <= threshold',
     rule: /dropped that provers could prove/,
   },
   {

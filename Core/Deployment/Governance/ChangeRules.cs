@@ -23,6 +23,9 @@ public static class ChangeRules
                 or GovernedChange.SetTerm { Term: RollupTerm.StandbyDelay } when !state.Rules.HasRemedies =>
                 ($"contracts of version {state.Rules.Version} have no standby, council, seats or ejection",
                     "run cloud govern upgrade first"),
+            GovernedChange.SetVerifier { Provers.SecondCount: > 0 } when !state.Rules.HasProverGroups =>
+                ($"contracts of version {state.Rules.Version} cannot roll back what second provers dispute",
+                    "run cloud govern upgrade first"),
             GovernedChange.Together all => all.Changes
                 .Select(one => Check(one, state with { Rules = RulesAfter(all, state) }))
                 .FirstOrDefault(static fault => fault is not null),
@@ -58,9 +61,10 @@ public static class ChangeRules
         set.Provers.Length > MaxProvers || set.Provers.Contains(default)
         || set.Provers.Distinct().Count() < set.Provers.Length
             ? ($"the provers must be at most {MaxProvers} different addresses, none of them zero", "correct --prover")
-        : set.Threshold == 0 || set.Threshold > (ulong)set.Provers.Length
-            ? ($"the threshold is {set.Threshold}, and the number of provers is {set.Provers.Length}",
+        : set.FirstThreshold < 1 || set.FirstThreshold > set.First.Length
+            ? ($"the threshold is {set.FirstThreshold}, and the number of provers is {set.First.Length}",
                 "give a threshold from 1 to the number of provers")
+        : set.CheckSecond() is { } fault ? (fault, "correct --second-prover or --second-threshold")
         : null;
 
     private static (string, string)? CheckChallenge(UInt256 period, GovernanceState state)

@@ -8,10 +8,22 @@ namespace Cloud.Settlement.Governance;
 
 /// <summary>What an AttestedVerifier is deployed with.</summary>
 /// <param name="Provers">Each can sign a proof, and veto one.</param>
-/// <param name="Threshold">How many of them a proof needs.</param>
+/// <param name="Threshold">How many of them a proof needs, of both groups together.</param>
 public sealed record ProverSet(ImmutableArray<Address> Provers, ulong Threshold)
 {
     private const ulong EarlierVersion = 3;
+
+    /// <summary>How many provers at the end of the list run the second implementation; 0 for none.</summary>
+    public int SecondCount { get; init; }
+
+    /// <summary>How many of those a proof needs.</summary>
+    public int SecondThreshold { get; init; }
+
+    /// <summary>The provers that run this implementation.</summary>
+    public ImmutableArray<Address> First => Provers[..^SecondCount];
+
+    /// <summary>The provers that run the second one.</summary>
+    public ImmutableArray<Address> Second => Provers[^SecondCount..];
 
     /// <summary>Calldata with which <see cref="TokenBridge.Deployer"/> creates the verifier.</summary>
     public Bytes Creation => CreationOf().Call.Data;
@@ -19,18 +31,60 @@ public sealed record ProverSet(ImmutableArray<Address> Provers, ulong Threshold)
     /// <summary>Where <see cref="Creation"/> puts the verifier. No other code can be at this address.</summary>
     public Address Verifier => CreationOf().Address;
 
+    internal long FirstThreshold => (long)Threshold - SecondThreshold;
+
     /// <summary>Such as <c>2 of 0x…, 0x…, 0x…</c>.</summary>
-    public override string ToString() => $"{Threshold} of {string.Join(", ", Provers)}";
+    public override string ToString() => $"{FirstThreshold} of {string.Join(", ", First)}" + (SecondCount == 0
+        ? ""
+        : $", and on the second implementation {SecondThreshold} of {string.Join(", ", Second)}");
+
+    /// <summary>Joins two groups, of which the second may be empty. A threshold of null is more than half.</summary>
+    internal static ProverSet Of(
+        ImmutableArray<Address> first, int? threshold, ImmutableArray<Address> second, int? secondThreshold)
+    {
+        int ofSecond = secondThreshold ?? (second.IsEmpty ? 0 : (second.Length / 2) + 1);
+        return new([.. first, .. second], (ulong)((long)(threshold ?? ((first.Length / 2) + 1)) + ofSecond))
+        {
+            SecondCount = second.Length,
+            SecondThreshold = ofSecond,
+        };
+    }
+
+    /// <summary>What the verifier would refuse about the second group; null for nothing.</summary>
+    internal string? CheckSecond() =>
+        SecondThreshold > SecondCount || SecondThreshold < Math.Min(SecondCount, 1)
+            ? $"the second threshold is {SecondThreshold}, and the number of second provers is {SecondCount}"
+            : null;
+
+    /// <summary>Whether the provers at some places make a proof.</summary>
+    internal bool IsEnough(IReadOnlyCollection<int> places) =>
+        places.Count(IsSecond) is var second && second >= SecondThreshold && places.Count - second >= FirstThreshold;
+
+    /// <summary>Whether no proof can do without the provers at some places.</summary>
+    internal bool IsBlocking(IEnumerable<int> places) =>
+        !IsEnough([.. Enumerable.Range(0, Provers.Length).Except(places)]);
+
+    internal bool IsSecond(int place) => place >= Provers.Length - SecondCount;
 
     /// <summary>Reads a verifier's provers; null for a verifier of another kind, whatever its code answers.</summary>
     internal static async Task<ProverSet?> ReadAsync(PinnedViews views, Address verifier)
     {
         Bytes list = await views.TryCallAsync(Query("allProvers")).ConfigureAwait(false);
-        Bytes threshold = await views.TryCallAsync(Query("threshold")).ConfigureAwait(false);
+        ulong needed = await NumberAsync("threshold").ConfigureAwait(false);
+
+        // A verifier of an earlier release has no groups.
+        ulong second = await NumberAsync("secondCount").ConfigureAwait(false);
+        ulong ofSecond = second == 0 ? 0 : await NumberAsync("secondThreshold").ConfigureAwait(false);
         return new AbiReader(list.Span).Addresses() is { IsEmpty: false } provers
-            && new AbiReader(threshold.Span).UInt64() is var needed and > 0 && needed <= (ulong)provers.Length
-                ? new ProverSet(provers, needed)
+            && needed > ofSecond && needed <= (ulong)provers.Length && second < (ulong)provers.Length
+                ? new ProverSet(provers, needed) { SecondCount = (int)second, SecondThreshold = (int)ofSecond }
                 : null;
+
+        async Task<ulong> NumberAsync(string function)
+        {
+            Bytes word = await views.TryCallAsync(Query(function)).ConfigureAwait(false);
+            return new AbiReader(word.Span).UInt64();
+        }
 
         L1Call Query(string function) => new(verifier, ContractArtifact.AttestedVerifier.Selector(function));
     }
@@ -44,8 +98,13 @@ public sealed record ProverSet(ImmutableArray<Address> Provers, ulong Threshold)
     internal Bytes CodeOf(ulong version)
     {
         AbiTuple provers = Provers.Aggregate(new AbiTuple(), static (list, prover) => list.Add(prover));
-        byte[] arguments = new AbiTuple().AddArray(provers).Add(Threshold).Encode();
+        AbiTuple arguments = new AbiTuple().AddArray(provers).Add(Threshold);
+        if (new ContractRules(version).HasProverGroups)
+        {
+            arguments.Add((ulong)SecondCount).Add((ulong)SecondThreshold);
+        }
+
         Bytes code = ContractArtifact.Of(version, nameof(ContractArtifact.AttestedVerifier)).CreationCode;
-        return (byte[])[.. code.Span, .. arguments];
+        return (byte[])[.. code.Span, .. arguments.Encode()];
     }
 }

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Governance;
 using Cloud.Settlement.L1;
 using Cloud.Silo.Rollups;
 
@@ -7,12 +8,17 @@ namespace Cloud.Settlement.Deployment;
 
 /// <summary>Those who check each other. A party that checks itself checks nothing.</summary>
 /// <param name="Owner">Zero for nobody, or where it is not known yet.</param>
-/// <param name="Provers">The provers.</param>
-/// <param name="Standby">The provers that take over from them.</param>
+/// <param name="Proving">The provers; null where they are not known.</param>
+/// <param name="Reserve">The provers that take over from them; null for none.</param>
 /// <param name="Council">Zero for none.</param>
-internal sealed record GuardingParties(
-    Address Owner, ImmutableArray<Address> Provers, ImmutableArray<Address> Standby, Address Council)
+internal sealed record GuardingParties(Address Owner, ProverSet? Proving, ProverSet? Reserve, Address Council)
 {
+    private ImmutableArray<Address> Provers => Proving?.Provers ?? [];
+
+    private ImmutableArray<Address> Standby => Reserve?.Provers ?? [];
+
+    private bool IsStandbyWeaker => Proving?.SecondCount > 0 && !Standby.IsEmpty && Reserve!.SecondCount == 0;
+
     /// <summary>Refuses a council that is one key, where the money is real.</summary>
     /// <returns>A sentence; null where the council can be named.</returns>
     internal static async Task<string?> CheckCodeAsync(
@@ -43,6 +49,11 @@ internal sealed record GuardingParties(
             yield return "The standby has no prover of its own, so it is lost together with the provers.";
         }
 
+        if (IsStandbyWeaker)
+        {
+            yield return "The standby has no second provers, so it would take over and prove a disputed state.";
+        }
+
         if (Council.IsZero)
         {
             yield break;
@@ -59,9 +70,20 @@ internal sealed record GuardingParties(
         }
     }
 
-    /// <summary>What is allowed, but weakens the standby.</summary>
+    /// <summary>What is allowed, but weakens the provers or the standby.</summary>
     internal IEnumerable<string> Risks()
     {
+        if (Proving is { SecondCount: > 0 } && Proving.SecondThreshold == Proving.SecondCount)
+        {
+            yield return "every second prover is needed for a proof, so one key can stop the chain; name more second "
+                + "provers than their threshold";
+        }
+
+        if (IsStandbyWeaker)
+        {
+            yield return "the standby has no second provers, so it would take over and prove a disputed state";
+        }
+
         if (Standby.Where(Provers.Contains).ToArray() is [_, ..] both)
         {
             yield return $"the standby shares {string.Join(", ", both)} with the provers, so both can fail together";

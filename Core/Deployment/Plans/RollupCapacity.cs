@@ -16,6 +16,9 @@ public sealed record RollupCapacity
     /// <summary>Most of <see cref="DataPerSecond"/>.</summary>
     public const int MaxData = 100_000;
 
+    /// <summary>The Mgas/s that <c>preconf-prover</c> sustains on its slowest gas (docs/benchmarks.md).</summary>
+    internal const int SecondProverMegagas = 2;
+
     // The target of L1's blocks is 14 blobs. What is not needed costs nothing.
     private const int BlobsPerL1Block = 9;
     private const int MostBlobs = 54;
@@ -29,8 +32,10 @@ public sealed record RollupCapacity
     // However small a chain is, one sender's longest line fits.
     private const int LeastBacklog = 257;
 
+    private readonly int? _megagas;
+
     /// <summary>Million gas a second that blocks aim at. They take twice as much at a price that rises. A transfer has 0.021, a swap about 0.1.</summary>
-    public int MegagasPerSecond { get; init; } = 150;
+    public int MegagasPerSecond { get => _megagas ?? 150; init => _megagas = value; }
 
     /// <summary>Kilobytes of transactions a second, as they land in blobs; null for all that the blobs hold. A transfer has 0.08.</summary>
     public int? DataPerSecond { get; init; }
@@ -54,7 +59,14 @@ public sealed record RollupCapacity
     /// <param name="blobs">Instead of <see cref="Blobs"/>; null to leave it.</param>
     /// <returns>The capacity.</returns>
     public RollupCapacity With(int? megagasPerSecond, int? dataPerSecond, int? blobs) =>
-        new() { MegagasPerSecond = megagasPerSecond ?? MegagasPerSecond, DataPerSecond = dataPerSecond ?? DataPerSecond, Blobs = blobs ?? Blobs };
+        (megagasPerSecond is { } gas ? this with { MegagasPerSecond = gas } : this) with
+        {
+            DataPerSecond = dataPerSecond ?? DataPerSecond,
+            Blobs = blobs ?? Blobs,
+        };
+
+    /// <summary>The same with the gas target of second provers, unless somebody has chosen one.</summary>
+    internal RollupCapacity ForSecondProvers() => this with { MegagasPerSecond = _megagas ?? SecondProverMegagas };
 
     /// <summary>Gives a genesis its limits.</summary>
     /// <param name="genesis">The genesis, with its timing and its committee.</param>

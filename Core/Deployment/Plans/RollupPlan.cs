@@ -97,8 +97,12 @@ public sealed record RollupPlan
     /// <summary>What a proposer pays that passes it by, in basis points of the stake; 0 for nothing.</summary>
     public ushort WithholdingPenalty { get; init; } = 1700;
 
-    /// <summary>How much it has room for.</summary>
-    public RollupCapacity Capacity { get; init; } = new();
+    /// <summary>How much it has room for. With second provers the default gas target is what they sustain.</summary>
+    public RollupCapacity Capacity
+    {
+        get => Safeguards.SecondProvers.IsEmpty ? field : field.ForSecondProvers();
+        init;
+    } = new();
 
     /// <summary>How transactions get to whoever builds.</summary>
     public IngestMode Ingest { get; init; }
@@ -244,9 +248,16 @@ public sealed record RollupPlan
             return [];
         }
 
-        // The inbox sells 1,000,000 gas in each L1 block at a steady price, and a slot has room for 8,000,000.
         IEnumerable<string> risks =
             Safeguards.Risks(ParametersFrom(DateTimeOffset.UnixEpoch.AddDays(365), default), Rules);
+        if (!Safeguards.SecondProvers.IsEmpty && Capacity.MegagasPerSecond > RollupCapacity.SecondProverMegagas)
+        {
+            risks = risks.Append(
+                $"the gas target is above the {RollupCapacity.SecondProverMegagas} Mgas/s that a second prover "
+                + "sustains on one core, so slow gas can hold proofs up; give those provers more cores, and a gateway");
+        }
+
+        // The inbox sells 1,000,000 gas in each L1 block at a steady price, and a slot has room for 8,000,000.
         return Slot < L1Slot * 8
             ? risks
             : risks.Append("a slot has 8 L1 blocks or more, so anybody can fill the inbox faster than it drains");

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Contracts;
+using Cloud.Settlement.Governance;
 using Cloud.Settlement.L1;
 
 namespace Cloud.Settlement.Deployment;
@@ -17,6 +18,12 @@ public sealed record RollupSafeguards
 
     /// <summary>How many provers a proof needs; null for more than half.</summary>
     public int? Threshold { get; init; }
+
+    /// <summary>The provers that run <c>preconf-prover</c>, of whom a proof needs some too.</summary>
+    public ImmutableArray<Address> SecondProvers { get; init; } = [];
+
+    /// <summary>How many of them a proof needs; null for more than half.</summary>
+    public int? SecondThreshold { get; init; }
 
     /// <summary>Time in which a proof that not all provers have signed can be vetoed.</summary>
     public TimeSpan? ChallengePeriod { get; init; }
@@ -51,6 +58,12 @@ public sealed record RollupSafeguards
     /// <summary>How many of them a proof needs; null for more than half.</summary>
     public int? StandbyThreshold { get; init; }
 
+    /// <summary>The standby's provers that run <c>preconf-prover</c>.</summary>
+    public ImmutableArray<Address> StandbySecondProvers { get; init; } = [];
+
+    /// <summary>How many of them a proof of the standby needs; null for more than half.</summary>
+    public int? StandbySecondThreshold { get; init; }
+
     /// <summary>Time without a proof after which they can take over.</summary>
     public TimeSpan? StandbyDelay { get; init; }
 
@@ -63,6 +76,9 @@ public sealed record RollupSafeguards
 
     internal int NeededProvers => Threshold ?? ((ProverCount / 2) + 1);
 
+    internal ProverSet Standby =>
+        ProverSet.Of(StandbyProvers, NeededStandby, StandbySecondProvers, StandbySecondThreshold);
+
     /// <summary>Refuses a council that is no contract on a public L1.</summary>
     /// <param name="client">L1.</param>
     /// <param name="l1ChainId">Its chain id.</param>
@@ -72,8 +88,12 @@ public sealed record RollupSafeguards
         GuardingParties.CheckCodeAsync(client, l1ChainId, Council ?? default, cancellationToken);
 
     /// <summary>The parties, with an owner and with the prover that stands in for none; zero where unknown.</summary>
-    internal GuardingParties PartiesWith(Address owner, Address ownProver) => new(
-        IsRenounced ? default : owner, Provers.IsEmpty ? [ownProver] : Provers, StandbyProvers, Council ?? default);
+    internal GuardingParties PartiesWith(Address owner, Address ownProver) =>
+        new(IsRenounced ? default : owner, ProversWith(ownProver), Standby, Council ?? default);
+
+    /// <summary>Both groups, with the prover that stands in for an empty first one.</summary>
+    internal ProverSet ProversWith(Address ownProver) =>
+        ProverSet.Of(Provers.IsEmpty ? [ownProver] : Provers, NeededProvers, SecondProvers, SecondThreshold);
 
     /// <summary>Adds these values to parameters that have all others.</summary>
     /// <param name="parameters">The others.</param>
@@ -112,7 +132,7 @@ public sealed record RollupSafeguards
     /// <param name="parameters">The result of <see cref="ApplyTo"/>.</param>
     internal IEnumerable<string> Check(RollupParameters parameters)
     {
-        if (Provers.Length > MostProvers || Provers.Distinct().Count() < Provers.Length || Provers.Contains(default))
+        if (ProverCount + SecondProvers.Length > MostProvers || !AreDifferent([.. Provers, .. SecondProvers]))
         {
             yield return $"The provers must be at most {MostProvers} different addresses, none of them zero.";
         }
@@ -120,6 +140,11 @@ public sealed record RollupSafeguards
         if (NeededProvers < 1 || NeededProvers > ProverCount)
         {
             yield return $"The threshold is {NeededProvers}; it is from 1 to the number of provers, {ProverCount}.";
+        }
+
+        if (ProversWith(default).CheckSecond() is { } fault)
+        {
+            yield return $"Among the provers, {fault}.";
         }
 
         if (MinCommittee < 1 || MinCommittee > parameters.CommitteeSize)
@@ -173,12 +198,23 @@ public sealed record RollupSafeguards
             yield break;
         }
 
+        if (!rules.HasProverGroups && !SecondProvers.IsEmpty)
+        {
+            yield return $"This deployment began with contracts of version {rules.Version}, which have no second "
+                + "provers. Finish it without them, and add them after cloud govern upgrade.";
+        }
+
         foreach (string fault in PartiesWith(parameters.Owner, default).Faults())
         {
             yield return fault;
         }
 
         int count = StandbyProvers.Length;
+        if (Standby.CheckSecond() is { } second)
+        {
+            yield return $"In the standby, {second}.";
+        }
+
         if (count == 0)
         {
             if (StandbyThreshold is not null || StandbyDelay is not null)
@@ -186,10 +222,15 @@ public sealed record RollupSafeguards
                 yield return "A threshold and a delay of the standby need --standby-provers.";
             }
 
+            if (!StandbySecondProvers.IsEmpty)
+            {
+                yield return "The standby's second provers need --standby-provers, who submit the proofs.";
+            }
+
             yield break;
         }
 
-        if (count > MostProvers || StandbyProvers.Distinct().Count() < count || StandbyProvers.Contains(default))
+        if (Standby.Provers.Length > MostProvers || !AreDifferent(Standby.Provers))
         {
             yield return $"The standby provers must be at most {MostProvers} different addresses, none of them zero.";
         }
@@ -217,6 +258,12 @@ public sealed record RollupSafeguards
                 + "the chain; name more provers than the threshold";
         }
 
+        if (SecondProvers.IsEmpty && rules.HasProverGroups)
+        {
+            yield return "all provers run one implementation, so one bug in its EVM can take all funds; name provers "
+                + "that run preconf-prover with --second-prover";
+        }
+
         if (!IsRenounced && parameters.CloseDelay <= parameters.GovernanceDelay)
         {
             yield return "the close delay is no longer than the governance delay, so one prover's veto can end the "
@@ -241,6 +288,9 @@ public sealed record RollupSafeguards
             yield return risk;
         }
     }
+
+    private static bool AreDifferent(ImmutableArray<Address> provers) =>
+        provers.Distinct().Count() == provers.Length && !provers.Contains(default);
 
     private static ulong Seconds(TimeSpan period) => (ulong)Math.Max(0, period.TotalSeconds);
 }

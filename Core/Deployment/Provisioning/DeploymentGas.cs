@@ -64,9 +64,10 @@ internal sealed record DeploymentGas(
         DeploymentStep.Fund => Funding,
         DeploymentStep.FundDeposits => GasLimits.Transfer,
         DeploymentStep.Verifier =>
-            For(ContractArtifact.AttestedVerifier) + ((1 + (ulong)plan.Safeguards.ProverCount) * NewSlot),
+            For(ContractArtifact.AttestedVerifier)
+            + ((1 + (ulong)plan.Safeguards.ProversWith(default).Provers.Length) * NewSlot),
         DeploymentStep.Standby =>
-            For(ContractArtifact.AttestedVerifier) + ((1 + (ulong)plan.Safeguards.StandbyProvers.Length) * NewSlot),
+            For(ContractArtifact.AttestedVerifier) + ((1 + (ulong)plan.Safeguards.Standby.Provers.Length) * NewSlot),
         DeploymentStep.Treasury => For(TreasuryCalls.Artifact) + (SlotsOfTreasury * NewSlot),
         DeploymentStep.Create create => For(ContractArtifact.Of(create.Part, plan.Version)) + create.Part switch
         {

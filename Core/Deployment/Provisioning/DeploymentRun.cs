@@ -7,6 +7,7 @@ using Cloud.Protocol.Primitives;
 using Cloud.Replica.Genesis;
 using Cloud.Settlement.Contracts;
 using Cloud.Settlement.Fees;
+using Cloud.Settlement.Governance;
 using Cloud.Settlement.Keys;
 using Cloud.Settlement.L1;
 using Cloud.Settlement.Publishing;
@@ -94,6 +95,11 @@ internal sealed class DeploymentRun(
         foreach (Address prover in plan.Safeguards.StandbyProvers)
         {
             values.Add(prover).Add((ulong)plan.Safeguards.NeededStandby);
+        }
+
+        foreach (ProverSet set in (ProverSet[])[plan.Safeguards.ProversWith(default), plan.Safeguards.Standby])
+        {
+            values = set.SecondCount == 0 ? values : values.Add(set.Verifier);
         }
 
         values.Add((ulong)plan.Safeguards.NeededProvers).Add(plan.Owner ?? default);
@@ -200,12 +206,8 @@ internal sealed class DeploymentRun(
     {
         DeploymentStep.Fund fund => new(fund.Receiver(keys), default, fund.Value),
         DeploymentStep.FundDeposits => new(keys.Keeper.Address, default, step.Value),
-        DeploymentStep.Verifier => RollupDeployer.VerifierRequest(
-            plan.Safeguards.Provers.IsEmpty ? [keys.Prover.Address] : plan.Safeguards.Provers,
-            plan.Safeguards.NeededProvers,
-            Record.Version),
-        DeploymentStep.Standby =>
-            RollupDeployer.VerifierRequest(plan.Safeguards.StandbyProvers, plan.Safeguards.NeededStandby),
+        DeploymentStep.Verifier => new(null, plan.Safeguards.ProversWith(keys.Prover.Address).CodeOf(Record.Version)),
+        DeploymentStep.Standby => new(null, plan.Safeguards.Standby.CodeOf(Record.Version)),
         DeploymentStep.Treasury => new(null, TreasuryCalls.Creation(
             Contracts.Rollup, plan.FeeRecipient ?? plan.Owner ?? payer.Address, FeeTerms.Default, Payees())),
         DeploymentStep.Create create => RollupDeployer.PartRequest(Contracts, create.Part, ParametersOf(create.Part)),

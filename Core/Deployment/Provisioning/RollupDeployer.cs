@@ -30,7 +30,8 @@ public sealed class RollupDeployer
     public Task<SenderOutcome> DeployVerifierAsync(IReadOnlyList<Address> provers, int threshold, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(provers);
-        return _sender.SendAsync(VerifierRequest(provers, threshold), cancellationToken);
+        Bytes code = new ProverSet([.. provers], (ulong)threshold).CodeOf(RollupCalls.Version);
+        return _sender.SendAsync(new L1Request(null, code), cancellationToken);
     }
 
     /// <summary>Deploys the rollup's contracts, each by a transaction of its own.</summary>
@@ -132,10 +133,6 @@ public sealed class RollupDeployer
     /// <returns>The outcome; the committees are in the receipt's events.</returns>
     public Task<SenderOutcome> SetUpEpochAsync(Address rollup, CancellationToken cancellationToken = default) =>
         _sender.SendAsync(new L1Request(rollup, RollupCalls.SetUpEpoch()), cancellationToken);
-
-    internal static L1Request VerifierRequest(
-        IReadOnlyList<Address> provers, int threshold, ulong version = RollupCalls.Version) =>
-        new(null, new ProverSet([.. provers], (ulong)threshold).CodeOf(version));
 
     internal static L1Request PartRequest(RollupContracts contracts, RollupPart part, RollupParameters parameters)
     {

@@ -15,17 +15,16 @@ internal static class PartyRules
     internal static (string? Fault, string[] Risks) Check(
         GovernedChange change, GovernanceState state, GovernanceDetails details)
     {
-        GuardingParties before = new(
-            state.Owner, details.Provers?.Provers ?? [], details.StandbyProvers?.Provers ?? [], state.Council);
+        GuardingParties before = new(state.Owner, details.Provers, details.StandbyProvers, state.Council);
         GuardingParties after = change.Parts().Aggregate(before, (parties, part) => part switch
         {
             // The contract removes a standby that becomes the verifier. After a take-over it has the former provers.
             GovernedChange.SetVerifier next => parties with
             {
-                Provers = next.Provers?.Provers ?? [],
-                Standby = next.Verifier == state.Standby || state.IsTakenOver ? [] : parties.Standby,
+                Proving = next.Provers,
+                Reserve = next.Verifier == state.Standby || state.IsTakenOver ? null : parties.Reserve,
             },
-            GovernedChange.SetStandby next => parties with { Standby = next.Provers?.Provers ?? [] },
+            GovernedChange.SetStandby next => parties with { Reserve = next.Provers },
             GovernedChange.SetCouncil next => parties with { Council = next.Council },
             GovernedChange.SetOwner next => parties with { Owner = next.Owner },
             _ => parties,
@@ -34,7 +33,19 @@ internal static class PartyRules
         // Provers may be chosen from the standby when no others are left, so that is only a risk.
         bool isMend = change.Parts().All(static part => part is GovernedChange.SetVerifier);
         return (
-            (isMend ? after with { Standby = [] } : after).Faults().Except(before.Faults()).FirstOrDefault(),
-            [.. after.Risks().Except(before.Risks())]);
+            (isMend ? after with { Reserve = null } : after).Faults().Except(before.Faults()).FirstOrDefault(),
+            [.. after.Risks().Except(before.Risks()), .. RisksOfGroups(before.Proving, after.Proving)]);
     }
+
+    private static string[] RisksOfGroups(ProverSet? before, ProverSet? after) =>
+        (before?.SecondCount > 0, after?.SecondCount > 0) switch
+        {
+            (true, false) => ["no second prover is left, so one bug in the EVM can take all funds"],
+            (false, true) =>
+            [
+                $"second provers sustain {RollupCapacity.SecondProverMegagas} Mgas/s on one core; if the gas target "
+                + $"is higher, schedule the fork gas-{RollupCapacity.SecondProverMegagas} too",
+            ],
+            _ => [],
+        };
 }

@@ -34,6 +34,9 @@ public readonly record struct ContractRules(ulong Version)
     /// <summary>Whether the lock of a rival removes a checkpoint that the provers object to, and ends a call.</summary>
     public bool YieldsToRivals => Version >= 4;
 
+    /// <summary>Whether a proof can need two implementations, and what they dispute can be rolled back.</summary>
+    internal bool HasProverGroups => Version >= 4;
+
     /// <summary>Whether a commit and a skip of one view cost stake.</summary>
     public bool JudgesSkips => Version >= 4;
 

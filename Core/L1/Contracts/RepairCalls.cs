@@ -5,7 +5,7 @@ using Cloud.Protocol.Primitives;
 
 namespace Cloud.Settlement.Contracts;
 
-/// <summary>Calldata for a checkpoint whose blobs lack its data, from contract version 4.</summary>
+/// <summary>Calldata for a checkpoint with wrong data or a disputed result, from contract version 4.</summary>
 internal static class RepairCalls
 {
     /// <summary>Posts the data of a checkpoint again.</summary>
@@ -38,4 +38,23 @@ internal static class RepairCalls
                 .Encode())
             .AddBytes([])
             .EncodeCall(ContractArtifact.Rollup.Selector("drop").Span);
+
+    /// <summary>Votes to remove a checkpoint for good, to which the provers have objected on L1.</summary>
+    /// <param name="number">The checkpoint, or the first one of its batch.</param>
+    /// <param name="entry">The checkpoint, or the last one of its batch.</param>
+    /// <param name="parent">The checkpoint below the number.</param>
+    /// <param name="committee">That of the entry's slot.</param>
+    /// <param name="votes">A bitmap of the signers in 32 bytes, and their compact signatures.</param>
+    internal static Bytes RollBack(
+        ulong number, CheckpointRecord entry, CheckpointRecord parent, Committee committee, Bytes votes)
+    {
+        AbiTuple members = committee.Members.Aggregate(new AbiTuple(), static (list, member) => list.Add(member));
+        return new AbiTuple()
+            .Add(number)
+            .Add(entry.Encode())
+            .Add(parent.Encode())
+            .Add(new AbiTuple().Add(committee.Seed).AddArray(members).AddBytes(votes.Span))
+            .AddBytes([])
+            .EncodeCall(ContractArtifact.Rollup.Selector("rollBack").Span);
+    }
 }

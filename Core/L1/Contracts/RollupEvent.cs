@@ -35,7 +35,11 @@ public abstract record RollupEvent
     /// <param name="PayloadHash">Its hash.</param>
     /// <param name="Fault">0 malformed frame, 1 too few attestations, 2 a bad attestation.</param>
     /// <param name="Proposer">Who signed its publication.</param>
-    public sealed record CheckpointInvalidated(ulong Number, Hash256 PayloadHash, byte Fault, Address Proposer) : RollupEvent;
+    public sealed record CheckpointInvalidated(ulong Number, Hash256 PayloadHash, byte Fault, Address Proposer) : RollupEvent
+    {
+        /// <summary>Whether the fault is <c>RolledBack</c> (contracts/src/Attestations.sol).</summary>
+        internal bool IsRollBack => Fault == 5;
+    }
 
     /// <summary>The unproven checkpoints are gone, since the window for their proof has passed.</summary>
     /// <param name="ProvenNumber">The checkpoint that is the tip now.</param>

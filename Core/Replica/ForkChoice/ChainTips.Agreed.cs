@@ -142,7 +142,7 @@ public sealed partial class ChainTips
 
     /// <summary>Whether no chunk of a slot can join the chain any more.</summary>
     internal bool IsOver(ulong slot) => !IsAwaited(slot)
-        && (slot <= _checkpointedSlot || slot <= _parked?.Slot || slot < _passedBefore || slot < PostableFrom);
+        && (slot <= _checkpointedSlot || slot <= _parked?.Slot || slot < _passedBefore || IsClosed(slot));
 
     private CheckpointHeader? FindHeader(Hash256 checkpoint) =>
         Views.FindHeader(checkpoint) ?? Named.GetValueOrDefault(checkpoint);

@@ -21,6 +21,9 @@ public sealed partial class ChainTips
     // Slots of checkpoints whose deposits a settled L1 block has displaced.
     private readonly HashSet<ulong> _displaced = [];
 
+    // Slots at which L1 has rolled the chain back, with the L1 block that did it.
+    private readonly List<(ulong Slot, ulong L1Block)> _rolledBack = [];
+
     private Landmark SettledTip => new(_settled.CheckpointHash, _rootSlot + 1 ?? 0);
 
     /// <summary>L1's newest checkpoint with good attestations and data. Its chunks may not be here.</summary>
@@ -96,7 +99,10 @@ public sealed partial class ChainTips
     private bool HasExpired(Hash256 checkpoint) =>
         Views.All.Any(known => known.Proposal.Base == checkpoint && known.Proposal.Previous?.Slot < PostableFrom);
 
-    private bool IsLost(CheckpointHeader header) => header.Slot < PostableFrom || _displaced.Contains(header.Slot);
+    private bool IsLost(CheckpointHeader header) => IsClosed(header.Slot) || _displaced.Contains(header.Slot);
+
+    /// <summary>Whether L1 takes no checkpoint of a slot any more: it has expired, or was rolled back.</summary>
+    private bool IsClosed(ulong slot) => slot < PostableFrom || _rolledBack.Exists(one => one.Slot == slot);
 
     /// <summary>The slot of a checkpoint's parent if L1 lacks that one, and replaces a body only at its tip.</summary>
     private ulong? FindUnpostedParent(CheckpointHeader header) =>
@@ -156,7 +162,7 @@ public sealed partial class ChainTips
         return Step(ChainOutcome.Accepted.Instance);
     }
 
-    /// <summary>Takes back the expiries of the L1 blocks above one.</summary>
+    /// <summary>Takes back the expiries and roll-backs of the L1 blocks above one.</summary>
     private void RewindExpiries(ulong l1Block)
     {
         foreach ((LockCertificate expired, _) in _expired.Where(one => one.L1Block > l1Block))
@@ -165,6 +171,7 @@ public sealed partial class ChainTips
         }
 
         _expired.RemoveAll(one => one.L1Block > l1Block);
+        _rolledBack.RemoveAll(one => one.L1Block > l1Block);
     }
 
     private ulong? TipSlotBefore(ulong slot) =>

@@ -401,6 +401,11 @@ public sealed partial class ChainTips
                 Choose(new BreakReason.L1Mismatch(landed.Number, landed.Header.Hash, block));
                 break;
             case RollupChange.CheckpointInvalidated invalidated:
+                if (invalidated.RolledBackSlot is { } slot)
+                {
+                    _rolledBack.Add((slot, block.Number));
+                }
+
                 RemoveFrom(before, invalidated.Number);
                 Choose(new BreakReason.CheckpointInvalidated(invalidated.Number, block));
                 break;
@@ -501,6 +506,7 @@ public sealed partial class ChainTips
             _locks.Remove(settled);
         }
 
+        _rolledBack.RemoveAll(one => one.Slot <= _rootSlot);
         _displaced.RemoveWhere(displaced => displaced <= _rootSlot);
         foreach (CheckpointHeader old in _former.Values.Where(header => header.Slot <= _rootSlot).ToArray())
         {

@@ -113,6 +113,11 @@ internal static class L1UpdateCodec
                 writer.Write(2UL);
                 writer.Write(invalidated.Number);
                 writer.Write(invalidated.PayloadHash);
+                if (invalidated.RolledBackSlot is { } slot)
+                {
+                    writer.Write(slot);
+                }
+
                 break;
             case RollupChange.ChainPruned pruned:
                 writer.Write(3UL);
@@ -151,7 +156,12 @@ internal static class L1UpdateCodec
                         IsPrefix = !fields.IsAtEnd && fields.TryReadBoolean(out bool isPrefix) && isPrefix,
                     }
                     : null,
-            2 => fields.TryReadHash256(out Hash256 payload) ? new RollupChange.CheckpointInvalidated(number, payload) : null,
+            2 => fields.TryReadHash256(out Hash256 payload)
+                ? new RollupChange.CheckpointInvalidated(number, payload)
+                {
+                    RolledBackSlot = !fields.IsAtEnd && fields.TryReadUInt64(out ulong slot) ? slot : null,
+                }
+                : null,
             3 => new RollupChange.ChainPruned(number),
             4 => new RollupChange.EpochProven(number),
             5 => fields.TryReadHash256(out Hash256 hash) && fields.TryReadUInt64(out ulong judged)

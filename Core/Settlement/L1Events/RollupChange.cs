@@ -30,7 +30,11 @@ public abstract record RollupChange
     /// <summary>A checkpoint was shown to have bad attestations: it and all after it are gone.</summary>
     /// <param name="Number">Its number.</param>
     /// <param name="PayloadHash">Hash of its header.</param>
-    public sealed record CheckpointInvalidated(ulong Number, Hash256 PayloadHash) : RollupChange;
+    public sealed record CheckpointInvalidated(ulong Number, Hash256 PayloadHash) : RollupChange
+    {
+        /// <summary>Its slot if it was rolled back, after which L1 never takes that slot; else null.</summary>
+        internal ulong? RolledBackSlot { get; init; }
+    }
 
     /// <summary>The window for proving passed: the checkpoints after the proven one are gone.</summary>
     /// <param name="ProvenNumber">Number of the proven checkpoint.</param>

@@ -13,6 +13,11 @@ internal sealed record DropStatement(ulong Number, Hash256 Hash)
 {
     private static readonly Hash256 Tag = Keccak256.Hash("drop"u8);
 
+    /// <summary>The statements of all unproven postings, oldest first.</summary>
+    internal static IEnumerable<DropStatement> AllOf(ulong l1ChainId, Address rollup, RollupState state) =>
+        state.Checkpoints.Where(static posted => !posted.Record.IsInsideBatch)
+            .Select(posted => Of(l1ChainId, rollup, state, posted.Number)).OfType<DropStatement>();
+
     /// <summary>The statement that removes a checkpoint; null unless that is pending.</summary>
     internal static DropStatement? Of(ulong l1ChainId, Address rollup, RollupState state, ulong number)
     {

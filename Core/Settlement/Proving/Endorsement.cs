@@ -34,6 +34,9 @@ internal sealed class Endorsement(
     /// <summary>How many provers have signed or approved the statement.</summary>
     public int Count => _approvals.Union(_signatures.Keys).Count;
 
+    /// <summary>Whether they make a proof.</summary>
+    public bool IsEnough => terms.Set.IsEnough(_approvals.Union(_signatures.Keys));
+
     /// <summary>Whether L1 has this prover's approval.</summary>
     public bool IsApproved => _approvals.Contains(_place);
 
@@ -96,7 +99,8 @@ internal sealed class Endorsement(
     /// <summary>Whether this prover sends what any of them could. Call it only while that is due.</summary>
     /// <remarks>
     /// All provers see the same approvals at the same time, and all but one would pay for a transaction that reverts.
-    /// So each waits one turn for every approver ahead of it. The order rotates to share the cost.
+    /// So each waits one turn for every approver ahead of it. The order rotates to share the cost. Second provers
+    /// submit no proof, and have no turn.
     /// </remarks>
     /// <param name="epoch">The statement's epoch.</param>
     public bool IsTurn(ulong epoch)
@@ -108,7 +112,8 @@ internal sealed class Endorsement(
 
         int count = terms.Provers.Length;
         int first = (int)(epoch % (ulong)count);
-        int ahead = _approvals.Count(place => (place + count - first) % count < (_place + count - first) % count);
+        int ahead = _approvals.Count(
+            place => !terms.Set.IsSecond(place) && (place + count - first) % count < (_place + count - first) % count);
         _readyAt ??= account.Time.GetTimestamp();
         return account.Time.GetElapsedTime(_readyAt.Value) >= (account.Turn * ahead) + account.Delay;
     }

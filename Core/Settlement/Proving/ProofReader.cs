@@ -29,31 +29,34 @@ public sealed class ProofReader(IL1Client client, Address rollup)
         Address verifier = new AbiReader(word.Span).Address();
         ContractRules rules = new(await views.NumberAsync("VERSION").ConfigureAwait(false));
         StandbyRole role = await StandbyRole.ReadAsync(views, rules).ConfigureAwait(false);
-        (ImmutableArray<Address> provers, int threshold) = await ProversOfAsync(verifier).ConfigureAwait(false);
-        (ImmutableArray<Address> reserve, int needed) = await ProversOfAsync(role.Verifier).ConfigureAwait(false);
+        ProverSet provers = await ProversOfAsync(verifier).ConfigureAwait(false);
+        ProverSet reserve = await ProversOfAsync(role.Verifier).ConfigureAwait(false);
         ProvingTerms terms = new(
             verifier,
-            provers,
-            threshold,
+            provers.Provers,
+            (int)provers.Threshold,
             await views.NumberAsync("term", (ulong)RollupTerm.ChallengePeriod).ConfigureAwait(false),
             await views.NumberAsync("term", (ulong)RollupTerm.ShortChallengePeriod).ConfigureAwait(false))
         {
             Rules = rules,
+            Set = provers,
             ProofWindow = (uint)await views.NumberAsync("proofWindow").ConfigureAwait(false),
             Standby = role.Verifier.IsZero
                 ? null
-                : new StandbyProvers(role.Verifier, reserve, needed, role.IsDue, role.IsTakenOver),
+                : new(role.Verifier, reserve.Provers, (int)reserve.Threshold, role.IsDue, role.IsTakenOver)
+                {
+                    Set = reserve,
+                },
         };
         return _known = views.Result(terms).TryGet(out _, out L1Failure? failure) ? terms
             : throw new IOException(failure is L1Failure.WrongVersion ? Malformed : failure.Message);
 
         // A verifier's provers never change. One that has shown none is asked again, since the endpoint may lag.
-        async Task<(ImmutableArray<Address>, int)> ProversOfAsync(Address one) =>
-            _known is { Threshold: > 0 } known && known.Verifier == one ? (known.Provers, known.Threshold)
-            : _known?.Standby is { Threshold: > 0 } other && other.Verifier == one ? (other.Provers, other.Threshold)
-            : !one.IsZero && await ProverSet.ReadAsync(views, one).ConfigureAwait(false) is { } set
-                ? (set.Provers, (int)set.Threshold)
-            : ([], 0);
+        async Task<ProverSet> ProversOfAsync(Address one) =>
+            _known is { Threshold: > 0 } known && known.Verifier == one ? known.Set
+            : _known?.Standby is { Threshold: > 0 } other && other.Verifier == one ? other.Set
+            : !one.IsZero && await ProverSet.ReadAsync(views, one).ConfigureAwait(false) is { } set ? set
+            : new([], 0);
     }
 
     /// <summary>Finds the proof that covers a checkpoint.</summary>

@@ -83,7 +83,7 @@ public sealed class Prover
     /// <summary>The provers, as it has read them last.</summary>
     public ProvingTerms Terms { get; private set; }
 
-    private bool IsRegistered => Terms.Provers.Contains(_key.Address);
+    private bool IsRegistered => Terms.MayEndorse(_key.Address);
 
     /// <summary>Follows L1, vetoes what is false, signs what is complete, and submits it when enough have.</summary>
     /// <param name="cancellationToken">Ends it.</param>
@@ -223,7 +223,7 @@ public sealed class Prover
 
         step = step with { Shares = endorsement.Count };
         L1Sender? payer = _sender ?? (endorsement.IsApproved ? _account!.Sender : null);
-        if (payer is null || endorsement.Count < terms.Threshold
+        if (payer is null || !endorsement.IsEnough
             || !endorsement.IsTurn(_options.Clock.EpochOf(statement.Last.Slot)))
         {
             return step;

@@ -18,7 +18,7 @@ public sealed class ProvingMonitor(ProofReader reader, Address? key)
     public ProvingStatus? Present => _present;
 
     /// <summary>Whether the key is one of the provers; null before L1 was read.</summary>
-    public bool? IsRegistered => _present is { } status ? key is { } own && status.Terms.Provers.Contains(own) : null;
+    public bool? IsRegistered => _present is { } status ? key is { } own && status.Terms.MayEndorse(own) : null;
 
     /// <summary>Whether the key is one of the standby provers.</summary>
     internal bool IsInStandby => key is { } own && _present?.Terms.IsInStandby(own) == true;
@@ -27,7 +27,8 @@ public sealed class ProvingMonitor(ProofReader reader, Address? key)
     /// <returns>A sentence for health and log.</returns>
     public string Describe() => _present?.Terms is not { } terms ? "The provers are not read from L1 yet."
         : (key is not { } own ? "This node does not prove: it has no prover key. "
-            : terms.Provers.Contains(own) ? $"This node has the key of the prover {own}. "
+            : terms.MayEndorse(own) ? $"This node has the key of the prover {own}. "
+            : terms.Provers.Contains(own) ? $"This node does not prove: its key {own} is for preconf-prover. "
             : terms.IsInStandby(own) ? $"This node has the key of the standby prover {own}. "
             : $"This node does not prove: its key {own} is not registered. ")
             + Invariant($"A proof needs {terms.Threshold} of {terms.Provers.Length} provers.");

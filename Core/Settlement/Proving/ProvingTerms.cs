@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Contracts;
+using Cloud.Settlement.Governance;
 
 namespace Cloud.Settlement.Proving;
 
@@ -23,6 +24,9 @@ public sealed record ProvingTerms(
     /// <summary>The contract's proof window in epochs, which an upgrade can raise; null before L1 is read.</summary>
     internal uint? ProofWindow { get; init; }
 
+    /// <summary>The same provers with their groups.</summary>
+    internal ProverSet Set { get => field ?? new(Provers, (ulong)Threshold); init; }
+
     /// <summary>The standby; null for none.</summary>
     internal StandbyProvers? Standby { get; init; }
 
@@ -41,20 +45,23 @@ public sealed record ProvingTerms(
         Provers.Contains(key) || (Standby is { IsTakenOver: true } && IsInStandby(key));
 
     /// <summary>The verifiers that would take a proof with a key's endorsement now, the standby last.</summary>
-    internal IEnumerable<ProvingTerms> OpenTo(Address key)
-    {
-        if (Provers.Contains(key))
-        {
-            yield return this;
-        }
+    internal IEnumerable<ProvingTerms> OpenTo(Address key) => Open().Where(terms => terms.MayEndorse(key));
 
-        if (Standby is { IsDue: true } standby && IsInStandby(key))
+    /// <summary>This program never endorses with a second prover's key, which would hide its own bugs.</summary>
+    internal bool MayEndorse(Address key) => Set.First.Contains(key);
+
+    /// <summary>The verifier, and the standby if it is due.</summary>
+    internal IEnumerable<ProvingTerms> Open()
+    {
+        yield return this;
+        if (Standby is { IsDue: true } standby)
         {
             yield return this with
             {
                 Verifier = standby.Verifier,
                 Provers = standby.Provers,
                 Threshold = standby.Threshold,
+                Set = standby.Set,
             };
         }
     }

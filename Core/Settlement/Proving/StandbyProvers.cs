@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Governance;
 
 namespace Cloud.Settlement.Proving;
 
@@ -10,4 +11,8 @@ namespace Cloud.Settlement.Proving;
 /// <param name="IsDue">Whether a proof of theirs would be accepted now, and make them the provers.</param>
 /// <param name="IsTakenOver">Whether they are the former provers, and can still veto.</param>
 internal sealed record StandbyProvers(
-    Address Verifier, ImmutableArray<Address> Provers, int Threshold, bool IsDue, bool IsTakenOver);
+    Address Verifier, ImmutableArray<Address> Provers, int Threshold, bool IsDue, bool IsTakenOver)
+{
+    /// <summary>The same provers with their groups.</summary>
+    internal ProverSet Set { get => field ?? new(Provers, (ulong)Threshold); init; }
+}

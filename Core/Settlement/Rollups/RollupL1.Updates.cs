@@ -81,7 +81,11 @@ public sealed partial class RollupL1
                     changes.AddRange(again);
                     break;
                 case RollupEvent.CheckpointInvalidated invalidated:
-                    changes.Add(new RollupChange.CheckpointInvalidated(invalidated.Number, invalidated.PayloadHash));
+                    changes.Add(new RollupChange.CheckpointInvalidated(invalidated.Number, invalidated.PayloadHash)
+                    {
+                        RolledBackSlot =
+                            invalidated.IsRollBack ? block.StateAt(log).At(invalidated.Number)!.Record.Slot : null,
+                    });
                     break;
                 case RollupEvent.ChainPruned pruned:
                     changes.Add(new RollupChange.ChainPruned(pruned.ProvenNumber));

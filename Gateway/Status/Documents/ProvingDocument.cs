@@ -15,9 +15,11 @@ internal sealed record ProvingDocument(
     ProvingDocument.Proof? NewestProof,
     ImmutableArray<ProvingDocument.Veto> Vetoes,
     ulong? EndedAt,
-    StandbyProvers? Standby)
+    StandbyProvers? Standby,
+    int SecondThreshold,
+    ImmutableArray<ProvingDocument.Member> Roster)
 {
-    public static ProvingDocument Of(ProvingStatus status) => new(
+    public static ProvingDocument Of(ProvingStatus status, ProverRoster roster, ReportBook reports) => new(
         status.L1Block,
         status.Terms.Verifier,
         status.Terms.Provers,
@@ -29,11 +31,26 @@ internal sealed record ProvingDocument(
             : null,
         [.. status.Vetoes.Select(static veto => new Veto(veto.Prover, veto.From, Instant(veto.CastAt)))],
         status.EndedAt,
-        status.Terms.Standby);
+        status.Terms.Standby,
+        status.Terms.Set.SecondThreshold,
+        [.. roster.All.Select(prover => MemberOf(prover, reports.Find(prover.Address)))]);
+
+    private static Member MemberOf(ProverStanding prover, SignedReport? report) => new(
+        prover.Address,
+        prover.IsSecond ? "second" : "first",
+        prover.Balance.ToString(),
+        prover.Endorsed == 0 ? null : prover.Endorsed,
+        prover.Objected,
+        report is null ? null : new(report.Implementation, report.ReceivedAt, report.Verified, report.Disagreement));
 
     private static DateTimeOffset Instant(ulong seconds) => DateTimeOffset.FromUnixTimeSeconds((long)seconds);
 
     internal sealed record Proof(ulong From, ulong To, DateTimeOffset PayableAt, bool IsUnanimous, bool IsVetoed);
+
+    internal sealed record Member(
+        Address Address, string Implementation, string Balance, ulong? Endorsed, ulong? Objected, Report? Report);
+
+    internal sealed record Report(string Program, DateTimeOffset At, ulong Verified, Disagreement? Disagreement);
 
     internal sealed record Veto(Address Prover, ulong From, DateTimeOffset CastAt);
 }

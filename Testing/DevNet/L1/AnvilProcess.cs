@@ -28,9 +28,9 @@ public sealed class AnvilProcess : IAsyncDisposable
     // A shell stands between: it ends anvil when this program closes the pipe to it, which the system does where the program is killed. A signal to the whole
     // group (Ctrl-C in a terminal, a job that is cancelled) must reach neither, since this program decides when L1 ends: both have a session of their own.
     // The first argument names a file that stays locked until anvil has ended, or is empty.
-    private const string Session = """command -v setsid >/dev/null 2>&1 && exec setsid /bin/sh -c "$@"; exec /bin/sh -c "$@" """;
+    internal const string Session = """command -v setsid >/dev/null 2>&1 && exec setsid /bin/sh -c "$@"; exec /bin/sh -c "$@" """;
 
-    private const string Guard =
+    internal const string Guard =
         """
         if [ -n "$1" ] && command -v flock >/dev/null 2>&1; then exec 4>>"$1"; flock 4; fi
         shift

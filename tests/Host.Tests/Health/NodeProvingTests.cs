@@ -176,7 +176,8 @@ public sealed class NodeProvingTests : IDisposable
         L1Sender owner = new(
             host.L1Client, LocalL1.Rich, host.Deployment.L1ChainId, TimeSpan.FromMinutes(2),
             TimeSpan.FromMilliseconds(50), TimeProvider.System);
-        byte[] provers = new AbiTuple().AddArray(new AbiTuple().Add(first).Add(second)).Add(1UL).Encode();
+        byte[] provers =
+            new AbiTuple().AddArray(new AbiTuple().Add(first).Add(second)).Add(1UL).Add(0UL).Add(0UL).Encode();
         SenderOutcome.Mined created =
             await SendAsync(null, (byte[])[.. ContractArtifact.AttestedVerifier.CreationCode.Span, .. provers]);
         Bytes change = RollupCalls.Query("setVerifier", created.Receipt.ContractAddress!.Value);

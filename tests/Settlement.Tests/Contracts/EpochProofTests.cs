@@ -125,7 +125,7 @@ public sealed class EpochProofTests(Anvil anvil)
         {
             AbiTuple list = new();
             Array.ForEach(provers, prover => list.Add(prover));
-            byte[] creation = [.. ContractArtifact.AttestedVerifier.CreationCode.Span, .. new AbiTuple().AddArray(list).Add(threshold).Encode()];
+            byte[] creation = [.. ContractArtifact.AttestedVerifier.CreationCode.Span, .. new AbiTuple().AddArray(list).Add(threshold).Add(0UL).Add(0UL).Encode()];
             L1Result<JsonElement> result = await anvil.Rpc.CallAsync("eth_call", [new JsonObject { ["data"] = Hex.Encode(creation) }, "latest"], TestContext.Current.CancellationToken);
             L1Failure.Refused refused = Assert.IsType<L1Failure.Refused>(Assert.IsType<L1Result<JsonElement>.Failed>(result).Failure);
             Assert.Equal("BadProvers()", ContractArtifact.AttestedVerifier.Explain(refused.Data)?.ToString());
@@ -149,7 +149,7 @@ public sealed class EpochProofTests(Anvil anvil)
         Signature high = low with { S = Secp256k1.HalfOrder + UInt256.One };
         Assert.True(Secp256k1.TryRecoverAllowingHighS(digest, low, out Address lowSigner));
         Assert.True(Secp256k1.TryRecoverAllowingHighS(digest, high, out Address highSigner));
-        byte[] arguments = new AbiTuple().AddArray(new AbiTuple().Add(lowSigner).Add(highSigner)).Add(1UL).Encode();
+        byte[] arguments = new AbiTuple().AddArray(new AbiTuple().Add(lowSigner).Add(highSigner)).Add(1UL).Add(0UL).Add(0UL).Encode();
         L1Receipt receipt = await anvil.SendAsync(null, (byte[])[.. ContractArtifact.AttestedVerifier.CreationCode.Span, .. arguments]);
         Assert.Equal(verifier, receipt.ContractAddress);
         foreach ((Signature signature, byte bit, ulong expected) in ((Signature, byte, ulong)[])[(low, 1, 1UL), (high, 2, 0UL)])

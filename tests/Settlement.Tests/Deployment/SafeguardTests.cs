@@ -14,6 +14,8 @@ public sealed class SafeguardTests
     private static readonly RollupPlan Mainnet = RollupPlan.On(RollupPlan.EthereumSlot).For(1);
     private static readonly Address First = Anvil.AddressOf(TestRollup.Key("first"));
     private static readonly Address Second = Anvil.AddressOf(TestRollup.Key("second"));
+    private static readonly Address Third = Anvil.AddressOf(TestRollup.Key("third"));
+    private static readonly Address Fourth = Anvil.AddressOf(TestRollup.Key("fourth"));
 
     public static TheoryData<string> Faults => [.. Broken.Keys];
 
@@ -23,6 +25,11 @@ public sealed class SafeguardTests
             new() { Provers = [First, Second], Threshold = 3 },
         ["threshold is 2; it is from 1 to the number of provers, 1"] = new() { Threshold = 2 },
         ["different addresses"] = new() { Provers = [First, First] },
+        ["none of them zero"] = new() { Provers = [First], SecondProvers = [First] },
+        ["second threshold is 2"] = new() { SecondProvers = [First], SecondThreshold = 2 },
+        ["number of second provers is 0"] = new() { SecondThreshold = 1 },
+        ["standby has no second provers"] = new() { SecondProvers = [First], StandbyProvers = [Second] },
+        ["second provers need --standby-provers"] = new() { StandbySecondProvers = [First] },
         ["users could not leave"] = new() { GovernanceDelay = TimeSpan.FromDays(6) },
         ["at most 14 days"] = new() { Guardian = First, MaxPause = TimeSpan.FromDays(365) },
         ["at most the close delay"] = new() { ChallengePeriod = TimeSpan.FromDays(18) },
@@ -86,20 +93,36 @@ public sealed class SafeguardTests
     [Fact]
     public void What_endangers_real_money_is_named_on_a_public_L1_only()
     {
-        RollupPlan safe = Mainnet with { Safeguards = new() { Provers = [First, Second], Threshold = 1 } };
+        RollupPlan safe = Guarded(
+            new() { Provers = [First, Second], Threshold = 1, SecondProvers = [Third, Fourth], SecondThreshold = 1 });
         Assert.Empty(safe.Risks());
         Assert.Empty(Mainnet.For(31_337).Risks());
-        AssertRisk("one lost key", Mainnet);
+        AssertRisk("one lost key", Guarded(safe.Safeguards with { Provers = [] }));
+        AssertRisk("one implementation", Guarded(safe.Safeguards with { SecondProvers = [], SecondThreshold = null }));
+        AssertRisk("every second prover", Guarded(safe.Safeguards with { SecondThreshold = 2 }));
+        AssertRisk("gas target is above", safe with { Capacity = new() { MegagasPerSecond = 150 } });
         AssertRisk("before the owner can overrule", safe with { CloseDelay = TimeSpan.FromDays(10) });
         AssertRisk("fill the inbox", safe with { Slot = RollupPlan.EthereumSlot * 8 });
         AssertRisk("only 1.8 days to react", Guarded(safe.Safeguards with { GovernanceDelay = TimeSpan.FromDays(10) }));
-        AssertRisk("both can fail together", Guarded(safe.Safeguards with { StandbyProvers = [First, Anvil.Rich] }));
+        AssertRisk(
+            "both can fail together",
+            Guarded(safe.Safeguards with { StandbyProvers = [First], StandbySecondProvers = [Anvil.Rich] }));
         AssertRisk("archive", safe with { CloseDelay = TimeSpan.FromDays(30) });
 
         static RollupPlan Guarded(RollupSafeguards safeguards) => Mainnet with { Safeguards = safeguards };
 
         static void AssertRisk(string risk, RollupPlan plan) =>
             Assert.Contains(risk, Assert.Single(plan.Risks()), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Second_provers_lower_the_gas_target_unless_one_is_chosen()
+    {
+        RollupPlan plan = Mainnet with { Capacity = Mainnet.Capacity.With(null, 100, null) };
+        Assert.Equal(150, plan.Capacity.MegagasPerSecond);
+        plan = plan with { Safeguards = new() { SecondProvers = [First] } };
+        Assert.Equal(RollupCapacity.SecondProverMegagas, plan.Capacity.MegagasPerSecond);
+        Assert.Equal(150, (plan with { Capacity = plan.Capacity.With(150, null, null) }).Capacity.MegagasPerSecond);
     }
 
     [Theory]

@@ -112,7 +112,7 @@ internal sealed class ProvingScene : IDisposable
     public static async Task<Address> DeployVerifierAsync(Anvil anvil, ulong threshold, params int[] provers)
     {
         AbiTuple addresses = provers.Aggregate(new AbiTuple(), static (all, prover) => all.Add(AddressOf(prover)));
-        byte[] arguments = new AbiTuple().AddArray(addresses).Add(threshold).Encode();
+        byte[] arguments = new AbiTuple().AddArray(addresses).Add(threshold).Add(0UL).Add(0UL).Encode();
         byte[] creation = [.. ContractArtifact.AttestedVerifier.CreationCode.Span, .. arguments];
         return (await anvil.SendAsync(null, creation)).ContractAddress!.Value;
     }

@@ -1,7 +1,9 @@
+using System.Collections.Immutable;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Contracts;
 using Cloud.Settlement.L1;
+using Cloud.Settlement.Proving;
 
 namespace Cloud.Settlement.Tests.Support;
 
@@ -12,7 +14,8 @@ internal sealed class TestProvers(Anvil anvil, Address verifier, byte[][] keys)
 
     public static TestProvers Of(TestRollup rollup) => new(rollup.Anvil, rollup.Parameters.Verifier, rollup.ProverKeys);
 
-    public static async Task<TestProvers> DeployAsync(Anvil anvil, string name, int count = 3, ulong threshold = 2)
+    public static async Task<TestProvers> DeployAsync(
+        Anvil anvil, string name, int count = 3, ulong threshold = 2, (ulong Count, ulong Threshold) second = default)
     {
         byte[][] keys = [.. Enumerable.Range(0, count).Select(place => TestRollup.Key($"{name} {place}"))];
         AbiTuple addresses = new();
@@ -21,23 +24,22 @@ internal sealed class TestProvers(Anvil anvil, Address verifier, byte[][] keys)
             addresses.Add(Anvil.AddressOf(key));
         }
 
-        byte[] arguments = new AbiTuple().AddArray(addresses).Add(threshold).Encode();
+        byte[] arguments =
+            new AbiTuple().AddArray(addresses).Add(threshold).Add(second.Count).Add(second.Threshold).Encode();
         L1Receipt receipt =
             await anvil.SendAsync(null, (byte[])[.. ContractArtifact.AttestedVerifier.CreationCode.Span, .. arguments]);
         return new TestProvers(anvil, receipt.ContractAddress!.Value, keys);
     }
 
     /// <summary>The signatures of the first so many provers.</summary>
-    public byte[] Sign(Hash256 statement, int signers)
+    public byte[] Sign(Hash256 statement, int signers) => SignAt(statement, Enumerable.Range(0, signers));
+
+    /// <summary>The signatures of the provers at some places.</summary>
+    public byte[] SignAt(Hash256 statement, IEnumerable<int> places)
     {
         Hash256 digest = Keccak256.Hash(RollupDigests.EpochProof(Anvil.ChainId, verifier, statement));
-        byte[] proof = [.. new AbiTuple().Add((1UL << signers) - 1).Encode(), .. new byte[64 * signers]];
-        for (int i = 0; i < signers; i++)
-        {
-            CompactSignature.From(Secp256k1.Sign(keys[i], digest)).CopyTo(proof.AsSpan(32 + (64 * i)));
-        }
-
-        return proof;
+        return EpochStatement.Proof(
+            places.ToImmutableSortedDictionary(place => place, place => Secp256k1.Sign(keys[place], digest))).ToArray();
     }
 
     /// <summary>The calldata of their proof up to a rollup's tip.</summary>

@@ -73,7 +73,7 @@ public sealed class TestRollup
             addresses.Add(Anvil.AddressOf(prover));
         }
 
-        byte[] arguments = new AbiTuple().AddArray(addresses).Add((UInt256)2).Encode();
+        byte[] arguments = new AbiTuple().AddArray(addresses).Add((UInt256)2).Add(0UL).Add(0UL).Encode();
         Bytes code = ContractArtifact.Of((ulong)version, "AttestedVerifier").CreationCode;
         L1Receipt verifier = await anvil.SendAsync(null, (byte[])[.. code.Span, .. arguments]);
         ulong now = (await anvil.HeadAsync()).Timestamp;
