@@ -41,6 +41,8 @@ abstract contract ChainActions is Consensus {
     uint256 internal _caughtUpAt;
     /// The proposals that were ever posted alone with their lock.
     mapping(uint256 => bool) internal _cameLate;
+    /// The slots at which a roll-back began.
+    mapping(uint256 => bool) internal _isRolledBack;
     /// The last slot for which the next place is reserved, and the proposal that it is reserved for.
     uint256 internal _calledUntil;
     uint256 private _called;
@@ -315,6 +317,7 @@ abstract contract ChainActions is Consensus {
     function _addToChain(uint256 id, Blobs blobs, bool isLate) internal {
         Proposal storage p = _proposals[id];
         _check(!_isClosed, "a checkpoint came after the end of the chain");
+        _check(!_isRolledBack[p.slot], "a checkpoint came back after its roll-back");
         _check(p.number > _proven, "a checkpoint replaced a proven one");
         _check(p.number <= _tip() + 1 && _chain[p.number - 1].id == p.parent, "a checkpoint lacks its parent");
         uint256 next = p.state.deposits;

@@ -49,6 +49,7 @@ contract Invariants {
         _add(h.slashWithholding.selector, 2);
         _add(h.proposeBatch.selector, 2);
         _add(h.drop.selector, 2);
+        _add(h.rollBack.selector, 1);
         _add(h.mendByCouncil.selector, 2);
         _add(h.redirectWithdrawal.selector, 1);
         _add(h.releasePayouts.selector, 1);

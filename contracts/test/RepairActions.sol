@@ -7,8 +7,11 @@ import {EvidenceModule} from "../src/EvidenceModule.sol";
 import {Rollup} from "../src/Rollup.sol";
 import {InvalidationActions} from "./InvalidationActions.sol";
 
-/// Checkpoints get their data again, or are dropped for a rival.
+/// Checkpoints get their data again, are dropped for a rival, or are rolled back.
 abstract contract RepairActions is InvalidationActions {
+    /// The places that have voted for a roll-back, by its statement.
+    mapping(bytes32 => uint256) private _votes;
+
     function mend(bytes32 seed) external action(seed) {
         uint256 number = _recent(_pending + 2, 8);
         bytes32[] memory hashes = _blobHashes(_chain[number].id, Blobs.Locked);
@@ -31,6 +34,19 @@ abstract contract RepairActions is InvalidationActions {
         if (rival != 0) _drop(number, rival, signedFor, _oneIn(3) ? ALL_PROVERS : _roll(ALL_PROVERS));
     }
 
+    /// Two operators send their votes. Afterwards anybody tries the checkpoint's lock.
+    function rollBack(bytes32 seed) external action(seed) {
+        if (_pending == 0 || _isClosed) return;
+        uint256 number = 1 + _recent(_pending, 4);
+        uint256 objectors = _oneIn(2) ? ALL_PROVERS : _roll(ALL_PROVERS);
+        if (!_voteBack(number, objectors) && !_voteBack(number, objectors)) return;
+        _isRolledBack[_proposalAt(number).slot] = true;
+        _pending = number - 1;
+        _count("roll-backs");
+        _checkChain();
+        _postLate(_chain[number].id, Blobs.Locked);
+    }
+
     /// @param signedFor The verifier whose provers object.
     /// @param objectors Bitmap of their places.
     function _drop(uint256 number, uint256 rival, uint256 signedFor, uint256 objectors) internal returns (bool) {
@@ -51,6 +67,34 @@ abstract contract RepairActions is InvalidationActions {
         _pending = number - 1;
         _count(entry == number ? bytes32("drops") : bytes32("batches dropped"));
         return true;
+    }
+
+    /// Sends some members' votes. True if they complete a quorum.
+    function _voteBack(uint256 number, uint256 objectors) private returns (bool) {
+        uint256 entry = number;
+        while (_chain[entry].isInside) ++entry;
+        bytes32 statement = _dropStatement(number, entry);
+        EvidenceModule.Votes memory votes = _someVotes(_proposalAt(entry).slot, statement);
+        bytes memory data = _proof(_verifier, statement, objectors);
+        data = abi.encodeCall(
+            EvidenceModule.rollBack,
+            (number, _checkpoint(entry), _checkpoint(number - 1), votes, data)
+        );
+        if (!_try(_rollup, data)) return false;
+        _check(number > _proven && !_chain[number - 1].isInside, "a roll-back cut a proof or a batch");
+        _check(_popCount(ALL_PROVERS & ~objectors) < THRESHOLD, "a checkpoint was dropped that provers could prove");
+        return _popCount(_votes[statement] |= uint256(bytes32(votes.signatures))) >= QUORUM;
+    }
+
+    function _someVotes(uint256 slot, bytes32 statement) private returns (EvidenceModule.Votes memory) {
+        (uint256 places, bytes memory signatures) = _gather(
+            slot,
+            _roll(1 << VALIDATORS),
+            _domain(keccak256("RollBack"), block.chainid, _rollup),
+            abi.encode(keccak256("RollBack(bytes32 statement)"), statement)
+        );
+        address[] memory members = _accountsOf(_committeeOf(slot).members);
+        return EvidenceModule.Votes(_committeeOf(slot).seed, members, abi.encodePacked(places, signatures));
     }
 
     function _dropCall(

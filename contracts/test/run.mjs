@@ -23,7 +23,7 @@ const required = [
   'second payments rejected', 'vetoed payments rejected', 'paused payments rejected',
   'equivocations slashed', 'false entries slashed', 'withholdings slashed', 'publications slashed', 'invalidations',
   'accusations of honest rejected', 'changes executed', 'changes cancelled',
-  'batches', 'censoring batches rejected', 'blobs named', 'mends', 'drops', 'batches dropped',
+  'batches', 'censoring batches rejected', 'blobs named', 'mends', 'drops', 'batches dropped', 'roll-backs',
   'calls ended by a locked rival', 'skipped commits slashed', 'calls of the rollup rejected',
   'stalls ended', 'take-overs', 'vetoes of former provers', 'holds', 'changes of the council',
   'closes after overrule rejected', 'ejections', 'seats taken', 'rings grown', 'portals upgraded',

@@ -68,22 +68,26 @@ public sealed class AdmissionPaceTests
         Assert.All(slots[70..], static slot => Assert.Equal(0.5, slot.Load, 6));
     }
 
-    [Fact]
-    public void A_prover_that_falls_behind_lowers_the_limit_and_one_that_stands_does_not()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_prover_that_falls_behind_lowers_the_limit_and_one_that_stands_does_not(bool isSecond)
     {
         Assert.InRange(ShareAfter(static slot => slot / 2), Throttle.Least, 0.3);
         Assert.Equal(1, ShareAfter(static slot => slot - 1));
         Assert.Equal(1, ShareAfter(static _ => 0));
 
-        static double ShareAfter(Func<ulong, ulong> followed)
+        double ShareAfter(Func<ulong, ulong> followed)
         {
             AdmissionPace pace = new(Slot, 50);
             double share = 1;
             for (ulong step = Steps; step < 11 * Steps; step++)
             {
                 ulong slot = step / Steps;
-                SettlementLag lag =
-                    new() { Posted = slot, Followed = followed(slot), UnfollowedBlocks = 12 * (slot - followed(slot)) };
+                SettlementLag lag = isSecond ? new() { Locked = 12 * slot, Verified = 12 * followed(slot) } : new()
+                {
+                    Posted = slot, Followed = followed(slot), UnfollowedBlocks = 12 * (slot - followed(slot)),
+                };
                 share = pace.Step(lag, Math.Min(share, 0.5));
             }
 

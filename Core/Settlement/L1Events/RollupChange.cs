@@ -33,7 +33,7 @@ public abstract record RollupChange
     public sealed record CheckpointInvalidated(ulong Number, Hash256 PayloadHash) : RollupChange
     {
         /// <summary>Its slot if it was rolled back, after which L1 never takes that slot; else null.</summary>
-        internal ulong? RolledBackSlot { get; init; }
+        public ulong? RolledBackSlot { get; init; }
     }
 
     /// <summary>The window for proving passed: the checkpoints after the proven one are gone.</summary>

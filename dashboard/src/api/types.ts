@@ -27,6 +27,7 @@ export type Attempt = Schemas['Attempt'];
 export type Books = Schemas['Books'];
 export type BookedSums = Schemas['BookedSums'];
 export type BookedCheckpoint = Schemas['BookedCheckpoint'];
+export type Proving = Schemas['Proving'];
 export type Governance = Schemas['Governance'];
 export type Publisher = Schemas['Publisher'];
 export type Committee = Schemas['Committee'];

@@ -3,6 +3,7 @@ import { api } from '../api/client.js';
 import type { Governance } from '../api/types.js';
 import { duration, words } from '../format.js';
 import { facts, hex, panel, table, type View } from '../view/parts.js';
+import { proversPanel } from '../view/provers.js';
 import { Resource, type Context, type Page } from './page.js';
 
 const reloadEveryMs = 10_000;
@@ -12,14 +13,17 @@ const instant = (time: string): string => `${time.slice(0, 10)} ${time.slice(11,
 
 export function governancePage(context: Context): Page {
   const resource = new Resource((signal) => api.GET('/api/v1/governance', { signal }), context.refresh);
-  const timer = setInterval(() => void resource.load(), reloadEveryMs);
+  const proving = new Resource((signal) => api.GET('/api/v1/proving', { signal }), context.refresh);
+  const timer = setInterval(() => void Promise.all([resource.load(), proving.load()]), reloadEveryMs);
   return {
     title: 'Governance',
     dispose: () => {
       clearInterval(timer);
       resource.dispose();
+      proving.dispose();
     },
-    view: () => resource.show('governance', (governance) => html`<h1>Governance</h1>${governanceView(governance)}`),
+    view: () => resource.show('governance', (governance) => html`<h1>Governance</h1>${governanceView(governance)}
+      ${governance.governor === null ? nothing : proving.show('list of provers', proversPanel)}`),
   };
 }
 

@@ -230,6 +230,15 @@ test('the governance page shows the pause, a scheduled change and a fork that th
   await page.context().close();
 });
 
+test('the governance page shows each prover, and what one disputes', async () => {
+  const page = await desk.page();
+  await open('/governance', page);
+  await page.getByRole('row', { name: /Preconf Cloud.*12.*3/ }).waitFor();
+  await page.getByRole('row', { name: /preconf-prover <b>0\.2\.0<\/b>.*8.*63.*0\.5/ }).waitFor();
+  await page.getByRole('alert').filter({ hasText: /disagrees with block\s+#?64/ }).waitFor();
+  await page.context().close();
+});
+
 test('the books page shows a loss, a runway and a checkpoint', async () => {
   const page = await desk.page();
   await open('/books', page);

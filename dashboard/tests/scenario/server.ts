@@ -6,7 +6,7 @@ import { json } from 'node:stream/consumers';
 import { Scenario } from './scenario.js';
 import type { StreamEvent } from '../../src/api/types.js';
 import { bookedCheckpoints, books } from './books.js';
-import { governance } from './governance.js';
+import { governance, proving } from './governance.js';
 
 /** Answers the status API for a scenario. Returns false for paths that are not its own. */
 export class ScenarioApi {
@@ -76,6 +76,7 @@ export class ScenarioApi {
       case 'publishers': return scenario.publishers();
       case 'books': return second === '' ? books : page(bookedCheckpoints);
       case 'governance': return governance;
+      case 'proving': return proving;
       case 'committee': return scenario.committee(Number(query.get('slots') ?? 64));
       case 'reorgs': return page(scenario.reorgs);
       case 'broken-promises': return page(scenario.broken);

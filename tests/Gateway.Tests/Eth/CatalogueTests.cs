@@ -194,6 +194,7 @@ public sealed class CatalogueTests
             ("eth_call", [new { to = counter.ToString() }, "0x1"]), ("eth_estimateGas", [new { to = counter.ToString() }, "0x1"]), ("eth_getLogs", [new { fromBlock = "0x0", toBlock = "0x1" }]),
             ("eth_getProof", [counter.ToString(), new[] { "0x5" }, "0x1"]), ("eth_createAccessList", [new { to = counter.ToString() }, "0x1"]),
             ("debug_traceTransaction", [call.ToString(), new { tracer = "callTracer" }]), ("debug_getRawBlock", ["0x1"]), ("debug_getRawReceipts", ["0x1"]),
+            ("debug_executionWitness", ["0x1"]),
         ];
         List<string> answers = [];
         foreach ((string method, object[] parameters) in questions)

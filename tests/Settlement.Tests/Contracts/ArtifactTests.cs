@@ -47,7 +47,7 @@ public sealed partial class ArtifactTests
                 "callForCheckpoint", "close", "confirmProof", "deposit", "depositFrom", "depositTransaction", "drop",
                 "eject", "growRing", "initialize", "invalidate", "liftVeto", "mend", "multicall", "overrule", "pause",
                 "postBlobs", "propose", "proposeBatch", "proposeWith", "prune", "publishGenesis", "register",
-                "releasePayouts", "removeAbsent", "requestExit", "rollCall", "setAdmitted", "setCouncil", "setFork",
+                "releasePayouts", "removeAbsent", "requestExit", "rollBack", "rollCall", "setAdmitted", "setCouncil", "setFork",
                 "setGuardian", "setSeats", "setStandby", "setTerm", "setUpEpoch", "setVerifier", "slash",
                 "slashEquivocation", "slashWithholding", "submitProof", "unpause", "upgradeCore", "upgradePortal",
                 "veto", "warmRing", "withdrawStake",

@@ -3,6 +3,7 @@ using Cloud.Settlement.Contracts;
 using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Following;
 using Cloud.Settlement.Proving;
+using Cloud.Settlement.Rollups;
 using Cloud.Settlement.Tests.Support;
 using static Cloud.Settlement.Tests.Proving.ProvingScene;
 
@@ -47,6 +48,32 @@ public sealed class ProverTests(Anvil anvil) : IClassFixture<Anvil>
 
         Assert.Empty((await StepAsync(scene.Open(2))).Sent);
         Assert.Equal([2UL, 1UL, 2UL], (await NoncesAsync(scene)).Zip(before, static (now, then) => now - then));
+    }
+
+    [Fact]
+    public async Task A_proof_waits_for_a_second_prover_whose_key_this_program_does_not_use()
+    {
+        TestProvers provers = await TestProvers.DeployAsync(anvil, "prover", 3, 2, (1, 1));
+        using ProvingScene scene = await StartAsync(anvil, change: usual => usual with { Verifier = provers.Verifier });
+        await scene.PostEpochAsync();
+        (Prover first, Prover other) = (scene.Open(0), scene.Open(1));
+        Assert.Empty((await StepAsync(scene.Open(2))).Sent);
+        await StepAsync(other);
+        ProverStep waiting = await StepAsync(first);
+        Assert.Equal((2, null), (waiting.Shares, waiting.Submitted));
+
+        CancellationToken token = TestContext.Current.CancellationToken;
+        await StepAsync(first);
+        ProverRoster roster =
+            new(anvil.Client, Anvil.ChainId, scene.Rollup.Address, RollupClock.Of(scene.Rollup.Parameters));
+        await roster.RefreshAsync(first.Follower.View!, new ProvingStatus(0, first.Terms, null, [], null), token);
+        Assert.Equal(
+            [(false, 1UL, false), (false, 1UL, false), (true, 0UL, true)],
+            roster.All.Select(static one => (one.IsSecond, one.Endorsed, one.BehindSince is not null)));
+
+        Bytes approval = ProofCalls.Approve(waiting.Statement!.Hash);
+        await anvil.SendAsync(TestRollup.Key("prover 2"), provers.Verifier, approval);
+        Assert.IsType<SenderOutcome.Mined>((await StepAsync(first)).Submitted);
     }
 
     [Fact]

@@ -19,6 +19,7 @@ using Cloud.Settlement.BlobStores;
 using Cloud.Settlement.Contracts;
 using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Following;
+using Cloud.Settlement.Governance;
 using Cloud.Settlement.L1;
 using Cloud.Settlement.Proving;
 using Cloud.Settlement.Rollups;
@@ -111,9 +112,7 @@ internal sealed class ProvingScene : IDisposable
     /// <summary>Deploys a verifier of this release.</summary>
     public static async Task<Address> DeployVerifierAsync(Anvil anvil, ulong threshold, params int[] provers)
     {
-        AbiTuple addresses = provers.Aggregate(new AbiTuple(), static (all, prover) => all.Add(AddressOf(prover)));
-        byte[] arguments = new AbiTuple().AddArray(addresses).Add(threshold).Add(0UL).Add(0UL).Encode();
-        byte[] creation = [.. ContractArtifact.AttestedVerifier.CreationCode.Span, .. arguments];
+        Bytes creation = new ProverSet([.. provers.Select(AddressOf)], threshold).CodeOf(RollupCalls.Version);
         return (await anvil.SendAsync(null, creation)).ContractAddress!.Value;
     }
 

@@ -180,6 +180,15 @@ public sealed class SimulatedL1
         }
     }
 
+    /// <summary>Has an unproven checkpoint removed for good, with all later ones, once its window is over.</summary>
+    /// <param name="number">The checkpoint.</param>
+    public void RollBack(int number) => _pool.Add(new Pending(null, default) { RollsBack = number });
+
+    /// <summary>Whether a roll-back began at a slot.</summary>
+    /// <param name="slot">The slot.</param>
+    /// <returns>True if L1 takes its checkpoint no more.</returns>
+    public bool IsRolledBack(ulong slot) => State.RolledBack.Contains(slot);
+
     /// <summary>Calls for a locked checkpoint that has missed its window, as contract version 3 allows.</summary>
     /// <param name="locked">The checkpoint.</param>
     public void Call(CheckpointHeader locked) => _pool.Add(new Pending(null, default) { Call = locked });
@@ -372,6 +381,16 @@ public sealed class SimulatedL1
             return Execution.Never;
         }
 
+        if (pending.RollsBack is { } number)
+        {
+            return ExecuteRollBack(number, slot, ref contract, changes);
+        }
+
+        if (contract.RolledBack.Contains((pending.Call ?? pending.Publication!.Header).Slot))
+        {
+            return Execution.Never;
+        }
+
         if (pending.Call is { } called)
         {
             return ExecuteCall(called, slot, ref contract);
@@ -477,6 +496,25 @@ public sealed class SimulatedL1
         return (parent?.Slot ?? 0) < next + forcedAfter || count - before >= 64 || gas > 8_000_000 ? null : count + 1;
     }
 
+    /// <summary>EvidenceModule.sol, rollBack.</summary>
+    private Execution ExecuteRollBack(
+        int number, ulong slot, ref Contract contract, ImmutableArray<RollupChange>.Builder changes)
+    {
+        if (contract.Landed.ElementAtOrDefault(number - 1)?.Header is not { } first
+            || slot < first.Slot + (ulong)_timetable.Timing.InclusionWindow)
+        {
+            return Execution.NotYet;
+        }
+
+        contract = contract with
+        {
+            Landed = contract.Landed.GetRange(0, number - 1),
+            RolledBack = contract.RolledBack.Add(first.Slot),
+        };
+        changes.Add(new RollupChange.CheckpointInvalidated((ulong)number, first.Hash) { RolledBackSlot = first.Slot });
+        return Execution.Done;
+    }
+
     private ulong FirstOpenIn(ulong slot) => _options.Late?.FirstOpen(slot) ?? 0;
 
     /// <summary>CheckpointChain.sol, _pruneDue.</summary>
@@ -542,6 +580,8 @@ public sealed class SimulatedL1
         internal bool NamesBlobs { get; init; }
 
         internal bool IsPrune { get; init; }
+
+        internal int? RollsBack { get; init; }
     }
 
     private sealed record MinedBlock(
@@ -552,6 +592,8 @@ public sealed class SimulatedL1
         internal static readonly Contract Empty = new([], 0);
 
         internal Inbox Inbox { get; init; } = Inbox.Empty;
+
+        internal ImmutableHashSet<ulong> RolledBack { get; init; } = [];
 
         internal ImmutableHashSet<Hash256> Late { get; init; } = [];
 

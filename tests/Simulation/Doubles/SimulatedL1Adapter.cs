@@ -476,7 +476,8 @@ public sealed class SimulatedL1Adapter(SimulatedL1 l1, ConsensusTimetable timeta
     }
 
     private static bool Prunes(L1Update.Block block) =>
-        block.Changes.Any(static change => change is RollupChange.ChainPruned);
+        block.Changes.Any(static change => change
+            is RollupChange.ChainPruned or RollupChange.CheckpointInvalidated { RolledBackSlot: not null });
 
     private bool HasLanded(CheckpointHeader header)
     {

@@ -510,11 +510,11 @@ public sealed class PipelineInvariants
         || (locked is not null && _late.Contains(locked.Hash)
             && !_locked.Values.Any(child => child.Parent == locked.Hash));
 
-    /// <summary>Whether L1 overrides a lock: it lacks its deposits, or a proof window up to it has ended.</summary>
+    /// <summary>Whether L1 overrides a lock: it lacks its deposits, has expired, or was rolled back.</summary>
     private bool IsRuledOut(CheckpointHeader? locked) =>
         locked is not null && !_pipeline.Chain.Proven.Contains(locked)
         && (_pipeline.Chain.Inbox.CountAt(locked.InHash) is null || locked.Slot < _pipeline.Chain.FirstOpen
-            || IsRuledOut(_parents.GetValueOrDefault(locked.Parent)));
+            || _pipeline.Chain.IsRolledBack(locked.Slot) || IsRuledOut(_parents.GetValueOrDefault(locked.Parent)));
 
     private static void Lose(Watcher watcher, ReplicaEvent.Pruned pruned)
     {
