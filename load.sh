@@ -11,6 +11,11 @@ if [[ ${1:-} =~ ^(chaos|operators)$ ]] && "$root/scripts/precompile.sh"; then ex
 
 if [ "${1:-}" = chaos ]; then
   [ -d /usr/lib/postgresql ] || install_debian postgresql
+  if [[ " $* " == *" --plant "* ]]; then
+    say "building the programs with bugs"
+    node "$root/tests/bugs/plant.mjs" "${PROGRAMS:-$(dirname "$(program Load)")}" >&2
+    export PROGRAMS=$root/artifacts/planted/programs/release
+  fi
   exec "$root/tests/driven/run.sh" dotnet "$(program Load)" "$@"
 fi
 

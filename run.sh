@@ -44,6 +44,7 @@ These options apply only to a new rollup. An existing data folder keeps its valu
                      that a quorum stores (certified) (default: leader)
   --batch-interval TIME    with certified: time between two batches of one validator (default: 250ms)
   --batch-signatures NAME  with certified: ecdsa or bls (default: ecdsa)
+  --second-prover    let each proof need preconf-prover, the second implementation, and run that too
   --realistic-l1     make the local L1 behave like Ethereum: finality after 64 blocks, the proof window of cloud deploy,
                      Amsterdam's headers from block 128, and history that expires after 8,192 blocks
 TEXT
@@ -60,6 +61,8 @@ done
 
 if [ $build = yes ]; then
   install_product
+  # A chain that has the second prover starts it without the option.
+  if [[ " $* " == *" --second-prover "* ]] || [ -d "$root/clients/prover/dist" ]; then build_prover; fi
   # The node also runs without it, and artifacts/precompile.log has the cause.
   locked "the build" "$root/scripts/precompile.sh" || true
 fi

@@ -24,7 +24,23 @@ internal static class ChaosCommand
             Description = "Items to leave out, to find which of them a failure needs",
             AllowMultipleArgumentsPerToken = true,
         };
-        without.AcceptOnlyFromAmong([.. Enum.GetValues<Item>().Where(Scenario.IsOptional).Select(Scenario.NameOf)]);
+        Option<string[]> only = new("--only")
+        {
+            Description = "Items in place of all that the seed chooses, but its deployment and its timing profile",
+            AllowMultipleArgumentsPerToken = true,
+        };
+        Dictionary<string, Item> optional =
+            Enum.GetValues<Item>().Where(Scenario.IsOptional).ToDictionary(Scenario.NameOf);
+        without.AcceptOnlyFromAmong([.. optional.Keys]);
+        only.AcceptOnlyFromAmong([.. optional.Keys]);
+        Option<string[]> plant = new("--plant")
+        {
+            Description = "Bugs to plant after the faults, one at a time, which a second prover must stop",
+            AllowMultipleArgumentsPerToken = true,
+        };
+        Bug[] bugs = Bug.ReadAll();
+        plant.AcceptOnlyFromAmong(["all", .. bugs.Select(static bug => bug.Name)]);
+        Option<ushort> blocks = new("--blocks") { Description = "Keep sending until the chain has so many blocks" };
         Option<bool> list = new("--list") { Description = "Print what the seeds choose, and how often; run nothing" };
         Option<bool> verbose = new("--log") { Description = "Print each step, and keep the nodes' logs" };
         Option<DirectoryInfo> programs = new("--programs")
@@ -38,15 +54,23 @@ internal static class ChaosCommand
             "Real processes in driven time, with the deployment, features, traffic and faults that a seed chooses: "
                 + "the chain goes on by itself, and no promise breaks in silence")
         {
-            seeds, without, list, verbose, programs,
+            seeds, without, only, plant, blocks, list, verbose, programs,
         };
         command.SetAction((arguments, token) =>
         {
             string[] leftOut = arguments.GetValue(without) ?? [];
+            Item[] wanted = [.. (arguments.GetValue(only) ?? []).Select(name => optional[name])];
+            string[] named = arguments.GetValue(plant) ?? [];
             Scenario[] scenarios =
             [
                 .. (arguments.GetValue(seeds) is [_, ..] chosen ? chosen : [1, 2, 3])
-                    .Select(seed => Scenario.Of(seed, item => leftOut.Contains(Scenario.NameOf(item)))),
+                    .Select(seed => Scenario.Of(seed, it => wanted.Length > 0 || leftOut.Contains(Scenario.NameOf(it))))
+                    .Select(one => one with
+                    {
+                        Items = one.Items.Union(named.Length > 0 ? [.. wanted, Item.SecondProver] : wanted),
+                        Bugs = [.. bugs.Where(bug => named.Contains("all") || named.Contains(bug.Name))],
+                        Blocks = arguments.GetValue(blocks),
+                    }),
             ];
             string folder = arguments.GetRequiredValue(programs).FullName;
             return arguments.GetValue(list)

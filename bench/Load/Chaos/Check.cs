@@ -27,6 +27,9 @@ internal enum Check
     /// <summary>A new node that knows only L1 has the same chain.</summary>
     Derivation,
 
+    /// <summary>The second prover agrees with every block, but names a planted bug, which is never proven.</summary>
+    Agreement,
+
     /// <summary>Another EVM gives the same headers, and the sums of ether agree on both chains.</summary>
     Replay,
 }

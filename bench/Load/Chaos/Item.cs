@@ -12,6 +12,7 @@ internal enum Item
     Follower,
     Watchtower,
     TwoOfThreeProvers,
+    SecondProver,
 
     // Features.
     Continuous,

@@ -31,7 +31,7 @@ internal sealed class Machine : IDisposable
     /// <summary>The rollup's data folder.</summary>
     internal string Data { get; }
 
-    /// <summary><c>preconf-cloud</c> or <c>cloud</c>.</summary>
+    /// <summary><c>preconf-cloud</c>, <c>cloud</c> or <c>node</c>.</summary>
     internal string Program { get; init; } = "preconf-cloud";
 
     internal List<string> Arguments { get; } = [];
@@ -57,10 +57,13 @@ internal sealed class Machine : IDisposable
 
     internal void Start()
     {
-        Launch launch = Launch.Product(Program, Arguments, _run.Programs).With(Settings);
+        Launch launch =
+            (Program == "node" ? new(Program, Arguments) : Launch.Product(Program, Arguments, _run.Programs))
+                .With(Settings);
         string clock = Environment.GetEnvironmentVariable("LD_PRELOAD")!;
         launch.Variables["LD_PRELOAD"] = $"{clock}:{Path.Combine(Path.GetDirectoryName(clock)!, "disk-faults.so")}";
         launch.Variables["DISK_FAULTS"] = _orders;
+        launch.Variables["PLANTED_BUG"] = _run.PathOf(Disputes.OrderFile);
         lock (_lock)
         {
             _isWanted = true;

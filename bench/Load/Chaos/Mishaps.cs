@@ -88,6 +88,7 @@ internal sealed class Mishaps(Run run, Site site, CloudCommand cloud) : IDisposa
         {
             Machine victim = VictimOf(random);
             await StrikeAsync(victim, UnixSignal.Kill, random);
+            site.SecondProver?.Signal(UnixSignal.Kill);
             await LastAsync($"{victim} is down", random, isOn => (isOn ? (Action)victim.Kill : victim.Start)());
             await run.WaitAsync(random.NextDouble() * 2);
         }
@@ -191,7 +192,7 @@ internal sealed class Mishaps(Run run, Site site, CloudCommand cloud) : IDisposa
 
     private async Task StopProverAsync(double slots)
     {
-        run.Say(Invariant($"the second prover is away for {slots:0.0} slots"));
+        run.Say(Invariant($"the outside prover is away for {slots:0.0} slots"));
         site.Prover!.Kill();
         await run.WaitAsync(slots);
         site.Prover.Start();

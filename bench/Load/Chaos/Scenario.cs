@@ -56,7 +56,14 @@ internal sealed record Scenario(int Seed, ImmutableSortedSet<Item> Items)
         (TwinMember, 0.65, static it => it.Has(Item.Operators) && !it.Has(Restore)),
         (WrongBody, 0.3, static it => !it.Has(PostingBatches) && !it.Has(TwinMember)),
         (Item.CapacityForks, 0.2, null),
+        (SecondProver, 0.3, null),
     ];
+
+    /// <summary>The bugs to plant after the faults, one at a time.</summary>
+    internal ImmutableArray<Bug> Bugs { get; init; } = [];
+
+    /// <summary>The traffic goes on until the chain has so many blocks.</summary>
+    internal uint Blocks { get; init; }
 
     /// <summary>An item as the command line has it, such as <c>one-process</c>.</summary>
     internal static string NameOf(Item item) => JsonNamingPolicy.KebabCaseLower.ConvertName(item.ToString());

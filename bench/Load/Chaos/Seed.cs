@@ -20,6 +20,7 @@ internal sealed class Seed : IAsyncDisposable
     private readonly Mishaps _mishaps;
     private readonly Errands _errands;
     private readonly CapacityForks _forks;
+    private readonly Disputes _disputes;
     private readonly List<Task> _actors = [];
 
     private Seed(Run run)
@@ -31,6 +32,7 @@ internal sealed class Seed : IAsyncDisposable
         _mishaps = new Mishaps(run, _site, cloud);
         _errands = new Errands(run, _l1, _site, cloud, _users, _mishaps);
         _forks = new CapacityForks(run, _site, cloud);
+        _disputes = new Disputes(run, _l1, _site, cloud, _users);
     }
 
     public async ValueTask DisposeAsync()
@@ -46,7 +48,8 @@ internal sealed class Seed : IAsyncDisposable
         Scenario scenario, string programs, bool isVerbose, CancellationToken token)
     {
         using CancellationTokenSource over = CancellationTokenSource.CreateLinkedTokenSource(token);
-        over.CancelAfter(Run.Slot * LongestSeed);
+        long longest = (LongestSeed * (1 + scenario.Bugs.Length)) + scenario.Blocks;
+        over.CancelAfter(Run.Slot * longest);
         Run run = new(scenario, programs, isVerbose, over.Token);
         await using Seed seed = new(run);
         try
@@ -60,7 +63,7 @@ internal sealed class Seed : IAsyncDisposable
         }
         catch (OperationCanceledException) when (over.IsCancellationRequested && !token.IsCancellationRequested)
         {
-            run.Fail(Check.Errands, $"the seed has not ended in {LongestSeed} slots; drill.log has its last step");
+            run.Fail(Check.Errands, $"the seed has not ended in {longest} slots; drill.log has its last step");
             return (run, "");
         }
         finally
@@ -96,6 +99,7 @@ internal sealed class Seed : IAsyncDisposable
             _ = Begin(stalls.WatchAsync(node, _run.Token));
         }
 
+        _ = Begin(_disputes.WatchAsync());
         await _users.FundAsync(new L1Account(_l1, Testing.TestAccount.Of(2)));
         await new Outsider(_run, _l1, _site).StartAsync();
         (Item Item, Task Done)[] errands =
@@ -108,6 +112,11 @@ internal sealed class Seed : IAsyncDisposable
         {
             IEnumerable<Item> open = errands.Where(one => !one.Done.IsCompleted).Select(one => one.Item);
             _run.Fail(Check.Errands, $"not done: {string.Join(", ", open.Select(Scenario.NameOf))}");
+        }
+
+        foreach ((int turn, Bug bug) in _run.Scenario.Bugs.Index())
+        {
+            await _disputes.PlantAsync(bug, mendsFirst: turn % 2 == 0, verdict.ProveAsync);
         }
 
         return await verdict.JudgeAsync();
@@ -129,6 +138,12 @@ internal sealed class Seed : IAsyncDisposable
         {
             await _run.RequireAsync(
                 Check.Errands, LongestFaults, "the faults are over", () => Task.FromResult(faults.IsCompleted));
+            if (_run.Scenario.Blocks is > 0 and var blocks)
+            {
+                await _run.RequireAsync(
+                    Check.Liveness, blocks, $"the chain has {blocks} blocks",
+                    async () => await _site.Gateways[0].Node.ReadTipAsync("locked", _run.Token) >= blocks);
+            }
         }
         finally
         {

@@ -22,6 +22,7 @@ internal sealed class Site(Run run, PublicL1 l1, CloudCommand cloud) : IAsyncDis
     private const int CommitteeSize = 4;
 
     private static readonly TestAccount OutsideProver = TestAccount.Of(30);
+    private static readonly TestAccount SecondKey = TestAccount.Of(33);
 
     private readonly List<Machine> _all = [];
 
@@ -43,6 +44,9 @@ internal sealed class Site(Run run, PublicL1 l1, CloudCommand cloud) : IAsyncDis
 
     /// <summary>The second of the two provers that a proof needs; null where the node's own is enough.</summary>
     internal Machine? Prover { get; private set; }
+
+    /// <summary><c>preconf-prover</c>; null where proofs do without it.</summary>
+    internal Machine? SecondProver { get; private set; }
 
     /// <summary>The host to which the rollup will move; null for none.</summary>
     internal Machine? NextHost { get; private set; }
@@ -78,10 +82,14 @@ internal sealed class Site(Run run, PublicL1 l1, CloudCommand cloud) : IAsyncDis
         string[] words =
         [
             "deploy", "--data", Origin, "--committee", $"{CommitteeSize}", "--profile", $"{profile}",
-            "--l1-block", $"{Run.L1Slot}", "--slot", $"{Run.Slot}", "--chunk", "3s", "--max-backlog", $"{Run.Slot * 6}",
+            "--l1-block", $"{Run.L1Slot}", "--slot", $"{Run.Slot}", "--max-backlog", $"{Run.Slot * 6}",
             "--epoch-slots", $"{EpochSlots}", "--withdrawal-delay", "10s", "--challenge-period", "20s",
             "--max-pause", "10s", "--governance-delay", "400s",
             "--ingest", run.Has(Item.CertifiedBatches) ? "certified" : "leader",
+
+            // Short chunks give many blocks for little CPU. A block keeps room for the largest transaction.
+            .. run.Scenario.Blocks > 0 ? (string[])["--chunk", "1s", "--max-gas", "6"] : ["--chunk", "3s"],
+            .. run.Has(Item.SecondProver) ? (string[])["--second-prover", $"{SecondKey.Address}"] : [],
             .. provers.SelectMany(static prover => (string[])["--prover", $"{prover}"]),
             .. run.Has(Item.ProverAwayPastWindow) ? (string[])["--proof-window", $"{ShortProofWindow}"] : [],
         ];
@@ -294,6 +302,29 @@ internal sealed class Site(Run run, PublicL1 l1, CloudCommand cloud) : IAsyncDis
         return builder;
     }
 
+    /// <summary>Funds a key, and returns its keystore.</summary>
+    private async Task<string> GiveKeyAsync(Machine machine, TestAccount key)
+    {
+        await l1.FundAsync(key.Address);
+        string keystore = run.PathOf($"{machine}.json");
+        string password = machine.Settings[KeystoreFile.PasswordVariable] = $"{machine}";
+        await File.WriteAllTextAsync(keystore, KeystoreFile.Encrypt(Hex.Decode(key.PrivateKey), password));
+        return keystore;
+    }
+
+    private async Task AddSecondProverAsync()
+    {
+        _all.Add(SecondProver = new Machine(run, "second-prover") { Program = "node" });
+        SecondProver.Arguments.AddRange(
+        [
+            Checkout.PathOf($"{(run.Scenario.Bugs.IsEmpty ? "clients" : "artifacts/planted")}/prover/dist/cli.js"),
+            "--l1", l1.Urls, "--beacon", $"{l1.Beacon}", "--rollup", $"{Rollup}", "--data", SecondProver.Data,
+            "--keystore", await GiveKeyAsync(SecondProver, SecondKey), "--listen", SecondProver.Node.Url.Authority,
+            .. Gateways.Append(NextHost).OfType<Machine>()
+                .SelectMany(static gateway => (string[])["--gateway", $"{gateway.Node.Api}rpc"]),
+        ]);
+    }
+
     private async Task AddOthersAsync()
     {
         // A follower must name the host to which the rollup will move, too.
@@ -312,12 +343,13 @@ internal sealed class Site(Run run, PublicL1 l1, CloudCommand cloud) : IAsyncDis
         if (run.Has(Item.Watchtower))
         {
             Machine tower = AddNode("watchtower", "--follow", peers);
-            TestAccount key = TestAccount.Of(32);
-            await l1.FundAsync(key.Address);
-            string keystore = tower.Settings["Silo__Keys__Watchtower"] = run.PathOf("watchtower.json");
-            string password = tower.Settings[KeystoreFile.PasswordVariable] = "watchtower";
-            await File.WriteAllTextAsync(keystore, KeystoreFile.Encrypt(Hex.Decode(key.PrivateKey), password));
+            tower.Settings["Silo__Keys__Watchtower"] = await GiveKeyAsync(tower, TestAccount.Of(32));
             Gateways = [.. Gateways, tower];
+        }
+
+        if (run.Has(Item.SecondProver))
+        {
+            await AddSecondProverAsync();
         }
 
         if (run.Has(Item.TwoOfThreeProvers))

@@ -67,13 +67,14 @@ internal sealed class Users
         }
     }
 
-    /// <summary>Sends about one transaction a second, until it is cancelled.</summary>
+    /// <summary>Sends about three transactions in a chunk, until it is cancelled.</summary>
     internal async Task SendAsync(CancellationToken token)
     {
+        int longestPause = (int)(_site.Deployment.Genesis.Timing.Chunk.TotalMilliseconds * 2 / 3);
         for (long number = 0; ; number++)
         {
             bool idles = _run.Has(Item.Resting) && _random.Next(25) == 0;
-            await Task.Delay(idles ? Run.Slot * 4 : TimeSpan.FromMilliseconds(_random.Next(2_000)), token);
+            await Task.Delay(idles ? Run.Slot * 4 : TimeSpan.FromMilliseconds(_random.Next(longestPause)), token);
             Wallet wallet = _wallets[_random.Next(Traders)];
             IReadOnlyList<Machine> gateways = _site.Gateways;
             Machine gateway = gateways[_random.Next(gateways.Count)];
