@@ -107,6 +107,25 @@ run_vite() {
     || { tail -n 20 "$root/artifacts/dashboard.log" >&2; fail "the dashboard does not build" "the whole log is in artifacts/dashboard.log"; }
 }
 
+# The second prover's dist/, built again when a source is newer than the last build.
+build_prover() {
+  install_npm "$root/clients/prover"
+  locked clients/prover run_prover_build
+}
+
+run_prover_build() {
+  local folder="$root/clients/prover"
+  local stamp="$folder/node_modules/.built"
+  if [ -f "$folder/dist/cli.js" ] && [ -f "$stamp" ] \
+    && [ -z "$(find "$folder/src" "$folder"/*.json -newer "$stamp" -print -quit)" ]; then
+    return 0
+  fi
+  say "building the second prover"
+  rm -rf "$folder/dist" "$stamp"
+  (cd "$folder" && npm run -s build >&2) || fail "the second prover does not build" "mend the errors above"
+  touch "$stamp"
+}
+
 # Spin writes a model's checker in C, and calls the compiler as gcc.
 install_model_checker() {
   local missing=()
@@ -184,6 +203,7 @@ install_all() {
   install_amsterdam
   [ -x "$root/native/build.sh" ] && "$root/native/build.sh"
   build_dashboard
+  build_prover
   return 0
 }
 

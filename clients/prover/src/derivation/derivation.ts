@@ -1,0 +1,138 @@
+import { describe, Unavailable } from '../base/errors.js';
+import { Crashed } from '../base/pool.js';
+import type { BlockStore } from '../chain/block-store.js';
+import { idOf, type Origin } from '../l1/contracts.js';
+import { baseOf, entryAt, type Entry, type Ledger } from '../l1/ledger.js';
+import type { View, Watcher } from '../l1/watcher.js';
+import type { Genesis } from '../rules/genesis.js';
+import type { Tip } from '../rules/plan.js';
+import { sortable, type Store } from '../state/store.js';
+import { MissingPreimage } from '../state/trie.js';
+import type { Judge } from './judge.js';
+
+/** Why derivation does not pass a checkpoint. The last two kinds are no verdicts, and are tried again. */
+export interface Stop {
+  entry: Entry;
+  kind: 'invalid' | 'unreadable' | 'diverged' | 'unavailable' | 'unexecuted';
+  reason: string;
+  /** L1's time at the first and at the latest attempt with this result, in seconds. */
+  since: number;
+  triedAt: number;
+}
+
+export interface Progress {
+  /** The newest checkpoint up to which all are followed. */
+  followed: number;
+  /** The same, without those that depend on a mend that is neither final nor deep. */
+  endorsable: number;
+  stop: Stop | undefined;
+}
+
+/** The events that a followed checkpoint's data came from. It counts for as long as L1 has them. */
+interface Source {
+  posting: string;
+  mend: Origin | undefined;
+}
+
+const mendDepth = 12;
+
+export const isVerdict = ({ kind }: Stop): boolean => kind !== 'unavailable' && kind !== 'unexecuted';
+export const tipName = (number: number): string => `tip/${sortable(number)}`;
+const sourceName = (number: number): string => `source/${sortable(number)}`;
+const newestEventOf = ({ origin, mends }: Entry): string => idOf(mends.at(-1)?.origin ?? origin);
+
+/** Judges L1's checkpoints in order. It stores only those that it follows, so a restart judges the others anew. */
+export class Derivation {
+  private readonly sources = new Map<number, Source>();
+  private readonly store: Store;
+  private stop: Stop | undefined;
+
+  constructor(private readonly genesis: Genesis, private readonly blocks: BlockStore, private readonly judge: Judge) {
+    this.store = blocks.store;
+    for (const name of this.store.names('source/')) {
+      this.sources.set(Number(name.split('/')[1]), this.store.get<Source>(name)!);
+    }
+  }
+
+  progress({ ledger, head, finalized }: View): Progress {
+    const followed = this.followedIn(ledger);
+    const [next, stop] = [entryAt(ledger, followed + 1), this.stop];
+    // A new mend may fit, so "unreadable" holds only once that one is tried too.
+    const holds = next && stop && idOf(next.origin) === idOf(stop.entry.origin)
+      && (stop.kind !== 'unreadable' || newestEventOf(next) === newestEventOf(stop.entry));
+    const endorsable = this.followedIn(ledger, Math.max(finalized, head.number - mendDepth));
+    return { followed, endorsable, stop: holds ? stop : undefined };
+  }
+
+  /** The end of a followed checkpoint, unless the base has passed it. */
+  tipOf(number: number): Tip | undefined {
+    return this.store.get(tipName(number));
+  }
+
+  /** Judges the next checkpoint, and says whether it is followed. It throws for as long as derivation stands. */
+  async step(view: View): Promise<boolean> {
+    const { followed, stop } = this.progress(view);
+    const entry = entryAt(view.ledger, followed + 1);
+    // An event that is not read yet may remove an unproven checkpoint.
+    if (!entry || (!view.isCurrent && entry.number > view.ledger.proven)) return false;
+    if (!stop || (!isVerdict(stop) && stop.triedAt !== view.head.time)) {
+      const failure = await this.follow(view, entry);
+      const since = stop && stop.kind === failure?.kind ? stop.since : view.head.time;
+      this.stop = failure && { ...failure, entry, since, triedAt: view.head.time };
+    }
+    if (this.stop) throw new Error(`checkpoint ${entry.number} is ${this.stop.kind}: ${this.stop.reason}`);
+    return true;
+  }
+
+  /** Drops some of what lies below the newest settled proof that is followed, and says whether it had work. */
+  prune(watcher: Watcher): boolean {
+    if (this.blocks.prune()) return true;
+    if (!watcher.view) return false;
+    const { ledger } = watcher.settled;
+    const { ledger: newest } = watcher.view;
+    const base = baseOf(ledger).number;
+    const limit = Math.min(this.followedIn(ledger), this.followedIn(newest), newest.proven);
+    const next = ledger.proofs.findLast(({ to }) => to <= limit)?.to ?? base;
+    if (next <= base) return false;
+    watcher.rebase(next, () => {
+      this.blocks.finalise(this.tipOf(next)!.header);
+      for (let number = base; number < next; number++) {
+        this.store.remove(tipName(number));
+        this.store.remove(sourceName(number + 1));
+      }
+    });
+    for (let number = base + 1; number <= next; number++) this.sources.delete(number);
+    return true;
+  }
+
+  private followedIn(ledger: Ledger, lastMendBlock = Infinity): number {
+    for (let number = baseOf(ledger).number; ; number++) {
+      const [entry, source] = [entryAt(ledger, number + 1), this.sources.get(number + 1)];
+      if (!entry || source?.posting !== idOf(entry.origin)) return number;
+      const { mend } = source;
+      if (mend && (mend.block > lastMendBlock || entry.mends.every(({ origin }) => idOf(origin) !== idOf(mend)))) {
+        return number;
+      }
+    }
+  }
+
+  private async follow({ ledger, terms }: View, entry: Entry): Promise<Pick<Stop, 'kind' | 'reason'> | undefined> {
+    const parent = this.tipOf(entry.number - 1);
+    if (!parent) throw this.store.damaged(tipName(entry.number - 1));
+    try {
+      const verdict = await this.judge.judge({ genesis: this.genesis, forks: terms.forks }, ledger, entry, parent);
+      if (verdict.kind !== 'followed') return verdict;
+      const source: Source = { posting: idOf(entry.origin), mend: verdict.mend };
+      this.store.write(() => {
+        this.store.put(tipName(entry.number), verdict.tip);
+        this.store.put(sourceName(entry.number), source);
+      });
+      this.sources.set(entry.number, source);
+      return undefined;
+    } catch (error) {
+      if (error instanceof Unavailable) return { kind: 'unavailable', reason: describe(error) };
+      if (error instanceof Crashed) return { kind: 'unexecuted', reason: describe(error) };
+      throw error instanceof MissingPreimage ? this.store.damaged(error.hash) : error;
+    }
+  }
+}

@@ -1,0 +1,95 @@
+// The only module that reaches into the inner parts of @ethereumjs/evm, whose version is therefore exact.
+import {
+  EVM, EVMError, type EVMOpts, type EVMResult, type EVMRunCallOpts, type ExecResult, type Message,
+} from '@ethereumjs/evm';
+import { Account } from '@ethereumjs/util';
+import { noBytes } from '../base/bytes.js';
+import { halt, replacedOpcodes, type Frame } from './opcodes.js';
+
+const { Interpreter } = await import(new URL('interpreter.js', import.meta.resolve('@ethereumjs/evm')).href) as {
+  Interpreter: new (...args: unknown[]) => Frame['interpreter'];
+};
+
+interface Journal {
+  journalDiff: [number, unknown][];
+  journalHeight: number;
+  revert(): Promise<void>;
+}
+
+/** The journal copies its whole history at each revert, in quadratic time. So it sees only the reverted part. */
+function shortenReverts(journal: Journal): void {
+  const revert = journal.revert.bind(journal);
+  journal.revert = () => {
+    const history = journal.journalDiff;
+    journal.journalDiff = history.splice(history.findLastIndex(([height]) => height < journal.journalHeight));
+    const reverted = revert();
+    history.push(...journal.journalDiff);
+    journal.journalDiff = history;
+    return reverted;
+  };
+}
+
+/** The library's opcodes, gas and calls, in a loop that has no hooks and awaits only what is asynchronous. */
+export class TunedEvm extends EVM {
+  constructor(options: EVMOpts) {
+    super(options);
+    shortenReverts(this.journal as unknown as Journal);
+    for (const entry of this._opcodeMap) entry.opHandler = replacedOpcodes[entry.opcodeInfo.name] ?? entry.opHandler;
+  }
+
+  override async runCall(options: EVMRunCallOpts): Promise<EVMResult> {
+    const result = await super.runCall(options);
+    // The caller would copy all its logs to append none.
+    if (result.execResult.logs?.length === 0) Object.assign(result.execResult, { logs: undefined });
+    return result;
+  }
+
+  protected override async runInterpreter(message: Message): Promise<ExecResult> {
+    const { caller, codeAddress, createdAddresses, depth, gasLimit, gasRefund, isStatic, selfdestruct } = message;
+    const [address, code] = [message.to!, message.code as Uint8Array];
+    const env = {
+      address, caller, code, codeAddress, createdAddresses, depth, gasRefund, isStatic,
+      callData: message.data,
+      callValue: message.value,
+      gasPrice: this._tx!.gasPrice,
+      origin: this._tx!.origin,
+      block: this._block,
+      contract: await this.stateManager.getAccount(address) ?? new Account(),
+      blobVersionedHashes: [],
+    };
+    const interpreter = new Interpreter(this, this.stateManager, this.blockchain, env, gasLimit, this.journal);
+    const result = Object.assign(interpreter._result, { selfdestruct, createdAddresses });
+    const frame = interpreter['_runState'];
+    frame.code = code;
+    const exceptionError = await this.runFrame(frame);
+    const keepsGas = !exceptionError || exceptionError.error === EVMError.errorMessages.REVERT;
+    // After an error, `runCall` drops the logs, the refund and both sets.
+    return {
+      exceptionError, selfdestruct, createdAddresses,
+      logs: result.logs,
+      returnValue: result.returnValue ?? noBytes,
+      executionGasUsed: keepsGas ? gasLimit - frame.gasLeft : gasLimit,
+      gasRefund: frame.gasRefund,
+    } as ExecResult;
+  }
+
+  private async runFrame(frame: Frame): Promise<EVMError | undefined> {
+    const { common, _opcodeMap: opcodes } = this;
+    try {
+      // The end of the code is a STOP, which is opcode 0.
+      while ((frame.opCode = frame.code[frame.programCounter] ?? 0) !== 0) {
+        const { opcodeInfo, gasHandler, opHandler } = opcodes[frame.opCode]!;
+        if (opcodeInfo.isInvalid) halt('INVALID_OPCODE');
+        const fee = opcodeInfo.feeBigInt;
+        frame.interpreter.useGas(opcodeInfo.dynamicGas ? await gasHandler(frame, fee, common) : fee);
+        frame.programCounter++;
+        const pending = opHandler(frame, common);
+        if (pending) await pending;
+      }
+      return undefined;
+    } catch (error) {
+      if (!(error instanceof EVMError)) throw error;
+      return error.error === EVMError.errorMessages.STOP ? undefined : error;
+    }
+  }
+}

@@ -1,0 +1,66 @@
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { fromHex, type Hex } from '../base/bytes.js';
+import { Refused, Server } from '../base/http.js';
+import type { L1Block } from './endpoints.js';
+
+/** A place that may have a blob. It is not trusted. */
+export interface BlobSource {
+  name: string;
+  candidates(versionedHash: Hex, block: L1Block): Promise<Uint8Array[]>;
+}
+
+/** More than an L1 block has, for a beacon node that ignores the filter. */
+const mostCandidates = 128;
+
+const isAbsent = (error: unknown): boolean => error instanceof Refused && [400, 404, 405].includes(error.status);
+
+export function beaconNode(url: string): BlobSource {
+  const server = new Server(url);
+  const read = async <T>(path: string, query?: Record<string, string>): Promise<T> =>
+    (JSON.parse((await server.get(`eth/v1/${path}`, query)).toString()) as { data: T }).data;
+  let clock: { genesis: number; slotSeconds: number } | undefined;
+
+  async function idOf(block: L1Block): Promise<number> {
+    try {
+      if (!clock) {
+        const spec = await read<Record<string, string>>('config/spec');
+        const genesis = Number((await read<Record<string, string>>('beacon/genesis')).genesis_time);
+        clock = { genesis, slotSeconds: Number(spec.SECONDS_PER_SLOT ?? Number(spec.SLOT_DURATION_MS) / 1000) };
+      }
+      return Math.floor((block.time - clock.genesis) / clock.slotSeconds);
+    } catch (error) {
+      // anvil has no configuration, and names blocks by number.
+      if (isAbsent(error)) return block.number;
+      throw error;
+    }
+  }
+
+  return {
+    name: server.name,
+    async candidates(hash, block) {
+      const blobs = await read<unknown[]>(`beacon/blobs/${await idOf(block)}`, { versioned_hashes: hash });
+      return blobs.slice(0, mostCandidates).map(fromHex);
+    },
+  };
+}
+
+/** A node's blob store: a folder, or a server that has the files with or without their subfolders. */
+export function blobArchive(place: string): BlobSource {
+  const pathOf = (hash: Hex): string => `${hash.slice(4, 6)}/${hash.slice(2)}`;
+  if (!/^https?:/.test(place)) {
+    return { name: place, candidates: async (hash) => [await readFile(join(place, pathOf(hash)))] };
+  }
+  const server = new Server(place);
+  return {
+    name: server.name,
+    async candidates(hash) {
+      try {
+        return [await server.get(pathOf(hash))];
+      } catch (error) {
+        if (isAbsent(error)) return [await server.get(hash.slice(2))];
+        throw error;
+      }
+    },
+  };
+}

@@ -1,0 +1,142 @@
+import { quantity, type Hex } from '../base/bytes.js';
+import { demand } from '../base/errors.js';
+import { Refused, Server } from '../base/http.js';
+
+export interface L1Block {
+  number: number;
+  hash: Hex;
+  parentHash: Hex;
+  /** In seconds. */
+  time: number;
+  baseFee: bigint;
+}
+
+export interface Log {
+  topics: Hex[];
+  data: Hex;
+  blockNumber: string;
+  blockHash: Hex;
+  transactionHash: Hex;
+  logIndex: string;
+}
+
+export interface Filter {
+  address: Hex;
+  topics?: Hex[];
+}
+
+type RawBlock = Record<'number' | 'hash' | 'parentHash' | 'timestamp' | 'baseFeePerGas', string> | null;
+
+export const widestRange = 10_000;
+const surveyMs = 30_000;
+const mostLagSeconds = 60;
+
+export const isRevert = (error: unknown): boolean => error instanceof Refused && /revert/i.test(error.message);
+
+function blockOf(raw: RawBlock, id: number | string): L1Block {
+  demand(raw !== null, `L1 has no block ${id}`);
+  const { hash, parentHash, baseFeePerGas = '0' } = raw;
+  return { number: Number(raw.number), hash, parentHash, time: Number(raw.timestamp), baseFee: BigInt(baseFeePerGas) };
+}
+
+/** L1's endpoints, best first. A call goes to the one in use, and to the others if that fails. */
+export class Endpoints {
+  private readonly servers: Server[];
+  private readonly checked = new Set<Server>();
+  private inUse = 0;
+  private surveyedAt = 0;
+  private range = widestRange;
+  private fullRanges = 0;
+
+  /** @param chainId Without it, that of the first answer counts. */
+  constructor(urls: string[], private chainId?: bigint) {
+    this.servers = urls.map((url) => new Server(url));
+  }
+
+  async call<T>(method: string, ...params: unknown[]): Promise<T> {
+    const errors: unknown[] = [];
+    for (const index of this.servers.map((_, i) => (this.inUse + i) % this.servers.length)) {
+      try {
+        const result = await this.ask<T>(this.servers[index]!, method, params);
+        if (errors.some((error) => !(error instanceof Refused))) this.inUse = index;
+        return result;
+      } catch (error) {
+        if (isRevert(error)) throw error;
+        errors.push(error);
+      }
+    }
+    throw errors.find((error) => error instanceof Refused) ?? errors[0];
+  }
+
+  /** Leaves an endpoint whose answers cannot be true, until the next survey. */
+  distrust(): void {
+    this.inUse = (this.inUse + 1) % this.servers.length;
+    this.surveyedAt = Date.now();
+  }
+
+  /** Goes to the best endpoint that is not behind. One that claims a future time gains nothing. */
+  async survey(): Promise<void> {
+    if (this.servers.length === 1 || Date.now() < this.surveyedAt + surveyMs) return;
+    this.surveyedAt = Date.now();
+    const heads = await Promise.allSettled(this.servers.map(async (server) =>
+      blockOf(await this.ask(server, 'eth_getBlockByNumber', ['latest', false]), 'latest')));
+    const times = heads.map((head) => head.status === 'fulfilled' ? head.value.time || 0 : 0);
+    const newest = Math.min(Math.max(...times), this.surveyedAt / 1000);
+    this.inUse = times.findIndex((time) => time >= newest - mostLagSeconds);
+  }
+
+  async block(id: number | 'latest' | 'finalized'): Promise<L1Block> {
+    return blockOf(await this.call('eth_getBlockByNumber', typeof id === 'number' ? quantity(id) : id, false), id);
+  }
+
+  /** The first block from a time on. It searches from `last` down, because L1 expires old blocks. */
+  async firstBlockAt(time: number, last: number): Promise<number> {
+    let [low, high] = [-1, last];
+    for (let step = 64; high - low > 1; step *= 2) {
+      const probe = Math.max(high - step, Math.floor((low + high) / 2));
+      if ((await this.block(probe)).time >= time) high = probe;
+      else low = probe;
+    }
+    return high;
+  }
+
+  logsOf(filter: Filter, blockHash: Hex): Promise<Log[]> {
+    return this.call('eth_getLogs', { ...filter, blockHash });
+  }
+
+  /** Providers limit ranges and results, each in its own words. So any refusal halves the range. */
+  async logs(filter: Filter, from: number, to: number): Promise<Log[]> {
+    const pages: Log[][] = [];
+    while (from <= to) {
+      const count = Math.min(this.range, to - from + 1);
+      try {
+        const range = { fromBlock: quantity(from), toBlock: quantity(from + count - 1) };
+        pages.push(await this.call('eth_getLogs', { ...filter, ...range }));
+        from += count;
+        if (count === this.range && ++this.fullRanges % 8 === 0) this.range = Math.min(2 * count, widestRange);
+      } catch (error) {
+        this.range = Math.ceil(count / 2);
+        if (count === 1 || !(error instanceof Refused) || error.status === 429) throw error;
+      }
+    }
+    return pages.flat();
+  }
+
+  /** Pages of logs from a block down, each with its first block. */
+  async *logsBefore(filter: Filter, last: number): AsyncGenerator<{ from: number; logs: Log[] }> {
+    for (let count = 16; last >= 0; last -= count, count = Math.min(2 * count, widestRange)) {
+      const from = Math.max(last - count + 1, 0);
+      yield { from, logs: await this.logs(filter, from, last) };
+    }
+  }
+
+  private async ask<T>(server: Server, method: string, params: unknown[]): Promise<T> {
+    if (!this.checked.has(server)) {
+      const chainId = BigInt(await server.call<string>('eth_chainId'));
+      this.chainId ??= chainId;
+      if (chainId !== this.chainId) throw new Error(`${server.name} is on chain ${chainId}, not on ${this.chainId}`);
+      this.checked.add(server);
+    }
+    return server.call(method, ...params);
+  }
+}

@@ -1,0 +1,107 @@
+import type { Wallet } from 'ethers/wallet';
+import { max, min, quantity, type Hex } from '../base/bytes.js';
+import { describe } from '../base/errors.js';
+import { info } from '../base/log.js';
+import type { Endpoints, L1Block } from './endpoints.js';
+
+export interface Call {
+  kind: 'endorsement' | 'confirmation' | 'objection' | 'veto' | 'cancel';
+  /** For the log, such as "checkpoints 1 to 4". */
+  subject: string;
+  to: Hex;
+  data: Hex;
+}
+
+interface Bid {
+  tip: bigint;
+  feeCap: bigint;
+}
+
+interface Pending extends Bid {
+  call: Call;
+  nonce: number;
+  /** L1 blocks. */
+  since: number;
+  replaceAt: number;
+}
+
+const blocksPerBid = 3;
+const deadlineBlocks = 32;
+const leastTip = 1_000_000n;
+/** A new storage slot under Amsterdam, which an estimate lacks if a reorganisation empties the slot. */
+const spareGas = 120_000n;
+
+/** The market's price, or half as much again as the last bid. The tip stays within a twentieth of the ceiling. */
+export function nextBid(baseFee: bigint, marketTip: bigint, ceiling: bigint, last?: Bid): Bid {
+  const raised = (price = 0n): bigint => price * 3n / 2n;
+  const tip = min(max(max(marketTip, leastTip), raised(last?.tip)), ceiling / 20n);
+  // A replacement must raise the tip too. The last bid that can do so takes the whole ceiling.
+  const isLast = raised(tip) > ceiling / 20n;
+  return { tip, feeCap: isLast ? ceiling : min(max(2n * baseFee + tip, raised(last?.feeCap)), ceiling) };
+}
+
+/**
+ * Keeps the most urgent call in the key's next nonce. The contract's state says at each block what is still to do, so
+ * nothing is stored, and a restart or a reorganisation needs no rule.
+ */
+export class Sender {
+  readonly sent = { endorsement: 0, confirmation: 0, objection: 0, veto: 0, cancel: 0 };
+  readonly address: Hex;
+  private pending: Pending | undefined;
+
+  /** @param ceiling The most wei for a unit of gas. */
+  constructor(
+    private readonly l1: Endpoints, private readonly wallet: Wallet, private readonly chainId: bigint,
+    private readonly ceiling: bigint,
+  ) {
+    this.address = wallet.address.toLowerCase();
+  }
+
+  /** Throws for a call that would revert, and for one that is overdue. */
+  async offer(call: Call, head: L1Block): Promise<void> {
+    const nonce = await this.nonceAt(head);
+    const last = this.pending;
+    const isSame = last?.call.to === call.to && last.call.data === call.data;
+    if (!isSame || head.number >= last.replaceAt) await this.bid(call, nonce, head);
+    if (last && head.number > last.since + deadlineBlocks) {
+      throw new Error(`the ${call.kind} of ${call.subject} is not mined after ${deadlineBlocks} blocks; `
+        + `check the balance of ${this.address}, and --max-fee-gwei`);
+    }
+  }
+
+  /** Nothing is to do. A veto that still waits names only a number, so it could hit another proof. */
+  async rest(head: L1Block): Promise<void> {
+    if (this.pending) await this.nonceAt(head);
+    if (this.pending?.call.kind === 'veto' || this.pending?.call.kind === 'cancel') {
+      await this.offer({ kind: 'cancel', subject: 'a veto', to: this.address, data: '0x' }, head);
+    }
+  }
+
+  private async nonceAt(head: L1Block): Promise<number> {
+    const nonce = Number(await this.l1.call<string>('eth_getTransactionCount', this.address, quantity(head.number)));
+    if (this.pending?.nonce !== nonce) this.pending = undefined;
+    return nonce;
+  }
+
+  private async bid(call: Call, nonce: number, head: L1Block): Promise<void> {
+    const { to, data } = call;
+    const ask = async (method: string, ...params: unknown[]) => BigInt(await this.l1.call<string>(method, ...params));
+    const gasLimit = await ask('eth_estimateGas', { from: this.address, to, data }, 'latest') * 5n / 4n + spareGas;
+    const affordable = await ask('eth_getBalance', this.address, 'latest') / gasLimit;
+    if (affordable <= head.baseFee) throw new Error(`${this.address} needs ETH on L1 for its ${call.kind}`);
+    const marketTip = await ask('eth_maxPriorityFeePerGas');
+    const bid = nextBid(head.baseFee, marketTip, min(this.ceiling, affordable), this.pending);
+    const fees = { maxFeePerGas: bid.feeCap, maxPriorityFeePerGas: bid.tip };
+    const raw = await this.wallet.signTransaction({ chainId: this.chainId, nonce, to, data, gasLimit, ...fees });
+    // After an unclear answer a mempool may have it, and "underpriced" means that an earlier run has left a bid.
+    this.pending = { ...bid, call, nonce, since: this.pending?.since ?? head.number, replaceAt: head.number + 1 };
+    try {
+      const hash = await this.l1.call<Hex>('eth_sendRawTransaction', raw);
+      this.sent[call.kind]++;
+      info(`sent the ${call.kind} of ${call.subject} in ${hash}`);
+    } catch (error) {
+      if (!/already (known|imported)|nonce too low/i.test(describe(error))) throw error;
+    }
+    this.pending.replaceAt = head.number + blocksPerBid;
+  }
+}

@@ -1,0 +1,179 @@
+import { toHex, word, type Hex } from '../base/bytes.js';
+import { warn } from '../base/log.js';
+import { forkName, type Fork } from '../rules/schedule.js';
+import { entryOf } from '../rules/statements.js';
+import type { Store } from '../state/store.js';
+import { challengePeriodTerm, Contract, eventsOf, topicOf } from './contracts.js';
+import { widestRange, type Endpoints, type L1Block } from './endpoints.js';
+import { baseOf, Incomplete, ledgerAt, messageCount, tipOf, withBase, withEvents, type Ledger } from './ledger.js';
+
+/** What governance can change. Durations are in seconds. */
+export interface Terms {
+  forks: Fork[];
+  /** A fork is scheduled at least so long before its time. */
+  forkNotice: number;
+  challengePeriod: number;
+  verifier: Hex;
+  standby: Hex;
+  isTakenOver: boolean;
+}
+
+/** L1 at one block. It never changes, so each duty decides on one consistent chain. */
+export interface View {
+  head: L1Block;
+  finalized: number;
+  ledger: Ledger;
+  terms: Terms;
+  /** False while the ledger has not reached the head. */
+  isCurrent: boolean;
+}
+
+/** The ledger after a block that no reorganisation should reach. Without a block, no event is read yet. */
+export interface Settled {
+  ledger: Ledger;
+  block?: { number: number; hash?: Hex };
+}
+
+/** The settled block moves in steps, and stays this far below the head, since a test L1 reorganises final blocks. */
+const settlingBlocks = 32;
+const mostContradictions = 5;
+const stuckMs = 120_000;
+
+/** Reads the rollup's events. It stores only the settled ledger, and reads the rest again after a reorganisation. */
+export class Watcher {
+  view: View | undefined;
+  settled: Settled;
+  private contradictions = 0;
+  private movedAt = Date.now();
+  private readonly filter: { address: Hex };
+
+  constructor(private readonly l1: Endpoints, private readonly store: Store, private readonly createdIn: number) {
+    this.settled = store.get<Settled>('settled')!;
+    this.filter = { address: this.settled.ledger.domain.rollup };
+  }
+
+  /** Says whether there is a new view. */
+  async poll(): Promise<boolean> {
+    const head = await this.l1.block('latest');
+    if (this.view?.isCurrent && head.hash === this.view.head.hash) {
+      if (Date.now() > this.movedAt + stuckMs) throw new Error(`L1 stands at block ${head.number}; check --l1`);
+      return false;
+    }
+    try {
+      const view = await this.read(head);
+      if (!view) return false;
+      [this.view, this.movedAt] = [view, Date.now()];
+      if (view.isCurrent) this.contradictions = 0;
+      return true;
+    } catch (error) {
+      if (error instanceof Incomplete) this.distrust();
+      throw error;
+    }
+  }
+
+  /** Moves the base, durably together with the writes of `alongside`. It must not run during a poll. */
+  rebase(number: number, alongside: () => void): void {
+    this.save({ ...this.settled, ledger: withBase(this.settled.ledger, number) }, alongside);
+    this.view &&= { ...this.view, ledger: withBase(this.view.ledger, number) };
+  }
+
+  private save(settled: Settled, alongside?: () => void): void {
+    this.store.write(() => {
+      this.store.put('settled', settled);
+      alongside?.();
+    });
+    this.settled = settled;
+  }
+
+  private distrust(): void {
+    this.view = undefined;
+    this.l1.distrust();
+    if (++this.contradictions % mostContradictions !== 0) return;
+    const { ledger } = this.settled;
+    warn(`L1 keeps contradicting the stored events, so those after checkpoint ${baseOf(ledger).number} are read again`);
+    this.settled = { ledger: ledgerAt(ledger.domain, ledger.slotsPerEpoch, baseOf(ledger), ledger.inHash) };
+  }
+
+  /** Gives nothing if L1 has reorganised meanwhile. */
+  private async read(head: L1Block): Promise<View | undefined> {
+    const rollup = new Contract(this.l1, this.filter.address, head.number);
+    const finalized = (await this.l1.block('finalized')).number;
+    const target = Math.min(finalized, head.number - settlingBlocks);
+    const before = this.view;
+    const isDue = (): boolean => target >= this.settled.block!.number + settlingBlocks;
+    if (before?.isCurrent && head.parentHash === before.head.hash && !isDue()) {
+      const logs = await this.l1.logsOf(this.filter, head.hash);
+      if (logs.length === 0) return { ...before, head, finalized };
+      const events = eventsOf(logs);
+      // Each change of the terms emits an event that the ledger does not know.
+      const terms = events.length === logs.length ? before.terms : await termsOf(rollup);
+      return this.checked(rollup, { ...before, head, finalized, terms, ledger: withEvents(before.ledger, events) });
+    }
+    const { number, hash } = this.settled.block ??= { number: await this.firstBlock(rollup, head) - 1 };
+    if (head.number < number || (hash !== undefined && (await this.l1.block(number)).hash !== hash)) {
+      throw new Incomplete(`the endpoint lacks block ${number}, which was final`);
+    }
+    if (isDue()) {
+      const block = await this.l1.block(Math.min(target, number + widestRange));
+      this.save({ ledger: await this.ledgerUpTo(block), block });
+    }
+    const common = { head, finalized, terms: await termsOf(rollup) };
+    if (isDue()) return { ...common, ledger: this.settled.ledger, isCurrent: false };
+    return this.checked(rollup, { ...common, ledger: await this.ledgerUpTo(head), isCurrent: true });
+  }
+
+  private async ledgerUpTo({ number }: L1Block): Promise<Ledger> {
+    const { ledger, block } = this.settled;
+    return withEvents(ledger, eventsOf(await this.l1.logs(this.filter, block!.number + 1, number)));
+  }
+
+  private async checked(rollup: Contract, view: View): Promise<View | undefined> {
+    const { ledger, head } = view;
+    const tip = tipOf(ledger);
+    const [[pending, , , proven], [messages], [entry]] = await Promise.all([
+      rollup.read('tips'), rollup.read('depositCount'), rollup.read('checkpointHash', tip.number),
+    ]);
+    if ((await this.l1.block(head.number)).hash !== head.hash) return undefined;
+    const isWhole = Number(pending) === tip.number && entry === entryOf(tip)
+      && Number(proven) === ledger.proven && Number(messages) === messageCount(ledger);
+    if (!isWhole) throw new Incomplete("the endpoint's events do not give the contract's state");
+    return view;
+  }
+
+  /** The first block with an event that the checkpoints after the base need. */
+  private async firstBlock(rollup: Contract, head: L1Block): Promise<number> {
+    const base = baseOf(this.settled.ledger);
+    if (base.number === 0) return this.createdIn;
+    const [, , , proven] = await rollup.read('tips');
+    const isProven = proven >= base.number && (await rollup.read('proofOf', base.number))[1][2] === entryOf(base);
+    if (!isProven) {
+      throw new Error(`L1 lacks the proof of checkpoint ${base.number}, which was final; `
+        + 'check --l1, or start with an empty --data');
+    }
+    const find = async (name: 'CommitteeDrawn' | 'DepositQueued', key: number): Promise<number> => {
+      const filter = { ...this.filter, topics: [topicOf(name), toHex(word(key))] };
+      for await (const { from, logs: [log] } of this.l1.logsBefore(filter, head.number)) {
+        if (log) return Number(log.blockNumber);
+        if (from <= this.createdIn) break;
+      }
+      throw new Incomplete(`the endpoint lacks the event ${name} ${key}`);
+    };
+    const [messages] = await rollup.read('depositCount');
+    return Math.min(
+      await find('CommitteeDrawn', Math.floor(base.slot / this.settled.ledger.slotsPerEpoch)),
+      messages > base.depositCount ? await find('DepositQueued', base.depositCount + 1) : Infinity);
+  }
+}
+
+async function termsOf(rollup: Contract): Promise<Terms> {
+  const [[forks], [notice], [period], [verifier], [standby, , isTakenOver]] = await Promise.all([
+    rollup.read('forks'), rollup.read('exitTime'), rollup.read('term', challengePeriodTerm),
+    rollup.read('verifier'), rollup.read('standby'),
+  ]);
+  return {
+    forks: forks.map(([name, time]) => ({ name: forkName(name), time: Number(time) })),
+    forkNotice: Number(notice),
+    challengePeriod: Number(period),
+    verifier, standby, isTakenOver,
+  };
+}

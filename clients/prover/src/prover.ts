@@ -1,0 +1,105 @@
+import type { Wallet } from 'ethers/wallet';
+import { Server } from './base/http.js';
+import type { Loops } from './base/loops.js';
+import { BlockStore } from './chain/block-store.js';
+import { Verifier } from './chain/verifier.js';
+import { Derivation } from './derivation/derivation.js';
+import { Judge } from './derivation/judge.js';
+import { Duties } from './duties/duties.js';
+import { Follower } from './gateway/follower.js';
+import { Gateway } from './gateway/gateway.js';
+import { Reporter } from './gateway/reporter.js';
+import { beaconNode, blobArchive } from './l1/blob-sources.js';
+import { Blobs } from './l1/blobs.js';
+import type { Endpoints } from './l1/endpoints.js';
+import { Sender } from './l1/sender.js';
+import { Watcher, type View } from './l1/watcher.js';
+import type { Genesis } from './rules/genesis.js';
+import { genesisOf, type Identity } from './start/identity.js';
+import type { Options } from './start/options.js';
+import type { Store } from './state/store.js';
+
+/** The pause of loops that others wake. */
+const idleMs = 10_000;
+/** On an old chain the watcher reads only so many proven checkpoints ahead of derivation. */
+const mostUnjudged = 4096;
+
+const pollMs = (intervalMs: number): number => Math.min(Math.max(intervalMs / 2, 200), 2000);
+
+/** The parts, and the loops that drive them. */
+export class Prover {
+  readonly watcher: Watcher;
+  readonly verifier: Verifier;
+  readonly derivation: Derivation;
+  readonly duties: Duties | undefined;
+  /** By a name without the URL's key. */
+  readonly followers = new Map<string, Follower>();
+  private readonly genesis: Genesis;
+
+  constructor(
+    options: Options, identity: Identity, private readonly l1: Endpoints, readonly store: Store,
+    private readonly wallet: Wallet | undefined, private readonly loops: Loops,
+  ) {
+    const genesis = this.genesis = genesisOf(identity.genesisFile);
+    const blocks = new BlockStore(store);
+    const sources = options.beacons.map(beaconNode);
+    if (options.blobs !== undefined) sources.push(blobArchive(options.blobs));
+    this.watcher = new Watcher(l1, store, identity.createdIn);
+    this.verifier = new Verifier(genesis, blocks, options.workers);
+    this.derivation = new Derivation(genesis, blocks, new Judge(new Blobs(l1, genesis, sources), this.verifier));
+    const sender = wallet && new Sender(l1, wallet, identity.l1ChainId, options.feeCeiling);
+    this.duties = sender && new Duties(l1, genesis, sender, identity.firstCheckpoint);
+    for (const [index, server] of options.gateways.map((url) => new Server(url)).entries()) {
+      const name = this.followers.has(server.name) ? `${server.name}#${index + 1}` : server.name;
+      const onChange = (): void => loops.wake(`reports to ${name}`);
+      this.followers.set(name, new Follower(new Gateway(server), genesis, this.verifier, this.derivation, onChange));
+    }
+  }
+
+  /** Ends only with a fatal error. */
+  run(): Promise<never> {
+    const { loops, duties, wallet, genesis } = this;
+    const atHead = (step: (view: View) => Promise<boolean | void>) => async () =>
+      this.watcher.view?.isCurrent && await step(this.watcher.view);
+    const running = [
+      loops.run('L1', pollMs(genesis.timing.l1Slot), () => this.watch()),
+      loops.run('endpoints', idleMs, () => this.l1.survey()),
+      loops.run('derivation', idleMs, () => this.derive()),
+    ];
+    if (duties) {
+      running.push(loops.run('duties', idleMs, atHead((view) => duties.step(view, this.derivation.progress(view)))));
+    }
+    for (const [name, follower] of this.followers) {
+      running.push(loops.run(`gateway ${name}`, pollMs(genesis.timing.chunk), atHead((view) => follower.step(view))));
+      if (!wallet) continue;
+      const reporter = new Reporter(name, follower, genesis, wallet, this.store);
+      running.push(loops.run(`reports to ${name}`, genesis.timing.slot / 4, atHead(async ({ head }) => {
+        if (duties?.role === 'prover') await reporter.step(head.number);
+      })));
+    }
+    return Promise.race(running);
+  }
+
+  private async watch(): Promise<boolean> {
+    const isPruning = this.derivation.prune(this.watcher);
+    const { view } = this.watcher;
+    // Where derivation stands, a later event may be the remedy.
+    const isFarAhead = view && !view.isCurrent && !this.loops.problems.has('derivation')
+      && view.ledger.proven > this.derivation.progress(view).followed + mostUnjudged;
+    if (isFarAhead || !await this.watcher.poll()) return isPruning;
+    this.loops.wake('derivation');
+    this.loops.wake('duties');
+    return isPruning || !this.watcher.view?.isCurrent;
+  }
+
+  private async derive(): Promise<boolean> {
+    const { view } = this.watcher;
+    let isIdle = false;
+    try {
+      isIdle = !view || !await this.derivation.step(view);
+      return !isIdle;
+    } finally {
+      if (!isIdle) this.loops.wake('duties');
+    }
+  }
+}

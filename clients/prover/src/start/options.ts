@@ -1,0 +1,72 @@
+import { availableParallelism } from 'node:os';
+import { parseArgs } from 'node:util';
+import { demand } from '../base/errors.js';
+
+export const usage = `Usage: preconf-prover --l1 URL[,URL] --rollup ADDRESS --data FOLDER [options]
+
+Derives a rollup from L1 and executes it on ethereumjs. With a prover's key it endorses, objects and vetoes.
+
+  --l1 URL[,URL]        L1's JSON-RPC endpoints, best first (default: the variable PRECONF_L1)
+  --rollup ADDRESS      the rollup contract
+  --data FOLDER         folder for the state
+  --keystore FILE       the prover's key; without it nothing is signed
+  --password-file FILE  its password (default: the variable PRECONF_KEY_PASSWORD)
+  --beacon URL[,URL]    beacon nodes, for blobs (default: as --l1)
+  --blobs FOLDER|URL    a node's blob store, for blobs that L1 has pruned
+  --gateway URL         verify this gateway's committed blocks, and report to it; can be repeated
+  --snapshot FOLDER     a node's store of snapshots, from which an empty --data starts
+  --genesis FILE        the genesis file (default: the one on L1)
+  --deployment-block N  L1 block of an upgraded rollup's deployment, if that was over a week before its genesis
+  --listen HOST:PORT    address of /health and /metrics (default: a free port of 127.0.0.1)
+  --workers N           threads that execute blocks (default: one for each CPU)
+  --max-fee-gwei N      the most that it pays for a unit of L1's gas (default: 2000)
+  --version, --help
+
+Exit code 0: stopped by a signal; 1: it cannot start or continue; 2: bad arguments.`;
+
+export type Options = ReturnType<typeof parseOptions>;
+
+function urls(option: string, list: string): string[] {
+  const parts = list.split(',').map((part) => part.trim());
+  demand(parts.every((url) => /^https?:\/\//.test(url) && URL.canParse(url)), `${option} needs http or https URLs`);
+  return parts;
+}
+
+function whole(option: string, text: string | undefined, least: number, most: number): number | undefined {
+  if (text === undefined) return undefined;
+  const value = /^\d+$/.test(text) ? Number(text) : NaN;
+  demand(value >= least && value <= most, `${option} needs a number from ${least} to ${most}`);
+  return value;
+}
+
+export function parseOptions(args: string[]) {
+  const text = { type: 'string' } as const;
+  const { values } = parseArgs({
+    args,
+    options: {
+      l1: text, rollup: text, data: text, keystore: text, 'password-file': text, beacon: text, blobs: text,
+      gateway: { ...text, multiple: true }, snapshot: text, genesis: text, 'deployment-block': text, listen: text,
+      workers: text, 'max-fee-gwei': text,
+    },
+  });
+  const { l1 = process.env.PRECONF_L1, rollup, data, keystore, blobs, snapshot, genesis } = values;
+  demand(!!l1 && !!rollup && !!data, '--l1, --rollup and --data are required');
+  demand(/^0x[\da-fA-F]{40}$/.test(rollup), '--rollup needs an address of 0x and 40 hex digits');
+  demand(keystore !== undefined || values['password-file'] === undefined, '--password-file needs --keystore');
+  if (blobs?.includes('://')) urls('--blobs', blobs);
+  const [, host, port] = /^\[?([^/\]]+)\]?:(\d+)$/.exec(values.listen ?? '127.0.0.1:0') ?? [];
+  demand(host !== undefined, '--listen needs HOST:PORT');
+  return {
+    data, keystore, blobs, snapshot, genesis,
+    l1: urls('--l1', l1),
+    rollup: rollup.toLowerCase(),
+    passwordFile: values['password-file'],
+    beacons: urls('--beacon', values.beacon ?? l1),
+    gateways: [...new Set(values.gateway?.flatMap((list) => urls('--gateway', list)))],
+    deploymentBlock: whole('--deployment-block', values['deployment-block'], 0, Number.MAX_SAFE_INTEGER),
+    listen: { host, port: whole('The port of --listen', port, 0, 65_535)! },
+    // Each thread is a reader of LMDB, which has 126.
+    workers: whole('--workers', values.workers, 1, 96) ?? Math.min(availableParallelism(), 96),
+    feeCeiling: BigInt(whole('--max-fee-gwei', values['max-fee-gwei'], 1, 1_000_000) ?? 2000) * 10n ** 9n,
+  };
+}
