@@ -32,6 +32,9 @@ public sealed class SiloOptions
     /// <summary>Whether to use a PostgreSQL database that can lose writes which it has acknowledged.</summary>
     public bool AcceptsLostWrites { get; set; }
 
+    /// <summary>Whether to accept transactions although the second provers dispute the chain.</summary>
+    public bool IgnoresDisputes { get; set; }
+
     /// <summary>Has no effect: this release starts its own format at once, and runs beside no earlier one.</summary>
     public int ClusterFormat { get; set; } = ClusterFormats.Newest;
 

@@ -35,7 +35,16 @@ internal static class ProverProcess
         try
         {
             Kzg.EnsureLoaded();
-            return await ProveAsync(settings, key, terminal, cancellationToken).ConfigureAwait(false);
+            for (HashSet<ulong> rebuiltFor = []; ; SetStateAside(settings.Data.FullName))
+            {
+                if (await ProveAsync(settings, key, terminal, rebuiltFor, cancellationToken).ConfigureAwait(false)
+                    is { } code)
+                {
+                    return code;
+                }
+
+                terminal.Warn("L1 has dropped checkpoints whose state is on disk; executing the chain again");
+            }
         }
         catch (SettingException e)
         {
@@ -55,8 +64,25 @@ internal static class ProverProcess
         }
     }
 
-    private static async Task<int> ProveAsync(
-        ProverSettings settings, IL1Signer key, Terminal terminal, CancellationToken cancellationToken)
+    private static void SetStateAside(string folder)
+    {
+        using DirectoryLock held = DirectoryLock.Take(folder);
+        DirectoryInfo aside = new(Path.Combine(folder, "state.dropped"));
+        if (aside.Exists)
+        {
+            aside.Delete(recursive: true);
+        }
+
+        Directory.Move(Path.Combine(folder, "state"), aside.FullName);
+    }
+
+    /// <summary>The exit code; null if the state must be rebuilt, which happens once for a checkpoint.</summary>
+    private static async Task<int?> ProveAsync(
+        ProverSettings settings,
+        IL1Signer key,
+        Terminal terminal,
+        HashSet<ulong> rebuiltFor,
+        CancellationToken cancellationToken)
     {
         TimeProvider time = terminal.Time;
         GenesisConfig? given = settings.Genesis is { } file ? ReadGenesis(file) : null;
@@ -142,7 +168,7 @@ internal static class ProverProcess
         ProverReport report = new(terminal, key.Address, deployed.Verifier);
         ForkWarnings forks = new(terminal, new GovernanceWatch(client, rollup, genesis.Chain), genesis.Timing.L1Slot);
         Standstill standstill = Standstill.OfChain(time, deployed.Clock);
-        (int code, bool rests) = (ExitCode.Right, false);
+        (int? code, bool rests) = (ExitCode.Right, false);
         await LoneRunner.Of(time, (line, _) => terminal.Warn(line)).RepeatUntilAsync(
             "prove",
             StepAsync,
@@ -168,6 +194,13 @@ internal static class ProverProcess
             {
                 await forks.StepAsync(token).ConfigureAwait(false);
                 ProverStep step = await prover.StepAsync(token).ConfigureAwait(false);
+                if (step.Events.OfType<FollowerEvent.Diverged>()
+                    .Any(found => found.Cause == HaltCause.Obstructed && rebuiltFor.Add(found.Number)))
+                {
+                    code = null;
+                    return true;
+                }
+
                 report.Write(prover, step);
                 rests = step.Events.IsEmpty || step.Problem is not null || Waits(step);
                 int? end = FindEnd(settings.Until, follower, step, terminal);

@@ -13,8 +13,8 @@ internal sealed class ProverMethods(ReportBook? reports)
     /// <summary>Lets a method that sends transactions refuse them while the provers disagree.</summary>
     public RpcMethod Guard(RpcMethod method) => reports is null || !method.Sends ? method : method with
     {
-        Handler = call => reports.Blocking is { } found
-            ? new(RpcError.Limit($"the chain waits for its operator: the provers disagree on block {found.Block}"))
+        Handler = call => reports.IsBlocked
+            ? new(RpcError.Limit("the chain waits for its operator, because its provers disagree"))
             : method.Handler(call),
     };
 

@@ -98,7 +98,7 @@ internal static class StatusDocuments
             L1Block = displaced.Block,
         },
         BreakReason.CheckpointInvalidated invalidated => new BreakReasonDocument(
-            "checkpoint-invalidated", Text($"The attestations of checkpoint {invalidated.Number}, or of one below it, were shown to be bad."))
+            "checkpoint-invalidated", Text($"L1 has removed checkpoint {invalidated.Number} and all above it: its attestations were bad, or the provers disputed it."))
         {
             Checkpoint = invalidated.Number,
             L1Block = invalidated.Block,

@@ -16,13 +16,13 @@ internal sealed class ProverRules(AlarmRegistry alarms, TimeSpan epoch)
         string? disagreements = Join(prover => reports.Find(prover.Address) switch
         {
             { Disagreement: { } found } => $"Prover {prover.Address} disagrees with {found}.",
-            null when prover is { IsSecond: true, Objected: { } number } =>
+            _ when prover is { IsSecond: true, Objected.Number: var number } =>
                 $"Prover {prover.Address} objects to checkpoint {number} on L1.",
             _ => null,
         });
         alarms.Update(
             NodeAlarms.ProversDisagree,
-            reports.Blocking is null ? disagreements : $"{disagreements} This node accepts no transactions.");
+            reports.IsBlocked ? $"{disagreements} This node accepts no transactions." : disagreements);
 
         DateTimeOffset limit = DateTimeOffset.FromUnixTimeSeconds((long)l1Time) - epoch;
         alarms.Update(NodeAlarms.ProverSilent, Join(prover =>

@@ -140,7 +140,7 @@ internal sealed class NodeServices(NodeParts node, NodeRole role, SiloOptions si
         services.AddBooks(node.Sent, balances, node.IsPublisher);
         services.AddDuties(all => OpenWatch(all, balances));
         services.AddSingleton(node.Replica.Rules.Governance!).AddDuties<GovernanceService>();
-        node.Proving.AddWatchTo(services, node.Clock);
+        node.Proving.AddWatchTo(services, node.Clock, node.Replica, silo.IgnoresDisputes);
     }
 
     private TransportChoice ChooseTransport()

@@ -5,6 +5,7 @@ using Cloud.Replica.Node;
 using Cloud.Settlement.BlobStores;
 using Cloud.Settlement.Keys;
 using Cloud.Settlement.LatePublishing;
+using Cloud.Settlement.Proving;
 using Cloud.Settlement.Publishing;
 using Cloud.Settlement.Rollups;
 using Cloud.Settlement.Work;
@@ -69,7 +70,11 @@ internal sealed class NodePosting(
                 signer,
                 deployment.Genesis.Context,
                 clock);
-            return new BacklogPoster(publisher, drafter, turns(all), time);
+            ReportBook reports = all.GetRequiredService<ReportBook>();
+            return new BacklogPoster(publisher, drafter, turns(all), time)
+            {
+                DisputedBlock = () => reports.DisputedBlock,
+            };
         });
         services.AddDuties(all =>
             ActivatorUtilities.CreateInstance<BacklogDuty>(all, isPublisher(all), new PollTimes(options.L1Poll, time)));

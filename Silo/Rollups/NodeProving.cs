@@ -34,19 +34,24 @@ internal sealed class NodeProving(RollupDeployment deployment, IL1Signer? own, I
 
     private TimeSpan L1BlockTime => deployment.Genesis.Timing.L1Slot;
 
-    public void AddWatchTo(IServiceCollection services, RollupClock clock)
+    public void AddWatchTo(IServiceCollection services, RollupClock clock, ReplicaNode replica, bool ignoresDisputes)
     {
         if (HasVetoes)
         {
             Address rollup = deployment.Genesis.Rollup;
             ProvingMonitor monitor = new(new ProofReader(client, rollup), Key?.Address);
-            services.AddSingleton(monitor);
-            services.AddSingleton(new ProverRoster(client, deployment.L1ChainId, rollup, clock));
+            ProverRoster roster = new(client, deployment.L1ChainId, rollup, clock);
+            services.AddSingleton(monitor).AddSingleton(roster);
             services.AddSingleton(all => new ReportBook(
                 rollup,
                 () => monitor.Present,
-                found => IsOpen(found, all.GetRequiredService<ReplicaNode>().View),
-                all.GetRequiredService<TimeProvider>()));
+                found => IsOpen(found, replica.View),
+                all.GetRequiredService<TimeProvider>())
+            {
+                // A checkpoint with a wrong body is not on the chain. It needs a mend or a rival, and no halt.
+                Objects = prover => roster.Known(prover)?.Objected?.Record.Slot <= replica.View.CheckpointedSlot,
+                IgnoresDisputes = ignoresDisputes,
+            });
             services.AddSingleton(all => new ProverRules(
                 all.GetRequiredService<AlarmRegistry>(), deployment.Genesis.Timing.Slot * clock.EpochSlots));
             services.AddDuties(

@@ -283,7 +283,7 @@ tests:
           - exp_labels: { severity: page, instance: a, alarm: proof-vetoed, status: degraded }
             exp_annotations:
               summary: a has the alarm proof-vetoed
-              description: A proof on L1 may be false. cloud doctor names the checkpoint and the time that is left.
+              description: The state of the chain may be false. cloud doctor names the checkpoint or the block.
   - name: each paying key pages below its reserve
     interval: 1m
     input_series:

@@ -113,11 +113,11 @@ groups:
             The contract drops checkpoints that are not proven within the window.
             Check the prover and its balance.
       - alert: ProofDisputed
-        expr: preconf_alarms_active{alarm=~"proof-vetoed|proof-unverified"} > 0
+        expr: preconf_alarms_active{alarm=~"proof-vetoed|proof-unverified|provers-disagree"} > 0
         labels: { severity: page }
         annotations:
           summary: "{{ $labels.instance }} has the alarm {{ $labels.alarm }}"
-          description: A proof on L1 may be false. cloud doctor names the checkpoint and the time that is left.
+          description: The state of the chain may be false. cloud doctor names the checkpoint or the block.
       - alert: KeyBalanceLow
         expr: preconf_key_balance < preconf_key_reserve
         for: 2m

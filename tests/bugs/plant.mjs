@@ -46,6 +46,6 @@ const project = join(execution, 'Execution.csproj');
 const reference = (_, name) => `<Reference Include="${root}artifacts/bin/${name}/release/Cloud.${name}.dll" />`;
 const references = /<ProjectReference .*\/(\w+)\.csproj" \/>/g;
 writeFileSync(project, readFileSync(project, 'utf8').replaceAll(references, reference));
-const options = ['-c', 'Release', '-v', 'quiet', '--tl:off', '-p:RunAnalyzers=false', `-p:ArtifactsPath=${planted}`];
+const options = ['-c', 'Release', '-v', 'q', '--tl:off', '-p:RunAnalyzers=false', `-p:ArtifactsPath=${planted}/build`];
 execFileSync('dotnet', ['build', project, ...options], { stdio: 'inherit' });
-copy(join(planted, 'bin/Execution/release/Cloud.Execution.dll'), join(programs, 'Cloud.Execution.dll'));
+copy(join(planted, 'build/bin/Execution/release/Cloud.Execution.dll'), join(programs, 'Cloud.Execution.dll'));

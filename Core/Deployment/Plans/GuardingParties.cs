@@ -13,11 +13,15 @@ namespace Cloud.Settlement.Deployment;
 /// <param name="Council">Zero for none.</param>
 internal sealed record GuardingParties(Address Owner, ProverSet? Proving, ProverSet? Reserve, Address Council)
 {
+    /// <summary>The fault of <see cref="IsStandbyWeaker"/>.</summary>
+    internal const string WeakerStandby =
+        "The standby has no second provers, so it would take over and prove a disputed state.";
+
     private ImmutableArray<Address> Provers => Proving?.Provers ?? [];
 
     private ImmutableArray<Address> Standby => Reserve?.Provers ?? [];
 
-    private bool IsStandbyWeaker => Proving?.SecondCount > 0 && !Standby.IsEmpty && Reserve!.SecondCount == 0;
+    internal bool IsStandbyWeaker => Proving?.SecondCount > 0 && !Standby.IsEmpty && Reserve!.SecondCount == 0;
 
     /// <summary>Refuses a council that is one key, where the money is real.</summary>
     /// <returns>A sentence; null where the council can be named.</returns>
@@ -51,7 +55,7 @@ internal sealed record GuardingParties(Address Owner, ProverSet? Proving, Prover
 
         if (IsStandbyWeaker)
         {
-            yield return "The standby has no second provers, so it would take over and prove a disputed state.";
+            yield return WeakerStandby;
         }
 
         if (Council.IsZero)

@@ -66,7 +66,11 @@ public sealed record RollupCapacity
         };
 
     /// <summary>The same with the gas target of second provers, unless somebody has chosen one.</summary>
-    internal RollupCapacity ForSecondProvers() => this with { MegagasPerSecond = _megagas ?? SecondProverMegagas };
+    /// <remarks>A block has twice the target, and needs room for the 8 Mgas of a slot's deposits.</remarks>
+    internal RollupCapacity ForSecondProvers(TimeSpan chunk) => this with
+    {
+        MegagasPerSecond = _megagas ?? Math.Max(SecondProverMegagas, (int)Math.Ceiling(4 / chunk.TotalSeconds)),
+    };
 
     /// <summary>Gives a genesis its limits.</summary>
     /// <param name="genesis">The genesis, with its timing and its committee.</param>

@@ -100,7 +100,7 @@ public sealed record RollupPlan
     /// <summary>How much it has room for. With second provers the default gas target is what they sustain.</summary>
     public RollupCapacity Capacity
     {
-        get => Safeguards.SecondProvers.IsEmpty ? field : field.ForSecondProvers();
+        get => Safeguards.SecondProvers.IsEmpty ? field : field.ForSecondProvers(Chunk);
         init;
     } = new();
 

@@ -18,11 +18,13 @@ internal static class PartyRules
         GuardingParties before = new(state.Owner, details.Provers, details.StandbyProvers, state.Council);
         GuardingParties after = change.Parts().Aggregate(before, (parties, part) => part switch
         {
-            // The contract removes a standby that becomes the verifier. After a take-over it has the former provers.
+            // The contract removes a standby that becomes the verifier. One that has taken over returns to its place.
             GovernedChange.SetVerifier next => parties with
             {
                 Proving = next.Provers,
-                Reserve = next.Verifier == state.Standby || state.IsTakenOver ? null : parties.Reserve,
+                Reserve = state.IsTakenOver
+                    ? next.Verifier == details.Verifier ? null : parties.Proving
+                    : next.Verifier == state.Standby ? null : parties.Reserve,
             },
             GovernedChange.SetStandby next => parties with { Reserve = next.Provers },
             GovernedChange.SetCouncil next => parties with { Council = next.Council },
@@ -32,8 +34,15 @@ internal static class PartyRules
 
         // Provers may be chosen from the standby when no others are left, so that is only a risk.
         bool isMend = change.Parts().All(static part => part is GovernedChange.SetVerifier);
+        bool awaitsStandby = state.Pending.SelectMany(static pending => pending.Changes)
+            .Any(static part => part is GovernedChange.SetStandby { Provers: null or { SecondCount: > 0 } });
+
+        // The standby cannot be changed while it has taken over, nor by the council.
+        bool mustWait = after.IsStandbyWeaker && !before.IsStandbyWeaker && !awaitsStandby
+            && state is { IsTakenOver: false, CouncilMayAct: false };
         return (
-            (isMend ? after with { Reserve = null } : after).Faults().Except(before.Faults()).FirstOrDefault(),
+            (isMend ? after with { Reserve = null } : after).Faults().Except(before.Faults()).FirstOrDefault()
+                ?? (mustWait ? $"{GuardingParties.WeakerStandby} Schedule its change first." : null),
             [.. after.Risks().Except(before.Risks()), .. RisksOfGroups(before.Proving, after.Proving)]);
     }
 

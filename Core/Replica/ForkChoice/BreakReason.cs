@@ -52,7 +52,7 @@ public abstract record BreakReason
     /// <param name="Block">A settled L1 block with the other deposit.</param>
     public sealed record DepositsReorged(ulong Slot, L1BlockRef Block) : BreakReason;
 
-    /// <summary>The checkpoint's attestations were shown to be bad, or those of one below it.</summary>
+    /// <summary>The checkpoint or one below it had bad attestations, or the provers have disputed it.</summary>
     /// <param name="Number">Number of the checkpoint.</param>
     /// <param name="Block">The L1 block.</param>
     public sealed record CheckpointInvalidated(ulong Number, L1BlockRef Block) : BreakReason;

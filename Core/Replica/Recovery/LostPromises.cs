@@ -1,6 +1,7 @@
 using Cloud.Execution.Inclusion;
 using Cloud.Execution.Pool;
 using Cloud.Protocol.Blocks;
+using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
 using Cloud.Replica.Chain;
@@ -79,7 +80,16 @@ internal sealed class LostPromises(
             {
                 missing.Remove(transaction.Hash);
                 InclusionTerms its = terms.GetValueOrDefault(transaction.Hash);
-                promises.Add(new(transaction.Hash, block.Header.Number, transaction.Raw, its));
+                promises.Add(new(transaction.Hash, block.Header.Number, transaction.Raw, its, block.Header.Timestamp));
+            }
+        }
+
+        Dictionary<(Hash256 Transaction, ulong Block), ulong?> times = [];
+        foreach (ChunkHeader chunk in salvaged.OfType<NodeRecord.Executed>().Select(static one => one.Proposal.Header))
+        {
+            foreach (Hash256 hash in chunk.Transactions)
+            {
+                times[(hash, chunk.Block.Number)] = chunk.Block.Timestamp;
             }
         }
 
@@ -87,11 +97,13 @@ internal sealed class LostPromises(
         {
             if (missing.Remove(submitted.Hash, out ulong block))
             {
-                promises.Add(new(submitted.Hash, block, submitted.Raw, submitted.Terms));
+                ulong? time = times.GetValueOrDefault((submitted.Hash, block));
+                promises.Add(new(submitted.Hash, block, submitted.Raw, submitted.Terms, time));
             }
         }
 
-        promises.AddRange(missing.Select(static left => new Promise(left.Key, left.Value, default, default)));
+        promises.AddRange(missing.Select(left => new Promise(
+            left.Key, left.Value, default, default, times.GetValueOrDefault((left.Key, left.Value)))));
         int broken = 0;
         foreach (Promise[] some in promises.Chunk(TurnSize))
         {
@@ -156,7 +168,8 @@ internal sealed class LostPromises(
             _ = ingress.HandleSubmission(added, promise.Terms, isOwn: true, now);
         }
 
-        if (IsKept(in hash, promise.Block))
+        // After a roll-back or a prune, a block of a later slot has the promised number.
+        if (IsKept(in hash, promise.Block) && !(view.Value.FindHeader(promise.Block)?.Timestamp > promise.Time))
         {
             return false;
         }
@@ -216,6 +229,6 @@ internal sealed class LostPromises(
 
     private long CountParked() => tree.Parked.Sum(static parked => (long)parked.Transactions);
 
-    /// <summary>A transaction with its promised block, and with its bytes where they are known.</summary>
-    private sealed record Promise(Hash256 Transaction, ulong Block, Bytes Raw, InclusionTerms Terms);
+    /// <summary>A transaction with its promised block, and with its bytes and time where they are known.</summary>
+    private sealed record Promise(Hash256 Transaction, ulong Block, Bytes Raw, InclusionTerms Terms, ulong? Time);
 }

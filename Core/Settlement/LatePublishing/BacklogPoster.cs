@@ -40,6 +40,9 @@ public sealed class BacklogPoster(
     /// <summary>Whether a posting was in L1's mempool at the last step.</summary>
     public bool IsSending => _isSending;
 
+    /// <summary>The block that the provers dispute; null for none.</summary>
+    internal Func<ulong?> DisputedBlock { get; init; } = static () => null;
+
     private IBacklog Backlog =>
         publisher.Options.Backlog ?? throw new InvalidOperationException("The publisher has no backlog.");
 
@@ -103,6 +106,12 @@ public sealed class BacklogPoster(
         if (!(chain.IsEmpty ? IsOurs(first, ledger, view, isCalled) : HasRoom(chain, ledger)))
         {
             return false;
+        }
+
+        // A roll-back needs the disputed checkpoint on L1, and would take the agreed ones of its batch along.
+        if (first.FirstBlock <= DisputedBlock())
+        {
+            _singlyThrough = Math.Max(_singlyThrough ?? 0, first.Slot);
         }
 
         ulong next = !chain.IsEmpty ? chain.Transactions[^1].Job.Slot + 1

@@ -55,7 +55,8 @@ internal sealed class ProverRoster(IL1Client client, ulong l1ChainId, Address ro
                 terms.Set.IsSecond(place),
                 Require(await client.GetBalanceAsync(prover, BlockTag.Latest, token).ConfigureAwait(false)),
                 endorsed,
-                drops.FirstOrDefault(drop => drop.Number > endorsed && own.Contains(drop.Hash))?.Number));
+                drops.Where(drop => drop.Number > endorsed && own.Contains(drop.Hash))
+                    .Select(drop => view.State.At(drop.Number)).FirstOrDefault()));
         }
 
         // A prover leaves out an accepted proof whose challenge period it cannot shorten.
@@ -69,7 +70,8 @@ internal sealed class ProverRoster(IL1Client client, ulong l1ChainId, Address ro
     private static T Require<T>(L1Result<T> result) =>
         result.TryGet(out T? value, out L1Failure? failure) ? value : throw new IOException(failure.Message);
 
-    private ProverStanding? Known(Address prover) => Array.Find(_all, one => one.Address == prover);
+    /// <summary>Null for a key that is no prover.</summary>
+    internal ProverStanding? Known(Address prover) => Array.Find(_all, one => one.Address == prover);
 
     /// <summary>Keeps the approvals since the posting of the oldest unproven checkpoint.</summary>
     private async Task ReadEventsAsync(WatcherView view, ProvingTerms terms, CancellationToken token)

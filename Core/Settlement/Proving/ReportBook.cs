@@ -23,24 +23,21 @@ internal sealed class ReportBook(
             .ElementAtOrDefault(set.SecondThreshold - 1)
         : null;
 
-    /// <summary>A disagreement of so many provers that no later block can be proven; null for none.</summary>
-    internal Disagreement? Blocking
-    {
-        get
-        {
-            // Each submission asks.
-            if (_newest.IsEmpty || status()?.Terms.Set is not { } set)
-            {
-                return null;
-            }
+    /// <summary>The provers that object on L1 to a checkpoint that this node's chain has.</summary>
+    internal Func<Address, bool> Objects { get; init; } = static _ => false;
 
-            Disagreement?[] found = [.. set.Provers.Select(prover => Find(prover)?.Disagreement)];
-            return found.OfType<Disagreement>().MinBy(static one => one.Block) is { } first
-                && set.IsBlocking(Enumerable.Range(0, found.Length).Where(place => found[place] is not null))
-                    ? first
-                    : null;
-        }
-    }
+    /// <summary>Whether the operator lets the chain go on, as against a prover that reports falsely.</summary>
+    internal bool IgnoresDisputes { get; init; }
+
+    /// <summary>Whether so many second provers dispute the chain that no new block can be proven.</summary>
+    /// <remarks>An objection outlives its cause, so it counts only for a prover that does not report here.</remarks>
+    internal bool IsBlocked => !IgnoresDisputes && status()?.Terms.Set is { SecondCount: > 0 } set
+        && set.Second.Count(prover => Find(prover) is { } report ? report.Disagreement is not null : Objects(prover))
+            > set.SecondCount - set.SecondThreshold;
+
+    /// <summary>The first block that they name while <see cref="IsBlocked"/>; null for none.</summary>
+    internal ulong? DisputedBlock =>
+        IsBlocked ? status()!.Terms.Set.Second.Min(prover => Find(prover)?.Disagreement?.Block) : null;
 
     /// <summary>Takes a report, unless it has a newer one.</summary>
     /// <returns>Why it is refused; null if it is not.</returns>

@@ -122,6 +122,7 @@ public sealed class SafeguardTests
         Assert.Equal(150, plan.Capacity.MegagasPerSecond);
         plan = plan with { Safeguards = new() { SecondProvers = [First] } };
         Assert.Equal(RollupCapacity.SecondProverMegagas, plan.Capacity.MegagasPerSecond);
+        Assert.InRange((plan with { Chunk = TimeSpan.FromSeconds(1) }).Capacity.MegagasPerSecond, 4, 149);
         Assert.Equal(150, (plan with { Capacity = plan.Capacity.With(150, null, null) }).Capacity.MegagasPerSecond);
     }
 

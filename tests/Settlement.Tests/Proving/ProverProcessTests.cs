@@ -37,6 +37,27 @@ public sealed class ProverProcessTests(Anvil anvil) : IClassFixture<Anvil>
     }
 
     [Fact]
+    public async Task A_process_whose_disk_has_dropped_checkpoints_executes_the_chain_again()
+    {
+        using ProvingScene scene = await StartAsync(anvil);
+        var genesis = scene.Chain.Mark();
+        await scene.PostAsync(scene.Build(0));
+        await anvil.AskAsync("anvil_mine", 70);
+        await StepAsync(scene.Open(2, maxUnprovenBlocks: 0));
+        scene.HandToProcess(2);
+
+        await scene.Rollup.SetUpAtAsync(3 * EpochSlots);
+        scene.Rollup.Records.RemoveAt(1);
+        scene.Chain.Reset(genesis);
+        await scene.PostAsync(scene.Build(3 * EpochSlots));
+        await scene.ProveBlindlyAsync();
+        (int code, string text) = await RunAsync(2, scene.ArgumentsOf(2, until: 1));
+        Assert.True(code == 0, text);
+        Assert.Contains("executing the chain again", text, StringComparison.Ordinal);
+        Assert.Contains($"state {scene.Chain.Head.StateRoot}", text, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task The_wait_for_a_checkpoint_ends_when_nothing_has_moved_for_a_proof_window()
     {
         const string Variable = "WAITING_PROVER_KEY";

@@ -177,6 +177,15 @@ internal sealed class ProvingScene : IDisposable
         ];
     }
 
+    /// <summary>Stops a prover, and gives its folders to the program of <see cref="ArgumentsOf"/>.</summary>
+    public void HandToProcess(int prover)
+    {
+        Stop($"prover {prover}");
+        string folder = Directory.CreateDirectory(PathOf($"process {prover}")).FullName;
+        Directory.Move(PathOf($"prover {prover} state"), Path.Combine(folder, "state"));
+        Directory.Move(PathOf($"prover {prover} watcher"), Path.Combine(folder, StoredWatcher.FolderName));
+    }
+
     /// <summary>Starts a prover, or restarts it on its folder.</summary>
     public Prover Open(int prover, bool sharesFolder = false, ulong maxUnprovenBlocks = 4096, bool isStandby = false)
     {

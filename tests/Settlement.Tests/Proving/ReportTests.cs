@@ -23,25 +23,47 @@ public sealed class ReportTests
     private readonly ReportBook _book;
     private bool _isOnChain = true;
 
-    public ReportTests()
+    public ReportTests() =>
+        _book = new(Rollup, () => Status, _ => _isOnChain, new FakeTimeProvider(DateTimeOffset.UnixEpoch));
+
+    private static ProvingStatus Status => new(100, new(default, Set.Provers, 2, 0, 0) { Set = Set }, null, [], null);
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Objections_on_L1_stop_a_node_that_gets_no_reports_unless_its_operator_ignores_them(bool ignores)
     {
-        ProvingStatus status = new(100, new(default, Set.Provers, 2, 0, 0) { Set = Set }, null, [], null);
-        _book = new(Rollup, () => status, _ => _isOnChain, new FakeTimeProvider(DateTimeOffset.UnixEpoch));
+        ReportBook book = new(Rollup, () => Status, _ => true, TimeProvider.System)
+        {
+            Objects = _ => true,
+            IgnoresDisputes = ignores,
+        };
+        Assert.Equal(!ignores, book.IsBlocked);
+        Assert.Null(book.Add(Report(1, 1, null)));
+        Assert.False(book.IsBlocked);
+    }
+
+    [Fact]
+    public void An_objection_raises_the_alarm_also_if_its_prover_agrees_with_the_blocks()
+    {
+        Assert.Null(_book.Add(Report(1, 1, null)));
+        ProverStanding objector = new(AddressOf(1), true, default, 0, new(3, null!, default, 0, default));
+        Assert.Contains("checkpoint 3", Assert.Single(AlarmsAt(0, objector)).Cause, StringComparison.Ordinal);
     }
 
     [Fact]
     public void One_prover_raises_the_alarm_and_only_those_that_block_a_proof_stop_admission()
     {
         Assert.Null(_book.Add(Report(1, 1, Found)));
-        Assert.Null(_book.Blocking);
+        Assert.False(_book.IsBlocked);
         Assert.Contains("block 7: gasUsed is 1", Assert.Single(AlarmsAt(0)).Cause, StringComparison.Ordinal);
 
         Assert.Null(_book.Add(Report(2, 1, Found)));
-        Assert.Equal(Found, _book.Blocking);
+        Assert.Equal((true, 7UL), (_book.IsBlocked, _book.DisputedBlock));
         Assert.EndsWith("accepts no transactions.", Assert.Single(AlarmsAt(0)).Cause, StringComparison.Ordinal);
 
         _isOnChain = false;
-        Assert.Null(_book.Blocking);
+        Assert.False(_book.IsBlocked);
         Assert.Empty(AlarmsAt(0));
     }
 
@@ -51,9 +73,11 @@ public sealed class ReportTests
         Assert.Contains("is no prover", _book.Add(Report(3, 1, Found)), StringComparison.Ordinal);
         Assert.Contains("serves", _book.Add(Report(0, 1, Found) with { Rollup = default }), StringComparison.Ordinal);
         Assert.Contains("64 blocks", _book.Add(Report(0, 1, Found) with { L1Block = 35 }), StringComparison.Ordinal);
-        Assert.Null(_book.Add(Report(0, 2, null)));
+        Assert.Null(_book.Add(Report(1, 2, null)));
+        Assert.Null(_book.Add(Report(1, 1, Found)));
+        Assert.Null(_book.Add(Report(2, 1, Found)));
         Assert.Null(_book.Add(Report(0, 1, Found)));
-        Assert.Null(_book.Blocking);
+        Assert.False(_book.IsBlocked);
     }
 
     [Fact]
