@@ -76,10 +76,14 @@ public sealed class ProposerMachine
                 Resume(resumed, now);
                 break;
             case ProposerInput.ChunkBuilt built when State == ProposerState.Building:
-                _built = built;
+                // Other nodes take no chunk after the deadline. They seal its flashblocks without the flag, and the
+                // same block would have two chunk hashes.
+                _built = now > _timetable.Consensus.ReceiveDeadline(Slot)
+                    ? built with { Header = built.Header.WithLast(false) }
+                    : built;
                 _hasTurnedLast = false;
                 State = ProposerState.SigningChunk;
-                _effects.Add(new ProposerEffect.Sign(built.Header.Statement));
+                _effects.Add(new ProposerEffect.Sign(_built.Header.Statement));
                 break;
             case ProposerInput.TooFewTransactions when State == ProposerState.Building:
                 _effects.Add(new ProposerEffect.SkipSubSlot(_subSlot));

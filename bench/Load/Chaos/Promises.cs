@@ -113,7 +113,7 @@ internal sealed class Promises(Run run, Site site)
             ? ($"flashblock {detail["flashblock"]} of {place}", detail["payloadHash"])
             : ($"chunk {place}", detail["chunkHash"]);
         string producer = $"{detail["producer"]}";
-        string shown = $"{hash} as {state} at {node}";
+        string shown = $"{hash} as {state} at {node} (block {detail["block"]?["hash"]})";
         if (hash is not null && _signed.GetOrAdd((producer, position), shown) is var first
             && !first.StartsWith($"{hash}", StringComparison.Ordinal) && Address.Parse(producer) != site.Faulty)
         {

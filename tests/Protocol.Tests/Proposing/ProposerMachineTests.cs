@@ -318,6 +318,21 @@ public sealed class ProposerMachineTests
         Assert.Equal(1U, checkpoint.Chunks);
     }
 
+    [Fact]
+    public void A_chunk_that_is_too_late_for_other_nodes_is_signed_as_they_seal_it_and_still_ends_the_slot()
+    {
+        _now = _rollup.Timetable.Consensus.ReceiveDeadline(Slot).AddTicks(1);
+        Apply(new ProposerInput.Resumed(Parent, [], IsChunkOpen: true));
+        ChunkHeader sealedByNodes = _rollup.Header(Slot, 0, isLast: false);
+        ChunkHeader built = sealedByNodes.WithLast(Assert.IsType<ProposerEffect.BuildChunk>(Last).IsLast);
+        Apply(new ProposerInput.ChunkBuilt(built, built.Block.ComputeHash(), false));
+        Assert.Equal(new ProposerEffect.Sign(sealedByNodes.Statement), Last);
+
+        Apply(new ProposerInput.Signed(_rollup.Sign(_rollup.ProposerOf(Slot), sealedByNodes.Statement)));
+        Apply(new ProposerInput.Stored());
+        Assert.Single(_effects.OfType<ProposerEffect.EndSlot>());
+    }
+
     [Theory]
     [InlineData(1)]
     [InlineData(5)]
