@@ -24,10 +24,8 @@ internal sealed record GossipItem(GossipKey Key, Hash256 Subject, object Message
                 (new(GossipTopic.Ballot, it.View.Slot, it.View.Index, commits ? 1u : 0), it.Hash),
             ViewCertificate { Proposal: var it, IsCommit: var commits } =>
                 (new(GossipTopic.ViewCertificate, it.View.Slot, it.View.Index, commits ? 1u : 0), it.Hash),
-
-            // A stand-in from genesis says more than a narrower one, which therefore must not take its place.
-            Skip { Range: var it } =>
-                (new(GossipTopic.Skip, it.To, 0, !it.IsStandIn ? 0 : it.From == default ? 2u : 1u), Hash256.Zero),
+            Skip { Range: var it, Context: var context } =>
+                (new(GossipTopic.Skip, it.To, 0, it.IsStandIn ? 1u : 0), it.MessageOf(context).Digest),
             FlashblockVote it => (new(GossipTopic.FlashblockVote, it.Slot, it.Chunk, it.Index), it.BlockHash),
 
             // By its whole encoding, so that a copy without an optional item does not keep the whole one out.
@@ -113,6 +111,11 @@ internal sealed record GossipItem(GossipKey Key, Hash256 Subject, object Message
         CertifiedBatch => this with { Message = Subject },
         _ => this,
     };
+
+    /// <summary>Whether it says all that another message at its position does. A skip covers narrower ones.</summary>
+    internal bool Covers(GossipItem other) => (Message, other.Message) is (Skip own, Skip narrower)
+        ? own.Range.From <= narrower.Range.From
+        : Subject == other.Subject;
 
     internal GossipItem By(Address signer) => this with { Key = Key with { Signer = signer } };
 

@@ -46,7 +46,7 @@ internal sealed class GossipPool(Func<ulong> neededFrom, TimeProvider time)
         lock (_gate)
         {
             return !_positions.TryGetValue(item.Key, out List<Entry>? known)
-                || (!known.Exists(entry => entry.Item.Subject == item.Subject)
+                || (!known.Exists(entry => entry.Item.Covers(item))
                     && (known.Count < item.Key.Capacity || FindCertified(item.Key) == item.Subject));
         }
     }
@@ -166,6 +166,7 @@ internal sealed class GossipPool(Func<ulong> neededFrom, TimeProvider time)
 
     private IEnumerable<Entry> Offered() => _slots.Values.SelectMany(static list => list)
         .Where(entry => !entry.Item.Key.IsAgeless || entry.Item.Key.Slot >= neededFrom())
+        .Where(entry => entry.Item.Key.Topic != GossipTopic.Skip || _positions[entry.Item.Key][^1] == entry)
         .Where(entry => entry.Item.Key.SupersededBy is not { } better || !_positions.ContainsKey(better));
 
     /// <summary>A proposer may sign more proposals than are kept. The certified one always finds room.</summary>

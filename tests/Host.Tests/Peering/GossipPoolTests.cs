@@ -1,0 +1,32 @@
+using Cloud.Network.Gossiping;
+using Cloud.Protocol.Messages;
+using Cloud.Protocol.Voting;
+
+namespace Cloud.Host.Tests.Peering;
+
+public sealed class GossipPoolTests
+{
+    private readonly GossipPool _pool = new(static () => 0, TimeProvider.System);
+
+    [Fact]
+    public void A_wider_skip_with_the_same_end_is_new_and_only_the_widest_is_offered()
+    {
+        GossipPool peer = new(static () => 0, TimeProvider.System);
+        Assert.True(Add(peer, from: 50));
+        Assert.Equal([true, false, true, false], ((ulong[])[50, 60, 40, 45]).Select(from => Add(_pool, from)).ToList());
+
+        Assert.Equal([SkipFrom(40)], _pool.FindMissing(peer.Inventory(), DateTimeOffset.MaxValue));
+        Assert.True(Add(peer, from: 40));
+        Assert.Empty(peer.FindMissing(_pool.Inventory(), DateTimeOffset.MaxValue));
+    }
+
+    [Fact]
+    public void A_member_cannot_fill_the_pool_with_ever_wider_skips() =>
+        Assert.Equal(8, Enumerable.Range(0, 100).Count(step => Add(_pool, (ulong)(100 - step))));
+
+    private static GossipItem SkipFrom(ulong slot) => GossipItem.Of(
+        new Skip(new SigningContext(1, default), new SkipRange(new ViewId(slot, 0), 100, IsStandIn: false), default));
+
+    private static bool Add(GossipPool pool, ulong from) =>
+        pool.TryAdd(SkipFrom(from), SkipFrom(from).Subject, DateTimeOffset.MaxValue);
+}
