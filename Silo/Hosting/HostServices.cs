@@ -102,7 +102,7 @@ internal sealed class HostServices(RollupHostOptions options, SiloOptions silo, 
             node.Alarms,
             () => repair.Replaced is [.., var (_, cause)] ? cause : null,
             pause,
-            () => silo is { IsClustered: true, LongestRest.Ticks: > 0 }
+            () => silo.IsClustered && node.Replica.Options.LongestRest > TimeSpan.Zero
                 && all.GetRequiredService<IClusterMembershipService>().CurrentSnapshot.Members.Values
                     .Count(static member => member.Status == SiloStatus.Active) > 1,
             Parts.Time.GetUtcNow())

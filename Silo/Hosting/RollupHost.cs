@@ -323,7 +323,7 @@ public sealed class RollupHost : IAsyncDisposable
         },
         BlockHistory = silo.BlockHistory,
         StateHistory = silo.Archive ? Execution.State.WorldStateOptions.AllBlocks : silo.StateHistory,
-        LongestRest = silo.LongestRest,
+        LongestRest = silo.RestOf(Deployment.RestSeconds),
         DataFolder = _options.DataFolder,
         SharesStorage = silo.IsClustered,
         BlobStore = _options.Blobs is { } blobs ? BlobStoreAddress.Open(blobs) : null,
