@@ -15,10 +15,10 @@ const deployable = ['Rollup', ...modules, 'RollupFactory', 'RollupCreator', 'Upg
   'PublicationFund', 'AttestedVerifier', 'Portal', 'MessagePasser', 'L1StandardBridge', 'L2StandardBridge', 'BridgedToken'];
 // Under Amsterdam a byte of code costs 1,530 gas, and no transaction of a deployment may need more than 30 million.
 const maxCodeBytes = 16_384;
-// The code behind the proxies is optimised for size, so that it has room to grow. The others keep their setting,
-// because the addresses of a token bridge and its tokens depend on their code.
-const upgradeable = ['Rollup', ...modules, 'Portal'];
-const optimizerOf = (name) => ({ enabled: true, runs: upgradeable.includes(name) ? 500 : 100_000 });
+// The code behind the proxies is optimised for size, so that it has room to grow, and so is the treasury, which is
+// seldom called. The others keep their setting: the addresses of a token bridge and its tokens depend on their code.
+const compact = ['Rollup', ...modules, 'Portal', 'Treasury'];
+const optimizerOf = (name) => ({ enabled: true, runs: compact.includes(name) ? 500 : 100_000 });
 const folder = join(here, 'artifacts');
 const isCheck = process.argv.includes('--check');
 const sources = {};
@@ -121,7 +121,7 @@ if (process.argv.includes('--types')) {
 }
 
 const unbuilt = deployable.filter((name) => !fresh.get(name));
-const built = new Map([true, false].map((wanted) => unbuilt.filter((name) => upgradeable.includes(name) === wanted))
+const built = new Map([true, false].map((wanted) => unbuilt.filter((name) => compact.includes(name) === wanted))
   .filter((names) => names.length > 0)
   .flatMap((names) => [...compile(names, ['evm.bytecode.object', 'evm.deployedBytecode.object'])]));
 const wanted = new Map();

@@ -8,13 +8,15 @@ namespace Cloud.Tenants;
 /// <param name="Checkpoints">Oldest first.</param>
 /// <param name="NextCheckpoint">The number after the last checkpoint that was read.</param>
 /// <param name="Keys">The keys with their balances; empty to keep the stored ones.</param>
+/// <param name="EarnsBaseFees">Whether the checkpoints' base fees are this installation's income.</param>
 [GenerateSerializer, Immutable, Alias("BookFinal")]
 internal sealed record BookFinal(
     DateTimeOffset At,
     ImmutableArray<FinalPayment> Payments,
     ImmutableArray<BookedCheckpoint> Checkpoints,
     ulong NextCheckpoint,
-    ImmutableArray<PayerKey> Keys) : ITenantCommand<RollupBooks>
+    ImmutableArray<PayerKey> Keys,
+    bool EarnsBaseFees = true) : ITenantCommand<RollupBooks>
 {
     /// <inheritdoc/>
     public TenantChange<RollupBooks> Apply(RollupBooks state, DateTimeOffset now)
@@ -45,10 +47,10 @@ internal sealed record BookFinal(
         };
     }
 
-    private static RollupBooks Add(RollupBooks books, BookedCheckpoint checkpoint) =>
+    private RollupBooks Add(RollupBooks books, BookedCheckpoint checkpoint) =>
         checkpoint.Number < books.NextCheckpoint
             ? books
-            : books.With(checkpoint.At, sums => sums with { Income = sums.Income + checkpoint.Income }) with
+            : books.With(checkpoint.At, sums => sums.Earn(EarnsBaseFees ? checkpoint.Income : 0, checkpoint.Tips)) with
             {
                 NextCheckpoint = checkpoint.Number + 1,
                 Checkpoints = [checkpoint, .. books.Checkpoints.Take(RollupBooks.MaxCheckpoints - 1)],

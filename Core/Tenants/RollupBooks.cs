@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 
 namespace Cloud.Tenants;
 
-/// <summary>What a rollup has earned, and paid on L1. It has only what no reorganisation can take back.</summary>
+/// <summary>What an installation has earned, and paid on L1, as far as no reorganisation can take it back.</summary>
 /// <param name="OpenedAt">L1's time at the first entry; null before it.</param>
 /// <param name="UpdatedAt">L1's time at the last entry.</param>
 /// <param name="NextCheckpoint">The number of the first checkpoint that is not booked.</param>
@@ -82,8 +82,10 @@ internal sealed record RollupBooks(
 internal sealed record BookedDay(DateOnly Date, BookedSums Sums);
 
 /// <summary>A finalized checkpoint: when it was built, its base fees, and its share of its posting, in wei.</summary>
+/// <remarks>Its tips count only if this installation got them.</remarks>
 [GenerateSerializer, Immutable, Alias("BookedCheckpoint")]
-internal sealed record BookedCheckpoint(ulong Number, ulong Slot, DateTimeOffset At, decimal Income, decimal Cost);
+internal sealed record BookedCheckpoint(
+    ulong Number, ulong Slot, DateTimeOffset At, decimal Income, decimal Cost, decimal Tips = 0);
 
 /// <summary>A key that pays on L1, with its balance in wei.</summary>
 [GenerateSerializer, Immutable, Alias("PayerKey")]

@@ -1,8 +1,12 @@
 using System.Collections.Immutable;
+using Cloud.Protocol.Primitives;
 using Cloud.Replica.Node;
+using Cloud.Settlement.Contracts;
 using Cloud.Settlement.Costs;
+using Cloud.Settlement.Governance;
 using Cloud.Settlement.L1;
 using Cloud.Settlement.Rollups;
+using Cloud.Settlement.Vault;
 using Cloud.Settlement.Watching;
 using Cloud.Silo.Health;
 using Cloud.Tenants;
@@ -23,14 +27,17 @@ internal sealed class BookingRounds
     private readonly KeyBalances _balances;
     private readonly FinalPayments _payments;
     private readonly FinalCheckpoints _checkpoints;
+    private readonly OwnAccounts _own;
+    private readonly Address? _treasury;
     private ulong? _doneAt;
 
-    public BookingRounds(ReplicaNode replica, RollupL1 l1, ITenantStore store, KeyBalances balances)
+    public BookingRounds(ReplicaNode replica, RollupL1 l1, ITenantStore store, KeyBalances balances, OwnAccounts own)
     {
-        (_l1, _store, _balances) = (l1, store, balances);
+        (_l1, _store, _balances, _own) = (l1, store, balances, own);
+        _treasury = VaultContract.TreasuryOf(replica.Genesis);
         L1CostReader costs = new(l1.Watcher.Client, replica.Genesis.Rollup);
         _payments = new FinalPayments(l1.Watcher.Client, costs);
-        _checkpoints = new FinalCheckpoints(replica, l1.Watcher, costs);
+        _checkpoints = new FinalCheckpoints(replica, l1.Watcher, costs, own);
     }
 
     /// <summary>Books what is due. It asks L1 only when another block has become final.</summary>
@@ -59,10 +66,33 @@ internal sealed class BookingRounds
         }
 
         DateTimeOffset at = BookedValues.TimeOf(view.Head.Timestamp);
-        await _store.ExecuteAsync(new BookFinal(at, payments, page.Checkpoints, page.Next, [.. ReadKeys()]), token);
+        BookFinal entries = new(at, payments, page.Checkpoints, page.Next, [.. ReadKeys()], _own.IsFounder);
+        await _store.ExecuteAsync(entries, token);
         bool hasMore = payments.Length == FinalPayments.MaxPerRound || page.Next - next == FinalCheckpoints.MaxPerRound;
         _doneAt = hasMore ? null : final;
-        return null;
+
+        // Repayments are rare, and the treasury has their totals. One request for each proof is enough.
+        return page.Next > next && _treasury is { } treasury
+            ? await BookRepaymentsAsync(treasury, final, at, token)
+            : null;
+    }
+
+    private async Task<L1Failure?> BookRepaymentsAsync(
+        Address treasury, ulong final, DateTimeOffset at, CancellationToken token)
+    {
+        PinnedViews views = new(_l1.Watcher.Client, treasury, BlockTag.Of(final), token);
+        Bytes answer = await views.TryCallAsync(new L1Call(treasury, RepaymentCalls.Repaid(_own.Payers)));
+
+        // The treasury of an earlier release lacks the function, and has repaid nobody.
+        if (views.Result(answer).TryGet(out _, out L1Failure? failure) && answer.Length > 0)
+        {
+            AbiReader reader = new(answer.Span);
+            (decimal own, decimal all) = (BookedValues.WeiOf(reader.UInt256()), BookedValues.WeiOf(reader.UInt256()));
+            BookRepayments totals = _own.IsFounder ? new(at, Repaid: 0, all - own) : new(at, own, Others: 0);
+            await _store.ExecuteAsync(totals, token);
+        }
+
+        return failure;
     }
 
     private static ulong FinalIn(WatcherView view) =>

@@ -3,7 +3,7 @@ using Cloud.Tenants;
 
 namespace Cloud.Silo.Books;
 
-/// <summary>Shows the books as metrics. They are the rollup's, so every process of a cluster has the same.</summary>
+/// <summary>Shows the books as metrics. Every process of a cluster has the same.</summary>
 internal static class BooksMetrics
 {
     private const double WeiPerEther = 1e18;
@@ -21,7 +21,7 @@ internal static class BooksMetrics
             "preconf.books.income",
             () => Of(static books => [new(Ether(books.Total.Income))]),
             "{ether}",
-            "Base fees of finalized checkpoints");
+            "The installation's base fees, tips and repayments");
         meter.CreateObservableCounter(
             "preconf.books.cost",
             () => Of(static books =>

@@ -13,11 +13,12 @@ internal static class BooksServices
         this IServiceCollection services,
         SentTransactions sent,
         KeyBalances balances,
+        OwnAccounts own,
         Func<IServiceProvider, Func<bool>> isPublisher) =>
         services.AddDuties(all => ActivatorUtilities.CreateInstance<Bookkeeper>(
             all,
             sent,
-            ActivatorUtilities.CreateInstance<BookingRounds>(all, balances),
+            ActivatorUtilities.CreateInstance<BookingRounds>(all, balances, own),
             isPublisher(all),
             all.GetRequiredService<ReplicaNode>().Genesis.Timing.L1Slot));
 }

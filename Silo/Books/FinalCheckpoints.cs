@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
 using Cloud.Replica.Node;
 using Cloud.Settlement.Costs;
@@ -10,7 +9,7 @@ using Cloud.Tenants;
 namespace Cloud.Silo.Books;
 
 /// <summary>Reads income and cost of the checkpoints whose proof is final: L1 can drop any other one.</summary>
-internal sealed class FinalCheckpoints(ReplicaNode replica, StoredWatcher watcher, L1CostReader costs)
+internal sealed class FinalCheckpoints(ReplicaNode replica, StoredWatcher watcher, L1CostReader costs, OwnAccounts own)
 {
     /// <summary>Bounds the time of a round.</summary>
     public const int MaxPerRound = 256;
@@ -23,7 +22,7 @@ internal sealed class FinalCheckpoints(ReplicaNode replica, StoredWatcher watche
     public async Task<L1Result<Page>> ReadAsync(ulong next, ulong proven, ulong final, CancellationToken token)
     {
         ConsensusTimetable timetable = replica.Timetable.Consensus;
-        SlotIncome income = new(replica.View, timetable);
+        SlotIncome income = new(replica.View, timetable, own.IsFeeRecipient);
         List<BookedCheckpoint> found = [];
         PostingCost? posting = null;
         for (ulong last = Math.Min(proven, next + MaxPerRound - 1); next <= last; next++)
@@ -45,13 +44,13 @@ internal sealed class FinalCheckpoints(ReplicaNode replica, StoredWatcher watche
             ulong slot = posted.Record.Slot;
             bool hasDeposits =
                 watcher.FindCheckpoint(next - 1)?.Posted.Record.DepositCount != posted.Record.DepositCount;
-
-            // Without a vault the base fee is burned.
-            UInt256? earned = replica.Genesis.Fees.Vault is null ? UInt256.Zero : income.Read(slot, hasDeposits);
-            if (posting is not null && earned is { } wei)
+            if (posting is not null && income.Read(slot, hasDeposits) is var (baseFees, tips))
             {
+                // Without a vault the base fee is burned.
+                decimal earned = replica.Genesis.Fees.Vault is null ? 0 : BookedValues.WeiOf(baseFees);
+                decimal cost = BookedValues.WeiOf(posting.ShareOf(next).Wei);
                 DateTimeOffset at = BookedValues.TimeOf(timetable.ChunkTimestamp(slot, 0));
-                found.Add(new(next, slot, at, BookedValues.WeiOf(wei), BookedValues.WeiOf(posting.ShareOf(next).Wei)));
+                found.Add(new(next, slot, at, earned, cost, BookedValues.WeiOf(tips)));
             }
         }
 

@@ -1,3 +1,4 @@
+using Cloud.Execution.Pool;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
 using Cloud.Protocol.Transactions;
@@ -5,8 +6,8 @@ using Cloud.Replica.Views;
 
 namespace Cloud.Silo.Books;
 
-/// <summary>Reads the base fees that the blocks of a proven slot have paid.</summary>
-internal sealed class SlotIncome(ReplicaView view, ConsensusTimetable timetable)
+/// <summary>Reads the base fees that the blocks of a proven slot have paid, and their tips to own addresses.</summary>
+internal sealed class SlotIncome(ReplicaView view, ConsensusTimetable timetable, Func<Address, bool> isOwn)
 {
     /// <summary>Whether the replica knows that the slot's checkpoint is proven.</summary>
     public bool HasProven(ulong slot) => view.Tips.Proven.Number > 0
@@ -15,7 +16,7 @@ internal sealed class SlotIncome(ReplicaView view, ConsensusTimetable timetable)
     /// <summary>Wei; null where the replica does not have all of the slot's blocks.</summary>
     /// <param name="slot">A slot for which <see cref="HasProven"/> holds.</param>
     /// <param name="hasDeposits">Whether it may have deposits, which use gas and pay nothing.</param>
-    public UInt256? Read(ulong slot, bool hasDeposits)
+    public (UInt256 BaseFees, UInt256 Tips)? Read(ulong slot, bool hasDeposits)
     {
         (ulong first, ulong end) = (FirstBlockOf(slot), FirstBlockOf(slot + 1));
         if (first > 1 && view.FindHeader(first - 1) is null)
@@ -24,14 +25,39 @@ internal sealed class SlotIncome(ReplicaView view, ConsensusTimetable timetable)
         }
 
         UInt256 wei = default;
+        UInt256 tips = default;
         for (ulong number = first; number < end; number++)
         {
-            if (view.FindHeader(number) is not { } header || (hasDeposits ? DepositGasOf(number) : 0) is not { } free)
+            if (view.FindHeader(number) is not { } header || (hasDeposits ? DepositGasOf(number) : 0) is not { } free
+                || (header.GasUsed > free && isOwn(header.FeeRecipient) ? TipsOf(number) : UInt256.Zero) is not { } own)
             {
                 return null;
             }
 
             wei += header.BaseFeePerGas * (header.GasUsed - free);
+            tips += own;
+        }
+
+        return (wei, tips);
+    }
+
+    private UInt256? TipsOf(ulong number)
+    {
+        if (view.FindBlock(number) is not { } block)
+        {
+            return null;
+        }
+
+        UInt256 baseFee = block.Header.BaseFeePerGas;
+        UInt256 wei = default;
+        for (int i = 0; i < block.Transactions.Length; i++)
+        {
+            if (block.Transactions[i] is { Type: not TransactionType.Deposit } paying
+                && EffectiveTip.TryGet(paying, in baseFee, out UInt256 tip))
+            {
+                ulong before = i == 0 ? 0 : block.Receipts[i - 1].CumulativeGasUsed;
+                wei += tip * (block.Receipts[i].CumulativeGasUsed - before);
+            }
         }
 
         return wei;

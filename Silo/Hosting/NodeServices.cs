@@ -132,7 +132,11 @@ internal sealed class NodeServices(NodeParts node, NodeRole role, SiloOptions si
 
         services.AddTenants(node.Options.DataFolder, silo.IsClustered);
         KeyBalances balances = new(role.PayersOf(node.Options), node.Client, node.Alarms);
-        services.AddBooks(node.Sent, balances, node.IsPublisher);
+        OwnAccounts own = new(
+            IsFounder: !node.Deployment.IsAdopted,
+            role.PayingKeysOf(node.Options),
+            recipient => recipient == node.Options.Pipeline.FeeRecipient || node.Keys.Known.Contains(recipient));
+        services.AddBooks(node.Sent, balances, own, node.IsPublisher);
         services.AddDuties(all => OpenWatch(all, balances));
         services.AddSingleton(node.Replica.Rules.Governance!).AddDuties<GovernanceService>();
         node.Proving.AddWatchTo(services);

@@ -14,8 +14,9 @@ internal sealed class FounderRole(RollupKeys keys) : SigningRole(keys)
 
     protected override void AddDuties(IServiceCollection services, NodeParts node, NodeDuties duties)
     {
-        // The treasury refills the founder's keys, and pays nobody else for this.
         duties.AddFeeCollection(services);
+        duties.AddRepayments(services, static (keeper, treasury, head, token) =>
+            keeper.PlanForAllAsync(treasury.Payees.Select(static key => key.Payee.Account), head, token));
         duties.AddPoster(services);
         duties.AddRollCall(services, ExpectedOf(node.Deployment.Genesis));
         duties.AddUpkeep(services, hasTurn: static _ => true);

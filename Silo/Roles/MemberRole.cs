@@ -18,6 +18,8 @@ internal sealed class MemberRole(RollupKeys keys) : SigningRole(keys)
     protected override void AddDuties(IServiceCollection services, NodeParts node, NodeDuties duties)
     {
         UpkeepTurn turn = new(node.Clock, (uint)node.Deployment.Genesis.Timing.L1Slot.TotalSeconds);
+        duties.AddRepayments(services, (keeper, _, head, token) =>
+            keeper.PlanForOwnAsync(node.Keys.Signers, PayingKeysOf(node.Options), head, token));
         duties.AddPoster(services);
         duties.AddRollCall(services, expected: []);
         duties.AddUpkeep(services, view =>

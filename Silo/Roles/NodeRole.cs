@@ -35,6 +35,10 @@ internal abstract class NodeRole
     /// <summary>The keys whose balances are watched, by name.</summary>
     public virtual (string, Address)[] PayersOf(RollupNodeOptions options) => [];
 
+    /// <summary>The addresses of those keys, each once.</summary>
+    public ImmutableArray<Address> PayingKeysOf(RollupNodeOptions options) =>
+        [.. PayersOf(options).Select(static payer => payer.Item2).Distinct()];
+
     /// <summary>Refuses a start with keys that the rollup does not know.</summary>
     /// <param name="start">Makes the checks.</param>
     /// <param name="found">The data folder's rollup; null before a deployment.</param>

@@ -14,6 +14,7 @@ using Cloud.Settlement.LatePublishing;
 using Cloud.Settlement.Rewards;
 using Cloud.Settlement.Rollups;
 using Cloud.Settlement.Slashing;
+using Cloud.Settlement.Vault;
 using Cloud.Settlement.Watching;
 using Cloud.Settlement.Withdrawals;
 using Cloud.Silo.Governance;
@@ -56,6 +57,18 @@ internal sealed class NodeDuties(NodeParts node, SiloOptions silo, IL1Signer kee
         if (silo.CollectsFees)
         {
             VaultService.AddTo(services, node.Deployment, _senders.Keeper, node.IsPublisher);
+        }
+    }
+
+    /// <summary>Has the treasury repay a role's workers, where fees reach it.</summary>
+    public void AddRepayments(IServiceCollection services, RepaymentService.Plan plan)
+    {
+        if (silo.CollectsFees && node.Deployment.Genesis is { UnbackedEther.IsZero: true } genesis
+            && VaultContract.TreasuryOf(genesis) is { } treasury)
+        {
+            RepaymentKeeper claims = new(_senders.Keeper, node.Deployment.L1ChainId, treasury);
+            services.AddDuties(
+                all => ActivatorUtilities.CreateInstance<RepaymentService>(all, claims, plan, node.IsPublisher(all)));
         }
     }
 

@@ -2,10 +2,12 @@
 pragma solidity 0.8.37;
 
 import {IGoverned} from "./IGoverned.sol";
+import {Repayments} from "./Repayments.sol";
 
-/// Receives a rollup's fees on L1. It refills the keys that pay for the rollup, keeps a reserve for their next
-/// refills, and pays the rest to the owner's recipient. It holds no money of users, and the rollup never calls it.
-contract Treasury {
+/// Receives a rollup's fees on L1. It repays validators and provers, refills the keys that the owner names, keeps a
+/// reserve for their next refills, and pays the rest to the owner's recipient. It holds no money of users, and the
+/// rollup never calls it.
+contract Treasury is Repayments {
     /// A key that is refilled. Amounts are wei.
     struct Payee {
         address account;
@@ -33,49 +35,40 @@ contract Treasury {
     }
 
     error OnlyGovernor(address caller);
-    error BadParameter(string name);
     error TooManyPayees(uint256 limit);
     error UnknownPayee(address account);
-    error TooLittleGas(uint256 gasLimit);
-    error Reentered();
 
     event PayeeChanged(address indexed account, uint256 target, uint256 dailyLimit);
     event RecipientChanged(address indexed recipient);
     event FeeTermsChanged(uint256 marginPercent, uint256 minFloor, uint256 maxFloor);
     event Refilled(address indexed account, uint256 amount);
     event SurplusPaid(address indexed recipient, uint256 amount);
-    event PaymentRefused(address indexed account, uint256 amount);
 
     uint256 private constant MAX_PAYEES = 16;
     uint256 private constant MAX_AMOUNT = 10_000 ether;
     uint256 private constant MIN_MARGIN = 100;
     uint256 private constant MAX_MARGIN = 1000;
     uint256 private constant MAX_FLOOR = 1000 gwei;
-    /// Gas for a receiver's code: enough for a wallet that writes a new storage slot under Amsterdam.
-    uint256 private constant PAYMENT_GAS = 200_000;
-    /// Gas that a call itself costs before its target runs, with a new account under Amsterdam.
-    uint256 private constant CALL_GAS = 250_000;
-
-    /// It need not exist yet: its governor names this contract, and so is deployed later.
-    IGoverned public immutable rollup;
 
     address private _recipient;
     FeeTerms private _feeTerms;
     Payee[] private _payees;
     /// When an account's allowance is whole again, in seconds since 1970. A change of the payee leaves it.
     mapping(address => uint256) private _wholeAt;
-    bool private transient _isPaying;
 
+    /// Anyone executes a change that is ready, also a receiver in the middle of a payment. So each is exclusive too.
     modifier governed() {
         (address governor, , , , ) = rollup.governance();
         if (msg.sender != governor) revert OnlyGovernor(msg.sender);
-        // Anyone executes a change that is ready, so a receiver could do it in the middle of a distribution.
-        if (_isPaying) revert Reentered();
         _;
     }
 
-    constructor(IGoverned rollup_, address recipient, FeeTerms memory terms, Payee[] memory payees) {
-        rollup = rollup_;
+    constructor(
+        IGoverned rollup_,
+        address recipient,
+        FeeTerms memory terms,
+        Payee[] memory payees
+    ) Repayments(rollup_) {
         _setRecipient(recipient);
         _setFeeTerms(terms);
         for (uint256 i; i < payees.length; ++i) {
@@ -91,11 +84,10 @@ contract Treasury {
     /// short, each payee gets the same share of what is due to it. A payment that is refused stays here.
     /// @return refilled Wei that the payees took.
     /// @return surplus Wei that the recipient took.
-    function distribute() external returns (uint256 refilled, uint256 surplus) {
-        if (_isPaying) revert Reentered();
-        _isPaying = true;
+    function distribute() external exclusive returns (uint256 refilled, uint256 surplus) {
+        _shareIncome();
         (PayeeStatus[] memory payees, uint256 allDue, uint256 reserve) = _survey();
-        uint256 funds = address(this).balance;
+        uint256 funds = _freeBalance();
         for (uint256 i; i < payees.length; ++i) {
             Payee memory payee = payees[i].payee;
             uint256 amount = funds < allDue ? (payees[i].due * funds) / allDue : payees[i].due;
@@ -112,16 +104,14 @@ contract Treasury {
             surplus = funds - reserve;
             emit SurplusPaid(_recipient, surplus);
         }
-
-        _isPaying = false;
     }
 
     /// Adds a payee or changes it.
-    function setPayee(Payee calldata payee) external governed {
+    function setPayee(Payee calldata payee) external governed exclusive {
         _setPayee(payee);
     }
 
-    function removePayee(address account) external governed {
+    function removePayee(address account) external governed exclusive {
         uint256 place = _placeOf(account);
         if (place == _payees.length) revert UnknownPayee(account);
         _payees[place] = _payees[_payees.length - 1];
@@ -129,18 +119,18 @@ contract Treasury {
         emit PayeeChanged(account, 0, 0);
     }
 
-    function setRecipient(address recipient) external governed {
+    function setRecipient(address recipient) external governed exclusive {
         _setRecipient(recipient);
     }
 
-    function setFeeTerms(FeeTerms calldata terms) external governed {
+    function setFeeTerms(FeeTerms calldata terms) external governed exclusive {
         _setFeeTerms(terms);
     }
 
     /// Everything in one call, for nodes that poll.
     /// @return recipient Who gets the surplus.
     /// @return terms The fee terms.
-    /// @return balance Wei that the treasury holds.
+    /// @return balance Wei that the treasury holds, without the workers' shares.
     /// @return reserve Wei of it that the recipient does not get.
     /// @return payees The payees, in no order.
     function status()
@@ -155,7 +145,7 @@ contract Treasury {
         )
     {
         (payees, , reserve) = _survey();
-        return (_recipient, _feeTerms, address(this).balance, reserve, payees);
+        return (_recipient, _feeTerms, _freeBalance(), reserve, payees);
     }
 
     function _setPayee(Payee memory payee) private {
@@ -183,18 +173,6 @@ contract Treasury {
         emit FeeTermsChanged(terms.marginPercent, terms.minFloor, terms.maxFloor);
     }
 
-    /// The receiver gets a fixed amount of gas, and nothing of its answer is copied: it cannot fail the others.
-    function _pay(address to, uint256 amount) private returns (bool isPaid) {
-        if (amount == 0) return false;
-        // Otherwise a caller could starve a receiver, and an estimate of gas could do so by accident.
-        if (gasleft() < (PAYMENT_GAS * 64) / 63 + CALL_GAS) revert TooLittleGas(PAYMENT_GAS);
-        assembly ("memory-safe") {
-            isPaid := call(PAYMENT_GAS, to, amount, 0, 0, 0, 0)
-        }
-
-        if (!isPaid) emit PaymentRefused(to, amount);
-    }
-
     /// @return payees Each payee as it stands.
     /// @return allDue What a refill would pay them together.
     /// @return reserve All that they lack, and one daily limit of each for the time until more fees arrive.
@@ -215,17 +193,5 @@ contract Treasury {
     /// The number of payees where the account is none of them.
     function _placeOf(address account) private view returns (uint256 place) {
         while (place < _payees.length && _payees[place].account != account) ++place;
-    }
-
-    function _canReceive(address account) private view returns (bool) {
-        return account != address(0) && account != address(this);
-    }
-
-    function _min(uint256 a, uint256 b) private pure returns (uint256) {
-        return a < b ? a : b;
-    }
-
-    function _max(uint256 a, uint256 b) private pure returns (uint256) {
-        return a < b ? b : a;
     }
 }

@@ -4,16 +4,15 @@ pragma solidity 0.8.37;
 import {PublicationFund} from "../src/PublicationFund.sol";
 import {Treasury} from "../src/Treasury.sol";
 import {VM} from "./IVm.sol";
-import {RepairActions} from "./RepairActions.sol";
+import {RepaymentActions} from "./RepaymentActions.sol";
 
 /// The treasury refills two keys, and the publication fund pays for proven checkpoints.
-abstract contract FundActions is RepairActions {
+abstract contract FundActions is RepaymentActions {
     /// Wei.
     uint96 private constant TARGET = 1 ether;
     uint96 private constant DAILY_LIMIT = 1.5 ether;
     uint256 private constant REWARD = 1 gwei;
 
-    address internal _treasury;
     /// Bitmap of the keys that are refilled.
     uint256 internal _payees = 3;
     address internal _recipient = _recipientAt(0);
@@ -30,9 +29,12 @@ abstract contract FundActions is RepairActions {
         VM.deal(_fund, 1 ether);
     }
 
-    /// Fees come in, the keys spend ether, and anybody asks for refills.
+    /// Fees come in, the keys spend ether, and anybody asks for repayments and refills.
     function distribute(bytes32 seed) external action(seed) {
-        _check(_tryAs(STRANGER, _treasury, _roll(4 ether), ""), "the treasury refused fees");
+        uint256 fees = _roll(4 ether);
+        _check(_tryAs(STRANGER, _treasury, fees, ""), "the treasury refused fees");
+        _income += fees;
+        for (uint256 i = _roll(5); i != 0; --i) _useRepayments();
         uint256[2] memory balances = [_roll(1.2 ether), _roll(1.2 ether)];
         for (uint256 i; i < 2; ++i) VM.deal(_payeeAt(i).account, balances[i]);
         uint256 funds = _treasury.balance;
@@ -41,8 +43,10 @@ abstract contract FundActions is RepairActions {
         surplus = _recipient.balance - surplus;
         funds -= surplus + _checkRefill(0, balances[0]) + _checkRefill(1, balances[1]);
         _check(funds == _treasury.balance, "the treasury paid somebody else");
+        (, uint256 shares) = _shares(address(0));
+        _check(funds >= shares, "the treasury paid the workers' shares out");
         if (surplus == 0) return;
-        _check(funds >= _popCount(_payees) * DAILY_LIMIT, "the treasury paid its reserve out");
+        _check(funds - shares >= _popCount(_payees) * DAILY_LIMIT, "the treasury paid its reserve out");
         _count("surpluses paid");
     }
 

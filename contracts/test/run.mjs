@@ -27,7 +27,7 @@ const required = [
   'calls ended by a locked rival', 'skipped commits slashed', 'calls of the rollup rejected',
   'stalls ended', 'take-overs', 'vetoes of former provers', 'holds', 'changes of the council',
   'closes after overrule rejected', 'ejections', 'seats taken', 'rings grown', 'portals upgraded',
-  'refills', 'surpluses paid', 'rewards',
+  'refills', 'surpluses paid', 'rewards', 'validators repaid', 'provers repaid',
   'bridge deposits', 'bridge deposits returned', 'bridge withdrawals', 'bridge claims collected',
   'bridge deposits refunded',
   'recoveries', 'recoveries by the standby', 'recoveries by the owner', 'recoveries by the council',

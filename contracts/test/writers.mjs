@@ -21,6 +21,7 @@ const aliases = {
   L1StandardBridge: ['StandardBridge'],
   L2StandardBridge: ['StandardBridge'],
   Governor: ['IAccessControl'],
+  Treasury: ['Repayments'],
 };
 
 const readAll = (folder, ending) => readdirSync(join(contracts, folder)).filter((file) => file.endsWith(ending))

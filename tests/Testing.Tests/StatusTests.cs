@@ -165,7 +165,10 @@ public sealed class StatusTests : IDisposable
                 .All(name => !shown.GetProperty("total").GetProperty(name).ValueEquals("0")));
         _schemas.Answers("/api/v1/books", books);
         Assert.True(cloud.Replica.View.Latest.State.TryGetAccount(FeeRules.VaultAddress, out Account vault));
-        Assert.Equal($"{vault.Balance}", books.GetProperty("total").GetProperty("income").GetString());
+        UInt256 tips = cloud.Node.Validators.Aggregate(UInt256.Zero, (sum, validator) =>
+            cloud.Replica.View.Latest.State.TryGetAccount(validator, out Account paid) ? sum + paid.Balance : sum);
+        Assert.Equal($"{tips}", books.GetProperty("total").GetProperty("tips").GetString());
+        Assert.Equal($"{vault.Balance + tips}", books.GetProperty("total").GetProperty("income").GetString());
 
         // The deployment gave each key the same. Some block since then shows it with exactly the booked cost less.
         foreach (JsonElement key in books.GetProperty("keys").EnumerateArray())

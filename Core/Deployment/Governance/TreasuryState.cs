@@ -9,7 +9,7 @@ namespace Cloud.Settlement.Vault;
 /// <param name="Address">The contract.</param>
 /// <param name="Recipient">Who gets what is above the reserve.</param>
 /// <param name="Terms">What honest proposers put into the base fee.</param>
-/// <param name="Balance">What it holds.</param>
+/// <param name="Balance">What it holds, without the shares of validators and provers.</param>
 /// <param name="Reserve">What the payees lack, and one daily limit of each.</param>
 /// <param name="Payees">The keys that it refills.</param>
 public sealed record TreasuryState(

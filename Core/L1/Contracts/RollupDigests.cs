@@ -16,6 +16,7 @@ public static class RollupDigests
     private static readonly Hash256 RegistrationType = HashOf("ValidatorRegistration(address withdrawer)");
     private static readonly Hash256 PublicationType = HashOf("CheckpointPublication(uint64 slot,bytes32 payloadHash,bytes32 blobsHash)");
     private static readonly Hash256 RollCallType = HashOf("RollCall(address validator,uint64 epoch)");
+    private static readonly Hash256 EnrolmentType = HashOf("Enrolment(address[] keys,uint256 nonce)");
     private static readonly Hash256 ProofType = HashOf("EpochProof(bytes32 statement)");
 
     /// <summary>What a validator's key signs to register: consent to the withdrawer.</summary>
@@ -47,6 +48,10 @@ public static class RollupDigests
     /// <summary>What a validator signs to report another one absent, or to answer a report against itself.</summary>
     internal static byte[] RollCall(ulong chainId, Address rollup, Address validator, ulong epoch) =>
         Message(chainId, rollup, "RollCall", new AbiTuple().Add(RollCallType).Add(validator).Add(epoch));
+
+    /// <summary>What a validator signs to name the keys that the treasury repays for it.</summary>
+    internal static byte[] Enrolment(ulong l1ChainId, Address treasury, Hash256 keysHash, ulong nonce) =>
+        Message(l1ChainId, treasury, "Enrolment", new AbiTuple().Add(EnrolmentType).Add(keysHash).Add(nonce));
 
     private static byte[] Message(ulong chainId, Address contract, string kind, AbiTuple structure)
     {

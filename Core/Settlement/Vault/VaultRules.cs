@@ -89,7 +89,13 @@ public sealed record VaultRules(VaultState Vault, TreasuryState Treasury, L1Bloc
             _ => Gains(isLow ? UrgentGain : GainOnTheWay, StepGas),
         };
 
-        bool Gains(ulong times, ulong gas) =>
-            step.Value / (times * gas * (Head.Fork == L1Fork.Osaka ? 1 : AmsterdamFactor)) >= Head.BaseFeePerGas + Tip;
+        bool Gains(ulong times, ulong gas) => Buys(step.Value, times * gas, Head, Tip);
     }
+
+    /// <summary>Whether a worker's share is worth the gas of its repayment. A smaller one waits, and grows.</summary>
+    internal static bool IsWorthClaiming(UInt256 share, L1Block head, UInt256 tip) =>
+        !share.IsZero && Buys(share, GainOnTheWay * StepGas, head, tip);
+
+    private static bool Buys(UInt256 wei, ulong gas, L1Block head, UInt256 tip) =>
+        wei / (gas * (head.Fork == L1Fork.Osaka ? 1 : AmsterdamFactor)) >= head.BaseFeePerGas + tip;
 }

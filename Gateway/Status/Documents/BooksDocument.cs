@@ -47,13 +47,17 @@ internal sealed record BooksDocument(
         Text(sums.Margin()),
         Text(sums.Publisher),
         Text(sums.Keeper),
-        Text(sums.Prover));
+        Text(sums.Prover),
+        Text(sums.Tips),
+        Text(sums.Repaid),
+        Text(sums.Others));
 
     private static string Text(decimal wei) => wei.ToString("0", CultureInfo.InvariantCulture);
 
     /// <summary>Schema BookedSums.</summary>
     internal sealed record Sums(
-        string Income, string Cost, string Margin, string Publisher, string Keeper, string Prover);
+        string Income, string Cost, string Margin, string Publisher, string Keeper, string Prover,
+        string Tips, string Repaid, string Others);
 
     /// <summary>Schema BookedDay.</summary>
     internal sealed record Day(DateOnly Date, Sums Sums);

@@ -1,5 +1,8 @@
+using System.Collections.Immutable;
 using Cloud.Execution.State;
 using Cloud.Protocol.Committees;
+using Cloud.Protocol.Crypto;
+using Cloud.Protocol.Primitives;
 using Cloud.Replica.Chains;
 using Cloud.Replica.Genesis;
 using Cloud.Settlement.Alarms;
@@ -22,18 +25,20 @@ namespace Cloud.Bench.Economics;
 /// <summary>A new rollup with the product's publisher, poster, keeper and prover, on anvil in driven time.</summary>
 internal sealed class DrivenRollup : IDisposable
 {
+    /// <summary>Wei that the key of a member or an outside prover begins with.</summary>
+    public const ulong KeyFunds = 10_000_000_000_000_000_000;
+
     private const ulong PublicChainId = 1;
 
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(2);
+    private static readonly ImmutableArray<IL1Signer> Members = [KeyOf(1), KeyOf(2)];
+    private static readonly ImmutableArray<IL1Signer> OutsideProvers = [KeyOf(3), KeyOf(4), KeyOf(5)];
 
     private readonly RollupDeployment _deployment;
     private readonly L1Client _client;
-    private readonly LmdbPublicationStore _store;
-    private readonly Publisher _publisher;
-    private readonly WorldState _followed;
+    private readonly Stack<IDisposable> _owned = [];
     private readonly Follower _follower;
-    private readonly BacklogPoster _poster;
-    private readonly Prover _prover;
+    private readonly Prover[] _provers;
     private readonly Keeper _keeper;
     private readonly L1PriceWatch _prices;
 
@@ -42,19 +47,16 @@ internal sealed class DrivenRollup : IDisposable
         (L1, Keys, _deployment, _client) = (l1, keys, deployment, new L1Client(l1));
         Clock = RollupClock.Of(plan.ParametersFrom(Genesis.Timing.Genesis, default));
         Chain = new DrivenChain(deployment, keys.Validators, folder);
-        _store = LmdbPublicationStore.Open(Path.Combine(folder, "publications"));
-        _publisher = new Publisher(_client, [keys.Publisher], _store, new PublisherOptions
-        {
-            ChainId = AnvilProcess.ChainId,
-            Rollup = Genesis.Rollup,
-            Policy = new PublishingPolicy { MaxWaitBlocks = 0, MarginBlocks = 1, MaxInFlight = 12 },
-            Backlog = Chain,
-            Wait = PostDelay.RuleOf(PostDelay.Of(null, Genesis, PublicChainId), Genesis.Timing, Clock),
-        });
-        _followed = RebuiltRollup.OpenWorld(Path.Combine(folder, "follower"), Genesis);
-        _follower =
-            RebuiltRollup.Follow(deployment, _client, Chain.Blobs, _followed, Chain.Senders, TimeProvider.System);
-        (_poster, _prover) = (OpenPoster(), OpenProver());
+        bool isShared = !plan.Safeguards.Provers.IsEmpty;
+        ProverKeys = isShared ? OutsideProvers : [keys.Prover];
+        _provers = [.. ProverKeys.Select(key => OpenProver(key, folder))];
+        _follower = _provers[0].Follower;
+        IL1Signer[] payers = [keys.Publisher, .. isShared ? Members : []];
+        Operators =
+        [
+            .. payers.Select((key, place) =>
+                OpenOperator(key, [.. keys.Signers.Where((_, seat) => seat % payers.Length == place)], folder)),
+        ];
         _keeper = new Keeper(SenderOf(keys.Keeper), Genesis.Rollup, Clock);
         _prices = new L1PriceWatch(_client, Chain.Fees, new AlarmRegistry(TimeProvider.System), plan.L1Slot);
     }
@@ -70,6 +72,11 @@ internal sealed class DrivenRollup : IDisposable
 
     public RollupKeys Keys { get; }
 
+    /// <summary>The founder, and then the members.</summary>
+    public ImmutableArray<DrivenOperator> Operators { get; }
+
+    public ImmutableArray<IL1Signer> ProverKeys { get; }
+
     public RollupClock Clock { get; }
 
     public DrivenChain Chain { get; }
@@ -78,6 +85,12 @@ internal sealed class DrivenRollup : IDisposable
 
     /// <summary>L1 as of the last <see cref="MineAsync"/>.</summary>
     public WatcherView View => _follower.View ?? throw new InvalidOperationException("L1 has not been read.");
+
+    /// <summary>A plan for three operators and three outside provers.</summary>
+    public static RollupPlan Shared(RollupPlan plan) => plan with
+    {
+        Safeguards = plan.Safeguards with { Provers = [.. OutsideProvers.Select(static key => key.Address)] },
+    };
 
     /// <summary>Deploys a rollup on an anvil of its own, measures it, and removes both.</summary>
     public static async Task<T> RunAsync<T>(
@@ -101,6 +114,11 @@ internal sealed class DrivenRollup : IDisposable
                 cancellationToken: cancellation);
             RollupDeployment deployment = (outcome as ProvisioningOutcome.Deployed)?.Deployment
                 ?? throw new InvalidOperationException($"The rollup was not deployed: {outcome}");
+            foreach (IL1Signer key in Members.Concat(OutsideProvers))
+            {
+                await l1.SetBalanceAsync(key.Address, KeyFunds, cancellation);
+            }
+
             _ = await l1.DrainAsync(cancellation);
             using DrivenRollup rollup = new(l1, plan, deployment, keys, folder.FullName);
             return await measure(rollup);
@@ -119,13 +137,18 @@ internal sealed class DrivenRollup : IDisposable
         await _prices.ObserveAsync(await L1.MineAsync(time, cancellation), cancellation);
         do
         {
-            _keeper.Learn((await _prover.StepAsync(cancellation)).Events);
+            _keeper.Learn((await _provers[0].StepAsync(cancellation)).Events);
             if (_follower.Halt is { } halt)
             {
                 throw new InvalidOperationException($"The follower has halted: {halt}");
             }
         }
         while (_follower.View is null);
+        foreach (Prover other in _provers.Skip(1))
+        {
+            _ = await other.StepAsync(cancellation);
+        }
+
         Chain.Follow(View.State);
         await _keeper.TickAsync(View, cancellation);
     }
@@ -140,58 +163,90 @@ internal sealed class DrivenRollup : IDisposable
             locked.Lock.Data!.Blobs.Hash,
             Clock.StartOf(slot),
             Clock.DeadlineOf(slot));
-        await _publisher.Queue.EnqueueAsync(
+        await OperatorOf(slot).Publisher.Queue.EnqueueAsync(
             request.With(Chain.Sign(committee.ProposerAt(slot), request.DigestFor(Genesis.Context))), cancellation);
     }
 
     /// <summary>Lets publisher and poster send what is due.</summary>
     public async Task PostAsync(CancellationToken cancellation)
     {
-        await _publisher.TickAsync(View, cancellation);
-        _ = await _poster.StepAsync(View, cancellation);
-        await _publisher.TickAsync(View, cancellation);
+        foreach ((_, _, Publisher publisher, BacklogPoster poster) in Operators)
+        {
+            await publisher.TickAsync(View, cancellation);
+            _ = await poster.StepAsync(View, cancellation);
+            await publisher.TickAsync(View, cancellation);
+        }
     }
+
+    public L1Sender SenderOf(IL1Signer key) =>
+        new(_client, key, AnvilProcess.ChainId, TimeSpan.FromMinutes(1), Poll, TimeProvider.System);
 
     public void Dispose()
     {
-        _followed.Dispose();
-        _publisher.Dispose();
-        _store.Dispose();
+        while (_owned.TryPop(out IDisposable? part))
+        {
+            part.Dispose();
+        }
+
         Chain.Dispose();
     }
 
-    private BacklogPoster OpenPoster() => new(
-        _publisher,
-        new PostingDrafter(
-            _publisher,
+    private static IL1Signer KeyOf(byte number) =>
+        ((KeyResult.Loaded)LocalSigner.Create(Keccak256.Hash([number]).ToArray())).Signer;
+
+    private DrivenOperator OperatorOf(ulong slot) =>
+        Operators.First(one => one.Validators.Any(key => key.Address == CommitteeOf(slot).ProposerAt(slot)));
+
+    private DrivenOperator OpenOperator(IL1Signer key, ImmutableArray<IL1Signer> validators, string folder)
+    {
+        LmdbPublicationStore store = LmdbPublicationStore.Open(Path.Combine(folder, $"publications-{key.Address}"));
+        _owned.Push(store);
+        Publisher publisher = new(_client, [key], store, new PublisherOptions
+        {
+            ChainId = AnvilProcess.ChainId,
+            Rollup = Genesis.Rollup,
+            Policy = new PublishingPolicy { MaxWaitBlocks = 0, MarginBlocks = 1, MaxInFlight = 12 },
+            Backlog = Chain,
+            Wait = PostDelay.RuleOf(PostDelay.Of(null, Genesis, PublicChainId), Genesis.Timing, Clock),
+        });
+        _owned.Push(publisher);
+        PostingDrafter drafter = new(
+            publisher,
             Chain,
             new BatchPacker(Chain, Chain, () => _follower.View),
             (member, batch) => Task.FromResult<BatchVote>(
                 new BatchVote.Signed(Chain.Sign(member, batch.MessageOf(Genesis.Context).Digest))),
             Keys.Keeper,
             Genesis.Context,
-            Clock),
-        new LatePublisherOptions { Clock = Clock, Proposes = static _ => true },
-        TimeProvider.System);
+            Clock);
+        LatePublisherOptions turns = new()
+        {
+            Clock = Clock,
+            Proposes = slot => Operators.Length == 1
+                || (View.State.Committees.ContainsKey(Clock.EpochOf(slot)) && OperatorOf(slot).Key == key.Address),
+        };
+        return new(key.Address, validators, publisher, new(publisher, drafter, turns, TimeProvider.System));
+    }
 
-    private Prover OpenProver()
+    private Prover OpenProver(IL1Signer key, string folder)
     {
-        L1Sender sender = SenderOf(Keys.Prover);
+        WorldState world = RebuiltRollup.OpenWorld(Path.Combine(folder, $"follower-{key.Address}"), Genesis);
+        _owned.Push(world);
+        Follower follower =
+            RebuiltRollup.Follow(_deployment, _client, Chain.Blobs, world, Chain.Senders, TimeProvider.System);
+        L1Sender sender = SenderOf(key);
         ProverOptions options = new()
         {
             ChainId = AnvilProcess.ChainId,
             Rollup = Genesis.Rollup,
             Verifier = _deployment.Verifier,
-            Provers = [_deployment.Prover],
-            Threshold = 1,
+            Provers = [.. ProverKeys.Select(static one => one.Address)],
+            Threshold = (ProverKeys.Length / 2) + 1,
             Clock = Clock,
             Version = _deployment.Version,
         };
         ProverAccount account =
             new(new ProofReader(_client, Genesis.Rollup), sender, Genesis.Timing.L1Slot, TimeProvider.System);
-        return new Prover(_follower, Keys.Prover, null, sender, options, account);
+        return new Prover(follower, key, null, sender, options, account);
     }
-
-    private L1Sender SenderOf(IL1Signer key) =>
-        new(_client, key, AnvilProcess.ChainId, TimeSpan.FromMinutes(1), Poll, TimeProvider.System);
 }

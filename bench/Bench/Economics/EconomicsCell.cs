@@ -6,7 +6,7 @@ using Cloud.Testing.Load;
 namespace Cloud.Bench.Economics;
 
 /// <summary>One new rollup under one kind of traffic at one scenario's prices, until that traffic is proven.</summary>
-internal sealed class EconomicsCell(PriceScenario scenario, TrafficMix traffic)
+internal sealed class EconomicsCell(PriceScenario scenario, TrafficMix traffic, bool isShared = false)
 {
     private const int Rate = 50;
     private const int BlocksPerSlot = 6;
@@ -26,16 +26,22 @@ internal sealed class EconomicsCell(PriceScenario scenario, TrafficMix traffic)
 
     private int _chunks;
 
-    public string Name => $"{scenario.Name}, {traffic.Name}";
+    public string Name => $"{scenario.Name}, {traffic.Name}{(isShared ? ", shared" : "")}";
 
-    /// <summary>The load ends with the epoch in which the prices have settled.</summary>
-    private ulong LastSlot => (ulong)((((scenario.End / BlocksPerSlot / EpochSlots) + 1) * EpochSlots) - 1);
+    /// <summary>The load ends with the epoch in which the prices have settled. Several operators need more slots.</summary>
+    private ulong LastSlot =>
+        (ulong)((((scenario.End / BlocksPerSlot / EpochSlots) + (isShared ? 3 : 1)) * EpochSlots) - 1);
 
-    public Task<Outcome> RunAsync(CancellationToken cancellation) =>
-        DrivenRollup.RunAsync(Plan, scenario.In(0), rollup => MeasureAsync(rollup, cancellation), cancellation);
+    public Task<Outcome> RunAsync(CancellationToken cancellation) => DrivenRollup.RunAsync(
+        isShared ? DrivenRollup.Shared(Plan) : Plan,
+        scenario.In(0),
+        rollup => MeasureAsync(rollup, cancellation),
+        cancellation);
 
     private async Task<Outcome> MeasureAsync(DrivenRollup rollup, CancellationToken cancellation)
     {
+        DrivenTreasury? treasury = isShared ? new(rollup) : null;
+        await (treasury?.EnrolAsync(cancellation) ?? Task.CompletedTask);
         SenderBills senders = new(rollup.Chain);
         int chunksPerSlot = rollup.Genesis.Timing.MaxChunksPerSlot;
         int perChunk = (int)Math.Ceiling(Rate * Plan.Slot.TotalSeconds / chunksPerSlot);
@@ -67,8 +73,11 @@ internal sealed class EconomicsCell(PriceScenario scenario, TrafficMix traffic)
 
         List<L1Payment> payments = await rollup.L1.DrainAsync(cancellation);
         (double paid, double cost) =
-            senders.FindWorst(payments.Where(one => one.From == rollup.Keys.Publisher.Address));
-        return new Outcome((double)(BigInteger)rollup.Chain.ReadVault(), payments.Sum(one => one.Wei), paid, cost);
+            senders.FindWorst(payments.Where(one => rollup.Operators.Any(payer => payer.Key == one.From)));
+        return new Outcome((double)(BigInteger)rollup.Chain.ReadVault(), payments.Sum(one => one.Wei), paid, cost)
+        {
+            Parties = treasury is null ? [] : await treasury.SettleAsync(payments, cancellation),
+        };
     }
 
     /// <summary>A cell's result in wei.</summary>
@@ -76,5 +85,8 @@ internal sealed class EconomicsCell(PriceScenario scenario, TrafficMix traffic)
     /// <param name="Cost">All transactions on L1 since the deployment.</param>
     /// <param name="WorstPaid">What the sender that paid least for its data paid in one slot.</param>
     /// <param name="WorstCost">What that data cost.</param>
-    internal sealed record Outcome(double Income, double Cost, double WorstPaid, double WorstCost);
+    internal sealed record Outcome(double Income, double Cost, double WorstPaid, double WorstCost)
+    {
+        public List<(string Name, double Share, double Cost)> Parties { get; init; } = [];
+    }
 }

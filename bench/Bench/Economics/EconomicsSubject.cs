@@ -25,6 +25,7 @@ public sealed class EconomicsSubject : ISubject
         [
             .. Scenarios.SelectMany(_ => mixes, static (scenario, mix) => new EconomicsCell(scenario, mix)),
             new(BlobSpike, TrafficMix.Calldata),
+            new(Scenarios[1], TrafficMix.Transfers, isShared: true),
         ];
         EconomicsCell[] chosen = [.. cells.Where(cell => cell.Name.Contains(bench.Cell, StringComparison.Ordinal))];
         if (chosen.Length == 0)
@@ -39,6 +40,8 @@ public sealed class EconomicsSubject : ISubject
             EconomicsCell.Outcome outcome = await cell.RunAsync(cancellation);
             Report(cell.Name, "gwei: income, cost", outcome.Income, outcome.Cost);
             Report($"{cell.Name}, worst sender", "gwei: paid, its data's cost", outcome.WorstPaid, outcome.WorstCost);
+            outcome.Parties.ForEach(
+                one => Report($"{cell.Name}, {one.Name}", "gwei: share, cost", one.Share, one.Cost));
         }
 
         if (losses.Count > 0)

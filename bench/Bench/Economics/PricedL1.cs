@@ -37,6 +37,9 @@ internal sealed class PricedL1(AnvilProcess anvil, L1Prices prices) : IJsonRpc
     public async Task<L1Block> ReadHeadAsync(CancellationToken cancellation) =>
         (await anvil.Client.GetBlockAsync(BlockTag.Latest, cancellation)).Require()!;
 
+    public Task SetBalanceAsync(Address account, UInt256 wei, CancellationToken cancellation) =>
+        anvil.AskAsync("anvil_setBalance", [account.ToString(), wei.ToQuantity()], cancellation);
+
     /// <summary>What the transactions since the last call have cost, oldest first.</summary>
     public async Task<List<L1Payment>> DrainAsync(CancellationToken cancellation)
     {

@@ -47,11 +47,15 @@ function booksView({ total, days, keys, openedAt, incomeThrough }: Books): View 
   const keyHead = ['Key', 'Address', ...['Balance', 'Cost per day', 'Runway'].map(right)];
   const dayHead = ['Day (UTC)', ...['Income', 'Cost', 'Margin', 'Publisher', 'Keeper', 'Prover'].map(right)];
   return html`
-    <p class="lead">Income is the base fees of finalized checkpoints. Cost is what the rollup's keys have paid in final
-      L1 blocks. Income waits for a proof, so it is booked later than its cost.</p>
+    <p class="lead">These are this installation's books. The operator that deployed the rollup earns its base fees,
+      and repays members and provers from them. Each operator earns its own tips, and pays for its own keys on L1.
+      Income waits for a proof, so it is booked later than its cost.</p>
     ${facts(
       ['Income', ether(total.income)],
+      ['Of it tips', ether(total.tips)],
+      ['Of it repayments', ether(total.repaid)],
       ['Cost', ether(total.cost)],
+      ['Of it repaid to others', ether(total.others)],
       ['Margin', margin(total.margin)],
       ['Since', openedAt?.slice(0, 10)],
       ['Income through', dayTime(incomeThrough)],
@@ -67,6 +71,6 @@ function sumCells({ income, cost, margin: rest, publisher, keeper, prover }: Boo
 function checkpointsView(checkpoints: readonly BookedCheckpoint[]): View {
   const rows = checkpoints.map((one) => html`<tr><th scope="row" class="num">${count(one.number)}</th>
     ${cells(slotLink(one.slot), ether(one.income), ether(one.cost), margin(one.margin))}</tr>`);
-  const head = ['Checkpoint', ...['Slot', 'Income', 'Cost of posting', 'Margin'].map(right)];
+  const head = ['Checkpoint', ...['Slot', 'Base fees', 'Cost of posting', 'Margin'].map(right)];
   return table('Finalized checkpoints', head, rows, 'No checkpoint is finalized yet.');
 }

@@ -9,6 +9,9 @@ const sums = (income: number, publisher: number): BookedSums => ({
   publisher: milli(publisher),
   keeper: milli(2),
   prover: milli(3),
+  tips: milli(1),
+  repaid: '0',
+  others: '0',
 });
 
 /** A day with a loss after one with a gain. */

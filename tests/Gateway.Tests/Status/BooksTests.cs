@@ -64,6 +64,18 @@ public sealed class BooksTests
     }
 
     [Fact]
+    public void A_member_earns_its_tips_and_each_repayment_once_and_no_base_fees()
+    {
+        Apply(new BookFinal(Start, [], [new(1, 1, Start, 500, 7, Tips: 3)], 2, [], EarnsBaseFees: false));
+        foreach (decimal total in (decimal[])[10, 10, 30, 10])
+        {
+            Apply(new BookRepayments(Start, total, Others: 0));
+        }
+
+        Assert.Equal(new BookedSums(33, 0, 0, 0, Tips: 3, Repaid: 30), _books.Total);
+    }
+
+    [Fact]
     public void A_runway_follows_the_cost_of_the_last_week()
     {
         for (ulong day = 0; day < 30; day++)

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Net;
 using System.Net.Http.Json;
 using System.Text.Json;
@@ -10,7 +11,9 @@ using Cloud.Replica.Statuses;
 using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Joining;
 using Cloud.Settlement.L1;
+using Cloud.Settlement.Publishing;
 using Cloud.Settlement.Rollups;
+using Cloud.Settlement.Vault;
 using Cloud.Silo.Hosting;
 using Cloud.Silo.Peering;
 using Cloud.Silo.Rollups;
@@ -34,6 +37,7 @@ public sealed class MemberTests : IAsyncLifetime
     private readonly string _folder = Directory.CreateTempSubdirectory("member-").FullName;
     private readonly HttpClient _http = new();
     private PreconfCloud _founder = null!;
+    private ulong _nonce;
 
     private CancellationToken Token => _limit.Token;
 
@@ -48,6 +52,8 @@ public sealed class MemberTests : IAsyncLifetime
                 Slot = TimeSpan.FromSeconds(6),
                 Safeguards = new RollupSafeguards { OpenRegistration = true },
             },
+            FundThroughInbox = true,
+            Settings = new Dictionary<string, string?> { ["Silo:LongestRest"] = "1h" },
             Configure = static builder => builder.Configuration["Gateway:Keys:OperatorKey"] = OperatorKey,
         },
         Token);
@@ -61,7 +67,7 @@ public sealed class MemberTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task An_operator_joins_with_the_documented_commands_and_then_attests_and_proposes()
+    public async Task An_operator_joins_with_the_documented_commands_and_then_attests_proposes_and_is_repaid()
     {
         await FalseFilesAreRefusedAsync();
         await KeysWithLimitsOrOtherScopesAreRefusedAsync();
@@ -76,13 +82,15 @@ public sealed class MemberTests : IAsyncLifetime
         await _founder.AdvanceTimeAsync(TimeSpan.FromMinutes(1), Token);
         await using RollupHost member = await RollupHost.StartAsync(Options(Participation.Member), Token);
         Assert.Equal([validator], member.Node.Validators.AsEnumerable());
+        Assert.Equal(TimeSpan.FromHours(1), member.Replica.Options.LongestRest);
+        Assert.Equal(3600U, RollupDeployment.Load(Data)!.RestSeconds);
 
         // Each transaction goes to the member, and the founder shows what became of it.
         RollupL1 l1 = _founder.Services.GetRequiredService<RollupL1>();
         Hash256 proposed = default;
-        for (ulong nonce = 0; proposed.IsZero; nonce++)
+        while (proposed.IsZero)
         {
-            Hash256 hash = await SendAsync(member, nonce);
+            Hash256 hash = await SendAsync(member, _nonce++);
             await _founder.WaitForAsync<TransactionStatus.Attested>(hash, Token);
             if (_founder.Replica.FindReport(hash)?.Status is TransactionStatus.Attested { Place.Slot: var slot }
                 && l1.View!.State.Committees.GetValueOrDefault(slot / 2)?.ProposerAt(slot) == validator)
@@ -97,6 +105,34 @@ public sealed class MemberTests : IAsyncLifetime
         Assert.Contains(seen!.Peers, link => link.Member == $"{validator}" && !link.IsDialed);
         string health = await _http.GetStringAsync($"{member.Address}api/v1/health", Token);
         Assert.Contains("links to members: 1, to followers: 0", health, StringComparison.Ordinal);
+        await TheMemberIsRepaidAndEachHasItsOwnBooksAsync(member);
+    }
+
+    private async Task TheMemberIsRepaidAndEachHasItsOwnBooksAsync(RollupHost member)
+    {
+        Address treasury = VaultContract.TreasuryOf(_founder.Deployment.Genesis)!.Value;
+        L1Sender fees = new(
+            _founder.L1Client, LocalL1.Rich, _founder.Deployment.L1ChainId, TimeSpan.FromMinutes(1),
+            TimeSpan.FromSeconds(1), TimeProvider.System);
+        Assert.IsType<SenderOutcome.Mined>(
+            await fees.SendAsync(new L1Request(treasury, default, 1_000_000_000_000_000_000UL), Token));
+
+        Dictionary<string, decimal> own;
+        do
+        {
+            await _founder.WaitForAsync<TransactionStatus.Checkpointed>(await SendAsync(member, _nonce++), Token);
+            own = await TotalAsync(member.Address);
+        }
+        while (own["repaid"] == 0 || own["tips"] == 0
+            || (await TotalAsync(_founder.Address))["others"] != own["repaid"]);
+        Assert.Equal(own["tips"] + own["repaid"], own["income"]);
+        Assert.Equal(0, own["tips"] % (21_000 * 1_000_000m));
+        Assert.InRange(own["repaid"], 1, own["cost"]);
+
+        async Task<Dictionary<string, decimal>> TotalAsync(Uri node) =>
+            (await _http.GetFromJsonAsync<JsonElement>($"{node}api/v1/books", Token)).GetProperty("total")
+                .EnumerateObject()
+                .ToDictionary(sum => sum.Name, sum => decimal.Parse($"{sum.Value}", CultureInfo.InvariantCulture));
     }
 
     private async Task KeysWithLimitsOrOtherScopesAreRefusedAsync()
@@ -163,7 +199,8 @@ public sealed class MemberTests : IAsyncLifetime
         L1Block later = (await _founder.L1Client.GetBlockAsync(BlockTag.Latest, Token)).Require()!;
         (string Cause, string File, Action<JsonNode> Change)[] lies =
         [
-            ("block 0", "genesis.json", file => file["alloc"]![$"{TestAccount.Of(1).Address}"]!["balance"] = "1"),
+            ("block 0", "genesis.json", file =>
+                file["alloc"]![$"{TestAccount.Of(1).Address}"] = new JsonObject { ["balance"] = "1" }),
             ("no rollup contract", "genesis.json", file => file["rollup"] = $"{TestAccount.Of(1).Address}"),
             ("describe no rollup", "genesis.json", file => file["timing"] = "soon"),
             ("another timing", "rollup.json", file => file["proofWindow"] = 7_000_000),

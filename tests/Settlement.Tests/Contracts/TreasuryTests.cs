@@ -88,6 +88,8 @@ public sealed class TreasuryTests(Anvil anvil)
     [Theory]
     [InlineData("distribute")]
     [InlineData("removePayee")]
+    [InlineData("repay")]
+    [InlineData("enrolProver")]
     public async Task A_receiver_cannot_call_back_even_as_the_governor(string function)
     {
         await StartAsync(1000);

@@ -1,0 +1,7 @@
+// SPDX-License-Identifier: Apache-2.0
+pragma solidity 0.8.37;
+
+/// What the treasury asks of a verifier. One that has no provers need not answer.
+interface IProvers {
+    function allProvers() external view returns (address[] memory);
+}
