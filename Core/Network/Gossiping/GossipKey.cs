@@ -20,8 +20,9 @@ internal readonly record struct GossipKey(
 
     /// <summary>How many are kept. Two prove equivocation, and a lock vote may name new blobs in each slot.</summary>
     /// <remarks>A skip widens when its member's node has caught up, or L1 has taken a checkpoint back.</remarks>
-    internal int Capacity =>
-        IsLockVote ? 32 : Topic == GossipTopic.Skip ? 8 : Topic is <= GossipTopic.CheckpointVote or GossipTopic.Ballot ? 2 : 1;
+    internal int Capacity => IsLockVote ? 32
+        : Topic == GossipTopic.Skip ? 8
+        : Topic is <= GossipTopic.CheckpointVote or GossipTopic.Ballot ? 2 : 1;
 
     /// <summary>Whether it is of the agreement and counts at any age, until a later checkpoint is locked.</summary>
     internal bool IsAgeless => Topic is GossipTopic.CheckpointVote or GossipTopic.CheckpointCertificate

@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using Cloud.Execution.State;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Primitives;
 using Cloud.Replica.Chains;
 using Cloud.Replica.Genesis;
 using Cloud.Settlement.Alarms;

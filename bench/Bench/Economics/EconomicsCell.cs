@@ -28,7 +28,7 @@ internal sealed class EconomicsCell(PriceScenario scenario, TrafficMix traffic, 
 
     public string Name => $"{scenario.Name}, {traffic.Name}{(isShared ? ", shared" : "")}";
 
-    /// <summary>The load ends with the epoch in which the prices have settled. Several operators need more slots.</summary>
+    /// <summary>The load ends with the epoch in which the prices have settled, or two later if it is shared.</summary>
     private ulong LastSlot =>
         (ulong)((((scenario.End / BlocksPerSlot / EpochSlots) + (isShared ? 3 : 1)) * EpochSlots) - 1);
 
