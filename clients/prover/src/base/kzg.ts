@@ -1,6 +1,4 @@
 import library from '@crate-crypto/node-eth-kzg';
-import { toHex, type Hex } from './bytes.js';
-import { sha256 } from './crypto.js';
 
 let loaded: library.DasContextJs | undefined;
 
@@ -15,8 +13,8 @@ function attempt<T>(work: (context: library.DasContextJs) => T): T | undefined {
   }
 }
 
-export function versionedHashOf(blob: Uint8Array): Hex | undefined {
-  return attempt((context) => toHex(sha256(context.blobToKzgCommitment(blob)).fill(1, 0, 1)));
+export function commitmentOf(blob: Uint8Array): Uint8Array | undefined {
+  return attempt((context) => context.blobToKzgCommitment(blob));
 }
 
 export function isOpening(commitment: Uint8Array, z: Uint8Array, y: Uint8Array, proof: Uint8Array): boolean {

@@ -1,12 +1,12 @@
 // Native and WebAssembly libraries behind the precompiles of ethereumjs.
 import type { Common, CustomCrypto } from '@ethereumjs/common';
-import { EVMError, getActivePrecompiles, type EVMOpts, type PrecompileInput } from '@ethereumjs/evm';
+import { EVMError, getActivePrecompiles, MCLBLS, type EVMOpts, type PrecompileInput } from '@ethereumjs/evm';
 import { Address, calculateSigRecovery, type KZG } from '@ethereumjs/util';
+import { bls, loadBls } from '../base/bls.js';
 import { fromHex } from '../base/bytes.js';
 import { keccak, recover, sha256 } from '../base/crypto.js';
 import { demand, Malformed } from '../base/errors.js';
 import { isOpening } from '../base/kzg.js';
-import { bls, loadBls } from './bls.js';
 import { bn254, loadBn254 } from './bn254.js';
 import { modexp } from './modexp.js';
 
@@ -47,7 +47,6 @@ const { ecrecover, verifyProof } = watched({
 export const customCrypto: CustomCrypto = { keccak256: keccak, sha256, ecrecover, kzg: { verifyProof } as KZG };
 
 let bn254Loaded: Promise<void> | undefined;
-let blsLoaded: Promise<void> | undefined;
 
 /** A curve loads on first use, so that a thread starts quickly. */
 export function precompileOptions(common: Common): EVMOpts {
@@ -57,12 +56,14 @@ export function precompileOptions(common: Common): EVMOpts {
       address: new Address(fromHex(`0x${digits}`)),
       function: async (input: PrecompileInput) => {
         if (number >= 0x06 && number <= 0x08) await (bn254Loaded ??= loadBn254());
-        if (number >= 0x0b && number <= 0x11) await (blsLoaded ??= loadBls());
+        if (number >= 0x0b && number <= 0x11) await loadBls();
         const result = number === 0x05 ? modexp(input) : await run(input);
         throwIfCrashed();
         return result;
       },
     };
   });
-  return { customPrecompiles, bls: watched(bls), bn254: watched(bn254) };
+  // The EVM calls `init` before the curve is loaded.
+  const adapter = Object.assign(new MCLBLS(bls), { init: () => undefined });
+  return { customPrecompiles, bls: watched(adapter), bn254: watched(bn254) };
 }

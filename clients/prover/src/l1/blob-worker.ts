@@ -1,5 +1,5 @@
 // A thread that gives the versioned hash of each blob.
 import { parentPort } from 'node:worker_threads';
-import { versionedHashOf } from '../base/kzg.js';
+import { versionedHashOf } from './commitment.js';
 
 parentPort!.on('message', (blob: Uint8Array) => parentPort!.postMessage(versionedHashOf(blob)));

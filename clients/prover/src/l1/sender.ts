@@ -32,12 +32,13 @@ const leastTip = 1_000_000n;
 const spareGas = 120_000n;
 
 /** The market's price, or half as much again as the last bid. The tip stays within a twentieth of the ceiling. */
-export function nextBid(baseFee: bigint, marketTip: bigint, ceiling: bigint, last?: Bid): Bid {
+function nextBid(baseFee: bigint, marketTip: bigint, ceiling: bigint, last?: Bid): Bid {
   const raised = (price = 0n): bigint => price * 3n / 2n;
-  const tip = min(max(max(marketTip, leastTip), raised(last?.tip)), ceiling / 20n);
-  // A replacement must raise the tip too. The last bid that can do so takes the whole ceiling.
-  const isLast = raised(tip) > ceiling / 20n;
-  return { tip, feeCap: isLast ? ceiling : min(max(2n * baseFee + tip, raised(last?.feeCap)), ceiling) };
+  const mostTip = ceiling / 20n;
+  const tip = max(max(marketTip, leastTip), raised(last?.tip));
+  const feeCap = max(2n * baseFee + tip, raised(last?.feeCap));
+  // A replacement must raise both prices, so a bid that leaves no room for one takes both ceilings.
+  return raised(tip) > mostTip || raised(feeCap) > ceiling ? { tip: mostTip, feeCap: ceiling } : { tip, feeCap };
 }
 
 /**

@@ -1,0 +1,51 @@
+// Plain ethereumjs with its defaults and its caches. It has the state in memory, and checks only the three roots.
+import assert from 'node:assert/strict';
+import { createBlock, createBlockHeaderFromRLP } from '@ethereumjs/block';
+import { createCustomCommon, Hardfork, Mainnet } from '@ethereumjs/common';
+import { MerklePatriciaTrie } from '@ethereumjs/mpt';
+import { Caches, MerkleStateManager } from '@ethereumjs/statemanager';
+import { createTxFromRLP } from '@ethereumjs/tx';
+import { createAddressFromString as address } from '@ethereumjs/util';
+import { createVM, encodeReceipt, runTx } from '@ethereumjs/vm';
+import { fromHex, shortest, toHex, word } from '../dist/base/bytes.js';
+import { keccak } from '../dist/base/crypto.js';
+import { scalar } from '../dist/base/rlp.js';
+import { beaconRoots, blockHashes } from '../dist/rules/block-zero.js';
+import type { Genesis } from '../dist/rules/genesis.js';
+import { encodeHeader, type Block } from '../dist/rules/header.js';
+
+async function rootOf(values: Uint8Array[]): Promise<string> {
+  const trie = new MerklePatriciaTrie();
+  for (const [index, value] of values.entries()) await trie.put(scalar(index), value);
+  return toHex(trie.root());
+}
+
+/** Gives a function that executes the next block. */
+export async function openBaseline(genesis: Genesis, stateRoot: string, preimages: Set<string>) {
+  const common = createCustomCommon({ chainId: Number(genesis.chainId) }, Mainnet, { hardfork: Hardfork.Osaka });
+  const trie = new MerklePatriciaTrie({ useKeyHashing: true, common, root: fromHex(stateRoot) });
+  for (const bytes of [...preimages].map(fromHex)) await trie.database().put(keccak(bytes), new Uint8Array(bytes));
+  const state = new MerkleStateManager({ common, trie, caches: new Caches(), prefixCodeHashes: false });
+  const vm = await createVM({ common, stateManager: state });
+  const vault = address(genesis.vault!);
+  return async ({ header, transactions }: Block): Promise<void> => {
+    const block = createBlock({ header: createBlockHeaderFromRLP(encodeHeader(header), { common }) }, { common });
+    await state.checkpoint();
+    await state.putStorage(address(beaconRoots.address), word(header.timestamp % 8191n), shortest(header.timestamp));
+    await state.putStorage(address(blockHashes.address), word((header.number - 1n) % 8191n), word(header.parentHash));
+    const receipts: Uint8Array[] = [];
+    let blockGasUsed = 0n;
+    for (const raw of transactions) {
+      const tx = createTxFromRLP(raw, { common });
+      const { totalGasSpent, receipt } = await runTx(vm, { tx, block, blockGasUsed });
+      const balance = (await state.getAccount(vault))!.balance + totalGasSpent * header.baseFeePerGas;
+      await state.modifyAccountFields(vault, { balance });
+      blockGasUsed += totalGasSpent;
+      receipts.push(encodeReceipt(receipt, tx.type));
+    }
+    await state.commit();
+    assert.deepEqual(
+      [toHex(await state.getStateRoot()), await rootOf(transactions), await rootOf(receipts)],
+      [header.stateRoot, header.transactionsRoot, header.receiptsRoot]);
+  };
+}

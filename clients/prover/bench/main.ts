@@ -1,0 +1,65 @@
+// ./bench.sh prover
+import { execFileSync } from 'node:child_process';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import type { Subjects } from './measure.js';
+import { record } from './recording.js';
+
+/** The CPUs that this process may use. */
+const cpus = /Cpus_allowed_list:\s*(\S+)/.exec(readFileSync('/proc/self/status', 'utf8'))![1]!.split(',')
+  .map((range) => range.split('-').map(Number))
+  .flatMap(([first = 0, last = first]) => Array.from({ length: last - first + 1 }, (_, i) => first + i));
+
+function measure<Name extends keyof Subjects>(subject: Name, cores: number): Awaited<ReturnType<Subjects[Name]>> {
+  const script = fileURLToPath(new URL('measure.ts', import.meta.url));
+  const command = [process.execPath, ...process.execArgv, '--expose-gc', script, subject, folder];
+  const text = execFileSync('taskset', ['-c', cpus.slice(0, cores).join(), ...command], { timeout: 900_000 });
+  return JSON.parse(text.toString()) as Awaited<ReturnType<Subjects[Name]>>;
+}
+
+function row(name: string, ...values: (string | number)[]): void {
+  console.log(name.padEnd(30) + values.map((value) => `${value}`.padStart(14)).join(''));
+}
+
+async function mix(): Promise<void> {
+  await record(join(folder, 'demo'));
+  row("the demo's mix", 'tx/s', 'tx/CPU second');
+  const rate = (name: string, subject: 'baseline' | 'prover', cores: number): number => {
+    const { wall, cpu } = measure(subject, cores);
+    row(name, wall.toFixed(0), cpu.toFixed(0));
+    return wall;
+  };
+  const [plain, one] = [rate('plain ethereumjs, one core', 'baseline', 1), rate('prover, one core', 'prover', 1)];
+  if (cpus.length > 1) row('two cores / one core', (rate('prover, two cores', 'prover', 2) / one).toFixed(2));
+  row('prover / plain ethereumjs', (one / plain).toFixed(2));
+}
+
+function gas(): void {
+  row('one core, the slowest first', 'Mgas/s');
+  for (const [name, rate] of measure('gas', 1)) row(name, rate.toFixed(1));
+}
+
+function age(): void {
+  row('blocks, with a constant state', 'resident MB', 'main heap MB', 'disk MB', 'entries');
+  for (const { blocks, rss, heapUsed, disk, entries } of measure('age', 2)) {
+    row(`${blocks}`, ...[rss, heapUsed, disk].map((bytes) => (bytes / 1e6).toFixed(1)), entries);
+  }
+}
+
+const parts = new Map<string, () => unknown>(Object.entries({ mix, gas, age }));
+const chosen = process.argv.length > 2 ? process.argv.slice(2) : [...parts.keys()];
+if (!chosen.every((name) => parts.has(name))) {
+  console.error('Usage: ./bench.sh prover [mix] [gas] [age]');
+  process.exit(2);
+}
+const folder = mkdtempSync(join(tmpdir(), 'preconf-prover-bench-'));
+try {
+  for (const name of chosen) {
+    await parts.get(name)!();
+    console.log();
+  }
+} finally {
+  rmSync(folder, { recursive: true, force: true });
+}

@@ -1,0 +1,167 @@
+import assert from 'node:assert/strict';
+import { test, type TestContext } from 'node:test';
+import { verifyMessage } from 'ethers/hash';
+import { Wallet } from 'ethers/wallet';
+import { fromHex, toHex, word } from '../dist/base/bytes.js';
+import { hashOf } from '../dist/base/crypto.js';
+import { describe } from '../dist/base/errors.js';
+import { Executor } from '../dist/evm/executor.js';
+import { Follower } from '../dist/gateway/follower.js';
+import { disagreementOf, Reporter } from '../dist/gateway/reporter.js';
+import { blockZero } from '../dist/rules/block-zero.js';
+import { blockOf, readBody } from '../dist/rules/body.js';
+import { depositOf, encodeDeposit } from '../dist/rules/deposits.js';
+import { readFrame } from '../dist/rules/frame.js';
+import { sealed, type Fields, type Header } from '../dist/rules/header.js';
+import { tipAt } from '../dist/rules/plan.js';
+import { State } from '../dist/state/state.js';
+import { build, gatewayOf, type Served } from './builder.js';
+import { accepted, checkpoints, deriveAll, genesis, messages, openChain, padded, proposed, viewOf } from './fixtures.js';
+
+const executor = new Executor(genesis);
+const view = viewOf([]);
+const deposits = messages.slice(0, 2).map(({ transaction }) => fromHex(transaction));
+const contract = messages[1]!.to;
+
+/** The blocks of the vectors, with their witnesses. */
+async function vectorBlocks(): Promise<Served[]> {
+  const { header, changes } = blockZero(genesis);
+  const nodes = new Map(changes.added);
+  const headers: Header[] = [header];
+  const served: Served[] = [];
+  const bodies = await Promise.all(accepted.map(({ blob }) => readBody(readFrame([padded(blob)]))));
+  for (const block of bodies.flat().flatMap(({ chunks }) => chunks.map(blockOf))) {
+    const witness: string[] = [];
+    const result = await executor.verify({ block, parent: tipAt(headers), isOsaka: true, gasLeft: Infinity }, (hash) => {
+      witness.push(toHex(nodes.get(hash)!));
+      return nodes.get(hash)!;
+    });
+    assert.ok('added' in result);
+    for (const [hash, bytes] of result.added) nodes.set(hash, bytes);
+    headers.push(block.header);
+    served.push({ block, witness });
+  }
+  return served;
+}
+
+function follow(t: TestContext, blocks: Served[] = [], workers = 1) {
+  const opened = openChain(t, workers);
+  const { start, store, verifier, derivation } = opened;
+  const chain = [{ block: { header: start.header, transactions: [] }, witness: [] }, ...blocks];
+  const reports: string[][] = [];
+  const newFollower = () => new Follower(gatewayOf(chain, reports), genesis, verifier, derivation, () => undefined);
+  const firstBlock = async (fields: Partial<Fields> = {}, transactions: Uint8Array[] = deposits, Kind = State) => {
+    const built = await build(genesis, executor, start, transactions, store.preimages, Kind);
+    return { ...built, block: { transactions, header: sealed({ ...built.block.header, ...fields }) } };
+  };
+  return { ...opened, chain, reports, firstBlock, newFollower, follower: newFollower() };
+}
+
+test('blocks are verified from witnesses, and not executed again when L1 brings them', async (t) => {
+  const blocks = await vectorBlocks();
+  const { follower, verifier, derivation } = follow(t, blocks, 2);
+  await follower.step(view);
+  assert.equal(follower.tip?.header.hash, blocks.at(-1)!.block.header.hash);
+  assert.equal(derivation.progress(view).endorsable, 0);
+  await deriveAll(derivation, viewOf(checkpoints.map(proposed)));
+  assert.deepEqual([verifier.totals.fromWitness, verifier.totals.fromState], [blocks.length, 0]);
+});
+
+test("with a missing or false node, or no witness, a block runs on the prover's state", async (t) => {
+  const blocks = await vectorBlocks();
+  blocks[0]!.witness.pop();
+  blocks[1]!.witness[0] += '00';
+  Object.assign(blocks[3]!, { witness: null });
+  const warnings = t.mock.method(console, 'error', () => undefined);
+  const { follower, verifier } = follow(t, blocks);
+  await follower.step(view);
+  assert.equal(follower.tip?.header.hash, blocks.at(-1)!.block.header.hash);
+  assert.deepEqual([follower.badWitnesses, verifier.totals.fromState], [3, 3]);
+  assert.match(String(warnings.mock.calls[0]!.arguments[0]), /no good witness of block 1.* is missing or false/);
+});
+
+test('a wrong block is named with its transaction and field, until the gateway replaces it', async (t) => {
+  const { follower, chain, firstBlock, start, verifier, store } = follow(t);
+  const position = toHex(word(0x10));
+  class WrongSlot extends State {
+    override setSlot(address: string, at: string, value: string): void {
+      super.setSlot(address, at, address === contract && at === position ? '0x01' : value);
+    }
+  }
+  class WrongBalance extends State {
+    override update(address: string, fields: object): void {
+      super.update(address, address === messages[0]!.to ? { balance: 1n } : fields);
+    }
+  }
+  class WrongCode extends State {
+    override code(address: string): Uint8Array {
+      return address === contract ? Buffer.of(0xfe) : super.code(address);
+    }
+  }
+  const cases: [Served, string, number?][] = [
+    [await firstBlock({ timestamp: start.header.timestamp + 2n }), 'timestamp'],
+    [await firstBlock({ prevRandao: position }), 'prevRandao'],
+    [await firstBlock({ baseFeePerGas: 1n }), 'baseFeePerGas'],
+    [await firstBlock({}, [encodeDeposit({ ...depositOf(messages[0]!), mint: 1n })]), 'deposit.mint', 0],
+    [await firstBlock({}, deposits, WrongCode), 'status', 1],
+    [await firstBlock({}, deposits, WrongSlot), `slot ${position} of ${contract}`, 1],
+    [await firstBlock({}, deposits, WrongBalance), `balance of ${messages[0]!.to}`, 0],
+    // Receipts and proofs that the block's roots do not vouch for name nothing.
+    [await firstBlock({ receiptsRoot: position }), 'receiptsRoot'],
+    [await firstBlock({ stateRoot: position }), 'stateRoot'],
+  ];
+  for (const [served, field, index] of cases) {
+    const { header, transactions } = (chain[1] = served).block;
+    await assert.rejects(follower.step(view), /disagreement at block 1/);
+    const found = disagreementOf(follower.dispute)!;
+    const transaction = index === undefined ? null : hashOf(transactions[index]!);
+    assert.deepEqual([found.hash, found.field, found.transaction], [header.hash, field, transaction]);
+  }
+  const [rival, final] = [await firstBlock({}, []), await firstBlock()];
+  for (const served of [rival, final]) {
+    chain[1] = served;
+    await follower.step(view);
+    assert.deepEqual([follower.dispute, follower.tip?.header], [undefined, served.block.header]);
+  }
+  store.write(() => verifier.blocks.finalise(final.block.header));
+  while (verifier.blocks.prune());
+  assert.throws(() => store.preimages(rival.block.header.stateRoot), /missing/);
+  assert.ok(store.preimages(final.block.header.stateRoot));
+});
+
+test("what a block's hash and L1 do not prove is no disagreement", async (t) => {
+  const { follower, chain, firstBlock } = follow(t);
+  const good = await firstBlock();
+  const cases: [Served, RegExp, typeof view?][] = [
+    [{ ...good, block: { ...good.block, transactions: deposits.slice(1) } }, /transactions of another root/],
+    [await firstBlock({}, deposits.slice(1)), /may be reorganising/],
+    [await firstBlock({ parentHash: toHex(word(1)) }), /on another chain/],
+    [good, /a deposit that L1 does not show/, viewOf([], 100, [])],
+    [good, /unknown fork/, { ...view, terms: { ...view.terms, forks: [{ name: 'later', time: 1 }] } }],
+    [good, /a new fork could apply/, { ...view, head: { ...view.head, time: 0 } }],
+  ];
+  for (const [served, reason, l1 = view] of cases) {
+    chain[1] = served;
+    await assert.rejects(follower.step(l1), (error) => reason.test(describe(error)));
+    assert.deepEqual([follower.dispute, follower.tip?.header.number], [undefined, 0n]);
+  }
+});
+
+test('a report is signed, and a restart withdraws no disagreement that it has not judged again', async (t) => {
+  const { follower, newFollower, chain, firstBlock, reports, store } = follow(t);
+  const wallet = new Wallet(toHex(word(7)));
+  const report = (source: Follower) => new Reporter('one', source, genesis, wallet, store).step(100);
+  chain[1] = await firstBlock({ baseFeePerGas: 1n });
+  await assert.rejects(follower.step(view));
+  await report(follower);
+  assert.equal(verifyMessage(reports[0]![0]!, reports[0]![1]!), wallet.address);
+  assert.match(reports[0]![0]!, /"verified":0,"disagreement":{"block":1,.*"field":"baseFeePerGas","chain":"1"/);
+  const restarted = newFollower();
+  await assert.rejects(restarted.step(viewOf([], 100, [])), /cannot be judged/);
+  await report(restarted);
+  assert.equal(reports.length, 1);
+  chain.pop();
+  await restarted.step(view);
+  await report(restarted);
+  assert.match(reports[1]![0]!, /"verified":0,"disagreement":null/);
+});

@@ -1,0 +1,73 @@
+import assert from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { fromHex, toHex, word } from '../dist/base/bytes.js';
+import { hashOf, keccak, sha256 } from '../dist/base/crypto.js';
+import { Malformed } from '../dist/base/errors.js';
+import { commitmentOf } from '../dist/base/kzg.js';
+import * as rlp from '../dist/base/rlp.js';
+import { versionedHashOf } from '../dist/l1/commitment.js';
+import { Endpoints } from '../dist/l1/endpoints.js';
+import { blobBytes } from '../dist/rules/frame.js';
+import { parseGenesis } from '../dist/rules/genesis.js';
+import { parseOptions } from '../dist/start/options.js';
+import { genesis, temporaryFolder, vectors } from './fixtures.js';
+import { launch, root, serve } from './processes.js';
+
+test('RLP that is not canonical is rejected', () => {
+  for (const bytes of ['0x', '0xc1', '0xc0c0', '0xc28101', '0xc100', '0xf80101', '0xc3010203', '0xc1c0', '0xff01']) {
+    assert.throws(() => rlp.readList(fromHex(bytes), 2).map((item) => rlp.readInteger(item, 8)), Malformed, bytes);
+  }
+});
+
+test('a balance that is a large JSON number keeps its digits', () => {
+  const file = JSON.stringify(vectors('genesis')).replace('"1000000000000000000"', '1000000000000000001');
+  assert.equal([...parseGenesis(file).alloc.values()][0]!.balance, 10n ** 18n + 1n);
+});
+
+test("a nearly empty blob has the native library's commitment, and a blob outside the field has none", () => {
+  for (const count of [0, 1, 129, 512, 513]) {
+    const blob = Buffer.alloc(blobBytes);
+    for (let i = 0; i < count; i++) blob.set(keccak(word(i)).fill(i % 0x73, 0, 1), 32 * (4095 - 7 * i));
+    assert.equal(versionedHashOf(blob), toHex(sha256(commitmentOf(blob)!).fill(1, 0, 1)));
+    assert.equal(versionedHashOf(blob.fill(0x74, 0, 1)), undefined);
+  }
+});
+
+test('logs come from the endpoint of the right chain, in the ranges that it allows', async (t) => {
+  const other = await serve(t, () => ({ result: '0x2' }));
+  const limited = await serve(t, (body) => {
+    const [filter] = (JSON.parse(body) as { params: { fromBlock: string; toBlock: string }[] }).params;
+    if (!filter) return { result: '0x1' };
+    const [from, length] = [Number(filter.fromBlock), Number(filter.toBlock) - Number(filter.fromBlock) + 1];
+    return length > 10 ? { error: { message: 'too wide' } } : { result: Array.from({ length }, (_, i) => from + i) };
+  });
+  const l1 = new Endpoints([other, limited], 1n);
+  assert.deepEqual(await l1.logs({ address: genesis.rollup }, 0, 199), [...Array(200).keys()]);
+});
+
+test('a bad option is named', () => {
+  const good = ['--l1', 'http://127.0.0.1', '--rollup', genesis.rollup, '--data', 'data'];
+  const bad = { l1: 'ws://127.0.0.1', rollup: '0x12', workers: '0', listen: '80', gateway: 'x', 'password-file': 'f' };
+  for (const [name, value] of Object.entries(bad)) {
+    assert.throws(() => parseOptions([...good, `--${name}`, value]), new RegExp(`--${name} needs`));
+  }
+});
+
+test('it does not start without options, with a bare key, or on older contracts', async (t) => {
+  const folder = temporaryFolder(t);
+  const l1 = await serve(t, (body) => ({ result: body.includes('getBlock') ? { number: '0x1' } : toHex(word(3)) }));
+  const good = ['--l1', l1, '--rollup', genesis.rollup, '--data', folder];
+  writeFileSync(join(folder, 'key'), hashOf());
+  const cases: [string[], number, RegExp][] = [
+    [[], 2, /are required/],
+    [[...good, '--keystore', join(folder, 'key')], 1, /it is no keystore of version 3\n$/],
+    [good, 1, /has contract version 3, and this prover needs version 4/],
+  ];
+  for (const [args, code, words] of cases) {
+    const prover = launch(t, process.execPath, join(root, 'clients/prover/dist/cli.js'), ...args);
+    assert.equal(await prover.ended, code);
+    assert.match(prover.output(), words);
+  }
+});
