@@ -3,6 +3,12 @@
 . "$(dirname "${BASH_SOURCE[0]}")/scripts/common.sh"
 
 [ $# -gt 0 ] || set -- --help
+if [ "$1" = prover ]; then
+  build_prover
+  # The first run records the demo's blocks from a node.
+  [ -f "$root/artifacts/prover-bench.json" ] || install_product
+  cd "$root/clients/prover" && exec node --import tsx bench/main.ts "${@:2}"
+fi
 show_help "$(program Bench)" "Runs one benchmark. docs/benchmarks.md lists them." "$@"
 install_all
 build "the benchmarks" "$root/bench/Bench"

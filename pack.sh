@@ -14,6 +14,7 @@ Builds these packages into artifacts/packages, for this machine's CPU architectu
   PreconfCloud.Testing       an in-process rollup for tests, with its dependencies
   PreconfCloud.GplContracts  WETH9 and the EntryPoints for block 0, under the GPL
   preconf-verify             the proof verifier, an npm package
+  preconf-prover             the second implementation's prover, an npm package
 docs/build/test-chain.md and docs/operate/deploy.md say how to install them.
 With WithGplContracts=false in the environment, no other package holds or depends on the GPL one.
 TEXT
@@ -24,12 +25,11 @@ esac
 packages="$root/artifacts/packages"
 version=$("$root/scripts/version.sh")
 
-# From a copy, which gets the version, the licence and the notices.
-pack_verifier() {
-  local source="$root/clients/verify" copy="$root/artifacts/verifier"
+# pack_client NAME: from a copy, which gets the version, the licence and the notices.
+pack_client() {
+  local source="$root/clients/$1" copy="$root/artifacts/clients/$1"
   rm -rf "$copy"
-  node "$root/scripts/notices.mjs" "$copy/THIRD-PARTY-NOTICES.txt" verify \
-    && (cd "$source" && npm run -s build) \
+  node "$root/scripts/notices.mjs" "$copy/THIRD-PARTY-NOTICES.txt" "$1" \
     && cp -r "$source/dist" "$source/package.json" "$source/README.md" "$root/LICENSE" "$copy" \
     && (cd "$copy" && npm pkg set "version=$version" 'files[]=THIRD-PARTY-NOTICES.txt' \
       && npm pkg delete scripts devDependencies && npm pack --silent --pack-destination "$packages")
@@ -37,6 +37,7 @@ pack_verifier() {
 
 install_product
 install_npm "$root/clients/verify"
+build_prover
 rm -rf "$packages"
 mkdir -p "$packages"
 say "packing"
@@ -44,6 +45,6 @@ log="$root/artifacts/pack.log"
 {
   locked "the build" dotnet pack "$root/Packages.slnf" -c "$configuration" \
     -o "$packages" -v quiet --tl:off -p:RunAnalyzers=false "-p:PackageVersion=$version" \
-    && pack_verifier
+    && (cd "$root/clients/verify" && npm run -s build) && pack_client verify && pack_client prover
 } >"$log" 2>&1 || { tail -n 40 "$log" >&2; fail "packing failed" "the whole log is in artifacts/pack.log"; }
 ls "$packages"

@@ -102,11 +102,11 @@ run_project() {
     "${chosen[@]}" "${selection[@]}"
 }
 
-# node_tests FOLDER TESTS: tests of TypeScript by Node's runner.
+# node_tests FOLDER TESTS [WRAPPER]: tests of TypeScript by Node's runner.
 node_tests() {
   local loader=()
   [ ! -d "$1/node_modules/tsx" ] || loader=(--import tsx)
-  cd "$1" && node "${loader[@]}" --test --test-reporter=spec "$2"/*.test.*
+  cd "$1" && "${@:3}" node "${loader[@]}" --test --test-reporter=spec "$2"/*.test.*
 }
 
 # Source files that came after the last release keep to 120 columns; older ones stay as they are, also after a move.
@@ -135,6 +135,7 @@ run_check() {
     eslint) $tools/eslint --config scripts/lint/eslint.config.js --max-warnings 0 . ;;
     tsc-dashboard) $tools/tsc --noEmit --project dashboard ;;
     tsc-verify) $tools/tsc --noEmit --project clients/verify ;;
+    tsc-prover) $tools/tsc --noEmit --project clients/prover ;;
     tsc-clients) $tools/tsc --noEmit --project tests/clients ;;
     tsc-replay) $tools/tsc --noEmit --project tests/replay ;;
     shellcheck) shellcheck ./*.sh cloud .ci/run {scripts,native,infra,tests/{driven,model},"$bench"}/*.sh ;;
@@ -148,7 +149,8 @@ run_check() {
     dashboard) node_tests dashboard tests/logic ;;
     verify) node_tests clients/verify tests ;;
     infra) node_tests infra tests ;;
-    derivation) node_tests tests/replay . ;;
+    prover) node_tests clients/prover tests ;;
+    prover-long) node_tests clients/prover tests/long "$root/tests/driven/run.sh" ;;
     dashboard-browser) node_tests dashboard tests/browser ;;
     chaos) run_chaos ;;
     packages) node_tests tests/packages . ;;
@@ -168,8 +170,8 @@ done
 if [ -z "$filter" ] && [[ $group =~ ^(unit|lint|all)$ ]]; then
   # ESLint checks the types once more, and is the slowest of all.
   [ "$group" = unit ] || jobs+=(eslint)
-  jobs+=(tsc-dashboard tsc-verify tsc-clients tsc-replay shellcheck solhint solhint-bench)
-  [ "$group" = lint ] || jobs+=(dashboard verify infra derivation contract-checks)
+  jobs+=(tsc-dashboard tsc-verify tsc-prover tsc-clients tsc-replay shellcheck solhint solhint-bench)
+  [ "$group" = lint ] || jobs+=(dashboard verify infra prover contract-checks)
   if git -C "$root" cat-file -e $last_release 2>/dev/null; then
     jobs+=(line-width)
   else
@@ -188,6 +190,7 @@ if [ -z "$filter" ] && [[ $group =~ ^(e2e|all)$ ]]; then
     skip_job invariants "forge is not installed; contracts/package.json has it for Linux on x64 only"
   fi
 fi
+[ -n "$filter" ] || [ "$group" != long ] || jobs+=(prover-long)
 
 compiled=()
 if [ -z "$filter" ] && [[ $group =~ ^(e2e|all|long)$ ]]; then

@@ -78,6 +78,12 @@ const parts = {
     texts: terms('Apache-2.0', 'Copyright the authors of Foundry'),
   }],
   Host: dashboard,
+  // npm installs its libraries as packages of their own.
+  prover: () => [{
+    title: 'The bytecode of the system contracts of EIP-4788 and EIP-2935',
+    source: 'https://github.com/ethereum/EIPs',
+    texts: ['Copyright and related rights waived via CC0.'],
+  }],
 };
 
 /** Every library that the dashboard's bundle can hold. */

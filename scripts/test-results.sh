@@ -28,7 +28,7 @@ judge() {
   echo "== $1, $(cat "$results/$1.seconds") s"
   case $1 in
     *.Tests*) judge_project "$@" ;;
-    dashboard|dashboard-browser|verify|infra|packages|contract-checks) judge_node_tests "$@" ;;
+    dashboard|dashboard-browser|verify|prover|prover-long|infra|packages|contract-checks) judge_node_tests "$@" ;;
     model|weakenings) judge_cases "$@" ;;
     *) judge_check "$@" ;;
   esac

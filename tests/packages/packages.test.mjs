@@ -5,6 +5,7 @@ import { copyFileSync, existsSync, mkdirSync, mkdtempSync, readFileSync, readdir
 import { homedir, tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { after, before, test } from 'node:test';
+import { setTimeout } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { inflateRawSync } from 'node:zlib';
 
@@ -78,9 +79,11 @@ test('each package has its licence and notices, and one with GPL bytecode says s
     assert.equal(nuspec.includes('<dependency id="PreconfCloud.GplContracts"'), name.includes('.Testing.'), name);
     assert.equal(notices.includes('viem'), files.some((file) => file.endsWith('index.html')), name);
   }
-  const verifier = run('tar', ['-tzf', join(packages, `preconf-cloud-verify-${version}.tgz`)]);
-  assert.match(verifier, /package\/LICENSE/);
-  assert.match(verifier, /package\/THIRD-PARTY-NOTICES\.txt/);
+  for (const name of ['preconf-cloud-verify', 'preconf-prover']) {
+    const files = run('tar', ['-tzf', join(packages, `${name}-${version}.tgz`)]);
+    assert.match(files, /package\/LICENSE/);
+    assert.match(files, /package\/THIRD-PARTY-NOTICES\.txt/);
+  }
 });
 
 test('the node and the command line install as tools, and run with L1 and dashboard', async () => {
@@ -112,6 +115,34 @@ test('the node and the command line install as tools, and run with L1 and dashbo
     node.kill('SIGTERM');
   }
   assert.equal(await ended, 0);
+});
+
+test('the second prover installs as a command, and proves an epoch on a realistic L1', async () => {
+  const prefix = join(folder, 'prover');
+  const quietly = ['--no-audit', '--no-fund', '--loglevel=error', '--prefer-offline'];
+  run('npm', ['install', '--global', '--prefix', prefix, ...quietly, join(packages, `preconf-prover-${version}.tgz`)]);
+  // The node of the test above starts the preconf-prover on its PATH.
+  const options = '--data proven --listen http://127.0.0.1:0 --committee 1 --realistic-l1 --second-prover'.split(' ');
+  const node = spawn(join(root, 'tests', 'driven', 'run.sh'), [join(folder, 'tools', 'preconf-cloud'), ...options],
+    { cwd: folder, env: { ...env, PATH: `${join(prefix, 'bin')}:${env.PATH}` }, timeout: 600_000 });
+  const ended = new Promise((resolve) => node.once('exit', resolve));
+  let said = '';
+  for (const stream of [node.stdout, node.stderr]) stream.on('data', (text) => said += text);
+  try {
+    let proving;
+    while (!proving?.newestProof) {
+      await setTimeout(500);
+      assert.equal(node.exitCode ?? node.signalCode, null, said);
+      const url = /gateway: (\S+)\n/.exec(said)?.[1];
+      proving = url && await (await fetch(`${url}/api/v1/proving`, { headers: { connection: 'close' } })).json();
+    }
+    assert.equal(proving.secondThreshold, 1);
+    assert.ok(said.includes(`preconf-prover/${version}`), said);
+    assert.match(said, /sent the endorsement of checkpoints 1 to/);
+  } finally {
+    node.kill('SIGTERM');
+    await ended;
+  }
 });
 
 test('a new xunit project has a chain and a client after one package', () => {
@@ -191,7 +222,7 @@ const installVerifier = (name, source) => {
 };
 
 test('the verifier installs as a command and as a module with types', () => {
-  installVerifier('web', join(packages, readdirSync(packages).find((name) => name.endsWith('.tgz'))));
+  installVerifier('web', join(packages, `preconf-cloud-verify-${version}.tgz`));
 });
 
 test('the verifier installs from the repository by its address', { skip: !existsSync(join(root, '.git')) && 'this is no git repository' }, () => {

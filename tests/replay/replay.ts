@@ -1,77 +1,96 @@
-// Executes a node's blocks again, and compares each header. Then it holds the ether of both chains against each other.
+// Executes a node's blocks again with preconf-prover, and compares each header. Then it holds the ether of both chains
+// against each other.
 // Usage: node --import tsx replay.ts GENESIS_FILE NODE_URL LAST_BLOCK L1_URL PORTAL
 import { readFileSync } from 'node:fs';
-import { RLP } from '@ethereumjs/rlp';
-import {
-  bytesToBigInt, bytesToHex, concatBytes, hexToBytes, type PrefixedHexString as Hex, utf8ToBytes,
-} from '@ethereumjs/util';
-import { Chain, DEPOSIT_TYPE } from './chain.js';
-import { differences, type Genesis, headerOf, keccak, word } from './header.js';
+import { quantity, type Hex } from '../../clients/prover/dist/base/bytes.js';
+import { hashOf } from '../../clients/prover/dist/base/crypto.js';
+import { Server } from '../../clients/prover/dist/base/http.js';
+import { Executor } from '../../clients/prover/dist/evm/executor.js';
+import { fieldsOfReceipt } from '../../clients/prover/dist/evm/receipts.js';
+import { Gateway } from '../../clients/prover/dist/gateway/gateway.js';
+import { Contract, eventsOf, topicOf } from '../../clients/prover/dist/l1/contracts.js';
+import { Endpoints } from '../../clients/prover/dist/l1/endpoints.js';
+import { messageOfEvent } from '../../clients/prover/dist/l1/ledger.js';
+import { forksOf } from '../../clients/prover/dist/l1/watcher.js';
+import { blockZero } from '../../clients/prover/dist/rules/block-zero.js';
+import { depositOf, isDeposit } from '../../clients/prover/dist/rules/deposits.js';
+import { parseGenesis } from '../../clients/prover/dist/rules/genesis.js';
+import { firstDifference, type Difference, type Fields } from '../../clients/prover/dist/rules/header.js';
+import { plan, tipAt } from '../../clients/prover/dist/rules/plan.js';
+import { placeOf } from '../../clients/prover/dist/rules/schedule.js';
+import { State } from '../../clients/prover/dist/state/state.js';
+import { noPreimages } from '../../clients/prover/dist/state/trie.js';
 
 const MESSAGE_PASSER = '0x4200000000000000000000000000000000000016';
-const DEPOSIT_QUEUED = 'DepositQueued(uint256,address,address,uint256,uint64,bytes,bytes32)';
-const MINT_MASK = 2n ** 128n - 1n;
 
-const [genesisFile, node, lastBlock, l1, portal] = process.argv.slice(2) as [string, string, string, string, Hex];
-const genesis = JSON.parse(readFileSync(genesisFile, 'utf8')) as Genesis;
+const [genesisFile, nodeUrl, lastBlock, l1Url, portal] = process.argv.slice(2) as [string, string, string, string, Hex];
+const genesis = parseGenesis(readFileSync(genesisFile, 'utf8'));
+const [node, l1] = [new Gateway(new Server(nodeUrl)), new Endpoints([l1Url])];
 
-async function ask<T = Hex>(url: string, method: string, ...params: unknown[]): Promise<T> {
-  const body = JSON.stringify({ jsonrpc: '2.0', id: 1, method, params });
-  const answer = await fetch(url, { method: 'POST', headers: { 'content-type': 'application/json' }, body });
-  const { result, error } = await answer.json() as { result: T; error?: { message: string } };
-  if (error) throw new Error(`${method}: ${error.message}`);
-  return result;
-}
-
-function must(holds: boolean, fault: string): void {
-  if (holds) return;
+function fail(fault: string): never {
   console.error(fault);
   process.exit(1);
 }
 
-const wordAt = (data: Uint8Array, index: number): Uint8Array => data.slice(32 * index, 32 * (index + 1));
-const selectorOf = (signature: string): Uint8Array => keccak(utf8ToBytes(signature)).slice(0, 4);
+function differs(number: bigint, { field }: Difference): never {
+  const isForeign = field === 'deposit.sourceHash';
+  fail(isForeign ? `block ${number} has a deposit that L1 does not have` : `block ${number} differs in ${field}`);
+}
+
+/** The data of the message passer's logs. */
+function withdrawalsIn(receipt: Uint8Array): Hex[] {
+  const fields = fieldsOfReceipt(receipt);
+  return Object.keys(fields)
+    .filter((name) => name.endsWith('.address') && fields[name] === MESSAGE_PASSER)
+    .map((name) => fields[name.replace('.address', '.data')]!);
+}
+
+const wordAt = (data: Hex, index: number): string => data.slice(2 + 64 * index, 2 + 64 * (index + 1));
 const sum = (amounts: bigint[]): bigint => amounts.reduce((total, amount) => total + amount, 0n);
 
 // L1 goes on, so all its answers are of one block.
-const l1Block = await ask(l1, 'eth_blockNumber');
-const topics = [bytesToHex(keccak(utf8ToBytes(DEPOSIT_QUEUED)))];
-const filter = { address: genesis.rollup, topics, fromBlock: '0x0', toBlock: l1Block };
-const inbox = (await ask<{ data: Hex }[]>(l1, 'eth_getLogs', filter)).map(({ data }) => ({
-  mint: bytesToBigInt(wordAt(hexToBytes(data), 0)) & MINT_MASK,
-  source: bytesToHex(keccak(word(0), wordAt(hexToBytes(data), 3))),
-}));
-const held = BigInt(await ask(l1, 'eth_getBalance', portal, l1Block));
+const l1Block = (await l1.block('latest')).number;
+const inbox = eventsOf(await l1.logs({ address: genesis.rollup, topics: [topicOf('DepositQueued')] }, 0, l1Block))
+  .flatMap((event) => event.name === 'DepositQueued' ? [depositOf(messageOfEvent(event))] : []);
+const held = BigInt(await l1.call<Hex>('eth_getBalance', portal, quantity(l1Block)));
+const rules = { genesis, forks: await forksOf(new Contract(l1, genesis.rollup, l1Block)) };
 
-// The answer is an offset, a length, and a name and a time for each fork.
-const query = { to: genesis.rollup, data: bytesToHex(selectorOf('forks()')) };
-const listed = hexToBytes(await ask(l1, 'eth_call', query, l1Block));
-const forks = Array.from({ length: Number(bytesToBigInt(wordAt(listed, 1))) }, (_, i) =>
-  ({ name: bytesToHex(wordAt(listed, 2 + 2 * i)), time: Number(bytesToBigInt(wordAt(listed, 3 + 2 * i))) }));
+const first = blockZero(genesis);
+const atStart = firstDifference((await node.block(0n)).header, first.header);
+if (atStart) differs(0n, atStart);
 
-const chain = await Chain.open(genesis, forks);
-let consumed = 0;
-for (let number = 0; number <= Number(lastBlock); number++) {
-  const block = RLP.decode(await ask(node, 'debug_getRawBlock', `0x${number.toString(16)}`));
-  const [fields, transactions] = block as [Uint8Array[], Uint8Array[]];
-  for (const raw of transactions.filter((one) => one[0] === DEPOSIT_TYPE)) {
-    const [source] = RLP.decode(raw.slice(1)) as [Uint8Array];
-    must(bytesToHex(source) === inbox[consumed++]?.source, `block ${number} has a deposit that L1 does not have`);
-  }
-  if (number > 0) await chain.execute(headerOf(fields), transactions);
-  const differing = differences(chain.head, headerOf(fields));
-  must(differing.length === 0, `block ${number} differs in ${differing.join(', ')}`);
+const executor = new Executor(genesis);
+const preimages = new Map(first.changes.added);
+const balances = new Map([...genesis.alloc].map(([address, { balance }]) => [address, balance]));
+const withdrawals: Hex[] = [];
+let tip = tipAt([first.header]);
+for (let number = 1n; number <= BigInt(lastBlock); number++) {
+  const block = await node.block(number);
+  const place = placeOf(genesis, tip, block.header);
+  const consumed = tip.depositCount + (place.index === 0 ? block.transactions.filter(isDeposit).length : 0);
+  if (consumed > inbox.length) fail(`block ${number} has a deposit that L1 does not have`);
+  const planned = plan(rules, tip, block, place, inbox.slice(tip.depositCount, consumed));
+  if ('field' in planned) differs(number, planned);
+  const state = new State(tip.header.stateRoot, (hash) => preimages.get(hash) ?? noPreimages(hash));
+  const receipts: Uint8Array[] = [];
+  const results = await executor.execute(planned, state, receipts);
+  const difference = 'field' in results ? results : firstDifference<Fields>(block.header, results);
+  if (difference) differs(number, difference);
+  for (const [hash, bytes] of state.changes.added) preimages.set(hash, new Uint8Array(bytes));
+  for (const { address, account } of state.touched()) balances.set(address, account?.balance ?? 0n);
+  withdrawals.push(...receipts.flatMap(withdrawalsIn));
+  tip = planned.tip;
 }
 
 // Withdrawn ether stays in the message passer, so the L2 holds all that was ever deposited.
-const supply = await chain.supply(), minted = sum(inbox.slice(0, consumed).map(({ mint }) => mint));
-must(supply === minted, `the L2 has ${supply} wei, and its deposits were ${minted}`);
+const [supply, minted] = [sum([...balances.values()]), sum(inbox.slice(0, tip.depositCount).map(({ mint }) => mint))];
+if (supply !== minted) fail(`the L2 has ${supply} wei, and its deposits were ${minted}`);
 
 let paid = 0n;
-const selector = selectorOf('finalizedWithdrawals(bytes32)');
-for (const [, , data] of chain.logs.filter(([address]) => bytesToHex(address) === MESSAGE_PASSER)) {
-  const call = { to: portal, data: bytesToHex(concatBytes(selector, wordAt(data, 3))) };
-  if (BigInt(await ask(l1, 'eth_call', call, l1Block))) paid += bytesToBigInt(wordAt(data, 0));
+const selector = hashOf(Buffer.from('finalizedWithdrawals(bytes32)')).slice(0, 10);
+for (const data of withdrawals) {
+  const call = { to: portal, data: selector + wordAt(data, 3) };
+  if (BigInt(await l1.call<Hex>('eth_call', call, quantity(l1Block)))) paid += BigInt(`0x${wordAt(data, 0)}`);
 }
 const owed = sum(inbox.map(({ mint }) => mint)) - paid;
-must(held === owed, `the portal holds ${held} wei, and deposits less paid withdrawals are ${owed}`);
+if (held !== owed) fail(`the portal holds ${held} wei, and deposits less paid withdrawals are ${owed}`);

@@ -1,4 +1,5 @@
 // Plain ethereumjs with its defaults and its caches. It has the state in memory, and checks only the three roots.
+// It is a program of its own, because loading the prover's EVM speeds the library up.
 import assert from 'node:assert/strict';
 import { createBlock, createBlockHeaderFromRLP } from '@ethereumjs/block';
 import { createCustomCommon, Hardfork, Mainnet } from '@ethereumjs/common';
@@ -13,6 +14,8 @@ import { scalar } from '../dist/base/rlp.js';
 import { beaconRoots, blockHashes } from '../dist/rules/block-zero.js';
 import type { Genesis } from '../dist/rules/genesis.js';
 import { encodeHeader, type Block } from '../dist/rules/header.js';
+import { rateOf } from './rate.js';
+import { readRecording } from './recording.js';
 
 async function rootOf(values: Uint8Array[]): Promise<string> {
   const trie = new MerklePatriciaTrie();
@@ -21,7 +24,7 @@ async function rootOf(values: Uint8Array[]): Promise<string> {
 }
 
 /** Gives a function that executes the next block. */
-export async function openBaseline(genesis: Genesis, stateRoot: string, preimages: Set<string>) {
+async function openBaseline(genesis: Genesis, stateRoot: string, preimages: Set<string>) {
   const common = createCustomCommon({ chainId: Number(genesis.chainId) }, Mainnet, { hardfork: Hardfork.Osaka });
   const trie = new MerklePatriciaTrie({ useKeyHashing: true, common, root: fromHex(stateRoot) });
   for (const bytes of [...preimages].map(fromHex)) await trie.database().put(keccak(bytes), new Uint8Array(bytes));
@@ -49,3 +52,11 @@ export async function openBaseline(genesis: Genesis, stateRoot: string, preimage
       [header.stateRoot, header.transactionsRoot, header.receiptsRoot]);
   };
 }
+
+const { genesis, chain, start, measured, count } = readRecording();
+const preimages = new Set(chain.flatMap(({ witness }) => witness));
+const execute = await openBaseline(genesis, chain[start - 1]!.block.header.stateRoot, preimages);
+for (const { block } of chain.slice(start, measured)) await execute(block);
+console.log(JSON.stringify(await rateOf(count, async () => {
+  for (const { block } of chain.slice(measured)) await execute(block);
+})));

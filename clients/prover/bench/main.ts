@@ -4,8 +4,10 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import type { Subjects } from './measure.js';
+import type { Subjects as Own } from './measure.js';
 import { record } from './recording.js';
+
+type Subjects = Own & { baseline: Own['prover'] };
 
 /** The CPUs that this process may use. */
 const cpus = /Cpus_allowed_list:\s*(\S+)/.exec(readFileSync('/proc/self/status', 'utf8'))![1]!.split(',')
@@ -13,7 +15,7 @@ const cpus = /Cpus_allowed_list:\s*(\S+)/.exec(readFileSync('/proc/self/status',
   .flatMap(([first = 0, last = first]) => Array.from({ length: last - first + 1 }, (_, i) => first + i));
 
 function measure<Name extends keyof Subjects>(subject: Name, cores: number): Awaited<ReturnType<Subjects[Name]>> {
-  const script = fileURLToPath(new URL('measure.ts', import.meta.url));
+  const script = fileURLToPath(new URL(subject === 'baseline' ? 'baseline.ts' : 'measure.ts', import.meta.url));
   const command = [process.execPath, ...process.execArgv, '--expose-gc', script, subject, folder];
   const text = execFileSync('taskset', ['-c', cpus.slice(0, cores).join(), ...command], { timeout: 900_000 });
   return JSON.parse(text.toString()) as Awaited<ReturnType<Subjects[Name]>>;

@@ -17,36 +17,18 @@ import { Store } from '../dist/state/store.js';
 import { build, gatewayOf } from '../tests/builder.js';
 import { genesis as vectorGenesis, messages, viewOf } from '../tests/fixtures.js';
 import { run } from '../tests/programs.js';
-import { openBaseline } from './baseline.js';
+import { rateOf } from './rate.js';
 import { readRecording } from './recording.js';
 import { workloads } from './workloads.js';
 
 const [subject, folder] = process.argv.slice(2) as [keyof Subjects, string];
 const store = new Store(folder).claim();
 
-/** Units in a second of wall time, and in a second of the CPU time of all threads. */
-async function rateOf(units: number, work: () => Promise<unknown>) {
-  const [began, before] = [performance.now(), process.cpuUsage()];
-  await work();
-  const { user, system } = process.cpuUsage(before);
-  return { wall: 1000 * units / (performance.now() - began), cpu: 1e6 * units / (user + system) };
-}
-
 function reset(genesis: Genesis): Tip {
   const { header, changes } = blockZero(genesis);
   store.clear();
   store.write(() => store.retain(changes.added));
   return tipAt([header]);
-}
-
-async function baseline() {
-  const { genesis, chain, start, measured, count } = readRecording();
-  const preimages = new Set(chain.flatMap(({ witness }) => witness));
-  const execute = await openBaseline(genesis, chain[start - 1]!.block.header.stateRoot, preimages);
-  for (const { block } of chain.slice(start, measured)) await execute(block);
-  return rateOf(count, async () => {
-    for (const { block } of chain.slice(measured)) await execute(block);
-  });
 }
 
 /** All that the prover does with a gateway's blocks, apart from HTTP. Earlier passes warm each thread up. */
@@ -79,7 +61,7 @@ async function gas() {
   const machine = new Machine(1n, true);
   const rates: [string, number][] = [];
   for (const [name, program] of Object.entries(workloads)) {
-    await run(machine, program, 250_000n);
+    await run(machine, program, 1_000_000n);
     rates.push([name, (await rateOf(1, () => run(machine, program, 1_021_000n))).cpu]);
   }
   return rates.sort(([, a], [, b]) => a - b);
@@ -108,7 +90,7 @@ async function age() {
   return samples;
 }
 
-const subjects = { baseline, prover, gas, age };
+const subjects = { prover, gas, age };
 export type Subjects = typeof subjects;
 
 process.stdout.write(JSON.stringify(await subjects[subject]()), () => process.exit(0));

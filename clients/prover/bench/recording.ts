@@ -21,7 +21,7 @@ interface Recording {
 
 const root = fileURLToPath(new URL('../../..', import.meta.url));
 const file = join(root, 'artifacts', 'prover-bench.json');
-const transactions = 3000;
+const transactions = 2400;
 const timeoutMs = 600_000;
 
 export async function record(data: string): Promise<void> {

@@ -22,8 +22,9 @@ function precompile(address: number, data: string): Program {
 }
 
 const modexp = (length: number, exponent: number): Program =>
-  precompile(5, words(length, exponent, length) + 'a7'.repeat(length) + ones(exponent) + 'd3'.repeat(length - 1) + '35');
-const sum = (point: string, count: number): string => Array.from({ length: count }, (_, i) => point + noise(i)).join('');
+  precompile(5, words(length, exponent, length) + 'a7'.repeat(length) + ones(exponent) + noise(1).repeat(length / 32));
+const sum = (point: string, count: number): string =>
+  Array.from({ length: count }, (_, i) => point + noise(i)).join('');
 
 const { bn1, bn2, bls1, bls2 } = points;
 const p256Key = generateKeyPairSync('ec', { namedCurve: 'P-256' }).publicKey.export({ type: 'spki', format: 'der' });

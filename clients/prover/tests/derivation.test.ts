@@ -46,9 +46,9 @@ test('blobs that do not decode stop derivation until a mend fits, which is endor
   blobs.set('0x01', padded(accepted[1]!.blob)).set('0x03', padded(accepted[0]!.blob));
   const events = [proposed(first), ...['0x01', '0x02', '0x03'].map((own) => event('CheckpointMended', 1n, own, '0x'))];
   await assert.rejects(derivation.step(viewOf(events.slice(0, 2))), /is unreadable: its blobs do not decode/);
-  assert.equal(derivation.progress(viewOf(events.slice(0, 3))).stop, undefined);
-  await assert.rejects(derivation.step(viewOf(events.slice(0, 3))), /is unavailable/);
-  await deriveAll(derivation, viewOf(events, 101));
+  assert.equal(derivation.progress(viewOf(events.slice(0, 3))).stop?.kind, 'unavailable');
+  await assert.rejects(derivation.step(viewOf(events.slice(0, 3), 101)), /is unavailable/);
+  await deriveAll(derivation, viewOf(events, 102));
   assert.deepEqual(derivation.progress(viewOf(events, 111)), { followed: 1, endorsable: 0, stop: undefined });
   assert.equal(derivation.progress(viewOf(events, 112)).endorsable, 1);
   assert.equal(derivation.progress(viewOf(events.slice(0, 1), 112)).followed, 0);

@@ -16,7 +16,9 @@ import { sealed, type Fields, type Header } from '../dist/rules/header.js';
 import { tipAt } from '../dist/rules/plan.js';
 import { State } from '../dist/state/state.js';
 import { build, gatewayOf, type Served } from './builder.js';
-import { accepted, checkpoints, deriveAll, genesis, messages, openChain, padded, proposed, viewOf } from './fixtures.js';
+import {
+  accepted, checkpoints, deriveAll, genesis, messages, openChain, padded, proposed, viewOf,
+} from './fixtures.js';
 
 const executor = new Executor(genesis);
 const view = viewOf([]);
@@ -32,7 +34,8 @@ async function vectorBlocks(): Promise<Served[]> {
   const bodies = await Promise.all(accepted.map(({ blob }) => readBody(readFrame([padded(blob)]))));
   for (const block of bodies.flat().flatMap(({ chunks }) => chunks.map(blockOf))) {
     const witness: string[] = [];
-    const result = await executor.verify({ block, parent: tipAt(headers), isOsaka: true, gasLeft: Infinity }, (hash) => {
+    const task = { block, parent: tipAt(headers), isOsaka: true, gasLeft: Infinity };
+    const result = await executor.verify(task, (hash) => {
       witness.push(toHex(nodes.get(hash)!));
       return nodes.get(hash)!;
     });

@@ -72,7 +72,8 @@ test('a frame gives its stored body', () => {
 
 test('an edit that breaks the blob format is rejected', () => {
   for (const edit of blobs.rejected) {
-    assert.throws(() => readFrame(split(edited(pack(blobs.frames[edit.frame]!), edit), blobBytes)), Malformed, edit.name);
+    const packed = split(edited(pack(blobs.frames[edit.frame]!), edit), blobBytes);
+    assert.throws(() => readFrame(packed), Malformed, edit.name);
   }
 });
 

@@ -56,12 +56,8 @@ export class Derivation {
 
   progress({ ledger, head, finalized }: View): Progress {
     const followed = this.followedIn(ledger);
-    const [next, stop] = [entryAt(ledger, followed + 1), this.stop];
-    // A new mend may fit, so "unreadable" holds only once that one is tried too.
-    const holds = next && stop && idOf(next.origin) === idOf(stop.entry.origin)
-      && (stop.kind !== 'unreadable' || newestEventOf(next) === newestEventOf(stop.entry));
     const endorsable = this.followedIn(ledger, Math.max(finalized, head.number - mendDepth));
-    return { followed, endorsable, stop: holds ? stop : undefined };
+    return { followed, endorsable, stop: this.stopAt(entryAt(ledger, followed + 1)) };
   }
 
   /** The end of a followed checkpoint, unless the base has passed it. */
@@ -77,7 +73,7 @@ export class Derivation {
     if (!entry || (!view.isCurrent && entry.number > view.ledger.proven)) return false;
     if (!stop || (!isVerdict(stop) && stop.triedAt !== view.head.time)) {
       const failure = await this.follow(view, entry);
-      const since = stop && stop.kind === failure?.kind ? stop.since : view.head.time;
+      const since = stop && this.stop?.kind === failure?.kind ? stop.since : view.head.time;
       this.stop = failure && { ...failure, entry, since, triedAt: view.head.time };
     }
     if (this.stop) throw new Error(`checkpoint ${entry.number} is ${this.stop.kind}: ${this.stop.reason}`);
@@ -103,6 +99,14 @@ export class Derivation {
     });
     for (let number = base + 1; number <= next; number++) this.sources.delete(number);
     return true;
+  }
+
+  private stopAt(entry: Entry | undefined): Stop | undefined {
+    const { stop } = this;
+    if (!entry || !stop || idOf(entry.origin) !== idOf(stop.entry.origin)) return undefined;
+    // A mend that is not tried yet may fit. It counts as missing data, so that a stream of mends prevents no veto.
+    const isOpen = stop.kind === 'unreadable' && newestEventOf(entry) !== newestEventOf(stop.entry);
+    return isOpen ? { ...stop, kind: 'unavailable' } : stop;
   }
 
   private followedIn(ledger: Ledger, lastMendBlock = Infinity): number {

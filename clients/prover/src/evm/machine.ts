@@ -1,3 +1,4 @@
+import './hex-builtins.js';
 import type { Block as LibraryBlock } from '@ethereumjs/block';
 import type { EVMMockBlockchainInterface, ExecResult } from '@ethereumjs/evm';
 import { createTxFromRLP, type TypedTransaction } from '@ethereumjs/tx';

@@ -86,6 +86,11 @@ export function entryOfEvent({ args, origin }: Extract<Event, { name: 'Checkpoin
   return { ...counts, payloadHash, blobsHash, origin, mends: [] };
 }
 
+export function messageOfEvent({ args }: Extract<Event, { name: 'DepositQueued' }>): Message {
+  const [index, sender, to, value, gasLimit, data, inHash] = args;
+  return { index: Number(index), sender, to, value, gasLimit, data, inHash };
+}
+
 function expect(condition: boolean, what: string): void {
   if (!condition) throw new Incomplete(`the endpoint's events lack ${what}`);
 }
@@ -127,10 +132,9 @@ export function withEvents(before: Ledger, events: Event[]): Ledger {
     if (event.name === 'CommitteeDrawn') {
       ledger.committees.set(Number(event.args[0]), event.args[3]);
     } else if (event.name === 'DepositQueued' && event.args[0] > base.depositCount) {
-      const [index, sender, to, value, gasLimit, data, inHash] = event.args;
-      const message = { index: Number(index), sender, to, value, gasLimit, data, inHash, block };
+      const message = { ...messageOfEvent(event), block };
       const count = messageCount(ledger);
-      expect(inHashAfter(inHashAt(ledger, count), message) === inHash, `message ${count + 1}`);
+      expect(inHashAfter(inHashAt(ledger, count), message) === message.inHash, `message ${count + 1}`);
       ledger.inbox.push(message);
     } else if ((block - base.origin.block || logIndex - base.origin.logIndex) > 0) {
       applyToChain(ledger, event);

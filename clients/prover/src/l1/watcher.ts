@@ -165,15 +165,15 @@ export class Watcher {
   }
 }
 
+export async function forksOf(rollup: Contract): Promise<Fork[]> {
+  const [forks] = await rollup.read('forks');
+  return forks.map(([name, time]) => ({ name: forkName(name), time: Number(time) }));
+}
+
 async function termsOf(rollup: Contract): Promise<Terms> {
-  const [[forks], [notice], [period], [verifier], [standby, , isTakenOver]] = await Promise.all([
-    rollup.read('forks'), rollup.read('exitTime'), rollup.read('term', challengePeriodTerm),
+  const [forks, [notice], [period], [verifier], [standby, , isTakenOver]] = await Promise.all([
+    forksOf(rollup), rollup.read('exitTime'), rollup.read('term', challengePeriodTerm),
     rollup.read('verifier'), rollup.read('standby'),
   ]);
-  return {
-    forks: forks.map(([name, time]) => ({ name: forkName(name), time: Number(time) })),
-    forkNotice: Number(notice),
-    challengePeriod: Number(period),
-    verifier, standby, isTakenOver,
-  };
+  return { forks, forkNotice: Number(notice), challengePeriod: Number(period), verifier, standby, isTakenOver };
 }

@@ -35,8 +35,10 @@ async function startRollup(t: TestContext, folder: string) {
   }
   await cloud('deploy', ...`--committee 1 --l1-block 2s --slot 12s --chunk 4s --max-gas 20 --challenge-period 1h
     --second-prover ${alice.address} --second-prover ${bob.address} --second-threshold 1 --fund ${payer.address}
-    --standby-provers ${firstStandby.address} --standby-second-prover ${standby.address} --standby-delay 10m`.split(/\s+/));
-  const node = launch(t, join(root, 'run.sh'), '--no-build', '--l1', url, '--data', data, '--listen', 'http://127.0.0.1:0');
+    --standby-provers ${firstStandby.address} --standby-second-prover ${standby.address}
+    --standby-delay 10m`.split(/\s+/));
+  const node = launch(t, join(root, 'run.sh'),
+    '--no-build', '--l1', url, '--data', data, '--listen', 'http://127.0.0.1:0');
   const gateway = await node.says(/gateway: (\S+)\n/);
   const { rollup } = JSON.parse(readFileSync(join(data, 'rollup.json'), 'utf8')) as { rollup: string };
   return { url, l1, data, cloud, node, gateway, rollup };
@@ -69,7 +71,8 @@ test('provers of the second implementation', async (t) => {
       async () => holds(await (await get('/health')).json() as Health));
     return { ...prover, get, reaches };
   };
-  let nonce = 0;
+  // The deposit takes the first nonce.
+  let nonce = 1;
   const send = async (fields: object): Promise<string> => new Server(gateway).call('eth_sendRawTransaction',
     await payer.signTransaction({ chainId: 7357, nonce: nonce++, gasLimit: 6e6, maxFeePerGas: 1e11, ...fields }));
   const step = async (title: string, body: () => Promise<void>): Promise<void> => {
