@@ -197,8 +197,17 @@ internal static class ProverProcess
                 if (step.Events.OfType<FollowerEvent.Diverged>()
                     .Any(found => found.Cause == HaltCause.Obstructed && rebuiltFor.Add(found.Number)))
                 {
-                    code = null;
-                    return true;
+                    // Without its state it could not even veto.
+                    if (settings.Blobs is not null
+                        || follower.View?.Head.Timestamp
+                            < deployed.Clock.GenesisTime + PublicPeriods.BlobRetention.TotalSeconds)
+                    {
+                        code = null;
+                        return true;
+                    }
+
+                    terminal.Warn("L1 has dropped checkpoints whose state is on disk; restart with --blobs and a "
+                        + "copy of all blobs, so that the chain can be executed again");
                 }
 
                 report.Write(prover, step);

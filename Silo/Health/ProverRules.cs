@@ -16,7 +16,7 @@ internal sealed class ProverRules(AlarmRegistry alarms, TimeSpan epoch)
         string? disagreements = Join(prover => reports.Find(prover.Address) switch
         {
             { Disagreement: { } found } => $"Prover {prover.Address} disagrees with {found}.",
-            _ when prover is { IsSecond: true, Objected.Number: var number } =>
+            _ when prover is { IsSecond: true, Objected: { } number } =>
                 $"Prover {prover.Address} objects to checkpoint {number} on L1.",
             _ => null,
         });

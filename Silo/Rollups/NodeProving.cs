@@ -2,7 +2,6 @@ using Cloud.Duties;
 using Cloud.Gateway.Health;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Node;
-using Cloud.Replica.Views;
 using Cloud.Settlement.Alarms;
 using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Following;
@@ -45,11 +44,10 @@ internal sealed class NodeProving(RollupDeployment deployment, IL1Signer? own, I
             services.AddSingleton(all => new ReportBook(
                 rollup,
                 () => monitor.Present,
-                found => IsOpen(found, replica.View),
+                number => replica.View.FindHeader(number)?.ComputeHash(),
+                () => replica.View.Tips.Proven.Number,
                 all.GetRequiredService<TimeProvider>())
             {
-                // A checkpoint with a wrong body is not on the chain. It needs a mend or a rival, and no halt.
-                Objects = prover => roster.Known(prover)?.Objected?.Record.Slot <= replica.View.CheckpointedSlot,
                 IgnoresDisputes = ignoresDisputes,
             });
             services.AddSingleton(all => new ProverRules(
@@ -80,7 +78,4 @@ internal sealed class NodeProving(RollupDeployment deployment, IL1Signer? own, I
         };
         return new Prover(follower, Key!, null, sender, options, HasVetoes ? account : null);
     }
-
-    private static bool IsOpen(Disagreement found, ReplicaView view) =>
-        found.Block > view.Tips.Proven.Number && view.FindHeader(found.Block)?.ComputeHash() == found.Hash;
 }

@@ -98,6 +98,11 @@ public sealed partial class GuideTests : IDisposable
             {
                 variables[name] = value;
             }
+
+            foreach ((int index, string prover) in ((string[])["FIRST", "SECOND", "THIRD", "FOURTH", "FIFTH"]).Index())
+            {
+                variables[prover] = "0x" + new string((char)('1' + index), 40);
+            }
         }
 
         foreach (string line in text.Replace("\\\n", "", StringComparison.Ordinal).Split('\n', StringSplitOptions.RemoveEmptyEntries))

@@ -219,12 +219,10 @@ internal sealed class DeploymentRun(
         _ => throw new InvalidOperationException($"Unknown step {step}."),
     };
 
-    /// <summary>The treasury refills each key that has a duty, up to what the deployment gave it.</summary>
+    /// <summary>The treasury refills each key up to what the deployment gave it.</summary>
     private IEnumerable<TreasuryPayee> Payees() => plan.KeyFunds.IsZero
         ? []
         : ((IL1Signer[])[keys.Publisher, keys.Keeper, keys.Prover])
-            .Where(key => key != keys.Prover || plan.Safeguards.Provers.IsEmpty
-                || plan.Safeguards.Provers.Contains(key.Address))
             .Select(key => TreasuryPayee.Of(key.Address, UInt256.Min(plan.KeyFunds, TreasuryPayee.MaxAmount)));
 
     /// <summary>Block 0 names the rollup's address and its start, so only the later parts can know its hash.</summary>

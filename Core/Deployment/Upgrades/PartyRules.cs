@@ -16,7 +16,24 @@ internal static class PartyRules
         GovernedChange change, GovernanceState state, GovernanceDetails details)
     {
         GuardingParties before = new(state.Owner, details.Provers, details.StandbyProvers, state.Council);
-        GuardingParties after = change.Parts().Aggregate(before, (parties, part) => part switch
+        GuardingParties after = change.Parts().Aggregate(before, Apply);
+
+        // Provers and standby get their second groups by two changes, so those that wait count too.
+        GuardingParties planned = state.Pending.SelectMany(static pending => pending.Changes).Aggregate(before, Apply);
+        GuardingParties last = change.Parts().Aggregate(planned, Apply);
+
+        // The standby cannot be changed while it has taken over, nor by the council.
+        bool weakens = last.IsStandbyWeaker && !planned.IsStandbyWeaker
+            && state is { IsTakenOver: false, CouncilMayAct: false };
+
+        // Provers may be chosen from the standby when no others are left, so that is only a risk.
+        bool isMend = change.Parts().All(static part => part is GovernedChange.SetVerifier);
+        return (
+            (isMend ? after with { Reserve = null } : after).Faults().Except(before.Faults()).FirstOrDefault()
+                ?? (weakens ? $"{GuardingParties.WeakerStandby} Schedule a standby that has some first." : null),
+            [.. after.Risks().Except(before.Risks()), .. RisksOfGroups(before.Proving, after.Proving)]);
+
+        GuardingParties Apply(GuardingParties parties, GovernedChange part) => part switch
         {
             // The contract removes a standby that becomes the verifier. One that has taken over returns to its place.
             GovernedChange.SetVerifier next => parties with
@@ -30,20 +47,7 @@ internal static class PartyRules
             GovernedChange.SetCouncil next => parties with { Council = next.Council },
             GovernedChange.SetOwner next => parties with { Owner = next.Owner },
             _ => parties,
-        });
-
-        // Provers may be chosen from the standby when no others are left, so that is only a risk.
-        bool isMend = change.Parts().All(static part => part is GovernedChange.SetVerifier);
-        bool awaitsStandby = state.Pending.SelectMany(static pending => pending.Changes)
-            .Any(static part => part is GovernedChange.SetStandby { Provers: null or { SecondCount: > 0 } });
-
-        // The standby cannot be changed while it has taken over, nor by the council.
-        bool mustWait = after.IsStandbyWeaker && !before.IsStandbyWeaker && !awaitsStandby
-            && state is { IsTakenOver: false, CouncilMayAct: false };
-        return (
-            (isMend ? after with { Reserve = null } : after).Faults().Except(before.Faults()).FirstOrDefault()
-                ?? (mustWait ? $"{GuardingParties.WeakerStandby} Schedule its change first." : null),
-            [.. after.Risks().Except(before.Risks()), .. RisksOfGroups(before.Proving, after.Proving)]);
+        };
     }
 
     private static string[] RisksOfGroups(ProverSet? before, ProverSet? after) =>

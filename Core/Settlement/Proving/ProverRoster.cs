@@ -55,8 +55,7 @@ internal sealed class ProverRoster(IL1Client client, ulong l1ChainId, Address ro
                 terms.Set.IsSecond(place),
                 Require(await client.GetBalanceAsync(prover, BlockTag.Latest, token).ConfigureAwait(false)),
                 endorsed,
-                drops.Where(drop => drop.Number > endorsed && own.Contains(drop.Hash))
-                    .Select(drop => view.State.At(drop.Number)).FirstOrDefault()));
+                drops.FirstOrDefault(drop => drop.Number > endorsed && own.Contains(drop.Hash))?.Number));
         }
 
         // A prover leaves out an accepted proof whose challenge period it cannot shorten.
@@ -70,8 +69,7 @@ internal sealed class ProverRoster(IL1Client client, ulong l1ChainId, Address ro
     private static T Require<T>(L1Result<T> result) =>
         result.TryGet(out T? value, out L1Failure? failure) ? value : throw new IOException(failure.Message);
 
-    /// <summary>Null for a key that is no prover.</summary>
-    internal ProverStanding? Known(Address prover) => Array.Find(_all, one => one.Address == prover);
+    private ProverStanding? Known(Address prover) => Array.Find(_all, one => one.Address == prover);
 
     /// <summary>Keeps the approvals since the posting of the oldest unproven checkpoint.</summary>
     private async Task ReadEventsAsync(WatcherView view, ProvingTerms terms, CancellationToken token)

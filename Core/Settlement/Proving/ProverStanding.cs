@@ -1,5 +1,4 @@
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Watching;
 
 namespace Cloud.Settlement.Proving;
 
@@ -9,8 +8,7 @@ namespace Cloud.Settlement.Proving;
 /// <param name="Balance">Its wei on L1.</param>
 /// <param name="Endorsed">The newest checkpoint that it is known to have endorsed; 0 for none.</param>
 /// <param name="Objected">The oldest unproven checkpoint above that one to which it objects; null for none.</param>
-internal sealed record ProverStanding(
-    Address Address, bool IsSecond, UInt256 Balance, ulong Endorsed, PostedCheckpoint? Objected)
+internal sealed record ProverStanding(Address Address, bool IsSecond, UInt256 Balance, ulong Endorsed, ulong? Objected)
 {
     /// <summary>Since when it lacks an endorsement that another prover has given, in Unix seconds.</summary>
     internal ulong? BehindSince { get; init; }

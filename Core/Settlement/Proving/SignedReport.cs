@@ -13,6 +13,7 @@ namespace Cloud.Settlement.Proving;
 /// <param name="L1Block">The newest L1 block that the prover knew.</param>
 /// <param name="Sequence">It rises with each report of a prover.</param>
 /// <param name="Verified">The newest block up to which the prover agrees.</param>
+/// <param name="VerifiedHash">Its hash.</param>
 /// <param name="Disagreement">Null for none.</param>
 internal sealed record SignedReport(
     Address Prover,
@@ -21,6 +22,7 @@ internal sealed record SignedReport(
     ulong L1Block,
     ulong Sequence,
     ulong Verified,
+    Hash256 VerifiedHash,
     Disagreement? Disagreement)
 {
     private const int MaxBytes = 2_048;
@@ -76,6 +78,7 @@ internal sealed record SignedReport(
         body.L1Block,
         body.Sequence,
         body.Verified,
+        Hash256.Parse(body.VerifiedHash, null),
         body.Disagreement is not { } found ? null : new Disagreement(
             found.Block,
             Hash256.Parse(found.Hash, null),
@@ -89,7 +92,13 @@ internal sealed record SignedReport(
         string.Concat(text.Select(static letter => letter is >= ' ' and <= '~' ? letter : '?'));
 
     private sealed record Body(
-        string Rollup, string Implementation, ulong L1Block, ulong Sequence, ulong Verified, Finding? Disagreement);
+        string Rollup,
+        string Implementation,
+        ulong L1Block,
+        ulong Sequence,
+        ulong Verified,
+        string VerifiedHash,
+        Finding? Disagreement);
 
     private sealed record Finding(
         ulong Block, string Hash, string? Transaction, string Field, string Chain, string Prover);

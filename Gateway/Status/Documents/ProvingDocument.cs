@@ -40,7 +40,7 @@ internal sealed record ProvingDocument(
         prover.IsSecond ? "second" : "first",
         prover.Balance.ToString(),
         prover.Endorsed == 0 ? null : prover.Endorsed,
-        prover.Objected?.Number,
+        prover.Objected,
         report is null ? null : new(report.Implementation, report.ReceivedAt, report.Verified, report.Disagreement));
 
     private static DateTimeOffset Instant(ulong seconds) => DateTimeOffset.FromUnixTimeSeconds((long)seconds);

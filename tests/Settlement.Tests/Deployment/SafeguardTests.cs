@@ -1,6 +1,8 @@
+using Cloud.Deployment.Upgrades;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Contracts;
 using Cloud.Settlement.Deployment;
+using Cloud.Settlement.Governance;
 using Cloud.Settlement.Tests.Support;
 using Cloud.Silo.Rollups;
 
@@ -124,6 +126,22 @@ public sealed class SafeguardTests
         Assert.Equal(RollupCapacity.SecondProverMegagas, plan.Capacity.MegagasPerSecond);
         Assert.InRange((plan with { Chunk = TimeSpan.FromSeconds(1) }).Capacity.MegagasPerSecond, 4, 149);
         Assert.Equal(150, (plan with { Capacity = plan.Capacity.With(150, null, null) }).Capacity.MegagasPerSecond);
+    }
+
+    [Fact]
+    public void A_change_that_waits_counts_when_the_standby_would_lack_second_provers()
+    {
+        GovernedChange grouped = new GovernedChange.SetVerifier(First, ProverSet.Of([First], 1, [Second], 1));
+        GovernedChange weak = new GovernedChange.SetStandby(Third, new([Third], 1));
+        GovernedChange strong = new GovernedChange.SetStandby(Third, ProverSet.Of([Third], 1, [Fourth], 1));
+        Assert.StartsWith(GuardingParties.WeakerStandby, FaultOf(weak, grouped), StringComparison.Ordinal);
+        Assert.StartsWith(GuardingParties.WeakerStandby, FaultOf(grouped, weak), StringComparison.Ordinal);
+        Assert.Null(FaultOf(strong, grouped));
+
+        static string? FaultOf(GovernedChange waiting, GovernedChange next) => PartyRules.Check(
+            next,
+            new() { Calls = null!, Scheduled = [new(default, null!, default, 0, [waiting])] },
+            new(null!, Second, new([First], 1), [], true)).Fault;
     }
 
     [Theory]

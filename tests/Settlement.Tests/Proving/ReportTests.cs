@@ -24,30 +24,38 @@ public sealed class ReportTests
     private bool _isOnChain = true;
 
     public ReportTests() =>
-        _book = new(Rollup, () => Status, _ => _isOnChain, new FakeTimeProvider(DateTimeOffset.UnixEpoch));
+        _book = new(Rollup, () => Status, HashAt, () => 0, new FakeTimeProvider(DateTimeOffset.UnixEpoch));
 
     private static ProvingStatus Status => new(100, new(default, Set.Provers, 2, 0, 0) { Set = Set }, null, [], null);
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void Objections_on_L1_stop_a_node_that_gets_no_reports_unless_its_operator_ignores_them(bool ignores)
+    [Fact]
+    public void An_operator_can_free_admission_from_the_reports()
     {
-        ReportBook book = new(Rollup, () => Status, _ => true, TimeProvider.System)
-        {
-            Objects = _ => true,
-            IgnoresDisputes = ignores,
-        };
-        Assert.Equal(!ignores, book.IsBlocked);
-        Assert.Null(book.Add(Report(1, 1, null)));
-        Assert.False(book.IsBlocked);
+        ReportBook book = new(Rollup, () => Status, HashAt, () => 0, TimeProvider.System) { IgnoresDisputes = true };
+        Assert.Null(book.Add(Report(1, 1, Found with { Block = 2 })));
+        Assert.Null(book.Add(Report(2, 1, Found)));
+        Assert.Equal((false, null, 7UL), (book.IsBlocked, book.Verified, book.DisputedBlock));
+    }
+
+    [Fact]
+    public void A_report_of_another_gateway_neither_hides_a_disagreement_nor_slows_admission()
+    {
+        Assert.Null(_book.Add(Report(1, 1, Found)));
+        Assert.Null(_book.Add(Report(2, 1, Found)));
+        Assert.Null(_book.Add(Report(1, 2, null)));
+        Assert.Null(_book.Add(Report(1, 3, null) with { Verified = 9, VerifiedHash = Keccak256.Hash("fork"u8) }));
+        Assert.True(_book.IsBlocked);
+
+        Assert.Null(_book.Add(Report(1, 4, null) with { Verified = 7 }));
+        Assert.Null(_book.Add(Report(1, 5, null) with { Verified = 2 }));
+        Assert.Equal((false, 7UL), (_book.IsBlocked, _book.Verified));
     }
 
     [Fact]
     public void An_objection_raises_the_alarm_also_if_its_prover_agrees_with_the_blocks()
     {
         Assert.Null(_book.Add(Report(1, 1, null)));
-        ProverStanding objector = new(AddressOf(1), true, default, 0, new(3, null!, default, 0, default));
+        ProverStanding objector = new(AddressOf(1), true, default, 0, 3);
         Assert.Contains("checkpoint 3", Assert.Single(AlarmsAt(0, objector)).Cause, StringComparison.Ordinal);
     }
 
@@ -108,7 +116,7 @@ public sealed class ReportTests
     {
         string text = $$"""
             {"rollup":"{{Rollup}}","implementation":"p\u001b\n","l1Block":100,"sequence":1,"verified":6,
-            "disagreement":null}
+            "verifiedHash":"{{Hash256.Zero}}","disagreement":null}
             """;
         Assert.True(SignedReport.TryRead(text, Sign(text), out SignedReport? report, out _));
         Assert.Equal(Report(1, 1, null) with { Implementation = "p??" }, report);
@@ -126,7 +134,9 @@ public sealed class ReportTests
     private static Address AddressOf(int prover) => Anvil.AddressOf(TestRollup.Key($"prover {prover}"));
 
     private static SignedReport Report(int prover, ulong sequence, Disagreement? found) =>
-        new(AddressOf(prover), Rollup, "p", 100, sequence, 6, found);
+        new(AddressOf(prover), Rollup, "p", 100, sequence, 6, Hash256.Zero, found);
+
+    private Hash256? HashAt(ulong block) => _isOnChain || block < Found.Block ? Hash256.Zero : null;
 
     private Alarm[] AlarmsAt(ulong time, ProverStanding? only = null)
     {

@@ -43,7 +43,8 @@ export class Reporter {
     // After a restart, a report from below the disputed block would withdraw what is not judged again yet.
     if (!dispute && disputed !== undefined && tip.header.number < disputed && disputed <= committed.number) return;
     if (disputed !== dispute?.number) this.store.write(() => this.store.put(record, dispute?.number));
-    const findings = { verified: Number(tip.header.number), disagreement: disagreementOf(dispute) };
+    const { hash: verifiedHash, number } = tip.header;
+    const findings = { verifiedHash, verified: Number(number), disagreement: disagreementOf(dispute) };
     const content = JSON.stringify(findings);
     if (content === this.sent.content && Math.abs(Date.now() - this.sent.at) < this.genesis.timing.slot / 2) return;
     const sequence = this.sequence = Math.max(this.sequence + 1, Date.now());
