@@ -20,6 +20,9 @@ public sealed record CheckpointData(CheckpointHeader Header, ImmutableArray<Chun
     private const ulong Version = 1;
     private const int WindowBits = 22;
 
+    // Bytes of a legacy transaction with nine fields of one byte, as an RLP string.
+    private const int ShortestTransaction = 11;
+
     /// <summary>Most chunks that are read from a checkpoint. Far above what a committee attests to: a reader must go on where a committee was careless.</summary>
     public const int MaxChunks = 2457;
 
@@ -250,6 +253,12 @@ public sealed record CheckpointData(CheckpointHeader Header, ImmutableArray<Chun
             if (transactions > MessageLimits.MaxTransactionsPerChunk)
             {
                 return new BlobRefusal.TooLarge(transactions, MessageLimits.MaxTransactionsPerChunk);
+            }
+
+            // One blob could otherwise unpack to 54 million transactions, and to gigabytes in memory.
+            if (transactions > chunk.Position / ShortestTransaction)
+            {
+                return new BlobRefusal.BadBody($"chunk {i}", "it has more transactions than fit its bytes");
             }
 
             ImmutableArray<Bytes>.Builder bodies = ImmutableArray.CreateBuilder<Bytes>(transactions);

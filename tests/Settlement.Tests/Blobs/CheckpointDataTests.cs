@@ -90,6 +90,20 @@ public sealed class CheckpointDataTests(ITestOutputHelper output)
         }
     }
 
+    [Theory]
+    [InlineData(1, false)]
+    [InlineData(10, true)]
+    public void A_chunk_with_more_transactions_than_fit_its_bytes_is_not_unpacked(int length, bool isUnpacked)
+    {
+        CheckpointData data = SampleCheckpoint.Of(1, 0, 1);
+        ImmutableArray<Bytes> tiny = [.. Enumerable.Repeat<Bytes>(new byte[length], 65_536)];
+        byte[] body = (data with { Chunks = [data.Chunks[0] with { Transactions = tiny }] }).Encode();
+
+        long before = GC.GetAllocatedBytesForCurrentThread();
+        Assert.False(CheckpointData.Decode(body).TryGet(out _, out _));
+        Assert.Equal(isUnpacked, GC.GetAllocatedBytesForCurrentThread() - before > body.Length);
+    }
+
     [Fact]
     public void Mutated_streams_give_consistent_data_or_a_refusal()
     {
