@@ -26,4 +26,17 @@ internal sealed record ApiKey(
 
     /// <summary>Whether a bounded key of a name is above it.</summary>
     public bool IsMadeBy(string id) => Makers?.Any(maker => maker.Id == id) == true;
+
+    /// <summary>Whether what it uses counts against a limit of its own or of a key above it.</summary>
+    public bool IsBounded() => this is not { Rate: null, Quota: null, MaxEther: null, Makers: null or [] };
+
+    /// <summary>The keys above it, and then itself.</summary>
+    public KeyMaker[] Line() => [.. Makers ?? [], new KeyMaker(Id, Rate, Quota, MaxEther)];
+
+    /// <summary>Whether it counts for a key. The name alone does not tell, since a deleted key's is free.</summary>
+    public bool IsBelow(ApiKey other) => Makers.AsSpan().StartsWith(other.Line());
+
+    /// <summary>Equality, also of two copies whose arrays differ.</summary>
+    public bool IsSameAs(ApiKey other) =>
+        this with { Makers = null } == other with { Makers = null } && Makers.AsSpan().SequenceEqual(other.Makers);
 }

@@ -26,18 +26,28 @@ internal abstract record KeyGrant
 
         long? perDay = wanted.Quota?.PerDay ?? maker.Quota?.PerDay;
         long? perMonth = wanted.Quota?.PerMonth ?? maker.Quota?.PerMonth;
-        bool isBounded = maker.Rate is not null || maker.Quota is not null || maker.MaxEther is not null;
         return new Granted(wanted with
         {
             Rate = wanted.Rate ?? maker.Rate,
             ExpiresAt = wanted.ExpiresAt ?? maker.ExpiresAt,
-            Quota = perDay is null && perMonth is null ? null : new KeyQuota(perDay, perMonth),
+            Quota = KeyQuota.Of(perDay, perMonth),
             MaxEther = wanted.MaxEther ?? maker.MaxEther,
-            Makers = isBounded
-                ? [.. maker.Makers ?? [], new KeyMaker(maker.Id, maker.Rate, maker.Quota, maker.MaxEther)]
-                : null,
+            Makers = maker.IsBounded() ? maker.Line() : null,
         });
     }
+
+    /// <summary>Decides on a change. The key still counts for the same keys, and gets no more than a new one.</summary>
+    /// <param name="changer">The key that asks.</param>
+    /// <param name="wanted">The key with its new values.</param>
+    /// <param name="usualRate">The rate of a key without one of its own.</param>
+    public static KeyGrant OfChange(ApiKey changer, ApiKey wanted, RateLimit usualRate) =>
+        changer.IsBounded() && !wanted.IsBelow(changer)
+            ? new Refused("id", "usage that does not count against its own limits")
+            : Of(changer, wanted, usualRate) switch
+            {
+                Granted granted => new Granted(granted.Key with { Makers = wanted.Makers }),
+                var refused => refused,
+            };
 
     /// <summary>The rate that bounds what a key gives to others; null for no bound.</summary>
     public static RateLimit? MostRateOf(ApiKey maker, RateLimit usualRate) =>

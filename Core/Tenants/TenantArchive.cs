@@ -24,6 +24,10 @@ internal sealed record TenantArchive(
         Converters = { new JsonStringEnumConverter() },
     };
 
+    /// <summary>The state with which a new rollup begins.</summary>
+    public static TenantArchive Of(TenantConfig config) =>
+        new(new(1, config), new(0, TenantUsage.Empty), new(0, TenantAudit.Empty), new(0, WebhookQueue.Empty), []);
+
     /// <summary>Reads a store. Without its backlog a restored webhook that was behind gets <c>reset</c>.</summary>
     public static async Task<TenantArchive> ReadAsync(ITenantStore store, bool withBacklog, CancellationToken token)
     {

@@ -7,16 +7,26 @@ namespace Cloud.Tenants;
 /// <param name="Hooks">The webhooks that requests have created.</param>
 /// <param name="Imported">Marks of the keys and webhooks that came from files, deleted ones included.</param>
 /// <param name="BuilderMode">The external builder's mode as an operator has set it; null if none has.</param>
+/// <param name="RollupQuota">For all JSON-RPC requests together; null for none.</param>
+/// <param name="KeylessQuota">For all JSON-RPC requests without a key together; null for none.</param>
 [GenerateSerializer, Immutable, Alias("TenantConfig")]
 internal sealed record TenantConfig(
     ImmutableArray<ApiKey> Keys,
     ImmutableArray<StoredWebhook> Hooks,
     ImmutableArray<string> Imported,
-    string? BuilderMode = null)
+    string? BuilderMode = null,
+    KeyQuota? RollupQuota = null,
+    KeyQuota? KeylessQuota = null)
     : ITenantState<TenantConfig>
 {
     /// <summary>Most API keys. A key takes about 150 bytes here, and 130 in the usage.</summary>
     public const int MaxKeys = 2000;
+
+    /// <summary>Has the usage that counts against <see cref="RollupQuota"/>. No key can have this name.</summary>
+    public const string RollupAccount = "(rollup)";
+
+    /// <summary>The same for <see cref="KeylessQuota"/>.</summary>
+    public const string KeylessAccount = "(keyless)";
 
     /// <inheritdoc/>
     public static string Part => "config";
@@ -34,6 +44,8 @@ internal sealed record TenantConfig(
     public ImmutableHashSet<string> Accounts() =>
     [
         ApiKey.ConfiguredId,
+        RollupAccount,
+        KeylessAccount,
         .. Keys.Select(static key => key.Id),
         .. Keys.SelectMany(static key => key.Makers ?? []).Select(static maker => maker.Id),
     ];
@@ -49,6 +61,30 @@ internal sealed record AddKey(ApiKey Key, ApiKey Maker) : ITenantCommand<TenantC
         : state.HasKey(Key.Id) ? new(state, TenantRefusal.NameTaken)
         : state.Keys.Length >= TenantConfig.MaxKeys ? new(state, TenantRefusal.TooMany)
         : new(state with { Keys = state.Keys.Add(Key) }, IsDated: true);
+}
+
+/// <summary>Changes a key's limits or secret. The keys that count for it get its new limits.</summary>
+[GenerateSerializer, Immutable, Alias("ReplaceKey")]
+internal sealed record ReplaceKey(ApiKey Before, ApiKey After, ApiKey Changer) : ITenantCommand<TenantConfig>
+{
+    /// <inheritdoc/>
+    public TenantChange<TenantConfig> Apply(TenantConfig state, DateTimeOffset now) =>
+        state.IsRevoked(Changer) ? new(state, TenantRefusal.Revoked)
+        : !state.Keys.Any(Before.IsSameAs) ? new(state, TenantRefusal.Outdated)
+        : new(state with { Keys = [.. state.Keys.Select(Update)] }, IsDated: true);
+
+    private ApiKey Update(ApiKey key) => key.Hash == Before.Hash ? After
+        : key.IsBelow(Before) ? key with { Makers = [.. After.Line(), .. key.Makers!.Skip(After.Line().Length)] }
+        : key;
+}
+
+/// <summary>Sets the quota of the whole rollup, or of its requests without a key.</summary>
+[GenerateSerializer, Immutable, Alias("SetQuota")]
+internal sealed record SetQuota(bool IsKeyless, KeyQuota? Quota) : ITenantCommand<TenantConfig>
+{
+    /// <inheritdoc/>
+    public TenantChange<TenantConfig> Apply(TenantConfig state, DateTimeOffset now) =>
+        new(IsKeyless ? state with { KeylessQuota = Quota } : state with { RollupQuota = Quota }, IsDated: true);
 }
 
 /// <summary>Deletes the key with a hash.</summary>

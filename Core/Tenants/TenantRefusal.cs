@@ -14,4 +14,7 @@ internal enum TenantRefusal
 
     /// <summary>The API key that asks was deleted a moment ago.</summary>
     Revoked,
+
+    /// <summary>Another request has changed it a moment ago.</summary>
+    Outdated,
 }

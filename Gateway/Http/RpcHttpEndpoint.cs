@@ -11,7 +11,7 @@ namespace Cloud.Gateway.Http;
 
 /// <summary>JSON-RPC over HTTP: one POST, one request or batch.</summary>
 internal sealed class RpcHttpEndpoint(
-    JsonRpcServer server, RpcOptions options, ClientResolver clients, PositionHeaders positions, KeyOptions keys)
+    JsonRpcServer server, RpcOptions options, ClientResolver clients, PositionHeaders positions, KeyCache keys)
 {
     private const string Json = "application/json";
 
@@ -25,7 +25,7 @@ internal sealed class RpcHttpEndpoint(
     public async Task HandleAsync(HttpContext context)
     {
         HttpResponse response = context.Response;
-        if (clients.Refuse(context, keys.RequireForRpc, out ClientId client) is var (refusal, reason))
+        if (clients.Refuse(context, keys.RequiresKey, out ClientId client) is var (refusal, reason))
         {
             await WriteErrorAsync(response, refusal, new RpcError(RpcErrorCode.Unauthorized, reason))
                 .ConfigureAwait(false);

@@ -11,7 +11,7 @@ namespace Cloud.Gateway.Http;
 /// <summary>JSON-RPC over a WebSocket: each message is a request or a batch; several may run at once; subscriptions push on the same connection.</summary>
 internal sealed class RpcWebSocketEndpoint(
     JsonRpcServer server, RpcOptions options, PushOptions push, PingSweep pings, WebSocketDoor door, GatewayMetrics metrics, TimeProvider time, DrainState drain,
-    KeyOptions keys)
+    KeyCache keys)
 {
     private const string Kind = "rpc";
 
@@ -19,7 +19,7 @@ internal sealed class RpcWebSocketEndpoint(
     /// <param name="context">The upgrade request.</param>
     public async Task HandleAsync(HttpContext context)
     {
-        if (await door.EnterAsync(context, needsUpgrade: true, keys.RequireForRpc).ConfigureAwait(false)
+        if (await door.EnterAsync(context, needsUpgrade: true, keys.RequiresKey).ConfigureAwait(false)
             is not var (client, place))
         {
             return;

@@ -19,14 +19,16 @@ internal sealed class KeyCache
     private const long NotLoaded = -1;
 
     private readonly Lock _gate = new();
-    private readonly Dictionary<string, CancellationTokenSource> _revocations = [];
+    private readonly Dictionary<string, (ApiKey Key, CancellationTokenSource Source)> _revocations = [];
     private readonly ImmutableArray<ApiKey> _configured;
     private readonly TimeProvider _time;
+    private readonly bool _requiresKey;
     private volatile Copy _copy;
 
     public KeyCache(KeyOptions options, TimeProvider time)
     {
         _time = time;
+        _requiresKey = options.RequireForRpc;
         _configured = options.OperatorKey is "" ? []
             : [new ApiKey(ApiKey.ConfiguredId, HashOf(options.OperatorKey), ConfiguredScopes, null, null)];
         _copy = CopyOf(NotLoaded, TenantConfig.Empty);
@@ -40,6 +42,10 @@ internal sealed class KeyCache
 
     /// <summary>The copy as it is now.</summary>
     public Copy Present => _copy;
+
+    /// <summary>Whether JSON-RPC needs a key. A quota for clients without one overrides the setting.</summary>
+    public bool RequiresKey =>
+        _copy.Config.KeylessQuota is { } quota ? quota.PerDay == 0 || quota.PerMonth == 0 : _requiresKey;
 
     /// <summary>All keys, in the order of their names.</summary>
     public IReadOnlyList<ApiKey> All => [.. _copy.ByHash.Values.OrderBy(key => key.Id, StringComparer.Ordinal)];
@@ -71,18 +77,18 @@ internal sealed class KeyCache
         EndInvalid();
     }
 
-    /// <summary>Is cancelled when a key is deleted or has expired, for connections that stay open.</summary>
+    /// <summary>Is cancelled when a key is deleted, is changed or has expired, for connections that stay open.</summary>
     public CancellationToken RevocationOf(ApiKey key)
     {
         lock (_gate)
         {
-            if (FindValid(key.Hash) is null)
+            if (!IsCurrent(key))
             {
                 return new CancellationToken(canceled: true);
             }
 
-            _revocations.TryAdd(key.Hash, new CancellationTokenSource());
-            return _revocations[key.Hash].Token;
+            _revocations.TryAdd(key.Hash, (key, new CancellationTokenSource()));
+            return _revocations[key.Hash].Source.Token;
         }
     }
 
@@ -92,9 +98,9 @@ internal sealed class KeyCache
         List<CancellationTokenSource> ended = [];
         lock (_gate)
         {
-            foreach ((string hash, CancellationTokenSource revocation) in _revocations)
+            foreach ((string hash, (ApiKey key, CancellationTokenSource revocation)) in _revocations)
             {
-                if (FindValid(hash) is null && _revocations.Remove(hash))
+                if (!IsCurrent(key) && _revocations.Remove(hash))
                 {
                     ended.Add(revocation);
                 }
@@ -109,6 +115,8 @@ internal sealed class KeyCache
         !_copy.ByHash.TryGetValue(hash, out ApiKey? key) || (key.ExpiresAt is { } end && end <= _time.GetUtcNow())
             ? null
             : key;
+
+    private bool IsCurrent(ApiKey key) => FindValid(key.Hash)?.IsSameAs(key) == true;
 
     private Copy CopyOf(long version, TenantConfig config) => new(
         version,

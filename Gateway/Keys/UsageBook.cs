@@ -45,6 +45,9 @@ internal sealed class UsageBook(ITenantStore store, KeyCache keys, TimeProvider 
     /// <summary>What the store had at the last <see cref="SyncAsync"/>.</summary>
     public TenantUsage Stored => Volatile.Read(ref _stored).As<TenantUsage>();
 
+    /// <summary>The keys and quotas that it counts for.</summary>
+    public TenantConfig Config => keys.Present.Config;
+
     /// <summary>When a quota counts anew.</summary>
     public static DateTimeOffset ResetOf(QuotaPeriod period, DateTimeOffset now)
     {

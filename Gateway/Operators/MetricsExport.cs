@@ -48,10 +48,14 @@ internal static class MetricsExport
             metrics.AddView(instrument => ViewOf(instrument, own));
             if (provider.GetService<OtlpOptions>() is { Endpoint.Length: > 0 } options)
             {
-                metrics.AddReader(ReaderOf(options));
+                metrics.ConfigureResource(resource => Describe(resource, options)).AddReader(ReaderOf(options));
             }
         });
     }
+
+    /// <summary>The rollups of a process share a service name and instance, so only the namespace differs.</summary>
+    public static void Describe(ResourceBuilder resource, OtlpOptions options) =>
+        resource.AddService(Product, options.ServiceNamespace is "" ? null : options.ServiceNamespace);
 
     /// <summary>Maps the metrics in Prometheus' text format on <c>/metrics</c>.</summary>
     /// <param name="application">The host.</param>

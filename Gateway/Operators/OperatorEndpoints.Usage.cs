@@ -33,17 +33,19 @@ internal sealed partial class OperatorEndpoints
         return export.Write([(services.GetRequiredService<StatusOptions>().Name, usage.Stored)]);
     }
 
-    private object UsageOf(ApiKey key)
+    private object UsageOf(ApiKey key) => UsageOf(key.Id, key.Quota);
+
+    private object UsageOf(string id, KeyQuota? limit)
     {
         DateTimeOffset now = time.GetUtcNow();
-        KeyUsage? used = usage.Find(key.Id);
+        KeyUsage? used = usage.Find(id);
         return new
         {
-            key.Id,
-            Day = Counts(used?.Today ?? UsageCounts.None, key.Quota?.PerDay, QuotaPeriod.Day),
-            Month = Counts(used?.Month ?? UsageCounts.None, key.Quota?.PerMonth, QuotaPeriod.Month),
+            Id = id,
+            Day = Counts(used?.Today ?? UsageCounts.None, limit?.PerDay, QuotaPeriod.Day),
+            Month = Counts(used?.Month ?? UsageCounts.None, limit?.PerMonth, QuotaPeriod.Month),
             Total = used?.Total ?? UsageCounts.None,
-            Connections = connections.CountOf(key.Id),
+            Connections = connections.CountOf(id),
             used?.LastUsedAt,
         };
 

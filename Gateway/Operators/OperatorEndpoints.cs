@@ -67,6 +67,9 @@ internal sealed partial class OperatorEndpoints(
         application.MapGet($"{Root}/keys", Guarded(ApiScope.OperatorRead, null, _ => Task.FromResult<object>(keys.All.Select(KeyDocument).ToImmutableArray())));
         application.MapPost($"{Root}/keys", Guarded(ApiScope.Operator, "create-key", CreateKeyAsync));
         application.MapDelete($"{Root}/keys/{{id}}", Guarded(ApiScope.Operator, "remove-key", RemoveKeyAsync));
+        application.MapPatch($"{Root}/keys/{{id}}", Guarded(ApiScope.Operator, "change-key", ChangeKeyAsync));
+        application.MapPost($"{Root}/keys/{{id}}/rotate", Guarded(ApiScope.Operator, "rotate-key", RotateKeyAsync));
+        MapQuotas(application);
         MapValidators(application);
         application.MapGet($"{Root}/openapi.json", static () => Results.Stream(
             typeof(OperatorEndpoints).Assembly.GetManifestResourceStream("operator.openapi.json")!,
@@ -223,106 +226,6 @@ internal sealed partial class OperatorEndpoints(
         }
 
         return Task.FromResult<object>(new { drain.IsDraining, CanShutdown = reasons.Count == 0, Reasons = reasons, Publishers = book.Publishers(settlement.Alarms) });
-    }
-
-    private async Task<object> CreateKeyAsync(HttpContext context)
-    {
-        const string Expected = """JSON such as {"id": "wallet", "scopes": ["rpc"]}""";
-        byte[]? body = await ReadAsync(context).ConfigureAwait(false);
-        if (!TryParse(body, Expected, out KeyRequest? request, out ProblemDocument? refusal))
-        {
-            return refusal;
-        }
-
-        if (request.Id is not { } id || !ResourceName.IsValid(id))
-        {
-            return Problems.Invalid("id", $"An id has {ResourceName.Rule}.") with { Limit = ResourceName.MaxLength };
-        }
-
-        context.Request.RouteValues["id"] = id;
-        if (request.Role is not null && (request.Scopes is not null || KeyRole.ScopesOf(request.Role) is null))
-        {
-            return Problems.Invalid("role", $"Roles are {KeyRole.Names}. A key has a role or scopes, not both.");
-        }
-
-        ApiScope scopes = KeyRole.ScopesOf(request.Role ?? "") ?? ApiScope.None;
-        foreach (string name in request.Scopes ?? [])
-        {
-            if (name is null || !Scopes.TryGetValue(name, out ApiScope scope))
-            {
-                return Problems.Invalid("scopes", $"Scopes are {string.Join(", ", Scopes.Keys)}.");
-            }
-
-            scopes |= scope;
-        }
-
-        if (request.PerSecond is < 0 or double.NaN || request.Burst is < LeastBurst or double.NaN)
-        {
-            return Problems.Invalid(request.Burst < LeastBurst ? "burst" : "perSecond", $"perSecond is a number from 0, burst one from {LeastBurst}.");
-        }
-
-        if (request.PerDay is < 1 || request.PerMonth is < 1)
-        {
-            return Problems.Invalid(request.PerDay is < 1 ? "perDay" : "perMonth", "A quota is a whole number of units from 1.");
-        }
-
-        if (request.MaxEther is < 0)
-        {
-            return Problems.Invalid("maxEther", "It is an amount of ETH from 0.");
-        }
-
-        ApiKey maker = KeyOf(context);
-        RateLimit usualRate = new(limits.AddressPerSecond, limits.AddressBurst);
-        double mostBurst = KeyGrant.MostRateOf(maker, usualRate)?.Burst ?? double.MaxValue;
-        RateLimit? rate = request.PerSecond is { } perSecond
-            ? new(perSecond, request.Burst ?? Math.Min(mostBurst, Math.Max(LeastBurst, perSecond * BurstSeconds)))
-            : null;
-        KeyQuota quota = new(request.PerDay, request.PerMonth);
-        string secret = KeyCache.NewSecret();
-        ApiKey wanted = new(id, KeyCache.HashOf(secret), scopes, rate, request.ExpiresAt, quota, request.MaxEther);
-        KeyGrant grant = KeyGrant.Of(maker, wanted, usualRate);
-        if (grant is KeyGrant.Refused refused)
-        {
-            return Problems.Forbidden($"The key {maker.Id} cannot make a key with {refused.Excess}.") with
-            {
-                Parameter = refused.Parameter,
-            };
-        }
-
-        const int Most = TenantConfig.MaxKeys;
-        return await ChangeConfigAsync(new AddKey(((KeyGrant.Granted)grant).Key, maker)) switch
-        {
-            null => new { Id = id, Secret = secret },
-            TenantRefusal.TooMany =>
-                TooMany("keys", "Too many keys", Most, $"There are {Most} keys, which is the limit."),
-            TenantRefusal.Revoked => Problems.Unauthorized($"The key {maker.Id} was deleted."),
-            _ => Problems.Invalid("id", $"There is a key {id} already."),
-        };
-    }
-
-    private async Task<object> RemoveKeyAsync(HttpContext context)
-    {
-        string id = context.Request.RouteValues["id"] as string ?? "";
-        await RefreshConfigAsync(context);
-        if (keys.All.FirstOrDefault(known => known.Id == id) is not { } key)
-        {
-            return Problems.NotFound($"There is no key {id}.");
-        }
-
-        if (id == ApiKey.ConfiguredId)
-        {
-            return Problems.Forbidden($"The key {id} is the host's. It changes with Gateway:Keys:OperatorKey alone.");
-        }
-
-        if (!KeyOf(context).Allows(key.Scopes))
-        {
-            return Problems.Forbidden($"The key {id} has the scope host; only such a key can delete it.");
-        }
-
-        await ChangeConfigAsync(new RemoveKey(key.Hash));
-        await store.ExecuteAsync(new RetainUsage([.. keys.Present.Accounts]), CancellationToken.None);
-        await usage.SyncAsync(CancellationToken.None);
-        return new { Id = id, Removed = true };
     }
 
     private Task<object> DrainAsync(HttpContext context)

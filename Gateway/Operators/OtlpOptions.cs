@@ -12,6 +12,9 @@ public sealed class OtlpOptions
     /// <summary>Headers for the collector, such as <c>Authorization=Bearer KEY</c>, with commas between them; empty for none.</summary>
     public string Headers { get; set; } = "";
 
+    /// <summary>The resource attribute <c>service.namespace</c>; empty for none.</summary>
+    public string ServiceNamespace { get; set; } = "";
+
     /// <summary>How often metrics are sent, from 1 s to 1 h.</summary>
     public TimeSpan Interval { get; set; } = TimeSpan.FromSeconds(15);
 }

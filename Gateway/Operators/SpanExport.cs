@@ -3,7 +3,6 @@ using Cloud.Replica.Work;
 using Microsoft.Extensions.Hosting;
 using OpenTelemetry;
 using OpenTelemetry.Exporter;
-using OpenTelemetry.Resources;
 using OpenTelemetry.Trace;
 
 namespace Cloud.Gateway.Metrics;
@@ -34,7 +33,7 @@ internal sealed class SpanExport(Spans spans, OtlpOptions? options = null) : IHo
                 Headers = options.Headers.Length > 0 ? options.Headers : null,
             });
             _provider = Sdk.CreateTracerProviderBuilder()
-                .ConfigureResource(static resource => resource.AddService(MetricsExport.Product))
+                .ConfigureResource(resource => MetricsExport.Describe(resource, options))
                 .AddSource(Spans.SourceName)
                 .AddProcessor(new OwnSpans(spans.Source, exporter))
                 .Build();

@@ -27,8 +27,8 @@ public sealed class WebhookOptions
     /// <summary>Longest wait between attempts, not below the first.</summary>
     public TimeSpan LongestDelay { get; set; } = TimeSpan.FromMinutes(5);
 
-    /// <summary>Attempts for one event, from 1.</summary>
-    public int MaxAttempts { get; set; } = 8;
+    /// <summary>Attempts for one event, from 1. With the default delays they last about a day.</summary>
+    public int MaxAttempts { get; set; } = 400;
 
     /// <summary>Events in a row that could not be delivered after which the hook is disabled, from 1.</summary>
     public int MaxFailures { get; set; } = 5;

@@ -312,6 +312,7 @@ internal sealed partial class RollupFleet : IAsyncDisposable
             ["Gateway:Keys:UsageFile"] = Path.Combine(folder, RollupHandover.UsageFile),
             ["Gateway:Keys:AuditFile"] = Path.Combine(folder, RollupHandover.AuditFile),
             ["Gateway:Webhooks:File"] = Path.Combine(folder, RollupHandover.WebhooksFile),
+            ["Gateway:Otlp:ServiceNamespace"] = $"{configured["Gateway:Otlp:ServiceNamespace"]}.{name}".TrimStart('.'),
 
             // One customer's metrics are not for the others.
             ["Gateway:Keys:RequireForMetrics"] = configured["Gateway:Keys:RequireForMetrics"] ?? "true",

@@ -3,6 +3,7 @@ using System.Net.WebSockets;
 using System.Text;
 using System.Text.Json;
 using Cloud.Gateway.Keys;
+using Cloud.Gateway.Limits;
 using Cloud.Gateway.Tests.Status;
 using Cloud.Gateway.Tests.Support;
 using Cloud.Tenants;
@@ -77,6 +78,71 @@ public sealed class TenantTests
         Assert.Equal("application", me.GetProperty("key").GetProperty("role").GetString());
         Assert.Equal(
             """{"units":1,"requests":1,"refused":1}""", me.GetProperty("usage").GetProperty("total").ToString());
+    }
+
+    [Fact]
+    public async Task The_quotas_of_a_rollup_bind_every_key_and_none_and_leave_the_status_api_open()
+    {
+        await using StatusChain chain = await StartAsync(requiresKeys: true);
+        string admin = await MakeAsync(chain, """{"id":"admin","role":"admin"}""");
+        await ExpectAsync(chain, 403, "PUT quotas/keyless", admin, """{"perDay":1}""");
+        await ExpectAsync(chain, 400, "PUT quotas/keyless", Host, """{"perDay":-1}""");
+        await ExpectAsync(chain, 200, "PUT quotas/keyless", Host, """{"perDay":1}""");
+        await ExpectAsync(chain, 200, "PUT quotas/rollup", Host, """{"perMonth":2}""");
+        foreach (string? key in (string?[])[null, admin])
+        {
+            Assert.Equal(HttpStatusCode.OK, await CallAsync(chain, key));
+            Assert.Equal(HttpStatusCode.TooManyRequests, await CallAsync(chain, key));
+        }
+
+        Assert.Equal(HttpStatusCode.OK, (await SendAsync(chain, "GET /api/v1/tips", null)).Status);
+        JsonElement quotas = await ExpectAsync(chain, 200, "GET quotas", admin);
+        Assert.Equal(2, quotas.GetProperty("rollup").GetProperty("month").GetProperty("units").GetInt32());
+        await ExpectAsync(chain, 200, "PUT quotas/rollup", Host, "{}");
+        await ExpectAsync(chain, 200, "PUT quotas/keyless", Host, """{"perDay":0}""");
+        Assert.Equal(HttpStatusCode.OK, await CallAsync(chain, admin));
+        Assert.Equal(HttpStatusCode.Unauthorized, await CallAsync(chain, null));
+
+        // One address leaves the rest to the others.
+        await ExpectAsync(chain, 200, "PUT quotas/keyless", Host, """{"perDay":100}""");
+        RateGate gate = chain.Services.GetRequiredService<RateGate>();
+        foreach (string address in (string[])["192.0.2.1", "192.0.2.2"])
+        {
+            ClientId client = ClientId.Of(IPAddress.Parse(address));
+            Assert.Equal(10, Enumerable.Range(0, 100).Count(_ => gate.TryTakeCall(client, 1) is null));
+        }
+    }
+
+    [Fact]
+    public async Task A_changed_key_keeps_its_usage_and_binds_the_keys_below_it_and_no_key_gains_rights()
+    {
+        await using StatusChain chain = await StartAsync();
+        string admin = await MakeAsync(chain, """{"id":"admin","role":"admin","maxEther":0}""");
+        await MakeAsync(chain, """{"id":"free","role":"admin"}""");
+        string app = await SecretAsync("POST keys", """{"id":"app","role":"application"}""");
+        using ClientWebSocket socket = new();
+        await socket.ConnectAsync(new UriBuilder(chain.Address) { Scheme = "ws", Path = $"ws/{app}" }.Uri, Token);
+
+        JsonElement changed = await ExpectAsync(chain, 200, "PATCH keys/admin", Host, """{"PerDay":1}""");
+        Assert.Equal(0, changed.GetProperty("maxEther").GetInt32());
+        await Assert.ThrowsAsync<WebSocketException>(() => socket.ReceiveAsync(new byte[64], Token));
+        Assert.Equal(HttpStatusCode.OK, await CallAsync(chain, app));
+        Assert.Equal(HttpStatusCode.TooManyRequests, await CallAsync(chain, app));
+
+        await ExpectAsync(chain, 403, "PATCH keys/admin", admin, """{"perDay":null}""");
+        await ExpectAsync(chain, 403, "PATCH keys/app", admin, """{"maxEther":1}""");
+        await ExpectAsync(chain, 403, "POST keys/free/rotate", admin);
+        await ExpectAsync(chain, 400, "PATCH keys/app", admin, """{"role":"admin"}""");
+        await ExpectAsync(chain, 400, "PATCH keys/app", admin, """{"perDay":0}""");
+
+        string rotated = await SecretAsync("POST keys/admin/rotate");
+        Assert.Equal(HttpStatusCode.Unauthorized, await CallAsync(chain, admin));
+        Assert.Equal(HttpStatusCode.TooManyRequests, await CallAsync(chain, rotated));
+        await ExpectAsync(chain, 200, "PATCH keys/admin", Host, """{"perDay":null}""");
+        Assert.Equal(HttpStatusCode.OK, await CallAsync(chain, app));
+
+        async Task<string> SecretAsync(string route, string? body = null) =>
+            (await ExpectAsync(chain, 200, route, admin, body)).GetProperty("secret").GetString()!;
     }
 
     [Fact]
@@ -169,6 +235,14 @@ public sealed class TenantTests
             builder.Configuration["Gateway:Keys:RequireForMetrics"] = $"{requiresKeys}";
             builder.Configuration["Gateway:Status:Name"] = "=1+1,\"x";
         });
+
+    private static async Task<JsonElement> ExpectAsync(
+        StatusChain chain, int expected, string route, string key, string? body = null)
+    {
+        (HttpStatusCode status, string text) = await SendAsync(chain, route.Replace(" ", " /operator/v1/"), key, body);
+        Assert.True(expected == (int)status, $"{route} got {status} {text}");
+        return JsonElement.Parse(text);
+    }
 
     private static async Task<string> MakeAsync(StatusChain chain, string body) =>
         JsonElement.Parse((await SendAsync(chain, "POST /operator/v1/keys", Host, body)).Body)

@@ -36,7 +36,7 @@ public sealed class OtlpTests
         await SendAsync(new OtlpOptions { Endpoint = $"{address}/v1/metrics", Headers = "x-collector-key=secret", Interval = TimeSpan.FromHours(1) });
         (string? type, string key, byte[] sent) = Assert.Single(got);
         Assert.Equal(("application/x-protobuf", "secret"), (type, key));
-        foreach (string part in (string[])["preconf-cloud", GatewayMetrics.MeterName, "preconf.gateway.requests", "preconf.gateway.request.duration", "eth_chainId"])
+        foreach (string part in (string[])["preconf-cloud", "bakery", GatewayMetrics.MeterName, "preconf.gateway.requests", "preconf.gateway.request.duration", "eth_chainId"])
         {
             Assert.True(sent.AsSpan().IndexOf(Encoding.UTF8.GetBytes(part)) >= 0, part);
         }
@@ -71,6 +71,7 @@ public sealed class OtlpTests
         await SendAsync(new OtlpOptions { Endpoint = endpoint, Headers = "x-collector-key=secret" });
         (string key, string sent) = Assert.Single(got);
         Assert.Equal("secret", key);
+        Assert.Contains("bakery", sent, StringComparison.Ordinal);
         Assert.Contains("own-span", sent, StringComparison.Ordinal);
         Assert.Contains("preconf.slot", sent, StringComparison.Ordinal);
         Assert.DoesNotContain("foreign-span", sent, StringComparison.Ordinal);
@@ -81,6 +82,7 @@ public sealed class OtlpTests
     /// <summary>A host that measures something and ends: what happened since the last interval goes out too.</summary>
     private static async Task SendAsync(OtlpOptions options)
     {
+        options.ServiceNamespace = "bakery";
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Services.AddSingleton(options).AddMetricsExport();
         using IHost host = builder.Build();

@@ -1,0 +1,189 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Cloud.Gateway.Keys;
+using Cloud.Gateway.Limits;
+using Cloud.Gateway.Status;
+using Cloud.Gateway.Status.Documents;
+using Cloud.Tenants;
+using Microsoft.AspNetCore.Http;
+
+namespace Cloud.Gateway.Operators;
+
+/// <summary>API keys: creating, changing and deleting them.</summary>
+internal sealed partial class OperatorEndpoints
+{
+    private RateLimit UsualRate => new(limits.AddressPerSecond, limits.AddressBurst);
+
+    private static ProblemDocument? RefuseLimits(KeyRequest request) => request switch
+    {
+        { PerSecond: < 0 or double.NaN } or { Burst: < LeastBurst or double.NaN } => Problems.Invalid(
+            request.Burst < LeastBurst ? "burst" : "perSecond",
+            $"perSecond is a number from 0, burst one from {LeastBurst}."),
+        { PerDay: < 1 } or { PerMonth: < 1 } => Problems.Invalid(
+            request.PerDay is < 1 ? "perDay" : "perMonth", "A quota is a whole number of units from 1."),
+        { MaxEther: < 0 } => Problems.Invalid("maxEther", "It is an amount of ETH from 0."),
+        _ => null,
+    };
+
+    private static ProblemDocument Forbid(ApiKey key, string verb, KeyGrant.Refused refused) =>
+        Problems.Forbidden($"The key {key.Id} cannot {verb} a key with {refused.Excess}.") with
+        {
+            Parameter = refused.Parameter,
+        };
+
+    /// <summary>A JSON merge patch (RFC 7396) of a key's limits.</summary>
+    private static KeyRequest Merge(ApiKey key, JsonObject patch)
+    {
+        KeyRequest present = new(
+            null, null, key.Rate?.PerSecond, key.Rate?.Burst, key.ExpiresAt, key.Quota?.PerDay, key.Quota?.PerMonth,
+            key.MaxEther);
+        JsonObject merged = JsonSerializer.SerializeToNode(present, Reading)!.AsObject();
+        foreach ((string field, JsonNode? value) in patch)
+        {
+            merged[field] = value?.DeepClone();
+        }
+
+        return merged.Deserialize<KeyRequest>(Reading)!;
+    }
+
+    private ApiKey WithLimits(ApiKey key, KeyRequest request, ApiKey maker)
+    {
+        double mostBurst = KeyGrant.MostRateOf(maker, UsualRate)?.Burst ?? double.MaxValue;
+        return key with
+        {
+            Rate = request.PerSecond is { } perSecond
+                ? new(perSecond, request.Burst ?? Math.Min(mostBurst, Math.Max(LeastBurst, perSecond * BurstSeconds)))
+                : null,
+            ExpiresAt = request.ExpiresAt,
+            Quota = KeyQuota.Of(request.PerDay, request.PerMonth),
+            MaxEther = request.MaxEther,
+        };
+    }
+
+    private async Task<object> CreateKeyAsync(HttpContext context)
+    {
+        const string Expected = """JSON such as {"id": "wallet", "scopes": ["rpc"]}""";
+        byte[]? body = await ReadAsync(context).ConfigureAwait(false);
+        if (!TryParse(body, Expected, out KeyRequest? request, out ProblemDocument? refusal))
+        {
+            return refusal;
+        }
+
+        if (request.Id is not { } id || !ResourceName.IsValid(id))
+        {
+            return Problems.Invalid("id", $"An id has {ResourceName.Rule}.") with { Limit = ResourceName.MaxLength };
+        }
+
+        context.Request.RouteValues["id"] = id;
+        if (request.Role is not null && (request.Scopes is not null || KeyRole.ScopesOf(request.Role) is null))
+        {
+            return Problems.Invalid("role", $"Roles are {KeyRole.Names}. A key has a role or scopes, not both.");
+        }
+
+        ApiScope scopes = KeyRole.ScopesOf(request.Role ?? "") ?? ApiScope.None;
+        foreach (string name in request.Scopes ?? [])
+        {
+            if (name is null || !Scopes.TryGetValue(name, out ApiScope scope))
+            {
+                return Problems.Invalid("scopes", $"Scopes are {string.Join(", ", Scopes.Keys)}.");
+            }
+
+            scopes |= scope;
+        }
+
+        if (RefuseLimits(request) is { } wrong)
+        {
+            return wrong;
+        }
+
+        ApiKey maker = KeyOf(context);
+        string secret = KeyCache.NewSecret();
+        ApiKey wanted = WithLimits(new(id, KeyCache.HashOf(secret), scopes, null, null), request, maker);
+        KeyGrant grant = KeyGrant.Of(maker, wanted, UsualRate);
+        if (grant is KeyGrant.Refused refused)
+        {
+            return Forbid(maker, "make", refused);
+        }
+
+        const int Most = TenantConfig.MaxKeys;
+        return await ChangeConfigAsync(new AddKey(((KeyGrant.Granted)grant).Key, maker)) switch
+        {
+            null => new { Id = id, Secret = secret },
+            TenantRefusal.TooMany =>
+                TooMany("keys", "Too many keys", Most, $"There are {Most} keys, which is the limit."),
+            TenantRefusal.Revoked => Problems.Unauthorized($"The key {maker.Id} was deleted."),
+            _ => Problems.Invalid("id", $"There is a key {id} already."),
+        };
+    }
+
+    private Task<object> ChangeKeyAsync(HttpContext context) => WithKeyAsync(context, async key =>
+    {
+        const string Expected = """JSON such as {"perDay": 1000, "expiresAt": null}""";
+        byte[]? body = await ReadAsync(context).ConfigureAwait(false);
+        if (!TryParse(body, Expected, out KeyRequest? patch, out ProblemDocument? refusal))
+        {
+            return refusal;
+        }
+
+        if (patch is not { Id: null, Scopes: null, Role: null })
+        {
+            return Problems.Invalid("body", "A key keeps its name and its scopes. Create another one.");
+        }
+
+        KeyRequest request = Merge(key, JsonNode.Parse(body)!.AsObject());
+        ApiKey changer = KeyOf(context);
+        return RefuseLimits(request) ?? await ReplaceAsync(
+            key, changer, KeyGrant.OfChange(changer, WithLimits(key, request, changer), UsualRate), KeyDocument);
+    });
+
+    private Task<object> RotateKeyAsync(HttpContext context) => WithKeyAsync(context, async key =>
+    {
+        string secret = KeyCache.NewSecret();
+        ApiKey changer = KeyOf(context);
+        ApiKey wanted = key with { Hash = KeyCache.HashOf(secret) };
+        KeyGrant grant =
+            changer.Hash == key.Hash ? new KeyGrant.Granted(wanted) : KeyGrant.OfChange(changer, wanted, UsualRate);
+        return await RefuseBodyAsync(context)
+            ?? await ReplaceAsync(key, changer, grant, _ => new { key.Id, Secret = secret });
+    });
+
+    private async Task<object> ReplaceAsync(ApiKey key, ApiKey changer, KeyGrant grant, Func<ApiKey, object> answer) =>
+        grant is not KeyGrant.Granted { Key: var changed }
+            ? Forbid(changer, "change", (KeyGrant.Refused)grant)
+            : await ChangeConfigAsync(new ReplaceKey(key, changed, changer)) switch
+            {
+                null => answer(changed),
+                TenantRefusal.Revoked => Problems.Unauthorized($"The key {changer.Id} was deleted."),
+                _ => Problems.NotReady($"Another request has changed the key {key.Id}. Read it, and try again."),
+            };
+
+    private Task<object> RemoveKeyAsync(HttpContext context) => WithKeyAsync(context, async key =>
+    {
+        await ChangeConfigAsync(new RemoveKey(key.Hash));
+        await store.ExecuteAsync(new RetainUsage([.. keys.Present.Accounts]), CancellationToken.None);
+        await usage.SyncAsync(CancellationToken.None);
+        return new { key.Id, Removed = true };
+    });
+
+    private async Task<object> WithKeyAsync(HttpContext context, Func<ApiKey, Task<object>> change)
+    {
+        string id = context.Request.RouteValues["id"] as string ?? "";
+        await RefreshConfigAsync(context);
+        if (keys.All.FirstOrDefault(known => known.Id == id) is not { } key)
+        {
+            return Problems.NotFound($"There is no key {id}.");
+        }
+
+        if (id == ApiKey.ConfiguredId)
+        {
+            return Problems.Forbidden($"The key {id} is the host's. It changes with Gateway:Keys:OperatorKey alone.");
+        }
+
+        if (!KeyOf(context).Allows(key.Scopes))
+        {
+            return Problems.Forbidden($"The key {id} has the scope host; only such a key can delete or change it.");
+        }
+
+        return await change(key);
+    }
+}
