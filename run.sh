@@ -36,6 +36,8 @@ These options apply only to a new rollup. An existing data folder keeps its valu
   --slot TIME        duration of a slot (default: 12s; six L1 blocks with --l1)
   --chunk TIME       duration of a chunk, an L2 block (default: 2s; 6s with --l1)
   --l1-block TIME    L1's block time (default: 2s; 12s with --l1)
+  --proof-window N   epochs in which an epoch can be proven; a stake unlocks about that long after its exit
+                     (default: as cloud deploy; years on the plain local L1)
   --max-gas N        gas target in Mgas/s; choose what your slowest node can execute (default: 150)
   --max-data N       compressed transaction data for L1 in kB/s; it limits L1 costs (default: what the blobs hold)
   --max-blobs N      blobs per slot; choose what L1 has room for (default: 9 per L1 block, at most 54)

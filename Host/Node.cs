@@ -74,7 +74,7 @@ internal static class Node
                 Say($"everybody knows the keys of {accounts.Length} accounts with funds on this rollup: if its ETH has value, deploy with {Launcher.Cli} deploy");
             }
 
-            if (options.DifferenceTo(host.Deployment.Genesis) is { } difference)
+            if (options.DifferenceTo(host.Deployment) is { } difference)
             {
                 return Fail(
                     $"the data folder {options.Data} holds a rollup with {difference.Has}, and {difference.Option} asks for another one",
@@ -134,7 +134,7 @@ internal static class Node
         Plan = FundedAccounts.AddTo(options.Plan, LoadOptions.FundedAccounts, throughInbox: options.L1 is null),
         Payer = options.L1 is not null && Preflight.ReadPayer() is KeyResult.Loaded loaded ? loaded.Signer : LocalL1.Rich,
         L1 = options.L1 is { } l1 ? [l1, .. options.L1Fallbacks] : [],
-        OwnL1 = options.L1 is null ? new DevNetL1(Say) { Habits = options.L1Habits } : null,
+        OwnL1 = options.L1 is null ? new DevNetL1(Say) { Habits = options.L1Habits, KeepsPort = true } : null,
         L1Beacon = options.L1Beacon,
         L1BeaconFallbacks = options.L1BeaconFallbacks,
         Participation = options.Participation,

@@ -65,6 +65,13 @@ internal sealed class RunCommand : RootCommand
     private readonly Option<TimeSpan?> _slot = new("--slot") { Description = "Slot duration of a new rollup (default: 12s; six L1 blocks with --l1)", CustomParser = OptionValues.Duration };
     private readonly Option<TimeSpan?> _chunk = new("--chunk") { Description = "Duration of a chunk (an L2 block) of a new rollup (default: 2s; 6s with --l1)", CustomParser = OptionValues.Duration };
     private readonly Option<TimeSpan?> _l1Block = new("--l1-block") { Description = "L1's block time (default: 2s; 12s with --l1)", CustomParser = OptionValues.Duration };
+    private readonly Option<int?> _proofWindow = new("--proof-window")
+    {
+        Description = "Epochs in which a new rollup's epoch can be proven; a stake unlocks about that long after its "
+            + "exit (default: as cloud deploy; years on the plain local L1)",
+        CustomParser = result => OptionValues.Number(result, 1, 1_000_000),
+    };
+
     private readonly Option<int?> _maxGas = CapacityOptions.MaxGas();
     private readonly Option<int?> _maxData = CapacityOptions.MaxData();
     private readonly Option<int?> _maxBlobs = CapacityOptions.MaxBlobs();
@@ -92,7 +99,7 @@ internal sealed class RunCommand : RootCommand
         foreach (Option option in (Option[])[
             _data, _rollups, _follow, _join, _listen, _l1, _realisticL1, _l1Beacon, _blobs, _passwordFile,
             _builder, _builderSecret,
-            _committee, _profile, _slot, _chunk, _l1Block, _maxGas, _maxData, _maxBlobs,
+            _committee, _profile, _slot, _chunk, _l1Block, _maxGas, _maxData, _maxBlobs, _proofWindow,
             _maxBacklog, _ingest, _batchInterval, _batchSignatures, _l1Reserve, _flashblock, _demo, _duration, _rate,
             _programs, _report, Config])
         {
@@ -139,6 +146,7 @@ internal sealed class RunCommand : RootCommand
             Slot = arguments.GetValue(_slot),
             Chunk = arguments.GetValue(_chunk),
             L1Block = arguments.GetValue(_l1Block),
+            ProofWindow = arguments.GetValue(_proofWindow),
             MaxGas = arguments.GetValue(_maxGas),
             MaxData = arguments.GetValue(_maxData),
             MaxBlobs = arguments.GetValue(_maxBlobs),

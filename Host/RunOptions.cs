@@ -71,6 +71,8 @@ internal sealed record RunOptions
 
     public TimeSpan? L1Block { get; init; }
 
+    public int? ProofWindow { get; init; }
+
     public int? MaxGas { get; init; }
 
     public int? MaxData { get; init; }
@@ -111,6 +113,7 @@ internal sealed record RunOptions
         get
         {
             RollupPlan plan = L1 is null ? DevNetL1.PlanWith(DevNetL1.Plan, L1Habits) : RollupPlan.On(L1Block ?? RollupPlan.EthereumSlot);
+            plan = ProofWindow is { } epochs ? plan with { ProofWindow = (uint)epochs } : plan;
             return plan with
             {
                 Profile = Profile ?? plan.Profile,
@@ -136,6 +139,12 @@ internal sealed record RunOptions
         : null;
 
     /// <summary>What a folder's rollup has otherwise than the options ask for.</summary>
+    public (string Option, string Has)? DifferenceTo(RollupDeployment deployment) =>
+        ProofWindow is { } epochs && epochs != deployment.ProofWindow
+            ? ("--proof-window", $"a proof window of {deployment.ProofWindow} epochs")
+            : DifferenceTo(deployment.Genesis);
+
+    /// <summary>The same for the values of its genesis file.</summary>
     public (string Option, string Has)? DifferenceTo(GenesisConfig genesis)
     {
         ConsensusTiming timing = genesis.Timing;

@@ -92,6 +92,17 @@ internal static class ValidatorCommand
                 arguments.GetValue(withdrawer),
                 _ => remote is not null || Keep(terminal, data, secret, arguments.GetValue(options.Payer.Password)),
                 cancellationToken).ConfigureAwait(false);
+            if (outcome is ValidatorOutcome.Done && !arguments.GetValue(options.Json))
+            {
+                L1Result<SeatShare> seats = await SeatShare.ReadAsync(
+                    new L1Client(l1.Payer.Rpc), deployment.Genesis.Rollup, [validator.Address], cancellationToken)
+                    .ConfigureAwait(false);
+                if (!seats.TryGet(out SeatShare? share, out L1Failure? failure) || !share.IsTolerated)
+                {
+                    terminal.Warn(share?.ToString() ?? $"the operators' seats cannot be counted: {failure?.Message}");
+                }
+            }
+
             string next = remote is null ? "restart the node, so that it signs with the new key" : "name its address in Silo:Keys:Validators and restart the node, so that it signs with the key";
             return outcome is null ? ExitCode.Unusable : Report(terminal, outcome, arguments.GetValue(options.Json), next);
         });
@@ -107,10 +118,12 @@ internal static class ValidatorCommand
         Command command = Change(
             terminal,
             "exit",
-            "Begins a validator's exit, unless the chain would stop. It has duties until it is out of the set, and its "
-                + "stake can be withdrawn after the exit delay. The key that pays has to be the withdrawer's.",
+            "Begins a validator's exit, unless the chain would stop. It keeps its seats for two or more epochs after "
+                + "it has left the set. Its stake can be withdrawn after the exit delay. The key that pays has to be "
+                + "the withdrawer's.",
             (registry, arguments) => arguments.GetValue(force) ? registry.ForceExitAsync : registry.ExitAsync,
-            "keep its key signing until it is out of the set");
+            "it keeps its seats for two or more epochs after that, so let it sign until cloud validator status says "
+                + "that its last seat is over");
         command.Options.Add(force);
         return command;
     }
@@ -143,10 +156,10 @@ internal static class ValidatorCommand
                 return ExitCode.Unusable;
             }
 
-            List<RegisteredValidator> found = [];
+            List<ValidatorDuties> found = [];
             foreach (Address validator in arguments.GetRequiredValue(validators))
             {
-                if (!(await RegisteredValidator.ReadAsync(new L1Client(rpc), named.Rollup, validator, cancellationToken).ConfigureAwait(false)).TryGet(out RegisteredValidator? read, out L1Failure? failure))
+                if (!(await ValidatorDuties.ReadAsync(new L1Client(rpc), named.Rollup, validator, cancellationToken).ConfigureAwait(false)).TryGet(out ValidatorDuties? read, out L1Failure? failure))
                 {
                     return L1Options.Fail(terminal, failure);
                 }
@@ -156,11 +169,11 @@ internal static class ValidatorCommand
 
             if (arguments.GetValue(json))
             {
-                terminal.Json(found.Select(DocumentOf).ToArray());
+                terminal.Json(found.Select(static one => DocumentOf(one.Validator, one)).ToArray());
             }
             else
             {
-                found.ForEach(validator => terminal.Console.WriteLine($"{validator.Address}: {validator.Describe()}"));
+                found.ForEach(one => terminal.Console.WriteLine($"{one.Validator.Address}: {one.Describe()}"));
             }
 
             return ExitCode.Right;
@@ -318,13 +331,15 @@ internal static class ValidatorCommand
         }
     }
 
-    private static object DocumentOf(RegisteredValidator validator) => new
+    private static object DocumentOf(RegisteredValidator validator, ValidatorDuties? duties = null) => new
     {
         validator = validator.Address.ToString(),
         status = validator.Status.ToString().ToLowerInvariant(),
         withdrawer = validator.Withdrawer.ToString(),
         stakeWei = validator.Stake.ToString(),
         withdrawableAt = validator.WithdrawableAt,
+        mustSign = duties?.MustSign ?? validator.Status != RegistrationStatus.None,
+        signsUntil = duties?.End,
     };
 
     /// <summary>What commands that pay have in common.</summary>

@@ -114,16 +114,16 @@ public sealed class AnvilProcess : IAsyncDisposable
     /// <returns>It listens.</returns>
     /// <exception cref="FileNotFoundException">Anvil is not installed.</exception>
     /// <exception cref="InvalidOperationException">It ended at once; the message says why.</exception>
-    public static Task<AnvilProcess> StartAsync(IEnumerable<string> arguments, CancellationToken cancellationToken = default) => StartAsync(arguments, lockedFile: "", cancellationToken);
+    public static Task<AnvilProcess> StartAsync(IEnumerable<string> arguments, CancellationToken cancellationToken = default) => StartAsync(arguments, lockedFile: "", port: 0, cancellationToken);
 
     /// <summary>Starts one that holds the lock on a file for as long as it runs, which is a moment longer than a program that is killed.</summary>
-    internal static async Task<AnvilProcess> StartAsync(IEnumerable<string> arguments, string lockedFile, CancellationToken cancellationToken)
+    internal static async Task<AnvilProcess> StartAsync(IEnumerable<string> arguments, string lockedFile, int port, CancellationToken cancellationToken)
     {
         string program = Find() ?? throw new FileNotFoundException($"anvil is missing; run npm ci in contracts/, or set {ProgramVariable} to its path.");
         ProcessStartInfo start = new("/bin/sh") { RedirectStandardInput = true, RedirectStandardOutput = true, RedirectStandardError = true };
         // Old states go to disk, gigabytes of them in a long run, and a process that is killed leaves them there.
         string cache = Directory.CreateTempSubdirectory("anvil-states-").FullName;
-        foreach (string argument in (string[])["-c", Session, "session", Guard, "anvil", lockedFile, program, "--cache-path", cache, "--host", "127.0.0.1", "--port", "0", "--accounts", $"{FundedAccounts}", "--balance", "1000000000", "--no-request-size-limit", .. arguments])
+        foreach (string argument in (string[])["-c", Session, "session", Guard, "anvil", lockedFile, program, "--cache-path", cache, "--host", "127.0.0.1", "--port", $"{port}", "--accounts", $"{FundedAccounts}", "--balance", "1000000000", "--no-request-size-limit", .. arguments])
         {
             start.ArgumentList.Add(argument);
         }

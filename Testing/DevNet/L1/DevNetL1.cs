@@ -26,6 +26,9 @@ public sealed class DevNetL1(Action<string>? progress = null) : IOwnL1
     /// <summary>In what a new chain behaves like Ethereum; null for a plain one.</summary>
     public L1Habits? Habits { get; init; }
 
+    /// <summary>Whether it listens on the same port at each start, unless that is taken.</summary>
+    public bool KeepsPort { get; init; }
+
     /// <summary>The chain.</summary>
     public LocalL1 Chain => _chain ?? throw new InvalidOperationException("L1 is not open.");
 
@@ -60,7 +63,10 @@ public sealed class DevNetL1(Action<string>? progress = null) : IOwnL1
         DateTimeOffset begin = isNew ? now - Past : ClockFile.Read(_clockPath) ?? now;
         try
         {
-            _chain = await LocalL1.StartWithAsync(Path.Combine(dataFolder, "l1"), begin, Habits, cancellationToken).ConfigureAwait(false);
+            string folder = Path.Combine(dataFolder, "l1");
+            KeptPort? port = KeepsPort ? new(folder) : null;
+            _chain = await LocalL1.OpenAsync(folder, begin, LocalL1.PlainEpochBlocks, Habits, port, cancellationToken)
+                .ConfigureAwait(false);
         }
         catch (FileNotFoundException exception)
         {

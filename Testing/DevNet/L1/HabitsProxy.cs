@@ -39,8 +39,12 @@ internal sealed class HabitsProxy : IAsyncDisposable
         set => _habits = value;
     }
 
+    public static Task<HabitsProxy> StartAsync(
+        AnvilProcess anvil, L1Habits habits, CancellationToken cancellationToken) =>
+        StartAsync(anvil, habits, port: 0, cancellationToken);
+
     public static async Task<HabitsProxy> StartAsync(
-        AnvilProcess anvil, L1Habits habits, CancellationToken cancellationToken)
+        AnvilProcess anvil, L1Habits habits, int port, CancellationToken cancellationToken)
     {
         // Anvil keeps to no grid of slots, and makes a new block 0 at each start. So each second is a slot.
         BeaconNodeOptions slots = new()
@@ -53,7 +57,7 @@ internal sealed class HabitsProxy : IAsyncDisposable
         BeaconNode beacon = await BeaconNode.StartAsync(slots, cancellationToken).ConfigureAwait(false);
         WebApplicationBuilder builder = WebHosts.CreateBuilder();
         builder.Logging.ClearProviders();
-        builder.WebHost.ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0));
+        builder.WebHost.ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, port));
         HabitsProxy proxy = new(anvil, habits, beacon, builder.Build());
         proxy._server.Run(proxy.HandleAsync);
 

@@ -16,7 +16,7 @@ public sealed class LocalL1 : IAsyncDisposable
     // The first account of anvil's well-known phrase; it has a billion ETH on this chain and none elsewhere.
     private const string WellKnownKey = "0xac0974bec39a17e36ba4a6b4d238ff944bacb478cbed5efcae784d7bf4f2ff80";
 
-    private const int PlainEpochBlocks = 4;
+    internal const int PlainEpochBlocks = 4;
 
     private static readonly TimeSpan SaveInterval = TimeSpan.FromMinutes(1);
 
@@ -66,7 +66,7 @@ public sealed class LocalL1 : IAsyncDisposable
     /// <exception cref="InvalidOperationException">It ended at once; the message says why.</exception>
     /// <exception cref="StorageException">Another one has gone on running in the folder for a minute, or the folder cannot be written.</exception>
     public static Task<LocalL1> StartAsync(string folder, DateTimeOffset begin, int epochBlocks = PlainEpochBlocks, CancellationToken cancellationToken = default) =>
-        OpenAsync(folder, begin, epochBlocks, null, cancellationToken);
+        OpenAsync(folder, begin, epochBlocks, null, null, cancellationToken);
 
     /// <summary>Starts one with Ethereum's habits. A chain in the folder keeps the habits that it began with.</summary>
     /// <param name="folder">Where its chain is kept; it goes on where it was.</param>
@@ -76,7 +76,7 @@ public sealed class LocalL1 : IAsyncDisposable
     /// <returns>It listens.</returns>
     public static Task<LocalL1> StartWithAsync(
         string folder, DateTimeOffset begin, L1Habits? habits, CancellationToken cancellationToken = default) =>
-        OpenAsync(folder, begin, PlainEpochBlocks, habits, cancellationToken);
+        OpenAsync(folder, begin, PlainEpochBlocks, habits, null, cancellationToken);
 
     /// <summary>Schedules its next fork, see <see cref="L1Habits.Forks"/>.</summary>
     /// <param name="afterBlocks">Blocks that still come before it; at least one, which may be shown already.</param>
@@ -113,8 +113,9 @@ public sealed class LocalL1 : IAsyncDisposable
         }
     }
 
-    private static async Task<LocalL1> OpenAsync(
-        string folder, DateTimeOffset begin, int epochBlocks, L1Habits? habits, CancellationToken cancellationToken)
+    internal static async Task<LocalL1> OpenAsync(
+        string folder, DateTimeOffset begin, int epochBlocks, L1Habits? habits, KeptPort? kept,
+        CancellationToken cancellationToken)
     {
         await WaitUntilFreeAsync(folder, cancellationToken).ConfigureAwait(false);
         string state = Path.Combine(folder, "state.json");
@@ -140,16 +141,19 @@ public sealed class LocalL1 : IAsyncDisposable
             arguments.AddRange(["--timestamp", begin.ToUnixTimeSeconds().ToString(CultureInfo.InvariantCulture)]);
         }
 
-        LocalL1 l1 = new(await AnvilProcess.StartAsync(arguments, Path.Combine(folder, DirectoryLock.FileName), cancellationToken).ConfigureAwait(false), state);
+        int port = kept?.Find() ?? 0;
+        LocalL1 l1 = new(await AnvilProcess.StartAsync(arguments, Path.Combine(folder, DirectoryLock.FileName), habits is null ? port : 0, cancellationToken).ConfigureAwait(false), state);
         try
         {
             if (habits is not null)
             {
-                l1._proxy = await HabitsProxy.StartAsync(l1._anvil, habits, cancellationToken).ConfigureAwait(false);
+                l1._proxy = await HabitsProxy.StartAsync(l1._anvil, habits, port, cancellationToken)
+                    .ConfigureAwait(false);
                 l1._throughProxy = new HttpJsonRpc(l1.Address, TimeSpan.FromMinutes(1), 64 << 20, TimeProvider.System);
                 l1.Client = new L1Client(l1._throughProxy);
             }
 
+            kept?.Keep(l1.Address.Port);
             return l1;
         }
         catch

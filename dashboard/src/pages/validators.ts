@@ -78,7 +78,7 @@ export function validatorsPage(context: Context): Page {
     const button = (name: string, path: string, done: string) => html`<button type="button" class="button" ?disabled=${busy !== null} @click=${() => void change(address, `validators/${address}/${path}`, done)}>${name}</button>`;
     const isOut = validator?.withdrawableAt != null && Date.parse(validator.withdrawableAt) <= context.now();
     return html`<tr><th scope="row">${addressLink(address)}</th><td class="wrap">${validator?.text ?? 'reading…'}</td><td class="right num">${validator === undefined ? '–' : ether(validator.stakeWei)}</td><td>${validator === undefined || validator.status === 'none' ? '–' : addressLink(validator.withdrawer)}</td>
-      <td>${validator?.status === 'active' ? button('Exit', 'exit', 'It has duties until it is out of the set.') : isOut ? button('Withdraw stake', 'withdraw', 'Its stake is paid back.') : nothing}</td></tr>`;
+      <td>${validator?.status === 'active' ? button('Exit', 'exit', 'It keeps its seats for two or more epochs after it has left the set.') : isOut ? button('Withdraw stake', 'withdraw', 'Its stake is paid back.') : nothing}</td></tr>`;
   }
 
   function keyForm(): View {

@@ -1,0 +1,68 @@
+using Cloud.Protocol.Committees;
+using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Contracts;
+using Cloud.Settlement.Governance;
+using Cloud.Settlement.L1;
+using static System.FormattableString;
+
+namespace Cloud.Settlement.Deployment;
+
+/// <summary>How many seats of a committee the largest operator can get.</summary>
+/// <param name="Seats">The most that a draw can give it.</param>
+/// <param name="Committee">The committee's size.</param>
+internal sealed record SeatShare(int Seats, int Committee)
+{
+    // Each costs two calls.
+    private const ulong MaxValidators = 1024;
+
+    /// <summary>Whether the others are a quorum without that operator.</summary>
+    internal bool IsTolerated => Committee > 0 && Seats <= Spare;
+
+    private int Spare => Committee == 0 ? 0 : Committee - Quorum.Of(Committee);
+
+    /// <summary>A sentence without a full stop.</summary>
+    public override string ToString() =>
+        Invariant($"one operator can hold {Seats} of {Committee} seats, and a quorum can lack {Spare}")
+        + (IsTolerated ? "" : ", so its outage stops the chain; let more operators join");
+
+    /// <summary>L1 knows no operators. Validators count as one's if they share a withdrawer, or are all here.</summary>
+    internal static SeatShare Of(IEnumerable<RegisteredValidator> all, IReadOnlyCollection<Address> own, int fullSize)
+    {
+        RegisteredValidator[] staying =
+            [.. all.Where(static one => one.Status is RegistrationStatus.Queued or RegistrationStatus.Active)];
+        int most = staying.CountBy(static one => one.Withdrawer).Select(static group => group.Value)
+            .Append(staying.Count(one => own.Contains(one.Address))).Max();
+        return new(Math.Min(most, fullSize), Math.Min(staying.Length, fullSize));
+    }
+
+    /// <summary>Reads the validator set, and the caller's own validators, which may not be in it yet.</summary>
+    internal static async Task<L1Result<SeatShare>> ReadAsync(
+        IL1Client client, Address rollup, IReadOnlyCollection<Address> own, CancellationToken cancellationToken)
+    {
+        PinnedViews views = new(client, rollup, BlockTag.Latest, cancellationToken);
+        ulong count = await views.NumberAsync("validatorCount").ConfigureAwait(false);
+        if (count > MaxValidators)
+        {
+            return new L1Result<SeatShare>.Failed(new L1Failure.Unavailable(
+                Invariant($"The set has {count} validators, and at most {MaxValidators} are read.")));
+        }
+
+        HashSet<Address> addresses = [.. own];
+        for (ulong index = 0; index < count; index++)
+        {
+            Bytes word = await views.CallAsync(RollupCalls.Query("validatorAt", index)).ConfigureAwait(false);
+            addresses.Add(new AbiReader(word.Span).Address());
+        }
+
+        List<RegisteredValidator?> all = [];
+        foreach (Address address in addresses)
+        {
+            Bytes answer = await views.CallAsync(RollupCalls.Query("validators", address)).ConfigureAwait(false);
+            all.Add(RegisteredValidator.Read(address, answer.Span));
+        }
+
+        views.Expect(!all.Contains(null));
+        int size = (int)await views.NumberAsync("committeeSize").ConfigureAwait(false);
+        return views.Result(Of(all.OfType<RegisteredValidator>(), own, size));
+    }
+}
