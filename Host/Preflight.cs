@@ -121,7 +121,7 @@ internal static class Preflight
     private static (string What, string Remedy)? CheckBuilder(RunOptions options) => options switch
     {
         { Builder: null } => null,
-        { Rollups: not null } => ("--builder is for one rollup", "leave --builder or --rollups out"),
+        { Rollups: not null } => ("--builder is for one rollup", "use PUT /operator/v1/rollups/NAME/builder"),
         { Ingest: IngestMode.Certified } => (
             "--builder and --ingest certified exclude each other: certified batches order the transactions",
             "leave one of the two out"),
@@ -140,7 +140,7 @@ internal static class Preflight
                 $"{flag} needs --l1: the node checks what its peers send against L1",
                 "name the rollup's L1; a node with a local L1 prints its address at the start"),
             { Rollups: not null } =>
-                ($"{flag} is for one rollup", "leave --rollups out, and name a folder with --data"),
+                ($"{flag} is for one rollup", $"a host does that for POST /operator/v1/rollups/NAME/{flag[2..]}"),
             { HasLoad: true } =>
                 ($"{flag} sends no load", "leave --demo, --tps and --duration out, and send with cloud load"),
             _ => null,

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Cloud.Cli.CommandLine;
+using Cloud.Deployment.Checklists;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
@@ -57,7 +58,8 @@ internal static class DeployCommand
         };
         Option<bool> dryRun = new("--dry-run")
         {
-            Description = "Print the steps and their cost at today's prices, and send nothing",
+            Description = "Print the steps, their cost at today's prices and the checklist for real money, and "
+                + "send nothing",
         };
         Option<FileInfo?> keystore = KeyOptions.Keystore();
         Option<FileInfo?> password = KeyOptions.PasswordFile();
@@ -123,10 +125,11 @@ internal static class DeployCommand
 
             DirectoryInfo folder = arguments.GetRequiredValue(data);
             bool isJson = arguments.GetValue(json);
+            Checklist checklist = new(client, L1Options.Servers(arguments.GetValue(l1))!, hasArchive: null);
             try
             {
                 return await (arguments.GetValue(dryRun)
-                    ? DryRunAsync(terminal, plan, client, folder, isJson, cancellationToken)
+                    ? DryRunAsync(terminal, plan, client, checklist, folder, isJson, cancellationToken)
                     : RunAsync(
                         terminal, plan, client, folder, arguments.GetValue(keystore), arguments.GetValue(password),
                         isJson, cancellationToken)).ConfigureAwait(false);
@@ -214,7 +217,7 @@ internal static class DeployCommand
     }
 
     private static async Task<int> DryRunAsync(
-        Terminal terminal, RollupPlan wanted, L1Client client, DirectoryInfo data, bool isJson,
+        Terminal terminal, RollupPlan wanted, L1Client client, Checklist checklist, DirectoryInfo data, bool isJson,
         CancellationToken cancellationToken)
     {
         if (HoldsRollup(terminal, data))
@@ -236,7 +239,7 @@ internal static class DeployCommand
         }
 
         plan.Risks().ToList().ForEach(terminal.Warn);
-        return await DeployDryRun.RunAsync(terminal, client, plan, data.FullName, isJson, cancellationToken)
+        return await DeployDryRun.RunAsync(terminal, client, plan, checklist, data.FullName, isJson, cancellationToken)
             .ConfigureAwait(false);
     }
 

@@ -3,6 +3,7 @@ using System.Net;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Cloud.Cli.CommandLine;
+using Cloud.Protocol.Inputs;
 using Cloud.Protocol.Primitives;
 
 namespace Cloud.Cli.Commands;
@@ -56,11 +57,16 @@ internal static partial class RollupCommand
         {
             Description = "Most ETH that the host pays for stakes, gas and the rollup's keys (default: 10)",
         };
+        Option<bool> dryRun = new("--dry-run")
+        {
+            Description = "Print the cost and the checklist for real money, and create nothing",
+        };
         const string Description = "Has the host deploy, fund and start a new rollup. Prints its URLs and first key.";
         Command create = new("create", Description)
         {
-            name, chainId, committee, slot, chunk, delay, alloc, noPredeploys, owner, budget, url, json,
+            name, chainId, committee, slot, chunk, delay, alloc, noPredeploys, owner, budget, dryRun, url, json,
         };
+        ForwardedOptions forwarded = new(terminal, create);
         create.SetAction((arguments, token) => With(terminal, arguments.GetRequiredValue(url), async client =>
         {
             JsonElement? accounts = null;
@@ -70,7 +76,7 @@ internal static partial class RollupCommand
             }
 
             string rollup = arguments.GetRequiredValue(name);
-            byte[] request = JsonSerializer.SerializeToUtf8Bytes(new
+            JsonNode body = JsonSerializer.SerializeToNode(new
             {
                 name = rollup,
                 chainId = arguments.GetValue(chainId),
@@ -82,7 +88,14 @@ internal static partial class RollupCommand
                 predeploys = !arguments.GetValue(noPredeploys),
                 owner = arguments.GetValue(owner)?.ToString(),
                 budgetEther = arguments.GetValue(budget),
-            });
+            })!;
+            forwarded.AddTo(body, arguments);
+            if (arguments.GetValue(dryRun))
+            {
+                body["dryRun"] = true;
+            }
+
+            byte[] request = JsonSerializer.SerializeToUtf8Bytes(body);
             client.Patience = FailureTimeout;
             (byte[]? accepted, string? refusal) =
                 await client.OperateAsync(HttpMethod.Post, "rollups?wait=false", request, token).ConfigureAwait(false);
@@ -94,8 +107,13 @@ internal static partial class RollupCommand
                 return ExitCode.Wrong;
             }
 
-            Warn(terminal, JsonElement.Parse(accepted));
             bool isJson = arguments.GetValue(json);
+            if (arguments.GetValue(dryRun))
+            {
+                return ShowQuote(terminal, JsonElement.Parse(accepted), isJson);
+            }
+
+            Warn(terminal, JsonElement.Parse(accepted));
             Following creation = new(
                 FailureTimeout, Continues, ($"the creation of {rollup} was cancelled", "create it again"), isJson);
             return await FollowAsync(terminal, client, rollup, creation, token).ConfigureAwait(false) is { } running
@@ -103,6 +121,20 @@ internal static partial class RollupCommand
                 : ExitCode.Wrong;
         }));
         return create;
+    }
+
+    private static int ShowQuote(Terminal terminal, JsonElement quote, bool isJson)
+    {
+        if (isJson)
+        {
+            terminal.Json(quote);
+            return ExitCode.Right;
+        }
+
+        ChecklistReport.Write(terminal, ChecklistReport.Read(quote.GetProperty("checklist")));
+        UInt256 needed = UInt256.Parse(quote.GetProperty("neededWei").GetString()!);
+        terminal.Say($"the host would set aside {EtherAmount.Text(needed)}; nothing was created");
+        return ExitCode.Right;
     }
 
     private static Command Cancel(Terminal terminal)

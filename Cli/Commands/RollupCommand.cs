@@ -1,6 +1,6 @@
 using System.CommandLine;
-using System.Globalization;
 using System.Text.Json;
+using Cloud.Cli.Funds;
 using Cloud.Gateway.Status;
 using Cloud.Storage;
 using Spectre.Console;
@@ -43,22 +43,30 @@ internal static partial class RollupCommand
                 return ExitCode.Right;
             }
 
-            using JsonDocument document = JsonDocument.Parse(answer);
-            Table table = new Table().Border(TableBorder.None).AddColumns("name", "state", "chain", "rollup", "");
-            foreach (JsonElement rollup in document.RootElement.EnumerateArray())
-            {
-                string chain = rollup.GetProperty("chainId") is { ValueKind: JsonValueKind.Number } id ? id.GetUInt64().ToString(CultureInfo.InvariantCulture) : "";
-                string note = Text("reason") is "" ? ProgressOf(rollup) ?? "" : Text("reason");
-                string[] cells = [Text("name"), Text("state"), chain, Text("rollup"), note];
-                table.AddRow([.. cells.Select(PlainText.Of).Select(Markup.Escape)]);
-                Warn(terminal, rollup);
-                string Text(string field) => rollup.GetProperty(field).GetString() ?? "";
-            }
-
-            terminal.Console.Write(table);
+            WriteList(terminal, JsonElement.Parse(answer));
             return ExitCode.Right;
         }));
         return list;
+    }
+
+    /// <summary>No table: a reason can be a paragraph, and would squeeze the other columns.</summary>
+    private static void WriteList(Terminal terminal, JsonElement rollups)
+    {
+        foreach (JsonElement rollup in rollups.EnumerateArray())
+        {
+            terminal.Say(
+                $"{rollup.Text("name"),-20} {rollup.Text("state"),-8} {rollup.Text("role"),-8} "
+                + $"chain {rollup.Field("chainId")}");
+            foreach (string? detail in (string?[])[rollup.Text("rollup"), rollup.Text("reason") ?? ProgressOf(rollup)])
+            {
+                if (detail is not null)
+                {
+                    terminal.Say($"  {detail}");
+                }
+            }
+
+            Warn(terminal, rollup);
+        }
     }
 
     private static Command Add(Terminal terminal)

@@ -79,7 +79,7 @@ internal sealed class ProverReport(Terminal terminal, Address key, Address verif
 
         if (step is { Submitted: { } submitted, Statement: { } statement })
         {
-            Once(terminal.Output, $"proof up to checkpoint {statement.To}: {submitted}");
+            Once(terminal.Output, $"proof up to checkpoint {statement.To}: {submitted.Describe()}");
         }
 
         _before = lines;

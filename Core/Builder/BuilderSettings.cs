@@ -27,6 +27,9 @@ public sealed class BuilderSettings
     /// <summary>Where a follower serves the builder's side; empty if it is no builder.</summary>
     public string Listen { get; set; } = "";
 
+    /// <summary>Opens each connection, and may refuse its address; null for the system's way.</summary>
+    internal Func<SocketsHttpConnectionContext, CancellationToken, ValueTask<Stream>>? Connect { get; set; }
+
     internal bool IsUsed => Url.Length > 0 || Listen.Length > 0;
 
     internal Uri Stream => StreamUrl.Length > 0

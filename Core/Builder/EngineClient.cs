@@ -14,7 +14,12 @@ internal sealed class EngineClient(BuilderSettings settings, EngineSecret secret
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(2);
 
-    private readonly HttpClient _http = new(new SocketsHttpHandler { AllowAutoRedirect = false })
+    private readonly HttpClient _http = new(new SocketsHttpHandler
+    {
+        AllowAutoRedirect = false,
+        ConnectCallback = settings.Connect,
+        UseProxy = settings.Connect is null,
+    })
     {
         Timeout = Limit,
         MaxResponseContentBufferSize = EngineJson.MaxLength,
@@ -54,7 +59,7 @@ internal sealed class EngineClient(BuilderSettings settings, EngineSecret secret
         limit.CancelAfter(Limit);
         socket.Options.SetRequestHeader("Authorization", secret.Authorization());
         socket.Options.KeepAliveInterval = socket.Options.KeepAliveTimeout = Limit;
-        await socket.ConnectAsync(settings.Stream, limit.Token);
+        await socket.ConnectAsync(settings.Stream, _http, limit.Token);
     }
 
     public void Dispose() => _http.Dispose();

@@ -77,7 +77,9 @@ internal sealed class SlotDocuments(
     {
         ConsensusTimetable consensus = node.Timetable.Consensus;
         ChunkRecord[] chunks = record is null ? [] : [.. record.Shown().Where(chunk => chunk.IsLive)];
-        CheckpointRefDocument? checkpoint = record?.Checkpoint is { } its ? new CheckpointRefDocument(its.Number, its.Header.Hash, StateOf(its, view)) : null;
+        CheckpointRefDocument? checkpoint = record?.Checkpoint is { } its
+            ? new(its.Number, its.Header.Hash, StateOf(its, view), IsLocked(its))
+            : null;
         ulong gas = 0;
         foreach (ChunkRecord chunk in chunks)
         {
@@ -100,6 +102,9 @@ internal sealed class SlotDocuments(
             record?.AttestedMs(),
             checkpoint,
             record?.IsReorged ?? false);
+
+        bool IsLocked(CheckpointRecord one) =>
+            !one.IsOnL1 && view.Locks.Any(held => held.Checkpoint.Hash == one.Header.Hash);
     }
 
     private SlotPhase PhaseOf(ulong slot, CheckpointRecord? checkpoint, DateTimeOffset now)

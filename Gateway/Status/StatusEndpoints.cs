@@ -80,6 +80,12 @@ internal sealed class StatusEndpoints(
         Get(application, "books", BooksAnswer);
         Get(application, "books/checkpoints", BookedCheckpointsAnswer);
         Get(application, "governance", GovernanceAnswer);
+        GetAtOnce(application, "checklist", context =>
+            services.GetService<ChecklistCache>()?.AnswerAsync(context.RequestAborted)
+            ?? Answer(Problems.NotReady("This gateway has no L1 to ask.")));
+        BridgedTokens tokens = new(services.GetService<Settlement.L1.IL1Client>(), node.Genesis.Rollup);
+        GetAtOnce(application, "tokens/{address}", context =>
+            tokens.FindAsync(RouteText(context, "address"), context.RequestAborted));
         Get(application, "committee", CommitteeAnswer);
         Get(application, "validators/{address}", ValidatorAnswer);
         Get(application, "addresses/{address}", AddressAnswer);

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Cloud.Deployment.Checklists;
 using Cloud.Storage;
 
 namespace Cloud.Host.Fleet;
@@ -11,6 +12,21 @@ namespace Cloud.Host.Fleet;
 internal sealed record CreationRecord(long Order, CreationRequest Request, string KeyFundsWei, string FeeCapWei)
 {
     internal const string FileName = "creation.json";
+
+    /// <summary>Decides the default periods. Null in the record of an earlier release.</summary>
+    public ulong? L1ChainId { get; init; }
+
+    /// <summary>As it was when the request was accepted.</summary>
+    public IReadOnlyList<ChecklistItem> Checklist { get; init; } = [];
+
+    /// <summary>What <c>cloud deploy</c> would warn of.</summary>
+    public IReadOnlyList<string> Risks { get; init; } = [];
+
+    internal IEnumerable<string> Warnings => Checklist.Where(static item => item.IsMet == false)
+        .Select(static item => item.Text).Concat(Risks).Select(static risk => $"For real money: {risk}.")
+        .Concat(Request.Alloc is null
+            ? []
+            : ["No deposit backs the ETH in alloc. Its holders can withdraw what others deposit."]);
 
     /// <summary>Reads the record of a folder.</summary>
     /// <exception cref="StorageException">It is missing or damaged.</exception>

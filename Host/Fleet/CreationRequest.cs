@@ -5,7 +5,6 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using Cloud.Protocol.Inputs;
 using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Time;
 using Cloud.Replica.Genesis;
 using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Withdrawals;
@@ -14,7 +13,7 @@ using Cloud.Silo.Rollups;
 namespace Cloud.Host.Fleet;
 
 /// <summary>The body of a request to create a rollup. What it omits is as in the host's own plan.</summary>
-internal sealed record CreationRequest
+internal sealed partial record CreationRequest : CustomerRequest
 {
     /// <summary>As for <c>cloud deploy</c>. Some tools keep a chain id in 32 bits.</summary>
     internal const ulong MaxChainId = int.MaxValue;
@@ -26,7 +25,6 @@ internal sealed record CreationRequest
         AllowDuplicateProperties = false,
     };
 
-    private const decimal DefaultBudget = 10;
     private static readonly string[] AccountFields = ["balance", "nonce", "code", "storage"];
 
     /// <summary>2^128 wei: no sum of balances and deposits can then overflow.</summary>
@@ -51,13 +49,8 @@ internal sealed record CreationRequest
 
     public string? Owner { get; init; }
 
-    public decimal? BudgetEther { get; init; }
-
-    /// <summary>The budget in wei; null where it is no amount.</summary>
-    internal UInt256? Budget =>
-        EtherAmount.TryParse((BudgetEther ?? DefaultBudget).ToString(CultureInfo.InvariantCulture), out UInt256 wei)
-            ? wei
-            : (UInt256?)null;
+    /// <summary>A field, because a query parameter that a host does not know is ignored, and paid for.</summary>
+    public bool? DryRun { get; init; }
 
     /// <summary>The same with a plan's values, so that the host's defaults may change before it is resumed.</summary>
     internal CreationRequest FixedTo(RollupPlan plan) => this with
@@ -77,62 +70,36 @@ internal sealed record CreationRequest
         [NotNullWhen(true)] out RollupPlan? plan,
         [NotNullWhen(false)] out FleetChange.Invalid? fault)
     {
-        Address owner = default;
-        List<FleetChange.Invalid> faults = [];
-        Rule(RollupName.IsValid(Name ?? ""), "name", $"{RollupName.Quote(Name ?? "")} cannot be a rollup's name. "
-            + $"{RollupName.Rule} It is none of the gateway's paths, such as rpc.");
-        Rule(ChainId is null or (>= 1 and <= MaxChainId), "chainId", $"chainId is a number from 1 to {MaxChainId}.");
-        Rule(Committee is null or (>= 1 and <= 128), "committee", "committee is a number from 1 to 128.");
-        Rule(Budget is not null, "budgetEther", "budgetEther is an amount of ETH such as 7.5, with up to 18 decimals.");
-        Rule(!TypedAddress.HasWrongChecksum(Owner), "owner", $"owner is {TypedAddress.WrongChecksum}.");
-        Rule(
-            Owner is null || (Address.TryParse(Owner, null, out owner) && !owner.IsZero),
-            "owner",
-            "owner is an address: 0x and 40 hex digits, not all zero.");
-        RollupPlan wanted = defaults with
+        RequestFields fields = Check(Name ?? "");
+        fields.Rule(
+            ChainId is null or (>= 1 and <= MaxChainId), "chainId", $"chainId is a number from 1 to {MaxChainId}.");
+        RollupPlan wanted = WithOptions(defaults, fields) with
         {
             ChainId = ChainId ?? defaults.ChainId,
-            CommitteeSize = Committee ?? defaults.CommitteeSize,
-            Slot = Duration("slot", Slot) ?? defaults.Slot,
-            Chunk = Duration("chunk", Chunk) ?? defaults.Chunk,
-            WithdrawalDelay = Duration("withdrawalDelay", WithdrawalDelay) ?? defaults.WithdrawalDelay,
+            CommitteeSize = fields.Number("committee", Committee, 1, 128) ?? defaults.CommitteeSize,
+            Slot = fields.Duration("slot", Slot) ?? defaults.Slot,
+            Chunk = fields.Duration("chunk", Chunk) ?? defaults.Chunk,
+            WithdrawalDelay = fields.Duration("withdrawalDelay", WithdrawalDelay) ?? defaults.WithdrawalDelay,
             WithPredeploys = Predeploys ?? true,
-            Owner = Owner is null ? (Address?)null : owner,
-            Accounts = ReadAccounts(faults),
+            Owner = fields.Account("owner", Owner),
+            Accounts = ReadAccounts(fields),
             Deposits = [],
         };
-        if (faults.Count == 0 && wanted.Check() is var broken)
+        if (fields.Fault is null && wanted.Check() is var broken)
         {
             IReadOnlyList<string> all = broken.IsEmpty ? RollupProvisioner.CheckGenesis(wanted) : broken;
-            Rule(all.Count == 0, "body", $"The values do not fit together: {string.Join(' ', all)}");
+            fields.Rule(all.Count == 0, "body", $"The values do not fit together: {string.Join(' ', all)}");
         }
 
-        fault = faults.FirstOrDefault();
+        fault = fields.Fault;
         plan = fault is null ? wanted : null;
         return fault is null;
-
-        void Rule(bool holds, string field, string why)
-        {
-            if (!holds)
-            {
-                faults.Add(new FleetChange.Invalid(field, why));
-            }
-        }
-
-        TimeSpan? Duration(string field, string? text)
-        {
-            TimeSpan duration = default;
-            Rule(text is null || Durations.TryParse(text, out duration), field, $"{field} is a duration such as 12s.");
-
-            // The genesis file has whole milliseconds.
-            return text is null ? null : TimeSpan.FromMilliseconds((long)Math.Round(duration.TotalMilliseconds));
-        }
     }
 
     private static string TextOf(TimeSpan duration) =>
         string.Create(CultureInfo.InvariantCulture, $"{duration.TotalMilliseconds}ms");
 
-    private ImmutableArray<GenesisAccount> ReadAccounts(List<FleetChange.Invalid> faults)
+    private ImmutableArray<GenesisAccount> ReadAccounts(RequestFields fields)
     {
         if (Alloc is not { } alloc)
         {
@@ -159,13 +126,13 @@ internal sealed record CreationRequest
                 where account.Balance > MaxBalance
                 select $"alloc gives {account.Address} more than 2^128 wei.",
             ];
-            faults.AddRange(broken.Take(1).Select(why => new FleetChange.Invalid("alloc", why)));
+            fields.Rule(!broken.Any(), "alloc", broken.FirstOrDefault(""));
             return accounts;
         }
         catch (Exception exception) when (exception is FormatException or InvalidOperationException)
         {
             // The second is for a string that is no Unicode.
-            faults.Add(new FleetChange.Invalid("alloc", exception.Message));
+            fields.Rule(false, "alloc", exception.Message);
             return [];
         }
     }

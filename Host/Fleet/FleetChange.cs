@@ -15,6 +15,11 @@ internal abstract record FleetChange
     /// <param name="Backup">Its keys, deployment and tenants' data, with which another process can go on.</param>
     public sealed record Removed(byte[] Backup) : FleetChange;
 
+    /// <summary>A dry run has passed every check, and nothing was changed.</summary>
+    /// <param name="Record">What would be stored.</param>
+    /// <param name="Budget">How the budget would be divided.</param>
+    public sealed record Quoted(CreationRecord Record, CreationBudget Budget) : FleetChange;
+
     /// <summary>There is no such rollup.</summary>
     /// <param name="Name">The name.</param>
     public sealed record Unknown(string Name) : FleetChange;

@@ -5,20 +5,45 @@ using Microsoft.AspNetCore.Http.Features;
 
 namespace Cloud.Host.Fleet;
 
-/// <summary>The routes that create rollups with the host's ETH.</summary>
+/// <summary>The routes that create and join rollups with the host's ETH.</summary>
 internal sealed partial class FleetFront
 {
     private const int MaxCreationBody = 1 << 20;
     private static readonly TimeSpan CreationPoll = TimeSpan.FromMilliseconds(100);
 
-    private async Task<IResult> CreateAsync(HttpRequest request, bool? wait, CancellationToken aborted)
+    private Task<IResult> CreateAsync(HttpRequest request, bool? wait, CancellationToken aborted) =>
+        WithBodyAsync<CreationRequest>(request, async body =>
+        {
+            FleetChange change = RefuseOwnName(body?.Name, request)
+                ?? await _fleet.CreateAsync(body ?? new(), aborted).ConfigureAwait(false);
+            return await AnswerAsync(change, request, wait, aborted).ConfigureAwait(false);
+        });
+
+    private Task<IResult> AddGuestAsync(string name, HttpRequest request, bool? wait, bool joins) =>
+        WithBodyAsync<GuestRequest>(request, async body =>
+        {
+            CancellationToken aborted = request.HttpContext.RequestAborted;
+            FleetChange change = RefuseOwnName(name, request)
+                ?? await _fleet.AddGuestAsync(name, body ?? new(), joins, aborted).ConfigureAwait(false);
+            return await AnswerAsync(change, request, wait, aborted).ConfigureAwait(false);
+        });
+
+    private Task<IResult> SetBuilderAsync(string name, HttpRequest request, CancellationToken aborted) =>
+        WithBodyAsync<BuilderRequest>(request, async body =>
+        {
+            FleetChange change = await _fleet.SetBuilderAsync(name, body ?? new(""), aborted).ConfigureAwait(false);
+            return change is FleetChange.Done ? await ReadAsync(name, request).ConfigureAwait(false) : ResultOf(change);
+        });
+
+    private async Task<IResult> WithBodyAsync<T>(HttpRequest request, Func<T?, Task<IResult>> answer)
     {
-        CreationRequest? body;
+        CancellationToken aborted = request.HttpContext.RequestAborted;
+        T? body;
         try
         {
             IFeatureCollection features = request.HttpContext.Features;
             features.GetRequiredFeature<IHttpMaxRequestBodySizeFeature>().MaxRequestBodySize = MaxCreationBody;
-            body = await JsonSerializer.DeserializeAsync<CreationRequest>(request.Body, CreationRequest.Json, aborted)
+            body = await JsonSerializer.DeserializeAsync<T>(request.Body, CreationRequest.Json, aborted)
                 .ConfigureAwait(false);
         }
         catch (BadHttpRequestException error) when (error.StatusCode == StatusCodes.Status413PayloadTooLarge)
@@ -27,18 +52,23 @@ internal sealed partial class FleetFront
         }
         catch (JsonException error)
         {
-            return ResultOf(new FleetChange.Invalid("body", FaultOf(error)));
+            return ResultOf(new FleetChange.Invalid("body", FaultOf<T>(error)));
         }
 
-        FleetChange change = RefuseOwnName(body?.Name, request)
-            ?? await _fleet.CreateAsync(body ?? new CreationRequest(), aborted).ConfigureAwait(false);
+        return await answer(body).ConfigureAwait(false);
+    }
+
+    /// <summary>Waits until a new node runs, and adds its first key.</summary>
+    private async Task<IResult> AnswerAsync(
+        FleetChange change, HttpRequest request, bool? wait, CancellationToken aborted)
+    {
         if (change is not FleetChange.Done { Name: var name })
         {
             return ResultOf(change);
         }
 
         RollupDocument? document = await RollupDocument.FindAsync(_fleet, name, request).ConfigureAwait(false);
-        IReadOnlyList<string> warnings = document?.Warnings ?? [];
+        RollupDocument? accepted = document;
         while (wait != false && document is { Reason: null, State: not RollupDocument.Running })
         {
             await Task.Delay(CreationPoll, aborted).ConfigureAwait(false);
@@ -50,7 +80,11 @@ internal sealed partial class FleetFront
             return ResultOf(new FleetChange.Refused($"The creation of {name} was cancelled.", "Create it again."));
         }
 
-        document = document with { Warnings = [.. warnings.Union(document.Warnings)] };
+        document = document with
+        {
+            Warnings = [.. accepted!.Warnings.Union(document.Warnings)],
+            Checklist = accepted.Checklist,
+        };
         if (document.State == RollupDocument.Running)
         {
             document = await AddFirstKeyAsync(document, request, aborted).ConfigureAwait(false);
@@ -69,9 +103,9 @@ internal sealed partial class FleetFront
             ? new($"The host name {request.Host.Host} would lead to this rollup.", "Choose another name.")
             : null;
 
-    private static string FaultOf(JsonException error)
+    private static string FaultOf<T>(JsonException error)
     {
-        IEnumerable<string> fields = typeof(CreationRequest).GetProperties()
+        IEnumerable<string> fields = typeof(T).GetProperties()
             .Select(property => JsonNamingPolicy.CamelCase.ConvertName(property.Name));
         return $"The body is malformed at {error.Path ?? "$"}: the JSON is broken, or the field is unknown, "
             + $"repeated or of another type. The fields are {string.Join(", ", fields)}.";

@@ -63,6 +63,11 @@ internal sealed partial class FleetFront : IAsyncDisposable
         operators.MapGet("/{name}", ReadAsync);
         operators.MapPost("/", CreateAsync);
         operators.MapPost("/{name}/cancel", CancelAsync);
+        operators.MapPost("/{name}/follow", (string name, HttpRequest request, bool? wait) =>
+            AddGuestAsync(name, request, wait, joins: false));
+        operators.MapPost("/{name}/join", (string name, HttpRequest request, bool? wait) =>
+            AddGuestAsync(name, request, wait, joins: true));
+        operators.MapPut("/{name}/builder", SetBuilderAsync);
         operators.MapPut("/{name}", AddAsync);
         operators.MapDelete("/{name}", RemoveAsync);
         _application.MapFallback((HttpContext context) => Results.Problem(
@@ -106,6 +111,8 @@ internal sealed partial class FleetFront : IAsyncDisposable
         FleetChange.Done done => Results.Json(
             new { name = done.Name, warnings = _fleet.Find(done.Name) is { } added ? _fleet.WarningsOf(added) : [] },
             statusCode: StatusCodes.Status201Created),
+        FleetChange.Quoted(var record, var budget) =>
+            Results.Json(new { neededWei = budget.Needed.ToString(), record.Checklist, record.Warnings }),
         FleetChange.Invalid invalid => Results.Problem(
             invalid.Why,
             statusCode: StatusCodes.Status400BadRequest,

@@ -36,9 +36,12 @@ internal sealed record HostedCondition(string State, string? Reason = null, stri
 
     internal static HostedCondition Of(HealthReport report)
     {
+        // A follower that has links is only behind.
+        bool hasLinks = report.Entries.TryGetValue("peers", out HealthReportEntry peers)
+            && peers.Data.GetValueOrDefault(StatusHealth.Value) is > 0d;
         (string Name, string Cause, string Remedy)[] all = [.. report.Entries
             .Where(static entry => entry.Value.Status == HealthStatus.Unhealthy).SelectMany(ReasonsOf)];
-        string[] lasting = [.. all.Where(static one => !Passing.Contains(one.Name))
+        string[] lasting = [.. all.Where(one => !Passing.Contains(one.Name) && !(hasLinks && one.Name == "peers"))
             .Select(static one => $"{one.Name}: {one.Cause} {one.Remedy}".TrimEnd())];
         return lasting.Length > 0 ? new("stuck", string.Join(' ', lasting))
             : all.Length > 0 ? new("starting", Step: all.MaxBy(static one => one.Remedy.Length).Cause)

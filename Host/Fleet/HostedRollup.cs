@@ -3,6 +3,7 @@ using Cloud.Gateway.Eth;
 using Cloud.Grains.Interfaces;
 using Cloud.Replica.Node;
 using Cloud.Replica.Views;
+using Cloud.Settlement.L1;
 using Cloud.Settlement.Work;
 using Cloud.Silo.Health;
 using Cloud.Silo.Hosting;
@@ -18,7 +19,9 @@ namespace Cloud.Host.Fleet;
 /// <param name="name">Its name.</param>
 /// <param name="options">How it is set up.</param>
 /// <param name="starts">Lets as many start at once as there are processors.</param>
-internal sealed class HostedRollup(string name, RollupHostOptions options, SemaphoreSlim starts) : IAsyncDisposable
+/// <param name="l1">L1 without a cache, which only a guest needs.</param>
+internal sealed class HostedRollup(string name, RollupHostOptions options, SemaphoreSlim starts, IL1Client? l1 = null)
+    : IAsyncDisposable
 {
     private const int DrainSlots = 10;
     private static readonly TimeSpan DrainPoll = TimeSpan.FromMilliseconds(50);
@@ -28,7 +31,7 @@ internal sealed class HostedRollup(string name, RollupHostOptions options, Semap
 
     private readonly CancellationTokenSource _ended = new();
     private readonly Retries _retries = new(TimeSpan.FromSeconds(1), TimeSpan.FromMinutes(1), TimeProvider.System);
-    private ulong? _storedChainId;
+    private (ulong ChainId, bool IsAdopted)? _stored;
     private Task _life = Task.CompletedTask;
     private volatile HostedState _state = new HostedState.Starting();
 
@@ -46,7 +49,13 @@ internal sealed class HostedRollup(string name, RollupHostOptions options, Semap
     internal string Folder => options.DataFolder;
 
     /// <summary>Its chain id, also while it does not run; null where its genesis cannot be read.</summary>
-    internal ulong? ChainId => (_state as HostedState.Running)?.ChainId ?? (_storedChainId ??= ReadChainId());
+    internal ulong? ChainId => (_state as HostedState.Running)?.ChainId ?? (_stored ??= ReadStored())?.ChainId;
+
+    /// <summary>Whether the rollup is another operator's, and so goes on without this node.</summary>
+    internal bool IsGuest => (_stored ??= ReadStored())?.IsAdopted == true;
+
+    /// <summary>A guest's newest run; null before the first.</summary>
+    internal GuestNode? Guest { get; private set; }
 
     internal HostedState State => _state;
 
@@ -146,13 +155,25 @@ internal sealed class HostedRollup(string name, RollupHostOptions options, Semap
         return true;
     }
 
+    /// <summary>False if the node stops first.</summary>
+    private async Task<bool> AwaitOtherRoleAsync(GuestNode guest, RollupHost host)
+    {
+        Task stopped = host.Replica.Completion;
+        TimeSpan slot = host.Deployment.Genesis.Timing.Slot;
+        return await NewRunner().RepeatUntilAsync(
+            "host-validator",
+            async token => stopped.IsCompleted || await guest.StepAsync(host, token).ConfigureAwait(false),
+            token => Task.WhenAny(stopped, Task.Delay(slot / 2, TimeProvider.System, token)),
+            _ended.Token).ConfigureAwait(false) && !stopped.IsCompleted;
+    }
+
     private DutyRunner NewRunner() => LoneRunner.Of(TimeProvider.System, (line, _) => options.Progress?.Invoke(line));
 
-    private ulong? ReadChainId()
+    private (ulong, bool)? ReadStored()
     {
         try
         {
-            return RollupDeployment.Load(Folder)?.Genesis.Chain.ChainId;
+            return RollupDeployment.Load(Folder) is { } found ? (found.Genesis.Chain.ChainId, found.IsAdopted) : null;
         }
         catch (StorageException)
         {
@@ -167,7 +188,10 @@ internal sealed class HostedRollup(string name, RollupHostOptions options, Semap
         string reason = "it has stopped";
         try
         {
-            await RunAsync().ConfigureAwait(false);
+            if (await RunAsync().ConfigureAwait(false))
+            {
+                return;
+            }
         }
         catch (Exception exception) when (exception is not OperationCanceledException || !ended.IsCancellationRequested)
         {
@@ -183,13 +207,19 @@ internal sealed class HostedRollup(string name, RollupHostOptions options, Semap
         options.Progress?.Invoke($"does not run: {reason}");
     }
 
-    private async Task RunAsync()
+    /// <returns>Whether it has stopped to take another role.</returns>
+    private async Task<bool> RunAsync()
     {
+        HostedTerms terms = HostedTerms.Load(Folder);
+        GuestNode? guest = terms.Peers is null ? null : new(options, l1!);
+        await (guest?.OpenAsync(_ended.Token) ?? Task.CompletedTask).ConfigureAwait(false);
+        Guest = guest;
+        RollupHostOptions own = terms.ApplyTo(options, guest?.Signs ?? true);
         RollupHost host;
         await starts.WaitAsync(_ended.Token).ConfigureAwait(false);
         try
         {
-            host = await RollupHost.StartAsync(options, _ended.Token).ConfigureAwait(false);
+            host = await RollupHost.StartAsync(own, _ended.Token).ConfigureAwait(false);
         }
         finally
         {
@@ -217,7 +247,14 @@ internal sealed class HostedRollup(string name, RollupHostOptions options, Semap
                 options.Progress?.Invoke($"accepted {accepted} of {pool.Transactions.Count} handed-over transactions");
             }
 
+            if (guest is not null && await AwaitOtherRoleAsync(guest, host).ConfigureAwait(false))
+            {
+                _state = new HostedState.Starting();
+                return true;
+            }
+
             await host.Replica.Completion.WaitAsync(_ended.Token).ConfigureAwait(false);
+            return false;
         }
     }
 }

@@ -37,10 +37,12 @@ internal sealed class RollupCreation(string folder, CreationRecord record, Fleet
     /// <summary>Why the last attempt failed; null before that, and once a later step is sent.</summary>
     internal string? Failure => _failure;
 
+    private RollupPlan Defaults => record.L1ChainId is { } id ? options.Rollup.Plan.For(id) : options.Rollup.Plan;
+
     /// <summary>The rollup, with the funds of its keys.</summary>
     /// <exception cref="RollupStartException">The host's own plan has changed, and no longer fits.</exception>
     internal RollupPlan ReadPlan() =>
-        record.Request.TryPlan(options.Rollup.Plan, out RollupPlan? plan, out FleetChange.Invalid? fault)
+        record.Request.TryPlan(Defaults, out RollupPlan? plan, out FleetChange.Invalid? fault)
             ? plan with { KeyFunds = UInt256.Parse(record.KeyFundsWei) }
             : throw new RollupStartException(fault.Why, "Start the host with its former timing options.");
 

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Cloud.Deployment.Checklists;
 
 namespace Cloud.Host.Fleet;
 
@@ -28,6 +29,16 @@ internal sealed record RollupDocument(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public JsonElement? Key { get; init; }
 
+    /// <summary>The checklist for real money, while it is created. Its Status API has it afterwards.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<ChecklistItem>? Checklist { get; init; }
+
+    /// <summary>founder, member or follower.</summary>
+    public string Role { get; init; } = "founder";
+
+    /// <summary>A customer's validators in another operator's rollup.</summary>
+    public IReadOnlyList<GuestValidator> Validators { get; init; } = [];
+
     // A finished creation becomes a rollup before it leaves the creations, so these are read first.
     internal static async Task<RollupDocument?> FindAsync(RollupFleet fleet, string name, HttpRequest request) =>
         fleet.FindCreation(name) is { } creation ? Of(creation, request)
@@ -54,14 +65,23 @@ internal sealed record RollupDocument(
         creation.Failure,
         creation.Progress,
         UrlsOf(creation.Name, request),
-        creation.Record.Request.Alloc is null
-            ? []
-            : ["No deposit backs the ETH in alloc. Its holders can withdraw what others deposit."]);
+        [.. creation.Record.Warnings])
+    {
+        Checklist = creation.Record.Checklist,
+    };
 
     private static async Task<RollupDocument> OfAsync(HostedRollup rollup, RollupFleet fleet, HttpRequest request)
     {
         HostedState state = rollup.State;
         HostedCondition condition = await HostedCondition.OfAsync(state).ConfigureAwait(false);
+        GuestNode? guest = rollup.Guest;
+        if (!ReferenceEquals(state, rollup.State))
+        {
+            // Its health may be that of a node which has stopped to take another role.
+            return await OfAsync(rollup, fleet, request).ConfigureAwait(false);
+        }
+
+        condition = condition.State == Running ? guest?.Condition ?? condition : condition;
         return new RollupDocument(
             rollup.Name,
             condition.State,
@@ -70,7 +90,15 @@ internal sealed record RollupDocument(
             condition.Reason,
             condition.Step is { } step ? new CreationProgress(0, 0, step) : null,
             UrlsOf(rollup.Name, request),
-            fleet.WarningsOf(rollup));
+            fleet.WarningsOf(rollup))
+        {
+            Role = !rollup.IsGuest ? "founder" : guest?.Signs == true ? "member" : "follower",
+            Validators =
+            [
+                .. from one in guest?.Validators ?? []
+                select new GuestValidator(one.Validator.Address.ToString(), one.MustSign, one.Describe()),
+            ],
+        };
     }
 
     private static Dictionary<string, string> UrlsOf(string name, HttpRequest request)
@@ -86,4 +114,6 @@ internal sealed record RollupDocument(
             ["operator"] = $"http{root}/operator/v1",
         };
     }
+
+    internal sealed record GuestValidator(string Address, bool MustSign, string Text);
 }

@@ -35,19 +35,36 @@ internal sealed partial class RollupFleet
         FreshL1.GetBalanceAsync(Payer, BlockTag.Latest, cancellationToken);
 
     /// <summary>Checks a request and records it. The deployment then runs in the background.</summary>
-    internal async Task<FleetChange> CreateAsync(CreationRequest request, CancellationToken cancellationToken)
-    {
-        await _changes.WaitAsync(cancellationToken).ConfigureAwait(false);
-        try
+    internal Task<FleetChange> CreateAsync(CreationRequest request, CancellationToken token) =>
+        ChangeAsync(async () =>
         {
-            RollupPlan defaults = _options.Rollup.Plan with { ChainId = DrawChainId() };
+            ulong l1ChainId = await new L1Check(FreshL1).ChainIdAsync(token).ConfigureAwait(false);
+            RollupPlan defaults = _options.Rollup.Plan.For(l1ChainId) with { ChainId = DrawChainId() };
             if (!request.TryPlan(defaults, out RollupPlan? plan, out FleetChange.Invalid? fault))
             {
                 return fault;
             }
 
-            return RefuseTaken(request.Name!) ?? RefuseTaken(plan.ChainId) ?? RefuseMore()
-                ?? await FundAsync(request.FixedTo(plan), plan, cancellationToken).ConfigureAwait(false);
+            FleetChange change = RefuseTaken(request.Name!) ?? RefuseTaken(plan.ChainId) ?? RefuseMore()
+                ?? await FundAsync(request.FixedTo(plan), plan, l1ChainId, token).ConfigureAwait(false);
+            if (request.DryRun == true || change is not FleetChange.Quoted { Record: var record })
+            {
+                return change;
+            }
+
+            using FolderDraft draft = Draft(request, plan.CommitteeSize, peers: null);
+            record.Save(draft.Folder);
+            Begin(draft.MoveTo(CreationFolderOf(request.Name!)), record);
+            return new FleetChange.Done(request.Name!);
+        }, token);
+
+    /// <summary>Runs one change at a time. A failure of L1 or of the disk becomes its answer.</summary>
+    private async Task<FleetChange> ChangeAsync(Func<Task<FleetChange>> change, CancellationToken cancellationToken)
+    {
+        await _changes.WaitAsync(cancellationToken).ConfigureAwait(false);
+        try
+        {
+            return await change().ConfigureAwait(false);
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
@@ -101,7 +118,9 @@ internal sealed partial class RollupFleet
 
     /// <summary>A rollup that is added keeps its chain id, so two can have the same.</summary>
     internal string[] WarningsOf(HostedRollup rollup) =>
-        rollup.ChainId is { } id && NamesWith(id).Where(name => name != rollup.Name).ToArray() is [_, ..] others
+        rollup is { IsGuest: false, ChainId: { } id }
+        && NamesWith(id).Where(name => name != rollup.Name && Find(name)?.IsGuest != true).ToArray()
+            is [_, ..] others
             ? [$"{rollup.Name} has the same chain id, {id}, as {string.Join(", ", others)}. "
                 + "A transaction that is signed for one can be replayed on the other."]
             : [];
@@ -142,13 +161,20 @@ internal sealed partial class RollupFleet
 
     private string CreationFolderOf(string name) => Path.Combine(_options.Folder, CreatingFolder, name);
 
-    /// <summary>Begins the creation if both its budget and the payer's balance cover it.</summary>
-    private async Task<FleetChange> FundAsync(CreationRequest request, RollupPlan plan, CancellationToken token)
+    /// <summary>Quotes the creation if both its budget and the payer's balance cover it.</summary>
+    private async Task<FleetChange> FundAsync(
+        CreationRequest request, RollupPlan plan, ulong l1ChainId, CancellationToken token)
     {
         string folder = CreationFolderOf(request.Name!);
-        if (await new L1Check(FreshL1).ChainIdAsync(token).ConfigureAwait(false) == plan.ChainId)
+        if (l1ChainId == plan.ChainId)
         {
             return new FleetChange.Refused($"The chain id {plan.ChainId} is taken by L1.", "Choose another one.");
+        }
+
+        if ((plan.Safeguards.PartiesWith(plan.Owner ?? Payer, default).Faults().FirstOrDefault()
+            ?? await plan.Safeguards.CheckCouncilAsync(FreshL1, l1ChainId, token).ConfigureAwait(false)) is { } fault)
+        {
+            return new FleetChange.Invalid("council", fault);
         }
 
         DeploymentQuote quote = await QuoteAsync(plan with { KeyFunds = default }, folder, token).ConfigureAwait(false);
@@ -162,6 +188,18 @@ internal sealed partial class RollupFleet
                 + "stakes. Raise the budget, or choose a smaller committee.");
         }
 
+        long order = _creations.Select(other => other.Record.Order).LastOrDefault() + 1;
+        CreationRecord record = new(order, request, budget.KeyFunds.ToString(), budget.FeeCap.ToString())
+        {
+            L1ChainId = l1ChainId,
+            Checklist = await _options.Rollup.ChecklistOn(FreshL1).OfAsync(plan, token).ConfigureAwait(false),
+            Risks = [.. plan.Risks()],
+        };
+        return await RefuseUnfundedAsync(budget, token).ConfigureAwait(false) ?? new FleetChange.Quoted(record, budget);
+    }
+
+    private async Task<FleetChange?> RefuseUnfundedAsync(CreationBudget budget, CancellationToken token)
+    {
         // The balance is read last: a step that is mined in between then counts twice, and never not at all.
         UInt256 owed = default;
         foreach (RollupCreation other in _creations)
@@ -170,45 +208,27 @@ internal sealed partial class RollupFleet
             owed += rest.Value + rest.Fees;
         }
 
-        UInt256 balance = Require(await ReadPayerBalanceAsync(token).ConfigureAwait(false));
-        if (balance < owed + budget.Needed)
+        foreach (HostedRollup guest in All.Where(static one => one.IsGuest))
         {
-            return new FleetChange.Refused(
-                $"The host's payer {Payer} has {EtherAmount.Text(balance)} on L1. This rollup needs "
-                + $"{EtherAmount.Text(budget.Needed)}, and those before it need {EtherAmount.Text(owed)}.",
-                "Send ETH to the payer, lower the budget, or start the host with another PRECONF_L1_KEY.");
+            owed += StakeOrder.Load(guest.Folder) is { Failure: null } order ? order.Budget.Needed : default;
         }
 
-        long order = _creations.Select(other => other.Record.Order).LastOrDefault() + 1;
-        CreationRecord record = new(order, request, budget.KeyFunds.ToString(), budget.FeeCap.ToString());
-        Store(folder, record, plan.CommitteeSize);
-        Begin(folder, record);
-        return new FleetChange.Done(request.Name!);
+        UInt256 balance = (await ReadPayerBalanceAsync(token).ConfigureAwait(false)).OrThrow();
+        return balance >= owed + budget.Needed ? null : new FleetChange.Refused(
+            $"The host's payer {Payer} has {EtherAmount.Text(balance)} on L1. This rollup needs "
+            + $"{EtherAmount.Text(budget.Needed)}, and those before it need {EtherAmount.Text(owed)}.",
+            "Send ETH to the payer, lower the budget, or start the host with another PRECONF_L1_KEY.");
     }
 
     private async Task<DeploymentQuote> QuoteAsync(RollupPlan plan, string folder, CancellationToken token) =>
-        Require(await DeploymentQuote.ReadAsync(FreshL1, plan, folder, token).ConfigureAwait(false));
+        (await DeploymentQuote.ReadAsync(FreshL1, plan, folder, token).ConfigureAwait(false)).OrThrow();
 
-    private static T Require<T>(L1Result<T> result) => result is L1Result<T>.Ok ok
-        ? ok.Value
-        : throw new RollupStartException(((L1Result<T>.Failed)result).Failure.Message, "Check the L1 node.");
-
-    /// <summary>Fills a draft and renames it, so that a creation is on disk as a whole or not at all.</summary>
-    private void Store(string folder, CreationRecord record, int validators)
+    private FolderDraft Draft(CustomerRequest request, int validators, IReadOnlyList<Uri>? peers)
     {
-        string parent = Directory.CreateDirectory(Path.GetDirectoryName(folder)!).FullName;
-        string draft = Path.Combine(parent, ".draft");
-        if (Directory.Exists(draft))
-        {
-            Directory.Delete(draft, recursive: true);
-        }
-
-        Directory.CreateDirectory(draft);
-        _ = RollupKeys.LoadOrCreate(Path.Combine(draft, RollupKeys.FileName), validators, _options.Rollup.KeyPassword);
-        record.Save(draft);
-        DurableFolder.Flush(_options.Folder);
-        Directory.Move(draft, folder);
-        DurableFolder.Flush(parent);
+        FolderDraft draft = new(_options.Folder, validators, _options.Rollup.KeyPassword);
+        request.SaveQuotas(draft.Folder, ReadSettings().GetValue("Gateway:Keys:RequireForRpc", false));
+        new HostedTerms(request.Title, peers).Save(draft.Folder);
+        return draft;
     }
 
     private void Begin(string folder, CreationRecord record)

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Globalization;
+using Cloud.Gateway.Webhooks;
 using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.JsonRpc;
 using Cloud.Settlement.L1;
 using Cloud.Settlement.Work;
@@ -57,6 +57,9 @@ internal sealed partial class RollupFleet : IAsyncDisposable
     internal Task Loaded => _loaded.Task;
 
     internal IEnumerable<HostedRollup> All => _rollups.Values.OrderBy(rollup => rollup.Name, StringComparer.Ordinal);
+
+    private bool IsClustered => ReadSettings().GetValue("Silo:GrainStorage", GrainStorageKind.Local)
+        is GrainStorageKind.PostgreSql or GrainStorageKind.Azure;
 
     /// <summary>Starts every rollup that the folder holds. It does not wait until they run: one that cannot start keeps nobody waiting.</summary>
     /// <param name="options">How the process is set up.</param>
@@ -130,7 +133,7 @@ internal sealed partial class RollupFleet : IAsyncDisposable
             DurableFile.Write(file, backup.Span, isPrivate: true);
             RollupDeployment deployment = RollupHandover.Unpack(file, coming, TimeProvider.System.GetUtcNow());
             File.Delete(file);
-            if (FindOther(deployment.Genesis.Rollup) is { } other)
+            if (FindOther(deployment) is { } other)
             {
                 return new FleetChange.Refused($"The rollup {deployment.Genesis.Rollup} runs here as {other}.", "Two instances would sign conflicting messages: remove that one first.");
             }
@@ -160,6 +163,12 @@ internal sealed partial class RollupFleet : IAsyncDisposable
     /// <returns>What came of it.</returns>
     public async Task<FleetChange> RemoveAsync(string name, CancellationToken cancellationToken = default)
     {
+        if (Find(name) is { IsGuest: true } guest)
+        {
+            return await RefuseSeatedAsync(guest, cancellationToken).ConfigureAwait(false)
+                ?? await TakeOutAsync(guest, isDrained: true, cancellationToken).ConfigureAwait(false);
+        }
+
         for (int attempt = 1; Find(name) is { } rollup; attempt++)
         {
             FleetChange change = await rollup
@@ -222,7 +231,15 @@ internal sealed partial class RollupFleet : IAsyncDisposable
 
             await rollup.DisposeAsync().ConfigureAwait(false);
             _rollups.TryRemove(name, out _);
-            if (isDrained && rollup.Replica is { } replica && !HostedRollup.IsAllOnL1(replica.View))
+            if (isDrained && await RefuseSeatedAsync(rollup, CancellationToken.None).ConfigureAwait(false) is { } busy)
+            {
+                // Its registration began while it stopped.
+                Host(name, rollup.Folder);
+                return busy;
+            }
+
+            if (isDrained && rollup is { IsGuest: false, Replica: { } replica }
+                && !HostedRollup.IsAllOnL1(replica.View))
             {
                 // A lock, a deposit, or a transaction that a falling base fee let in, came after the drain.
                 Host(name, rollup.Folder);
@@ -244,7 +261,8 @@ internal sealed partial class RollupFleet : IAsyncDisposable
             byte[] backup;
             try
             {
-                HandedOverPool pool = isDrained ? HandedOverPool.Of(rollup.Replica, rollup.Folder) : new(0, []);
+                HandedOverPool pool =
+                    isDrained && !rollup.IsGuest ? HandedOverPool.Of(rollup.Replica, rollup.Folder) : new(0, []);
                 backup = RollupHandover.Pack(
                     rollup.Folder, pool, warning => _options.Progress?.Invoke($"{name}: warning: {warning}"));
             }
@@ -276,11 +294,14 @@ internal sealed partial class RollupFleet : IAsyncDisposable
         .AddEnvironmentVariables()
         .Build();
 
-    private string? FindOther(Address rollup) => All.FirstOrDefault(other => RollupDeployment.Load(other.Folder)?.Genesis.Rollup == rollup)?.Name;
+    /// <summary>Several customers can have nodes of one rollup. The prover's address tells their keys apart.</summary>
+    private string? FindOther(RollupDeployment added) => All.FirstOrDefault(other =>
+        RollupDeployment.Load(other.Folder) is { } known && known.Genesis.Rollup == added.Genesis.Rollup
+        && (known.Prover == added.Prover || !(known.IsAdopted || added.IsAdopted)))?.Name;
 
     private void Host(string name, string folder)
     {
-        HostedRollup rollup = new(name, OptionsOf(name, folder), _starts);
+        HostedRollup rollup = new(name, OptionsOf(name, folder), _starts, FreshL1);
         if (_rollups.TryAdd(name, rollup))
         {
             rollup.Start();
@@ -312,6 +333,7 @@ internal sealed partial class RollupFleet : IAsyncDisposable
             ["Gateway:Keys:UsageFile"] = Path.Combine(folder, RollupHandover.UsageFile),
             ["Gateway:Keys:AuditFile"] = Path.Combine(folder, RollupHandover.AuditFile),
             ["Gateway:Webhooks:File"] = Path.Combine(folder, RollupHandover.WebhooksFile),
+            ["Gateway:Status:Name"] = configured["Gateway:Status:Name"] ?? name,
             ["Gateway:Otlp:ServiceNamespace"] = $"{configured["Gateway:Otlp:ServiceNamespace"]}.{name}".TrimStart('.'),
 
             // One customer's metrics are not for the others.
@@ -323,7 +345,7 @@ internal sealed partial class RollupFleet : IAsyncDisposable
             // The fleet's own front stands before it.
             ["Gateway:Limits:TrustedProxies"] = (proxies + 1).ToString(CultureInfo.InvariantCulture),
         };
-        if (configured.GetValue("Silo:GrainStorage", GrainStorageKind.Local) is GrainStorageKind.PostgreSql or GrainStorageKind.Azure)
+        if (IsClustered)
         {
             // A cluster for each: processes find each other's ports in its table of members.
             SiloOptions usual = new();
@@ -340,6 +362,7 @@ internal sealed partial class RollupFleet : IAsyncDisposable
             DataFolder = folder,
             Listen = "http://127.0.0.1:0",
             Overrides = own,
+            Connect = AllowsPrivateAddresses ? null : PublicAddresses.ConnectAsync,
             Progress = _options.Progress is { } say ? step => say($"{name}: {step}") : null,
         };
     }

@@ -29,7 +29,11 @@ internal static class RollupHandover
     // The audit log only grows. Its older lines stay in the removed folder.
     private const int MaxAuditLength = 4 << 20;
 
-    private static readonly string[] Files = [KeysFile, UsageFile, WebhooksFile, AuditFile, HandedOverPool.FileName];
+    private static readonly string[] Files =
+    [
+        KeysFile, UsageFile, WebhooksFile, AuditFile, HandedOverPool.FileName, HostedTerms.FileName,
+        HostedTerms.SecretFile,
+    ];
 
     /// <summary>Packs a rollup that has stopped.</summary>
     /// <exception cref="StorageException">The folder holds no rollup, or too much.</exception>
@@ -73,6 +77,7 @@ internal static class RollupHandover
     {
         (RollupDeployment deployment, _) = IncidentBackup.Restore(file, folder, now, Files);
         _ = HandedOverPool.Load(folder);
+        _ = HostedTerms.Load(folder);
         _ = TenantBackup.Load(Path.Combine(folder, RollupBackup.TenantsFile));
         return deployment;
     }

@@ -66,7 +66,9 @@ internal static class HostConfiguration
     internal static NodeBuilder? ReadBuilder(IConfiguration configuration, RoleChoice role, RollupHostOptions options)
     {
         BuilderSettings builder = Bind<BuilderSettings>(configuration, BuilderSettings.Section);
-        string? fault = builder.IsUsed && options.SharedL1 is not null
+        builder.Connect = options.Connect;
+        bool isOwn = options.Overrides?.ContainsKey($"{BuilderSettings.Section}:{nameof(builder.Url)}") == true;
+        string? fault = builder.IsUsed && !isOwn && options.SharedL1 is not null
             ? "A builder serves one rollup, and this process hosts several."
             : role.FindFault(builder);
         return fault is not null ? throw new RollupStartException(fault, Remedy)

@@ -59,6 +59,8 @@ internal sealed class HostServices(RollupHostOptions options, SiloOptions silo, 
         peering.AddTo(services, node.Role.DependsOnPeers);
         blockBuilder?.AddTo(services, node.Replica);
         AddOperating(services);
+        services.AddSingleton(
+            new ChecklistCache(options.ChecklistOn(Parts.Client), Genesis.Rollup, () => Parts.Keys.Known, Parts.Time));
         services.AddSingleton<IAttendanceSource>(
             static all => new GrainAttendance(all.GetRequiredService<RollupGrains>()));
         builder.Configuration["Gateway:Status:DashboardFolder"] ??= FindDashboard();

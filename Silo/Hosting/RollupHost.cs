@@ -164,7 +164,7 @@ public sealed class RollupHost : IAsyncDisposable
         SiloOptions silo = HostConfiguration.Read(builder.Configuration, _options);
         RoleChoice choice = new(_options.Participation, silo);
         PeerSettings peers = HostConfiguration.ReadPeers(builder.Configuration, choice, _options);
-        _peering = new NodePeering(peers, _options.Peers);
+        _peering = new NodePeering(peers, _options.Peers, _options.Connect);
         Own(_peering.Dispose);
         _blockBuilder = HostConfiguration.ReadBuilder(builder.Configuration, choice, _options);
         KeySettings named = HostConfiguration.ReadKeys(builder.Configuration, choice);

@@ -1,3 +1,4 @@
+using Cloud.Deployment.Checklists;
 using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Keys;
 using Cloud.Settlement.L1;
@@ -96,4 +97,9 @@ public sealed record RollupHostOptions
 
     /// <summary>Told of each step of the start; null for nobody.</summary>
     public Action<string>? Progress { get; init; }
+
+    /// <summary>Opens the connections to peers and builder that a customer has named; null for any address.</summary>
+    internal Func<SocketsHttpConnectionContext, CancellationToken, ValueTask<Stream>>? Connect { get; init; }
+
+    internal Checklist ChecklistOn(IL1Client l1) => new(l1, L1, Blobs is not null);
 }

@@ -17,12 +17,17 @@ namespace Cloud.Silo.Peering;
 /// <summary>Sets up a node's links to other installations, and what it reads from them over HTTP.</summary>
 /// <param name="settings">Settings without a fault.</param>
 /// <param name="named">The URLs of <c>--join</c> or <c>--follow</c>.</param>
-internal sealed class NodePeering(PeerSettings settings, IEnumerable<Uri> named) : IDisposable
+/// <param name="connect">See <see cref="PeerUrl.Connect"/>.</param>
+internal sealed class NodePeering(
+    PeerSettings settings,
+    IEnumerable<Uri> named,
+    Func<SocketsHttpConnectionContext, CancellationToken, ValueTask<Stream>>? connect = null) : IDisposable
 {
     /// <summary>The peers that the node dials.</summary>
     internal ImmutableArray<PeerClient> Clients { get; } =
     [
-        .. named.Concat(settings.ReadUrls()).Select(static url => new PeerUrl(url!)).DistinctBy(static url => url.Name)
+        .. named.Concat(settings.ReadUrls()).Select(url => new PeerUrl(url!) { Connect = connect })
+            .DistinctBy(static url => url.Name)
             .Select(static url => new PeerClient(url, TimeProvider.System)),
     ];
 

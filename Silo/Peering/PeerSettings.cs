@@ -17,6 +17,9 @@ public sealed class PeerSettings
     /// <summary>Whether a gateway serves <c>/peer</c>.</summary>
     public bool Accepts { get; set; } = true;
 
+    /// <summary>Whether a host dials private addresses that a request names as peers or as a builder.</summary>
+    public bool AllowPrivateAddresses { get; set; }
+
     /// <summary>The most incoming links, above twice <see cref="MaxFollowers"/>.</summary>
     public int MaxConnections { get; set; } = 256;
 

@@ -102,7 +102,10 @@ public sealed partial class LayoutTests
 
     [Fact]
     public void Outside_the_silo_a_role_is_named_only_where_it_is_set() => Assert.Equal(
-        ["Cli/Commands/BuilderCommand.cs", "Host/RunOptions.cs", "Testing/Clusters/SiloCluster.cs"],
+        [
+            "Cli/Commands/BuilderCommand.cs", "Host/Fleet/HostedTerms.cs", "Host/RunOptions.cs",
+            "Testing/Clusters/SiloCluster.cs",
+        ],
         Repository.ProductProjects.Keys.Except(["Silo"]).SelectMany(Repository.SourceFiles)
             .Where(source => RoleName().IsMatch(File.ReadAllText(source)))
             .Select(Repository.Relative).Order(StringComparer.Ordinal));

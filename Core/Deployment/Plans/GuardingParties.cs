@@ -29,11 +29,13 @@ internal sealed record GuardingParties(
             return $"The code of the council {council} cannot be read: {failure.Message}";
         }
 
-        // No contract begins with 0xef. It marks a key that delegates (EIP-7702), and the key can still act alone.
-        return code.Span is [] or [0xef, ..]
+        return IsKey(code)
             ? $"The council {council} is no contract on this L1, so one key could take all funds. Name a multisig."
             : null;
     }
+
+    /// <summary>No contract begins with 0xef. It marks a key that delegates (EIP-7702), and can act alone.</summary>
+    internal static bool IsKey(Bytes code) => code.Span is [] or [0xef, ..];
 
     /// <summary>One sentence for each party that would guard against itself.</summary>
     internal IEnumerable<string> Faults()

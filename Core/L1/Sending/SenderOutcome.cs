@@ -1,4 +1,5 @@
 using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Contracts;
 using Cloud.Settlement.L1;
 
 namespace Cloud.Settlement.Deployment;
@@ -9,6 +10,18 @@ public abstract record SenderOutcome
     private SenderOutcome()
     {
     }
+
+    /// <summary>The end of a sentence for a log.</summary>
+    internal string Describe() => this switch
+    {
+        Mined mined => $"mined in {mined.Receipt.TransactionHash}.",
+        Reverted reverted => $"transaction {reverted.Receipt.TransactionHash} reverted.",
+        NotMined slow => $"transaction {slow.Hash} was not mined in time.",
+        NotSent { RevertData: { } data } when ContractArtifact.Rollup.Explain(data) is { } error =>
+            $"the contract rejects it with {error}.",
+        NotSent unsent => unsent.Message,
+        _ => throw new InvalidOperationException("An outcome of an unknown kind."),
+    };
 
     /// <summary>Mined, and did what it should.</summary>
     /// <param name="Receipt">Its receipt.</param>

@@ -89,7 +89,12 @@ internal sealed class PeerDialer(
     private async Task<Ending> DialAsync(PeerUrl peer, CancellationToken stoppingToken)
     {
         // A redirect would take the API key to a server that nobody has named.
-        using HttpMessageInvoker http = new(new SocketsHttpHandler { AllowAutoRedirect = false });
+        using HttpMessageInvoker http = new(new SocketsHttpHandler
+        {
+            AllowAutoRedirect = false,
+            ConnectCallback = peer.Connect,
+            UseProxy = peer.Connect is null,
+        });
         using ClientWebSocket socket = new();
         socket.Options.CollectHttpResponseDetails = true;
         socket.Options.KeepAliveInterval = TimeSpan.Zero;

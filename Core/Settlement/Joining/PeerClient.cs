@@ -26,6 +26,8 @@ public sealed class PeerClient(PeerUrl url, TimeProvider time) : INamedStore, ID
     private readonly HttpClient _http = new(new SocketsHttpHandler
     {
         AllowAutoRedirect = false,
+        ConnectCallback = url.Connect,
+        UseProxy = url.Connect is null,
         ConnectTimeout = TimeSpan.FromSeconds(5),
         PooledConnectionLifetime = TimeSpan.FromMinutes(5),
     })

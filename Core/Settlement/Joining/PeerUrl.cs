@@ -27,6 +27,9 @@ public sealed class PeerUrl
     /// <summary>The peer's WebSocket endpoint.</summary>
     public Uri Socket => new($"ws{Name["http".Length..]}/peer");
 
+    /// <summary>Opens each connection, and may refuse its address; null for the system's way.</summary>
+    public Func<SocketsHttpConnectionContext, CancellationToken, ValueTask<Stream>>? Connect { get; init; }
+
     /// <inheritdoc/>
     public override string ToString() => Name;
 }

@@ -62,6 +62,13 @@ public sealed class CreationRefusalTests : IAsyncLifetime
             (With("\"slot\":\"8000h\""), 400, "do not fit together"),
             (With("\"chunk\":\"0.1ms\""), 400, "do not fit together"),
             (With($"\"owner\":\"{default(Address)}\""), 400, "owner is an address"),
+            (With("\"provers\":[null]"), 400, "provers[0] is an address"),
+            (With("\"threshold\":2"), 400, "The threshold is 2"),
+            (With($"\"council\":\"{LocalL1.Rich.Address}\""), 400, "is the owner"),
+            (With("\"ingest\":\"1\""), 400, "ingest is one of leader, certified"),
+            (With("\"stake\":3"), 400, "12 ETH are stakes"),
+            (With("\"title\":\"a\\u202e\""), 400, "title has 1 to 64"),
+            (With("\"perDay\":-1"), 400, "perDay is a number"),
             (With("\"budgetEther\":-1"), 400, "budgetEther is an amount"),
             (With("\"budgetEther\":4"), 400, "The budget of 4 ETH is too small"),
             (With("\"budgetEther\":30"), 409, $"payer {LocalL1.Rich.Address} has 25 ETH"),
@@ -90,6 +97,31 @@ public sealed class CreationRefusalTests : IAsyncLifetime
 
         static string With(string field) => $"{{\"name\":\"a\",{field}}}";
         static string Alloc(Address address, string account) => With($"\"alloc\":{{\"{address}\":{account}}}");
+    }
+
+    [Fact]
+    public async Task The_dry_runs_of_a_deployment_and_of_a_creation_give_one_checklist_and_pay_nothing()
+    {
+        string[] keys = [.. Enumerable.Range(10, 8).Select(static i => TestAccount.Of(i).Address.ToString())];
+        await _l1.AskAsync("anvil_setCode", [keys[0], "0x00"], _token);
+        string[] safe =
+        [
+            "--owner", keys[0], "--guardian", keys[1], "--council", keys[2], "--open-registration", "--stake", "0.5",
+            "--prover", keys[3], "--prover", keys[4], "--prover", keys[5], "--threshold", "2",
+        ];
+        string[] create = ["rollup", "create", "bakery", "--url", $"{_fleet.Address}"];
+        string[] met = ["provers", "owner", "guardian", "council"];
+        Assert.Equal(met, await MetAsync(["deploy", "--l1", $"{_l1.Address}", .. safe]));
+        Assert.Equal(met, await MetAsync([.. create, .. safe]));
+        Assert.Empty(await MetAsync(create));
+        Assert.Equal(0UL, await NonceAsync(BlockTag.Pending));
+        Assert.Empty(Directory.GetDirectories(_folder));
+
+        async Task<IEnumerable<string>> MetAsync(string[] words) =>
+            from item in JsonElement.Parse(await HostApi.CloudAsync([.. words, "--dry-run", "--json"]))
+                .GetProperty("checklist").EnumerateArray()
+            where item.GetProperty("isMet").ValueKind == JsonValueKind.True
+            select item.GetProperty("name").GetString()!;
     }
 
     [Fact]

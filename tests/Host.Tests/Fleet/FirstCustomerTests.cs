@@ -35,6 +35,10 @@ public sealed class FirstCustomerTests : IDisposable
         {
             name = "bakery",
             owner = Owner,
+            guardian = Owner,
+            provers = Enumerable.Range(50, 3).Select(static i => $"{TestAccount.Of(i).Address}"),
+            threshold = 2,
+            perDay = 500_000,
             alloc = new Dictionary<string, object> { [$"{User.Address}"] = new { balance = "0xde0b6b3a7640000" } },
         });
         Assert.True(status == HttpStatusCode.Created, created.ToString());
@@ -61,6 +65,17 @@ public sealed class FirstCustomerTests : IDisposable
         string validator = (await api.GetAsync("bakery/operator/v1/validators", key))[0].GetString()!;
         JsonElement registered = await api.GetAsync($"bakery/operator/v1/validators/{validator}", key);
         Assert.Equal(Address.Parse(Owner), Address.Parse(registered.GetProperty("withdrawer").GetString()!));
+
+        // What L1 has gives the checklist that the request gave.
+        JsonElement checklist = (await api.GetAsync("bakery/api/v1/checklist")).GetProperty("items");
+        Assert.True(JsonElement.DeepEquals(created.GetProperty("checklist"), checklist), $"{checklist}");
+        Assert.Contains("2 of 3 provers", $"{checklist}", StringComparison.Ordinal);
+        Assert.Contains("4 of 4 seats", $"{created.GetProperty("warnings")}", StringComparison.Ordinal);
+        Assert.Equal("bakery", (await api.GetAsync("bakery/api/v1/network")).GetProperty("name").GetString());
+        Assert.Equal(
+            [500_000, 1_000_000],
+            (await api.GetAsync("bakery/operator/v1/quotas", key)).EnumerateObject()
+                .Select(static one => one.Value.GetProperty("day").GetProperty("quota").GetInt32()));
 
         // The customer's key spends none of the host's ETH.
         (status, _) = await api.SendAsync(HttpMethod.Post, "bakery/operator/v1/validators", "{}", key);

@@ -1,8 +1,10 @@
 using System.Net;
 using System.Text;
 using System.Text.Json;
+using Cloud.Harness;
 using Cloud.Host.Fleet;
 using Cloud.Protocol.Transactions;
+using Cloud.Settlement.Keys;
 using Cloud.Silo.Hosting;
 using Cloud.Testing;
 using Cloud.Testing.L1;
@@ -25,7 +27,9 @@ internal sealed class HostApi(Uri address, string? hostName = null) : IDisposabl
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
     /// <summary>Starts a host in this process. Like the program's, its own plan funds well-known accounts.</summary>
-    public static Task<RollupFleet> StartAsync(string folder, Uri l1, Action<string>? progress = null, int port = 0) =>
+    public static Task<RollupFleet> StartAsync(
+        string folder, Uri l1, Action<string>? progress = null, int port = 0, bool dialsPrivate = true,
+        IL1Signer? payer = null) =>
         RollupFleet.StartAsync(
             new FleetOptions
             {
@@ -38,23 +42,31 @@ internal sealed class HostApi(Uri address, string? hostName = null) : IDisposabl
                     DataFolder = "",
                     Listen = "",
                     Plan = FundedAccounts.AddTo(PreconfCloudOptions.Quick with { ProofWindow = 30 }, 2, false),
-                    Payer = LocalL1.Rich,
+                    Payer = payer ?? LocalL1.Rich,
                     L1 = [l1],
                     Settings = new ConfigurationBuilder().AddInMemoryCollection(
                     [
                         new("Gateway:Keys:OperatorKey", Key), new("Gateway:Webhooks:AllowPrivateAddresses", "true"),
+                        new("Silo:Peers:AllowPrivateAddresses", $"{dialsPrivate}"),
                     ]).Build(),
                 },
             },
             Token);
 
-    public static async Task UntilAsync(Func<Task<bool>> condition)
+    /// <summary>Runs the CLI with the host's API key, and gives its output.</summary>
+    public static Task<string> CloudAsync(string[] words, TestAccount? payer = null) => Command.OutputAsync(
+        AppContext.BaseDirectory,
+        new Dictionary<string, string?> { ["PRECONF_API_KEY"] = Key, ["PRECONF_L1_KEY"] = payer?.PrivateKey },
+        "dotnet",
+        ["cloud.dll", .. words]);
+
+    public static async Task UntilAsync(Func<Task<bool>> condition, TimeSpan? pause = null)
     {
         DateTimeOffset end = DateTimeOffset.UtcNow + Limit;
         while (!await condition())
         {
             Assert.True(DateTimeOffset.UtcNow < end, $"The condition did not hold within {Limit}.");
-            await Task.Delay(50, Token);
+            await Task.Delay(pause ?? TimeSpan.FromMilliseconds(50), Token);
         }
     }
 

@@ -1,0 +1,108 @@
+using System.Collections.Immutable;
+using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Deployment;
+using Cloud.Settlement.Governance;
+using Cloud.Settlement.L1;
+using Cloud.Silo.Rollups;
+using static System.FormattableString;
+
+namespace Cloud.Deployment.Checklists;
+
+/// <summary>What a rollup needs before it holds real money, the same for a plan and for one that runs.</summary>
+/// <param name="l1">L1.</param>
+/// <param name="endpoints">The node's L1 endpoints.</param>
+/// <param name="hasArchive">Whether the node keeps blobs outside its data folder; null without a node.</param>
+internal sealed class Checklist(IL1Client l1, IEnumerable<Uri> endpoints, bool? hasArchive)
+{
+    /// <summary>Judges a plan.</summary>
+    /// <exception cref="IOException">L1 does not answer.</exception>
+    internal async Task<ImmutableArray<ChecklistItem>> OfAsync(RollupPlan plan, CancellationToken token)
+    {
+        RollupSafeguards guards = plan.Safeguards;
+        return
+        [
+            Provers(guards.ProverCount, guards.NeededProvers),
+            SecondGroup(0),
+            await OwnerAsync(guards.IsRenounced ? default(Address) : plan.Owner, token).ConfigureAwait(false),
+            .. Roles(guards.Guardian ?? default, guards.Council ?? default),
+            .. Operation(new SeatShare(plan.CommitteeSize, plan.CommitteeSize)),
+        ];
+    }
+
+    /// <summary>Judges a rollup as L1 has it now; null for contract versions 1 and 2, which have no roles.</summary>
+    /// <exception cref="IOException">L1 does not answer.</exception>
+    internal async Task<ImmutableArray<ChecklistItem>?> OfAsync(
+        Address rollup, IReadOnlyCollection<Address> ownValidators, CancellationToken token)
+    {
+        GovernanceReader reader = new(l1, rollup);
+        if (Require(await reader.ReadAsync(token).ConfigureAwait(false)) is not { } state)
+        {
+            return null;
+        }
+
+        ProverSet? set = Require(await reader.ReadDetailsAsync(state.Block, token).ConfigureAwait(false)).Provers;
+        const string Unknown = "the verifier is of a kind that this release does not know";
+        return
+        [
+            set is null ? new("provers", null, Unknown) : Provers(set.Provers.Length, (int)set.Threshold),
+            set is null ? new("second-group", null, Unknown) : SecondGroup(0),
+            await OwnerAsync(state.Owner, token).ConfigureAwait(false),
+            .. Roles(state.Guardian, state.Council),
+            .. Operation(Require(await SeatShare.ReadAsync(l1, rollup, ownValidators, token).ConfigureAwait(false))),
+        ];
+    }
+
+    private static ChecklistItem Provers(int count, int needed) => Item(
+        "provers",
+        needed > 1 && count > needed,
+        Invariant($"a proof needs {needed} of {count} provers, which must run on different machines"),
+        Invariant($"a proof needs {needed} of {count} provers, so one key can forge or stop it; ")
+            + "name three on different machines, with a threshold of two");
+
+    private static ChecklistItem SecondGroup(int count) => Item(
+        "second-group",
+        count > 0,
+        "a proof needs a second group of provers, which must run the second implementation",
+        "one bug in the EVM can prove a false state; name second provers that run the second implementation");
+
+    private static ChecklistItem[] Roles(Address guardian, Address council) =>
+    [
+        Item("guardian", !guardian.IsZero, $"{guardian} can pause payouts", "no guardian can pause payouts"),
+        Item(
+            "council",
+            !council.IsZero,
+            $"{council} can mend a stalled or vetoed chain at once, and take all funds then",
+            "nobody can mend a stalled or vetoed chain at once; decide on a council"),
+    ];
+
+    private static ChecklistItem Item(string name, bool? isMet, string met, string open) =>
+        new(name, isMet, isMet == true ? met : open);
+
+    private static T Require<T>(L1Result<T> result) =>
+        result.TryGet(out T? value, out L1Failure? failure) ? value : throw new IOException(failure.Message);
+
+    private ChecklistItem[] Operation(SeatShare seats) =>
+    [
+        Item(
+            "archive",
+            hasArchive,
+            "blobs are kept outside the data folder",
+            "L1 prunes blobs after 18 days; start the node with --blobs on storage that outlives the machine"),
+        Item(
+            "l1-endpoints",
+            endpoints.DistinctBy(static url => url.Authority).Count() > 1,
+            "L1 has several endpoints",
+            "one L1 endpoint can stop or mislead the node; give --l1 two of different providers"),
+        new("seats", seats.IsTolerated, seats.ToString()),
+    ];
+
+    /// <summary>An owner of null is the payer, and zero is nobody.</summary>
+    private async Task<ChecklistItem> OwnerAsync(Address? owner, CancellationToken token) => owner is { IsZero: true }
+        ? new("owner", true, "nobody can change the rollup")
+        : Item(
+            "owner",
+            owner is { } named && !GuardingParties.IsKey(
+                Require(await l1.GetCodeAsync(named, BlockTag.Latest, token).ConfigureAwait(false))),
+            $"the owner {owner} is a contract",
+            "one key can schedule any change; make a multisig the owner");
+}

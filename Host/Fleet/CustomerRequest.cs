@@ -1,0 +1,65 @@
+using System.Text.Json;
+using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Deployment;
+using Cloud.Storage;
+using Cloud.Tenants;
+
+namespace Cloud.Host.Fleet;
+
+/// <summary>The fields of every request that gives a customer a node.</summary>
+internal abstract record CustomerRequest
+{
+    private const decimal DefaultBudget = 10;
+    private const int MaxTitle = 64;
+
+    // An address gets a tenth, which is about a request a second.
+    private const long DefaultKeylessPerDay = 1_000_000;
+
+    /// <summary>What dashboard and wallets call the chain.</summary>
+    public string? Title { get; init; }
+
+    public long? PerDay { get; init; }
+
+    public long? PerMonth { get; init; }
+
+    public long? KeylessPerDay { get; init; }
+
+    public decimal? BudgetEther { get; init; }
+
+    /// <summary>The budget in wei; null where it is no amount.</summary>
+    internal UInt256? Budget => new RequestFields().Ether("budgetEther", BudgetEther ?? DefaultBudget);
+
+    /// <summary>Writes the quotas where the node's first start restores them from.</summary>
+    /// <param name="folder">The new data folder.</param>
+    /// <param name="requiresKeys">Whether the host requires keys, which a default must not undo.</param>
+    internal void SaveQuotas(string folder, bool requiresKeys)
+    {
+        TenantConfig config = TenantConfig.Empty with
+        {
+            RollupQuota = KeyQuota.Of(PerDay, PerMonth),
+            KeylessQuota = KeyQuota.Of(KeylessPerDay ?? (requiresKeys ? null : DefaultKeylessPerDay), null),
+        };
+        byte[] json = JsonSerializer.SerializeToUtf8Bytes(TenantArchive.Of(config), TenantArchive.Json);
+        DurableFile.Write(Path.Combine(folder, RollupBackup.TenantsFile), json, isPrivate: true);
+    }
+
+    /// <summary>Checks the name and these fields.</summary>
+    internal RequestFields Check(string name)
+    {
+        RequestFields fields = new();
+        fields.Name(name);
+        fields.Ether("budgetEther", BudgetEther);
+        fields.Rule(
+            Title is null || (Title.Length <= MaxTitle && Title.Any(char.IsLetterOrDigit)
+                && Title.All(static one => one == ' ' || char.IsLetterOrDigit(one) || char.IsPunctuation(one))),
+            "title",
+            $"title has 1 to {MaxTitle} letters, digits, spaces and punctuation marks.");
+        foreach ((string field, long? units) in
+            ((string, long?)[])[("perDay", PerDay), ("perMonth", PerMonth), ("keylessPerDay", KeylessPerDay)])
+        {
+            fields.Rule(units is not < 0, field, $"{field} is a number of units from 0.");
+        }
+
+        return fields;
+    }
+}

@@ -1,0 +1,163 @@
+using System.Collections.Immutable;
+using Cloud.Gateway.Eth;
+using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Contracts;
+using Cloud.Settlement.Deployment;
+using Cloud.Settlement.L1;
+using Cloud.Settlement.Publishing;
+using Cloud.Silo.Hosting;
+using Cloud.Silo.Rollups;
+
+namespace Cloud.Host.Fleet;
+
+/// <summary>
+/// One run of a customer's node in another operator's rollup. It is a member while L1 has a stake of its validators,
+/// and otherwise a follower.
+/// </summary>
+internal sealed class GuestNode(RollupHostOptions options, IL1Client l1)
+{
+    private static readonly TimeSpan MineLimit = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan ReceiptPoll = TimeSpan.FromMilliseconds(250);
+
+    private readonly RollupDeployment _deployment = RollupDeployment.Load(options.DataFolder)!;
+    private readonly RollupKeys _keys =
+        RollupKeys.LoadOrCreate(Path.Combine(options.DataFolder, RollupKeys.FileName), 0, options.KeyPassword);
+
+    private volatile ValidatorDuties[] _validators = [];
+    private volatile HostedCondition? _condition;
+    private volatile RollupHost? _host;
+
+    /// <summary>Whether this run is a member's.</summary>
+    internal bool Signs { get; private set; }
+
+    /// <summary>Its validators, as last read from L1.</summary>
+    internal IReadOnlyList<ValidatorDuties> Validators => _validators;
+
+    /// <summary>Why it is not yet what the customer has asked for; null if it is.</summary>
+    internal HostedCondition? Condition => _condition;
+
+    private string Folder => options.DataFolder;
+
+    private string Journal => Path.Combine(Folder, StakeOrder.JournalFile);
+
+    private bool HasStake => _validators.Any(static one => one.Validator.Status != RegistrationStatus.None);
+
+    /// <summary>Chooses the role of this run.</summary>
+    internal async Task OpenAsync(CancellationToken token)
+    {
+        bool isOrdered = StakeOrder.Load(Folder) is not null;
+        _condition = isOrdered ? new("starting", Step: "catching up before the validator is registered") : null;
+        try
+        {
+            await ReadAsync(token).ConfigureAwait(false);
+            Signs = HasStake;
+        }
+        catch (IOException failure)
+        {
+            // The chain goes on without L1, and may need this seat. The first poll that succeeds corrects the role.
+            Signs = !isOrdered;
+            options.Progress?.Invoke($"L1 does not say whether the validator is registered: {failure.Message}");
+        }
+    }
+
+    /// <summary>Reads L1, and pays what is due.</summary>
+    /// <returns>Whether the node must restart in the other role.</returns>
+    internal async Task<bool> StepAsync(RollupHost host, CancellationToken token)
+    {
+        _host = host;
+        try
+        {
+            await ReadAsync(token).ConfigureAwait(false);
+            if (HasStake == Signs && StakeOrder.Load(Folder) is var order)
+            {
+                if (order is null || HasStake)
+                {
+                    File.Delete(Path.Combine(Folder, StakeOrder.FileName));
+                    _condition = null;
+                }
+                else if (order.Failure is not null)
+                {
+                    _condition = new("stuck", order.Failure);
+                }
+                else if (host.Services.GetRequiredService<INodeStanding>() is { SyncTarget: null, Peers: > 0 })
+                {
+                    await PayAsync(order, token).ConfigureAwait(false);
+                    await ReadAsync(token).ConfigureAwait(false);
+                }
+            }
+
+            return HasStake != Signs;
+        }
+        catch (IOException failure)
+        {
+            _condition = new("stuck", $"Its validator cannot be looked after: {failure.Message}");
+            return false;
+        }
+    }
+
+    /// <summary>Why the node must keep running; null if it may stop.</summary>
+    internal async Task<string?> FindDutyAsync(CancellationToken token)
+    {
+        try
+        {
+            await ReadAsync(token).ConfigureAwait(false);
+            return Array.Find(_validators, static one => one.MustSign) is { } seated
+                ? $"Its validator {seated.Validator.Address} must still sign: {seated.Describe()}."
+                : StakeOrder.Load(Folder) is { Failure: null } && File.Exists(Journal)
+                    ? "Its validator is being registered."
+                    : null;
+        }
+        catch (IOException failure)
+        {
+            return $"It is not known whether its validator has a seat: {failure.Message}";
+        }
+    }
+
+    private async Task ReadAsync(CancellationToken token)
+    {
+        // The operator API can add keys while the node runs.
+        ImmutableArray<Address> added = _host?.Node.Parts.Keys.Validators ?? [];
+        List<ValidatorDuties> read = [];
+        foreach (Address key in _keys.Signers.Select(static key => key.Address).Union(added))
+        {
+            read.Add((await ValidatorDuties.ReadAsync(l1, _deployment.Genesis.Rollup, key, token)
+                .ConfigureAwait(false)).OrThrow());
+        }
+
+        _validators = [.. read];
+    }
+
+    /// <summary>The journal has each step before L1 does, so a repetition pays for none twice.</summary>
+    private async Task PayAsync(StakeOrder order, CancellationToken token)
+    {
+        L1Request[] steps = await order.StepsAsync(_deployment, _keys, token).ConfigureAwait(false);
+        if (await order.CheckAsync(l1, steps[^1], options.Payer.Address, token).ConfigureAwait(false) is { } refused)
+        {
+            _condition = new("stuck", $"{refused.What} {refused.Remedy}");
+            return;
+        }
+
+        L1Sender payer = new(l1, options.Payer, _deployment.L1ChainId, MineLimit, ReceiptPoll, TimeProvider.System)
+        {
+            FeeCap = order.Budget.FeeCap,
+            Journal = SendJournal.Open(Journal, options.PayerTurn),
+        };
+        foreach (L1Request step in steps)
+        {
+            _condition = _condition is { Reason: not null } ? _condition : new("starting", Step: step.Name);
+            SenderOutcome outcome = await payer.SendAsync(step, token).ConfigureAwait(false);
+            string failure = $"It has stopped at {step.Name}: {outcome.Describe()}";
+            if (outcome is SenderOutcome.Reverted or SenderOutcome.NotSent { IsNonceTaken: true })
+            {
+                failure += " Another attempt may cost ETH, so check L1, remove the node and join again.";
+                (order with { Failure = failure }).Save(Folder);
+            }
+
+            if (outcome is not SenderOutcome.Mined)
+            {
+                _condition = new("stuck", failure);
+                return;
+            }
+        }
+    }
+}

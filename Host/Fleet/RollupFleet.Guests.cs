@@ -1,0 +1,129 @@
+using Cloud.Gateway.Webhooks;
+using Cloud.Protocol.Inputs;
+using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Contracts;
+using Cloud.Settlement.Deployment;
+using Cloud.Settlement.Governance;
+using Cloud.Settlement.Joining;
+using Cloud.Settlement.L1;
+using Cloud.Settlement.Publishing;
+using Cloud.Silo.Rollups;
+
+namespace Cloud.Host.Fleet;
+
+/// <summary>Customers' followers and members of other operators' rollups.</summary>
+internal sealed partial class RollupFleet
+{
+    private const int MaxPeers = 8;
+
+    /// <summary>Checks a request, and starts a follower. A validator is paid for once that has caught up.</summary>
+    internal async Task<FleetChange> AddGuestAsync(
+        string name, GuestRequest request, bool joins, CancellationToken token)
+    {
+        RequestFields fields = request.Check(name);
+        Address? meant = fields.Account("rollup", request.Rollup ?? (joins ? "" : null));
+        Address? withdrawer = fields.Account("withdrawer", request.Withdrawer ?? (joins ? "" : null));
+        Address? feeRecipient = fields.Account("feeRecipient", request.FeeRecipient) ?? withdrawer;
+        fields.Rule(
+            joins || request is { Withdrawer: null, FeeRecipient: null, BudgetEther: null },
+            "body",
+            "A follower has no withdrawer, feeRecipient or budgetEther. Use join for a validator.");
+        fields.Rule(request.Peers?.Count is > 0 and <= MaxPeers, "peers", $"peers is a list of 1 to {MaxPeers} URLs.");
+        List<Uri> peers = [];
+        foreach (string? text in fields.Fault is null ? request.Peers! : [])
+        {
+            peers.Add((await ReadUrlAsync(fields, "peers", text, token).ConfigureAwait(false))!);
+        }
+
+        if (fields.Fault is not null || IsClustered)
+        {
+            return (FleetChange?)fields.Fault ?? new FleetChange.Refused(
+                "This host shares its storage, and a follower is one process.", "Use a host with local storage.");
+        }
+
+        // Outside the turn, so that a slow peer holds up no other customer.
+        Adoption adoption = await FetchAsync(peers, meant, joins, token).ConfigureAwait(false);
+        return adoption is Adoption.Refused refused
+            ? new FleetChange.Refused(refused.What, refused.Remedy)
+            : await ChangeAsync(StoreAsync, token).ConfigureAwait(false);
+
+        async Task<FleetChange> StoreAsync()
+        {
+            using FolderDraft draft = Draft(request, joins ? 1 : 0, peers);
+            RollupDeployment deployment = ((Adoption.Adopted)adoption).Deployment with
+            {
+                Prover = draft.Keys.Prover.Address,
+                FeeRecipient = feeRecipient,
+            };
+            FleetChange? refusal = RefuseTaken(name) ?? (withdrawer is { } customer
+                ? await OrderAsync(draft, deployment, customer, request.Budget!.Value, token).ConfigureAwait(false)
+                : null);
+            if (refusal is null)
+            {
+                deployment.Save(draft.Folder);
+                Host(name, draft.MoveTo(Path.Combine(_options.Folder, name)));
+            }
+
+            return refusal ?? new FleetChange.Done(name);
+        }
+    }
+
+    private static async Task<FleetChange?> RefuseSeatedAsync(HostedRollup rollup, CancellationToken token)
+    {
+        string? duty = rollup.Guest is { } guest ? await guest.FindDutyAsync(token).ConfigureAwait(false)
+            : rollup.IsGuest ? "Its validators have not been read yet."
+            : null;
+        return duty is null ? null : new FleetChange.Refused(
+            $"{rollup.Name} was not removed. {duty}",
+            "The withdrawer begins the exit with cloud validator exit. --force leaves the seat empty.");
+    }
+
+    private async Task<Adoption> FetchAsync(List<Uri> urls, Address? meant, bool joins, CancellationToken token)
+    {
+        List<PeerClient> peers = urls.ConvertAll(url => new PeerClient(
+            new PeerUrl(url) { Connect = AllowsPrivateAddresses ? null : PublicAddresses.ConnectAsync },
+            TimeProvider.System));
+        try
+        {
+            Adoption outcome = await new RollupAdopter(FreshL1).AdoptAsync(peers, token).ConfigureAwait(false);
+            return outcome is not Adoption.Adopted { Deployment: var found } ? outcome
+                : meant is { } address && address != found.Genesis.Rollup ? new Adoption.Refused(
+                    $"The peers run the rollup {found.Genesis.Rollup}, and not {address}.", "Correct peers or rollup.")
+                : (joins ? RollupAdopter.RefuseMembers(found) : null) ?? outcome;
+        }
+        finally
+        {
+            peers.ForEach(static peer => peer.Dispose());
+        }
+    }
+
+    /// <summary>Writes the order into the draft; null unless it is refused.</summary>
+    private async Task<FleetChange?> OrderAsync(
+        FolderDraft draft, RollupDeployment deployment, Address withdrawer, UInt256 limit, CancellationToken token)
+    {
+        if (withdrawer == deployment.Portal || withdrawer == deployment.Genesis.Rollup)
+        {
+            return new FleetChange.Invalid("withdrawer", "A contract of the rollup could never begin the exit.");
+        }
+
+        PinnedViews views = new(FreshL1, deployment.Genesis.Rollup, BlockTag.Latest, token);
+        Bytes word = await views.CallAsync(RollupCalls.Query("requiredStake")).ConfigureAwait(false);
+        UInt256 stake = views.Result(new AbiReader(word.Span).UInt256()).OrThrow();
+        RollupPlan usual = _options.Rollup.Plan;
+        DeploymentQuote prices = await QuoteAsync(usual, draft.Folder, token).ConfigureAwait(false);
+        DeploymentQuote quote = new(prices.Fork, prices.GasPrice, [StakeOrder.CostOf(stake)]);
+        if (stake > limit || CreationBudget.Divide(limit, quote, usual.KeyFunds) is not { } budget)
+        {
+            return new FleetChange.Invalid(
+                "budgetEther",
+                $"The budget of {EtherAmount.Text(limit)} is too small. The stake is {EtherAmount.Text(stake)}, and "
+                + $"at L1's present prices the validator needs {EtherAmount.Text(CreationBudget.Least(quote))}.");
+        }
+
+        StakeOrder order = new(withdrawer, stake, budget);
+        order.Save(draft.Folder);
+        L1Request[] steps = await order.StepsAsync(deployment, draft.Keys, token).ConfigureAwait(false);
+        return await RefuseUnfundedAsync(budget, token).ConfigureAwait(false)
+            ?? await order.CheckAsync(FreshL1, steps[^1], Payer, token).ConfigureAwait(false);
+    }
+}
