@@ -3,6 +3,7 @@ import { api, ApiError, read } from './api/client.js';
 import { EventStream, type StreamState } from './api/stream.js';
 import type { StreamEvent } from './api/types.js';
 import { duration } from './format.js';
+import { blocksPage } from './pages/blocks.js';
 import { bridgePage } from './pages/bridge.js';
 import { committeePage } from './pages/committee.js';
 import { booksPage } from './pages/books.js';
@@ -23,7 +24,7 @@ const drawEveryMs = 100;
 const retryMs = 3000;
 const snapshotEveryMs = 15_000;
 const navigation = [
-  ['/', 'Now'], ['/slots', 'Slots'], ['/checkpoints', 'Checkpoints'], ['/committee', 'Committee'], ['/validators', 'Validators'], ['/incidents', 'Incidents'], ['/publishers', 'Publishers'], ['/health', 'Health'],
+  ['/', 'Now'], ['/blocks', 'Blocks'], ['/slots', 'Slots'], ['/checkpoints', 'Checkpoints'], ['/committee', 'Committee'], ['/validators', 'Validators'], ['/incidents', 'Incidents'], ['/publishers', 'Publishers'], ['/health', 'Health'],
   ['/books', 'Books'], ['/governance', 'Governance'], ['/bridge', 'Bridge'],
 ] as const;
 
@@ -153,7 +154,7 @@ export class App {
     const before = this.#page?.transaction;
     this.#page = this.#pageOf(parseRoute(unrooted(location.pathname), location.search));
     this.#menu = false;
-    document.title = `${this.#page.title} · Preconf Cloud`;
+    document.title = `${this.#page.title} · ${this.#model.network.name}`;
     if (this.#page.transaction !== before) {
       this.#follow(this.#page.transaction);
     }
@@ -184,6 +185,7 @@ export class App {
     };
     switch (route.page) {
       case 'overview': return overviewPage(context);
+      case 'blocks': return blocksPage(context);
       case 'slots': return slotsPage(context);
       case 'slot': return slotPage(context, route.slot);
       case 'chunk': return chunkPage(context, (signal) => api.GET('/api/v1/slots/{slot}/chunks/{chunk}', { params: { path: { slot: route.slot, chunk: route.chunk } }, signal }), `Chunk ${route.slot}/${route.chunk}`);

@@ -1,6 +1,7 @@
 /** Where the reader is. */
 export type Route =
   | { page: 'overview' }
+  | { page: 'blocks' }
   | { page: 'slots' }
   | { page: 'slot'; slot: number }
   | { page: 'chunk'; slot: number; chunk: number }
@@ -34,6 +35,7 @@ export function parseRoute(path: string, query = ''): Route {
   }
   if (rest === 1) {
     switch (first) {
+      case 'blocks':
       case 'slots':
       case 'checkpoints':
       case 'committee':

@@ -12,6 +12,7 @@ namespace Cloud.Cli.Tests;
 public sealed partial class WithdrawalTests : IDisposable
 {
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(20);
+    private static readonly TestAccount Browser = TestAccount.Of(61);
     private static readonly Address Receiver = Address.Parse("0x00000000000000000000000000000000000000df");
 
     private readonly string _folder = Directory.CreateTempSubdirectory("cli-bridge-").FullName;
@@ -28,9 +29,11 @@ public sealed partial class WithdrawalTests : IDisposable
         await using PreconfCloud cloud = await PreconfCloud.StartAsync(
             new PreconfCloudOptions { Accounts = 0, Plan = PreconfCloudOptions.Quick with { WithdrawalDelay = TimeSpan.FromSeconds(2) } }, limit.Token);
 
+        Address token = await TestToken.DeployAsync(cloud.L1Client, cloud.Deployment.L1ChainId, Browser, limit.Token);
+
         // Side by side, since all mostly wait for proofs.
         await Task.WhenAll(
-            UseTerminalAsync(cloud, root, limit), UseBrowserAsync(cloud, root), UseViemAsync(cloud, root));
+            UseTerminalAsync(cloud, root, token, limit), UseBrowserAsync(cloud, root, token), UseViemAsync(cloud, root));
     }
 
     [Fact]
@@ -79,7 +82,7 @@ public sealed partial class WithdrawalTests : IDisposable
     }
 
     /// <summary>The dashboard's bridge page and explorer, in Chromium with a wallet of its own.</summary>
-    private static async Task UseBrowserAsync(PreconfCloud cloud, string root)
+    private static async Task UseBrowserAsync(PreconfCloud cloud, string root, Address token)
     {
         string dashboard = Path.Combine(root, "dashboard");
         bool hasBrowser =
@@ -99,14 +102,15 @@ public sealed partial class WithdrawalTests : IDisposable
             "tsx",
             "tests/gateway/bridge.ts",
             cloud.Address.ToString(),
-            cloud.L1!.Address.ToString());
+            cloud.L1!.Address.ToString(),
+            token.ToString(),
+            Browser.PrivateKey);
         Assert.True(code == 0, $"The browser test ended with {code}: {errors}{said}");
         TestContext.Current.TestOutputHelper?.WriteLine(said.Trim());
     }
 
-    private async Task UseTerminalAsync(PreconfCloud cloud, string root, CancellationTokenSource limit)
+    private async Task UseTerminalAsync(PreconfCloud cloud, string root, Address token, CancellationTokenSource limit)
     {
-        Address token = await TestToken.DeployAsync(cloud.L1Client, cloud.Deployment.L1ChainId, limit.Token);
         Dictionary<string, string?> user = new()
         {
             ["PRECONF_L1_KEY"] = TestAccount.Of(0).PrivateKey,

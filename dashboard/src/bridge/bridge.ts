@@ -7,6 +7,7 @@ import { Chain } from './chain.js';
 import { deposit, followDeposit } from './deposit.js';
 import { readAmount, readHash, readReceiver } from './input.js';
 import { accountOf, l2, Session, Uncertain } from './session.js';
+import { amountOf, depositToken, findToken, withdrawToken } from './token.js';
 import { isFinished, newTransfer, Transfers, type Transfer } from './transfers.js';
 import { advance, findProgress, followWithdrawal, readDelay, Warning, withdraw } from './withdrawal.js';
 
@@ -72,6 +73,18 @@ export class Bridge {
       const to = named ?? session.account;
       const hash = await (kind === 'deposit' ? deposit(session, to, wei) : withdraw(session, to, wei, isWarned));
       this.#store.save(newTransfer(kind, hash, to, wei, Date.now()));
+    });
+  }
+
+  /** The same for a token, by its address on either chain. */
+  startToken(kind: Transfer['kind'], address: string, text: string, receiver: string): Promise<boolean> {
+    return this.#act('transfer', true, async () => {
+      const named = readReceiver(receiver);
+      const session = await this.#open('transfer');
+      const token = await findToken(session, address);
+      const [to, amount] = [named ?? session.account, readAmount(text, token.symbol, token.decimals)];
+      const hash = await (kind === 'deposit' ? depositToken : withdrawToken)(session, token, to, amount);
+      this.#store.save({ ...newTransfer(kind, hash, to, 0n, Date.now()), tokens: amountOf(token, amount) });
     });
   }
 

@@ -2,7 +2,7 @@ import {
   concat, encodeFunctionData, isAddressEqual, keccak256, parseEventLogs, zeroHash, type Address, type Hex, type Log,
 } from 'viem';
 import { serializeTransaction } from 'viem/op-stack';
-import { rollupAbi } from '../chain/abi.js';
+import { rollupAbi, tokenBridgeAbi } from '../chain/abi.js';
 import { Refusal } from '../wallet.js';
 import type { Chain } from './chain.js';
 import { failureOnL2, followUnmined } from './inclusion.js';
@@ -41,6 +41,12 @@ export async function deposit(session: Session, to: Address, wei: bigint): Promi
 export async function followDeposit(transfer: Transfer, rollup: Address, l1: Chain | null): Promise<Partial<Transfer>> {
   const { hash, arrival } = transfer;
   const arrived = arrival === null ? null : await l2.receipt(arrival);
+  if (arrived !== null && transfer.tokens !== undefined) {
+    const returned = parseEventLogs({ abi: tokenBridgeAbi, eventName: 'DepositReturned', logs: arrived.logs });
+    return arrived.status === 'success' && returned.length === 0
+      ? { stage: 'arrived', note: `The tokens are on L2 since block ${arrived.blockNumber}.` }
+      : { stage: 'failed', note: 'L2 has not minted the tokens. Follow its transaction as a withdrawal.' };
+  }
   if (arrived?.status === 'success') {
     return { stage: 'arrived', note: `The ETH is on L2 since block ${arrived.blockNumber}.` };
   }

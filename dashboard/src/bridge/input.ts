@@ -1,17 +1,18 @@
-import { getAddress, isAddress, parseEther, zeroAddress, type Address, type Hex } from 'viem';
+import { getAddress, isAddress, parseUnits, zeroAddress, type Address, type Hex } from 'viem';
 import { Refusal } from '../wallet.js';
 
-/** Wei from a number of ETH. Nothing is rounded, and a comma is not guessed at. */
-export function readAmount(text: string): bigint {
+/** The smallest units of an amount. Nothing is rounded, and a comma is not guessed at. */
+export function readAmount(text: string, symbol = 'ETH', decimals = 18): bigint {
   const amount = text.trim();
-  if (!/^(\d{1,20}(\.\d{0,18})?|\.\d{1,18})$/.test(amount)) {
-    throw new Refusal('The amount is not a number of ETH. Write it like 0.5, with a point and at most 18 decimals.');
+  if (!/^(\d{1,20}(\.\d*)?|\.\d+)$/.test(amount) || (amount.split('.')[1] ?? '').length > decimals) {
+    throw new Refusal(
+      `The amount is not a number of ${symbol}. Write it like 0.5, with a point and at most ${decimals} decimals.`);
   }
-  const wei = parseEther(amount);
-  if (wei === 0n) {
-    throw new Refusal('The amount is zero. Enter how much ETH to move.');
+  const units = parseUnits(amount, decimals);
+  if (units === 0n) {
+    throw new Refusal(`The amount is zero. Enter how much ${symbol} to move.`);
   }
-  return wei;
+  return units;
 }
 
 /** The receiver in lower case; null for an empty field, which stands for the sender. */

@@ -33,7 +33,7 @@ export class Session {
   private constructor(
     private readonly wallet: Provider,
     private readonly network: Network,
-    private readonly report: (progress: string) => void,
+    readonly report: (progress: string) => void,
     readonly account: Address,
     readonly l1: Chain,
     readonly portal: Address,
@@ -82,7 +82,7 @@ export class Session {
   async checkReceiver(source: Chain, destination: Chain, receiver: Address): Promise<void> {
     if ((await source.isContract(receiver)) && (await destination.code(receiver)) === undefined) {
       throw new Refusal(`The receiver is a contract on ${source.name} but not on ${destination.name}, `
-        + `where nobody could spend the ETH. Name a receiver on ${destination.name}.`);
+        + `where nobody could spend the funds. Name a receiver on ${destination.name}.`);
     }
   }
 
@@ -150,7 +150,7 @@ function uncertain(cause: string): Uncertain {
 }
 
 /** Null for a function that a contract lacks. */
-function absent(error: unknown): null {
+export function absent(error: unknown): null {
   if (!isEvmFailure(error)) {
     throw error;
   }

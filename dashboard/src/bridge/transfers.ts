@@ -19,6 +19,8 @@ export interface Transfer {
   at: number;
   to: Address;
   wei: string;
+  /** The amount with its symbol, if it moves tokens. */
+  tokens?: string;
   stage: Stage;
   /** What happened or comes next, in words. */
   note: string;

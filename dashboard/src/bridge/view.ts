@@ -11,7 +11,7 @@ import { isFinished, stages, type Stage, type Transfer } from './transfers.js';
 const kinds = {
   deposit: {
     verb: 'Deposit', title: 'Deposit', destination: 'L2',
-    summary: 'From L1 to L2 in one transaction. The ETH arrives within a few slots.',
+    summary: 'From L1 to L2 in one transaction, after an approval for a token. It arrives within a few slots.',
   },
   withdrawal: {
     verb: 'Withdraw', title: 'Withdrawal', destination: 'L1',
@@ -30,6 +30,7 @@ const steps: Record<Transfer['kind'], [string, Stage][]> = {
 export class BridgeView {
   readonly #bridge: Bridge;
   #kind: Transfer['kind'] = 'deposit';
+  #token = '';
 
   constructor(private readonly context: Context, withdrawal: string | null) {
     this.#bridge = new Bridge(context.model.network, context.draw);
@@ -44,7 +45,7 @@ export class BridgeView {
 
   view(): View {
     return html`<div class="grid-bridge">
-      <div class="stack">${panel('Wallet', this.#wallet())}${panel('Move ETH', this.#form())}</div>
+      <div class="stack">${panel('Wallet', this.#wallet())}${panel('Move funds', this.#form())}</div>
       <div class="stack">${panel('Transfers', this.#transfers())}${panel('Follow a withdrawal', this.#lookup())}</div>
     </div>`;
   }
@@ -73,13 +74,16 @@ export class BridgeView {
     const delay = isDelayed ? ` The delay is ${duration(bridge.delayMs)}.` : '';
     const isWarned = bridge.message?.tone === 'warning';
     const submit = async (form: HTMLFormElement) => {
-      if (await bridge.start(this.#kind, field(form, 'amount'), field(form, 'receiver'), isWarned)) {
+      const [token, amount, to] = [field(form, 'token').trim(), field(form, 'amount'), field(form, 'receiver')];
+      if (await (token === '' ? bridge.start(this.#kind, amount, to, isWarned)
+        : bridge.startToken(this.#kind, token, amount, to))) {
         (form.elements.namedItem('amount') as HTMLInputElement).value = '';
       }
     };
 
     // A message, above all a warning to accept, is about the fields as they were.
-    const edited = () => {
+    const edited = (event: Event) => {
+      this.#token = field(event.currentTarget as HTMLFormElement, 'token').trim();
       bridge.message = null;
       this.context.draw();
     };
@@ -89,7 +93,10 @@ export class BridgeView {
       <fieldset class="form upright" ?disabled=${bridge.isBusy}>
         <div class="choice" role="radiogroup" aria-label="Direction">${choice('deposit')}${choice('withdrawal')}</div>
         <p class="prose">${summary}${delay}</p>
-        <label>Amount in ETH<input name="amount" inputmode="decimal" placeholder="0.0" autocomplete="off" /></label>
+        <label>Token's address, on either chain
+          <input name="token" placeholder="None, for ETH" autocomplete="off" spellcheck="false" /></label>
+        <label>Amount in ${this.#token === '' ? 'ETH' : 'tokens'}
+          <input name="amount" inputmode="decimal" placeholder="0.0" autocomplete="off" /></label>
         <label>Receiver on ${destination}
           <input name="receiver" placeholder="Your own account" autocomplete="off" spellcheck="false" /></label>
         <button class="button primary">${verb}${isWarned ? ' anyway' : ''}</button>
@@ -123,10 +130,11 @@ export class BridgeView {
     const order: readonly Stage[] = stages[kind];
     const isDue = (stage === 'provable' || stage === 'payable') && pending === null;
     const hasFailed = !order.includes(stage);
+    const amount = transfer.tokens ?? (transfer.wei === '0' ? null : exactEther(transfer.wei));
     const l2Hash = kind === 'deposit' ? arrival : hash;
     const l1Pending = kind === 'deposit' ? hash : pending?.hash;
     return html`<li class="transfer" data-stage=${stage}>
-      <div class="line"><h3>${kinds[kind].title}${transfer.wei === '0' ? '' : ` of ${exactEther(transfer.wei)}`}</h3>
+      <div class="line"><h3>${kinds[kind].title}${amount === null ? '' : ` of ${amount}`}</h3>
         <span class="quiet num">${dayTime(new Date(transfer.at).toISOString())}</span></div>
       ${hasFailed ? nothing : html`<ol class="steps">${steps[kind].map(([name, from]) => {
         const isDone = order.indexOf(stage) >= order.indexOf(from);

@@ -127,13 +127,16 @@ export async function followWithdrawal(transfer: Transfer, l1: Chain | null): Pr
   }
   if (receipt.status !== 'success') {
     const reason = await failureOnL2(hash);
-    return { stage: 'failed', note: `The withdrawal failed on L2: ${reason}. The ETH is still there.` };
+    return { stage: 'failed', note: `The withdrawal failed on L2: ${reason}. The funds are still there.` };
   }
   const progress = await findProgress(hash);
   if (progress === undefined) {
     return { stage: 'failed', note: 'The transaction succeeded on L2, but withdraws nothing.' };
   }
-  const seen = { ...describe(progress), to: progress.target as Address, wei: progress.value };
+
+  // The target of a token's withdrawal is the bridge.
+  const to = transfer.tokens === undefined ? progress.target as Address : transfer.to;
+  const seen = { ...describe(progress), to, wei: progress.value };
   if (pending === null) {
     return seen;
   }

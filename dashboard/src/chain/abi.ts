@@ -32,6 +32,14 @@ export const portalAbi = parseAbi([
   'function getL2Output(uint256 index) view returns (Output)',
 ]);
 
+/** Of contracts/src/L1StandardBridge.sol, L2StandardBridge.sol and BridgedToken.sol. */
+export const tokenBridgeAbi = parseAbi([
+  'function bridgeERC20To(address local, address remote, address to, uint256 amount, uint32 extraGas, bytes data)',
+  'function isOpen() view returns (bool)',
+  'function remoteToken() view returns (address)',
+  'event DepositReturned(address indexed local, address indexed remote, address indexed from, uint256 amount)',
+]);
+
 /** Solidity's own errors are always known. The others are the bridge's and OpenZeppelin's (ERC-6093). */
 export const knownErrors = parseAbi([
   'error AlreadyPaid(bytes32 id)',
@@ -41,9 +49,11 @@ export const knownErrors = parseAbi([
   'error InChallengePeriod(uint256 number, uint256 payableAt)',
   'error InboxFull(uint256 boughtGas, uint256 maximum)',
   'error NotReady(bytes32 withdrawalHash, uint256 readyAt)',
+  'error NotWhole(uint256 received, uint256 amount)',
   'error OutputMismatch(uint256 index)',
   'error PayoutsPaused(uint256 until)',
   'error RootVetoed(uint256 number)',
+  'error TokenCallFailed(address token)',
   'error WithdrawalNotProven(bytes32 withdrawalHash)',
   'error WrongTarget(address target)',
   'error ERC20InsufficientBalance(address sender, uint256 balance, uint256 needed)',

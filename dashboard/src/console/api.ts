@@ -10,6 +10,8 @@ export interface Rollup {
   progress: { step: number; steps: number; text: string } | null;
   urls: Record<string, string>;
   warnings: string[];
+  role: 'founder' | 'member' | 'follower';
+  validators: { address: string; text: string }[];
 }
 
 export interface Secret {
@@ -47,7 +49,7 @@ export class Api {
   }
 
   /** Without a time limit: a change may wait for blocks of L1. */
-  send<T>(method: 'POST' | 'DELETE', path: string, body?: object): Promise<T> {
+  send<T>(method: 'POST' | 'PUT' | 'PATCH' | 'DELETE', path: string, body?: object): Promise<T> {
     const outcome = this.#fetch<T>(method, path, body, null);
     return outcome.then((answer) => read(() => Promise.resolve(answer)));
   }
@@ -60,10 +62,11 @@ export class Api {
       signal,
       cache: 'no-store',
       headers: { ...key, 'content-type': 'application/json' },
-      body: body === undefined ? null : JSON.stringify(body),
+      body: body === undefined ? null : body instanceof Blob ? body : JSON.stringify(body),
     });
-    const isJson = response.headers.get('content-type')?.includes('json') === true;
-    const answer: unknown = isJson ? await response.json() : await response.text();
+    const type = response.headers.get('content-type') ?? '';
+    const answer: unknown =
+      await (type.includes('json') ? response.json() : type.includes('gzip') ? response.blob() : response.text());
     return response.ok ? { data: answer as T, response } : { error: answer, response };
   }
 }

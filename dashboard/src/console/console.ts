@@ -5,7 +5,7 @@ import { rooted } from '../root.js';
 import { plain } from '../text.js';
 import { panel, type View } from '../view/parts.js';
 import { Api } from './api.js';
-import { createPage } from './create.js';
+import { createPage, ways } from './create.js';
 import { keysPage } from './keys.js';
 import { overviewPage } from './overview.js';
 import type { Context, Page } from './page.js';
@@ -64,12 +64,14 @@ export class Console {
 
   #route({ api, rollup }: Session): [View, Page] {
     const [, kind, named = '', wanted = ''] = location.hash.split('/');
-    if (rollup === null && kind === 'new') {
-      return [html`<h1>Create a rollup</h1>`, createPage(this.#context(api))];
+    const way = ways.get(kind ?? '');
+    if (rollup === null && way !== undefined) {
+      return [html`<h1>${way.title}</h1>`, createPage(this.#context(api), way)];
     }
     if (rollup === null && (kind !== 'rollups' || !/^[a-z][a-z0-9-]*$/.test(named))) {
       const heading = html`<div class="title"><h1>Rollups</h1>
-        <nav><a class="button primary" href="#/new">Create a rollup</a></nav></div>`;
+        <nav class="actions">${[...ways].map(([path, { title }]) =>
+          html`<a class="button primary" href=${`#/${path}`}>${title}</a>`)}</nav></div>`;
       return [heading, rollupsPage(this.#context(api))];
     }
     const name = rollup ?? named;

@@ -1,15 +1,38 @@
 import { html, nothing } from 'lit-html';
 import { isAddress } from 'viem/utils';
 import { facts, panel, type View } from '../view/parts.js';
-import type { Rollup, Secret } from './api.js';
+import type { Api, Rollup, Secret } from './api.js';
 import type { Context, Page } from './page.js';
-import { copyable, field, form, notice, secretOnce, type Values } from './parts.js';
+import { copyable, field, form, notice, pick, secretOnce, type Values } from './parts.js';
 
-const fields: View[] = [
+const naming: View[] = [
   field('name', 'Name', 'Lowercase letters, digits and hyphens.', true),
+  field('title', 'Title', 'What wallets call the chain. The name by default.'),
+  field('perMonth', 'Units per month', 'The quota of JSON-RPC. None by default.'),
+];
+
+const following: View[] = [
+  ...naming,
+  field('peers', 'Gateways', "URLs of the rollup's gateways, separated by commas.", true),
+];
+
+const joining: View[] = [
+  ...following,
+  field('rollup', 'Rollup contract', 'Its address on L1, which gets the stake.', true),
+  field('withdrawer', 'Withdrawer', "The customer's account. It alone can exit, and gets the stake.", true),
+  field('feeRecipient', 'Fee recipient', 'Gets the tips. The withdrawer by default.'),
+  field('budgetEther', 'Budget in ETH', 'Most that the host pays for stake, gas and the keys; 10 by default.'),
+];
+
+const creating: View[] = [
+  ...naming,
   field('chainId', 'Chain id', 'A free one by default.'),
   field('budgetEther', 'Budget in ETH', "Most that the host pays for stakes, gas and the keys; 10 by default."),
   field('owner', 'Owner', 'Gets the tips. It alone can exit the first validators, and gets their stakes.'),
+  field('provers', 'Provers', 'Addresses, separated by commas. One key on this host by default.'),
+  field('secondProvers', 'Second provers', 'Those that run the second implementation. None by default.'),
+  field('guardian', 'Guardian', 'Can pause payouts. Nobody by default.'),
+  field('council', 'Council', 'A multisig that can mend a stalled chain, and take all funds. Nobody by default.'),
   field('committee', 'Committee size', "Each member needs a stake of 1 ETH. The host's by default."),
   field('slot', 'Slot', "Such as 36s. The host's by default."),
   field('chunk', 'Block time', "Such as 2s. The host's by default."),
@@ -17,38 +40,44 @@ const fields: View[] = [
   html`<label class="whole">Genesis allocations<textarea name="alloc" rows="3" spellcheck="false"
     placeholder='{"0x…": {"balance": "1000000000000000000"}}'></textarea>
     <span class="note">As alloc in geth's genesis file. No deposit backs this ETH.</span></label>`,
+  html`<label class="whole">Other options<textarea name="options" rows="2" spellcheck="false"
+    placeholder='{"threshold": 2, "maxGas": 50}'></textarea>
+    <span class="note">Any option of cloud deploy, as a field of the API.</span></label>`,
   html`<label class="check whole"><input type="checkbox" name="predeploys" checked />
     Include Multicall3, WETH, Permit2 and the other predeploys</label>`,
 ];
 
-export function createPage(context: Context): Page {
+/** A way to get a node: its form, and the request that this sends. */
+interface Way {
+  title: string;
+  fields: View[];
+  action: string;
+  send: (api: Api, of: Values) => Promise<Rollup>;
+}
+
+export const ways = new Map<string, Way>([
+  ['new', { title: 'Create a rollup', fields: creating, action: 'Create and pay', send: create }],
+  ['join', { title: 'Join a rollup', fields: joining, action: 'Join and pay', send: guest('join') }],
+  ['follow', { title: 'Follow a rollup', fields: following, action: 'Follow', send: guest('follow') }],
+]);
+
+export function createPage(context: Context, { fields, action, send }: Way): Page {
   const { api } = context;
   let accepted: Rollup | null = null;
   let key: Promise<View> | null = null;
   return {
     async load() {
       if (accepted === null) {
-        return panel('New rollup', form(context, fields, 'Create and pay', create));
+        return panel('Settings', form(context, fields, action, async (of) => {
+          accepted = await send(api, of);
+          return nothing;
+        }));
       }
       const rollup = await api.get<Rollup>(`operator/v1/rollups/${accepted.name}`);
       const warnings = accepted.warnings.map((warning) => notice('warn', warning));
-      return html`${warnings}${rollup.state === 'running' ? await doneView(rollup) : progressView(rollup)}`;
+      return html`${rollup.state === 'running' ? await doneView(rollup) : progressView(rollup)}${warnings}`;
     },
   };
-
-  async function create(of: Values): Promise<View> {
-    const owner = of('owner');
-    if (owner !== undefined && !isAddress(owner)) {
-      throw new Error('The owner is no address, or its checksum is wrong. Copy it again.');
-    }
-    const names = ['name', 'chainId', 'budgetEther', 'owner', 'committee', 'slot', 'chunk', 'withdrawalDelay'];
-    accepted = await api.send<Rollup>('POST', 'operator/v1/rollups?wait=false', {
-      ...Object.fromEntries(names.map((name) => [name, of(name)])),
-      alloc: parseAlloc(of('alloc')),
-      predeploys: of('predeploys') !== undefined,
-    });
-    return nothing;
-  }
 
   async function doneView({ name, chainId, urls }: Rollup): Promise<View> {
     key ??= api.of(name).send<Secret>('POST', 'operator/v1/keys', { id: 'admin', scopes: ['operator'], maxEther: 0 })
@@ -63,6 +92,33 @@ export function createPage(context: Context): Page {
   }
 }
 
+function create(api: Api, of: Values): Promise<Rollup> {
+  const owner = of('owner');
+  if (owner !== undefined && !isAddress(owner)) {
+    throw new Error('The owner is no address, or its checksum is wrong. Copy it again.');
+  }
+  return api.send('POST', 'operator/v1/rollups?wait=false', {
+    ...pick(of, ['name', 'title', 'perMonth', 'chainId', 'budgetEther', 'owner', 'guardian', 'council']),
+    ...pick(of, ['committee', 'slot', 'chunk', 'withdrawalDelay']),
+    provers: listOf(of('provers')),
+    secondProvers: listOf(of('secondProvers')),
+    alloc: parse('genesis allocations', of('alloc')),
+    predeploys: of('predeploys') !== undefined,
+    ...parse('other options', of('options')) as object,
+  });
+}
+
+function guest(verb: 'join' | 'follow'): Way['send'] {
+  return (api, of) => api.send('POST', `operator/v1/rollups/${encodeURIComponent(of('name')!)}/${verb}?wait=false`, {
+    ...pick(of, ['title', 'perMonth', 'rollup', 'withdrawer', 'feeRecipient', 'budgetEther']),
+    peers: listOf(of('peers')),
+  });
+}
+
+function listOf(text: string | undefined): string[] | undefined {
+  return text?.match(/[^\s,]+/g) ?? undefined;
+}
+
 function progressView({ name, progress, reason }: Rollup): View {
   const part = progress === null ? 1 : progress.step / (progress.steps + 1);
   return panel(`Creating ${name}`, html`${reason === null ? nothing : notice('bad', reason)}
@@ -70,7 +126,7 @@ function progressView({ name, progress, reason }: Rollup): View {
     <p class="note">The host continues if you leave this page. Create the first key under API keys then.</p>`);
 }
 
-function parseAlloc(text: string | undefined): unknown {
+function parse(what: string, text: string | undefined): unknown {
   try {
     return text === undefined ? undefined : JSON.parse(text, (name, value: unknown) => {
       if (typeof value === 'number' && !Number.isSafeInteger(value)) {
@@ -79,6 +135,6 @@ function parseAlloc(text: string | undefined): unknown {
       return value;
     });
   } catch (error) {
-    throw new Error(`The genesis allocations cannot be read: ${(error as Error).message}`, { cause: error });
+    throw new Error(`The ${what} cannot be read: ${(error as Error).message}`, { cause: error });
   }
 }

@@ -4,7 +4,7 @@ import { plain } from '../text.js';
 import { panel, type View } from '../view/parts.js';
 import type { Secret } from './api.js';
 import type { Context, Page } from './page.js';
-import { button, field, form, list, secretOnce, type Values } from './parts.js';
+import { button, choice, field, form, list, secretOnce, type Values } from './parts.js';
 
 interface Key {
   id: string;
@@ -39,8 +39,14 @@ export function keysPage(context: Context): Page {
     async load() {
       const keys = await api.get<Key[]>('operator/v1/keys');
       const columns = ['Name', 'Scopes', 'Per second', 'Per day', 'Per month', 'Most ETH', 'Expires', ''];
+      const changing: View[] = [
+        choice('changed', 'Key', keys.map(({ id }) => id).filter((id) => id !== 'configured-operator')),
+        choice('limit', 'Limit', ['perSecond', 'perDay', 'perMonth', 'maxEther', 'expiresAt']),
+        field('value', 'New value', 'Empty for no limit.'),
+      ];
       return html`${panel('API keys', list('API keys', columns, keys.map(row), 'There is no key.'))}
-        ${panel('New key', form(context, fields, 'Create key', create))}`;
+        ${panel('New key', form(context, fields, 'Create key', create))}
+        ${panel('Change a limit', form(context, changing, 'Change key', change))}`;
     },
   };
 
@@ -49,6 +55,8 @@ export function keysPage(context: Context): Page {
       await api.send('DELETE', `operator/v1/keys/${encodeURIComponent(id)}`);
       return `The key ${plain(id)} is revoked.`;
     };
+    const rotate = async () => secretOnce(
+      `The key ${plain(id)}`, (await api.send<Secret>('POST', `operator/v1/keys/${id}/rotate`)).secret);
     return [
       plain(id),
       scopes.includes('host') ? 'host' : scopes.join(', '),
@@ -57,8 +65,15 @@ export function keysPage(context: Context): Page {
       count(perMonth),
       maxEther === null ? 'no limit' : String(maxEther),
       expiresAt?.slice(0, 10) ?? none,
-      id === 'configured-operator' ? nothing : button(context, 'Revoke', revoke, `Revoke the key ${plain(id)}?`),
+      id === 'configured-operator' ? nothing : html`<div class="actions">
+        ${button(context, 'New secret', rotate, `Replace the secret of ${plain(id)}? The old one stops working.`)}
+        ${button(context, 'Revoke', revoke, `Revoke the key ${plain(id)}?`)}</div>`,
     ];
+  }
+
+  async function change(of: Values): Promise<View> {
+    await api.send('PATCH', `operator/v1/keys/${of('changed')}`, { [of('limit')!]: of('value') ?? null });
+    return `The key ${of('changed')} is changed.`;
   }
 
   async function create(of: Values): Promise<View> {

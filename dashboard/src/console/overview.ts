@@ -4,9 +4,10 @@ import { count, ether, none } from '../format.js';
 import { plain } from '../text.js';
 import { facts, panel, type View } from '../view/parts.js';
 import type { Context, Page } from './page.js';
-import { copyable, list } from './parts.js';
+import { copyable, list, notice } from './parts.js';
 
 type Overview = components['schemas']['Overview'];
+type Item = components['schemas']['ChecklistItem'];
 
 /** A rollup's addresses, its alarms, and the balances of the keys that pay on L1. */
 export function overviewPage({ api }: Context): Page {
@@ -14,6 +15,10 @@ export function overviewPage({ api }: Context): Page {
     async load() {
       const [overview, metrics] =
         await Promise.all([api.get<Overview>('api/v1/overview'), api.find<string>('metrics')]);
+      const checklist = await api.get<{ items: Item[] }>('api/v1/checklist').then(
+        ({ items }) => list('Checklist', ['Item', 'State', ['Finding', 'wrap']], items.map(itemRow), ''),
+        (error: Error) => notice('warn', error.message),
+      );
       const root = location.origin + api.base;
       const addresses = facts(
         ['Chain id', String(overview.network.chainId)],
@@ -22,9 +27,15 @@ export function overviewPage({ api }: Context): Page {
         ['WebSocket', copyable(`${root.replace('http', 'ws')}/ws`, 'the WebSocket URL')],
       );
       return html`${panel('Alarms', alarms(overview))}${panel('Balances on L1', balances(overview, metrics ?? ''))}
-        ${panel('Endpoints', html`<div class="rows">${addresses}</div>`)}`;
+        ${panel('Endpoints', html`<div class="rows">${addresses}</div>`)}
+        ${panel('Checklist for real money', checklist)}`;
     },
   };
+}
+
+function itemRow({ name, isMet, text }: Item): View[] {
+  const state = isMet === null ? 'unknown' : isMet ? 'met' : 'open';
+  return [name, html`<span class=${isMet === true ? 'tone-good' : 'tone-warn'}>${state}</span>`, text];
 }
 
 function alarms({ health, publishers }: Overview): View {

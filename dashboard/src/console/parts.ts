@@ -1,10 +1,21 @@
 import { html, nothing } from 'lit-html';
+import { repeat } from 'lit-html/directives/repeat.js';
 import { plain } from '../text.js';
 import { table, type View } from '../view/parts.js';
 import type { Context } from './page.js';
 
 /** The trimmed text of a form's field; undefined where it is empty, so that JSON leaves it out. */
 export type Values = (name: string) => string | undefined;
+
+/** Some fields of a form, as those of a request. */
+export function pick(of: Values, names: string[]): Record<string, string | undefined> {
+  return Object.fromEntries(names.map((name) => [name, of(name)]));
+}
+
+export function choice(name: string, label: string, options: string[]): View {
+  return html`<label>${label}<select name=${name} required><option></option>
+    ${repeat(options, (one) => one, (one) => html`<option>${one}</option>`)}</select></label>`;
+}
 
 export function field(name: string, label: string, hint = '', isRequired = false): View {
   return html`<label>${label}<input name=${name} ?required=${isRequired} autocomplete="off" autocapitalize="off"

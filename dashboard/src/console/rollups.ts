@@ -4,10 +4,17 @@ import { plain } from '../text.js';
 import { badge, facts, panel, type View } from '../view/parts.js';
 import type { Rollup } from './api.js';
 import type { Context, Page } from './page.js';
-import { button, copyable, list, notice } from './parts.js';
+import { button, choice, copyable, field, form, list, notice, pick, type Values } from './parts.js';
 
 export function rollupsPage(context: Context): Page {
   const { api } = context;
+  let backup: File | undefined;
+  const adding: View[] = [
+    field('name', 'Name', 'Its name on this host.', true),
+    html`<label>Backup<input name="backup" type="file" required
+      @change=${(event: Event) => (backup = (event.target as HTMLInputElement).files?.[0])} />
+      <span class="note">To move a rollup, remove it at its host, and add the file here.</span></label>`,
+  ];
   return {
     async load() {
       const rollups = await api.get<Rollup[]>('operator/v1/rollups');
@@ -18,13 +25,34 @@ export function rollupsPage(context: Context): Page {
           ['Address', copyable(address, 'the address')], ['Balance on L1', ether(balanceWei)])}</div>`,
         (error: Error) => notice('bad', error.message),
       );
-      const columns: (string | [string, string])[] = ['Name', 'State', 'Chain id', ['Notes', 'wrap'], ''];
+      const columns: (string | [string, string])[] = ['Name', 'State', 'Role', 'Chain id', ['Notes', 'wrap'], ''];
+      const names = choice('hosted', 'Rollup', rollups.map(({ name }) => name));
+      const builder: View[] =
+        [names, field('url', 'Engine API', 'Empty for no builder.'), field('secret', 'JWT secret')];
       return html`${panel('Hosted here', list('Rollups', columns, rollups.map(row), 'This host has no rollup yet.'))}
-        ${panel('Payer', payer, { aside: html`<span class="quiet">Pays for new rollups and for stakes</span>` })}`;
+        ${panel('Payer', payer, { aside: html`<span class="quiet">Pays for new rollups and for stakes</span>` })}
+        ${panel('Builder', form(context, builder, 'Set and restart', setBuilder))}
+        ${panel('Add from a backup', form(context, adding, 'Add', add))}`;
     },
   };
 
-  function row({ name, state, chainId, progress, reason, warnings }: Rollup): View[] {
+  async function setBuilder(of: Values): Promise<View> {
+    await api.send('PUT', `operator/v1/rollups/${of('hosted')}/builder`, pick(of, ['url', 'secret']));
+    return `${of('hosted')} restarts ${of('url') === undefined ? 'without a' : 'with its'} builder.`;
+  }
+
+  async function add(of: Values): Promise<View> {
+    const { name } = await api.send<Rollup>('PUT', `operator/v1/rollups/${encodeURIComponent(of('name')!)}`, backup);
+    return `${name} is added.`;
+  }
+
+  async function remove(name: string): Promise<View> {
+    const href = URL.createObjectURL(await api.send<Blob>('DELETE', `operator/v1/rollups/${name}`));
+    Object.assign(document.createElement('a'), { href, download: `${name}.tar.gz` }).click();
+    return html`${name} is removed. <a href=${href} download=${`${name}.tar.gz`}>Its backup</a> holds its keys.`;
+  }
+
+  function row({ name, state, role, chainId, progress, reason, warnings, validators }: Rollup): View[] {
     const cancel = async () => {
       await api.send('POST', `operator/v1/rollups/${name}/cancel`);
       return `The creation of ${name} is cancelled.`;
@@ -33,10 +61,13 @@ export function rollupsPage(context: Context): Page {
     return [
       state === 'running' || state === 'stuck' ? html`<a href=${`#/rollups/${name}/overview`}>${name}</a>` : name,
       badge(state),
+      role,
       String(chainId ?? none),
       html`${progress?.text}${reason === null ? nothing : html`<p class="tone-bad">${plain(reason, 1000)}</p>`}
+        ${validators.map(({ address, text }) => html`<p><code>${address}</code>: ${text}</p>`)}
         ${warnings.map((warning) => html`<p class="tone-warn">${warning}</p>`)}`,
-      state === 'creating' ? button(context, 'Cancel', cancel, question) : nothing,
+      state === 'creating' ? button(context, 'Cancel', cancel, question)
+        : button(context, 'Remove', () => remove(name), `Stop ${name} here, and download its backup?`),
     ];
   }
 }

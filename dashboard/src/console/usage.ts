@@ -3,7 +3,7 @@ import { count, dayTime, ether } from '../format.js';
 import { plain } from '../text.js';
 import { bar, panel, type View } from '../view/parts.js';
 import type { Context, Page } from './page.js';
-import { list } from './parts.js';
+import { choice, field, form, list, pick, type Values } from './parts.js';
 
 interface Counts {
   units: number;
@@ -28,24 +28,38 @@ interface Month extends Omit<Counts, 'quota'> {
 
 const numbers = (...names: string[]) => names.map((name): [string, string] => [name, 'right']);
 
-export function usagePage({ api }: Context): Page {
+const quotaFields: View[] = [
+  choice('quota', 'Quota', ['keyless', 'rollup']),
+  field('perDay', 'Units per day', 'Empty for no limit.'),
+  field('perMonth', 'Units per month', 'Empty for no limit.'),
+];
+
+export function usagePage(context: Context): Page {
+  const { api } = context;
+  const setQuota = async (of: Values) => {
+    await api.send('PUT', `operator/v1/quotas/${of('quota')}`, pick(of, ['perDay', 'perMonth']));
+    return 'The quota is set.';
+  };
   return {
     async load() {
-      const [keys, months] = await Promise.all([
+      const [keys, months, quotas] = await Promise.all([
         api.get<KeyUsage[]>('operator/v1/usage'),
         api.get<Month[]>('operator/v1/usage/months'),
+        api.get<Record<string, KeyUsage>>('operator/v1/quotas'),
       ]);
+      const bounded = Object.values(quotas).filter(({ day, month }) => (day.quota ?? month.quota) !== null);
       const byKey = list(
         'Usage by key',
         ['Key', ...numbers('Units today', 'Units this month', 'Requests', 'Rejected', 'Connections'), 'Last used'],
-        keys.map(({ id, day, month, connections, lastUsedAt }) => [
+        [...bounded, ...keys].map(({ id, day, month, connections, lastUsedAt }) => [
           plain(id), units(day), units(month), ...[month.requests, month.refused, connections].map(count),
           dayTime(lastUsedAt),
         ]),
         'There is no key.',
       );
       const aside = html`<span class="quiet">Days and months are UTC</span>`;
-      return html`${panel('By key', byKey, { aside })}${panel('By month', byMonth(months))}`;
+      return html`${panel('By key', byKey, { aside })}${panel('By month', byMonth(months))}
+        ${panel('Quotas of JSON-RPC', form(context, quotaFields, 'Set quota', setQuota))}`;
     },
   };
 }

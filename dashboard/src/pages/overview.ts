@@ -91,7 +91,7 @@ function times({ model }: Context): View {
 
 function recentSlots({ model }: Context): View {
   const rows = model.slots.slice(0, 14).map((slot) => html`<tr class=${slot.reorged ? 'is-lost' : ''}>
-    <th scope="row">${slotLink(slot.slot)}</th><td>${resultOf(slot.result, slot.phase)}</td>
+    <th scope="row">${slotLink(slot.slot)}</th><td>${resultOf(slot.result, slot.phase, slot.checkpoint?.isLocked)}</td>
     <td class="right num">${slot.certified}/${slot.chunks}</td><td class="right num">${count(slot.transactions)}</td><td class="right num">${duration(slot.preconfirmedMs)}</td><td class="right num">${duration(slot.attestedMs)}</td><td class="right">${checkpointLink(slot.checkpoint)}</td></tr>`);
   return panel('Slots', table('Newest slots', ['Slot', 'State', right('Certified'), right('Transactions'), right('Preconfirm'), right('Quorum'), right('Checkpoint')], rows), { aside: html`<a href=${rooted('/slots')}>All slots</a>` });
 }

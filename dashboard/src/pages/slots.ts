@@ -22,7 +22,7 @@ export function slotsPage(context: Context): Page {
           series: [{ label: 'Transactions', values: charted.map((slot) => slot.transactions), colour: '--rung-proposed', kind: 'bars', format: (value) => count(Math.round(value)) }],
         }))}
         ${panel('All slots', html`${table('Slots', ['Slot', 'Frame', 'Proposer', 'State', right('Certified'), right('Transactions'), right('Gas'), right('Preconfirm'), right('Quorum'), right('Checkpoint')], items.map((slot) => html`<tr class=${slot.reorged ? 'is-lost' : ''}>
-          <th scope="row">${slotLink(slot.slot)}</th><td class="num">${dayTime(slot.frameStart)}</td><td>${addressLink(slot.proposer)}</td><td>${resultOf(slot.result, slot.phase)}</td><td class="right num">${slot.certified}/${slot.chunks}</td>
+          <th scope="row">${slotLink(slot.slot)}</th><td class="num">${dayTime(slot.frameStart)}</td><td>${addressLink(slot.proposer)}</td><td>${resultOf(slot.result, slot.phase, slot.checkpoint?.isLocked)}</td><td class="right num">${slot.certified}/${slot.chunks}</td>
           <td class="right num">${count(slot.transactions)}</td><td class="right num">${count(slot.gasUsed)}</td><td class="right num">${duration(slot.preconfirmedMs)}</td><td class="right num">${duration(slot.attestedMs)}</td><td class="right">${checkpointLink(slot.checkpoint)}</td></tr>`))}${slots.more()}`)}`;
     },
   };
@@ -54,7 +54,7 @@ function slotView(context: Context, slot: Slot): View {
   const landed = slot.checkpointDetail?.landedAt;
   const to = Math.max(Date.parse(slot.frameEnd), Date.parse(slot.deadlines.publishBy), landed == null ? 0 : Date.parse(landed)) + timing.slotMs * 0.1;
   const checkpoint = slot.checkpointDetail;
-  return html`<div class="title"><h1>Slot ${count(slot.slot)}</h1>${resultOf(slot.result, slot.phase)}<nav aria-label="Neighbours">${slot.slot > 0 ? slotLink(slot.slot - 1, `← ${slot.slot - 1}`) : nothing} ${slotLink(slot.slot + 1, `${slot.slot + 1} →`)}</nav></div>
+  return html`<div class="title"><h1>Slot ${count(slot.slot)}</h1>${resultOf(slot.result, slot.phase, slot.checkpoint?.isLocked)}<nav aria-label="Neighbours">${slot.slot > 0 ? slotLink(slot.slot - 1, `← ${slot.slot - 1}`) : nothing} ${slotLink(slot.slot + 1, `${slot.slot + 1} →`)}</nav></div>
     <section class="live" aria-label="Timeline">${timeline({ slots: [slot], from, to, width: context.width(), now: context.now(), chunkMs: timing.chunkMs, live: slot.phase !== 'done' })}${timelineKey()}</section>
     ${facts(['Epoch', count(slot.epoch)], ['Proposer', addressLink(slot.proposer)], ['Transactions', count(slot.transactions)], ['Gas', count(slot.gasUsed)], ['Preconfirmation', duration(slot.preconfirmedMs)], ['Seal to quorum', duration(slot.attestedMs)], ['Checkpoint', checkpointLink(slot.checkpoint)])}
     ${panel('Chunks', table('Chunks of the slot', ['Chunk', 'State', right('Block'), right('Transactions'), right('Gas'), right('Flashblocks'), right('Sealed'), right('Executed'), right('Certified'), right('Signatures')], slot.items.map((chunk) => html`<tr class=${chunk.state === 'pruned' || chunk.state === 'abandoned' ? 'is-lost' : ''}>

@@ -58,14 +58,17 @@ export function badge(state: string, label?: string): View {
 
 const results: Record<SlotResult, { word: string; tone: string }> = {
   'checkpoint-mined': { word: 'On L1', tone: 'good' },
-  'checkpoint-valid': { word: 'Valid here', tone: 'fair' },
+  'checkpoint-valid': { word: 'Not on L1', tone: 'fair' },
   'checkpoint-invalid': { word: 'Invalid', tone: 'bad' },
   'checkpoint-unvalidated': { word: 'Not checked', tone: 'warn' },
   'checkpoint-missed': { word: 'Checkpoint missed', tone: 'bad' },
   'chunks-missed': { word: 'No chunks', tone: 'bad' },
 };
 
-export function resultOf(result: SlotResult | null, phase: string): View {
+export function resultOf(result: SlotResult | null, phase: string, isLocked = false): View {
+  if (isLocked && result === 'checkpoint-valid') {
+    return html`<span class="tone-fair">Locked</span>`;
+  }
   if (result === null) {
     return html`<span class="tone-quiet">${words(phase)}</span>`;
   }

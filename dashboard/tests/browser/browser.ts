@@ -64,3 +64,6 @@ export async function bench(complaints: string[]): Promise<Bench> {
     },
   };
 }
+
+/** In pixels. PHONE_WIDTH names another one, for pictures. */
+export const phoneWidth = Number(process.env['PHONE_WIDTH'] ?? 360);

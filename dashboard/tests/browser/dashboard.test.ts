@@ -230,6 +230,23 @@ test('the governance page shows the pause, a scheduled change and a fork that th
   await page.context().close();
 });
 
+test('the bridge page warns of a scheduled change and of a pause', async () => {
+  const page = await open('/bridge');
+  await page.getByRole('link', { name: 'scheduled a change' }).waitFor();
+  await page.getByText('Payouts are paused until').waitFor();
+  await page.context().close();
+});
+
+test('a locked slot that waits for L1 is called locked', async () => {
+  const page = await desk.page();
+  const checkpoint = { number: null, hash: `0x${'1'.repeat(64)}`, state: 'attested', isLocked: true };
+  const slot = { ...desk.api.scenario.overview().building, slot: 3, result: 'checkpoint-valid', checkpoint };
+  await page.route('**/api/v1/slots/3', (route) => route.fulfill({ json: slot }));
+  await open('/slots/3', page);
+  await page.locator('.title').getByText('Locked').waitFor();
+  await page.context().close();
+});
+
 test('the books page shows a loss, a runway and a checkpoint', async () => {
   const page = await desk.page();
   await open('/books', page);
@@ -249,7 +266,7 @@ test('every page has one heading, a title, and fits a phone', async () => {
     await page.locator('main h1').waitFor({ state: 'attached' });
     await page.waitForFunction(() => document.querySelector('[aria-busy="true"]') === null);
     assert.equal(await page.locator('main h1').count(), 1, path);
-    assert.match(await page.title(), /· Preconf Cloud$/, path);
+    assert.ok((await page.title()).endsWith(`· ${scenario.overview().network.name}`), path);
     const wide = await page.evaluate(() => document.documentElement.scrollWidth - innerWidth);
     assert.ok(wide <= 0, `${path} is ${wide} pixels too wide`);
   }

@@ -1,5 +1,6 @@
-// Uses the bridge page and the explorer of a running gateway: `bridge.ts URL L1_URL`. L1 must be anvil. The script
-// brings its own account, and exits with 0 if everything holds. SCREENSHOTS names a folder for pictures of the pages.
+// Uses the bridge page and the explorer of a running gateway: `bridge.ts URL L1_URL TOKEN KEY`. L1 must be anvil. The
+// key's account is unused, and has some of the token, whose first deposit somebody else makes meanwhile. The script
+// exits with 0 if everything holds. SCREENSHOTS names a folder for pictures of the pages.
 import assert from 'node:assert/strict';
 import {
   createTestClient, createWalletClient, erc20Abi, http, maxUint256, parseEther, publicActions, type Abi, type Address,
@@ -7,14 +8,14 @@ import {
 } from 'viem';
 import { generatePrivateKey, privateKeyToAccount } from 'viem/accounts';
 import type { Network } from '../../src/api/types.js';
-import { launch } from '../browser/browser.js';
+import { launch, phoneWidth } from '../browser/browser.js';
 import { deploying, reverting, tokenNamed, uniswap } from './contracts.js';
 import { Wallet } from './wallet.js';
 
-const [url, l1Url] = process.argv.slice(2);
+const [url, l1Url, dollars, key] = process.argv.slice(2);
 const folder = process.env['SCREENSHOTS'];
-if (url === undefined || l1Url === undefined) {
-  throw new Error('Give URL and L1_URL.');
+if (url === undefined || l1Url === undefined || dollars === undefined || key === undefined) {
+  throw new Error('Give URL, L1_URL, TOKEN and KEY.');
 }
 
 const timeout = 240_000;
@@ -22,7 +23,7 @@ const markup = '<img src=x>\u202egnp';
 const markupShown = '<img src=x>\\u202egnp';
 
 const newAccount = () => privateKeyToAccount(generatePrivateKey());
-const account = newAccount();
+const account = privateKeyToAccount(key as Hex);
 const [receiver, refuser] = [newAccount().address, newAccount().address];
 const network = (await (await fetch(`${url}api/v1/network`)).json()) as Network;
 const l1 = createTestClient({ mode: 'anvil', transport: http(l1Url) }).extend(publicActions);
@@ -53,6 +54,7 @@ try {
   const withdrawal = await startWithdrawal();
   await explore();
   await finishWithdrawal(withdrawal);
+  await moveTokens();
   assert.deepEqual(complaints, []);
   console.log('ETH went in and out through the bridge page, and the explorer showed why a swap reverted');
 } catch (error) {
@@ -66,6 +68,7 @@ async function depositEther(): Promise<void> {
   await page.goto(`${url}bridge`);
   await page.getByRole('button', { name: 'Connect wallet' }).click();
   await region('Wallet').getByText('10 ETH').waitFor();
+  await page.getByText(/A withdrawal takes up to \d[^]*No change is scheduled/).waitFor();
   await refused('Deposit', '1,5', '', 'not a number of ETH');
   await refused('Deposit', '1', '0x000000000000000000000000000000000000DeaD', 'wrong checksum');
   await refused('Deposit', '11', '', 'has 10 ETH on L1, and the deposit needs 11 ETH');
@@ -136,6 +139,35 @@ async function finishWithdrawal(hash: Hex): Promise<void> {
   await checkLayout('bridge-paid');
 }
 
+async function moveTokens(): Promise<void> {
+  const token = page.getByLabel("Token's address");
+  await token.fill(refuser);
+  await refused('Deposit', '1', '', 'is no ERC-20 token on L1');
+  await token.fill(dollars!);
+  for (const end = Date.now() + 3 * timeout; ; await page.waitForTimeout(5000)) {
+    await submit('Deposit', '0.0000001', '');
+    const said = await alert();
+    if (said.includes('at most 6 decimals')) {
+      break;
+    }
+    assert.ok(said.includes('has not crossed yet') && Date.now() < end, said);
+  }
+  await refused('Deposit', '1', dollars!, 'where tokens are lost');
+  await submit('Deposit', '2.5', '');
+  await transfer('Deposit of 2.5 USD', 'arrived').waitFor();
+
+  const { onL2 } = (await (await fetch(`${url}api/v1/tokens/${dollars}`)).json()) as { onL2: Address };
+  await token.fill(onL2);
+  await refused('Withdraw', '3', '', 'USD on L2');
+  await submit('Withdraw', '2.5', receiver);
+  await press('Prove');
+  await checkLayout('bridge-tokens');
+  await press('Finalize');
+  await transfer('Withdrawal of 2.5 USD', 'paid').waitFor();
+  const paid = { address: dollars as Address, abi: erc20Abi, functionName: 'balanceOf', args: [receiver] } as const;
+  assert.equal(await l1.readContract(paid), 2_500_000n);
+}
+
 async function explore(): Promise<void> {
   const router = uniswap('v2-periphery/build/UniswapV2Router02');
   const token = uniswap('v2-periphery/build/ERC20');
@@ -155,6 +187,10 @@ async function explore(): Promise<void> {
     await send(path[0], erc20Abi, 'transfer', [refuser, parseEther('1')]);
   }
   const [done, failed] = [await swap(0n), await swap(parseEther('2'))];
+
+  await page.goto(`${url}blocks`);
+  await region('Newest transactions').locator(`a[href$="${failed.transactionHash}"]`).waitFor();
+  await checkLayout('blocks');
 
   await page.goto(`${url}tx/${failed.transactionHash}`);
   await page.locator('.revert').getByText('UniswapV2Router: INSUFFICIENT_OUTPUT_AMOUNT').waitFor();
@@ -197,7 +233,7 @@ async function explore(): Promise<void> {
 
 async function submit(verb: 'Deposit' | 'Withdraw', amount: string, to: string): Promise<void> {
   await page.getByRole('radiogroup').getByText(verb).click();
-  await page.getByLabel('Amount in ETH').fill(amount);
+  await page.getByLabel('Amount in').fill(amount);
   await page.getByLabel('Receiver on').fill(to);
   await page.getByRole('button', { name: verb, exact: true }).click();
 }
@@ -225,7 +261,7 @@ async function press(name: string): Promise<void> {
 async function checkLayout(name: string): Promise<void> {
   await page.locator('[aria-busy=true]').first().waitFor({ state: 'detached' });
   assert.equal(await page.locator('main img').count(), 0, name);
-  for (const [suffix, width] of [['-phone', 360], ['', 1280]] as const) {
+  for (const [suffix, width] of [['-phone', phoneWidth], ['', 1280]] as const) {
     await page.setViewportSize({ width, height: 900 });
     if (folder !== undefined) {
       await page.evaluate('scrollTo(0, 0)');

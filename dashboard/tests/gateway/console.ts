@@ -4,7 +4,7 @@ import { mkdir } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { setTimeout } from 'node:timers/promises';
-import { launch } from '../browser/browser.js';
+import { launch, phoneWidth } from '../browser/browser.js';
 
 /**
  * Uses the console of an empty host as the host and then as its customer: `console.ts URL FOLDER`, with the host's key
@@ -49,7 +49,7 @@ async function submit(action: string, values: Record<string, string>): Promise<v
 /** Takes a screenshot for a desktop and for a phone, where nothing may stick out. */
 async function picture(name: string): Promise<void> {
   await page.screenshot({ path: `${folder}/${name}.png`, fullPage: true });
-  await page.setViewportSize({ width: 360, height: 740 });
+  await page.setViewportSize({ width: phoneWidth, height: 740 });
   await page.screenshot({ path: `${folder}/${name}-phone.png`, fullPage: true });
   const tooWide = await page.evaluate(() => [document.documentElement, ...document.querySelectorAll('.scroll')]
     .filter((element) => element.scrollWidth > element.clientWidth).length);
@@ -93,6 +93,47 @@ async function createRollup(): Promise<string> {
   return key;
 }
 
+/** The host's own rollup stands in for another operator's. */
+async function followAndMove(): Promise<void> {
+  await follow('Join a rollup');
+  const other = `0x${'1'.repeat(40)}`;
+  await submit('Join and pay', { name: 'mirror', peers: `${url}dairy`, rollup: other, withdrawer: other });
+  await sees(`and not ${other}`);
+  await picture('join');
+  await follow('Preconf Cloud console');
+  await follow('Follow a rollup');
+  await submit('Follow', { name: 'mirror', peers: `${url}dairy` });
+  await sees('mirror runs');
+  await follow('Preconf Cloud console');
+  await page.locator('[name=backup]').setInputFiles(await remove('mirror'));
+  await submit('Add', { name: 'moved' });
+  await page.getByRole('row', { name: /moved running follower/i }).waitFor();
+  await picture('moved');
+  await remove('moved');
+}
+
+async function remove(name: string): Promise<string> {
+  const download = page.waitForEvent('download');
+  await page.getByRole('row', { name }).getByRole('button', { name: 'Remove' }).click();
+  await sees(`${name} is removed.`);
+  return (await download).path();
+}
+
+async function setBuilder(): Promise<void> {
+  const builder = createServer((_, response) => response.writeHead(401).end());
+  await once(builder.listen(0, '127.0.0.1').unref(), 'listening');
+  const asked = once(builder, 'request', { signal: AbortSignal.timeout(150_000) });
+  const address = `http://127.0.0.1:${(builder.address() as AddressInfo).port}`;
+  await page.locator('[name=hosted]').selectOption('dairy');
+  await submit('Set and restart', { url: address, secret: 'a'.repeat(64) });
+  await asked;
+  await sees('dairy restarts with its builder.');
+  await page.locator('[name=hosted]').selectOption('dairy');
+  await press('Set and restart');
+  await sees('dairy restarts without a builder.');
+  await callUntil(200, hostKey!);
+}
+
 async function addValidatorAsHost(): Promise<void> {
   await follow('dairy');
   await follow('Validators');
@@ -114,12 +155,19 @@ async function manageAsCustomer(key: string): Promise<string> {
   await sees(markup);
 
   await follow('API keys');
-  await submit('Create key', { id: 'wallet', perDay: '1000' });
+  await submit('Create key', { id: 'wallet', perDay: '10' });
   const wallet = await secret();
   await callUntil(200, wallet);
   await picture('keys');
+  await page.locator('[name=changed]').selectOption('wallet');
+  await page.locator('[name=limit]').selectOption('perDay');
+  await submit('Change key', { value: '1000' });
+  await sees('The key wallet is changed.');
   await follow('Usage');
-  await sees(/[1-9]\d* of 1,000/);
+  await sees(/[1-9]\d* of 1,000$/);
+  await page.locator('[name=quota]').selectOption('keyless');
+  await submit('Set quota', { perDay: '7000' });
+  await sees('of 7,000');
   await page.locator('td[data-label=Month]').first().waitFor();
   await picture('usage');
   await follow('API keys');
@@ -134,6 +182,7 @@ async function manageAsCustomer(key: string): Promise<string> {
   const body = JSON.stringify({ jsonrpc: '2.0', id: 1, method: 'anvil_setBalance', params: [publisher, '0x0'] });
   await fetch(process.env['PRECONF_L1']!, { method: 'POST', headers: { 'content-type': 'application/json' }, body });
   await page.locator('td[data-label=Cause]').first().waitFor();
+  await sees('one operator can hold');
   await picture('overview');
 
   await follow('Webhooks');
@@ -146,6 +195,8 @@ async function manageAsCustomer(key: string): Promise<string> {
 
 try {
   const admin = await createRollup();
+  await followAndMove();
+  await setBuilder();
   await addValidatorAsHost();
   const keys = [hostKey, admin, await manageAsCustomer(admin)];
   const stored = await page.evaluate(() => JSON.stringify([{ ...localStorage }, { ...sessionStorage }]));

@@ -1,0 +1,99 @@
+import { encodeFunctionData, erc20Abi, isAddress, isAddressEqual, zeroHash, type Address, type Hex } from 'viem';
+import { api, read } from '../api/client.js';
+import { tokenBridgeAbi } from '../chain/abi.js';
+import { plain, units } from '../text.js';
+import { Refusal } from '../wallet.js';
+import type { Chain } from './chain.js';
+import { absent, l2, Uncertain, type Session } from './session.js';
+
+export type Token = Record<'onL1' | 'onL2' | 'bridge' | 'bridgeOnL2', Address> & { symbol: string; decimals: number };
+
+// Of the gas that a withdrawal has on L1 (contracts/src/L2StandardBridge.sol), what is left for the token.
+const transferGas = 150_000n;
+const approvalTimeoutMs = 300_000;
+
+/** Finds a token that has crossed before, by its address on either chain. */
+export async function findToken({ l1 }: Session, address: string): Promise<Token> {
+  if (!isAddress(address)) {
+    throw new Refusal('The token is not an address, or its checksum is wrong. Copy it again.');
+  }
+  const remote = (await l2.code(address)) === undefined ? null : await l2.ask(
+    (client) => client.readContract({ address, abi: tokenBridgeAbi, functionName: 'remoteToken' }).catch(absent));
+  const params = { path: { address: remote ?? address } };
+  const token = await read((signal) => api.GET('/api/v1/tokens/{address}', { params, signal })).catch(
+    (error: Error) => {
+      throw new Refusal(error.message, { cause: error });
+    }) as Token;
+
+  // Any contract can name a token of L1. Only the bridge's own has the address that follows from it.
+  if (remote !== null && !isAddressEqual(token.onL2, address)) {
+    throw new Refusal('The bridge has not made this token, or it was renamed on L1. The cloud commands can tell.');
+  }
+  if ((await l2.code(token.onL2)) === undefined || (await l1.code(token.bridge)) === undefined || !(await l1.ask(
+    (client) => client.readContract({ address: token.bridge, abi: tokenBridgeAbi, functionName: 'isOpen' })))) {
+    throw new Refusal(`This token has not crossed yet. Its first deposit needs: cloud deposit --token ${token.onL1}`);
+  }
+  return { ...token, symbol: plain(token.symbol, 16) };
+}
+
+export function amountOf({ symbol, decimals }: Token, amount: bigint): string {
+  return `${units(amount, decimals)}\u00a0${symbol}`;
+}
+
+/** Approves exactly the amount, and deposits it. */
+export async function depositToken(session: Session, token: Token, to: Address, amount: bigint): Promise<Hex> {
+  const { account, l1 } = session;
+  await check(session, l1, token, to, amount);
+  const allowed = await l1.ask((client) => client.readContract(
+    { address: token.onL1, abi: erc20Abi, functionName: 'allowance', args: [account, token.bridge] }));
+  let approval: Hex | null = null;
+  try {
+    // Some tokens change an allowance only from or to zero.
+    for (const sum of allowed >= amount ? [] : allowed === 0n ? [amount] : [0n, amount]) {
+      const data = encodeFunctionData({ abi: erc20Abi, functionName: 'approve', args: [token.bridge, sum] });
+      const hash = approval = await session.send(l1, 'the approval', { to: token.onL1, data, value: 0n }, '');
+      session.report('Waiting for L1 to include the approval…');
+      await l1.ask((client) => client.waitForTransactionReceipt({ hash, timeout: approvalTimeoutMs }));
+    }
+    const call = { to: token.bridge, data: crossing(token.onL1, token.onL2, to, amount, 0n), value: 0n };
+    return await session.send(l1, 'the deposit', call, 'The bridge takes only tokens that it can transfer in full.');
+  } catch (error) {
+    throw approval === null ? error : new Uncertain(`The approval ${approval} was sent. ${(error as Error).message}`);
+  }
+}
+
+/** Simulates the payment on L1, and starts the withdrawal. */
+export async function withdrawToken(session: Session, token: Token, to: Address, amount: bigint): Promise<Hex> {
+  const { l1 } = session;
+  await check(session, l2, token, to, amount);
+  const data = encodeFunctionData({ abi: erc20Abi, functionName: 'transfer', args: [to, amount] });
+  const call = { to: token.onL1, data, value: 0n };
+  const payment = await l1.simulate(token.bridge, call);
+  if ('failure' in payment || (await l1.ask((one) => one.call({ ...call, account: token.bridge }))).data === zeroHash) {
+    const reason = 'failure' in payment ? payment.failure : 'it answers false';
+    throw new Refusal(`The token on L1 rejects the payment: ${reason}. Name another receiver.`);
+  }
+  const extra = payment.gas + payment.gas / 2n - transferGas;
+  const start = crossing(token.onL2, token.onL1, to, amount, extra > 0n ? extra : 0n);
+  return session.send(l2, 'the withdrawal', { to: token.bridgeOnL2, data: start, value: 0n }, 'Check the amount.');
+}
+
+async function check(session: Session, source: Chain, token: Token, to: Address, amount: bigint): Promise<void> {
+  await session.checkRuns();
+  const contracts = [token.onL1, token.onL2, token.bridge, token.bridgeOnL2, session.portal, session.rollup];
+  if (contracts.some((contract) => isAddressEqual(contract, to))) {
+    throw new Refusal('The receiver is the token or a contract of the rollup, where tokens are lost. Name another.');
+  }
+  await session.checkReceiver(source, source === l2 ? session.l1 : l2, to);
+  const address = source === l2 ? token.onL2 : token.onL1;
+  const held = await source.ask(
+    (client) => client.readContract({ address, abi: erc20Abi, functionName: 'balanceOf', args: [session.account] }));
+  if (held < amount) {
+    throw new Refusal(`The account has only ${amountOf(token, held)} on ${source.name}.`);
+  }
+}
+
+function crossing(local: Address, remote: Address, to: Address, amount: bigint, extraGas: bigint): Hex {
+  const args = [local, remote, to, amount, Number(extraGas), '0x'] as const;
+  return encodeFunctionData({ abi: tokenBridgeAbi, functionName: 'bridgeERC20To', args });
+}
