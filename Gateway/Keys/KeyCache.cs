@@ -77,7 +77,7 @@ internal sealed class KeyCache
         EndInvalid();
     }
 
-    /// <summary>Is cancelled when a key is deleted, is changed or has expired, for connections that stay open.</summary>
+    /// <summary>Is cancelled when a key is deleted, changes or expires, for connections that stay open.</summary>
     public CancellationToken RevocationOf(ApiKey key)
     {
         lock (_gate)

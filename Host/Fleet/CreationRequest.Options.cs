@@ -65,6 +65,10 @@ internal sealed partial record CreationRequest
 
     public int? StandbyThreshold { get; init; }
 
+    public IReadOnlyList<string?>? StandbySecondProvers { get; init; }
+
+    public int? StandbySecondThreshold { get; init; }
+
     public string? StandbyDelay { get; init; }
 
     public string? Council { get; init; }
@@ -101,8 +105,14 @@ internal sealed partial record CreationRequest
     {
         Provers = fields.Accounts("provers", Provers) ?? usual.Provers,
         Threshold = fields.Number("threshold", Threshold, 1, 256) ?? usual.Threshold,
+        SecondProvers = fields.Accounts("secondProvers", SecondProvers) ?? usual.SecondProvers,
+        SecondThreshold = fields.Number("secondThreshold", SecondThreshold, 1, 256) ?? usual.SecondThreshold,
         StandbyProvers = fields.Accounts("standbyProvers", StandbyProvers) ?? usual.StandbyProvers,
         StandbyThreshold = fields.Number("standbyThreshold", StandbyThreshold, 1, 256) ?? usual.StandbyThreshold,
+        StandbySecondProvers =
+            fields.Accounts("standbySecondProvers", StandbySecondProvers) ?? usual.StandbySecondProvers,
+        StandbySecondThreshold =
+            fields.Number("standbySecondThreshold", StandbySecondThreshold, 1, 256) ?? usual.StandbySecondThreshold,
         StandbyDelay = fields.Duration("standbyDelay", StandbyDelay) ?? usual.StandbyDelay,
         ChallengePeriod = fields.Duration("challengePeriod", ChallengePeriod) ?? usual.ChallengePeriod,
         GovernanceDelay = fields.Duration("governanceDelay", GovernanceDelay) ?? usual.GovernanceDelay,

@@ -33,7 +33,9 @@ public sealed partial class WithdrawalTests : IDisposable
 
         // Side by side, since all mostly wait for proofs.
         await Task.WhenAll(
-            UseTerminalAsync(cloud, root, token, limit), UseBrowserAsync(cloud, root, token), UseViemAsync(cloud, root));
+            UseTerminalAsync(cloud, root, token, limit),
+            UseBrowserAsync(cloud, root, token),
+            UseViemAsync(cloud, root));
     }
 
     [Fact]

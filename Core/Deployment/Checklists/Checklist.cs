@@ -21,8 +21,7 @@ internal sealed class Checklist(IL1Client l1, IEnumerable<Uri> endpoints, bool? 
         RollupSafeguards guards = plan.Safeguards;
         return
         [
-            Provers(guards.ProverCount, guards.NeededProvers),
-            SecondGroup(0),
+            .. Provers(guards.ProversWith(default)),
             await OwnerAsync(guards.IsRenounced ? default(Address) : plan.Owner, token).ConfigureAwait(false),
             .. Roles(guards.Guardian ?? default, guards.Council ?? default),
             .. Operation(new SeatShare(plan.CommitteeSize, plan.CommitteeSize)),
@@ -41,29 +40,35 @@ internal sealed class Checklist(IL1Client l1, IEnumerable<Uri> endpoints, bool? 
         }
 
         ProverSet? set = Require(await reader.ReadDetailsAsync(state.Block, token).ConfigureAwait(false)).Provers;
-        const string Unknown = "the verifier is of a kind that this release does not know";
         return
         [
-            set is null ? new("provers", null, Unknown) : Provers(set.Provers.Length, (int)set.Threshold),
-            set is null ? new("second-group", null, Unknown) : SecondGroup(0),
+            .. set is null ? [new("provers", null, "this release does not know the verifier's kind")] : Provers(set),
             await OwnerAsync(state.Owner, token).ConfigureAwait(false),
             .. Roles(state.Guardian, state.Council),
             .. Operation(Require(await SeatShare.ReadAsync(l1, rollup, ownValidators, token).ConfigureAwait(false))),
         ];
     }
 
-    private static ChecklistItem Provers(int count, int needed) => Item(
-        "provers",
-        needed > 1 && count > needed,
-        Invariant($"a proof needs {needed} of {count} provers, which must run on different machines"),
-        Invariant($"a proof needs {needed} of {count} provers, so one key can forge or stop it; ")
-            + "name three on different machines, with a threshold of two");
-
-    private static ChecklistItem SecondGroup(int count) => Item(
-        "second-group",
-        count > 0,
-        "a proof needs a second group of provers, which must run the second implementation",
-        "one bug in the EVM can prove a false state; name second provers that run the second implementation");
+    private static ChecklistItem[] Provers(ProverSet set)
+    {
+        string first = Invariant($"a proof needs {set.FirstThreshold} of {set.First.Length} provers");
+        string second = Invariant($"a proof needs {set.SecondThreshold} of {set.SecondCount} second provers");
+        return
+        [
+            Item(
+                "provers",
+                set.Threshold > 1 && set.First.Length > set.FirstThreshold,
+                $"{first}, which must run on different machines",
+                $"{first}, so one key can forge or stop it; name three on different machines, with a threshold of two"),
+            Item(
+                "second-group",
+                set.SecondCount > set.SecondThreshold,
+                $"{second}, which must run preconf-prover",
+                set.SecondCount == 0
+                    ? "one bug in the EVM can prove a false state; name second provers, which run preconf-prover"
+                    : $"{second}, so one key can stop it; name more than their threshold"),
+        ];
+    }
 
     private static ChecklistItem[] Roles(Address guardian, Address council) =>
     [

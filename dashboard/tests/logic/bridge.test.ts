@@ -36,7 +36,8 @@ function storageOf(entries: Map<string, string>): Storage {
 }
 
 test('an amount is never rounded or guessed', () => {
-  assert.deepEqual([' 2.5 ', '.000000000000000001', '3.'].map((text) => readAmount(text)), [25n * 10n ** 17n, 1n, 3n * 10n ** 18n]);
+  assert.deepEqual([' 2.5 ', '.000000000000000001', '3.'].map((text) => readAmount(text)),
+    [25n * 10n ** 17n, 1n, 3n * 10n ** 18n]);
   const tooFine = '0.0000000000000000015';
   for (const text of ['', '0', '0.0', '1,5', '-1', '1e3', '0x10', '1 000', '.', tooFine, '9'.repeat(21)]) {
     assert.throws(() => readAmount(text), /The amount is/, text);

@@ -33,6 +33,8 @@ public sealed class LockedStatusTests
         Assert.Equal(JsonValueKind.String, filter.ValueKind);
         JsonElement chunk = await chain.GetAsync("/api/v1/blocks/locked");
         Assert.Equal(hash.ToString(), chunk.GetProperty("transactionHashes")[0].GetString());
+        JsonElement slot = await chain.GetAsync($"/api/v1/slots/{chunk.GetProperty("slot")}");
+        Assert.True(slot.GetProperty("checkpoint").GetProperty("isLocked").GetBoolean());
     }
 
     [Fact]

@@ -108,9 +108,10 @@ public sealed class CreationRefusalTests : IAsyncLifetime
         [
             "--owner", keys[0], "--guardian", keys[1], "--council", keys[2], "--open-registration", "--stake", "0.5",
             "--prover", keys[3], "--prover", keys[4], "--prover", keys[5], "--threshold", "2",
+            "--second-prover", keys[6], "--second-prover", keys[7], "--second-threshold", "1",
         ];
         string[] create = ["rollup", "create", "bakery", "--url", $"{_fleet.Address}"];
-        string[] met = ["provers", "owner", "guardian", "council"];
+        string[] met = ["provers", "second-group", "owner", "guardian", "council"];
         Assert.Equal(met, await MetAsync(["deploy", "--l1", $"{_l1.Address}", .. safe]));
         Assert.Equal(met, await MetAsync([.. create, .. safe]));
         Assert.Empty(await MetAsync(create));

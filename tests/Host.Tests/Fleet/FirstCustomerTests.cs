@@ -38,6 +38,8 @@ public sealed class FirstCustomerTests : IDisposable
             guardian = Owner,
             provers = Enumerable.Range(50, 3).Select(static i => $"{TestAccount.Of(i).Address}"),
             threshold = 2,
+            secondProvers = Enumerable.Range(53, 2).Select(static i => $"{TestAccount.Of(i).Address}"),
+            secondThreshold = 1,
             perDay = 500_000,
             alloc = new Dictionary<string, object> { [$"{User.Address}"] = new { balance = "0xde0b6b3a7640000" } },
         });
@@ -70,6 +72,7 @@ public sealed class FirstCustomerTests : IDisposable
         JsonElement checklist = (await api.GetAsync("bakery/api/v1/checklist")).GetProperty("items");
         Assert.True(JsonElement.DeepEquals(created.GetProperty("checklist"), checklist), $"{checklist}");
         Assert.Contains("2 of 3 provers", $"{checklist}", StringComparison.Ordinal);
+        Assert.Contains("1 of 2 second provers", $"{checklist}", StringComparison.Ordinal);
         Assert.Contains("4 of 4 seats", $"{created.GetProperty("warnings")}", StringComparison.Ordinal);
         Assert.Equal("bakery", (await api.GetAsync("bakery/api/v1/network")).GetProperty("name").GetString());
         Assert.Equal(
