@@ -77,9 +77,7 @@ internal sealed class SlotDocuments(
     {
         ConsensusTimetable consensus = node.Timetable.Consensus;
         ChunkRecord[] chunks = record is null ? [] : [.. record.Shown().Where(chunk => chunk.IsLive)];
-        CheckpointRefDocument? checkpoint = record?.Checkpoint is { } its
-            ? new(its.Number, its.Header.Hash, StateOf(its, view), IsLocked(its))
-            : null;
+        CheckpointRefDocument? checkpoint = record?.Checkpoint is { } its ? RefOf(its, view) : null;
         ulong gas = 0;
         foreach (ChunkRecord chunk in chunks)
         {
@@ -102,9 +100,14 @@ internal sealed class SlotDocuments(
             record?.AttestedMs(),
             checkpoint,
             record?.IsReorged ?? false);
+    }
 
-        bool IsLocked(CheckpointRecord one) =>
-            !one.IsOnL1 && view.Locks.Any(held => held.Checkpoint.Hash == one.Header.Hash);
+    private CheckpointRefDocument RefOf(CheckpointRecord record, ReplicaView view)
+    {
+        Hash256 hash = record.Header.Hash;
+        bool isLocked = !record.IsOnL1
+            && view.Locks.Any(held => held.Checkpoint.Slot == record.Header.Slot && held.Checkpoint.Hash == hash);
+        return new(record.Number, hash, StateOf(record, view), isLocked);
     }
 
     private SlotPhase PhaseOf(ulong slot, CheckpointRecord? checkpoint, DateTimeOffset now)
@@ -203,7 +206,7 @@ internal sealed class SlotDocuments(
                 ? [.. committee.Members.Where((_, i) => i / 8 < signers.Length && (signers.Span[i / 8] & (1 << (i % 8))) != 0).Select(member => new MemberAttendanceDocument(member, Attendance.Sent, null))]
                 : [],
             Checkpoint = slots.Find(chunk.Slot)?.Checkpoint is { } checkpoint
-                ? new CheckpointRefDocument(checkpoint.Number, checkpoint.Header.Hash, StateOf(checkpoint, view))
+                ? RefOf(checkpoint, view)
                 : null,
         };
     }

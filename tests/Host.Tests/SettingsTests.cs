@@ -32,6 +32,7 @@ public sealed class SettingsTests : IDisposable
         ["--slot"] = "36s",
         ["--chunk"] = "6s",
         ["--l1-block"] = "12s",
+        ["--proof-window"] = "4",
         ["--max-gas"] = "300",
         ["--max-data"] = "50",
         ["--max-blobs"] = "6",

@@ -57,7 +57,7 @@ internal enum SlotPhase
 }
 
 /// <summary>Schema CheckpointRef.</summary>
-internal sealed record CheckpointRefDocument(ulong? Number, Hash256 Hash, CheckpointState State, bool IsLocked = false);
+internal sealed record CheckpointRefDocument(ulong? Number, Hash256 Hash, CheckpointState State, bool IsLocked);
 
 /// <summary>Schema Deadlines.</summary>
 internal sealed record DeadlinesDocument(

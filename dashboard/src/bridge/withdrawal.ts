@@ -137,6 +137,9 @@ export async function followWithdrawal(transfer: Transfer, l1: Chain | null): Pr
   // The target of a token's withdrawal is the bridge.
   const to = transfer.tokens === undefined ? progress.target as Address : transfer.to;
   const seen = { ...describe(progress), to, wei: progress.value };
+  if (transfer.tokens !== undefined && seen.stage === 'paid') {
+    seen.note = 'It is finalized on L1. If the token has refused the payment, the bridge keeps it for the receiver.';
+  }
   if (pending === null) {
     return seen;
   }

@@ -355,6 +355,13 @@ public sealed class StatusApiTests
                 continue;
             }
 
+            // Nor has it an L1. Host.Tests reads the checklist, and the bridge page's test a token.
+            if (path is "/api/v1/checklist" or "/api/v1/tokens/{address}")
+            {
+                await chain.GetAsync(path.Replace("{address}", $"{chain.User(0)}"), HttpStatusCode.ServiceUnavailable);
+                continue;
+            }
+
             string address = path.Contains("validators", StringComparison.Ordinal) ? chain.Validator.ToString() : chain.User(0).ToString();
             string concrete = path.Replace("{slot}", $"{chain.Slot}", StringComparison.Ordinal).Replace("{chunk}", "0", StringComparison.Ordinal).Replace("{block}", "pending", StringComparison.Ordinal)
                 .Replace("{hash}", transaction?.ToString(), StringComparison.Ordinal).Replace("{address}", address, StringComparison.Ordinal);

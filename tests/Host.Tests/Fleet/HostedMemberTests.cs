@@ -130,6 +130,21 @@ public sealed class HostedMemberTests : IAsyncLifetime
         Assert.Matches("OPEN seats +one operator can hold 2 of 2", doctor);
     }
 
+    /// <summary>As with a name that has got a private address since the request.</summary>
+    [Fact]
+    public async Task The_address_of_a_peer_is_checked_again_at_each_connection()
+    {
+        string folder = Directory.CreateDirectory(Path.Combine(_folder, "acme")).FullName;
+        (_founder.Deployment with { IsAdopted = true }).Save(folder);
+        new HostedTerms(Peers: [_founder.Address]).Save(folder);
+        await using RollupFleet fleet = await HostApi.StartAsync(_folder, L1, dialsPrivate: false);
+        using HostApi api = new(fleet.Address);
+        await HostApi.UntilAsync(
+            async () => Text(await api.GetAsync(Acme), "reason").Contains("has no link", StringComparison.Ordinal),
+            Pause);
+        Assert.Contains("cannot be reached", $"{await api.GetAsync("acme/api/v1/health")}", StringComparison.Ordinal);
+    }
+
     private static TimeSpan Pause => TimeSpan.FromSeconds(1);
 
     private static string Text(JsonElement json, string field) => json.GetProperty(field).ToString();
