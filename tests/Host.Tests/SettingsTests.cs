@@ -21,6 +21,7 @@ public sealed class SettingsTests : IDisposable
         ["--join"] = "http://one.example",
         ["--builder"] = "http://builder.example:8551",
         ["--builder-secret"] = "/tmp/jwt.hex",
+        ["--second-prover"] = "true",
         ["--listen"] = "http://127.0.0.1:9000",
         ["--l1"] = "http://one.example,http://two.example/key",
         ["--realistic-l1"] = "true",

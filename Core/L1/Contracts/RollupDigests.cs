@@ -17,6 +17,7 @@ public static class RollupDigests
     private static readonly Hash256 PublicationType = HashOf("CheckpointPublication(uint64 slot,bytes32 payloadHash,bytes32 blobsHash)");
     private static readonly Hash256 RollCallType = HashOf("RollCall(address validator,uint64 epoch)");
     private static readonly Hash256 RollBackType = HashOf("RollBack(bytes32 statement)");
+    private static readonly Hash256 EnrolmentType = HashOf("Enrolment(address[] keys,uint256 nonce)");
     private static readonly Hash256 ProofType = HashOf("EpochProof(bytes32 statement)");
 
     /// <summary>What a validator's key signs to register: consent to the withdrawer.</summary>
@@ -52,6 +53,10 @@ public static class RollupDigests
     /// <summary>What a validator signs to roll back the checkpoint of a <c>dropStatement</c>.</summary>
     internal static byte[] RollBack(ulong l1ChainId, Address rollup, Hash256 statement) =>
         Message(l1ChainId, rollup, "RollBack", new AbiTuple().Add(RollBackType).Add(statement));
+
+    /// <summary>What a validator signs to name the keys that the treasury repays for it.</summary>
+    internal static byte[] Enrolment(ulong l1ChainId, Address treasury, Hash256 keysHash, ulong nonce) =>
+        Message(l1ChainId, treasury, "Enrolment", new AbiTuple().Add(EnrolmentType).Add(keysHash).Add(nonce));
 
     private static byte[] Message(ulong chainId, Address contract, string kind, AbiTuple structure)
     {
