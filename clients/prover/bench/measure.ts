@@ -52,7 +52,7 @@ async function prover() {
     assert.equal(follower.tip?.header.hash, chain.at(-1)!.block.header.hash);
     return rate;
   };
-  for (let i = 0; i < verifier.pool.size; i++) await pass();
+  for (let i = 0; i < 2 * verifier.pool.size; i++) await pass();
   return pass();
 }
 
