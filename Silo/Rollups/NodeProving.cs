@@ -2,7 +2,6 @@ using Cloud.Duties;
 using Cloud.Gateway.Health;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Node;
-using Cloud.Replica.Views;
 using Cloud.Settlement.Alarms;
 using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Following;
@@ -34,19 +33,23 @@ internal sealed class NodeProving(RollupDeployment deployment, IL1Signer? own, I
 
     private TimeSpan L1BlockTime => deployment.Genesis.Timing.L1Slot;
 
-    public void AddWatchTo(IServiceCollection services, RollupClock clock)
+    public void AddWatchTo(IServiceCollection services, RollupClock clock, ReplicaNode replica, bool ignoresDisputes)
     {
         if (HasVetoes)
         {
             Address rollup = deployment.Genesis.Rollup;
             ProvingMonitor monitor = new(new ProofReader(client, rollup), Key?.Address);
-            services.AddSingleton(monitor);
-            services.AddSingleton(new ProverRoster(client, deployment.L1ChainId, rollup, clock));
+            ProverRoster roster = new(client, deployment.L1ChainId, rollup, clock);
+            services.AddSingleton(monitor).AddSingleton(roster);
             services.AddSingleton(all => new ReportBook(
                 rollup,
                 () => monitor.Present,
-                found => IsOpen(found, all.GetRequiredService<ReplicaNode>().View),
-                all.GetRequiredService<TimeProvider>()));
+                number => replica.View.FindHeader(number)?.ComputeHash(),
+                () => replica.View.Tips.Proven.Number,
+                all.GetRequiredService<TimeProvider>())
+            {
+                IgnoresDisputes = ignoresDisputes,
+            });
             services.AddSingleton(all => new ProverRules(
                 all.GetRequiredService<AlarmRegistry>(), deployment.Genesis.Timing.Slot * clock.EpochSlots));
             services.AddDuties(
@@ -75,7 +78,4 @@ internal sealed class NodeProving(RollupDeployment deployment, IL1Signer? own, I
         };
         return new Prover(follower, Key!, null, sender, options, HasVetoes ? account : null);
     }
-
-    private static bool IsOpen(Disagreement found, ReplicaView view) =>
-        found.Block > view.Tips.Proven.Number && view.FindHeader(found.Block)?.ComputeHash() == found.Hash;
 }
