@@ -207,7 +207,7 @@ internal static class ProverProcess
                     }
 
                     terminal.Warn("L1 has dropped checkpoints whose state is on disk; restart with --blobs and a "
-                        + "copy of all blobs, so that the chain can be executed again");
+                        + "copy of all blobs, or this prover vetoes the later proofs, which it cannot check");
                 }
 
                 report.Write(prover, step);

@@ -27,7 +27,10 @@ internal sealed class RateGate(LimitOptions options, ClientLimiter limiter, Usag
         TryTakeRate(in client, cost) ?? TryUse(client.Key, client.Quota, cost, client.ApiKey?.Makers);
 
     /// <summary>The same for JSON-RPC, which the rollup's quotas bound too. Statuses and peers outlast those.</summary>
-    public RateRefusal? TryTakeCall(in ClientId client, double cost)
+    /// <param name="client">The client.</param>
+    /// <param name="cost">In units.</param>
+    /// <param name="sends">Whether it sends a transaction, which other clients without a key cannot prevent.</param>
+    public RateRefusal? TryTakeCall(in ClientId client, double cost, bool sends = false)
     {
         TenantConfig config = usage.Config;
         if (config is { RollupQuota: null, KeylessQuota: null })
@@ -39,7 +42,13 @@ internal sealed class RateGate(LimitOptions options, ClientLimiter limiter, Usag
         return TryTakeRate(in client, cost) ?? (client.Key is { } key
             ? TryUse(key, client.Quota, cost, [.. client.ApiKey?.Makers ?? [], rollup])
             : TryTakeShare(in client, config.KeylessQuota, cost)
-                ?? TryUse(TenantConfig.KeylessAccount, config.KeylessQuota, cost, [rollup]));
+                ?? TryUsePool());
+
+        RateRefusal? TryUsePool()
+        {
+            RateRefusal? refusal = TryUse(TenantConfig.KeylessAccount, config.KeylessQuota, cost, [rollup]);
+            return sends && config.KeylessQuota is not null ? null : refusal;
+        }
     }
 
     private bool IsExempt(in ClientId client) =>

@@ -141,8 +141,10 @@ internal sealed partial class OperatorEndpoints
         string secret = KeyCache.NewSecret();
         ApiKey changer = KeyOf(context);
         ApiKey wanted = key with { Hash = KeyCache.HashOf(secret) };
-        KeyGrant grant =
-            changer.Hash == key.Hash ? new KeyGrant.Granted(wanted) : KeyGrant.OfChange(changer, wanted, UsualRate);
+        KeyGrant grant = changer.Hash == key.Hash ? new KeyGrant.Granted(wanted)
+            : changer.ExpiresAt is not null && key.ExpiresAt is null
+                ? new KeyGrant.Refused("expiresAt", "a later expiry than its own")
+            : KeyGrant.OfChange(changer, wanted, UsualRate);
         return await RefuseBodyAsync(context)
             ?? await ReplaceAsync(key, changer, grant, _ => new { key.Id, Secret = secret });
     });

@@ -27,11 +27,12 @@ internal sealed partial class OperatorEndpoints
     private void MapValidators(IEndpointRouteBuilder application)
     {
         ShowHosted();
+        ApiScope pays = (services.GetService<PayerAccess>() ?? PayerAccess.Usual).Scopes;
         application.MapGet($"{Root}/validators", Guarded(ApiScope.OperatorRead | ApiScope.Validators, null, context => Task.FromResult<object>(Seen(KeyOf(context)))));
-        application.MapPost($"{Root}/validators", Guarded(ApiScope.Operator | ApiScope.Validators, "register-validator", RegisterAsync));
+        application.MapPost($"{Root}/validators", Guarded(pays, "register-validator", RegisterAsync));
         application.MapGet($"{Root}/validators/payments", Guarded(ApiScope.OperatorRead | ApiScope.Validators, null, context => Task.FromResult<object>(Payments(KeyOf(context)))));
         application.MapGet($"{Root}/validators/{{address}}", Guarded(ApiScope.OperatorRead | ApiScope.Validators, null, FindAsync));
-        application.MapPost($"{Root}/validators/{{address}}/exit", Guarded(ApiScope.Operator | ApiScope.Validators, "exit-validator", context => ChangeAsync(context, static hosted => hosted.ExitAsync)));
+        application.MapPost($"{Root}/validators/{{address}}/exit", Guarded(pays, "exit-validator", context => ChangeAsync(context, static hosted => hosted.ExitAsync)));
 
         // It stops the chain for good, which no customer's key may do.
         application.MapPost($"{Root}/validators/{{address}}/force-exit", Guarded(
@@ -39,7 +40,7 @@ internal sealed partial class OperatorEndpoints
             "force-exit-validator",
             context => ChangeAsync(context, static hosted => hosted.ForceExitAsync)));
         application.MapPost($"{Root}/validators/{{address}}/withdraw", Guarded(
-            ApiScope.Operator | ApiScope.Validators,
+            pays,
             "withdraw-validator",
             context => ChangeAsync(
                 context,

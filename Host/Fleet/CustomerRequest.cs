@@ -34,10 +34,13 @@ internal abstract record CustomerRequest
     /// <param name="requiresKeys">Whether the host requires keys, which a default must not undo.</param>
     internal void SaveQuotas(string folder, bool requiresKeys)
     {
+        // A tenth at most, because strangers must not use up what the rollup's keys need.
+        long daily = Math.Min(PerDay ?? long.MaxValue, (PerMonth ?? long.MaxValue) / 31);
+        long usual = Math.Clamp(daily / 10, 1, DefaultKeylessPerDay);
         TenantConfig config = TenantConfig.Empty with
         {
             RollupQuota = KeyQuota.Of(PerDay, PerMonth),
-            KeylessQuota = KeyQuota.Of(KeylessPerDay ?? (requiresKeys ? null : DefaultKeylessPerDay), null),
+            KeylessQuota = KeyQuota.Of(KeylessPerDay ?? (requiresKeys ? null : usual), null),
         };
         byte[] json = JsonSerializer.SerializeToUtf8Bytes(TenantArchive.Of(config), TenantArchive.Json);
         DurableFile.Write(Path.Combine(folder, RollupBackup.TenantsFile), json, isPrivate: true);

@@ -113,6 +113,25 @@ internal sealed class GuestNode(RollupHostOptions options, IL1Client l1)
         }
     }
 
+    /// <summary>Replaces a payment that is pending, which would hold up all later ones of the host.</summary>
+    internal async Task AbandonAsync(CancellationToken token)
+    {
+        if (!File.Exists(Journal))
+        {
+            return;
+        }
+
+        RollupProvisioner payer = new(l1, _deployment.L1ChainId, options.Payer, ReceiptPoll, TimeProvider.System)
+        {
+            Turn = options.PayerTurn,
+        };
+        if (await payer.AbandonJournalAsync(Journal, token).ConfigureAwait(false)
+            is { } outcome and not SenderOutcome.Mined)
+        {
+            options.Progress?.Invoke($"its pending transaction was not replaced: {outcome.Describe()}");
+        }
+    }
+
     private async Task ReadAsync(CancellationToken token)
     {
         // The operator API can add keys while the node runs.
@@ -134,6 +153,7 @@ internal sealed class GuestNode(RollupHostOptions options, IL1Client l1)
         if (await order.CheckAsync(l1, steps[^1], options.Payer.Address, token).ConfigureAwait(false) is { } refused)
         {
             _condition = new("stuck", $"{refused.What} {refused.Remedy}");
+            await AbandonAsync(token).ConfigureAwait(false);
             return;
         }
 

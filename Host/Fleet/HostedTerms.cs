@@ -1,3 +1,5 @@
+using Cloud.Gateway.Operators;
+using Cloud.Settlement.Deployment;
 using Cloud.Silo.Hosting;
 using Cloud.Silo.Peering;
 
@@ -9,8 +11,8 @@ namespace Cloud.Host.Fleet;
 /// <param name="Builder">The Engine API of its builder; null for none.</param>
 internal sealed record HostedTerms(string? Title = null, IReadOnlyList<Uri>? Peers = null, Uri? Builder = null)
 {
-    internal const string FileName = "hosting.json";
-    internal const string SecretFile = "builder-secret.hex";
+    internal const string FileName = RollupBackup.HostingFile;
+    internal const string SecretFile = RollupBackup.BuilderSecretFile;
 
     /// <exception cref="Storage.StorageException">The file is damaged.</exception>
     internal static HostedTerms Load(string folder) => FleetFile.Load<HostedTerms>(folder, FileName) ?? new();
@@ -52,6 +54,7 @@ internal sealed record HostedTerms(string? Title = null, IReadOnlyList<Uri>? Pee
         {
             Overrides = own,
             Peers = Peers,
+            PayerAccess = PayerAccess.HostOnly,
             Participation = signs ? Participation.Member : Participation.Follower,
         };
     }

@@ -138,6 +138,13 @@ internal sealed partial class RollupFleet : IAsyncDisposable
                 return new FleetChange.Refused($"The rollup {deployment.Genesis.Rollup} runs here as {other}.", "Two instances would sign conflicting messages: remove that one first.");
             }
 
+            if (deployment.IsAdopted && HostedTerms.Load(coming).Peers is null)
+            {
+                return new FleetChange.Refused(
+                    "The backup is of a member or follower that no host has run, so it names no peers.",
+                    "Use cloud restore, and start it with --join or --follow.");
+            }
+
             Directory.Move(coming, folder);
             Host(name, folder);
             return new FleetChange.Done(name);
@@ -273,6 +280,7 @@ internal sealed partial class RollupFleet : IAsyncDisposable
                 return new FleetChange.Refused($"{Path.GetFileName(exception.File)}: {exception.Rule}", exception.Remedy);
             }
 
+            await (rollup.Guest?.AbandonAsync(CancellationToken.None) ?? Task.CompletedTask).ConfigureAwait(false);
             SetAside(name, rollup.Folder);
             return new FleetChange.Removed(backup);
         }

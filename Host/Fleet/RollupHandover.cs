@@ -29,11 +29,7 @@ internal static class RollupHandover
     // The audit log only grows. Its older lines stay in the removed folder.
     private const int MaxAuditLength = 4 << 20;
 
-    private static readonly string[] Files =
-    [
-        KeysFile, UsageFile, WebhooksFile, AuditFile, HandedOverPool.FileName, HostedTerms.FileName,
-        HostedTerms.SecretFile,
-    ];
+    private static readonly string[] Files = [KeysFile, UsageFile, WebhooksFile, AuditFile, HandedOverPool.FileName];
 
     /// <summary>Packs a rollup that has stopped.</summary>
     /// <exception cref="StorageException">The folder holds no rollup, or too much.</exception>

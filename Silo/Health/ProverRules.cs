@@ -29,7 +29,7 @@ internal sealed class ProverRules(AlarmRegistry alarms, TimeSpan epoch)
             (long?)prover.BehindSince < limit.ToUnixTimeSeconds()
                 ? $"Prover {prover.Address} has owed an endorsement for more than an epoch."
             : reports.Find(prover.Address)?.ReceivedAt < limit
-                ? $"Prover {prover.Address} has sent no report for more than an epoch."
+                ? $"Prover {prover.Address} has sent no report of this chain's tip for more than an epoch."
             : null));
 
         string? Join(Func<ProverStanding, string?> describe) =>

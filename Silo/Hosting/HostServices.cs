@@ -143,6 +143,7 @@ internal sealed class HostServices(RollupHostOptions options, SiloOptions silo, 
             () => new FolderValidatorStore(options.DataFolder, options.KeyPassword),
             Genesis.Timing.Slot * Genesis.Committee.SlotsPerEpoch * deployment.ProofWindow,
             Parts.Time);
+        services.AddSingleton(options.PayerAccess);
         node.Role.AddOperating(services, operating, deployment, silo);
     }
 }

@@ -1,4 +1,5 @@
 using Cloud.Deployment.Checklists;
+using Cloud.Gateway.Operators;
 using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Keys;
 using Cloud.Settlement.L1;
@@ -100,6 +101,9 @@ public sealed record RollupHostOptions
 
     /// <summary>Opens the connections to peers and builder that a customer has named; null for any address.</summary>
     internal Func<SocketsHttpConnectionContext, CancellationToken, ValueTask<Stream>>? Connect { get; init; }
+
+    /// <summary>Which API keys may use <see cref="Payer"/>.</summary>
+    internal PayerAccess PayerAccess { get; init; } = PayerAccess.Usual;
 
     internal Checklist ChecklistOn(IL1Client l1) => new(l1, L1, Blobs is not null);
 }

@@ -17,7 +17,7 @@ public sealed record RollupCapacity
     public const int MaxData = 100_000;
 
     /// <summary>The Mgas/s that <c>preconf-prover</c> sustains on its slowest gas (docs/benchmarks.md).</summary>
-    internal const int SecondProverMegagas = 2;
+    internal const int SecondProverMegagas = 1;
 
     // The target of L1's blocks is 14 blobs. What is not needed costs nothing.
     private const int BlobsPerL1Block = 9;

@@ -185,9 +185,13 @@ public sealed class RollupProvisioner
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <returns>What became of the transfer; null where no step was pending.</returns>
     /// <exception cref="Storage.StorageException">The journal cannot be read.</exception>
-    public Task<SenderOutcome?> AbandonAsync(string dataFolder, CancellationToken cancellationToken = default)
+    public Task<SenderOutcome?> AbandonAsync(string dataFolder, CancellationToken cancellationToken = default) =>
+        AbandonJournalAsync(Path.Combine(dataFolder, DeploymentRecord.JournalFileName), cancellationToken);
+
+    /// <summary>The same for any journal of this payer.</summary>
+    internal Task<SenderOutcome?> AbandonJournalAsync(string file, CancellationToken cancellationToken)
     {
-        SendJournal steps = SendJournal.Open(Path.Combine(dataFolder, DeploymentRecord.JournalFileName), Turn);
+        SendJournal steps = SendJournal.Open(file, Turn);
         L1Sender sender = new(_client, _payer, _l1ChainId, MineLimit, _poll, _time)
         {
             Journal = new SendJournal { Turn = steps.Turn },

@@ -1,4 +1,3 @@
-using Cloud.Settlement.Contracts;
 using Cloud.Settlement.Deployment;
 using static System.FormattableString;
 
@@ -17,15 +16,5 @@ public sealed record ProverTransaction(ProverAction Action, ulong To, SenderOutc
 
     /// <summary>A line for the log.</summary>
     /// <returns>What was sent and what became of it.</returns>
-    public override string ToString() =>
-        Invariant($"{Action} {Subject} checkpoint {To}: ") + Outcome switch
-        {
-            SenderOutcome.Mined mined => $"mined in {mined.Receipt.TransactionHash}.",
-            SenderOutcome.Reverted reverted => $"transaction {reverted.Receipt.TransactionHash} reverted.",
-            SenderOutcome.NotMined slow => $"transaction {slow.Hash} was not mined in time.",
-            SenderOutcome.NotSent { RevertData: { } data } when ContractArtifact.Rollup.Explain(data) is { } error =>
-                $"the contract rejects it with {error}.",
-            SenderOutcome.NotSent unsent => unsent.Message,
-            _ => throw new InvalidOperationException("An outcome of an unknown kind."),
-        };
+    public override string ToString() => Invariant($"{Action} {Subject} checkpoint {To}: {Outcome.Describe()}");
 }

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Governance;
 
 namespace Cloud.Settlement.Proving;
 
@@ -21,23 +22,25 @@ internal sealed class ReportBook(
 
     private ImmutableDictionary<Address, SignedReport> _held = [];
 
-    /// <summary>Whether reports leave admission alone, as against a prover that reports falsely.</summary>
+    /// <summary>Whether reports only raise alarms, as against a prover that reports falsely.</summary>
     internal bool IgnoresDisputes { get; init; }
 
     /// <summary>The block up to which enough second provers for a proof agree; null if too few report.</summary>
-    internal ulong? Verified => !IgnoresDisputes && status()?.Terms.Set is { SecondThreshold: > 0 } set
+    internal ulong? Verified => Heeded is { } set
         ? set.Second.Select(prover => _held.GetValueOrDefault(prover)?.Verified).OrderDescending()
             .ElementAtOrDefault(set.SecondThreshold - 1)
         : null;
 
     /// <summary>The first block for whose proof too few second provers are left; null for none.</summary>
-    internal ulong? DisputedBlock => status()?.Terms.Set is { SecondCount: > 0 } set
+    internal ulong? DisputedBlock => Heeded is { } set
         ? set.Second.Select(prover => Find(prover)?.Disagreement?.Block).Where(static block => block is not null)
             .Order().ElementAtOrDefault(set.SecondCount - set.SecondThreshold)
         : null;
 
     /// <summary>Whether to refuse transactions.</summary>
-    internal bool IsBlocked => !IgnoresDisputes && DisputedBlock is not null;
+    internal bool IsBlocked => DisputedBlock is not null;
+
+    private ProverSet? Heeded => !IgnoresDisputes && status()?.Terms.Set is { SecondCount: > 0 } set ? set : null;
 
     /// <summary>Takes a report, if it has news of this chain.</summary>
     /// <returns>Why it is refused; null if it is not.</returns>
@@ -74,7 +77,9 @@ internal sealed class ReportBook(
         ulong judged = Disputes(held) ? held.Disagreement!.Block
             : hashAt(held.Verified) == held.VerifiedHash ? held.Verified
             : 0;
-        return isNewer && (Disputes(next) || next.Verified >= judged);
+        return Disputes(next)
+            ? isNewer || (!Disputes(held) && judged < next.Disagreement!.Block)
+            : isNewer && next.Verified >= judged;
     }
 
     private bool Disputes(SignedReport report) =>

@@ -4,6 +4,7 @@ using System.Text.Json.Nodes;
 using Cloud.Gateway.Http;
 using Cloud.Host.Fleet;
 using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Keys;
 using Cloud.Settlement.L1;
 using Cloud.Testing;
@@ -80,6 +81,9 @@ public sealed class HostedMemberTests : IAsyncLifetime
 
         UInt256 before = await BalanceAsync();
         string withdraw = $"acme/operator/v1/validators/{validator}/withdraw";
+        object admin = new { id = "customer", role = "admin" };
+        string secret = Text((await api.SendAsync(HttpMethod.Post, "acme/operator/v1/keys", admin)).Body, "secret");
+        await RefusedAsync(403, "the scope host", api.SendAsync(HttpMethod.Post, withdraw, null, secret));
         await HostApi.UntilAsync(
             async () => (await api.SendAsync(HttpMethod.Post, withdraw)).Status == HttpStatusCode.OK, Pause);
         Assert.Equal(before + Ether, await BalanceAsync());
@@ -89,8 +93,9 @@ public sealed class HostedMemberTests : IAsyncLifetime
         Assert.Equal(Enumerable.Repeat("checkpoint-mined", over - first + 1), slots.Select(one => Text(one, "result")));
         Assert.Contains(slots, slot => Text(slot, "proposer") == validator);
 
-        // A move keeps the peers, and pays nothing. In all: three keys, one stake, one withdrawal.
-        byte[] backup = Assert.IsType<FleetChange.Removed>(await fleet.RemoveAsync("acme", _token)).Backup;
+        // A plain backup keeps the peers, and its restore pays nothing. In all: three keys, one stake, one withdrawal.
+        byte[] backup = RollupBackup.Read(Path.Combine(_folder, "acme"));
+        Assert.IsType<FleetChange.Removed>(await fleet.RemoveAsync("acme", _token));
         Assert.Equal(HttpStatusCode.Created, (await api.SendAsync(HttpMethod.Put, Acme, backup)).Status);
         await RunsAsync(api, "follower");
         Assert.Equal(nonce + 5, await NonceAsync(LocalL1.Rich.Address));

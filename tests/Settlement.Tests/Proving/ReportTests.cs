@@ -32,14 +32,15 @@ public sealed class ReportTests
     public void An_operator_can_free_admission_from_the_reports()
     {
         ReportBook book = new(Rollup, () => Status, HashAt, () => 0, TimeProvider.System) { IgnoresDisputes = true };
-        Assert.Null(book.Add(Report(1, 1, Found with { Block = 2 })));
+        Assert.Null(book.Add(Report(1, 1, Found)));
         Assert.Null(book.Add(Report(2, 1, Found)));
-        Assert.Equal((false, null, 7UL), (book.IsBlocked, book.Verified, book.DisputedBlock));
+        Assert.Equal((false, null, null), (book.IsBlocked, book.Verified, book.DisputedBlock));
     }
 
     [Fact]
     public void A_report_of_another_gateway_neither_hides_a_disagreement_nor_slows_admission()
     {
+        Assert.Null(_book.Add(Report(1, 2, null)));
         Assert.Null(_book.Add(Report(1, 1, Found)));
         Assert.Null(_book.Add(Report(2, 1, Found)));
         Assert.Null(_book.Add(Report(1, 2, null)));
@@ -81,7 +82,7 @@ public sealed class ReportTests
         Assert.Contains("is no prover", _book.Add(Report(3, 1, Found)), StringComparison.Ordinal);
         Assert.Contains("serves", _book.Add(Report(0, 1, Found) with { Rollup = default }), StringComparison.Ordinal);
         Assert.Contains("64 blocks", _book.Add(Report(0, 1, Found) with { L1Block = 35 }), StringComparison.Ordinal);
-        Assert.Null(_book.Add(Report(1, 2, null)));
+        Assert.Null(_book.Add(Report(1, 2, null) with { Verified = 7 }));
         Assert.Null(_book.Add(Report(1, 1, Found)));
         Assert.Null(_book.Add(Report(2, 1, Found)));
         Assert.Null(_book.Add(Report(0, 1, Found)));
