@@ -65,7 +65,9 @@ export class Endpoints {
         errors.push(error);
       }
     }
-    throw errors.find((error) => error instanceof Refused) ?? errors[0];
+    // One endpoint's rate limit must not hide another's "underpriced".
+    const refusals = errors.filter((error) => error instanceof Refused);
+    throw refusals.find(({ status }) => status === 200) ?? refusals[0] ?? errors[0];
   }
 
   /** Leaves an endpoint whose answers cannot be true, until the next survey. */

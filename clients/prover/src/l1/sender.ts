@@ -17,7 +17,9 @@ interface Bid {
   feeCap: bigint;
 }
 
-interface Pending extends Bid {
+interface Pending {
+  /** The newest bid that a mempool has taken, or has found too low. */
+  toBeat: Bid | undefined;
   call: Call;
   nonce: number;
   /** L1 blocks. */
@@ -25,6 +27,8 @@ interface Pending extends Bid {
   replaceAt: number;
 }
 
+/** Each client of L1 has its own words. */
+const tooLow = /underpriced|fee ?too ?low|replace/i;
 const blocksPerBid = 3;
 const deadlineBlocks = 32;
 const leastTip = 1_000_000n;
@@ -91,18 +95,21 @@ export class Sender {
     const affordable = await ask('eth_getBalance', this.address, 'latest') / gasLimit;
     if (affordable <= head.baseFee) throw new Error(`${this.address} needs ETH on L1 for its ${call.kind}`);
     const marketTip = await ask('eth_maxPriorityFeePerGas');
-    const bid = nextBid(head.baseFee, marketTip, min(this.ceiling, affordable), this.pending);
+    const { toBeat, since = head.number } = this.pending ?? {};
+    const bid = nextBid(head.baseFee, marketTip, min(this.ceiling, affordable), toBeat);
     const fees = { maxFeePerGas: bid.feeCap, maxPriorityFeePerGas: bid.tip };
     const raw = await this.wallet.signTransaction({ chainId: this.chainId, nonce, to, data, gasLimit, ...fees });
-    // After an unclear answer a mempool may have it, and "underpriced" means that an earlier run has left a bid.
-    this.pending = { ...bid, call, nonce, since: this.pending?.since ?? head.number, replaceAt: head.number + 1 };
+    // After an unclear answer a mempool may have it. The next answer then says so.
+    this.pending = { toBeat, call, nonce, since, replaceAt: head.number + 1 };
     try {
       const hash = await this.l1.call<Hex>('eth_sendRawTransaction', raw);
       this.sent[call.kind]++;
       info(`sent the ${call.kind} of ${call.subject} in ${hash}`);
     } catch (error) {
-      if (!/already (known|imported)|nonce too low/i.test(describe(error))) throw error;
+      if (tooLow.test(describe(error))) this.pending.toBeat = bid;
+      if (!/already ?(known|imported)|nonce too low/i.test(describe(error))) throw error;
     }
+    this.pending.toBeat = bid;
     this.pending.replaceAt = head.number + blocksPerBid;
   }
 }
