@@ -2,17 +2,22 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { Transaction } from 'ethers/transaction';
+import { Wallet } from 'ethers/wallet';
 import { fromHex, toHex, word } from '../dist/base/bytes.js';
 import { hashOf, keccak, sha256 } from '../dist/base/crypto.js';
-import { Malformed } from '../dist/base/errors.js';
+import { describe, Malformed } from '../dist/base/errors.js';
+import { Server } from '../dist/base/http.js';
 import { commitmentOf } from '../dist/base/kzg.js';
 import * as rlp from '../dist/base/rlp.js';
+import { beaconNode } from '../dist/l1/blob-sources.js';
 import { versionedHashOf } from '../dist/l1/commitment.js';
 import { Endpoints } from '../dist/l1/endpoints.js';
+import { Sender } from '../dist/l1/sender.js';
 import { blobBytes } from '../dist/rules/frame.js';
 import { parseGenesis } from '../dist/rules/genesis.js';
 import { parseOptions } from '../dist/start/options.js';
-import { genesis, temporaryFolder, vectors } from './fixtures.js';
+import { genesis, temporaryFolder, vectors, viewOf } from './fixtures.js';
 import { launch, root, serve } from './processes.js';
 
 test('RLP that is not canonical is rejected', () => {
@@ -45,6 +50,34 @@ test('logs come from the endpoint of the right chain, in the ranges that it allo
   });
   const l1 = new Endpoints([other, limited], 1n);
   assert.deepEqual(await l1.logs({ address: genesis.rollup }, 0, 199), [...Array(200).keys()]);
+});
+
+test('an answer with too many values or bytes is not parsed', async (t) => {
+  const crowded = await serve(t, () => ({ result: Array<object>(300_000).fill({}) }));
+  await assert.rejects(new Server(crowded).call('debug_getRawHeader'), /with over 524288 values/);
+  await assert.rejects(beaconNode(crowded).candidates(hashOf(), viewOf([]).head), /with over 524288 values/);
+  const long = new Server(await serve(t, () => ({ result: '0'.repeat(2 ** 25) })));
+  await assert.rejects(long.call('debug_executionWitness'), (error) => /exceeds 33554432 bytes/.test(describe(error)));
+});
+
+test('a bid rises only after a mempool has taken it or found it too low', async (t) => {
+  const answers = ['HTTP', 'rate limit', 'transaction underpriced', 'HTTP', '', 'HTTP', 'already known', ''];
+  const tips: number[] = [];
+  const url = await serve(t, (body) => {
+    const { method, params } = JSON.parse(body) as { method: string; params: string[] };
+    if (method !== 'eth_sendRawTransaction') return { result: method === 'eth_getBalance' ? hashOf() : '0x1' };
+    const message = answers[tips.push(Number(Transaction.from(params[0]).maxPriorityFeePerGas) / 1e6) - 1];
+    if (message === 'HTTP') throw new Error('busy');
+    return message ? { error: { message } } : { result: hashOf() };
+  });
+  const busy = await serve(t, () => Promise.reject(new Error('busy')));
+  const sender = new Sender(new Endpoints([busy, url]), new Wallet(hashOf()), 1n, 10n ** 12n);
+  for (const [i, answer] of answers.entries()) {
+    const { head } = viewOf([], 100 + 3 * i);
+    const sent = sender.offer({ kind: 'veto', subject: 'one', to: genesis.rollup, data: '0x' }, head);
+    await (['', 'already known'].includes(answer) ? sent : assert.rejects(sent));
+  }
+  assert.deepEqual(tips, [1, 1, 1, 1.5, 1.5, 2.25, 2.25, 3.375]);
 });
 
 test('a bad option is named', () => {

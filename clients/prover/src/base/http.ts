@@ -1,5 +1,17 @@
 const timeoutMs = 30_000;
-const mostBytes = 256 * 2 ** 20;
+const mostValues = 2 ** 19;
+
+/** The longest block fits in hex. Many witnesses are in memory at once, and a block also runs without one. */
+const mostBytesOf = (method: string): number => (method === 'debug_executionWitness' ? 32 : 112) * 2 ** 20;
+
+/** Three bytes of JSON can take 64 of the heap. Each value but the first follows a comma or an opening bracket. */
+function hasTooManyValues(json: Buffer): boolean {
+  let count = 0;
+  for (const mark of Buffer.from(',[{')) {
+    for (let at = json.indexOf(mark); at >= 0; at = json.indexOf(mark, at + 1)) if (++count > mostValues) return true;
+  }
+  return false;
+}
 
 /** A server that has answered, but not with a result. */
 export class Refused extends Error {
@@ -31,16 +43,27 @@ export class Server {
     return this.request(url, {}, path);
   }
 
+  async getJson(path: string, query?: Record<string, string>): Promise<unknown> {
+    return this.parse(await this.get(path, query), path);
+  }
+
   /** A call of JSON-RPC. The caller checks the result's form. */
   async call<T>(method: string, ...params: unknown[]): Promise<T> {
     const body = JSON.stringify({ jsonrpc: '2.0', id: 1, method, params });
-    const text = (await this.request(this.url, { method: 'POST', body }, method)).toString();
-    const answer = JSON.parse(text) as { result?: T; error?: { message?: string } } | null;
+    const json = await this.request(this.url, { method: 'POST', body }, method);
+    const answer = this.parse(json, method) as { result?: T; error?: { message?: string } } | null;
     if (answer?.result !== undefined && !answer.error) return answer.result;
-    throw new Refused(`${this.name} rejects ${method}: ${answer?.error?.message ?? 'no result'}`, 200);
+    const words = typeof answer?.error?.message === 'string' ? answer.error.message.slice(0, 1000) : 'no result';
+    throw new Refused(`${this.name} rejects ${method}: ${words}`, 200);
+  }
+
+  private parse(json: Buffer, what: string): unknown {
+    if (hasTooManyValues(json)) throw new Refused(`${this.name} answers ${what} with over ${mostValues} values`, 200);
+    return JSON.parse(json.toString());
   }
 
   private async request(url: URL, init: RequestInit, what: string): Promise<Buffer> {
+    const mostBytes = mostBytesOf(what);
     const deadline = new AbortController();
     const timer = setTimeout(() => deadline.abort(new Error(`${timeoutMs / 1000} s have passed`)), timeoutMs);
     const parts: Uint8Array[] = [];
@@ -51,7 +74,7 @@ export class Server {
       for await (const part of (response.body ?? []) as AsyncIterable<Uint8Array>) {
         length += part.length;
         if (length > mostBytes) throw new Error(`the answer exceeds ${mostBytes} bytes`);
-        parts.push(part);
+        if (parts.push(part) > mostValues) throw new Error(`the answer comes in over ${mostValues} pieces`);
       }
     } catch (cause) {
       throw new Error(`${this.name} does not answer ${what}`, { cause });

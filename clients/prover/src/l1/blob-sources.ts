@@ -18,7 +18,7 @@ const isAbsent = (error: unknown): boolean => error instanceof Refused && [400, 
 export function beaconNode(url: string): BlobSource {
   const server = new Server(url);
   const read = async <T>(path: string, query?: Record<string, string>): Promise<T> =>
-    (JSON.parse((await server.get(`eth/v1/${path}`, query)).toString()) as { data: T }).data;
+    (await server.getJson(`eth/v1/${path}`, query) as { data: T }).data;
   let clock: { genesis: number; slotSeconds: number } | undefined;
 
   async function idOf(block: L1Block): Promise<number> {
