@@ -72,7 +72,7 @@ export class Prover {
     for (const [name, follower] of this.followers) {
       running.push(loops.run(`gateway ${name}`, pollMs(genesis.timing.chunk), atHead((view) => follower.step(view))));
       if (!wallet) continue;
-      const reporter = new Reporter(name, follower, genesis, wallet, this.store);
+      const reporter = new Reporter(follower, genesis, wallet);
       running.push(loops.run(`reports to ${name}`, genesis.timing.slot / 4, atHead(async ({ head }) => {
         if (duties?.role === 'prover') await reporter.step(head.number);
       })));
@@ -99,7 +99,8 @@ export class Prover {
       isIdle = !view || !await this.derivation.step(view);
       return !isIdle;
     } finally {
-      if (!isIdle) this.loops.wake('duties');
+      if (this.derivation.hasMendsToTry) this.loops.wake('derivation');
+      else if (!isIdle) this.loops.wake('duties');
     }
   }
 }

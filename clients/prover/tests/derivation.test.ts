@@ -2,11 +2,15 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { zeroHash } from '../dist/base/bytes.js';
 import { Crashed, Pool } from '../dist/base/pool.js';
+import * as rlp from '../dist/base/rlp.js';
 import type { Stop } from '../dist/derivation/derivation.js';
 import { objects, vetoes } from '../dist/duties/policy.js';
 import { Endpoints } from '../dist/l1/endpoints.js';
 import { baseOf, Incomplete } from '../dist/l1/ledger.js';
 import { Watcher } from '../dist/l1/watcher.js';
+import { readBody, requireConsistent } from '../dist/rules/body.js';
+import { readFrame } from '../dist/rules/frame.js';
+import { decodeHeader, encodeHeader } from '../dist/rules/header.js';
 import { checkpointZero } from '../dist/start/identity.js';
 import { accepted, checkpoints, deriveAll, event, messages, openChain, padded, proposed, viewOf } from './fixtures.js';
 
@@ -52,6 +56,57 @@ test('blobs that do not decode stop derivation until a mend fits, which is endor
   assert.deepEqual(derivation.progress(viewOf(events, 111)), { followed: 1, endorsable: 0, stop: undefined });
   assert.equal(derivation.progress(viewOf(events, 112)).endorsable, 1);
   assert.equal(derivation.progress(viewOf(events.slice(0, 1), 112)).followed, 0);
+});
+
+test('no more transactions are read than the gas of an authentic block header allows', async () => {
+  const frame = accepted.map(({ blob }) => readFrame([padded(blob)])).find(({ format }) => format === 0)!;
+  const [version, header, list] = rlp.readList(frame.stored, 3);
+  const chunks = rlp.readList(list, 6);
+  const [producer, isLast, blockHeader] = rlp.readList(chunks.pop(), 4);
+  const fields = decodeHeader(blockHeader);
+  const stuffed = (count: number, gasUsed = fields.gasUsed) => {
+    const chunk = rlp.list([producer!, isLast!, encodeHeader({ ...fields, gasUsed }), rlp.list([Buffer.alloc(count)])]);
+    const stored = rlp.list([version!, header!, rlp.list([...chunks, chunk])]);
+    return readBody({ format: 0, stored, bodyLength: stored.length })[0]!;
+  };
+  const most = 64 + Number(fields.gasUsed / 21_000n);
+  await assert.rejects(requireConsistent(stuffed(most)), /do not give chunksHash/);
+  await assert.rejects(requireConsistent(stuffed(most + 1)), /too many items/);
+  await assert.rejects(requireConsistent(stuffed(65_537, 2n ** 40n)), /another last block/);
+});
+
+test('a step tries one mend, and neither an untried mend nor a removal is overlooked', async (t) => {
+  const { restart, blobs } = openChain(t);
+  blobs.get(first.blobsHash)!.fill(1, 300, 310);
+  blobs.set('0x01', padded(accepted[1]!.blob)).set('0x03', padded(accepted[0]!.blob));
+  const events = [proposed(first), ...['0x01', '0x01', '0x03'].map((own) => event('CheckpointMended', 1n, own, '0x'))];
+  const [mended, pruned, flooded] = [restart(), restart(), restart()];
+  const acts = (derivation: typeof mended, view: ReturnType<typeof viewOf>): boolean[] => {
+    const [stop, now] = [derivation.progress(view).stop!, view.head.time];
+    const clock = { now, slot: 36, challengePeriod: 10_000 };
+    const proof = { from: 1, payableAt: now + 500, isUnanimous: false };
+    return [objects(stop, now - 9500, clock), vetoes(stop, proof, clock)];
+  };
+  for (const view of [viewOf(events), viewOf(events, 1000)]) {
+    await assert.rejects(mended.step(view), /mends are being tried/);
+    assert.deepEqual([mended.hasMendsToTry, acts(mended, view)], [true, [false, false]]);
+  }
+  assert.equal(await mended.step(viewOf(events, 1000)), true);
+
+  await assert.rejects(pruned.step(viewOf(events)), /mends are being tried/);
+  assert.equal(await pruned.step(viewOf([...events, event('ChainPruned', 0n)], 101)), false);
+  assert.equal(pruned.hasMendsToTry, false);
+
+  // A new false mend is there at each step.
+  const stream = events.slice(0, 2);
+  const next = (block: number) => {
+    stream.push(event('CheckpointMended', 1n, '0x01', '0x'));
+    return viewOf(stream, block);
+  };
+  for (const block of [100, 101, 200, 201, 1000]) await assert.rejects(flooded.step(next(block)));
+  assert.deepEqual(acts(flooded, viewOf(stream, 1000)), [false, false]);
+  await assert.rejects(flooded.step(next(1001)), /is unreadable/);
+  assert.deepEqual(acts(flooded, next(1002)), [true, true]);
 });
 
 test('an unknown fork is no verdict', async (t) => {

@@ -2,10 +2,11 @@ import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
 import { verifyMessage } from 'ethers/hash';
 import { Wallet } from 'ethers/wallet';
-import { fromHex, toHex, word } from '../dist/base/bytes.js';
+import { fixed, fromHex, toHex, word } from '../dist/base/bytes.js';
 import { hashOf } from '../dist/base/crypto.js';
 import { describe } from '../dist/base/errors.js';
 import { Executor } from '../dist/evm/executor.js';
+import { Allowance } from '../dist/gateway/allowance.js';
 import { Follower } from '../dist/gateway/follower.js';
 import { disagreementOf, Reporter } from '../dist/gateway/reporter.js';
 import { blockZero } from '../dist/rules/block-zero.js';
@@ -31,7 +32,7 @@ async function vectorBlocks(): Promise<Served[]> {
   const nodes = new Map(changes.added);
   const headers: Header[] = [header];
   const served: Served[] = [];
-  const bodies = await Promise.all(accepted.map(({ blob }) => readBody(readFrame([padded(blob)]))));
+  const bodies = accepted.map(({ blob }) => readBody(readFrame([padded(blob)])));
   for (const block of bodies.flat().flatMap(({ chunks }) => chunks.map(blockOf))) {
     const witness: string[] = [];
     const task = { block, parent: tipAt(headers), isOsaka: true, gasLeft: Infinity };
@@ -150,21 +151,60 @@ test("what a block's hash and L1 do not prove is no disagreement", async (t) => 
   }
 });
 
-test('a report is signed, and a restart withdraws no disagreement that it has not judged again', async (t) => {
-  const { follower, newFollower, chain, firstBlock, reports, store } = follow(t);
+test('a report is signed, and names a disagreement until the gateway drops the block', async (t) => {
+  const { follower, chain, firstBlock, reports } = follow(t);
   const wallet = new Wallet(toHex(word(7)));
-  const report = (source: Follower) => new Reporter('one', source, genesis, wallet, store).step(100);
+  const reporter = new Reporter(follower, genesis, wallet);
   chain[1] = await firstBlock({ baseFeePerGas: 1n });
   await assert.rejects(follower.step(view));
-  await report(follower);
+  await reporter.step(100);
   assert.equal(verifyMessage(reports[0]![0]!, reports[0]![1]!), wallet.address);
   assert.match(reports[0]![0]!, /"verified":0,"disagreement":{"block":1,.*"field":"baseFeePerGas","chain":"1"/);
-  const restarted = newFollower();
-  await assert.rejects(restarted.step(viewOf([], 100, [])), /cannot be judged/);
-  await report(restarted);
-  assert.equal(reports.length, 1);
   chain.pop();
-  await restarted.step(view);
-  await report(restarted);
+  await follower.step(view);
+  await reporter.step(100);
   assert.match(reports[1]![0]!, /"verified":0,"disagreement":null/);
+});
+
+test("a block of the future waits for the later of L1's clock and the machine's, also while L1 is away", async (t) => {
+  let now = 0;
+  t.mock.method(Date, 'now', () => now);
+  const { follower, newFollower, chain, start, store } = follow(t);
+  const serveSlot = async (slot: number) =>
+    chain[1] = await build(genesis, executor, { ...start, slot: slot - 1 }, [], store.preimages);
+  await serveSlot(130);
+  await assert.rejects(follower.step(view), (error) => /ahead of the clock/.test(describe(error)));
+  assert.deepEqual([follower.dispute, store.names('block/')], [undefined, []]);
+  now += 3_600_000;
+  await follower.step(view);
+  now = 1000 * Number((await serveSlot(230)).block.header.timestamp);
+  await newFollower().step(view);
+  assert.equal(store.names('block/').length, 2);
+});
+
+test('a gateway stores four blocks of a height until L1 has one, also across restarts', async (t) => {
+  const { newFollower, chain, firstBlock, store, derivation, verifier } = follow(t);
+  const branch = async (seed: number) => {
+    chain[1] = await firstBlock({ coinbase: toHex(fixed(seed, 20)) }, []);
+    await newFollower().step(view);
+  };
+  for (const seed of [1, 2, 3, 4, 1]) await branch(seed);
+  await assert.rejects(branch(5), (error) => /4 other blocks of that number/.test(describe(error)));
+  assert.deepEqual([store.names('block/').length, verifier.blocks.broughtBy('another gateway', 1)], [4, 0]);
+  await derivation.step(viewOf([proposed(checkpoints[0]!)]));
+  await branch(5);
+  store.write(() => verifier.blocks.finalise(derivation.tipOf(1)!.header));
+  while (verifier.blocks.prune());
+  assert.deepEqual([...store.names('block/'), ...store.names('brought/')], []);
+});
+
+test('a branch that has outgrown the proven chain is not stored', async (t) => {
+  const { start, verifier, firstBlock } = follow(t);
+  const { block, place } = await firstBlock();
+  const plan = { block, parent: start, tip: tipAt([block.header], place), isOsaka: true, gasLeft: 0 };
+  const allowance = new Allowance(genesis, verifier.blocks, 'one');
+  allowance.observe(view.head, start);
+  allowance.require(plan);
+  allowance.observe(view.head, { ...start, slot: place.slot });
+  assert.throws(() => allowance.require(plan), /cannot descend/);
 });

@@ -19,6 +19,7 @@ interface Journal {
 const heightsPerWrite = 16;
 const linkTo = ({ number, hash }: Header): Link => ({ number: Number(number), hash });
 const nameOf = ({ number, hash }: Link): string => `block/${sortable(number)}/${hash}`;
+const broughtAt = (number: number): string => `brought/${sortable(number)}/`;
 
 /** What an execution depends on that the block's hash does not commit to, since a fork can change it. */
 export const termsOf = ({ isOsaka, gasLeft }: Plan): string => `${isOsaka}/${gasLeft}`;
@@ -39,13 +40,27 @@ export class BlockStore {
     return header.number <= (this.store.get<number>('final') ?? 0);
   }
 
+  /** How many blocks of a height a gateway has added since L1 last had a new one there. */
+  broughtBy(gateway: string, number: number): number {
+    return this.store.get<number>(broughtAt(number) + gateway) ?? 0;
+  }
+
+  /** Part of a write. Both heights are included. */
+  resetBrought(from: number, to: number): void {
+    for (let number = from; number <= to; number++) {
+      for (const name of this.store.names(broughtAt(number))) this.store.remove(name);
+    }
+  }
+
   /** The parent must have been added. */
-  add(plan: Plan, { added, removed }: Changes): void {
+  add(plan: Plan, { added, removed }: Changes, gateway?: string): void {
     const { header } = plan.block;
     const name = nameOf(linkTo(header));
     if (this.isPassed(header)) return;
     this.store.write(() => {
       if (this.store.get(name) === undefined) {
+        const number = Number(header.number);
+        if (gateway !== undefined) this.store.put(broughtAt(number) + gateway, this.broughtBy(gateway, number) + 1);
         this.store.retain(added);
         this.store.put<Journal>(`journal/${name}`, {
           parentHash: header.parentHash,
@@ -77,6 +92,7 @@ export class BlockStore {
 
   /** Frees what the final block of a height has replaced, and what its rivals have added. Gives its parent. */
   private pruneHeight(final: Link): Link | undefined {
+    this.resetBrought(final.number, final.number);
     let parent: Link | undefined;
     for (const name of this.store.names(nameOf({ ...final, hash: '' }))) {
       const journal = this.store.get<Journal>(`journal/${name}`);

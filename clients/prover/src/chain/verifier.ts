@@ -41,21 +41,23 @@ export class Verifier {
   }
 
   /** Stores the state of a block whose parent is verified, unless it has another result. */
-  async verify(plan: Plan): Promise<Mismatch | undefined> {
+  async verify(plan: Plan, gateway?: string): Promise<Mismatch | undefined> {
     if (this.blocks.has(plan)) return undefined;
     const key = keyOf(plan);
-    if (!this.running.has(key)) this.running.set(key, this.settle(plan).finally(() => this.running.delete(key)));
+    if (!this.running.has(key)) {
+      this.running.set(key, this.settle(plan, gateway).finally(() => this.running.delete(key)));
+    }
     return this.running.get(key);
   }
 
-  private async settle(plan: Plan): Promise<Mismatch | undefined> {
+  private async settle(plan: Plan, gateway?: string): Promise<Mismatch | undefined> {
     // The caller of `prepare` has its error. A witness can be the cause, so the block gets a run without one.
     const early = await this.early.get(keyOf(plan))?.catch(() => undefined);
     this.forget(plan);
     const { result, lacking } = early?.result ? early : await this.execute(plan, []);
     if (!result) throw new MissingPreimage(lacking!);
     if ('difference' in result) return result;
-    this.blocks.add(plan, result);
+    this.blocks.add(plan, result, gateway);
     this.totals[lacking === undefined ? 'fromWitness' : 'fromState']++;
     this.totals.transactions += plan.block.transactions.length;
     this.totals.gas += Number(plan.block.header.gasUsed);

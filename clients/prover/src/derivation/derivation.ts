@@ -8,14 +8,14 @@ import type { Genesis } from '../rules/genesis.js';
 import type { Tip } from '../rules/plan.js';
 import { sortable, type Store } from '../state/store.js';
 import { MissingPreimage } from '../state/trie.js';
-import type { Judge } from './judge.js';
+import type { Judge, Steps } from './judge.js';
 
 /** Why derivation does not pass a checkpoint. The last two kinds are no verdicts, and are tried again. */
 export interface Stop {
   entry: Entry;
   kind: 'invalid' | 'unreadable' | 'diverged' | 'unavailable' | 'unexecuted';
   reason: string;
-  /** L1's time at the first and at the latest attempt with this result, in seconds. */
+  /** L1's time at the start of the first and of the latest whole attempt with this result, in seconds. */
   since: number;
   triedAt: number;
 }
@@ -34,11 +34,22 @@ interface Source {
   mend: Origin | undefined;
 }
 
+type Failure = Pick<Stop, 'kind' | 'reason'>;
+
+/** A judgement of a checkpoint with the mends that it had at one time of L1. */
+interface Attempt {
+  entry: Entry;
+  time: number;
+  steps: Steps<Failure | undefined>;
+}
+
 const mendDepth = 12;
+const untried: Failure = { kind: 'unavailable', reason: 'its own blobs are unreadable, and its mends are being tried' };
 
 export const isVerdict = ({ kind }: Stop): boolean => kind !== 'unavailable' && kind !== 'unexecuted';
 export const tipName = (number: number): string => `tip/${sortable(number)}`;
 const sourceName = (number: number): string => `source/${sortable(number)}`;
+const isSamePosting = (a: Entry, b: Entry): boolean => idOf(a.origin) === idOf(b.origin);
 const newestEventOf = ({ origin, mends }: Entry): string => idOf(mends.at(-1)?.origin ?? origin);
 
 /** Judges L1's checkpoints in order. It stores only those that it follows, so a restart judges the others anew. */
@@ -46,6 +57,7 @@ export class Derivation {
   private readonly sources = new Map<number, Source>();
   private readonly store: Store;
   private stop: Stop | undefined;
+  private paused: Attempt | undefined;
 
   constructor(private readonly genesis: Genesis, private readonly blocks: BlockStore, private readonly judge: Judge) {
     this.store = blocks.store;
@@ -65,18 +77,24 @@ export class Derivation {
     return this.store.get(tipName(number));
   }
 
+  /** Whether the next step has work, although the last one has thrown. */
+  get hasMendsToTry(): boolean {
+    return this.paused !== undefined;
+  }
+
   /** Judges the next checkpoint, and says whether it is followed. It throws for as long as derivation stands. */
   async step(view: View): Promise<boolean> {
     const { followed, stop } = this.progress(view);
     const entry = entryAt(view.ledger, followed + 1);
+    let attempt = entry && this.paused && isSamePosting(entry, this.paused.entry) ? this.paused : undefined;
+    this.paused = undefined;
     // An event that is not read yet may remove an unproven checkpoint.
     if (!entry || (!view.isCurrent && entry.number > view.ledger.proven)) return false;
     if (!stop || (!isVerdict(stop) && stop.triedAt !== view.head.time)) {
-      const failure = await this.follow(view, entry);
-      const since = stop && this.stop?.kind === failure?.kind ? stop.since : view.head.time;
-      this.stop = failure && { ...failure, entry, since, triedAt: view.head.time };
+      attempt ??= { entry, time: view.head.time, steps: this.follow(view, entry) };
     }
-    if (this.stop) throw new Error(`checkpoint ${entry.number} is ${this.stop.kind}: ${this.stop.reason}`);
+    const failure = attempt ? await this.advance(attempt, stop && this.stop) : stop;
+    if (failure) throw new Error(`checkpoint ${entry.number} is ${failure.kind}: ${failure.reason}`);
     return true;
   }
 
@@ -101,9 +119,22 @@ export class Derivation {
     return true;
   }
 
+  /** Only a whole attempt moves `triedAt`, which objections and vetoes wait for. */
+  private async advance(attempt: Attempt, before: Stop | undefined): Promise<Failure | undefined> {
+    const { entry, time, steps } = attempt;
+    const next = await steps.next();
+    if (!next.done) {
+      [this.paused, this.stop] = [attempt, before ?? { ...untried, entry, since: time, triedAt: time }];
+      return untried;
+    }
+    const since = before && before.kind === next.value?.kind ? before.since : time;
+    this.stop = next.value && { ...next.value, entry, since, triedAt: time };
+    return next.value;
+  }
+
   private stopAt(entry: Entry | undefined): Stop | undefined {
     const { stop } = this;
-    if (!entry || !stop || idOf(entry.origin) !== idOf(stop.entry.origin)) return undefined;
+    if (!entry || !stop || !isSamePosting(entry, stop.entry)) return undefined;
     // A mend that is not tried yet may fit. It counts as missing data, so that a stream of mends prevents no veto.
     const isOpen = stop.kind === 'unreadable' && newestEventOf(entry) !== newestEventOf(stop.entry);
     return isOpen ? { ...stop, kind: 'unavailable' } : stop;
@@ -120,16 +151,17 @@ export class Derivation {
     }
   }
 
-  private async follow({ ledger, terms }: View, entry: Entry): Promise<Pick<Stop, 'kind' | 'reason'> | undefined> {
+  private async *follow({ ledger, terms }: View, entry: Entry): Steps<Failure | undefined> {
     const parent = this.tipOf(entry.number - 1);
     if (!parent) throw this.store.damaged(tipName(entry.number - 1));
     try {
-      const verdict = await this.judge.judge({ genesis: this.genesis, forks: terms.forks }, ledger, entry, parent);
+      const verdict = yield* this.judge.judge({ genesis: this.genesis, forks: terms.forks }, ledger, entry, parent);
       if (verdict.kind !== 'followed') return verdict;
       const source: Source = { posting: idOf(entry.origin), mend: verdict.mend };
       this.store.write(() => {
         this.store.put(tipName(entry.number), verdict.tip);
         this.store.put(sourceName(entry.number), source);
+        this.blocks.resetBrought(Number(parent.header.number) + 1, Number(verdict.tip.header.number));
       });
       this.sources.set(entry.number, source);
       return undefined;

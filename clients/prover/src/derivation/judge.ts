@@ -6,7 +6,7 @@ import type { BlobReader } from '../l1/blobs.js';
 import { idOf, type Origin } from '../l1/contracts.js';
 import { committeeOf, entryAt, inHashAt, messagesOf, postingOf, type Entry, type Ledger } from '../l1/ledger.js';
 import { faultOfAttestations } from '../rules/attestations.js';
-import { blockOf, readBody, type Checkpoint } from '../rules/body.js';
+import { blockOf, readBody, requireConsistent, type Checkpoint } from '../rules/body.js';
 import { depositOf } from '../rules/deposits.js';
 import { readFrame } from '../rules/frame.js';
 import { explain } from '../rules/header.js';
@@ -18,68 +18,82 @@ export type Verdict =
   | { kind: 'followed'; tip: Tip; mend: Origin | undefined }
   | { kind: 'invalid' | 'unreadable' | 'diverged'; reason: string };
 
+/** It pauses between two mends, of which anybody can post any number. */
+export type Steps<Result> = AsyncGenerator<void, Result, void>;
+
 /** A string says why the blobs do not decode. */
 type Body = { isBatch: boolean; checkpoints: Checkpoint[] } | string;
+/** By the mend's event. */
+type Tried = Map<string, 'unfit' | 'unavailable'>;
 
-async function decode(blobs: Uint8Array[]): Promise<Body> {
+function reasonOf(error: unknown): string {
+  if (error instanceof Malformed) return `its blobs do not decode: ${describe(error)}`;
+  throw error;
+}
+
+function decode(blobs: Uint8Array[]): Body {
   try {
     const frame = readFrame(blobs);
-    return { isBatch: frame.format === 3, checkpoints: await readBody(frame) };
+    return { isBatch: frame.format === 3, checkpoints: readBody(frame) };
   } catch (error) {
-    if (error instanceof Malformed) return `its blobs do not decode: ${describe(error)}`;
-    throw error;
+    return reasonOf(error);
   }
 }
 
-function find(checkpoints: Checkpoint[], { payloadHash, slot }: Entry): Checkpoint | undefined {
-  return checkpoints.find(({ header }) => header.payloadHash === payloadHash && header.slot === BigInt(slot));
+/** The chunks of the other checkpoints stay unread, because nothing bounds their transactions. */
+async function find(checkpoints: Checkpoint[], { payloadHash, slot }: Entry): Promise<Checkpoint | string> {
+  const found = checkpoints.find(({ header }) => header.payloadHash === payloadHash && header.slot === BigInt(slot));
+  return found ? requireConsistent(found).then(() => found, reasonOf) : 'its blobs lack its header';
 }
 
-function select(body: Body, entry: Entry, isOfBatch: boolean): Checkpoint | string {
+async function select(body: Body, entry: Entry, isOfBatch: boolean): Promise<Checkpoint | string> {
   if (typeof body === 'string') return body;
   if (body.isBatch && !isOfBatch) return 'its blobs hold a batch';
-  return find(body.checkpoints.slice(isInsideBatch(entry) ? 0 : -1), entry) ?? 'its blobs lack its header';
+  return find(body.checkpoints.slice(isInsideBatch(entry) ? 0 : -1), entry);
 }
 
 export class Judge {
-  /** The newest posting, since a batch or a retry reads it again, with the mends that do not fit. */
-  private posting: { blobsHash: Hex; first: Uint8Array; body: Body; unfit: Set<string> } | undefined;
+  /** The newest posting, since a batch or a retry reads it again. */
+  private posting: { blobsHash: Hex; blobs: Uint8Array[]; body?: Body; tried: Tried } | undefined;
 
   constructor(private readonly blobs: BlobReader, private readonly verifier: Pick<Verifier, 'verify'>) {}
 
   /** @param parent The end of the checkpoint before it, which is followed. */
-  async judge(rules: Rules, ledger: Ledger, entry: Entry, parent: Tip): Promise<Verdict> {
+  async *judge(rules: Rules, ledger: Ledger, entry: Entry, parent: Tip): Steps<Verdict> {
     const together = postingOf(ledger, entry.number);
     const last = together.at(-1)!;
     // A fork inside a batch may have changed the format of the blobs that all its checkpoints share.
     requireKnownRules(rules, last.slot);
     if (this.posting?.blobsHash !== last.blobsHash) {
-      const blobs = await this.blobs.ofPosting(last);
-      this.posting = { blobsHash: last.blobsHash, first: blobs[0]!, body: await decode(blobs), unfit: new Set() };
+      this.posting = { blobsHash: last.blobsHash, blobs: await this.blobs.ofPosting(last), tried: new Map() };
     }
-    const { first, body, unfit } = this.posting;
+    const { blobs, tried } = this.posting;
     if (!isInsideBatch(entry)) {
-      const reason = faultOfAttestations(rules.genesis, entry, committeeOf(ledger, entry.slot)!, first);
+      const reason = faultOfAttestations(rules.genesis, entry, committeeOf(ledger, entry.slot)!, blobs[0]!);
       if (reason !== undefined) return { kind: 'invalid', reason };
     }
-    const own = select(body, entry, together.length > 1);
-    const { checkpoint = own, mend } = typeof own === 'string' ? await this.findMend(entry, unfit) : {};
+    const own = await select(this.posting.body ??= decode(blobs), entry, together.length > 1);
+    const { checkpoint = own, mend } = typeof own === 'string' ? yield* this.findMend(entry, tried) : {};
     if (typeof checkpoint === 'string') return { kind: 'unreadable', reason: checkpoint };
     const tip = await this.execute(rules, ledger, entry, checkpoint, parent);
     return typeof tip === 'string' ? { kind: 'diverged', reason: tip } : { kind: 'followed', tip, mend };
   }
 
   /** All mends that fit hold the same blocks, so one without blobs hides no later one. */
-  private async findMend(entry: Entry, unfit: Set<string>): Promise<{ checkpoint?: Checkpoint; mend?: Origin }> {
+  private async *findMend(entry: Entry, tried: Tried): Steps<{ checkpoint?: Checkpoint; mend?: Origin }> {
+    const fresh = entry.mends.filter(({ origin }) => !tried.has(idOf(origin)));
+    const missed = entry.mends.filter(({ origin }) => tried.get(idOf(origin)) === 'unavailable');
     let unavailable: Unavailable | undefined;
-    for (const mend of entry.mends.filter(({ origin }) => !unfit.has(idOf(origin)))) {
+    for (const [index, mend] of [...fresh, ...missed].entries()) {
+      if (index > 0) yield;
       try {
-        const body = await decode(await this.blobs.ofMend(mend));
-        const checkpoint = typeof body === 'string' ? undefined : find(body.checkpoints, entry);
-        if (checkpoint) return { checkpoint, mend: mend.origin };
-        unfit.add(idOf(mend.origin));
+        const body = decode(await this.blobs.ofMend(mend));
+        const checkpoint = typeof body === 'string' ? body : await find(body.checkpoints, entry);
+        if (typeof checkpoint !== 'string') return { checkpoint, mend: mend.origin };
+        tried.set(idOf(mend.origin), 'unfit');
       } catch (error) {
         if (!(error instanceof Unavailable)) throw error;
+        tried.set(idOf(mend.origin), 'unavailable');
         unavailable = error;
       }
     }

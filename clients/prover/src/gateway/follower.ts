@@ -9,6 +9,7 @@ import type { Genesis } from '../rules/genesis.js';
 import { explain, type Block, type Difference, type Header } from '../rules/header.js';
 import type { Plan, Tip } from '../rules/plan.js';
 import { admit } from './admission.js';
+import { Allowance } from './allowance.js';
 import { diagnose } from './diagnosis.js';
 import type { Gateway } from './gateway.js';
 
@@ -26,6 +27,8 @@ interface Started {
 
 /** After so many blocks it takes a new view of L1. */
 const blocksPerStep = 256n;
+/** Each has its witness in the heap. */
+const mostStarted = 32;
 const witnessWarningMs = 60_000;
 
 /** Verifies one gateway's committed blocks, from the newest checkpoint of L1 that this gateway has too. */
@@ -36,14 +39,18 @@ export class Follower {
   committed: Header | undefined;
   badWitnesses = 0;
   private warnedAt = -Infinity;
+  private readonly allowance: Allowance;
 
   constructor(
     readonly gateway: Gateway, private readonly genesis: Genesis, private readonly verifier: Verifier,
     private readonly derivation: Pick<Derivation, 'progress' | 'tipOf'>, private readonly onChange: () => void,
-  ) {}
+  ) {
+    this.allowance = new Allowance(genesis, verifier.blocks, gateway.server.name);
+  }
 
   /** Says whether more blocks wait. It throws for as long as the prover disagrees. */
   async step(view: View): Promise<boolean> {
+    this.allowance.observe(view.head, this.derivation.tipOf(baseOf(view.ledger).number));
     const committed = await this.gateway.header('committed');
     const tip = await this.align(view, committed);
     if (!this.dispute) await this.advance(view, tip, min(committed.number, tip.header.number + blocksPerStep));
@@ -81,7 +88,7 @@ export class Follower {
     let end: Dispute | Error | undefined;
     try {
       while (!this.dispute) {
-        if (!end && parent.header.number < last && queue.length < 2 * this.verifier.pool.size) {
+        if (!end && parent.header.number < last && queue.length < Math.min(2 * this.verifier.pool.size, mostStarted)) {
           const next = await this.read(view, parent);
           if ('tip' in next) {
             queue.push({ plan: next, prepared: this.prepare(next) });
@@ -107,7 +114,9 @@ export class Follower {
     try {
       const block = await this.gateway.block(number);
       const result = admit(this.genesis, view, parent, block);
-      return 'field' in result ? { number: Number(number), block, difference: result } : result;
+      if ('field' in result) return { number: Number(number), block, difference: result };
+      this.allowance.require(result);
+      return result;
     } catch (cause) {
       return new Error(`block ${number} cannot be judged`, { cause });
     }
@@ -129,7 +138,7 @@ export class Follower {
   private async conclude({ plan, prepared }: Started): Promise<void> {
     await prepared;
     const { block } = plan;
-    const mismatch = await this.verifier.verify(plan);
+    const mismatch = await this.verifier.verify(plan, this.gateway.server.name);
     if (mismatch) {
       const difference = await diagnose(this.gateway, block.header, mismatch);
       this.dispute = { number: Number(block.header.number), block, difference };

@@ -2,7 +2,6 @@ import type { Wallet } from 'ethers/wallet';
 import { hashOf } from '../base/crypto.js';
 import { printable } from '../base/log.js';
 import type { Genesis } from '../rules/genesis.js';
-import type { Store } from '../state/store.js';
 import { implementation } from '../version.js';
 import type { Dispute, Follower } from './follower.js';
 
@@ -31,18 +30,12 @@ export class Reporter {
   private sequence = 0;
 
   constructor(
-    private readonly name: string, private readonly follower: Follower, private readonly genesis: Genesis,
-    private readonly wallet: Wallet, private readonly store: Store,
+    private readonly follower: Follower, private readonly genesis: Genesis, private readonly wallet: Wallet,
   ) {}
 
   async step(l1Block: number): Promise<void> {
-    const { tip, dispute, committed, gateway: { server } } = this.follower;
-    if (!tip || !committed) return;
-    const record = `disputed/${this.name}`;
-    const disputed = this.store.get<number>(record);
-    // After a restart, a report from below the disputed block would withdraw what is not judged again yet.
-    if (!dispute && disputed !== undefined && tip.header.number < disputed && disputed <= committed.number) return;
-    if (disputed !== dispute?.number) this.store.write(() => this.store.put(record, dispute?.number));
+    const { tip, dispute, gateway: { server } } = this.follower;
+    if (!tip) return;
     const { hash: verifiedHash, number } = tip.header;
     const findings = { verifiedHash, verified: Number(number), disagreement: disagreementOf(dispute) };
     const content = JSON.stringify(findings);

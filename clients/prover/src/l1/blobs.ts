@@ -37,7 +37,7 @@ function* partsInCalldata(input: Buffer): Generator<Hex[]> {
 
 export class Blobs implements BlobReader {
   private readonly hasher = new Pool<Uint8Array, Hex | undefined>(new URL('blob-worker.js', import.meta.url), 1);
-  /** Checked blobs, so that a retry fetches only what it lacks. */
+  /** Checked blobs, the last used one last, so that a retry or another mend fetches only what it lacks. */
   private readonly recent = new Map<Hex, Uint8Array>();
 
   constructor(
@@ -62,17 +62,24 @@ export class Blobs implements BlobReader {
   }
 
   ofMend({ origin, own, ahead }: Mend): Promise<Uint8Array[]> {
-    return this.read(origin, hashesIn(own), hashesIn(ahead));
+    const [first, rest] = [hashesIn(own), hashesIn(ahead)];
+    // Too many blobs break the format, as none do.
+    return first.length + rest.length > mostBlobs ? Promise.resolve([]) : this.read(origin, first, rest);
   }
 
   private async read(origin: Origin, own: Hex[], ahead: Hex[]): Promise<Uint8Array[]> {
     const posting = await this.l1.block(origin.block);
-    const blocks = ahead.length > 0 ? await this.locate(ahead, posting) : undefined;
+    const blocks = ahead.some((hash) => !this.recent.has(hash)) ? await this.locate(ahead, posting) : undefined;
+    for (const hash of this.recent.keys()) {
+      if (this.recent.size > mostBlobs && !ahead.includes(hash)) this.recent.delete(hash);
+    }
     const blobs: Uint8Array[] = [];
     for (const hash of [...own, ...ahead]) {
-      blobs.push(this.recent.get(hash) ?? await this.fetch(hash, blocks?.get(hash) ?? posting));
+      const blob = this.recent.get(hash) ?? await this.fetch(hash, blocks?.get(hash) ?? posting);
+      this.recent.delete(hash);
+      this.recent.set(hash, blob);
+      blobs.push(blob);
     }
-    this.recent.clear();
     return blobs;
   }
 
@@ -106,10 +113,7 @@ export class Blobs implements BlobReader {
         continue;
       }
       for (const blob of candidates) {
-        if (blob.length !== blobBytes || await this.hasher.run(blob, commitmentTimeoutMs) !== hash) continue;
-        if (this.recent.size === 2 * mostBlobs) this.recent.clear();
-        this.recent.set(hash, blob);
-        return blob;
+        if (blob.length === blobBytes && await this.hasher.run(blob, commitmentTimeoutMs) === hash) return blob;
       }
       reasons.push(`${source.name} ${candidates.length > 0 ? 'gives other bytes' : 'lacks it'}`);
     }

@@ -5,6 +5,7 @@ import type { Hex } from '../base/bytes.js';
 import { hashOf, keccak } from '../base/crypto.js';
 import { demand, Malformed } from '../base/errors.js';
 import * as rlp from '../base/rlp.js';
+import { mostDeposits } from './deposits.js';
 import type { Frame } from './frame.js';
 import { decodeHeader, mostTransactions, type Block, type Header } from './header.js';
 
@@ -48,35 +49,46 @@ export function decodeCheckpointHeader(item: rlp.Item | undefined): CheckpointHe
   };
 }
 
+/** A signed transaction uses 21,000 gas also after its refund (EIP-7623). A deposit that fails can use none. */
+const capacityOf = ({ gasUsed }: Header): number =>
+  Math.min(mostDeposits + Number(gasUsed / 21_000n), mostTransactions);
+
 export function blockOf(chunk: rlp.Item): Block {
   // A copy, since a thread would get the whole body with a view of it.
-  const [, , header, list] = rlp.readList(Buffer.from(chunk), 4);
-  return { header: decodeHeader(header), transactions: rlp.readList(list, mostTransactions).map(rlp.readBytes) };
+  const [, , item, list] = rlp.readList(Buffer.from(chunk), 4);
+  const header = decodeHeader(item);
+  return { header, transactions: rlp.readList(list, capacityOf(header)).map(rlp.readBytes) };
 }
 
-async function consistent(headerItem: rlp.Item | undefined, chunks: rlp.Item[]): Promise<Checkpoint> {
-  const header = decodeCheckpointHeader(headerItem);
+function requireChain({ header, chunks }: Checkpoint): void {
   demand(chunks.length === header.chunks, 'the header states another number of chunks');
-  const hashes: Uint8Array[] = [];
   let last: Header | undefined;
   for (const [index, chunk] of chunks.entries()) {
-    const block = blockOf(chunk);
+    const next = decodeHeader(rlp.readList(chunk, 4)[2]);
+    demand(next.number === header.firstBlock + BigInt(index), 'a block has another number');
+    demand(!last || next.parentHash === last.hash, 'a block does not follow the one before it');
+    last = next;
+  }
+  demand(last?.hash === header.blockHash && last.stateRoot === header.stateRoot, 'the header names another last block');
+}
+
+/** For a header that a quorum has signed. It vouches for the blocks' headers, whose gas then bounds the work. */
+export async function requireConsistent(checkpoint: Checkpoint): Promise<void> {
+  requireChain(checkpoint);
+  const { header, chunks } = checkpoint;
+  const hashes: Uint8Array[] = [];
+  for (const [index, chunk] of chunks.entries()) {
     const [producer, flag, blockHeader] = rlp.readList(chunk, 4);
     const isLast = rlp.readInteger(flag, 1);
     demand(isLast <= 1n, 'isLast is no boolean');
-    demand(block.header.number === header.firstBlock + BigInt(index), 'a block has another number');
-    demand(!last || block.header.parentHash === last.hash, 'a block does not follow the one before it');
     hashes.push(keccak(rlp.list([
       ...[header.slot, rlp.readHex(producer, 20), index, isLast, header.inHash].map(rlp.scalar),
       blockHeader!,
-      rlp.list(block.transactions.map((transaction) => rlp.scalar(keccak(transaction)))),
+      rlp.list(blockOf(chunk).transactions.map((transaction) => rlp.scalar(keccak(transaction)))),
     ])));
-    last = block.header;
     await setImmediate();
   }
   demand(hashOf(...hashes) === header.chunksHash, 'the chunks do not give chunksHash');
-  demand(last?.hash === header.blockHash && last.stateRoot === header.stateRoot, 'the header names another last block');
-  return { header, chunks };
 }
 
 function decompress({ stored, bodyLength }: Frame): Uint8Array {
@@ -89,18 +101,20 @@ function decompress({ stored, bodyLength }: Frame): Uint8Array {
   }
 }
 
-export async function readBody(frame: Frame): Promise<Checkpoint[]> {
+/** It looks into no chunk, since anybody can have made the body. */
+export function readBody(frame: Frame): Checkpoint[] {
   const body = frame.format === 0 ? frame.stored : decompress(frame);
   demand(body.length === frame.bodyLength, 'the body has another length than the head states');
   if (frame.format === 2) {
     const items = rlp.readSequence(body, mostChunks + 1);
-    return [await consistent(items.at(-1), items.slice(0, -1))];
+    return [{ header: decodeCheckpointHeader(items.at(-1)), chunks: items.slice(0, -1) }];
   }
   const checkpoints: Checkpoint[] = [];
   for (const item of rlp.readSequence(body, frame.format === 3 ? 256 : 1)) {
     const [version, header, chunks] = rlp.readList(item, 3);
     demand(rlp.readInteger(version, 1) === 1n, 'a checkpoint has an unknown version');
-    const [before, next] = [checkpoints.at(-1), await consistent(header, rlp.readList(chunks, mostChunks))];
+    const before = checkpoints.at(-1);
+    const next = { header: decodeCheckpointHeader(header), chunks: rlp.readList(chunks, mostChunks) };
     demand(!before || next.header.parent === before.header.payloadHash, 'the batch is no chain');
     checkpoints.push(next);
   }

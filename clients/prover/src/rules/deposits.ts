@@ -23,6 +23,8 @@ export interface Deposit {
 }
 
 export const depositType = 0x7e;
+/** Of one checkpoint. */
+export const mostDeposits = 64;
 export const isDeposit = (transaction: Uint8Array): boolean => transaction[0] === depositType;
 
 export function inHashAfter(previous: Hex, { index, sender, to, value, gasLimit, data }: Message): Hex {

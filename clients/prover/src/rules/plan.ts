@@ -2,7 +2,7 @@
 import { fromHex } from '../base/bytes.js';
 import { Malformed } from '../base/errors.js';
 import { listRoot } from '../state/trie.js';
-import { decodeDeposit, isDeposit, type Deposit } from './deposits.js';
+import { decodeDeposit, isDeposit, mostDeposits, type Deposit } from './deposits.js';
 import { baseFeeAfter, isFeeTarget } from './fees.js';
 import type { Resources } from './genesis.js';
 import { constantFields, firstDifference, type Block, type Difference, type Fields, type Header } from './header.js';
@@ -74,7 +74,7 @@ function checkDeposits(transactions: Uint8Array[], due: Deposit[]): Difference |
     if (difference) return { ...difference, transaction };
   }
   return firstDifference({ deposits: Math.min(transactions.length, due.length) }, { deposits: due.length })
-    ?? excess('deposits', due.length, 64)
+    ?? excess('deposits', due.length, mostDeposits)
     ?? excess('gas of the deposits', due.reduce((sum, { gasLimit }) => sum + Number(gasLimit), 0), 8_000_000);
 }
 
