@@ -62,7 +62,8 @@ async function gas() {
   const rates: [string, number][] = [];
   for (const [name, program] of Object.entries(workloads)) {
     await run(machine, program, 1_000_000n);
-    rates.push([name, (await rateOf(1, () => run(machine, program, 1_021_000n))).cpu]);
+    const { megagas = 1 } = program;
+    rates.push([name, (await rateOf(megagas, () => run(machine, program, BigInt(megagas * 1e6 + 21_000)))).cpu]);
   }
   return rates.sort(([, a], [, b]) => a - b);
 }

@@ -4,6 +4,9 @@ import { word } from '../dist/base/bytes.js';
 import { keccak, sha256 } from '../dist/base/crypto.js';
 import { helper, points, type Program } from '../tests/programs.js';
 
+/** It runs for 1 Mgas, unless it gets slower with more. */
+type Workload = Program & { megagas?: number };
+
 const words = (...values: number[]): string => values.map((value) => word(value).toString('hex')).join('');
 const noise = (seed: number): string => `1${Buffer.from(keccak(word(seed))).toString('hex').slice(1, -1)}1`;
 const ones = (bytes: number): string => 'ff'.repeat(bytes);
@@ -15,6 +18,12 @@ function loop(body: string, setup = ''): Program {
 
 const arithmetic = (body: string): Program => loop(`${body} 50`, `7f${noise(1)} 7f${ones(32)} 7f${ones(31)}fd`);
 const calls = (helperCode: string): Program => ({ ...loop(`5f5f5f5f 73${helper.slice(2)} 6020 fa 50`), helperCode });
+
+/** Repeats a step with a counter on the stack, from `count` down to 1, and then calls an account without code. */
+function callsAfter(count: number, step: string): Workload {
+  const setup = `61${count.toString(16).padStart(4, '0')} 5b ${step} 50 6001 90 03 80 6003 57`;
+  return { ...loop(`5f5f5f5f 73${helper.slice(2)} 6020 fa 50`, setup), megagas: 16 };
+}
 
 /** It stops at a failed call, which would burn its gas at no cost. */
 function precompile(address: number, data: string): Program {
@@ -32,7 +41,7 @@ const p256Key = generateKeyPairSync('ec', { namedCurve: 'P-256' }).publicKey.exp
 const commitment = `9${bls1.slice(33, 128)}`;
 const versionedHash = sha256(Buffer.from(commitment, 'hex')).fill(1, 0, 1).toString('hex');
 
-export const workloads: Record<string, Program> = {
+export const workloads: Record<string, Workload> = {
   JUMPDEST: loop('5b5b5b5b'),
   MUL: arithmetic('8181 02'),
   SDIV: arithmetic('8282 05'),
@@ -63,6 +72,10 @@ export const workloads: Record<string, Program> = {
   'call without code': calls(''),
   'call that reverts': calls('5f5f fd'),
   'call that jumps in 24 kB': calls(`6003 56 5b 00 ${'6001'.repeat(12_000)}`),
+  'call after 1,000 SELFDESTRUCT': {
+    ...callsAfter(1000, '5f5f5f5f5f 85 611000 01 5a f1'), others: Array<string>(1000).fill('33ff'),
+  },
+  'call after 250 CREATE': callsAfter(250, '6001 5f 5f f0'),
   ecrecover: precompile(1, noise(1) + words(27, 1) + noise(2)),
   sha256: precompile(2, ''),
   ripemd160: precompile(3, ''),

@@ -34,6 +34,29 @@ test('BLOCKHASH gives the 256 blocks before the current one, and zero for others
   }
 });
 
+test('a call gets no copy of what its transaction has created and destroyed', async (t) => {
+  const { evm } = machine.vm;
+  const runCall = evm.runCall.bind(evm);
+  const sizes: number[] = [];
+  t.mock.method(evm, 'runCall', (options: Parameters<typeof runCall>[0]) => {
+    if (options.message) sizes.push(options.message.selfdestruct!.size + options.message.createdAddresses!.size);
+    return runCall(options);
+  });
+  await run(machine, { code: '6001 5f5f f0 5f5f5f5f5f 611001 5a f1 5f5f5f5f5f 5a fa', others: ['33ff'] }, 200_000n);
+  assert.deepEqual(sizes, [0, 0, 0]);
+});
+
+test('a revert undoes the SELFDESTRUCT of a new contract, but not an earlier one', async () => {
+  // The contract has the code 33ff. Its address goes to slot 0, where the helper finds it.
+  const create = '69 6133ff5f526002601ef3 5f 52 600a 6016 5f f0 5f 55';
+  const destroy = '5f5f5f5f5f 5f54 5a f1';
+  for (const [before, end, survives] of [['', '00', false], ['', 'fd', true], [destroy, 'fd', false]] as const) {
+    const code = `${create} ${before} 5f5f5f5f 73${helper.slice(2)} 5a f4`;
+    const { state } = await run(machine, { code, helperCode: `${destroy} 5f5f ${end}` }, 300_000n);
+    assert.equal(!!state.account(state.slot(main, toHex(word(0))).value), survives);
+  }
+});
+
 test('calls nest to the depth limit without overflowing the stack', async () => {
   const { state } = await run(machine, { code: '5f54 6001 01 5f55 5f5f5f5f5f 30 5a f1' }, 10n ** 14n);
   assert.equal(Number(state.slot(main, toHex(word(0))).value), 1025);

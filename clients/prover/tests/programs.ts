@@ -1,5 +1,5 @@
 // Runs code on the prover's EVM.
-import { fromHex, zeroAddress, zeroHash } from '../dist/base/bytes.js';
+import { fixed, fromHex, toHex, zeroAddress, zeroHash } from '../dist/base/bytes.js';
 import type { Machine } from '../dist/evm/machine.js';
 import { State } from '../dist/state/state.js';
 import { emptyRoot, noPreimages } from '../dist/state/trie.js';
@@ -11,13 +11,17 @@ export interface Program {
   code: string;
   helperCode?: string;
   data?: string;
+  /** The codes of the addresses from 0x1001 on. */
+  others?: string[];
 }
 
 /** It runs in block 1000, and all bytes of the hash of block 999 - i are 255 - i. */
-export async function run(machine: Machine, { code, helperCode = '', data = '' }: Program, gasLimit: bigint) {
+export async function run(machine: Machine, program: Program, gasLimit: bigint) {
+  const { code, helperCode = '', data = '', others = [] } = program;
   const state = new State(emptyRoot, noPreimages);
   state.setCode(main, fromHex(`0x${code.replaceAll(' ', '')}`));
   state.setCode(helper, fromHex(`0x${helperCode.replaceAll(' ', '')}`));
+  others.forEach((other, i) => state.setCode(toHex(fixed(0x1001 + i, 20)), fromHex(`0x${other}`)));
   state.endTransaction(null);
   const block = { number: 1000n, timestamp: 1n, coinbase: zeroAddress, baseFeePerGas: 1n, prevRandao: zeroHash };
   machine.begin(state, { ...block, gasLimit }, new Uint8Array(256 * 32).map((_, at) => 255 - (at >> 5)));

@@ -2,7 +2,7 @@
 import {
   EVM, EVMError, type EVMOpts, type EVMResult, type EVMRunCallOpts, type ExecResult, type Message,
 } from '@ethereumjs/evm';
-import { Account } from '@ethereumjs/util';
+import { Account, type PrefixedHexString } from '@ethereumjs/util';
 import { noBytes } from '../base/bytes.js';
 import { halt, replacedOpcodes, type Frame } from './opcodes.js';
 
@@ -29,8 +29,30 @@ function shortenReverts(journal: Journal): void {
   };
 }
 
+/**
+ * What one transaction has created and destroyed. The library copies and merges a frame's two sets at each call, in
+ * quadratic time. So those stay empty, and a failed call takes its entries out of these.
+ */
+class Lifetimes {
+  readonly createdAddresses = new Set<PrefixedHexString>();
+  readonly selfdestruct = new Map<PrefixedHexString, PrefixedHexString>();
+  readonly undo: (() => void)[] = [];
+
+  create(address: PrefixedHexString): void {
+    if (!this.createdAddresses.has(address)) this.undo.push(() => this.createdAddresses.delete(address));
+    this.createdAddresses.add(address);
+  }
+
+  destroy(address: PrefixedHexString, beneficiary: PrefixedHexString): void {
+    if (!this.selfdestruct.has(address)) this.undo.push(() => this.selfdestruct.delete(address));
+    this.selfdestruct.set(address, beneficiary);
+  }
+}
+
 /** The library's opcodes, gas and calls, in a loop that has no hooks and awaits only what is asynchronous. */
 export class TunedEvm extends EVM {
+  private lifetimes = new Lifetimes();
+
   constructor(options: EVMOpts) {
     super(options);
     shortenReverts(this.journal as unknown as Journal);
@@ -38,14 +60,21 @@ export class TunedEvm extends EVM {
   }
 
   override async runCall(options: EVMRunCallOpts): Promise<EVMResult> {
+    // A creation adds its address to the message's set, which the caller must not get back.
+    if (options.message) options.message.createdAddresses = new Set();
+    else this.lifetimes = new Lifetimes();
+    const height = this.lifetimes.undo.length;
     const result = await super.runCall(options);
+    if (result.execResult.exceptionError) for (const undo of this.lifetimes.undo.splice(height)) undo();
     // The caller would copy all its logs to append none.
     if (result.execResult.logs?.length === 0) Object.assign(result.execResult, { logs: undefined });
     return result;
   }
 
   protected override async runInterpreter(message: Message): Promise<ExecResult> {
-    const { caller, codeAddress, createdAddresses, depth, gasLimit, gasRefund, isStatic, selfdestruct } = message;
+    const { caller, codeAddress, depth, gasLimit, gasRefund, isStatic } = message;
+    const { createdAddresses, selfdestruct } = this.lifetimes;
+    for (const created of message.createdAddresses!) this.lifetimes.create(created);
     const [address, code] = [message.to!, message.code as Uint8Array];
     const env = {
       address, caller, code, codeAddress, createdAddresses, depth, gasRefund, isStatic,
@@ -58,10 +87,11 @@ export class TunedEvm extends EVM {
       blobVersionedHashes: [],
     };
     const interpreter = new Interpreter(this, this.stateManager, this.blockchain, env, gasLimit, this.journal);
-    const result = Object.assign(interpreter._result, { selfdestruct, createdAddresses });
+    const result = interpreter._result;
     const frame = interpreter['_runState'];
     frame.code = code;
     const exceptionError = await this.runFrame(frame);
+    for (const [destroyed, beneficiary] of result.selfdestruct) this.lifetimes.destroy(destroyed, beneficiary);
     const keepsGas = !exceptionError || exceptionError.error === EVMError.errorMessages.REVERT;
     // After an error, `runCall` drops the logs, the refund and both sets.
     return {
