@@ -242,8 +242,7 @@ internal sealed partial class JsonRpcServer
         RpcError? error = TryReadHead(request, out string name, out JsonElement parameters);
         RpcMethod? method = error is null ? _methods.Find(name) : null;
         error ??= method is null ? RpcError.MethodNotFound(name) : method.Refuse(session.Client.ApiKey);
-        return _rates.TryTakeCall(session.Client, error is null ? method!.Cost : 1, method?.Sends == true)
-            is { } refusal
+        return _rates.TryTakeCall(session.Client, error is null ? method!.Cost : 1) is { } refusal
             ? new Admission(method, parameters, RpcError.Limit(refusal.Message), refusal.RetryAfter)
             : new Admission(method, parameters, error, null);
     }

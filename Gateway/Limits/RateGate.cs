@@ -27,10 +27,7 @@ internal sealed class RateGate(LimitOptions options, ClientLimiter limiter, Usag
         TryTakeRate(in client, cost) ?? TryUse(client.Key, client.Quota, cost, client.ApiKey?.Makers);
 
     /// <summary>The same for JSON-RPC, which the rollup's quotas bound too. Statuses and peers outlast those.</summary>
-    /// <param name="client">The client.</param>
-    /// <param name="cost">In units.</param>
-    /// <param name="sends">Whether it sends a transaction, which other clients without a key cannot prevent.</param>
-    public RateRefusal? TryTakeCall(in ClientId client, double cost, bool sends = false)
+    public RateRefusal? TryTakeCall(in ClientId client, double cost)
     {
         TenantConfig config = usage.Config;
         if (config is { RollupQuota: null, KeylessQuota: null })
@@ -42,13 +39,7 @@ internal sealed class RateGate(LimitOptions options, ClientLimiter limiter, Usag
         return TryTakeRate(in client, cost) ?? (client.Key is { } key
             ? TryUse(key, client.Quota, cost, [.. client.ApiKey?.Makers ?? [], rollup])
             : TryTakeShare(in client, config.KeylessQuota, cost)
-                ?? TryUsePool());
-
-        RateRefusal? TryUsePool()
-        {
-            RateRefusal? refusal = TryUse(TenantConfig.KeylessAccount, config.KeylessQuota, cost, [rollup]);
-            return sends && config.KeylessQuota is not null ? null : refusal;
-        }
+                ?? TryUse(TenantConfig.KeylessAccount, config.KeylessQuota, cost, [rollup]));
     }
 
     private bool IsExempt(in ClientId client) =>

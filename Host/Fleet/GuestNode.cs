@@ -7,6 +7,7 @@ using Cloud.Settlement.L1;
 using Cloud.Settlement.Publishing;
 using Cloud.Silo.Hosting;
 using Cloud.Silo.Rollups;
+using Cloud.Storage;
 
 namespace Cloud.Host.Fleet;
 
@@ -125,10 +126,17 @@ internal sealed class GuestNode(RollupHostOptions options, IL1Client l1)
         {
             Turn = options.PayerTurn,
         };
-        if (await payer.AbandonJournalAsync(Journal, token).ConfigureAwait(false)
-            is { } outcome and not SenderOutcome.Mined)
+        try
         {
-            options.Progress?.Invoke($"its pending transaction was not replaced: {outcome.Describe()}");
+            if (await payer.AbandonJournalAsync(Journal, token).ConfigureAwait(false)
+                is { } outcome and not SenderOutcome.Mined)
+            {
+                options.Progress?.Invoke($"its pending transaction was not replaced: {outcome.Describe()}");
+            }
+        }
+        catch (StorageException damage)
+        {
+            options.Progress?.Invoke($"its pending transaction is not known: {damage.File}: {damage.Rule}");
         }
     }
 

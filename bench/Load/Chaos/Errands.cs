@@ -96,7 +96,8 @@ internal sealed class Errands(Run run, PublicL1 l1, Site site, CloudCommand clou
         byte[] creation = [.. Hex.Decode(code), .. new AbiTuple().Add(L1Account.Ether * 1_000).Encode()];
         for (bool isDone = false; !isDone; await run.WaitAsync(isDone ? 0 : 3))
         {
-            // A reorganisation may have removed the token, so each attempt has its own.
+            // A reorganisation may have removed the token, or the ETH that pays for its contract on the L2.
+            await holder.SendAsync(site.Rollup, RollupCalls.Deposit(holder.Key.Address, 100_000, []), L1Account.Ether);
             L1Receipt? receipt = await holder.TransactAsync(run, null, creation);
             isDone = receipt?.ContractAddress is { } token
                 && await cloud.TryAsync(holder.Key, ["deposit", "100", "--token", $"{token}", "--wait", .. Where]);

@@ -111,12 +111,6 @@ public sealed class TenantTests
             ClientId client = ClientId.Of(IPAddress.Parse(address));
             Assert.Equal(10, Enumerable.Range(0, 100).Count(_ => gate.TryTakeCall(client, 1) is null));
         }
-
-        // When they have used it all, a wallet can still send within its own part.
-        await ExpectAsync(chain, 200, "PUT quotas/keyless", Host, """{"perDay":20}""");
-        ClientId wallet = ClientId.Of(IPAddress.Parse("192.0.2.3"));
-        Assert.NotNull(gate.TryTakeCall(wallet, 1));
-        Assert.Equal(1, Enumerable.Range(0, 100).Count(_ => gate.TryTakeCall(wallet, 1, sends: true) is null));
     }
 
     [Fact]
