@@ -3,11 +3,11 @@ import { test } from 'node:test';
 import { zeroHash } from '../dist/base/bytes.js';
 import { Crashed, Pool } from '../dist/base/pool.js';
 import * as rlp from '../dist/base/rlp.js';
-import type { Stop } from '../dist/derivation/derivation.js';
+import type { Derivation, Stop } from '../dist/derivation/derivation.js';
 import { objects, vetoes } from '../dist/duties/policy.js';
 import { Endpoints } from '../dist/l1/endpoints.js';
 import { baseOf, Incomplete } from '../dist/l1/ledger.js';
-import { Watcher } from '../dist/l1/watcher.js';
+import { Watcher, type View } from '../dist/l1/watcher.js';
 import { readBody, requireConsistent } from '../dist/rules/body.js';
 import { readFrame } from '../dist/rules/frame.js';
 import { decodeHeader, encodeHeader } from '../dist/rules/header.js';
@@ -15,6 +15,14 @@ import { checkpointZero } from '../dist/start/identity.js';
 import { accepted, checkpoints, deriveAll, event, messages, openChain, padded, proposed, viewOf } from './fixtures.js';
 
 const first = checkpoints[0]!;
+
+/** Whether it objects and whether it vetoes, `age` seconds into a challenge period of 10,000. */
+function acts(derivation: Derivation, view: View, age = 9500): boolean[] {
+  const [stop, now] = [derivation.progress(view).stop!, view.head.time];
+  const clock = { now, slot: 36, challengePeriod: 10_000 };
+  const proof = { from: 1, payableAt: now - age + 10_000, isUnanimous: false };
+  return [objects(stop, now - age, clock), vetoes(stop, proof, clock)];
+}
 
 test('a restart, a removal and a second posting execute no block again', async (t) => {
   const { derivation, restart, verifier } = openChain(t);
@@ -80,14 +88,8 @@ test('a step tries one mend, and neither an untried mend nor a removal is overlo
   blobs.get(first.blobsHash)!.fill(1, 300, 310);
   blobs.set('0x01', padded(accepted[1]!.blob)).set('0x03', padded(accepted[0]!.blob));
   const events = [proposed(first), ...['0x01', '0x01', '0x03'].map((own) => event('CheckpointMended', 1n, own, '0x'))];
-  const [mended, pruned, flooded] = [restart(), restart(), restart()];
-  const acts = (derivation: typeof mended, view: ReturnType<typeof viewOf>): boolean[] => {
-    const [stop, now] = [derivation.progress(view).stop!, view.head.time];
-    const clock = { now, slot: 36, challengePeriod: 10_000 };
-    const proof = { from: 1, payableAt: now + 500, isUnanimous: false };
-    return [objects(stop, now - 9500, clock), vetoes(stop, proof, clock)];
-  };
-  for (const view of [viewOf(events), viewOf(events, 1000)]) {
+  const [mended, pruned] = [restart(), restart()];
+  for (const view of [viewOf(events), viewOf(events, 149)]) {
     await assert.rejects(mended.step(view), /mends are being tried/);
     assert.deepEqual([mended.hasMendsToTry, acts(mended, view)], [true, [false, false]]);
   }
@@ -96,18 +98,31 @@ test('a step tries one mend, and neither an untried mend nor a removal is overlo
   await assert.rejects(pruned.step(viewOf(events)), /mends are being tried/);
   assert.equal(await pruned.step(viewOf([...events, event('ChainPruned', 0n)], 101)), false);
   assert.equal(pruned.hasMendsToTry, false);
-
-  // A new false mend is there at each step.
-  const stream = events.slice(0, 2);
-  const next = (block: number) => {
-    stream.push(event('CheckpointMended', 1n, '0x01', '0x'));
-    return viewOf(stream, block);
-  };
-  for (const block of [100, 101, 200, 201, 1000]) await assert.rejects(flooded.step(next(block)));
-  assert.deepEqual(acts(flooded, viewOf(stream, 1000)), [false, false]);
-  await assert.rejects(flooded.step(next(1001)), /is unreadable/);
-  assert.deepEqual(acts(flooded, next(1002)), [true, true]);
 });
+
+for (const [sort, own] of [['false mends', '0x01'], ['mends without blobs', '0x02']] as const) {
+  test(`a flood of ${sort} prevents no objection or veto, and a restart gets its ten minutes`, async (t) => {
+    const { derivation, restart, blobs } = openChain(t);
+    blobs.get(first.blobsHash)!.fill(1, 300, 310);
+    blobs.set('0x01', padded(accepted[1]!.blob));
+    const events = [proposed(first)];
+    const actsAfter = async (prover: Derivation, block: number, mends: number) => {
+      events.push(...Array.from({ length: mends }, () => event('CheckpointMended', 1n, own, '0x')));
+      await assert.rejects(prover.step(viewOf(events, block)), /checkpoint 1 is un/);
+      return acts(prover, viewOf(events, block));
+    };
+    await actsAfter(derivation, 100, 0);
+    await actsAfter(derivation, 120, 1);
+    assert.deepEqual(await actsAfter(derivation, 149, 10), [false, false]);
+    assert.deepEqual(await actsAfter(derivation, 150, 10), [true, true]);
+    assert.deepEqual(acts(derivation, viewOf(events, 150), 8999), [false, false]);
+
+    const restarted = restart();
+    assert.deepEqual(await actsAfter(restarted, 1000, 10), [false, false]);
+    assert.deepEqual(await actsAfter(restarted, 1049, 10), [false, false]);
+    assert.deepEqual(await actsAfter(restarted, 1050, 10), [true, true]);
+  });
+}
 
 test('an unknown fork is no verdict', async (t) => {
   const { derivation } = openChain(t);

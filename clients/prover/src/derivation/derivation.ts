@@ -15,7 +15,7 @@ export interface Stop {
   entry: Entry;
   kind: 'invalid' | 'unreadable' | 'diverged' | 'unavailable' | 'unexecuted';
   reason: string;
-  /** L1's time at the start of the first and of the latest whole attempt with this result, in seconds. */
+  /** L1's time at the start of the first and of the latest step that failed, in seconds. */
   since: number;
   triedAt: number;
 }
@@ -39,7 +39,6 @@ type Failure = Pick<Stop, 'kind' | 'reason'>;
 /** A judgement of a checkpoint with the mends that it had at one time of L1. */
 interface Attempt {
   entry: Entry;
-  time: number;
   steps: Steps<Failure | undefined>;
 }
 
@@ -91,9 +90,9 @@ export class Derivation {
     // An event that is not read yet may remove an unproven checkpoint.
     if (!entry || (!view.isCurrent && entry.number > view.ledger.proven)) return false;
     if (!stop || (!isVerdict(stop) && stop.triedAt !== view.head.time)) {
-      attempt ??= { entry, time: view.head.time, steps: this.follow(view, entry) };
+      attempt ??= { entry, steps: this.follow(view, entry) };
     }
-    const failure = attempt ? await this.advance(attempt, stop && this.stop) : stop;
+    const failure = attempt ? await this.advance(attempt, stop, view.head.time) : stop;
     if (failure) throw new Error(`checkpoint ${entry.number} is ${failure.kind}: ${failure.reason}`);
     return true;
   }
@@ -119,15 +118,17 @@ export class Derivation {
     return true;
   }
 
-  /** Only a whole attempt moves `triedAt`, which objections and vetoes wait for. */
-  private async advance(attempt: Attempt, before: Stop | undefined): Promise<Failure | undefined> {
-    const { entry, time, steps } = attempt;
+  /** Each step moves `triedAt` and no false mend moves `since`, or a stranger could put off objections and vetoes. */
+  private async advance(attempt: Attempt, before: Stop | undefined, time: number): Promise<Failure | undefined> {
+    const { entry, steps } = attempt;
     const next = await steps.next();
     if (!next.done) {
-      [this.paused, this.stop] = [attempt, before ?? { ...untried, entry, since: time, triedAt: time }];
+      [this.paused, this.stop] = [attempt, { ...untried, entry, since: time, ...before, triedAt: time }];
       return untried;
     }
-    const since = before && before.kind === next.value?.kind ? before.since : time;
+    // Data that has come at last gets its own time to execute.
+    const isFirstCrash = next.value?.kind === 'unexecuted' && before?.kind !== 'unexecuted';
+    const since = before && !isFirstCrash ? before.since : time;
     this.stop = next.value && { ...next.value, entry, since, triedAt: time };
     return next.value;
   }
