@@ -76,14 +76,15 @@ async function age() {
   const deposits = [depositOf(messages[1]!)];
   const samples = [];
   let tip = reset(genesis);
-  for (let blocks = 1; blocks <= 2000; blocks++) {
+  // Resident memory rises for thousands of blocks before it levels off.
+  for (let blocks = 1; blocks <= 20_000; blocks++) {
     const { block, place } = await build(genesis, executor, tip, deposits.map(encodeDeposit), store.preimages);
     const planned = plan({ genesis, forks: [] }, tip, block, place, deposits);
     assert.ok('tip' in planned && !await verifier.verify(planned));
     tip = planned.tip;
     if (blocks % 100 === 0) store.write(() => verifier.blocks.finalise(block.header));
     while (verifier.blocks.prune());
-    if (blocks % 500 !== 0) continue;
+    if (blocks % 2000 !== 0) continue;
     gc!();
     const { rss, heapUsed } = process.memoryUsage();
     samples.push({ blocks, rss, heapUsed, entries: store.entries, disk: statSync(join(folder, 'prover.mdb')).size });
