@@ -112,14 +112,16 @@ for (const [sort, own] of [['false mends', '0x01'], ['mends without blobs', '0x0
       return acts(prover, viewOf(events, block));
     };
     await actsAfter(derivation, 100, 0);
-    await actsAfter(derivation, 120, 1);
+    for (const block of [110, 120, 130, 140]) await actsAfter(derivation, block, 1);
     assert.deepEqual(await actsAfter(derivation, 149, 10), [false, false]);
     assert.deepEqual(await actsAfter(derivation, 150, 10), [true, true]);
     assert.deepEqual(acts(derivation, viewOf(events, 150), 8999), [false, false]);
+    assert.deepEqual(acts(derivation, viewOf(events, 900)), [false, false], 'an old failure is no reason');
 
     const restarted = restart();
-    assert.deepEqual(await actsAfter(restarted, 1000, 10), [false, false]);
-    assert.deepEqual(await actsAfter(restarted, 1049, 10), [false, false]);
+    for (const block of [900, 1010, 1020, 1030, 1040, 1049]) {
+      assert.deepEqual(await actsAfter(restarted, block, 10), [false, false], 'an outage is no time of trying');
+    }
     assert.deepEqual(await actsAfter(restarted, 1050, 10), [true, true]);
   });
 }

@@ -15,7 +15,7 @@ export interface Stop {
   entry: Entry;
   kind: 'invalid' | 'unreadable' | 'diverged' | 'unavailable' | 'unexecuted';
   reason: string;
-  /** L1's time at the start of the first and of the latest step that failed, in seconds. */
+  /** L1's time at the start of the first and of the latest step that failed, in seconds. Outages move the first. */
   since: number;
   triedAt: number;
 }
@@ -43,6 +43,8 @@ interface Attempt {
 }
 
 const mendDepth = 12;
+/** A longer time between two tries to get data was an outage of the prover, and counts as this long. */
+const longestPauseSeconds = 120;
 const untried: Failure = { kind: 'unavailable', reason: 'its own blobs are unreadable, and its mends are being tried' };
 
 export const isVerdict = ({ kind }: Stop): boolean => kind !== 'unavailable' && kind !== 'unexecuted';
@@ -122,14 +124,15 @@ export class Derivation {
   private async advance(attempt: Attempt, before: Stop | undefined, time: number): Promise<Failure | undefined> {
     const { entry, steps } = attempt;
     const next = await steps.next();
+    const outage = before?.kind === 'unavailable' ? Math.max(0, time - before.triedAt - longestPauseSeconds) : 0;
+    const since = (before?.since ?? time) + outage;
     if (!next.done) {
-      [this.paused, this.stop] = [attempt, { ...untried, entry, since: time, ...before, triedAt: time }];
+      [this.paused, this.stop] = [attempt, { ...untried, entry, ...before, since, triedAt: time }];
       return untried;
     }
     // Data that has come at last gets its own time to execute.
     const isFirstCrash = next.value?.kind === 'unexecuted' && before?.kind !== 'unexecuted';
-    const since = before && !isFirstCrash ? before.since : time;
-    this.stop = next.value && { ...next.value, entry, since, triedAt: time };
+    this.stop = next.value && { ...next.value, entry, since: isFirstCrash ? time : since, triedAt: time };
     return next.value;
   }
 

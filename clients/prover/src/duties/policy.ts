@@ -23,8 +23,8 @@ export function objects(stop: Stop, postedAt: number, { now, slot, challengePeri
     case 'unreadable':
       return now >= postedAt + 8 * slot;
     case 'unavailable':
-      // One failed request after a restart is no reason.
-      return now >= postedAt + longWait && stop.triedAt - stop.since >= Math.min(retrySeconds, longWait);
+      // One failed request after a restart is no reason, nor is a failure from before an outage.
+      return stop.triedAt >= postedAt + longWait && stop.triedAt - stop.since >= Math.min(retrySeconds, longWait);
     default:
       return false;
   }
@@ -35,5 +35,6 @@ export function vetoes(stop: Stop, proof: AcceptedProof, { now, challengePeriod 
   if (now >= proof.payableAt) return false;
   if (isVerdict(stop)) return true;
   if (proof.isUnanimous || (stop.kind === 'unavailable' && proof.from > stop.entry.number)) return false;
-  return now >= proof.payableAt - challengePeriod / 10 && stop.triedAt - stop.since >= retrySeconds;
+  const knownAt = stop.kind === 'unavailable' ? stop.triedAt : now;
+  return knownAt >= proof.payableAt - challengePeriod / 10 && stop.triedAt - stop.since >= retrySeconds;
 }
