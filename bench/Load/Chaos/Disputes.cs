@@ -112,6 +112,13 @@ internal sealed class Disputes(Run run, PublicL1 l1, Site site, CloudCommand clo
         Machine[] faulty = bug.IsInNode ? nodes : [site.SecondProver!];
         Array.ForEach(faulty, static machine => machine.Kill());
         File.Delete(run.PathOf(OrderFile));
+
+        // A roll-back takes up to two rebuilds, and a node gives up after five in an hour. Real bugs are further apart.
+        foreach (string repairs in faulty.Select(one => Path.Combine(one.Data, "set-aside")).Where(Directory.Exists))
+        {
+            Directory.Delete(repairs, recursive: true);
+        }
+
         if (bug.IsInNode && !mendsFirst)
         {
             await RollBackAsync();
