@@ -365,7 +365,7 @@ internal sealed class ChainEngine
                 case ChainEffect.RebuildNeeded rebuild:
                     string cause = rebuild.OverridesLock
                         ? "L1 has ruled out locked blocks that this node had stored."
-                        : "L1 has removed settled blocks, by a prune or a deep reorganisation.";
+                        : "L1 has removed settled blocks, by a prune, a roll-back or a deep reorganisation.";
                     _contradicted.TrySetResult(new Contradiction(cause, IsDivergence: false));
                     if (!_journal.IsReplaying)
                     {

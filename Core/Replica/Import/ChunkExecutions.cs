@@ -272,7 +272,7 @@ internal sealed class ChunkExecutions(
     internal static ChunkCheck Finish(ChunkWork work, ChunkStep.Reject reject)
     {
         work.State = ChunkWorkState.Done;
-        Evidence? evidence = reject.Fault is { } fault ? new Evidence.InvalidChunk(work.Proposal.WithoutBodies(), new ReexecutionClaim(fault, Hash256.Zero)) : null;
+        Evidence? evidence = ChunkCheck.EvidenceOf(work.Proposal, reject.Fault);
         return work.Check = new ChunkCheck(reject.Verdict, work.BlockHash, reject.Detail, evidence);
     }
 

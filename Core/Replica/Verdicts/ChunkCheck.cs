@@ -16,9 +16,15 @@ public sealed record ChunkCheck(ChunkVerdict Verdict, Hash256 BlockHash, string?
     internal static ChunkCheck Of(ChunkProposal proposal, in Hash256 blockHash, VerificationResult result)
     {
         ChunkVerdict verdict = VerdictOf(result);
-        Evidence? evidence = result.Fault is { } fault ? new Evidence.InvalidChunk(proposal.WithoutBodies(), new ReexecutionClaim(fault, Hash256.Zero)) : null;
+        Evidence? evidence = EvidenceOf(proposal, result.Fault);
         return new ChunkCheck(verdict, blockHash, result is VerificationResult.Valid ? null : result.ToString(), evidence);
     }
+
+    /// <summary>Null without a fault, and for a chunk from L1's blobs, which has no signature to blame.</summary>
+    internal static Evidence? EvidenceOf(ChunkProposal proposal, ReexecutionFault? fault) =>
+        fault is { } found && proposal.Signature != default
+            ? new Evidence.InvalidChunk(proposal.WithoutBodies(), new ReexecutionClaim(found, Hash256.Zero))
+            : null;
 
     internal static ChunkVerdict VerdictOf(VerificationResult result) => result switch
     {

@@ -113,7 +113,7 @@ internal sealed class Disputes(Run run, PublicL1 l1, Site site, CloudCommand clo
         Array.ForEach(faulty, static machine => machine.Kill());
         File.Delete(run.PathOf(OrderFile));
 
-        // A roll-back takes up to two rebuilds, and a node gives up after five in an hour. Real bugs are further apart.
+        // A roll-back takes several rebuilds, and a node gives up after five in an hour. Real bugs are further apart.
         foreach (string repairs in faulty.Select(one => Path.Combine(one.Data, "set-aside")).Where(Directory.Exists))
         {
             Directory.Delete(repairs, recursive: true);

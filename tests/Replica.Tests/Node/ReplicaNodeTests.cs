@@ -499,6 +499,11 @@ public sealed class ReplicaNodeTests
         Assert.Equal(wrong.Producer, Assert.IsType<EvidenceVerdict.NeedsReexecution>(evidence.Verify(_rollup.Domains)).Offender);
         Assert.Equal(0UL, follower.Node.View.Latest.Number);
 
+        // From L1's blobs it comes without a signature, and accuses nobody.
+        ChunkProposal unsigned = new(proposal.Context, wrong, default, [.. block.Transactions.Select(one => one.Raw)]);
+        ChunkCheck posted = await follower.Node.ExecuteIsolatedAsync(unsigned, _time.GetUtcNow().AddSeconds(5));
+        Assert.Equal((ChunkVerdict.StateMismatch, null), (posted.Verdict, posted.Evidence));
+
         // The honest one is a second proposal at the place: evidence, and delivered once the committee certifies it.
         Assert.IsType<FeedOutcome.Equivocation>(await follower.Node.ChunkArrivedAsync(NodeRollup.Valid(proposer.Node.View.Latest.Proposal!)));
         await follower.Node.CertificateArrivedAsync(_rollup.Certify(chunk.Header));
