@@ -76,7 +76,7 @@ public sealed class FirstCustomerTests : IDisposable
         Assert.Contains("4 of 4 seats", $"{created.GetProperty("warnings")}", StringComparison.Ordinal);
         Assert.Equal("bakery", (await api.GetAsync("bakery/api/v1/network")).GetProperty("name").GetString());
         Assert.Equal(
-            [500_000, 1_000_000],
+            [500_000, 50_000],
             (await api.GetAsync("bakery/operator/v1/quotas", key)).EnumerateObject()
                 .Select(static one => one.Value.GetProperty("day").GetProperty("quota").GetInt32()));
 
