@@ -44,6 +44,14 @@ internal sealed class Disputes(Run run, PublicL1 l1, Site site, CloudCommand clo
 
         JsonNode found = await TriggerAsync(bug);
         await RequireStopAsync((ulong)found["block"]!);
+        if (bug.IsInNode)
+        {
+            // A slot is built before it begins.
+            JsonNode wrong = await Gateway.Node.GetAsync($"blocks/{found["block"]}", run.Token);
+            long present = (long)((DateTimeOffset.UtcNow - site.Deployment.Genesis.Timing.Genesis) / Run.Slot);
+            run.WrongSlots.Add(((long)wrong["slot"]!, present + 2));
+        }
+
         await MendAsync(bug, mendsFirst);
         await prove();
 

@@ -17,6 +17,9 @@ internal sealed class Run(Scenario scenario, string programs, bool isVerbose, Ca
 
     internal Scenario Scenario => scenario;
 
+    /// <summary>The slots that nodes have built from a planted bug's first wrong block until their mend.</summary>
+    internal List<(long First, long Last)> WrongSlots { get; } = [];
+
     internal string Programs => programs;
 
     internal CancellationToken Token => token;

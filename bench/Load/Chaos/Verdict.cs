@@ -44,6 +44,7 @@ internal sealed class Verdict(Run run, PublicL1 l1, Site site, Users users, Prom
             }
 
             Accuse((await node.Node.ListAsync("evidence", run.Token))
+                .Where(evidence => !IsOfPlantedBug(evidence))
                 .Select(evidence => (Address.Parse($"{evidence["offender"]}"), $"{node} has {evidence["offence"]}")));
         }
 
@@ -111,6 +112,10 @@ internal sealed class Verdict(Run run, PublicL1 l1, Site site, Users users, Prom
 
         Accuse(watcher.State.Punishments.Select(static it => (it.Validator, $"L1 has taken {it.Amount} wei")));
     }
+
+    /// <summary>A mended node rightly finds such a chunk invalid. L1 takes no stake for it.</summary>
+    private bool IsOfPlantedBug(JsonNode evidence) => $"{evidence["offence"]}" == "invalid-chunk-proposal"
+        && run.WrongSlots.Exists(wrong => (long)evidence["slot"]! is var at && wrong.First <= at && at <= wrong.Last);
 
     private void Accuse(IEnumerable<(Address Validator, string What)> charges)
     {
