@@ -36,6 +36,7 @@ contract EvidenceModule is Module, Stakes, Challenges, Faults {
     error BlobHashesMismatch();
     error NotGivenUp(uint256 number);
     error ProversDoNotObject(bytes32 statement);
+    error RolledBackSince(uint256 slot);
 
     event EquivocationProven(
         address indexed validator,
@@ -148,6 +149,8 @@ contract EvidenceModule is Module, Stakes, Challenges, Faults {
         if (_countVotes(statement, votes) <= (votes.committee.length * 2) / 3) return;
         // A batch skips no slot.
         _rolledBack[entry.slot - (_entryOf(number) - number)] = true;
+        // Validators sign one slot ahead.
+        _skipsFreeBefore = _currentSlot() + 2;
         _removeFrom(number, _tips, parent);
         emit CheckpointInvalidated(number, entry.payloadHash, Fault.RolledBack, address(0));
     }
@@ -238,6 +241,7 @@ contract EvidenceModule is Module, Stakes, Challenges, Faults {
         (bool isProven, bytes memory answer) = _faultJudge.staticcall(evidence);
         if (!isProven) _revertWith(answer);
         Verdict memory v = abi.decode(answer, (Verdict));
+        if (v.kind == SKIPPED_COMMIT && v.slot < _skipsFreeBefore) revert RolledBackSince(v.slot);
         emit EquivocationProven(v.validator, v.kind, v.slot, v.first, v.second);
         // One false claim denies many votes or commits, and its key repeats it in every slot.
         bool isClaim = v.kind == FALSE_ENTRY || v.kind == SKIPPED_COMMIT;

@@ -321,8 +321,9 @@ contract ProofModule is Module, Challenges {
     /// @return provers The standby; zero for none.
     /// @return isDue Whether a proof of theirs would be accepted now, and make them the verifier.
     /// @return isTakenOver Whether they are the former verifier, and can still veto.
-    function standby() external view returns (IProofVerifier provers, bool isDue, bool isTakenOver) {
-        return (_standby, _isStandbyDue(), _isTakenOver);
+    /// @return isSwapped Whether the standby that governance has named is the verifier now.
+    function standby() external view returns (IProofVerifier provers, bool isDue, bool isTakenOver, bool isSwapped) {
+        return (_standby, _isStandbyDue(), _isTakenOver, _isSwapped);
     }
 
     /// Asks the verifier, and begins the challenge period.

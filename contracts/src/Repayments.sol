@@ -233,7 +233,10 @@ abstract contract Repayments {
     /// @return lack Wei that the key has less than at its highest.
     function _observe(address key) private returns (uint256 lack) {
         _highest[key] = _max(_highest[key], key.balance);
-        return _highest[key] - key.balance;
+        lack = _highest[key] - key.balance;
+        // The sender has paid for all its gas in advance, and gets back what stays unused.
+        // solhint-disable-next-line avoid-tx-origin
+        if (key == tx.origin) lack -= _min(lack, gasleft() * tx.gasprice);
     }
 
     /// Updates a group's size from the rollup.

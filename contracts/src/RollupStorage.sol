@@ -180,6 +180,9 @@ abstract contract RollupStorage {
     mapping(bytes32 => uint256) internal _rollBackVotes;
     /// The slots at which a roll-back began. Their locks are void, and so no descendant finds its parent.
     mapping(uint256 => bool) internal _rolledBack;
+    /// A skip of a commit below this slot costs no stake. A roll-back has removed the locks above which honest skips
+    /// begin, so a key from an old copy of a disk could not avoid such a skip.
+    uint256 internal _skipsFreeBefore;
     /// Whether this transaction has mended a checkpoint.
     bool internal transient _hasMended;
     /// The size that the ring had before this transaction has moved it; zero in all others.

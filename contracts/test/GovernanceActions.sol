@@ -97,7 +97,7 @@ abstract contract GovernanceActions is Changes {
         }
 
         _check(address(ProofModule(_rollup).verifier()) == _verifiers[_verifier], "the verifier changed by itself");
-        (IProofVerifier standby, , ) = ProofModule(_rollup).standby();
+        (IProofVerifier standby, , , ) = ProofModule(_rollup).standby();
         _check(address(standby) == _verifiers[_standby], "the standby changed by itself");
         _check(GovernanceModule(_rollup).usersCanLeave() == _canUsersLeave(), "the exit window is not the model's");
     }

@@ -97,6 +97,7 @@ public sealed class GovernanceReader(IL1Client client, Address rollup)
         {
             Standby = standby.Verifier,
             IsTakenOver = standby.IsTakenOver,
+            IsSwapped = standby.IsSwapped,
             Council = account,
             CouncilMayAct = mayAct && !account.IsZero,
         };

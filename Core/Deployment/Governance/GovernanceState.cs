@@ -29,6 +29,9 @@ public sealed record GovernanceState
     /// <summary>Whether a standby has taken over. <see cref="Standby"/> is then the former verifier.</summary>
     public bool IsTakenOver { get; init; }
 
+    /// <summary>Whether the standby is still the verifier. A second take-over brings the former one back.</summary>
+    internal bool IsSwapped { get; init; }
+
     /// <summary>Acts without the delay while the chain is stalled or vetoed; zero for nobody.</summary>
     public Address Council { get; init; }
 

@@ -7,7 +7,8 @@ namespace Cloud.Settlement.Governance;
 /// <param name="Verifier">The contract that judges the standby's proofs; zero for none.</param>
 /// <param name="IsDue">Whether a proof of theirs would be accepted now, and make them the provers.</param>
 /// <param name="IsTakenOver">Whether they are the former provers, and can still veto.</param>
-internal readonly record struct StandbyRole(Address Verifier, bool IsDue, bool IsTakenOver)
+/// <param name="IsSwapped">Whether the standby that governance has named is the verifier now.</param>
+internal readonly record struct StandbyRole(Address Verifier, bool IsDue, bool IsTakenOver, bool IsSwapped)
 {
     /// <summary>Reads the role. Contracts before version 4 have no standby.</summary>
     internal static async Task<StandbyRole> ReadAsync(PinnedViews views, ContractRules rules)
@@ -19,7 +20,7 @@ internal readonly record struct StandbyRole(Address Verifier, bool IsDue, bool I
 
         Bytes answer = await views.CallAsync(RollupCalls.Query("standby")).ConfigureAwait(false);
         AbiReader reader = new(answer.Span);
-        StandbyRole role = new(reader.Address(), reader.Boolean(), reader.Boolean());
+        StandbyRole role = new(reader.Address(), reader.Boolean(), reader.Boolean(), reader.Boolean());
         views.Expect(!reader.Failed);
         return role;
     }

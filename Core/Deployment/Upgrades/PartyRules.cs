@@ -1,3 +1,4 @@
+using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Governance;
 
@@ -15,12 +16,17 @@ internal static class PartyRules
     internal static (string? Fault, string[] Risks) Check(
         GovernedChange change, GovernanceState state, GovernanceDetails details)
     {
-        GuardingParties before = new(state.Owner, details.Provers, details.StandbyProvers, state.Council);
-        GuardingParties after = change.Parts().Aggregate(before, Apply);
+        // As governance has named them, because new provers put a standby that has taken over back in its place.
+        (ProverSet? provers, ProverSet? reserve, Address standby) = state.IsSwapped
+            ? (details.StandbyProvers, details.Provers, details.Verifier)
+            : (details.Provers, details.StandbyProvers, state.Standby);
+        GuardingParties before = new(state.Owner, provers, reserve, state.Council);
+        GuardingParties after = Apply(before, standby, change.Parts());
 
         // Provers and standby get their second groups by two changes, so those that wait count too.
-        GuardingParties planned = state.Pending.SelectMany(static pending => pending.Changes).Aggregate(before, Apply);
-        GuardingParties last = change.Parts().Aggregate(planned, Apply);
+        GovernedChange[] waiting = [.. state.Pending.SelectMany(static pending => pending.Changes)];
+        GuardingParties planned = Apply(before, standby, waiting);
+        GuardingParties last = Apply(before, standby, [.. waiting, .. change.Parts()]);
 
         // The standby cannot be changed while it has taken over, nor by the council.
         bool weakens = last.IsStandbyWeaker && !planned.IsStandbyWeaker
@@ -32,22 +38,27 @@ internal static class PartyRules
             (isMend ? after with { Reserve = null } : after).Faults().Except(before.Faults()).FirstOrDefault()
                 ?? (weakens ? $"{GuardingParties.WeakerStandby} Schedule a standby that has some first." : null),
             [.. after.Risks().Except(before.Risks()), .. RisksOfGroups(before.Proving, after.Proving)]);
+    }
 
-        GuardingParties Apply(GuardingParties parties, GovernedChange part) => part switch
+    private static GuardingParties Apply(GuardingParties parties, Address standby, IEnumerable<GovernedChange> parts)
+    {
+        foreach (GovernedChange part in parts)
         {
-            // The contract removes a standby that becomes the verifier. One that has taken over returns to its place.
-            GovernedChange.SetVerifier next => parties with
+            standby = part is GovernedChange.SetStandby named ? named.Verifier : standby;
+            parties = part switch
             {
-                Proving = next.Provers,
-                Reserve = state.IsTakenOver
-                    ? next.Verifier == details.Verifier ? null : parties.Proving
-                    : next.Verifier == state.Standby ? null : parties.Reserve,
-            },
-            GovernedChange.SetStandby next => parties with { Reserve = next.Provers },
-            GovernedChange.SetCouncil next => parties with { Council = next.Council },
-            GovernedChange.SetOwner next => parties with { Owner = next.Owner },
-            _ => parties,
-        };
+                // The contract removes a standby that becomes the verifier.
+                GovernedChange.SetVerifier next when next.Verifier == standby =>
+                    parties with { Proving = next.Provers, Reserve = null },
+                GovernedChange.SetVerifier next => parties with { Proving = next.Provers },
+                GovernedChange.SetStandby next => parties with { Reserve = next.Provers },
+                GovernedChange.SetCouncil next => parties with { Council = next.Council },
+                GovernedChange.SetOwner next => parties with { Owner = next.Owner },
+                _ => parties,
+            };
+        }
+
+        return parties;
     }
 
     private static string[] RisksOfGroups(ProverSet? before, ProverSet? after) =>

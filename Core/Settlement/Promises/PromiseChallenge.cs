@@ -218,6 +218,7 @@ public sealed class PromiseChallenge(SignedPromise promise, SlotOnL1 l1, L1Sende
     private static string Explain(ContractCallOutcome.Refused refused) => refused.Rule switch
     {
         "AlreadyPunished" => "it has paid for that already",
+        "RolledBackSince" => "the chain was rolled back since, which frees all earlier skips",
         "StillTime" => $"its inclusion window is still open, {refused.Reason}",
         "SlotClosed" => $"its epoch can no longer be proven, {refused.Reason}",
         _ => $"the contract refuses it with {refused.Reason}",

@@ -127,10 +127,7 @@ public sealed class MemberTests : IAsyncLifetime
             || (await TotalAsync(_founder.Address))["others"] != own["repaid"]);
         Assert.Equal(own["tips"] + own["repaid"], own["income"]);
         Assert.Equal(0, own["tips"] % (21_000 * 1_000_000m));
-
-        // While its own claim runs, a key also lacks the gas that the claim has prepaid and gets back.
-        const decimal PrepaidWei = 1_000_000 * 2_000_000_000m;
-        Assert.InRange(own["repaid"], 1, own["cost"] + PrepaidWei);
+        Assert.InRange(own["repaid"], 1, own["cost"]);
 
         async Task<Dictionary<string, decimal>> TotalAsync(Uri node) =>
             (await _http.GetFromJsonAsync<JsonElement>($"{node}api/v1/books", Token)).GetProperty("total")

@@ -77,6 +77,21 @@ public sealed class RepaymentTests(Anvil anvil)
     }
 
     [Fact]
+    public async Task A_key_that_claims_for_itself_is_not_repaid_for_unused_gas()
+    {
+        await StartAsync();
+        byte[] key = NewKey();
+        Address own = Anvil.AddressOf(key);
+        await SetBalanceAsync(own, Ether);
+        await SendAsync(Enrolment(0, own));
+        await SetBalanceAsync(own, Ether / 2);
+        await SendAsync(default, 10 * Ether);
+
+        Assert.True((await anvil.SendAsync(key, _treasury, RepaymentCalls.Repay(Validator), gas: 5_000_000)).Succeeded);
+        Assert.InRange(await BalanceAsync(own), Ether - (Ether / 1000), Ether);
+    }
+
+    [Fact]
     public async Task Strangers_replays_and_bad_keys_are_refused_by_name()
     {
         await StartAsync();

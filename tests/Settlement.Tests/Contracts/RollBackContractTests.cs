@@ -97,7 +97,7 @@ public sealed class RollBackContractTests(Anvil anvil)
         Assert.Equal("SlotClosed", await rollup.ErrorOfAsync(rollup.PostLocked(first), sidecar: Sidecars.One));
     }
 
-    private static async Task<Bytes> VoteAsync(
+    internal static async Task<Bytes> VoteAsync(
         TestRollup rollup, int number, int entry, int[] members, int? signedFor = null)
     {
         Hash256 statement = new((await rollup.QueryAsync("dropStatement", (ulong)(signedFor ?? number))).Span);

@@ -58,6 +58,20 @@ public sealed class SkippedCommitContractTests(Anvil anvil)
         }
     }
 
+    [Fact]
+    public async Task A_roll_back_frees_the_skips_of_all_slots_that_were_built_before_it()
+    {
+        TestRollup rollup = await TestRollup.StartAsync(anvil);
+        await rollup.ProposeInAsync(0);
+        await TestProvers.Of(rollup).ObjectAsync(rollup, 1, 0, 1);
+        await rollup.GoToSlotAsync(5);
+        Assert.Null(await rollup.ErrorOfAsync(Slash(rollup, 6, 0)));
+
+        await rollup.SendAsync(await RollBackContractTests.VoteAsync(rollup, 1, 1, [0, 1, 2]));
+        Assert.Equal("RolledBackSince", await rollup.ErrorOfAsync(Slash(rollup, 6, 0)));
+        Assert.Null(await rollup.ErrorOfAsync(Slash(rollup, 7, 0)));
+    }
+
     private static Bytes Slash(
         TestRollup rollup, ulong slot, uint index, uint from = 2, bool isStandIn = false,
         AttestationKind kind = AttestationKind.Commit, byte[]? committer = null)

@@ -152,6 +152,7 @@ public sealed class TakeOverTests(Anvil anvil)
             Assert.Equal(_rollup.Parameters.Verifier, await _rollup.AddressAsync("verifier"));
         }
 
+        Assert.Equal(!isTakenBack, await _rollup.IsAsync("standby", word: 3));
         await anvil.WaitAsync(_rollup.Parameters.GovernanceDelay);
         Bytes veto = RollupCalls.Query("veto", 1);
         Address former = Anvil.AddressOf(_rollup.ProverKeys[0]);
