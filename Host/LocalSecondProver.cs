@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Text;
 using Cloud.Cli.CommandLine;
+using Cloud.Duties;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Keys;
 using Cloud.Settlement.Proving;
@@ -13,14 +14,22 @@ using Cloud.Testing.L1;
 namespace Cloud.Host;
 
 /// <summary><c>preconf-prover</c> beside a node with a local L1. It ends with the node, also after a kill.</summary>
-/// <param name="process">The shell that guards it.</param>
-internal sealed class LocalSecondProver(Process process) : IDisposable
+internal sealed class LocalSecondProver : IAsyncDisposable
 {
     // The key is public, like all keys on a local L1. Its number is beyond those that send load.
     private const string Password = "local";
 
     private static readonly TestAccount Key = TestAccount.Of(int.MaxValue);
     private static readonly TimeSpan StopLimit = TimeSpan.FromSeconds(20);
+
+    private readonly CancellationTokenSource _stop = new();
+    private readonly Task _running;
+
+    private LocalSecondProver(string[] arguments, Action<string> say) =>
+        _running = LoneRunner.Of(TimeProvider.System, (line, _) => say(line)).RepeatAsync(
+            DutyLoop.Endless(new DutyKind("second-prover"), token => RunAsync(arguments, say, token)),
+            TimeProvider.System,
+            _stop.Token);
 
     /// <summary>A rollup whose proofs need it.</summary>
     internal static RollupPlan AddTo(RollupPlan plan) =>
@@ -56,7 +65,19 @@ internal sealed class LocalSecondProver(Process process) : IDisposable
             "--keystore", keystore, "--gateway", $"{host.Address}", "--listen", "127.0.0.1:0",
             "--blobs", Path.Combine(options.Data, "blobs"),
         ];
-        Process process = Process.Start(new ProcessStartInfo("/bin/sh", arguments)
+        return new LocalSecondProver(arguments, say);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _stop.CancelAsync();
+        await _running;
+        _stop.Dispose();
+    }
+
+    private static async Task RunAsync(string[] arguments, Action<string> say, CancellationToken stop)
+    {
+        using Process process = Process.Start(new ProcessStartInfo("/bin/sh", arguments)
         {
             RedirectStandardInput = true,
             RedirectStandardOutput = true,
@@ -67,7 +88,19 @@ internal sealed class LocalSecondProver(Process process) : IDisposable
         process.ErrorDataReceived += Print;
         process.BeginOutputReadLine();
         process.BeginErrorReadLine();
-        return new LocalSecondProver(process);
+        try
+        {
+            await process.WaitForExitAsync(stop);
+            throw new IOException($"preconf-prover has ended with the exit code {process.ExitCode}.");
+        }
+        finally
+        {
+            process.StandardInput.Close();
+            if (!process.WaitForExit(StopLimit))
+            {
+                process.Kill(entireProcessTree: true);
+            }
+        }
 
         void Print(object sender, DataReceivedEventArgs line)
         {
@@ -76,16 +109,5 @@ internal sealed class LocalSecondProver(Process process) : IDisposable
                 say($"second prover: {text}");
             }
         }
-    }
-
-    public void Dispose()
-    {
-        process.StandardInput.Close();
-        if (!process.WaitForExit(StopLimit))
-        {
-            process.Kill(entireProcessTree: true);
-        }
-
-        process.Dispose();
     }
 }

@@ -89,7 +89,7 @@ internal static class Node
                     "leave --demo, --tps and --duration out, and send with cloud load from a funded account");
             }
 
-            using LocalSecondProver? prover = start.OwnL1 is DevNetL1 local
+            await using LocalSecondProver? prover = start.OwnL1 is DevNetL1 local
                 ? await LocalSecondProver.StartAsync(host, local.Chain, options, Say, stopped.Token)
                 : null;
             if (host.IsGateway)

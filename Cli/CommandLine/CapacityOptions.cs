@@ -11,7 +11,7 @@ internal static class CapacityOptions
     public static Option<int?> MaxGas() => new("--max-gas")
     {
         Description = "Gas target of a new rollup in Mgas/s. Choose what your slowest node can execute. Blocks can use twice as much for a while, at a rising base fee (default: 150, or 7,000 transfers/s; "
-            + $"{RollupCapacity.SecondProverMegagas} with second provers)",
+            + $"{RollupCapacity.SecondProverMegagas} with second provers, and at least 4 Mgas for each chunk)",
         CustomParser = result => OptionValues.Number(result, 1, RollupCapacity.MaxMegagas),
     };
 
