@@ -144,7 +144,7 @@ internal sealed class NodeServices(NodeParts node, NodeRole role, SiloOptions si
         services.AddBooks(node.Sent, balances, own, node.IsPublisher);
         services.AddDuties(all => OpenWatch(all, balances));
         services.AddSingleton(node.Replica.Rules.Governance!).AddDuties<GovernanceService>();
-        node.Proving.AddWatchTo(services, node.Clock, node.Replica, silo.IgnoresDisputes);
+        node.Proving.AddWatchTo(services, node.Clock, node.Replica, silo);
     }
 
     private TransportChoice ChooseTransport()

@@ -33,7 +33,7 @@ internal sealed class NodeProving(RollupDeployment deployment, IL1Signer? own, I
 
     private TimeSpan L1BlockTime => deployment.Genesis.Timing.L1Slot;
 
-    public void AddWatchTo(IServiceCollection services, RollupClock clock, ReplicaNode replica, bool ignoresDisputes)
+    public void AddWatchTo(IServiceCollection services, RollupClock clock, ReplicaNode replica, SiloOptions silo)
     {
         if (HasVetoes)
         {
@@ -48,13 +48,17 @@ internal sealed class NodeProving(RollupDeployment deployment, IL1Signer? own, I
                 () => replica.View.Tips.Proven.Number,
                 all.GetRequiredService<TimeProvider>())
             {
-                IgnoresDisputes = ignoresDisputes,
+                IgnoresDisputes = silo.IgnoresDisputes,
             });
             services.AddSingleton(all => new ProverRules(
                 all.GetRequiredService<AlarmRegistry>(), deployment.Genesis.Timing.Slot * clock.EpochSlots));
             services.AddDuties(
                 all => ActivatorUtilities.CreateInstance<ChallengeWatch>(all, named is not null, L1BlockTime));
             services.AddHealthChecks().AddCheck<ProverHealthCheck>("prover", tags: [HealthEndpoints.ReadyTag]);
+            if (silo.IsClustered)
+            {
+                services.AddDuties(all => ActivatorUtilities.CreateInstance<ReportExchange>(all, L1BlockTime / 2));
+            }
         }
     }
 

@@ -40,6 +40,9 @@ internal sealed class ReportBook(
     /// <summary>Whether to refuse transactions.</summary>
     internal bool IsBlocked => DisputedBlock is not null;
 
+    /// <summary>The reports that it holds, for another silo's <see cref="Merge"/>.</summary>
+    internal (string Text, byte[] Signature)[] Sources => [.. _held.Values.Select(static report => report.Source)];
+
     private ProverSet? Heeded => !IgnoresDisputes && status()?.Terms.Set is { SecondCount: > 0 } set ? set : null;
 
     /// <summary>Takes a report, if it has news of this chain.</summary>
@@ -53,14 +56,24 @@ internal sealed class ReportBook(
             : Math.Max(report.L1Block, known.L1Block) - Math.Min(report.L1Block, known.L1Block) > MaxAge
                 ? $"the report's L1 block is more than {MaxAge} blocks from this gateway's, {known.L1Block}"
             : null;
-        if (refusal is null && hashAt(report.Verified) == report.VerifiedHash)
+        if (refusal is null)
         {
-            SignedReport next = report with { ReceivedAt = time.GetUtcNow() };
-            ImmutableInterlocked.AddOrUpdate(
-                ref _held, next.Prover, next, (_, held) => Replaces(next, held) ? next : held);
+            Keep(report);
         }
 
         return refusal;
+    }
+
+    /// <summary>Takes another silo's reports at any age. That silo has checked each when it came.</summary>
+    internal void Merge(IEnumerable<(string Text, byte[] Signature)> sources)
+    {
+        foreach ((string text, byte[] signature) in sources)
+        {
+            if (SignedReport.TryRead(text, signature, out SignedReport? report, out _))
+            {
+                Keep(report);
+            }
+        }
     }
 
     /// <summary>A prover's report, without a disagreement that is over; null for none.</summary>
@@ -68,6 +81,16 @@ internal sealed class ReportBook(
         && report?.Disagreement is not null && !Disputes(report)
             ? report with { Disagreement = null }
             : report;
+
+    private void Keep(SignedReport report)
+    {
+        if (hashAt(report.Verified) == report.VerifiedHash)
+        {
+            SignedReport next = report with { ReceivedAt = time.GetUtcNow() };
+            ImmutableInterlocked.AddOrUpdate(
+                ref _held, next.Prover, next, (_, held) => Replaces(next, held) ? next : held);
+        }
+    }
 
     /// <summary>Only a disagreement takes an agreement back, and only an agreement with its block ends one.</summary>
     private bool Replaces(SignedReport next, SignedReport held)

@@ -36,6 +36,9 @@ internal sealed record SignedReport(
     /// <summary>When this node got it.</summary>
     internal DateTimeOffset ReceivedAt { get; init; }
 
+    /// <summary>What it was read from, so that it can be passed on.</summary>
+    internal (string Text, byte[] Signature) Source { get; init; }
+
     /// <summary>Reads a report, and recovers its signer by EIP-191.</summary>
     internal static bool TryRead(
         string text,
@@ -61,7 +64,8 @@ internal sealed record SignedReport(
 
         try
         {
-            report = Of(signer, JsonSerializer.Deserialize<Body>(text, Json) ?? throw new JsonException("It is null."));
+            Body body = JsonSerializer.Deserialize<Body>(text, Json) ?? throw new JsonException("It is null.");
+            report = Of(signer, body) with { Source = (text, signature.ToArray()) };
             return true;
         }
         catch (Exception malformed) when (malformed is JsonException or FormatException)

@@ -320,7 +320,9 @@ internal sealed class Site(Run run, PublicL1 l1, CloudCommand cloud) : IAsyncDis
             Checkout.PathOf($"{(run.Scenario.Bugs.IsEmpty ? "clients" : "artifacts/planted")}/prover/dist/cli.js"),
             "--l1", l1.Urls, "--beacon", $"{l1.Beacon}", "--rollup", $"{Rollup}", "--data", SecondProver.Data,
             "--keystore", await GiveKeyAsync(SecondProver, SecondKey), "--listen", SecondProver.Node.Url.Authority,
-            .. Gateways.Append(NextHost).OfType<Machine>()
+
+            // The silos of a cluster share the reports.
+            .. (run.Has(Item.Cluster) ? Gateways.TakeLast(1) : Gateways).Append(NextHost).OfType<Machine>()
                 .SelectMany(static gateway => (string[])["--gateway", $"{gateway.Node.Api}rpc"]),
         ]);
     }

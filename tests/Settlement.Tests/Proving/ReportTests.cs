@@ -120,7 +120,12 @@ public sealed class ReportTests
             "verifiedHash":"{{Hash256.Zero}}","disagreement":null}
             """;
         Assert.True(SignedReport.TryRead(text, Sign(text), out SignedReport? report, out _));
-        Assert.Equal(Report(1, 1, null) with { Implementation = "p??" }, report);
+        Assert.Equal(Report(1, 1, null) with { Implementation = "p??", Source = report.Source }, report);
+
+        ReportBook otherSilo = new(Rollup, () => Status, HashAt, () => 0, TimeProvider.System);
+        Assert.Null(otherSilo.Add(report));
+        _book.Merge(otherSilo.Sources);
+        Assert.Equal(6UL, _book.Verified);
 
         Assert.False(SignedReport.TryRead(text, [], out _, out _));
         string[] malformed = ["", "null", "{}", text.Replace("0x", "0y"), text.Replace("6,", "-6,"), new(' ', 2_049)];
