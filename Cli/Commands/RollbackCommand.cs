@@ -180,7 +180,8 @@ internal sealed class RollbackCommand
         }
         else
         {
-            _terminal.Say($"{missingVotes} more votes remove checkpoint {from}, of slot {fromSlot}, and all after it");
+            string votes = missingVotes == 1 ? "1 more vote removes" : $"{missingVotes} more votes remove";
+            _terminal.Say($"{votes} checkpoint {from}, of slot {fromSlot}, and all after it");
         }
 
         return isDone || receipt is null ? ExitCode.Right : ExitCode.Wrong;

@@ -35,15 +35,14 @@ internal static class ProverProcess
         try
         {
             Kzg.EnsureLoaded();
-            for (HashSet<ulong> rebuiltFor = []; ; SetStateAside(settings.Data.FullName))
+            while (true)
             {
-                if (await ProveAsync(settings, key, terminal, rebuiltFor, cancellationToken).ConfigureAwait(false)
-                    is { } code)
+                if (await ProveAsync(settings, key, terminal, cancellationToken).ConfigureAwait(false) is { } code)
                 {
                     return code;
                 }
 
-                terminal.Warn("L1 has dropped checkpoints whose state is on disk; executing the chain again");
+                terminal.Warn("L1 has dropped checkpoints whose state is on disk; going back to a proven state");
             }
         }
         catch (SettingException e)
@@ -64,25 +63,9 @@ internal static class ProverProcess
         }
     }
 
-    private static void SetStateAside(string folder)
-    {
-        using DirectoryLock held = DirectoryLock.Take(folder);
-        DirectoryInfo aside = new(Path.Combine(folder, "state.dropped"));
-        if (aside.Exists)
-        {
-            aside.Delete(recursive: true);
-        }
-
-        Directory.Move(Path.Combine(folder, "state"), aside.FullName);
-    }
-
-    /// <summary>The exit code; null if the state must be rebuilt, which happens once for a checkpoint.</summary>
+    /// <summary>The exit code; null if it must start again with the replacement of its state.</summary>
     private static async Task<int?> ProveAsync(
-        ProverSettings settings,
-        IL1Signer key,
-        Terminal terminal,
-        HashSet<ulong> rebuiltFor,
-        CancellationToken cancellationToken)
+        ProverSettings settings, IL1Signer key, Terminal terminal, CancellationToken cancellationToken)
     {
         TimeProvider time = terminal.Time;
         GenesisConfig? given = settings.Genesis is { } file ? ReadGenesis(file) : null;
@@ -136,7 +119,8 @@ internal static class ProverProcess
 
         using DirectoryLock folder = DirectoryLock.Take(settings.Data.FullName);
         published?.Save(settings.Data.FullName);
-        using WorldState world = RebuiltRollup.OpenWorld(Path.Combine(settings.Data.FullName, "state"), genesis);
+        ProverState state = new(settings.Data.FullName);
+        using WorldState world = state.Open(genesis);
         using BeaconBlobSource? beacon = Beacon(settings, time);
         IBlobSource blobs = settings.Blobs is { } archive ? new BlobArchive(new FileBlobStore(archive.FullName), beacon)
             : beacon ?? throw new SettingException("neither --beacon nor --blobs is given", "name a beacon node, a folder with blobs, or both");
@@ -168,7 +152,7 @@ internal static class ProverProcess
         ProverReport report = new(terminal, key.Address, deployed.Verifier);
         ForkWarnings forks = new(terminal, new GovernanceWatch(client, rollup, genesis.Chain), genesis.Timing.L1Slot);
         Standstill standstill = Standstill.OfChain(time, deployed.Clock);
-        (int? code, bool rests) = (ExitCode.Right, false);
+        (int? code, bool rests, bool mayGoBack) = (ExitCode.Right, false, true);
         await LoneRunner.Of(time, (line, _) => terminal.Warn(line)).RepeatUntilAsync(
             "prove",
             StepAsync,
@@ -194,13 +178,12 @@ internal static class ProverProcess
             {
                 await forks.StepAsync(token).ConfigureAwait(false);
                 ProverStep step = await prover.StepAsync(token).ConfigureAwait(false);
-                if (step.Events.OfType<FollowerEvent.Diverged>()
-                    .Any(found => found.Cause == HaltCause.Obstructed && rebuiltFor.Add(found.Number)))
+                if (follower is { IsTipExecuted: false, Halt.Cause: HaltCause.Obstructed } && mayGoBack)
                 {
-                    // Without its state it could not even veto.
-                    if (settings.Blobs is not null
-                        || follower.View?.Head.Timestamp
-                            < deployed.Clock.GenesisTime + PublicPeriods.BlobRetention.TotalSeconds)
+                    bool hasAllBlobs = settings.Blobs is not null
+                        || time.GetUtcNow() < genesis.Timing.Genesis + PublicPeriods.BlobRetention;
+                    mayGoBack = state.TryGoBack(follower, hasAllBlobs, token);
+                    if (mayGoBack)
                     {
                         code = null;
                         return true;

@@ -69,6 +69,9 @@ public sealed class WorldState : IDisposable
 
     internal DiskState Disk { get; }
 
+    /// <summary>A block that stays in the history however old it gets; null for none.</summary>
+    internal ulong? PinnedBlock { get; set; }
+
     /// <summary>How many accounts the last layer that was made in parts has: the next one will have about as many.</summary>
     internal int ExpectedAccounts { get; set; }
 
@@ -373,7 +376,8 @@ public sealed class WorldState : IDisposable
 
         try
         {
-            return Disk.Write(layers, head, root, _options.HistoryBlocks);
+            ulong pinned = head.BlockNumber - Math.Min(PinnedBlock ?? ulong.MaxValue, head.BlockNumber);
+            return Disk.Write(layers, head, root, Math.Max(_options.HistoryBlocks, int.CreateSaturating(pinned)));
         }
         catch
         {

@@ -26,9 +26,6 @@ namespace Cloud.Settlement.Following;
 /// </remarks>
 public sealed class Follower
 {
-    /// <summary>How far back BLOCKHASH reaches.</summary>
-    private const ulong HashesKept = 256;
-
     private readonly IWatchSteps _watcher;
     private readonly FollowerBookmarks? _bookmarks;
     private readonly CheckpointReader _reader;
@@ -245,6 +242,21 @@ public sealed class Follower
         return [.. events];
     }
 
+    /// <summary>Writes the proven state into a new folder, with which a follower on this watcher resumes.</summary>
+    /// <returns>False for a state of an earlier release, which has not kept enough of its history.</returns>
+    internal bool TryCopyProvenState(string folder, CancellationToken cancellationToken)
+    {
+        BlockHeader proven = _chain[0].LastBlock;
+        if (_bookmarks is null || proven.Number < _world.OldestBlock || !_hashes.Serves(proven.Number))
+        {
+            return false;
+        }
+
+        StateImport.Copy(_world, proven, folder, cancellationToken);
+        _bookmarks.Add([_chain[0]], _hashes.EndingWith(proven.Number));
+        return true;
+    }
+
     /// <summary>Finds a followed checkpoint of any age; null below the snapshot that the state began with.</summary>
     internal PostedCheckpoint? FindFollowed(ulong number) =>
         number > Tip.Posted.Number ? null
@@ -424,15 +436,15 @@ public sealed class Follower
             _chain.RemoveRange(0, keep);
         }
 
-        // The state on disk cannot go back, and a prune removes every checkpoint that is not proven.
+        // A prune or a roll-back can remove every checkpoint that is not proven, and going back on disk takes a copy.
+        _world.PinnedBlock = _chain[0].LastBlock.Number;
+        _hashes.KeepFor(_chain[0].LastBlock.Number);
         int firm = _chain.FindLastIndex(final - Math.Max(keep, 0), followed => followed.Posted.Number <= _provenForGood
             || followed.LastBlock.Number + _options.MaxUnprovenBlocks <= checkpoint.LastBlock.Number);
         if (_options.Flatten && firm >= 0 && _chain[firm].State is { IsFlattened: false } layer)
         {
             Flatten(_chain[..(firm + 1)], layer);
         }
-
-        _hashes.ForgetBelow(_chain[0].LastBlock.Number - Math.Min(_chain[0].LastBlock.Number, HashesKept));
     }
 
     /// <summary>The bookmark is written first, so that a crash leaves one for whichever state is on disk.</summary>
@@ -594,41 +606,5 @@ public sealed class Follower
         _hashes.Reset(_options.Genesis.Number, [hash]);
         StateLayer? genesis = _world.Flattened.BlockNumber == _options.Genesis.Number ? _world.Flattened : null;
         _chain.Add(new FollowedCheckpoint(_watcher.Genesis, null, _options.Genesis, hash, genesis));
-    }
-
-    /// <summary>Hashes for BLOCKHASH, as far back as a block on the oldest followed checkpoint can ask.</summary>
-    private sealed class KnownBlocks : IBlockHashes
-    {
-        private readonly Dictionary<ulong, Hash256> _hashes = [];
-        private ulong _oldest;
-
-        public Hash256 GetBlockHash(ulong number) =>
-            _hashes.TryGetValue(number, out Hash256 hash) ? hash : throw new AncestorUnavailableException(number);
-
-        public void Add(ulong number, in Hash256 hash) => _hashes[number] = hash;
-
-        public void Reset(ulong newest, ImmutableArray<Hash256> hashes)
-        {
-            _hashes.Clear();
-            _oldest = newest + 1 - (ulong)hashes.Length;
-            for (int i = 0; i < hashes.Length; i++)
-            {
-                _hashes[_oldest + (ulong)i] = hashes[i];
-            }
-        }
-
-        public void ForgetBelow(ulong number)
-        {
-            for (; _oldest < number; _oldest++)
-            {
-                _hashes.Remove(_oldest);
-            }
-        }
-
-        public Hash256[] EndingWith(ulong newest)
-        {
-            int count = (int)Math.Min(newest + 1 - _oldest, HashesKept);
-            return [.. Enumerable.Range(1, count).Select(i => _hashes[newest - (ulong)(count - i)])];
-        }
     }
 }

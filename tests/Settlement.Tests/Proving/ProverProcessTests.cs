@@ -1,6 +1,7 @@
 using Cloud.Cli;
 using Cloud.Cli.Commands;
 using Cloud.Protocol.Primitives;
+using Cloud.Settlement.BlobStores;
 using Cloud.Settlement.Tests.Support;
 using Spectre.Console;
 using static Cloud.Settlement.Tests.Proving.ProvingScene;
@@ -53,7 +54,35 @@ public sealed class ProverProcessTests(Anvil anvil) : IClassFixture<Anvil>
         await scene.ProveBlindlyAsync();
         (int code, string text) = await RunAsync(2, scene.ArgumentsOf(2, until: 1));
         Assert.True(code == 0, text);
-        Assert.Contains("executing the chain again", text, StringComparison.Ordinal);
+        Assert.Contains("going back to a proven state", text, StringComparison.Ordinal);
+        Assert.Contains($"state {scene.Chain.Head.StateRoot}", text, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_process_goes_back_to_its_proven_state_without_any_earlier_blob()
+    {
+        using ProvingScene scene = await StartAsync(anvil);
+        await scene.PostAsync(scene.Build(0));
+        await scene.ProveBlindlyAsync();
+        var proven = scene.Chain.Mark();
+        await scene.PostAsync(scene.Build(1));
+        await anvil.AskAsync("anvil_mine", 70);
+        await StepAsync(scene.Open(2, maxUnprovenBlocks: 0));
+        scene.HandToProcess(2);
+
+        await scene.Rollup.SetUpAtAsync(3 * EpochSlots);
+        scene.Rollup.Records.RemoveAt(2);
+        scene.Chain.Reset(proven);
+        await scene.PostAsync(scene.Build(3 * EpochSlots));
+        await scene.ProveBlindlyAsync();
+        await new BlobArchive(new FileBlobStore(scene.PathOf("blobs")), null)
+            .KeepAsync(scene.LastBlobs!.VersionedHashes, scene.LastBlobs.Blobs, TestContext.Current.CancellationToken);
+        List<string> arguments = [.. scene.ArgumentsOf(2, until: 2), "--blobs", scene.PathOf("blobs")];
+        arguments.RemoveRange(arguments.IndexOf("--beacon"), 3);
+
+        (int code, string text) = await RunAsync(2, [.. arguments]);
+        Assert.True(code == 0, text);
+        Assert.Contains("going back to a proven state", text, StringComparison.Ordinal);
         Assert.Contains($"state {scene.Chain.Head.StateRoot}", text, StringComparison.Ordinal);
     }
 

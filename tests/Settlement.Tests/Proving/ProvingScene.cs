@@ -26,6 +26,7 @@ using Cloud.Settlement.Rollups;
 using Cloud.Settlement.Tests.Support;
 using Cloud.Settlement.Transactions;
 using Cloud.Settlement.Watching;
+using Cloud.Silo.Rollups;
 using Microsoft.Extensions.Time.Testing;
 
 namespace Cloud.Settlement.Tests.Proving;
@@ -70,6 +71,9 @@ internal sealed class ProvingScene : IDisposable
     public ProofReader Reader { get; }
 
     public bool WithholdsBlobs { get; set; }
+
+    /// <summary>Of the newest checkpoint that <see cref="PostAsync"/> has posted.</summary>
+    public BlobSidecar? LastBlobs { get; private set; }
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
@@ -177,6 +181,17 @@ internal sealed class ProvingScene : IDisposable
         ];
     }
 
+    /// <summary>Writes the rollup's files, and returns their folder.</summary>
+    public string SaveDeployment()
+    {
+        string folder = Directory.CreateDirectory(PathOf("data")).FullName;
+        RollupParameters made = Rollup.Parameters;
+        new RollupDeployment(
+            Anvil.ChainId, _firstBlock, default, made.Verifier, AddressOf(0), made.ProofWindow, _block0.StateRoot,
+            Genesis).Save(folder);
+        return folder;
+    }
+
     /// <summary>Stops a prover, and gives its folders to the program of <see cref="ArgumentsOf"/>.</summary>
     public void HandToProcess(int prover)
     {
@@ -267,7 +282,7 @@ internal sealed class ProvingScene : IDisposable
     {
         Assert.True(data.ToFrame(Rollup.Attest(data.Header, signers)).Encode()
             .TryGet(out ImmutableArray<Bytes> blobs, out _));
-        BlobSidecar sidecar = BlobSidecarBuilder.Build(blobs);
+        BlobSidecar sidecar = LastBlobs = BlobSidecarBuilder.Build(blobs);
         await Rollup.GoToSlotAsync(data.Header.Slot);
         await Rollup.ProposeAsync(data.Header, sidecar, deposits);
         return data.Header;
