@@ -77,11 +77,15 @@ test("with a missing or false node, or no witness, a block runs on the prover's 
   blocks[1]!.witness[0] += '00';
   Object.assign(blocks[3]!, { witness: null });
   const warnings = t.mock.method(console, 'error', () => undefined);
-  const { follower, verifier } = follow(t, blocks);
+  const { follower, verifier, derivation } = follow(t, blocks);
   await follower.step(view);
   assert.equal(follower.tip?.header.hash, blocks.at(-1)!.block.header.hash);
   assert.deepEqual([follower.badWitnesses, verifier.totals.fromState], [3, 3]);
   assert.match(String(warnings.mock.calls[0]!.arguments[0]), /no good witness of block 1.* is missing or false/);
+  const posted = viewOf(checkpoints.map(proposed));
+  assert.equal(derivation.progress(posted).endorsable, 0);
+  await deriveAll(derivation, posted);
+  assert.equal(derivation.progress(posted).endorsable, checkpoints.length);
 });
 
 test('a wrong block is named with its transaction and field, until the gateway replaces it', async (t) => {
@@ -149,6 +153,23 @@ test("what a block's hash and L1 do not prove is no disagreement", async (t) => 
     await assert.rejects(follower.step(l1), (error) => reason.test(describe(error)));
     assert.deepEqual([follower.dispute, follower.tip?.header.number], [undefined, 0n]);
   }
+});
+
+test('a lying gateway gets nothing endorsed, and does not hold up what L1 has', async (t) => {
+  const { follower, chain, firstBlock, derivation } = follow(t);
+  const posted = viewOf([proposed(checkpoints[0]!)]);
+  chain[1] = await firstBlock({}, []);
+  await follower.step(posted);
+  assert.deepEqual([follower.tip?.header.number, derivation.progress(posted).endorsable], [1n, 0]);
+  chain[1] = await firstBlock({ stateRoot: toHex(word(1)) });
+  await assert.rejects(follower.step(posted), /disagreement at block 1.*stateRoot/);
+  assert.deepEqual(derivation.progress(posted), { followed: 0, endorsable: 0, stop: undefined });
+  await deriveAll(derivation, posted);
+  assert.equal(derivation.progress(posted).endorsable, 1);
+  assert.equal(derivation.tipOf(1)!.header.hash, checkpoints[0]!.blocks.at(-1)!.hash);
+  chain.splice(1, 1, ...await vectorBlocks());
+  await follower.step(posted);
+  assert.deepEqual([follower.dispute, follower.tip?.header.hash], [undefined, chain.at(-1)!.block.header.hash]);
 });
 
 test('a report is signed, and names a disagreement until the gateway drops the block', async (t) => {

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
-import { writeFileSync } from 'node:fs';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { Transaction } from 'ethers/transaction';
 import { Wallet } from 'ethers/wallet';
-import { fromHex, toHex, word } from '../dist/base/bytes.js';
+import { fromHex, toHex, word, zeroAddress } from '../dist/base/bytes.js';
 import { hashOf, keccak, sha256 } from '../dist/base/crypto.js';
-import { describe, Malformed } from '../dist/base/errors.js';
+import { describe, Fatal, Malformed } from '../dist/base/errors.js';
 import { Server } from '../dist/base/http.js';
 import { commitmentOf } from '../dist/base/kzg.js';
 import * as rlp from '../dist/base/rlp.js';
@@ -17,6 +17,8 @@ import { Sender } from '../dist/l1/sender.js';
 import { blobBytes } from '../dist/rules/frame.js';
 import { parseGenesis } from '../dist/rules/genesis.js';
 import { parseOptions } from '../dist/start/options.js';
+import { restoreSnapshot } from '../dist/start/snapshot.js';
+import { Store } from '../dist/state/store.js';
 import { genesis, temporaryFolder, vectors, viewOf } from './fixtures.js';
 import { launch, root, serve } from './processes.js';
 
@@ -78,6 +80,18 @@ test('a bid rises only after a mempool has taken it or found it too low', async 
     await (['', 'already known'].includes(answer) ? sent : assert.rejects(sent));
   }
   assert.deepEqual(tips, [1, 1, 1, 1.5, 1.5, 2.25, 2.25, 3.375]);
+});
+
+test('a snapshot of another rollup is named and skipped, and without a usable one nothing starts', async (t) => {
+  const [place, store] = [temporaryFolder(t), new Store(temporaryFolder(t)).claim()];
+  const snapshots = [{ rollup: zeroAddress, checkpoint: 9 }, { rollup: genesis.rollup, checkpoint: 8 }];
+  mkdirSync(join(place, genesis.rollup));
+  writeFileSync(join(place, genesis.rollup, 'index.json'), JSON.stringify({ format: 1, snapshots }));
+  const { mock } = t.mock.method(console, 'error', () => undefined);
+  await assert.rejects(restoreSnapshot(new Endpoints([]), genesis.rollup, store, place),
+    (error) => error instanceof Fatal && /no usable snapshot.*leave --snapshot out/.test(error.message));
+  assert.match(String(mock.calls[0]!.arguments[0]), /checkpoint 9 is rejected: it is of another rollup, 0x0{40}/);
+  assert.match(String(mock.calls[1]!.arguments[0]), /checkpoint 8 is rejected: it lacks its header/);
 });
 
 test('a bad option is named', () => {

@@ -50,10 +50,14 @@ export async function startAnvil(t: TestContext, ...args: string[]): Promise<str
   return `http://${await anvil.says(/Listening on (\S+)\n/)}`;
 }
 
-/** A server that answers with JSON. */
+/** A server that answers with bytes or JSON, and with 404 if there is no answer. */
 export async function serve(t: TestContext, answer: (body: string, request: IncomingMessage) => unknown) {
   const server = createServer((request, response) => void text(request)
-    .then(async (body) => response.end(JSON.stringify(await answer(body, request))))
+    .then(async (body) => {
+      const result = await answer(body, request);
+      response.statusCode = result === undefined ? 404 : 200;
+      response.end(Buffer.isBuffer(result) ? result : JSON.stringify(result));
+    })
     .catch((error: unknown) => response.writeHead(500).end(String(error))));
   await once(server.listen(0, '127.0.0.1'), 'listening');
   t.after(() => server.close().closeAllConnections());

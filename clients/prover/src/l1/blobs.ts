@@ -36,7 +36,7 @@ function* partsInCalldata(input: Buffer): Generator<Hex[]> {
 }
 
 export class Blobs implements BlobReader {
-  private readonly hasher = new Pool<Uint8Array, Hex | undefined>(new URL('blob-worker.js', import.meta.url), 1);
+  readonly hasher = new Pool<Uint8Array, Hex | undefined>(new URL('blob-worker.js', import.meta.url), 1);
   /** Checked blobs, the last used one last, so that a retry or another mend fetches only what it lacks. */
   private readonly recent = new Map<Hex, Uint8Array>();
 

@@ -1,0 +1,58 @@
+import assert from 'node:assert/strict';
+import { test, type TestContext } from 'node:test';
+import { describe, Unavailable } from '../dist/base/errors.js';
+import { blobArchive } from '../dist/l1/blob-sources.js';
+import { Blobs } from '../dist/l1/blobs.js';
+import { versionedHashOf } from '../dist/l1/commitment.js';
+import { Endpoints } from '../dist/l1/endpoints.js';
+import { mostBlobs } from '../dist/rules/frame.js';
+import { parseOptions } from '../dist/start/options.js';
+import { checkpoints, genesis, padded, proposed } from './fixtures.js';
+import { serve } from './processes.js';
+
+function sample(seed: number) {
+  const blob = padded(`0x${seed.toString(16).padStart(64, '0')}`);
+  const hash = versionedHashOf(blob)!;
+  return { blob, hash, path: `/store/${hash.slice(4, 6)}/${hash.slice(2)}?sig=secret` };
+}
+
+/** A reader whose only source is a server of `files`. */
+async function openArchive(t: TestContext) {
+  const files = new Map<string, Buffer>();
+  const requests: string[] = [];
+  const archive = await serve(t, (_, { url }) => {
+    requests.push(url!);
+    return files.get(url!);
+  });
+  const results = { eth_chainId: '0x1', eth_getLogs: [], eth_getBlockByNumber: { number: '0x1', timestamp: '0x1' } };
+  const l1 = await serve(t, (body) => ({ result: Object.entries(results).find(([name]) => body.includes(name))![1] }));
+  const options =
+    parseOptions(['--l1', l1, '--rollup', genesis.rollup, '--data', 'data', '--blobs', `${archive}/store/?sig=secret`]);
+  const blobs = new Blobs(new Endpoints(options.l1), genesis, [blobArchive(options.blobs!)]);
+  t.after(() => blobs.hasher.close());
+  const read = (own: string, ahead = '0x') => blobs.ofMend({ origin: proposed(checkpoints[0]!).origin, own, ahead });
+  return { files, requests, read };
+}
+
+test('--blobs URL reads a store with or without subfolders, and accepts no false blob', async (t) => {
+  const { files, read } = await openArchive(t);
+  const [nested, flat] = [sample(1), sample(2)];
+  const isUnavailable = (reason: RegExp) => assert.rejects(read(nested.hash), (error) =>
+    error instanceof Unavailable && reason.test(describe(error)) && !describe(error).includes('secret'));
+  await isUnavailable(/HTTP 404/);
+  for (const bytes of [flat.blob, nested.blob.subarray(0, 32)]) {
+    files.set(nested.path, bytes);
+    await isUnavailable(/gives other bytes/);
+  }
+  files.set(nested.path, nested.blob).set(`/store/${flat.hash.slice(2)}?sig=secret`, flat.blob);
+  assert.deepEqual(await read(nested.hash, flat.hash), [nested.blob, flat.blob]);
+});
+
+test('a blob that many mends name is fetched once, and unused ones are evicted', async (t) => {
+  const { files, requests, read } = await openArchive(t);
+  const shared = sample(1);
+  const own = Array.from({ length: mostBlobs + 2 }, (_, i) => sample(i + 2));
+  for (const { path, blob } of [shared, ...own]) files.set(path, blob);
+  for (const { hash, blob } of [...own, own[0]!]) assert.deepEqual(await read(hash, shared.hash), [blob, shared.blob]);
+  assert.deepEqual([shared, own[0]!].map(({ path }) => requests.filter((url) => url === path).length), [1, 2]);
+});
