@@ -87,6 +87,7 @@ export class Prover {
     const isFarAhead = view && !view.isCurrent && !this.loops.problems.has('derivation')
       && view.ledger.proven > this.derivation.progress(view).followed + mostUnjudged;
     if (isFarAhead || !await this.watcher.poll()) return isPruning;
+    this.derivation.observe(this.watcher.view!);
     this.loops.wake('derivation');
     this.loops.wake('duties');
     return isPruning || !this.watcher.view?.isCurrent;

@@ -58,8 +58,9 @@ test('blobs that do not decode stop derivation until a mend fits, which is endor
   blobs.set('0x01', padded(accepted[1]!.blob)).set('0x03', padded(accepted[0]!.blob));
   const events = [proposed(first), ...['0x01', '0x02', '0x03'].map((own) => event('CheckpointMended', 1n, own, '0x'))];
   await assert.rejects(derivation.step(viewOf(events.slice(0, 2))), /is unreadable: its blobs do not decode/);
-  assert.equal(derivation.progress(viewOf(events.slice(0, 3))).stop?.kind, 'unavailable');
-  await assert.rejects(derivation.step(viewOf(events.slice(0, 3), 101)), /is unavailable/);
+  assert.equal(derivation.progress(viewOf(events.slice(0, 2), 200)).endorsable, 0);
+  assert.equal(derivation.progress(viewOf(events.slice(0, 3))).stop?.kind, 'unmended');
+  await assert.rejects(derivation.step(viewOf(events.slice(0, 3), 101)), /is unmended: no source has it/);
   await deriveAll(derivation, viewOf(events, 102));
   assert.deepEqual(derivation.progress(viewOf(events, 111)), { followed: 1, endorsable: 0, stop: undefined });
   assert.equal(derivation.progress(viewOf(events, 112)).endorsable, 1);
@@ -105,7 +106,7 @@ for (const [sort, own] of [['false mends', '0x01'], ['mends without blobs', '0x0
     const { derivation, restart, blobs } = openChain(t);
     blobs.get(first.blobsHash)!.fill(1, 300, 310);
     blobs.set('0x01', padded(accepted[1]!.blob));
-    const events = [proposed(first)];
+    const events = [proposed(first), event('EpochProven', 1n, 1n, first.payloadHash)];
     const actsAfter = async (prover: Derivation, block: number, mends: number) => {
       events.push(...Array.from({ length: mends }, () => event('CheckpointMended', 1n, own, '0x')));
       await assert.rejects(prover.step(viewOf(events, block)), /checkpoint 1 is un/);
@@ -126,12 +127,15 @@ for (const [sort, own] of [['false mends', '0x01'], ['mends without blobs', '0x0
   });
 }
 
-test('an unknown fork is no verdict', async (t) => {
+test('an unknown fork is no verdict, and nothing is endorsed until L1 no longer has it', async (t) => {
   const { derivation } = openChain(t);
   const view = viewOf([proposed(first)]);
   view.terms.forks.push({ name: 'later', time: 1 });
   await assert.rejects(derivation.step(view), /unknown fork "later"; upgrade/);
   assert.deepEqual(derivation.progress(view), { followed: 0, endorsable: 0, stop: undefined });
+  view.terms.forks.pop();
+  await deriveAll(derivation, view);
+  assert.equal(derivation.progress(view).endorsable, 1);
 });
 
 test('a crash of the EVM is no verdict, and the block runs again', async (t) => {

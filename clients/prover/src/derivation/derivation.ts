@@ -10,14 +10,17 @@ import { sortable, type Store } from '../state/store.js';
 import { MissingPreimage } from '../state/trie.js';
 import type { Judge, Steps } from './judge.js';
 
-/** Why derivation does not pass a checkpoint. The last two kinds are no verdicts, and are tried again. */
+/** Why derivation does not pass a checkpoint. The last three kinds are no verdicts, and are tried again. */
 export interface Stop {
   entry: Entry;
-  kind: 'invalid' | 'unreadable' | 'diverged' | 'unavailable' | 'unexecuted';
+  /** `unmended`: its own blobs are unreadable, and it has mends that are untried or cannot be had. */
+  kind: 'invalid' | 'unreadable' | 'diverged' | 'unavailable' | 'unmended' | 'unexecuted';
   reason: string;
-  /** L1's time at the start of the first and of the latest step that failed, in seconds. Outages move the first. */
+  /** L1's time at the end of the first and of the latest step that failed, in seconds. Outages move the first. */
   since: number;
   triedAt: number;
+  /** For `unmended`: whether one of those mends came before the checkpoint's proof. */
+  hasEarlyMend?: boolean;
 }
 
 export interface Progress {
@@ -42,16 +45,29 @@ interface Attempt {
   steps: Steps<Failure | undefined>;
 }
 
-const mendDepth = 12;
-/** A longer time between two tries to get data was an outage of the prover, and counts as this long. */
-const longestPauseSeconds = 120;
-const untried: Failure = { kind: 'unavailable', reason: 'its own blobs are unreadable, and its mends are being tried' };
+/** In L1's seconds. */
+interface Span {
+  start: number;
+  end: number;
+}
 
-export const isVerdict = ({ kind }: Stop): boolean => kind !== 'unavailable' && kind !== 'unexecuted';
+const mendDepth = 12;
+/** A longer time between two tries to get data, or two views of L1, was an outage, and counts as this long. */
+const longestPauseSeconds = 120;
+const untried: Failure = { kind: 'unmended', reason: 'its own blobs are unreadable, and its mends are being tried' };
+
+export const isVerdict = ({ kind }: Stop): boolean => ['invalid', 'unreadable', 'diverged'].includes(kind);
 export const tipName = (number: number): string => `tip/${sortable(number)}`;
 const sourceName = (number: number): string => `source/${sortable(number)}`;
 const isSamePosting = (a: Entry, b: Entry): boolean => idOf(a.origin) === idOf(b.origin);
 const newestEventOf = ({ origin, mends }: Entry): string => idOf(mends.at(-1)?.origin ?? origin);
+
+/** No false mend moves `since`, or a stranger could put off objections and vetoes. */
+function sinceOf(before: Stop | undefined, { kind }: Failure, { start, end }: Span): number {
+  // Data that has come at last gets its own time for its mends, and to execute.
+  if (!before || (kind !== before.kind && (before.kind === 'unavailable' || kind === 'unexecuted'))) return end;
+  return before.since + (kind === 'unexecuted' ? 0 : Math.max(0, start - before.triedAt - longestPauseSeconds));
+}
 
 /** Judges L1's checkpoints in order. It stores only those that it follows, so a restart judges the others anew. */
 export class Derivation {
@@ -59,6 +75,7 @@ export class Derivation {
   private readonly store: Store;
   private stop: Stop | undefined;
   private paused: Attempt | undefined;
+  private latestTry: Span = { start: 0, end: 0 };
 
   constructor(private readonly genesis: Genesis, private readonly blocks: BlockStore, private readonly judge: Judge) {
     this.store = blocks.store;
@@ -83,6 +100,11 @@ export class Derivation {
     return this.paused !== undefined;
   }
 
+  /** Moves the end of the running try, but not past an outage: its failure says nothing about the time after one. */
+  observe({ head }: View): void {
+    if (head.time <= this.latestTry.end + longestPauseSeconds) this.latestTry.end = head.time;
+  }
+
   /** Judges the next checkpoint, and says whether it is followed. It throws for as long as derivation stands. */
   async step(view: View): Promise<boolean> {
     const { followed, stop } = this.progress(view);
@@ -91,7 +113,7 @@ export class Derivation {
     this.paused = undefined;
     // An event that is not read yet may remove an unproven checkpoint.
     if (!entry || (!view.isCurrent && entry.number > view.ledger.proven)) return false;
-    if (!stop || (!isVerdict(stop) && stop.triedAt !== view.head.time)) {
+    if (!stop || (!isVerdict(stop) && this.latestTry.start !== view.head.time)) {
       attempt ??= { entry, steps: this.follow(view, entry) };
     }
     const failure = attempt ? await this.advance(attempt, stop, view.head.time) : stop;
@@ -120,28 +142,22 @@ export class Derivation {
     return true;
   }
 
-  /** Each step moves `triedAt` and no false mend moves `since`, or a stranger could put off objections and vetoes. */
   private async advance(attempt: Attempt, before: Stop | undefined, time: number): Promise<Failure | undefined> {
     const { entry, steps } = attempt;
+    const span = this.latestTry = { start: time, end: time };
     const next = await steps.next();
-    const outage = before?.kind === 'unavailable' ? Math.max(0, time - before.triedAt - longestPauseSeconds) : 0;
-    const since = (before?.since ?? time) + outage;
-    if (!next.done) {
-      [this.paused, this.stop] = [attempt, { ...untried, entry, ...before, since, triedAt: time }];
-      return untried;
-    }
-    // Data that has come at last gets its own time to execute.
-    const isFirstCrash = next.value?.kind === 'unexecuted' && before?.kind !== 'unexecuted';
-    this.stop = next.value && { ...next.value, entry, since: isFirstCrash ? time : since, triedAt: time };
-    return next.value;
+    if (!next.done) this.paused = attempt;
+    const failure = next.done ? next.value : untried;
+    this.stop = failure && { ...failure, entry, since: sinceOf(before, failure, span), triedAt: span.end };
+    return failure;
   }
 
   private stopAt(entry: Entry | undefined): Stop | undefined {
     const { stop } = this;
     if (!entry || !stop || !isSamePosting(entry, stop.entry)) return undefined;
-    // A mend that is not tried yet may fit. It counts as missing data, so that a stream of mends prevents no veto.
-    const isOpen = stop.kind === 'unreadable' && newestEventOf(entry) !== newestEventOf(stop.entry);
-    return isOpen ? { ...stop, kind: 'unavailable' } : stop;
+    const hasNewMend = stop.kind === 'unreadable' && newestEventOf(entry) !== newestEventOf(stop.entry);
+    if (stop.kind !== 'unmended' && !hasNewMend) return stop;
+    return { ...stop, kind: 'unmended', hasEarlyMend: this.judge.hasEarlyMend(entry) };
   }
 
   private followedIn(ledger: Ledger, lastMendBlock = Infinity): number {

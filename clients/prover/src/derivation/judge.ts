@@ -1,4 +1,4 @@
-// The table of verdicts. Waiting is an exception.
+// The table of verdicts. Waiting is an exception, or `unmended` if it is for a mend's blobs.
 import type { Hex } from '../base/bytes.js';
 import { describe, Malformed, Unavailable } from '../base/errors.js';
 import type { Verifier } from '../chain/verifier.js';
@@ -16,7 +16,7 @@ import { isInsideBatch } from '../rules/statements.js';
 
 export type Verdict =
   | { kind: 'followed'; tip: Tip; mend: Origin | undefined }
-  | { kind: 'invalid' | 'unreadable' | 'diverged'; reason: string };
+  | { kind: 'invalid' | 'unreadable' | 'diverged' | 'unmended'; reason: string };
 
 /** It pauses between two mends, of which anybody can post any number. */
 export type Steps<Result> = AsyncGenerator<void, Result, void>;
@@ -24,7 +24,19 @@ export type Steps<Result> = AsyncGenerator<void, Result, void>;
 /** A string says why the blobs do not decode. */
 type Body = { isBatch: boolean; checkpoints: Checkpoint[] } | string;
 /** By the mend's event. */
-type Tried = Map<string, 'unfit' | 'unavailable'>;
+type Tried = Map<string, 'fit' | 'unfit' | 'unavailable'>;
+/** `missing` says why a mend could not be read. */
+type Search = { checkpoint?: Checkpoint; mend?: Origin; missing?: string | undefined };
+
+/** Late mends have no end, so after this many false ones a missing early mend is requested again. */
+const mostLateMends = 16;
+
+/** The mends that may fit: a known one, the early ones, the late ones. In each group the untried come first. */
+function queueOf({ mends }: Entry, tried: Tried): Entry['mends'] {
+  const withState = (state?: 'fit' | 'unavailable') => mends.filter(({ origin }) => tried.get(idOf(origin)) === state);
+  const open = [...withState(undefined), ...withState('unavailable')];
+  return [...withState('fit'), ...open.filter(({ isLate }) => !isLate), ...open.filter(({ isLate }) => isLate)];
+}
 
 function reasonOf(error: unknown): string {
   if (error instanceof Malformed) return `its blobs do not decode: ${describe(error)}`;
@@ -73,32 +85,40 @@ export class Judge {
       if (reason !== undefined) return { kind: 'invalid', reason };
     }
     const own = await select(this.posting.body ??= decode(blobs), entry, together.length > 1);
-    const { checkpoint = own, mend } = typeof own === 'string' ? yield* this.findMend(entry, tried) : {};
+    const { checkpoint = own, mend, missing } = typeof own === 'string' ? yield* this.findMend(entry, tried) : {};
+    if (missing !== undefined) return { kind: 'unmended', reason: missing };
     if (typeof checkpoint === 'string') return { kind: 'unreadable', reason: checkpoint };
     const tip = await this.execute(rules, ledger, entry, checkpoint, parent);
     return typeof tip === 'string' ? { kind: 'diverged', reason: tip } : { kind: 'followed', tip, mend };
   }
 
+  /** Whether a mend from before the checkpoint's proof may still fit. */
+  hasEarlyMend({ mends }: Entry): boolean {
+    const tried = this.posting?.tried;
+    // From the end, because the oldest are tried first.
+    return mends.findLastIndex(({ origin, isLate }) => !isLate && tried?.get(idOf(origin)) !== 'unfit') >= 0;
+  }
+
   /** All mends that fit hold the same blocks, so one without blobs hides no later one. */
-  private async *findMend(entry: Entry, tried: Tried): Steps<{ checkpoint?: Checkpoint; mend?: Origin }> {
-    const fresh = entry.mends.filter(({ origin }) => !tried.has(idOf(origin)));
-    const missed = entry.mends.filter(({ origin }) => tried.get(idOf(origin)) === 'unavailable');
-    let unavailable: Unavailable | undefined;
-    for (const [index, mend] of [...fresh, ...missed].entries()) {
+  private async *findMend(entry: Entry, tried: Tried): Steps<Search> {
+    let missing: string | undefined;
+    let lateLeft = Infinity;
+    for (const [index, mend] of queueOf(entry, tried).entries()) {
       if (index > 0) yield;
       try {
         const body = decode(await this.blobs.ofMend(mend));
         const checkpoint = typeof body === 'string' ? body : await find(body.checkpoints, entry);
+        tried.set(idOf(mend.origin), typeof checkpoint === 'string' ? 'unfit' : 'fit');
         if (typeof checkpoint !== 'string') return { checkpoint, mend: mend.origin };
-        tried.set(idOf(mend.origin), 'unfit');
+        if (mend.isLate && --lateLeft === 0) break;
       } catch (error) {
         if (!(error instanceof Unavailable)) throw error;
         tried.set(idOf(mend.origin), 'unavailable');
-        unavailable = error;
+        missing = describe(error);
+        if (!mend.isLate) lateLeft = mostLateMends;
       }
     }
-    if (unavailable) throw unavailable;
-    return {};
+    return { missing };
   }
 
   private async execute(

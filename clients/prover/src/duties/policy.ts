@@ -23,6 +23,7 @@ export function objects(stop: Stop, postedAt: number, { now, slot, challengePeri
     case 'unreadable':
       return now >= postedAt + 8 * slot;
     case 'unavailable':
+    case 'unmended':
       // One failed request after a restart is no reason, nor is a failure from before an outage.
       return stop.triedAt >= postedAt + longWait && stop.triedAt - stop.since >= Math.min(retrySeconds, longWait);
     default:
@@ -35,6 +36,8 @@ export function vetoes(stop: Stop, proof: AcceptedProof, { now, challengePeriod 
   if (now >= proof.payableAt) return false;
   if (isVerdict(stop)) return true;
   if (proof.isUnanimous || (stop.kind === 'unavailable' && proof.from > stop.entry.number)) return false;
-  const knownAt = stop.kind === 'unavailable' ? stop.triedAt : now;
-  return knownAt >= proof.payableAt - challengePeriod / 10 && stop.triedAt - stop.since >= retrySeconds;
+  const knownAt = stop.kind === 'unexecuted' ? now : stop.triedAt;
+  // A right proof rests on one of the finitely many mends before it. While one may fit, the prover is only behind.
+  const leastWork = Math.max(retrySeconds, stop.hasEarlyMend ? challengePeriod / 2 : 0);
+  return knownAt >= proof.payableAt - challengePeriod / 10 && stop.triedAt - stop.since >= leastWork;
 }

@@ -1,0 +1,119 @@
+// When a prover without a verdict vetoes. An L1 block takes 12 s, so the challenge period has 300 of them.
+import assert from 'node:assert/strict';
+import { test, type TestContext } from 'node:test';
+import { vetoes } from '../dist/duties/policy.js';
+import { accepted, checkpoints, event, openChain, padded, proposed, viewOf } from './fixtures.js';
+
+const first = checkpoints[0]!;
+const [unfit, absent, right] = ['0x01', '0x02', '0x03'];
+const mends = (own: string, count = 1) => Array.from({ length: count }, () => event('CheckpointMended', 1n, own, '0x'));
+const proof = event('EpochProven', 1n, 1n, first.payloadHash);
+
+/** A prover at a checkpoint with a wrong body. */
+function stopped(t: TestContext) {
+  const { derivation, blobs } = openChain(t);
+  blobs.get(first.blobsHash)!.fill(1, 300, 310);
+  blobs.set(unfit, padded(accepted[1]!.blob)).set(right, padded(accepted[0]!.blob));
+  const events = [proposed(first)];
+  const step = (block: number) => derivation.step(viewOf(events, block));
+  /** A try that begins at one block, and during which the prover sees others. */
+  const fail = async (block: number, ...seen: number[]): Promise<void> => {
+    const running = step(block);
+    for (const number of seen) derivation.observe(viewOf(events, number));
+    await assert.rejects(running, /checkpoint 1 is un/);
+  };
+  /** Whether it vetoes the covering proof and a later one, if their periods end at the block `end`. */
+  const vetoesAt = (block: number, end = block + 1): boolean[] => {
+    const view = viewOf(events, block);
+    const clock = { now: view.head.time, slot: 36, challengePeriod: 3600 };
+    const period = { payableAt: viewOf([], end).head.time, isUnanimous: false };
+    return [1, 2].map((from) => vetoes(derivation.progress(view).stop!, { ...period, from }, clock));
+  };
+  /** One try in every ten blocks, both ends included. */
+  const failWithoutVeto = async (from: number, to: number): Promise<void> => {
+    for (let block = from; block <= to; block += 10) {
+      await fail(block);
+      assert.deepEqual(vetoesAt(block), [false, false], `at block ${block}`);
+    }
+  };
+  return { blobs, events, step, fail, vetoesAt, failWithoutVeto };
+}
+
+test('twenty minutes of false mends before the right one cause no veto', async (t) => {
+  const { events, step, failWithoutVeto } = stopped(t);
+  events.push(...mends(unfit, 11), ...mends(right), proof);
+  await failWithoutVeto(100, 200);
+  assert.equal(await step(210), true);
+});
+
+for (const [sort, own] of [['false mends', unfit], ['mends without blobs', absent]] as const) {
+  test(`${sort} before a proof put off vetoes for half the challenge period`, async (t) => {
+    const { events, fail, vetoesAt, failWithoutVeto } = stopped(t);
+    events.push(...mends(own, 30), proof);
+    await failWithoutVeto(100, 240);
+    await fail(250);
+    assert.deepEqual([vetoesAt(250, 280), vetoesAt(250, 281)], [[true, true], [false, false]]);
+  });
+
+  test(`${sort} after a false proof save neither it nor a later proof`, async (t) => {
+    const { events, fail, vetoesAt, failWithoutVeto } = stopped(t);
+    events.push(...mends(unfit, 2), proof, ...mends(own, 30));
+    await failWithoutVeto(100, 140);
+    await fail(150);
+    events.push(...mends(own, 30));
+    assert.deepEqual([vetoesAt(150, 180), vetoesAt(150, 181)], [[true, true], [false, false]]);
+  });
+}
+
+test('a right mend that has come during a pass over false ones prevents a veto', async (t) => {
+  const { events, step, fail, failWithoutVeto } = stopped(t);
+  events.push(...mends(unfit, 8));
+  await fail(100);
+  events.push(...mends(right), proof, ...mends(unfit, 30));
+  await failWithoutVeto(110, 170);
+  assert.equal(await step(180), true);
+});
+
+test('mends after the proof do not keep the prover from asking again for an earlier one', async (t) => {
+  const { events, blobs, step, fail } = stopped(t);
+  events.push(...mends(absent), proof, ...mends(unfit, 100));
+  await fail(100);
+  blobs.set(absent, blobs.get(right)!);
+  for (let block = 101; block <= 116; block++) await fail(block);
+  assert.equal(await step(117), true);
+});
+
+test('an outage after a verdict is no work on mends', async (t) => {
+  const { events, fail, failWithoutVeto } = stopped(t);
+  await fail(100);
+  events.push(...mends(unfit, 2), ...mends(right), proof);
+  await failWithoutVeto(400, 410);
+});
+
+test("the wait for a checkpoint's own blobs is no work on mends", async (t) => {
+  const { events, blobs, fail, failWithoutVeto } = stopped(t);
+  const own = blobs.get(first.blobsHash)!;
+  blobs.delete(first.blobsHash);
+  events.push(...mends(unfit, 2), ...mends(right), proof);
+  for (let block = 100; block < 300; block += 10) await fail(block);
+  blobs.set(first.blobsHash, own);
+  await failWithoutVeto(300, 310);
+});
+
+test('a slow try to get data counts in full and by its end, unless an outage interrupts it', async (t) => {
+  const { events, blobs, fail, vetoesAt } = stopped(t);
+  blobs.delete(first.blobsHash);
+  events.push(proof);
+  for (const block of [315, 340]) {
+    await fail(block, block + 10, block + 20, block + 25);
+    assert.deepEqual(vetoesAt(block + 25), [false, false]);
+  }
+  await fail(365, 375, 385, 390);
+  assert.deepEqual(vetoesAt(390, 400), [true, false]);
+
+  assert.deepEqual(vetoesAt(690, 700), [false, false], 'the try has ended before the outage');
+  await fail(390, 391, 689, 690);
+  assert.deepEqual(vetoesAt(690, 700), [false, false], 'the try has begun before the outage');
+  await fail(690);
+  assert.deepEqual(vetoesAt(690, 700), [true, false]);
+});
