@@ -119,7 +119,7 @@ internal static class ProverProcess
 
         using DirectoryLock folder = DirectoryLock.Take(settings.Data.FullName);
         published?.Save(settings.Data.FullName);
-        ProverState state = new(settings.Data.FullName);
+        ProverState state = new(settings.Data.FullName, terminal);
         using WorldState world = state.Open(genesis);
         using BeaconBlobSource? beacon = Beacon(settings, time);
         IBlobSource blobs = settings.Blobs is { } archive ? new BlobArchive(new FileBlobStore(archive.FullName), beacon)
@@ -152,7 +152,7 @@ internal static class ProverProcess
         ProverReport report = new(terminal, key.Address, deployed.Verifier);
         ForkWarnings forks = new(terminal, new GovernanceWatch(client, rollup, genesis.Chain), genesis.Timing.L1Slot);
         Standstill standstill = Standstill.OfChain(time, deployed.Clock);
-        (int? code, bool rests, bool mayGoBack) = (ExitCode.Right, false, true);
+        (int? code, bool rests) = (ExitCode.Right, false);
         await LoneRunner.Of(time, (line, _) => terminal.Warn(line)).RepeatUntilAsync(
             "prove",
             StepAsync,
@@ -178,19 +178,13 @@ internal static class ProverProcess
             {
                 await forks.StepAsync(token).ConfigureAwait(false);
                 ProverStep step = await prover.StepAsync(token).ConfigureAwait(false);
-                if (follower is { IsTipExecuted: false, Halt.Cause: HaltCause.Obstructed } && mayGoBack)
+                bool hasAllBlobs = settings.Blobs is not null
+                    || time.GetUtcNow() < genesis.Timing.Genesis + PublicPeriods.BlobRetention;
+                if (follower is { IsTipExecuted: false, Halt.Cause: HaltCause.Obstructed }
+                    && state.TryGoBack(follower, hasAllBlobs, token))
                 {
-                    bool hasAllBlobs = settings.Blobs is not null
-                        || time.GetUtcNow() < genesis.Timing.Genesis + PublicPeriods.BlobRetention;
-                    mayGoBack = state.TryGoBack(follower, hasAllBlobs, token);
-                    if (mayGoBack)
-                    {
-                        code = null;
-                        return true;
-                    }
-
-                    terminal.Warn("L1 has dropped checkpoints whose state is on disk; restart with --blobs and a "
-                        + "copy of all blobs, or this prover vetoes the later proofs, which it cannot check");
+                    code = null;
+                    return true;
                 }
 
                 report.Write(prover, step);

@@ -6,5 +6,6 @@ internal interface IReportsGrain : IGrainWithStringKey
 {
     /// <summary>Takes the reports of the caller's silo, and gives the newest of all silos.</summary>
     [Alias("Exchange")]
-    Task<(string Text, byte[] Signature)[]> Exchange((string Text, byte[] Signature)[] reports);
+    Task<(string Text, byte[] Signature, DateTimeOffset ReceivedAt)[]> Exchange(
+        (string Text, byte[] Signature, DateTimeOffset ReceivedAt)[] reports);
 }

@@ -6,7 +6,8 @@ namespace Cloud.Grains.Proving;
 /// <summary>Collects reports in its silo's book. It stores nothing, because provers and silos repeat them.</summary>
 internal sealed class ReportsGrain(ReportBook book) : Grain, IReportsGrain
 {
-    public Task<(string Text, byte[] Signature)[]> Exchange((string Text, byte[] Signature)[] reports)
+    public Task<(string Text, byte[] Signature, DateTimeOffset ReceivedAt)[]> Exchange(
+        (string Text, byte[] Signature, DateTimeOffset ReceivedAt)[] reports)
     {
         book.Merge(reports);
         return Task.FromResult(book.Sources);

@@ -34,10 +34,11 @@ internal static class PartyRules
 
         // Provers may be chosen from the standby when no others are left, so that is only a risk.
         bool isMend = change.Parts().All(static part => part is GovernedChange.SetVerifier);
+        ProverSet? next = change.Parts().OfType<GovernedChange.SetVerifier>().Any() ? after.Proving : details.Provers;
         return (
             (isMend ? after with { Reserve = null } : after).Faults().Except(before.Faults()).FirstOrDefault()
                 ?? (weakens ? $"{GuardingParties.WeakerStandby} Schedule a standby that has some first." : null),
-            [.. after.Risks().Except(before.Risks()), .. RisksOfGroups(before.Proving, after.Proving)]);
+            [.. after.Risks().Except(before.Risks()), .. RisksOfGroups(details.Provers, next)]);
     }
 
     private static GuardingParties Apply(GuardingParties parties, Address standby, IEnumerable<GovernedChange> parts)

@@ -41,7 +41,8 @@ internal sealed class ReportBook(
     internal bool IsBlocked => DisputedBlock is not null;
 
     /// <summary>The reports that it holds, for another silo's <see cref="Merge"/>.</summary>
-    internal (string Text, byte[] Signature)[] Sources => [.. _held.Values.Select(static report => report.Source)];
+    internal (string Text, byte[] Signature, DateTimeOffset ReceivedAt)[] Sources =>
+        [.. _held.Values.Select(static report => (report.Source.Text, report.Source.Signature, report.ReceivedAt))];
 
     private ProverSet? Heeded => !IgnoresDisputes && status()?.Terms.Set is { SecondCount: > 0 } set ? set : null;
 
@@ -58,20 +59,20 @@ internal sealed class ReportBook(
             : null;
         if (refusal is null)
         {
-            Keep(report);
+            Keep(report with { ReceivedAt = time.GetUtcNow() });
         }
 
         return refusal;
     }
 
     /// <summary>Takes another silo's reports at any age. That silo has checked each when it came.</summary>
-    internal void Merge(IEnumerable<(string Text, byte[] Signature)> sources)
+    internal void Merge(IEnumerable<(string Text, byte[] Signature, DateTimeOffset ReceivedAt)> sources)
     {
-        foreach ((string text, byte[] signature) in sources)
+        foreach ((string text, byte[] signature, DateTimeOffset receivedAt) in sources)
         {
             if (SignedReport.TryRead(text, signature, out SignedReport? report, out _))
             {
-                Keep(report);
+                Keep(report with { ReceivedAt = receivedAt });
             }
         }
     }
@@ -82,11 +83,10 @@ internal sealed class ReportBook(
             ? report with { Disagreement = null }
             : report;
 
-    private void Keep(SignedReport report)
+    private void Keep(SignedReport next)
     {
-        if (hashAt(report.Verified) == report.VerifiedHash)
+        if (hashAt(next.Verified) == next.VerifiedHash)
         {
-            SignedReport next = report with { ReceivedAt = time.GetUtcNow() };
             ImmutableInterlocked.AddOrUpdate(
                 ref _held, next.Prover, next, (_, held) => Replaces(next, held) ? next : held);
         }

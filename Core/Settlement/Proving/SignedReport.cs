@@ -33,7 +33,7 @@ internal sealed record SignedReport(
         RespectRequiredConstructorParameters = true,
     };
 
-    /// <summary>When this node got it.</summary>
+    /// <summary>When this installation got it.</summary>
     internal DateTimeOffset ReceivedAt { get; init; }
 
     /// <summary>What it was read from, so that it can be passed on.</summary>

@@ -80,7 +80,14 @@ public sealed class ProverProcessTests(Anvil anvil) : IClassFixture<Anvil>
         List<string> arguments = [.. scene.ArgumentsOf(2, until: 2), "--blobs", scene.PathOf("blobs")];
         arguments.RemoveRange(arguments.IndexOf("--beacon"), 3);
 
+        // A file in the copy's place fails it like a full disk, and the old state must outlive that.
+        string blocked = Path.Combine(scene.PathOf("process 2"), "state.next");
+        await File.WriteAllTextAsync(blocked, "", TestContext.Current.CancellationToken);
         (int code, string text) = await RunAsync(2, [.. arguments]);
+        Assert.True(code == 1 && text.Contains("cannot be copied", StringComparison.Ordinal), text);
+
+        File.Delete(blocked);
+        (code, text) = await RunAsync(2, [.. arguments]);
         Assert.True(code == 0, text);
         Assert.Contains("going back to a proven state", text, StringComparison.Ordinal);
         Assert.Contains($"state {scene.Chain.Head.StateRoot}", text, StringComparison.Ordinal);

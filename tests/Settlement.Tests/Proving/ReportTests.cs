@@ -126,6 +126,7 @@ public sealed class ReportTests
         Assert.Null(otherSilo.Add(report));
         _book.Merge(otherSilo.Sources);
         Assert.Equal(6UL, _book.Verified);
+        Assert.Equal(otherSilo.Find(report.Prover)!.ReceivedAt, _book.Find(report.Prover)!.ReceivedAt);
 
         Assert.False(SignedReport.TryRead(text, [], out _, out _));
         string[] malformed = ["", "null", "{}", text.Replace("0x", "0y"), text.Replace("6,", "-6,"), new(' ', 2_049)];
