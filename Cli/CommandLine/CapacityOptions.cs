@@ -1,5 +1,5 @@
 using System.CommandLine;
-using Cloud.Settlement.Blobs;
+using Cloud.Deployment.Plans;
 using Cloud.Settlement.Deployment;
 
 namespace Cloud.Cli.CommandLine;
@@ -12,14 +12,14 @@ internal static class CapacityOptions
     {
         Description = "Gas target of a new rollup in Mgas/s. Choose what your slowest node can execute. Blocks can use twice as much for a while, at a rising base fee (default: 150, or 7,000 transfers/s; "
             + $"{RollupCapacity.SecondProverMegagas} with second provers)",
-        CustomParser = result => OptionValues.Number(result, 1, RollupCapacity.MaxMegagas),
+        CustomParser = result => OptionValues.Number(result, PlanRanges.Gas),
     };
 
     /// <summary>Data by what L1 may cost.</summary>
     public static Option<int?> MaxData() => new("--max-data")
     {
         Description = "Compressed transaction data that a new rollup posts to L1, in kB/s. It limits L1 costs; a transfer is 0.08 kB (default: what its blobs hold)",
-        CustomParser = result => OptionValues.Number(result, 1, RollupCapacity.MaxData),
+        CustomParser = result => OptionValues.Number(result, PlanRanges.Data),
     };
 
     /// <summary>Time by the outages of L1 that the chain is to outlast.</summary>
@@ -34,6 +34,6 @@ internal static class CapacityOptions
     public static Option<int?> MaxBlobs() => new("--max-blobs")
     {
         Description = "Maximum blobs per slot of a new rollup. Choose what L1 has room for; one transaction carries 6 (default: 9 for each L1 block in a slot, at most 54)",
-        CustomParser = result => OptionValues.Number(result, 1, BlobFrame.MaxBlobs),
+        CustomParser = result => OptionValues.Number(result, PlanRanges.Blobs),
     };
 }

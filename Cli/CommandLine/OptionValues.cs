@@ -29,6 +29,10 @@ internal static class OptionValues
             ? number
             : Refuse<int>(result, string.Create(CultureInfo.InvariantCulture, $"a number from {least} to {most}"));
 
+    /// <summary>Reads a whole number in a range.</summary>
+    public static int? Number(ArgumentResult result, (int Least, int Most) range) =>
+        Number(result, range.Least, range.Most);
+
     /// <summary>Reads a number such as a chain id, in decimal or, as wallets show it, in hex.</summary>
     /// <param name="result">The option's text.</param>
     /// <returns>The number; null with an error where it is none.</returns>

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Cloud.Cli.CommandLine;
 using Cloud.Deployment.Checklists;
+using Cloud.Deployment.Plans;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
@@ -18,7 +19,6 @@ namespace Cloud.Cli.Commands;
 /// <summary><c>cloud deploy</c>: puts a new rollup on an L1 and makes the data folder of the process that will run it.</summary>
 internal static class DeployCommand
 {
-    private const int MostValidators = 128;
     private static readonly UInt256 Funds = UInt256.Parse("10000000000000000000000");
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(250);
 
@@ -28,7 +28,7 @@ internal static class DeployCommand
         Option<IReadOnlyList<Uri>?> l1 = L1Options.L1();
         Option<DirectoryInfo> data = new("--data") { Description = "The new data folder: keys, genesis and deployment", DefaultValueFactory = _ => new DirectoryInfo("data") };
         Option<int?> chainId = new("--chain-id") { Description = "Chain id of the L2 (default: 7357)", CustomParser = result => OptionValues.Number(result, 1, int.MaxValue) };
-        Option<int?> committee = new("--committee") { Description = "Members of the committee, 1 to 128 (default: 4)", CustomParser = result => OptionValues.Number(result, 1, MostValidators) };
+        Option<int?> committee = new("--committee") { Description = "Members of the committee, 1 to 128 (default: 4)", CustomParser = result => OptionValues.Number(result, PlanRanges.Committee) };
         Option<TimingProfile?> profile = new("--profile") { Description = "continuous, pipelined or sequential (default: continuous)", CustomParser = OptionValues.Profile };
         Option<TimeSpan?> l1Block = new("--l1-block") { Description = "Time between L1's blocks (default: 12s)", CustomParser = OptionValues.Duration };
         Option<TimeSpan?> slot = new("--slot") { Description = "Duration of a slot (default: six L1 blocks)", CustomParser = OptionValues.Duration };
@@ -40,11 +40,11 @@ internal static class DeployCommand
         Option<IngestMode?> ingest = IngestOptions.Ingest();
         Option<TimeSpan?> batchInterval = IngestOptions.BatchInterval();
         Option<BatchScheme?> batchSignatures = IngestOptions.BatchSignatures();
-        Option<int?> epochSlots = new("--epoch-slots") { Description = "Slots per epoch, 1 to 1024; one proof covers an epoch (default: those of --max-backlog; 4 on a development chain)", CustomParser = result => OptionValues.Number(result, 1, 1024) };
-        Option<int?> proofWindow = new("--proof-window") { Description = "Proof window: how many epochs after its end an epoch can still be proven (default: those of 7 days)", CustomParser = result => OptionValues.Number(result, 1, 1_000_000) };
+        Option<int?> epochSlots = new("--epoch-slots") { Description = "Slots per epoch, 1 to 1024; one proof covers an epoch (default: those of --max-backlog; 4 on a development chain)", CustomParser = result => OptionValues.Number(result, PlanRanges.EpochSlots) };
+        Option<int?> proofWindow = new("--proof-window") { Description = "Proof window: how many epochs after its end an epoch can still be proven (default: those of 7 days)", CustomParser = result => OptionValues.Number(result, PlanRanges.ProofWindow) };
         Option<TimeSpan?> withdrawalDelay = new("--withdrawal-delay") { Description = "Time from a withdrawal's proof on L1 to its payment (default: 60m)", CustomParser = OptionValues.Duration };
         Option<TimeSpan?> closeDelay = new("--close-delay") { Description = "Time without a proof after which anyone may end the chain; at least the proof window plus one epoch (default: 17d)", CustomParser = OptionValues.Duration };
-        Option<int?> withholding = new("--withholding-penalty") { Description = "Share of stake that a proposer loses for passing by a locked checkpoint that was called for on L1, in basis points; 0 for none (default: 1700)", CustomParser = result => OptionValues.Number(result, 0, 10_000) };
+        Option<int?> withholding = new("--withholding-penalty") { Description = "Share of stake that a proposer loses for passing by a locked checkpoint that was called for on L1, in basis points; 0 for none (default: 1700)", CustomParser = result => OptionValues.Number(result, PlanRanges.Penalty) };
         Option<Address[]> fund = new("--fund")
         {
             Description = "For tests: an account that gets 10000 ETH in the L2 genesis, which nothing on L1 backs; "
@@ -238,7 +238,7 @@ internal static class DeployCommand
             return ExitCode.Unusable;
         }
 
-        plan.Risks().ToList().ForEach(terminal.Warn);
+        Checklist.OtherRisksOf(plan).ToList().ForEach(terminal.Warn);
         return await DeployDryRun.RunAsync(terminal, client, plan, checklist, data.FullName, isJson, cancellationToken)
             .ConfigureAwait(false);
     }

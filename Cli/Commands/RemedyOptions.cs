@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Cloud.Cli.CommandLine;
+using Cloud.Deployment.Plans;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Deployment;
 
@@ -18,7 +19,7 @@ internal sealed class RemedyOptions
     private readonly Option<int?> _threshold = new("--standby-threshold")
     {
         Description = "Standby provers that a proof needs (default: more than half)",
-        CustomParser = static result => OptionValues.Number(result, 1, 256),
+        CustomParser = static result => OptionValues.Number(result, PlanRanges.Provers),
     };
 
     private readonly Option<TimeSpan?> _delay = new("--standby-delay")

@@ -3,6 +3,8 @@ using System.Net;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Cloud.Cli.CommandLine;
+using Cloud.Deployment.Checklists;
+using Cloud.Deployment.Plans;
 using Cloud.Protocol.Inputs;
 using Cloud.Protocol.Primitives;
 
@@ -32,7 +34,7 @@ internal static partial class RollupCommand
         Option<int?> committee = new("--committee")
         {
             Description = "Members of the committee, 1 to 128 (default: the host's)",
-            CustomParser = result => OptionValues.Number(result, 1, 128),
+            CustomParser = result => OptionValues.Number(result, PlanRanges.Committee),
         };
         Option<string?> slot = new("--slot") { Description = "Duration of a slot, such as 36s (default: the host's)" };
         Option<string?> chunk = new("--chunk") { Description = "Duration of an L2 block (default: the host's)" };
@@ -131,7 +133,11 @@ internal static partial class RollupCommand
             return ExitCode.Right;
         }
 
-        ChecklistReport.Write(terminal, ChecklistReport.Read(quote.GetProperty("checklist")));
+        List<ChecklistItem> items = ChecklistReport.Read(quote.GetProperty("checklist"));
+        quote.GetProperty("warnings").EnumerateArray().Select(static warning => warning.GetString()!)
+            .Where(warning => !items.Exists(item => warning.Contains(item.Text, StringComparison.Ordinal)))
+            .ToList().ForEach(terminal.Warn);
+        ChecklistReport.Write(terminal, items);
         UInt256 needed = UInt256.Parse(quote.GetProperty("neededWei").GetString()!);
         terminal.Say($"the host would set aside {EtherAmount.Text(needed)}; nothing was created");
         return ExitCode.Right;

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Cloud.Cli.CommandLine;
+using Cloud.Deployment.Plans;
 using Cloud.Protocol.Primitives;
 using Cloud.Silo.Rollups;
 
@@ -15,7 +16,7 @@ internal sealed class SafeguardOptions
     };
 
     private readonly Option<int?> _threshold =
-        Number("--threshold", "Provers that a proof needs (default: more than half)", 256);
+        Number("--threshold", "Provers that a proof needs (default: more than half)", PlanRanges.Provers);
 
     private readonly Option<TimeSpan?> _challengePeriod = Duration(
         "--challenge-period", "Time in which a proof can be vetoed, unless all provers have signed it (default: 3d)");
@@ -37,8 +38,10 @@ internal sealed class SafeguardOptions
     private readonly Option<TimeSpan?> _maxPause =
         Duration("--max-pause", "Time that the guardian's pause lasts, at most 14d (default: 3d)");
 
-    private readonly Option<int?> _minCommittee =
-        Number("--min-committee", "Fewest members that a committee shrinks to (default: half of --committee)", 128);
+    private readonly Option<int?> _minCommittee = Number(
+        "--min-committee",
+        "Fewest members that a committee shrinks to (default: half of --committee)",
+        PlanRanges.Committee);
 
     private readonly Option<bool> _openRegistration = new("--open-registration")
     {
@@ -93,8 +96,8 @@ internal sealed class SafeguardOptions
         },
     };
 
-    private static Option<int?> Number(string name, string description, int most) =>
-        new(name) { Description = description, CustomParser = result => OptionValues.Number(result, 1, most) };
+    private static Option<int?> Number(string name, string description, (int Least, int Most) range) =>
+        new(name) { Description = description, CustomParser = result => OptionValues.Number(result, range) };
 
     private static Option<TimeSpan?> Duration(string name, string description) =>
         new(name) { Description = description, CustomParser = OptionValues.Duration };

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.CommandLine;
 using Cloud.Cli.CommandLine;
+using Cloud.Deployment.Plans;
 using Cloud.Protocol.Primitives;
 
 namespace Cloud.Cli.Commands;
@@ -19,7 +20,7 @@ internal sealed class SecondProverOptions(bool isStandby = false)
     private readonly Option<int?> _threshold = new(isStandby ? "--standby-second-threshold" : "--second-threshold")
     {
         Description = "How many of those a proof needs besides (default: more than half)",
-        CustomParser = static result => OptionValues.Number(result, 1, 256),
+        CustomParser = static result => OptionValues.Number(result, PlanRanges.Provers),
     };
 
     public Option[] All => [_provers, _threshold];

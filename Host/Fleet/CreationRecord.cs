@@ -19,7 +19,7 @@ internal sealed record CreationRecord(long Order, CreationRequest Request, strin
     /// <summary>As it was when the request was accepted.</summary>
     public IReadOnlyList<ChecklistItem> Checklist { get; init; } = [];
 
-    /// <summary>What <c>cloud deploy</c> would warn of.</summary>
+    /// <summary>What <c>cloud deploy</c> would warn of besides.</summary>
     public IReadOnlyList<string> Risks { get; init; } = [];
 
     internal IEnumerable<string> Warnings => Checklist.Where(static item => item.IsMet == false)

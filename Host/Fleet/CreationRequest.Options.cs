@@ -1,6 +1,6 @@
+using Cloud.Deployment.Plans;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Time;
-using Cloud.Settlement.Blobs;
 using Cloud.Settlement.Deployment;
 using Cloud.Silo.Rollups;
 
@@ -76,10 +76,10 @@ internal sealed partial record CreationRequest
     private RollupPlan WithOptions(RollupPlan plan, RequestFields fields)
     {
         // A period that is set no longer follows L1 and the other values, so an absent one is left alone.
-        plan = fields.Number("epochSlots", EpochSlots, 1, 1024) is { } slots
+        plan = fields.Number("epochSlots", EpochSlots, PlanRanges.EpochSlots) is { } slots
             ? plan with { EpochSlots = (uint)slots }
             : plan;
-        plan = fields.Number("proofWindow", ProofWindow, 1, 1_000_000) is { } epochs
+        plan = fields.Number("proofWindow", ProofWindow, PlanRanges.ProofWindow) is { } epochs
             ? plan with { ProofWindow = (uint)epochs }
             : plan;
         plan = fields.Duration("closeDelay", CloseDelay) is { } delay ? plan with { CloseDelay = delay } : plan;
@@ -87,15 +87,16 @@ internal sealed partial record CreationRequest
         {
             Profile = fields.Choice<TimingProfile>("profile", Profile) ?? plan.Profile,
             Capacity = plan.Capacity.With(
-                fields.Number("maxGas", MaxGas, 1, RollupCapacity.MaxMegagas),
-                fields.Number("maxData", MaxData, 1, RollupCapacity.MaxData),
-                fields.Number("maxBlobs", MaxBlobs, 1, BlobFrame.MaxBlobs)),
+                fields.Number("maxGas", MaxGas, PlanRanges.Gas),
+                fields.Number("maxData", MaxData, PlanRanges.Data),
+                fields.Number("maxBlobs", MaxBlobs, PlanRanges.Blobs)),
             MaxBacklog = fields.Duration("maxBacklog", MaxBacklog) ?? plan.MaxBacklog,
             Ingest = fields.Choice<IngestMode>("ingest", Ingest) ?? plan.Ingest,
             BatchInterval = fields.Duration("batchInterval", BatchInterval) ?? plan.BatchInterval,
             BatchScheme = fields.Choice<BatchScheme>("batchSignatures", BatchSignatures) ?? plan.BatchScheme,
             WithholdingPenalty =
-                (ushort?)fields.Number("withholdingPenalty", WithholdingPenalty, 0, 10_000) ?? plan.WithholdingPenalty,
+                (ushort?)fields.Number("withholdingPenalty", WithholdingPenalty, PlanRanges.Penalty)
+                    ?? plan.WithholdingPenalty,
             FeeRecipient = fields.Account("feeRecipient", FeeRecipient),
             Safeguards = SafeguardsOver(plan.Safeguards, fields),
         };
@@ -104,15 +105,18 @@ internal sealed partial record CreationRequest
     private RollupSafeguards SafeguardsOver(RollupSafeguards usual, RequestFields fields) => usual with
     {
         Provers = fields.Accounts("provers", Provers) ?? usual.Provers,
-        Threshold = fields.Number("threshold", Threshold, 1, 256) ?? usual.Threshold,
+        Threshold = fields.Number("threshold", Threshold, PlanRanges.Provers) ?? usual.Threshold,
         SecondProvers = fields.Accounts("secondProvers", SecondProvers) ?? usual.SecondProvers,
-        SecondThreshold = fields.Number("secondThreshold", SecondThreshold, 1, 256) ?? usual.SecondThreshold,
+        SecondThreshold = fields.Number("secondThreshold", SecondThreshold, PlanRanges.Provers)
+            ?? usual.SecondThreshold,
         StandbyProvers = fields.Accounts("standbyProvers", StandbyProvers) ?? usual.StandbyProvers,
-        StandbyThreshold = fields.Number("standbyThreshold", StandbyThreshold, 1, 256) ?? usual.StandbyThreshold,
+        StandbyThreshold = fields.Number("standbyThreshold", StandbyThreshold, PlanRanges.Provers)
+            ?? usual.StandbyThreshold,
         StandbySecondProvers =
             fields.Accounts("standbySecondProvers", StandbySecondProvers) ?? usual.StandbySecondProvers,
         StandbySecondThreshold =
-            fields.Number("standbySecondThreshold", StandbySecondThreshold, 1, 256) ?? usual.StandbySecondThreshold,
+            fields.Number("standbySecondThreshold", StandbySecondThreshold, PlanRanges.Provers)
+                ?? usual.StandbySecondThreshold,
         StandbyDelay = fields.Duration("standbyDelay", StandbyDelay) ?? usual.StandbyDelay,
         ChallengePeriod = fields.Duration("challengePeriod", ChallengePeriod) ?? usual.ChallengePeriod,
         GovernanceDelay = fields.Duration("governanceDelay", GovernanceDelay) ?? usual.GovernanceDelay,
@@ -120,7 +124,7 @@ internal sealed partial record CreationRequest
         AbsenceWindow = fields.Duration("absenceWindow", AbsenceWindow) ?? usual.AbsenceWindow,
         Guardian = fields.Account("guardian", Guardian) ?? usual.Guardian,
         Council = fields.Account("council", Council) ?? usual.Council,
-        MinCommittee = fields.Number("minCommittee", MinCommittee, 1, 128) ?? usual.MinCommittee,
+        MinCommittee = fields.Number("minCommittee", MinCommittee, PlanRanges.Committee) ?? usual.MinCommittee,
         Stake = fields.Ether("stake", Stake) ?? usual.Stake,
         IsRenounced = Renounce ?? usual.IsRenounced,
         OpenRegistration = OpenRegistration ?? usual.OpenRegistration,

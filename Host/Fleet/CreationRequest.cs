@@ -3,6 +3,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Cloud.Deployment.Plans;
 using Cloud.Protocol.Inputs;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Genesis;
@@ -76,7 +77,7 @@ internal sealed partial record CreationRequest : CustomerRequest
         RollupPlan wanted = WithOptions(defaults, fields) with
         {
             ChainId = ChainId ?? defaults.ChainId,
-            CommitteeSize = fields.Number("committee", Committee, 1, 128) ?? defaults.CommitteeSize,
+            CommitteeSize = fields.Number("committee", Committee, PlanRanges.Committee) ?? defaults.CommitteeSize,
             Slot = fields.Duration("slot", Slot) ?? defaults.Slot,
             Chunk = fields.Duration("chunk", Chunk) ?? defaults.Chunk,
             WithdrawalDelay = fields.Duration("withdrawalDelay", WithdrawalDelay) ?? defaults.WithdrawalDelay,

@@ -19,8 +19,9 @@ internal sealed class RequestFields
         $"{RollupName.Quote(name)} cannot be a rollup's name. {RollupName.Rule} "
             + "It is none of the gateway's paths, such as rpc.");
 
-    internal int? Number(string field, int? number, int least, int most)
+    internal int? Number(string field, int? number, (int Least, int Most) range)
     {
+        (int least, int most) = range;
         Rule(!(number < least || number > most), field, $"{field} is a number from {least} to {most}.");
         return number;
     }

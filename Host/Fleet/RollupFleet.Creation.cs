@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Security.Cryptography;
+using Cloud.Deployment.Checklists;
 using Cloud.Protocol.Inputs;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Deployment;
@@ -193,7 +194,7 @@ internal sealed partial class RollupFleet
         {
             L1ChainId = l1ChainId,
             Checklist = await _options.Rollup.ChecklistOn(FreshL1).OfAsync(plan, token).ConfigureAwait(false),
-            Risks = [.. plan.Risks()],
+            Risks = [.. Checklist.OtherRisksOf(plan)],
         };
         return await RefuseUnfundedAsync(budget, token).ConfigureAwait(false) ?? new FleetChange.Quoted(record, budget);
     }

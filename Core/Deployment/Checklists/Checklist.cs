@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Cloud.Deployment.Plans;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Governance;
@@ -14,6 +15,10 @@ namespace Cloud.Deployment.Checklists;
 /// <param name="hasArchive">Whether the node keeps blobs outside its data folder; null without a node.</param>
 internal sealed class Checklist(IL1Client l1, IEnumerable<Uri> endpoints, bool? hasArchive)
 {
+    /// <summary>The risks of a plan that no item names, for whoever shows both.</summary>
+    internal static IEnumerable<string> OtherRisksOf(RollupPlan plan) =>
+        plan.Risks().Except([ProverRisks.NoSpare, ProverRisks.OneImplementation, ProverRisks.NoSpareSecond]);
+
     /// <summary>Judges a plan.</summary>
     /// <exception cref="IOException">L1 does not answer.</exception>
     internal async Task<ImmutableArray<ChecklistItem>> OfAsync(RollupPlan plan, CancellationToken token)
@@ -34,18 +39,18 @@ internal sealed class Checklist(IL1Client l1, IEnumerable<Uri> endpoints, bool? 
         Address rollup, IReadOnlyCollection<Address> ownValidators, CancellationToken token)
     {
         GovernanceReader reader = new(l1, rollup);
-        if (Require(await reader.ReadAsync(token).ConfigureAwait(false)) is not { } state)
+        if ((await reader.ReadAsync(token).ConfigureAwait(false)).OrThrow() is not { } state)
         {
             return null;
         }
 
-        ProverSet? set = Require(await reader.ReadDetailsAsync(state.Block, token).ConfigureAwait(false)).Provers;
+        ProverSet? set = (await reader.ReadDetailsAsync(state.Block, token).ConfigureAwait(false)).OrThrow().Provers;
         return
         [
             .. set is null ? [new("provers", null, "this release does not know the verifier's kind")] : Provers(set),
             await OwnerAsync(state.Owner, token).ConfigureAwait(false),
             .. Roles(state.Guardian, state.Council),
-            .. Operation(Require(await SeatShare.ReadAsync(l1, rollup, ownValidators, token).ConfigureAwait(false))),
+            .. Operation((await SeatShare.ReadAsync(l1, rollup, ownValidators, token).ConfigureAwait(false)).OrThrow()),
         ];
     }
 
@@ -64,9 +69,7 @@ internal sealed class Checklist(IL1Client l1, IEnumerable<Uri> endpoints, bool? 
                 "second-group",
                 set.SecondCount > set.SecondThreshold,
                 $"{second}, which must run preconf-prover",
-                set.SecondCount == 0
-                    ? "one bug in the EVM can prove a false state; name second provers, which run preconf-prover"
-                    : $"{second}, so one key can stop it; name more than their threshold"),
+                set.SecondCount == 0 ? ProverRisks.OneImplementation : ProverRisks.NoSpareSecond),
         ];
     }
 
@@ -82,9 +85,6 @@ internal sealed class Checklist(IL1Client l1, IEnumerable<Uri> endpoints, bool? 
 
     private static ChecklistItem Item(string name, bool? isMet, string met, string open) =>
         new(name, isMet, isMet == true ? met : open);
-
-    private static T Require<T>(L1Result<T> result) =>
-        result.TryGet(out T? value, out L1Failure? failure) ? value : throw new IOException(failure.Message);
 
     private ChecklistItem[] Operation(SeatShare seats) =>
     [
@@ -107,7 +107,7 @@ internal sealed class Checklist(IL1Client l1, IEnumerable<Uri> endpoints, bool? 
         : Item(
             "owner",
             owner is { } named && !GuardingParties.IsKey(
-                Require(await l1.GetCodeAsync(named, BlockTag.Latest, token).ConfigureAwait(false))),
+                (await l1.GetCodeAsync(named, BlockTag.Latest, token).ConfigureAwait(false)).OrThrow()),
             $"the owner {owner} is a contract",
             "one key can schedule any change; make a multisig the owner");
 }

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Cloud.Deployment.Plans;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Governance;
 using Cloud.Settlement.L1;
@@ -81,8 +82,7 @@ internal sealed record GuardingParties(Address Owner, ProverSet? Proving, Prover
     {
         if (Proving is { SecondCount: > 0 } && Proving.SecondThreshold == Proving.SecondCount)
         {
-            yield return "every second prover is needed for a proof, so one key can stop the chain; name more second "
-                + "provers than their threshold";
+            yield return ProverRisks.NoSpareSecond;
         }
 
         if (IsStandbyWeaker)

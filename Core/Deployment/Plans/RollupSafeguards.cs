@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Cloud.Deployment.Plans;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Contracts;
 using Cloud.Settlement.Governance;
@@ -9,8 +10,7 @@ namespace Cloud.Settlement.Deployment;
 /// <summary>Who guards a new rollup's money, and for how long. A period that is null takes its L1's default.</summary>
 public sealed record RollupSafeguards
 {
-    private const int MostProvers = 256;
-
+    private static readonly int MostProvers = PlanRanges.Provers.Most;
     private static readonly TimeSpan LongestPause = TimeSpan.FromDays(14);
 
     /// <summary>The provers, each of which can also veto a proof; none for the data folder's own prover key.</summary>
@@ -254,14 +254,12 @@ public sealed record RollupSafeguards
     {
         if (NeededProvers == ProverCount)
         {
-            yield return "every prover is needed for a proof, so none can veto a false one, and one lost key can end "
-                + "the chain; name more provers than the threshold";
+            yield return ProverRisks.NoSpare;
         }
 
         if (SecondProvers.IsEmpty && rules.HasProverGroups)
         {
-            yield return "all provers run one implementation, so one bug in its EVM can take all funds; name provers "
-                + "that run preconf-prover with --second-prover";
+            yield return ProverRisks.OneImplementation;
         }
 
         if (!IsRenounced && parameters.CloseDelay <= parameters.GovernanceDelay)

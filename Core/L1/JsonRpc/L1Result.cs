@@ -50,4 +50,9 @@ public abstract record L1Result<T>
     /// <returns>The answer.</returns>
     /// <exception cref="InvalidOperationException">There is none; the message is the failure's.</exception>
     public T Require() => TryGet(out T? value, out L1Failure? failure) ? value : throw new InvalidOperationException(failure.Message);
+
+    /// <summary>The answer, for callers that treat an outage of L1 as any other failure of I/O.</summary>
+    /// <exception cref="IOException">There is none; the message is the failure's.</exception>
+    internal T OrThrow() =>
+        TryGet(out T? value, out L1Failure? failure) ? value : throw new IOException(failure.Message);
 }

@@ -54,7 +54,7 @@ public sealed class RollCall(RollCallSender sender, IL1Client client, Address ro
             List<RegisteredValidator> ours = [];
             foreach (Address validator in own)
             {
-                ours.Add(Require(await RegisteredValidator.ReadAsync(client, rollup, validator, cancellationToken)));
+                ours.Add((await RegisteredValidator.ReadAsync(client, rollup, validator, cancellationToken)).OrThrow());
             }
 
             IL1Signer? witness = present.FirstOrDefault(
@@ -62,7 +62,7 @@ public sealed class RollCall(RollCallSender sender, IL1Client client, Address ro
             foreach (Address stranger in strangers)
             {
                 RegisteredValidator found =
-                    Require(await RegisteredValidator.ReadAsync(client, rollup, stranger, cancellationToken));
+                    (await RegisteredValidator.ReadAsync(client, rollup, stranger, cancellationToken)).OrThrow();
 
                 // With one of our withdrawers it is ours too: its key has not reached this silo, or was lost here.
                 if (found.Status != RegistrationStatus.Active || ours.Exists(our => our.Withdrawer == found.Withdrawer))
@@ -91,9 +91,6 @@ public sealed class RollCall(RollCallSender sender, IL1Client client, Address ro
         }
     }
 
-    private static T Require<T>(L1Result<T> result) =>
-        result.TryGet(out T? value, out L1Failure? failure) ? value : throw new IOException(failure.Message);
-
     private async Task<bool> IsReportedAsync(Address validator, CancellationToken cancellationToken) =>
-        Require(await AbsenceRecord.ReadAsync(client, rollup, validator, cancellationToken)).IsReported;
+        (await AbsenceRecord.ReadAsync(client, rollup, validator, cancellationToken)).OrThrow().IsReported;
 }

@@ -53,7 +53,7 @@ internal sealed class ProverRoster(IL1Client client, ulong l1ChainId, Address ro
             all.Add(new(
                 prover,
                 terms.Set.IsSecond(place),
-                Require(await client.GetBalanceAsync(prover, BlockTag.Latest, token).ConfigureAwait(false)),
+                (await client.GetBalanceAsync(prover, BlockTag.Latest, token).ConfigureAwait(false)).OrThrow(),
                 endorsed,
                 drops.FirstOrDefault(drop => drop.Number > endorsed && own.Contains(drop.Hash))?.Number));
         }
@@ -66,9 +66,6 @@ internal sealed class ProverRoster(IL1Client client, ulong l1ChainId, Address ro
         _readFor = status;
     }
 
-    private static T Require<T>(L1Result<T> result) =>
-        result.TryGet(out T? value, out L1Failure? failure) ? value : throw new IOException(failure.Message);
-
     private ProverStanding? Known(Address prover) => Array.Find(_all, one => one.Address == prover);
 
     /// <summary>Keeps the approvals since the posting of the oldest unproven checkpoint.</summary>
@@ -78,8 +75,9 @@ internal sealed class ProverRoster(IL1Client client, ulong l1ChainId, Address ro
         ulong from = Math.Max(oldest, _readFor?.Terms.Verifier == terms.Verifier ? _readBefore : 0);
 
         // A sole prover approves nothing.
-        ImmutableArray<L1Log> logs = terms.Provers.Length < 2 || from > view.Head.Number ? [] : Require(
-            await client.GetLogsAsync(new(terms.Verifier, from, view.Head.Number), token).ConfigureAwait(false));
+        ImmutableArray<L1Log> logs = terms.Provers.Length < 2 || from > view.Head.Number ? []
+            : (await client.GetLogsAsync(new(terms.Verifier, from, view.Head.Number), token).ConfigureAwait(false))
+                .OrThrow();
         _approvals.RemoveAll(log => log.BlockNumber < oldest || log.BlockNumber >= from);
         _approvals.AddRange(logs.Where(static log => log.Topics is [var topic, _, _] && topic == Approved));
         _readBefore = view.FinalizedNumber;

@@ -1,3 +1,4 @@
+using Cloud.Deployment.Checklists;
 using Cloud.Deployment.Upgrades;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Contracts;
@@ -115,6 +116,14 @@ public sealed class SafeguardTests
 
         static void AssertRisk(string risk, RollupPlan plan) =>
             Assert.Contains(risk, Assert.Single(plan.Risks()), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_risk_that_the_checklist_names_is_not_given_beside_it()
+    {
+        RollupPlan plan = Mainnet with { Slot = RollupPlan.EthereumSlot * 8 };
+        Assert.Equal(3, plan.Risks().Count());
+        Assert.Contains("fill the inbox", Assert.Single(Checklist.OtherRisksOf(plan)), StringComparison.Ordinal);
     }
 
     [Fact]
