@@ -12,6 +12,7 @@ namespace Cloud.Tenants;
 /// <param name="Keys">The keys that pay, as they were last read.</param>
 /// <param name="NextNonces">For each key, the nonce after its last booked transaction.</param>
 /// <param name="Unbooked">Transactions that were sent, and whose nonce is not booked.</param>
+/// <param name="Repayments">The treasury's totals as far as they are booked; null before the first reading.</param>
 [GenerateSerializer, Immutable, Alias("RollupBooks")]
 internal sealed record RollupBooks(
     DateTimeOffset? OpenedAt,
@@ -22,7 +23,8 @@ internal sealed record RollupBooks(
     ImmutableArray<BookedCheckpoint> Checkpoints,
     ImmutableArray<PayerKey> Keys,
     ImmutableDictionary<string, ulong> NextNonces,
-    ImmutableArray<UnbookedTransaction> Unbooked) : ITenantState<RollupBooks>
+    ImmutableArray<UnbookedTransaction> Unbooked,
+    RepaidTotals? Repayments = null) : ITenantState<RollupBooks>
 {
     /// <summary>Most days that are kept: two years.</summary>
     public const int MaxDays = 731;

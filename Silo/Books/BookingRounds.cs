@@ -71,28 +71,35 @@ internal sealed class BookingRounds
         bool hasMore = payments.Length == FinalPayments.MaxPerRound || page.Next - next == FinalCheckpoints.MaxPerRound;
         _doneAt = hasMore ? null : final;
 
-        // Repayments are rare, and the treasury has their totals. One request for each proof is enough.
-        return page.Next > next && _treasury is { } treasury
-            ? await BookRepaymentsAsync(treasury, final, at, token)
-            : null;
-    }
-
-    private async Task<L1Failure?> BookRepaymentsAsync(
-        Address treasury, ulong final, DateTimeOffset at, CancellationToken token)
-    {
-        PinnedViews views = new(_l1.Watcher.Client, treasury, BlockTag.Of(final), token);
-        Bytes answer = await views.TryCallAsync(new L1Call(treasury, RepaymentCalls.Repaid(_own.Payers)));
-
-        // The treasury of an earlier release lacks the function, and has repaid nobody.
-        if (views.Result(answer).TryGet(out _, out L1Failure? failure) && answer.Length > 0)
+        // Repayments are rare, and the treasury has their totals, so one reading for each proof is enough. A new key
+        // is read at each final block until that succeeds, because only what it gets afterwards is this installation's.
+        Address[] known = [.. books.Repayments?.ToKeys.Keys.Select(static key => Address.Parse(key)) ?? []];
+        Address[] keys = [.. known.Union(_own.Payers)];
+        bool isDue = page.Next > next;
+        if (_treasury is { } treasury && (isDue || keys.Length > known.Length)
+            && (await ReadRepaidAsync(treasury, keys, final, token)).TryGet(out RepaidTotals? totals, out failure))
         {
-            AbiReader reader = new(answer.Span);
-            (decimal own, decimal all) = (BookedValues.WeiOf(reader.UInt256()), BookedValues.WeiOf(reader.UInt256()));
-            BookRepayments totals = _own.IsFounder ? new(at, Repaid: 0, all - own) : new(at, own, Others: 0);
-            await _store.ExecuteAsync(totals, token);
+            await _store.ExecuteAsync(new BookRepayments(at, totals, _own.IsFounder), token);
         }
 
-        return failure;
+        return isDue ? failure : null;
+    }
+
+    private async Task<L1Result<RepaidTotals>> ReadRepaidAsync(
+        Address treasury, Address[] keys, ulong final, CancellationToken token)
+    {
+        PinnedViews views = new(_l1.Watcher.Client, treasury, BlockTag.Of(final), token);
+        RepaidTotals totals = new(0, ImmutableDictionary<string, decimal>.Empty);
+        foreach (Address key in keys)
+        {
+            // An empty answer reads as zeros: the treasury is younger than the block, or too old to repay anybody.
+            Bytes answer = await views.TryCallAsync(new L1Call(treasury, RepaymentCalls.Repaid([key])));
+            AbiReader reader = new(answer.Span);
+            (decimal own, decimal all) = (BookedValues.WeiOf(reader.UInt256()), BookedValues.WeiOf(reader.UInt256()));
+            totals = new(all, totals.ToKeys.Add(key.ToString(), own));
+        }
+
+        return views.Result(totals);
     }
 
     private static ulong FinalIn(WatcherView view) =>

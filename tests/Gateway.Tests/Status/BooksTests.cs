@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Cloud.Gateway.Status;
@@ -67,12 +68,30 @@ public sealed class BooksTests
     public void A_member_earns_its_tips_and_each_repayment_once_and_no_base_fees()
     {
         Apply(new BookFinal(Start, [], [new(1, 1, Start, 500, 7, Tips: 3)], 2, [], EarnsBaseFees: false));
-        foreach (decimal total in (decimal[])[10, 10, 30, 10])
+        foreach (decimal total in (decimal[])[0, 10, 10, 30, 10])
         {
-            Apply(new BookRepayments(Start, total, Others: 0));
+            Repay(isFounder: false, total, total);
         }
 
         Assert.Equal(new BookedSums(33, 0, 0, 0, Tips: 3, Repaid: 30), _books.Total);
+    }
+
+    [Theory]
+    [InlineData(false, 17, 0)]
+    [InlineData(true, 0, 103)]
+    public void A_former_paying_key_stays_in_the_books_and_a_new_one_brings_no_past(
+        bool isFounder, int repaid, int others)
+    {
+        Repay(isFounder, all: 0, 0);
+        Repay(isFounder, all: 110, 10);
+
+        // The new key has got 100 as somebody else's. Then another process, which does not know it yet, reports.
+        Repay(isFounder, all: 110, 10, 100);
+        Repay(isFounder, all: 120, 12);
+        _books = JsonSerializer.SerializeToElement(_books, TenantArchive.Json)
+            .Deserialize<RollupBooks>(TenantArchive.Json)!;
+        Repay(isFounder, all: 120, 12, 105);
+        Assert.Equal(new BookedSums(repaid, 0, 0, 0, Repaid: repaid, Others: others), _books.Total);
     }
 
     [Fact]
@@ -101,6 +120,9 @@ public sealed class BooksTests
     private static UnbookedTransaction Sent(ulong nonce) => new(PayerRole.Publisher, Key, nonce, $"{nonce}");
 
     private static JsonElement Written(object document) => JsonElement.Parse(StatusJson.Write(document));
+
+    private void Repay(bool isFounder, decimal all, params decimal[] keys) => Apply(new BookRepayments(
+        Start, new(all, keys.Index().ToImmutableDictionary(key => $"{key.Index}", key => key.Item)), isFounder));
 
     private void Book(ulong day, decimal cost, decimal income)
     {
