@@ -94,6 +94,11 @@ internal static class NodeAlarms
         "The node now uses only libsecp256k1 and c-kzg, which needs more CPU. Test this machine's memory, report the "
         + $"fault, and set {FastPaths.Variable}=off before the next start.");
 
+    public static AlarmKind ValidatorKeyShared { get; } = new(
+        "validator-key-shared",
+        AlarmSeverity.Degraded,
+        "Stop one of the two installations at once, and restart the other.");
+
     public static AlarmKind L1DutiesFailed { get; } = new(
         "l1-duties-failed", AlarmSeverity.Degraded, "The log has the exception. The duties are retried on every poll.");
 }

@@ -67,8 +67,8 @@ internal sealed class NodeDuties(NodeParts node, SiloOptions silo, IL1Signer kee
             && VaultContract.TreasuryOf(genesis) is { } treasury)
         {
             RepaymentKeeper claims = new(_senders.Keeper, node.Deployment.L1ChainId, treasury);
-            services.AddDuties(
-                all => ActivatorUtilities.CreateInstance<RepaymentService>(all, claims, plan, node.IsPublisher(all)));
+            services.AddDuties(all => ActivatorUtilities.CreateInstance<RepaymentService>(
+                all, claims, plan, node.Alarms, node.IsPublisher(all)));
         }
     }
 

@@ -1,5 +1,6 @@
 using Cloud.Duties;
 using Cloud.Replica.Node;
+using Cloud.Settlement.Alarms;
 using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Governance;
 using Cloud.Settlement.L1;
@@ -19,6 +20,7 @@ internal sealed partial class RepaymentService(
     ReplicaNode replica,
     RollupL1 l1,
     GovernanceWatch governance,
+    AlarmRegistry alarms,
     TimeProvider time,
     ILogger<RepaymentService> logger) : IDutyService
 {
@@ -50,6 +52,10 @@ internal sealed partial class RepaymentService(
             return;
         }
 
+        alarms.Update(NodeAlarms.ValidatorKeyShared, keeper.Shared.Count == 0
+            ? null
+            : $"Another installation has enrolled {string.Join(", ", keeper.Shared)} with the treasury, so it has "
+                + "that key too. Conflicting signatures cost the stake.");
         foreach (RepaymentKeeper.Step step in steps)
         {
             ContractCallOutcome outcome = await step.SendAsync(token);

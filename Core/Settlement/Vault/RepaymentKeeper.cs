@@ -8,7 +8,7 @@ using Cloud.Settlement.L1;
 
 namespace Cloud.Settlement.Vault;
 
-/// <summary>Enrols validators and provers with the treasury, and claims their repayments. It keeps no state.</summary>
+/// <summary>Enrols validators and provers with the treasury, and claims their repayments. Not thread-safe.</summary>
 /// <param name="sender">Who pays.</param>
 /// <param name="l1ChainId">L1's chain id.</param>
 /// <param name="treasury">The treasury.</param>
@@ -16,17 +16,31 @@ internal sealed class RepaymentKeeper(L1Sender sender, ulong l1ChainId, Address 
 {
     private readonly ContractCaller _caller = new(sender, sender.Client, treasury, TreasuryCalls.Artifact);
 
+    /// <summary>For each validator, the nonce of the newest enrolment that was signed here.</summary>
+    private readonly Dictionary<Address, ulong> _signed = [];
+
+    /// <summary>Own validators whose key has since signed an enrolment elsewhere, as of the last plan.</summary>
+    /// <remarks>Nothing is sent for them, or both installations would pay for enrolments without end.</remarks>
+    public IReadOnlyList<Address> Shared { get; private set; } = [];
+
     /// <summary>The founder's part: it acts for the provers, and frees the shares that others do not need.</summary>
     /// <param name="payees">The keys that are refilled anyway.</param>
     /// <param name="head">L1's newest block.</param>
     /// <param name="token">Ends the wait.</param>
     /// <returns>The steps that are due.</returns>
-    public Task<L1Result<Step[]>> PlanForAllAsync(IEnumerable<Address> payees, L1Block head, CancellationToken token) =>
-        PlanAsync(
-            roster => roster.Provers.Except(payees).Except(roster.Enrolled.Select(static one => one.Account))
-                .Select(prover => StepOf($"the enrolment of prover {prover}", RepaymentCalls.EnrolProver(prover)))
-                .Concat(Claims(roster.Enrolled, head)),
-            token);
+    public async Task<L1Result<Step[]>> PlanForAllAsync(
+        IEnumerable<Address> payees, L1Block head, CancellationToken token)
+    {
+        PinnedViews views = new(sender.Client, treasury, BlockTag.Latest, token);
+        return await ReadRosterAsync(views).ConfigureAwait(false) is not { } roster
+            ? views.Result<Step[]>([])
+            : views.Result<Step[]>(
+            [
+                .. roster.Provers.Except(payees).Except(roster.Enrolled.Select(static one => one.Account))
+                    .Select(prover => StepOf($"the enrolment of prover {prover}", RepaymentCalls.EnrolProver(prover))),
+                .. Claims(roster.Enrolled, head),
+            ]);
+    }
 
     /// <summary>A member's part: it acts for its own validators.</summary>
     /// <param name="validators">Their keys.</param>
@@ -34,28 +48,48 @@ internal sealed class RepaymentKeeper(L1Sender sender, ulong l1ChainId, Address 
     /// <param name="head">L1's newest block.</param>
     /// <param name="token">Ends the wait.</param>
     /// <returns>The steps that are due. The treasury refuses to enrol a validator outside the set.</returns>
-    public Task<L1Result<Step[]>> PlanForOwnAsync(
+    public async Task<L1Result<Step[]>> PlanForOwnAsync(
         IReadOnlyList<IL1Signer> validators, ImmutableArray<Address> keys, L1Block head, CancellationToken token)
     {
-        Hash256 hash = RepaymentCalls.HashOf(keys);
-        return PlanAsync(
-            roster => validators
-                .Where(own => !roster.Enrolled.Any(one => one.Account == own.Address && one.KeysHash == hash))
-                .Select(own => new Step($"the enrolment of validator {own.Address}", end => EnrolAsync(own, keys, end)))
-                .Concat(Claims(roster.Enrolled.Where(one => validators.Any(own => own.Address == one.Account)), head)),
-            token);
+        PinnedViews views = new(sender.Client, treasury, BlockTag.Latest, token);
+        if (await ReadRosterAsync(views).ConfigureAwait(false) is not { } roster)
+        {
+            return views.Result<Step[]>([]);
+        }
+
+        List<Step> steps = [];
+        List<Address> shared = [];
+        foreach (IL1Signer own in validators)
+        {
+            RepaymentCalls.Worker? worker = roster.Enrolled.FirstOrDefault(one => one.Account == own.Address);
+            if (worker?.KeysHash != RepaymentCalls.HashOf(keys))
+            {
+                // A reorganisation can bring former keys back too, but it does not raise the nonce.
+                Bytes answer = await views.CallAsync(RepaymentCalls.Nonce(own.Address)).ConfigureAwait(false);
+                ulong nonce = new AbiReader(answer.Span).UInt64();
+                if (worker is not null && _signed.TryGetValue(own.Address, out ulong signed) && nonce > signed + 1)
+                {
+                    shared.Add(own.Address);
+                    continue;
+                }
+
+                steps.Add(new($"the enrolment of validator {own.Address}", end => EnrolAsync(own, keys, nonce, end)));
+            }
+
+            steps.AddRange(Claims(worker is null ? [] : [worker], head));
+        }
+
+        Shared = shared;
+        return views.Result<Step[]>([.. steps]);
     }
 
-    private async Task<L1Result<Step[]>> PlanAsync(
-        Func<RepaymentCalls.Roster, IEnumerable<Step>> plan, CancellationToken token)
+    /// <summary>Null for the treasury of an earlier release, which lacks the function.</summary>
+    private async Task<RepaymentCalls.Roster?> ReadRosterAsync(PinnedViews views)
     {
-        PinnedViews views = new(sender.Client, treasury, BlockTag.Latest, token);
         Bytes answer = await views.TryCallAsync(new L1Call(treasury, RepaymentCalls.Workers)).ConfigureAwait(false);
         RepaymentCalls.Roster? roster = RepaymentCalls.ReadWorkers(answer);
-
-        // The treasury of an earlier release lacks the function.
         views.Expect(roster is not null || answer.Length == 0);
-        return views.Result<Step[]>(roster is null ? [] : [.. plan(roster)]);
+        return roster;
     }
 
     private IEnumerable<Step> Claims(IEnumerable<RepaymentCalls.Worker> workers, L1Block head) => workers
@@ -65,15 +99,8 @@ internal sealed class RepaymentKeeper(L1Sender sender, ulong l1ChainId, Address 
     private Step StepOf(string name, Bytes data) => new(name, token => _caller.SendAsync(data, null, token));
 
     private async Task<ContractCallOutcome> EnrolAsync(
-        IL1Signer validator, ImmutableArray<Address> keys, CancellationToken token)
+        IL1Signer validator, ImmutableArray<Address> keys, ulong nonce, CancellationToken token)
     {
-        PinnedViews views = new(sender.Client, treasury, BlockTag.Latest, token);
-        Bytes answer = await views.CallAsync(RepaymentCalls.Nonce(validator.Address)).ConfigureAwait(false);
-        if (!views.Result(new AbiReader(answer.Span).UInt64()).TryGet(out ulong nonce, out L1Failure? failure))
-        {
-            return new ContractCallOutcome.Delayed(failure.Message);
-        }
-
         byte[] message = RollupDigests.Enrolment(l1ChainId, treasury, RepaymentCalls.HashOf(keys), nonce);
         SigningOutcome outcome = await validator.SignAsync(message, token).ConfigureAwait(false);
         if (outcome is not SigningOutcome.Signed signed)
@@ -81,6 +108,7 @@ internal sealed class RepaymentKeeper(L1Sender sender, ulong l1ChainId, Address 
             return new ContractCallOutcome.Delayed(((SigningOutcome.Failed)outcome).Message);
         }
 
+        _signed[validator.Address] = nonce;
         Bytes data = RepaymentCalls.EnrolValidator(validator.Address, keys, CompactSignature.From(signed.Signature));
         return await _caller.SendAsync(data, null, token).ConfigureAwait(false);
     }

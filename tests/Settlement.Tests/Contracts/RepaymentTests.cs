@@ -92,6 +92,27 @@ public sealed class RepaymentTests(Anvil anvil)
         }
     }
 
+    [Fact]
+    public async Task A_member_enrols_again_after_a_reorganisation_but_not_after_another_holder_of_its_key()
+    {
+        await StartAsync();
+        await SendAsync(Enrolment(0, _owner));
+        IL1Signer validator = Assert.IsType<KeyResult.Loaded>(LocalSigner.Create(_rollup.ValidatorKeys[0])).Signer;
+        RepaymentKeeper keeper = await NewKeeperAsync(_treasury);
+        string before = $"{await anvil.AskAsync("evm_snapshot")}";
+        Assert.IsType<ContractCallOutcome.Mined>(await Assert.Single(await PlanAsync()).SendAsync(Cancel));
+        await anvil.AskAsync("evm_revert", before);
+        Assert.IsType<ContractCallOutcome.Mined>(await Assert.Single(await PlanAsync()).SendAsync(Cancel));
+        Assert.Empty(keeper.Shared);
+
+        await SendAsync(Enrolment(2, _owner));
+        Assert.Empty(await PlanAsync());
+        Assert.Equal(Validator, Assert.Single(keeper.Shared));
+
+        async Task<RepaymentKeeper.Step[]> PlanAsync() =>
+            (await keeper.PlanForOwnAsync([validator], [_key], await anvil.HeadAsync(), Cancel)).Require();
+    }
+
     private static byte[] NewKey() => TestRollup.Key($"{Guid.NewGuid()}");
 
     private async Task StartAsync(int version = TestRollup.Newest)
@@ -101,14 +122,19 @@ public sealed class RepaymentTests(Anvil anvil)
             .ContractAddress!.Value;
     }
 
-    /// <summary>Takes the founder's steps, and counts them.</summary>
-    private async Task<int> KeepAsync(Address treasury, Address payee)
+    private async Task<RepaymentKeeper> NewKeeperAsync(Address treasury)
     {
         IL1Signer key = Assert.IsType<KeyResult.Loaded>(LocalSigner.Create(NewKey())).Signer;
         await SetBalanceAsync(key.Address, Ether);
         TimeSpan poll = TimeSpan.FromMilliseconds(10);
         L1Sender sender = new(anvil.Client, key, Anvil.ChainId, TimeSpan.FromMinutes(1), poll, TimeProvider.System);
-        RepaymentKeeper.Step[] steps = (await new RepaymentKeeper(sender, Anvil.ChainId, treasury)
+        return new RepaymentKeeper(sender, Anvil.ChainId, treasury);
+    }
+
+    /// <summary>Takes the founder's steps, and counts them.</summary>
+    private async Task<int> KeepAsync(Address treasury, Address payee)
+    {
+        RepaymentKeeper.Step[] steps = (await (await NewKeeperAsync(treasury))
             .PlanForAllAsync([payee], await anvil.HeadAsync(), Cancel)).Require();
         foreach (RepaymentKeeper.Step step in steps)
         {
