@@ -159,7 +159,7 @@ internal static class ValidatorCommand
             List<ValidatorDuties> found = [];
             foreach (Address validator in arguments.GetRequiredValue(validators))
             {
-                if (!(await ValidatorDuties.ReadAsync(new L1Client(rpc), named.Rollup, validator, cancellationToken).ConfigureAwait(false)).TryGet(out ValidatorDuties? read, out L1Failure? failure))
+                if (!(await ValidatorDuties.ReadAsync(new L1Client(rpc), named.Rollup, validator, null, cancellationToken).ConfigureAwait(false)).TryGet(out ValidatorDuties? read, out L1Failure? failure))
                 {
                     return L1Options.Fail(terminal, failure);
                 }

@@ -147,7 +147,8 @@ internal sealed class GuestNode(RollupHostOptions options, IL1Client l1)
         List<ValidatorDuties> read = [];
         foreach (Address key in _keys.Signers.Select(static key => key.Address).Union(added))
         {
-            read.Add((await ValidatorDuties.ReadAsync(l1, _deployment.Genesis.Rollup, key, token)
+            ValidatorDuties? earlier = Array.Find(_validators, one => one.Validator.Address == key);
+            read.Add((await ValidatorDuties.ReadAsync(l1, _deployment.Genesis.Rollup, key, earlier, token)
                 .ConfigureAwait(false)).OrThrow());
         }
 

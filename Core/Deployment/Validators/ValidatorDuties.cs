@@ -7,39 +7,95 @@ namespace Cloud.Settlement.Deployment;
 
 /// <summary>How long a validator must sign. It keeps its seats in the committees drawn before it left.</summary>
 /// <param name="Validator">The validator.</param>
-/// <param name="End">When its last seat is over; null unless it has left the set and still has its stake.</param>
-/// <param name="MustSign">Whether it can have a seat, as of L1's newest block.</param>
-internal sealed record ValidatorDuties(RegisteredValidator Validator, DateTimeOffset? End, bool MustSign)
+/// <param name="End">When its last seat is over; null before it has left the set, and after that time.</param>
+internal sealed record ValidatorDuties(RegisteredValidator Validator, DateTimeOffset? End)
 {
-    internal string Describe() => Validator.Describe() + (End is not { } end ? ""
-        : MustSign ? $"; it must sign until {end:u}"
+    /// <summary>Bounds the search of a stranger's contract. It is 18 days on Ethereum.</summary>
+    private const ulong MaxBlocks = 1 << 17;
+
+    /// <summary>Whether it can have a seat, as of L1's newest block.</summary>
+    internal bool MustSign =>
+        Validator.WithdrawableAt is null ? Validator.Status != RegistrationStatus.None : End is not null;
+
+    internal string Describe() => Validator.Describe() + (Validator.WithdrawableAt is null ? ""
+        : End is { } end ? $"; it must sign until {end:u}"
         : "; its last seat is over");
 
+    /// <summary>Reads L1. An earlier reading of the same removal saves the search for it.</summary>
     internal static async Task<L1Result<ValidatorDuties>> ReadAsync(
-        IL1Client client, Address rollup, Address address, CancellationToken cancellationToken)
+        IL1Client client, Address rollup, Address address, ValidatorDuties? earlier, CancellationToken token)
     {
-        if (!(await RegisteredValidator.ReadAsync(client, rollup, address, cancellationToken).ConfigureAwait(false))
+        if (!(await RegisteredValidator.ReadAsync(client, rollup, address, token).ConfigureAwait(false))
             .TryGet(out RegisteredValidator? validator, out L1Failure? failure))
         {
             return new L1Result<ValidatorDuties>.Failed(failure);
         }
 
-        PinnedViews views = new(client, rollup, BlockTag.Latest, cancellationToken);
-        if (validator.WithdrawableAt is not { } unlock)
+        if (validator.WithdrawableAt is null)
         {
-            return views.Result(new ValidatorDuties(validator, null, validator.Status != RegistrationStatus.None));
+            return new L1Result<ValidatorDuties>.Ok(new(validator, null));
         }
 
+        try
+        {
+            L1Block head = Known(await client.GetBlockAsync(BlockTag.Latest, token).ConfigureAwait(false));
+            DateTimeOffset? end = earlier?.Validator == validator
+                ? earlier.End
+                : await FindEndAsync(client, rollup, validator, head, token).ConfigureAwait(false);
+            return new L1Result<ValidatorDuties>.Ok(new(validator, end > TimeOf(head.Timestamp) ? end : null));
+        }
+        catch (IOException unanswered)
+        {
+            return new L1Result<ValidatorDuties>.Failed(new L1Failure.Unavailable(unanswered.Message));
+        }
+    }
+
+    /// <summary>The end of its last seat if that is still to come, and otherwise some time in the past.</summary>
+    private static async Task<DateTimeOffset> FindEndAsync(
+        IL1Client client, Address rollup, RegisteredValidator validator, L1Block head, CancellationToken token)
+    {
         // The set-up that removed it drew the first committee without it, which serves a lag later. The last slot
         // before that may be signed until its inclusion window ends.
+        PinnedViews views = new(client, rollup, BlockTag.Latest, token);
         ulong lag = await views.NumberAsync("committeeLag").ConfigureAwait(false);
         ulong epoch = await views.NumberAsync("epochSlots").ConfigureAwait(false);
         ulong window = await views.NumberAsync("inclusionWindow").ConfigureAwait(false);
         ulong slot = await views.NumberAsync("slotDuration").ConfigureAwait(false);
         ulong delay = await views.NumberAsync("exitDelay").ConfigureAwait(false);
-        ulong end = (ulong)unlock.ToUnixTimeSeconds() - delay + (((lag * epoch) + window) * slot);
-        return (await client.GetBlockAsync(BlockTag.Latest, cancellationToken).ConfigureAwait(false))
-            .Map(head => views.Result(new ValidatorDuties(
-                validator, DateTimeOffset.FromUnixTimeSeconds((long)end), head is null || head.Timestamp < end)));
+        ulong seconds = views.Result(((lag * epoch) + window) * slot).OrThrow();
+
+        ulong from = await FindFirstAsync(client, head, seconds, token).ConfigureAwait(false);
+        Hash256[] topics =
+            [ContractArtifact.Rollup.Topic("ValidatorRemoved"), new(new AbiTuple().Add(validator.Address).Encode())];
+        L1Log? removal = (await client.GetLogsAsync(new(rollup, from, head.Number), token).ConfigureAwait(false))
+            .OrThrow().LastOrDefault(log => log.Topics.SequenceEqual(topics));
+
+        // Only the event has the time. An upgrade can make the delay longer, so the unlock gives the earliest one.
+        ulong unlock = (ulong)validator.WithdrawableAt!.Value.ToUnixTimeSeconds();
+        return TimeOf(seconds + (removal is null
+            ? unlock - Math.Min(unlock, delay)
+            : Known(await client.GetBlockAsync(removal.BlockHash, token).ConfigureAwait(false)).Timestamp));
     }
+
+    /// <summary>The first block that is less than so many seconds older than the head.</summary>
+    private static async Task<ulong> FindFirstAsync(
+        IL1Client client, L1Block head, ulong seconds, CancellationToken token)
+    {
+        (ulong low, ulong high) = (head.Number - Math.Min(head.Number, MaxBlocks), head.Number);
+        while (low < high)
+        {
+            ulong middle = low + ((high - low) / 2);
+            L1Block? block = (await client.GetKeptBlockAsync(middle, token).ConfigureAwait(false)).OrThrow();
+            (low, high) = block?.Timestamp + seconds > head.Timestamp ? (low, middle) : (middle + 1, high);
+        }
+
+        return head.Number - low < MaxBlocks
+            ? low
+            : throw new IOException($"A seat outlasts the {MaxBlocks} L1 blocks that are searched for an exit.");
+    }
+
+    private static L1Block Known(L1Result<L1Block?> block) =>
+        block.OrThrow() ?? throw new IOException("L1 lacks a recent block. Wait until its node is in sync.");
+
+    private static DateTimeOffset TimeOf(ulong seconds) => DateTimeOffset.FromUnixTimeSeconds((long)seconds);
 }

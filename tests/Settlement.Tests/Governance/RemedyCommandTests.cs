@@ -97,6 +97,32 @@ public sealed class RemedyCommandTests(Anvil anvil) : IClassFixture<Anvil>
         static IL1Signer Signer(byte[] key) => ((KeyResult.Loaded)LocalSigner.Create(key)).Signer;
     }
 
+    [Fact]
+    public async Task A_validator_must_sign_until_its_last_seat_is_over_also_after_the_exit_delay_has_grown()
+    {
+        await StartAsync(Council);
+        await _rollup.ProposeInAsync(0);
+        await _rollup.SendAsync(_rollup.SubmitProof(1, _rollup.Tip, null, await _rollup.ProofAsync(1)));
+        await _rollup.SendAsync(RollupCalls.RequestExit(Validator));
+        await _rollup.SetUpAtAsync(4);
+        ValidatorDuties before = await ReadAsync(null);
+        Assert.True(before.MustSign, "It is out of the set, and still has seats.");
+
+        await _rollup.SendAsync(ProofCalls.Veto(1), key: await _governing.FundAsync(_rollup.ProverKeys[2]));
+        await new GovernTerminal(_rollup, await _governing.FundAsync(CouncilKey))
+            .JsonAsync("council upgrade --chain-id 4242 --proof-window 13");
+        Assert.True(await _rollup.NumberAsync("exitDelay") > _rollup.Parameters.ExitDelay);
+
+        // The last slot of the last committee that was drawn with it.
+        await _rollup.GoToSlotAsync(11);
+        Assert.Equal(before, await ReadAsync(null));
+        await _rollup.GoToSlotAsync(15);
+        Assert.Equal((false, false), ((await ReadAsync(null)).MustSign, (await ReadAsync(before)).MustSign));
+
+        async Task<ValidatorDuties> ReadAsync(ValidatorDuties? earlier) =>
+            (await ValidatorDuties.ReadAsync(anvil.Client, _rollup.Address, Validator, earlier, Cancel)).Require();
+    }
+
     private async Task StartAsync(Address council)
     {
         _rollup = await TestRollup.StartAsync(anvil, 1, 2, p => p with
