@@ -41,12 +41,14 @@ internal sealed class GuestNode(RollupHostOptions options, IL1Client l1)
 
     private string Journal => Path.Combine(Folder, StakeOrder.JournalFile);
 
+    private string OrderFile => Path.Combine(Folder, StakeOrder.FileName);
+
     private bool HasStake => _validators.Any(static one => one.Validator.Status != RegistrationStatus.None);
 
     /// <summary>Chooses the role of this run.</summary>
     internal async Task OpenAsync(CancellationToken token)
     {
-        bool isOrdered = StakeOrder.Load(Folder) is not null;
+        bool isOrdered = StakeOrder.Load(Folder) is { IsMined: false };
         _condition = isOrdered ? new("starting", Step: "catching up before the validator is registered") : null;
         try
         {
@@ -63,28 +65,36 @@ internal sealed class GuestNode(RollupHostOptions options, IL1Client l1)
 
     /// <summary>Reads L1, and pays what is due.</summary>
     /// <returns>Whether the node must restart in the other role.</returns>
-    internal async Task<bool> StepAsync(RollupHost host, CancellationToken token)
+    internal Task<bool> StepAsync(RollupHost host, CancellationToken token)
     {
         _host = host;
+        INodeStanding standing = host.Services.GetRequiredService<INodeStanding>();
+        return StepAsync(hasCaughtUp: standing is { SyncTarget: null, Peers: > 0 }, token);
+    }
+
+    /// <inheritdoc cref="StepAsync(RollupHost, CancellationToken)"/>
+    internal async Task<bool> StepAsync(bool hasCaughtUp, CancellationToken token)
+    {
         try
         {
             await ReadAsync(token).ConfigureAwait(false);
-            if (HasStake == Signs && StakeOrder.Load(Folder) is var order)
+            if (UpdateOrder() is { IsMined: false } order)
             {
-                if (order is null || HasStake)
-                {
-                    File.Delete(Path.Combine(Folder, StakeOrder.FileName));
-                    _condition = null;
-                }
-                else if (order.Failure is not null)
+                if (order.Failure is not null)
                 {
                     _condition = new("stuck", order.Failure);
                 }
-                else if (host.Services.GetRequiredService<INodeStanding>() is { SyncTarget: null, Peers: > 0 })
+                else if (hasCaughtUp)
                 {
                     await PayAsync(order, token).ConfigureAwait(false);
                     await ReadAsync(token).ConfigureAwait(false);
+                    _ = UpdateOrder();
                 }
+            }
+            else if (HasStake == Signs)
+            {
+                await CloseOrderIfFinalAsync(token).ConfigureAwait(false);
+                _condition = null;
             }
 
             return HasStake != Signs;
@@ -155,6 +165,44 @@ internal sealed class GuestNode(RollupHostOptions options, IL1Client l1)
         _validators = [.. read];
     }
 
+    /// <summary>Stores whether L1's newest block has the registration, which a reorganisation can undo.</summary>
+    private StakeOrder? UpdateOrder()
+    {
+        StakeOrder? order = StakeOrder.Load(Folder);
+        if (order is null || order.IsMined == (_validators[0].Validator.Status != RegistrationStatus.None))
+        {
+            return order;
+        }
+
+        order = order with { IsMined = !order.IsMined };
+        order.Save(Folder);
+        if (!order.IsMined)
+        {
+            options.Progress?.Invoke("L1 no longer has the validator's registration, which was not final");
+        }
+
+        return order;
+    }
+
+    private async Task CloseOrderIfFinalAsync(CancellationToken token)
+    {
+        if (!File.Exists(OrderFile))
+        {
+            return;
+        }
+
+        // The final block can be older than the contract, or than the state that the endpoint keeps.
+        L1Result<RegisteredValidator> read = await RegisteredValidator
+            .ReadAtAsync(l1, _deployment.Genesis.Rollup, _keys.Signers[0].Address, BlockTag.Finalized, token)
+            .ConfigureAwait(false);
+        bool isTooOld = !read.TryGet(out _, out L1Failure? failure)
+            && failure is L1Failure.WrongVersion or L1Failure.Refused { IsPruned: true };
+        if (!isTooOld && read.OrThrow().Status != RegistrationStatus.None)
+        {
+            File.Delete(OrderFile);
+        }
+    }
+
     /// <summary>The journal has each step before L1 does, so a repetition pays for none twice.</summary>
     private async Task PayAsync(StakeOrder order, CancellationToken token)
     {
@@ -171,6 +219,7 @@ internal sealed class GuestNode(RollupHostOptions options, IL1Client l1)
             FeeCap = order.Budget.FeeCap,
             Journal = SendJournal.Open(Journal, options.PayerTurn),
         };
+        ulong minedIn = 0;
         foreach (L1Request step in steps)
         {
             _condition = _condition is { Reason: not null } ? _condition : new("starting", Step: step.Name);
@@ -182,11 +231,19 @@ internal sealed class GuestNode(RollupHostOptions options, IL1Client l1)
                 (order with { Failure = failure }).Save(Folder);
             }
 
-            if (outcome is not SenderOutcome.Mined)
+            if (outcome is not SenderOutcome.Mined mined)
             {
                 _condition = new("stuck", failure);
                 return;
             }
+
+            minedIn = mined.Receipt.BlockNumber;
+        }
+
+        // The validator's whole life has passed while the host was down.
+        if ((await l1.GetBlockAsync(BlockTag.Finalized, token).ConfigureAwait(false)).OrThrow()?.Number >= minedIn)
+        {
+            File.Delete(OrderFile);
         }
     }
 }

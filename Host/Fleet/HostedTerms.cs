@@ -1,5 +1,6 @@
 using Cloud.Gateway.Operators;
 using Cloud.Settlement.Deployment;
+using Cloud.Silo;
 using Cloud.Silo.Hosting;
 using Cloud.Silo.Peering;
 
@@ -47,6 +48,13 @@ internal sealed record HostedTerms(string? Title = null, IReadOnlyList<Uri>? Pee
         {
             own[setting.Name] = setting.Value;
         }
+
+        // It is no cluster, whatever the host's own rollups are: its keys, its order and what it has signed are in one
+        // folder, which one process has locked.
+        own["Silo:GrainStorage"] = nameof(GrainStorageKind.Local);
+        (own["Silo:SiloPort"], own["Silo:ClientPort"], own["Silo:AdvertisedAddress"]) = (null, null, "");
+        own.Remove("Silo:ClusterId");
+        own.Remove("Silo:ServiceId");
 
         // A host's wish to idle is for its own rollups.
         own["Silo:LongestRest"] = "00:00:00";

@@ -118,8 +118,9 @@ internal sealed partial class RollupFleet
     internal RollupCreation? FindCreation(string name) => _creations.Find(creation => creation.Name == name);
 
     /// <summary>A rollup that is added keeps its chain id, so two can have the same.</summary>
-    internal string[] WarningsOf(HostedRollup rollup) =>
-        rollup is { IsGuest: false, ChainId: { } id }
+    internal string[] WarningsOf(HostedRollup rollup) => rollup.IsGuest && IsClustered
+        ? [$"{rollup.Name} runs only in this process, on its own disk. Never copy its folder to another one."]
+        : rollup is { IsGuest: false, ChainId: { } id }
         && NamesWith(id).Where(name => name != rollup.Name && Find(name)?.IsGuest != true).ToArray()
             is [_, ..] others
             ? [$"{rollup.Name} has the same chain id, {id}, as {string.Join(", ", others)}. "
@@ -211,7 +212,9 @@ internal sealed partial class RollupFleet
 
         foreach (HostedRollup guest in All.Where(static one => one.IsGuest))
         {
-            owed += StakeOrder.Load(guest.Folder) is { Failure: null } order ? order.Budget.Needed : default;
+            owed += StakeOrder.Load(guest.Folder) is { Failure: null, IsMined: false } order
+                ? order.Budget.Needed
+                : default;
         }
 
         UInt256 balance = (await ReadPayerBalanceAsync(token).ConfigureAwait(false)).OrThrow();

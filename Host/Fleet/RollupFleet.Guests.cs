@@ -7,6 +7,8 @@ using Cloud.Settlement.Governance;
 using Cloud.Settlement.Joining;
 using Cloud.Settlement.L1;
 using Cloud.Settlement.Publishing;
+using Cloud.Silo;
+using Cloud.Silo.Hosting;
 using Cloud.Silo.Rollups;
 
 namespace Cloud.Host.Fleet;
@@ -35,10 +37,11 @@ internal sealed partial class RollupFleet
             peers.Add((await ReadUrlAsync(fields, "peers", text, token).ConfigureAwait(false))!);
         }
 
-        if (fields.Fault is not null || IsClustered)
+        if (fields.Fault is not null || HostConfiguration.ReadSilo(ReadSettings()).Role != SiloRole.Both)
         {
             return (FleetChange?)fields.Fault ?? new FleetChange.Refused(
-                "This host shares its storage, and a follower is one process.", "Use a host with local storage.");
+                "This process is only a gateway or only a silo, and a customer's node is both.",
+                "Ask a process without Silo:Role.");
         }
 
         // Outside the turn, so that a slow peer holds up no other customer.

@@ -8,7 +8,7 @@ using Cloud.Silo.Rollups;
 
 namespace Cloud.Host.Fleet;
 
-/// <summary>A validator that the host has agreed to pay for. The file exists until that is done.</summary>
+/// <summary>A validator that the host has agreed to pay for. The file exists until that is final.</summary>
 /// <remarks>It is in no backup, so that no other host pays a second time.</remarks>
 /// <param name="Withdrawer">The customer's account.</param>
 /// <param name="Stake">Wei.</param>
@@ -22,6 +22,9 @@ internal sealed record StakeOrder(Address Withdrawer, UInt256 Stake, CreationBud
     // A fixed limit, because the contract is a stranger's. It is twice what a registration needs under Amsterdam.
     private const ulong RegistrationGas = 1_100_000;
     private const ulong FundingGas = 3 * 205_000;
+
+    /// <summary>Whether L1's newest block had the registration at the last poll.</summary>
+    public bool IsMined { get; init; }
 
     /// <summary>Its cost without the ETH for the keys.</summary>
     internal static DeploymentQuote.Line CostOf(UInt256 stake) => new("joining", RegistrationGas + FundingGas, stake);

@@ -58,7 +58,7 @@ public sealed class HostedMemberTests : IAsyncLifetime
     {
         ulong nonce = await NonceAsync(LocalL1.Rich.Address);
         await JoinAndStopHalfWayAsync(nonce);
-        await using RollupFleet fleet = await HostApi.StartAsync(_folder, L1);
+        await using RollupFleet fleet = await HostApi.StartAsync(_folder, L1, sharesStorage: true);
         using HostApi api = new(fleet.Address);
         using HostApi chain = new(_founder.Address);
         int first = (await SlotsAsync(chain))[0].GetProperty("slot").GetInt32();
@@ -70,7 +70,8 @@ public sealed class HostedMemberTests : IAsyncLifetime
         await HostApi.UntilAsync(async () => Till == Address.Parse(Text(
             (await chain.CallAsync("rpc", null, "eth_getBlockByNumber", "latest", false)).GetProperty("result"),
             "miner")), Pause);
-        await CloudAsync("validator", "exit", validator, "--rollup", Rollup, "--l1", $"{L1}");
+        string advice = await CloudAsync("validator", "exit", validator, "--rollup", Rollup, "--l1", $"{L1}");
+        Assert.Matches(@"last\s+seat\s+is\s+over", advice);
         await ShowsAsync(api, "it must sign until");
         await RefusedAsync(409, "must still sign", api.SendAsync(HttpMethod.Delete, Acme));
         await ShowsAsync(api, "its last seat is over");
@@ -179,7 +180,7 @@ public sealed class HostedMemberTests : IAsyncLifetime
 
     private async Task JoinAndStopHalfWayAsync(ulong nonce)
     {
-        await using RollupFleet fleet = await HostApi.StartAsync(_folder, L1);
+        await using RollupFleet fleet = await HostApi.StartAsync(_folder, L1, sharesStorage: true);
         using HostApi api = new(fleet.Address);
         (HttpStatusCode status, JsonElement body) = await JoinAsync(api, $"{_founder.Address}");
         Assert.True(status == HttpStatusCode.Accepted, $"{body}");
