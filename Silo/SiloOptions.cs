@@ -88,12 +88,8 @@ public sealed class SiloOptions
     public bool HoldsLocks { get; set; } = true;
 
     /// <summary>How long the chain may go without a block, and L1 without a checkpoint, where nobody uses it, up to a day; zero for a checkpoint in each slot. It goes on with the next transaction. An hour where a process hosts many rollups.</summary>
+    /// <remarks>It is for a new rollup, and for one whose genesis file has no such time.</remarks>
     public TimeSpan LongestRest { get; set; }
-
-    /// <summary>That setting, or without one what a peer has said of the rollup, up to the setting's limit.</summary>
-    internal TimeSpan RestOf(uint peerSeconds) => LongestRest > TimeSpan.Zero
-        ? LongestRest
-        : TimeSpan.FromSeconds(Math.Min(peerSeconds, TimeSpan.SecondsPerDay));
 
     /// <summary>Address of a fund on L1 that pays for checkpoints, see <c>cloud reward</c>. This installation then has it pay for those that it posted, whenever an epoch is proven; empty for none.</summary>
     public string PublicationFund { get; set; } = "";

@@ -37,6 +37,12 @@ internal static class DeployCommand
         Option<int?> maxData = CapacityOptions.MaxData();
         Option<int?> maxBlobs = CapacityOptions.MaxBlobs();
         Option<TimeSpan?> maxBacklog = CapacityOptions.MaxBacklog();
+        Option<TimeSpan?> longestRest = new("--longest-rest")
+        {
+            Description = "How long the unused chain goes without a block on all its nodes, up to 1d; 0 posts in every "
+                + "slot (default: each node's Silo:LongestRest; a host fixes its own)",
+            CustomParser = static result => Durations.Parse(result.Tokens[0].Value) ?? OptionValues.Duration(result),
+        };
         Option<IngestMode?> ingest = IngestOptions.Ingest();
         Option<TimeSpan?> batchInterval = IngestOptions.BatchInterval();
         Option<BatchScheme?> batchSignatures = IngestOptions.BatchSignatures();
@@ -69,8 +75,8 @@ internal static class DeployCommand
             $"Deploys a rollup's contracts on an L1, registers its validators, and writes the data folder with which {Launcher.Node} --l1 URL --data FOLDER runs it. The paying key comes from --keystore or {L1Options.PayerVariable}. It needs the stake of each validator, 30 ETH for publisher, keeper and prover, and gas. On a development chain (id 31337 or 1337) the default periods are seconds. Exit code 2: the rollup is not deployed. The same command resumes an interrupted deployment.")
         {
             l1, data, chainId, committee, profile, l1Block, slot, chunk, maxGas, maxData, maxBlobs, ingest, batchInterval, batchSignatures,
-            maxBacklog, epochSlots, proofWindow, withdrawalDelay, closeDelay, withholding, fund, network, dryRun,
-            keystore, password, json,
+            maxBacklog, longestRest, epochSlots, proofWindow, withdrawalDelay, closeDelay, withholding, fund, network,
+            dryRun, keystore, password, json,
         };
         SafeguardOptions safeguards = new();
         safeguards.AddTo(command);
@@ -89,6 +95,7 @@ internal static class DeployCommand
                 BatchInterval = arguments.GetValue(batchInterval),
                 BatchScheme = arguments.GetValue(batchSignatures),
                 MaxBacklog = arguments.GetValue(maxBacklog),
+                LongestRest = arguments.GetValue(longestRest),
                 WithholdingPenalty = (ushort)(arguments.GetValue(withholding) ?? plan.WithholdingPenalty),
                 WithdrawalDelay = arguments.GetValue(withdrawalDelay) ?? plan.WithdrawalDelay,
                 Accounts = [.. (arguments.GetValue(fund) ?? []).Distinct().Select(static account => new GenesisAccount(account, Funds))],

@@ -19,6 +19,8 @@ internal sealed partial record CreationRequest
 
     public string? MaxBacklog { get; init; }
 
+    public string? LongestRest { get; init; }
+
     public string? Ingest { get; init; }
 
     public string? BatchInterval { get; init; }
@@ -91,6 +93,7 @@ internal sealed partial record CreationRequest
                 fields.Number("maxData", MaxData, PlanRanges.Data),
                 fields.Number("maxBlobs", MaxBlobs, PlanRanges.Blobs)),
             MaxBacklog = fields.Duration("maxBacklog", MaxBacklog) ?? plan.MaxBacklog,
+            LongestRest = fields.DurationFromZero("longestRest", LongestRest),
             Ingest = fields.Choice<IngestMode>("ingest", Ingest) ?? plan.Ingest,
             BatchInterval = fields.Duration("batchInterval", BatchInterval) ?? plan.BatchInterval,
             BatchScheme = fields.Choice<BatchScheme>("batchSignatures", BatchSignatures) ?? plan.BatchScheme,

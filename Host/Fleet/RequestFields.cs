@@ -42,6 +42,9 @@ internal sealed class RequestFields
         return text is null ? null : TimeSpan.FromMilliseconds((long)Math.Round(duration.TotalMilliseconds));
     }
 
+    internal TimeSpan? DurationFromZero(string field, string? text) =>
+        Durations.Parse(text) == TimeSpan.Zero ? TimeSpan.Zero : Duration(field, text);
+
     internal Address? Account(string field, string? text)
     {
         bool isAddress = Address.TryParse(text, null, out Address address) && !address.IsZero;

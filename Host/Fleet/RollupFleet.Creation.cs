@@ -41,6 +41,7 @@ internal sealed partial class RollupFleet
         {
             ulong l1ChainId = await new L1Check(FreshL1).ChainIdAsync(token).ConfigureAwait(false);
             RollupPlan defaults = _options.Rollup.Plan.For(l1ChainId) with { ChainId = DrawChainId() };
+            request = request with { LongestRest = request.LongestRest ?? UsualRest };
             if (!request.TryPlan(defaults, out RollupPlan? plan, out FleetChange.Invalid? fault))
             {
                 return fault;

@@ -58,6 +58,9 @@ internal sealed partial class RollupFleet : IAsyncDisposable
 
     internal IEnumerable<HostedRollup> All => _rollups.Values.OrderBy(rollup => rollup.Name, StringComparer.Ordinal);
 
+    /// <summary>Most of what a quiet rollup costs are checkpoints in which nothing is.</summary>
+    private string UsualRest => ReadSettings()["Silo:LongestRest"] ?? "01:00:00";
+
     private bool IsClustered => ReadSettings().GetValue("Silo:GrainStorage", GrainStorageKind.Local)
         is GrainStorageKind.PostgreSql or GrainStorageKind.Azure;
 
@@ -346,9 +349,7 @@ internal sealed partial class RollupFleet : IAsyncDisposable
 
             // One customer's metrics are not for the others.
             ["Gateway:Keys:RequireForMetrics"] = configured["Gateway:Keys:RequireForMetrics"] ?? "true",
-
-            // Most of what a quiet rollup costs are checkpoints in which nothing is.
-            ["Silo:LongestRest"] = configured["Silo:LongestRest"] ?? "01:00:00",
+            ["Silo:LongestRest"] = UsualRest,
 
             // The fleet's own front stands before it.
             ["Gateway:Limits:TrustedProxies"] = (proxies + 1).ToString(CultureInfo.InvariantCulture),

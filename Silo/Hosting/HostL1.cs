@@ -133,7 +133,7 @@ internal sealed class HostL1(RollupHostOptions options, TimeProvider? peerClock)
 
     /// <summary>Deploys the rollup of the plan, with a prover that the settings name, if they do.</summary>
     public async Task<RollupDeployment> DeployAsync(
-        RollupKeys keys, IL1Signer? prover, CancellationToken cancellationToken)
+        RollupKeys keys, IL1Signer? prover, TimeSpan rest, CancellationToken cancellationToken)
     {
         ulong chainId = await _check.ChainIdAsync(cancellationToken).ConfigureAwait(false);
         IOwnL1? own = options.OwnL1;
@@ -142,6 +142,7 @@ internal sealed class HostL1(RollupHostOptions options, TimeProvider? peerClock)
         RollupPlan plan = prover is not null && options.Plan.Safeguards is { Provers.IsEmpty: true } guards
             ? options.Plan with { Safeguards = guards with { Provers = [prover.Address] } }
             : options.Plan;
+        plan = rest > TimeSpan.Zero ? plan with { LongestRest = plan.LongestRest ?? rest } : plan;
         ProvisioningOutcome outcome;
         if (own is null)
         {

@@ -211,9 +211,16 @@ public sealed class RollupHost : IAsyncDisposable
         }
 
         Deployment = found is null
-            ? await _l1.DeployAsync(keys.Value, elsewhere.Prover, cancellationToken).ConfigureAwait(false)
+            ? await _l1.DeployAsync(keys.Value, elsewhere.Prover, silo.LongestRest, cancellationToken)
+                .ConfigureAwait(false)
             : await _l1.TakeUpAsync(found, cancellationToken).ConfigureAwait(false);
         elsewhere.CheckProver(Deployment);
+        if (Deployment.Genesis.LongestRest is { } rest && rest != silo.LongestRest && _options.SharedL1 is null
+            && builder.Configuration["Silo:LongestRest"] is not null)
+        {
+            _options.Progress?.Invoke($"warning: Silo:LongestRest is not used: the rollup's genesis file says {rest}");
+        }
+
         if (SiloName.FindFault(await ClusterStore.FindMembersAsync(silo, cancellationToken).ConfigureAwait(false), silo.ClusterId, Deployment.Genesis.Rollup) is var (what, remedy))
         {
             throw new RollupStartException(what, remedy);
@@ -323,7 +330,7 @@ public sealed class RollupHost : IAsyncDisposable
         },
         BlockHistory = silo.BlockHistory,
         StateHistory = silo.Archive ? Execution.State.WorldStateOptions.AllBlocks : silo.StateHistory,
-        LongestRest = silo.RestOf(Deployment.RestSeconds),
+        LongestRest = Deployment.Genesis.LongestRest ?? silo.LongestRest,
         DataFolder = _options.DataFolder,
         SharesStorage = silo.IsClustered,
         BlobStore = _options.Blobs is { } blobs ? BlobStoreAddress.Open(blobs) : null,

@@ -95,10 +95,7 @@ internal sealed partial class PeerFiles(
                     peer.IsDialed,
                     peer.Since,
                     Math.Round(peer.RoundTrip.TotalMilliseconds, 1))),
-            ])
-        {
-            RestSeconds = (uint)silo.Value.RestOf(deployment.RestSeconds).TotalSeconds,
-        },
+            ]),
         PeerDescription.Json);
 
     private async Task SendBlobAsync(HttpContext context)

@@ -116,14 +116,7 @@ internal sealed class PeerStart(
             deployment.Save(folder);
         }
 
-        // A member that did not rest with its rollup would pay for an empty checkpoint in each of its slots.
-        if (await MeetAsync(deployment, isNew ? AttemptsWhileUp : 1, cancellationToken).ConfigureAwait(false)
-            is { RestSeconds: var rest } && rest != deployment.RestSeconds)
-        {
-            deployment = deployment with { RestSeconds = rest };
-            deployment.SaveWithoutGenesis(folder);
-        }
-
+        await MeetAsync(deployment, isNew ? AttemptsWhileUp : 1, cancellationToken).ConfigureAwait(false);
         return deployment;
     }
 
@@ -140,8 +133,7 @@ internal sealed class PeerStart(
     }
 
     /// <summary>Waits for the first peer of this rollup. Without one the node starts, and keeps dialing.</summary>
-    private async Task<PeerDescription?> MeetAsync(
-        RollupDeployment deployment, int attempts, CancellationToken cancellationToken)
+    private async Task MeetAsync(RollupDeployment deployment, int attempts, CancellationToken cancellationToken)
     {
         using CancellationTokenSource met = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         int others = 0;
@@ -162,7 +154,7 @@ internal sealed class PeerStart(
                     Clock = description is null ? null : new OffsetClock(ahead);
                 }
 
-                return description;
+                return;
             }
 
             others += description is null ? 0 : 1;
@@ -175,8 +167,6 @@ internal sealed class PeerStart(
                     + "another one.",
                 "Name a peer of the folder's rollup, or another folder with --data.");
         }
-
-        return null;
     }
 
     /// <returns>The peer, its description or null, and how far its clock is ahead of this machine's.</returns>

@@ -35,9 +35,6 @@ public sealed record RollupDeployment(ulong L1ChainId, ulong DeploymentBlock, Ha
     /// <summary>Whether the files came from a peer, so that the folder is a follower's or a joined member's.</summary>
     public bool IsAdopted { get; init; }
 
-    /// <summary>How long another operator's rollup may idle, as a peer has last said.</summary>
-    internal uint RestSeconds { get; init; }
-
     /// <summary>The contract's version when the files were written. Up to 3 it follows from the addresses.</summary>
     public ulong Version
     {
@@ -92,7 +89,6 @@ public sealed record RollupDeployment(ulong L1ChainId, ulong DeploymentBlock, Ha
                 Governor = OptionalAddress(json, "governor"),
                 Version = json["version"] is null ? 0 : Field(json, "version", value => value.GetValue<ulong>()),
                 IsAdopted = json["adopted"] is not null && Field(json, "adopted", value => value.GetValue<bool>()),
-                RestSeconds = json["restSeconds"] is null ? 0 : Field(json, "restSeconds", value => (uint)value),
             };
         }
         catch (Exception exception) when (exception is JsonException or FormatException or ArgumentException)
@@ -148,11 +144,6 @@ public sealed record RollupDeployment(ulong L1ChainId, ulong DeploymentBlock, Ha
         if (Rules.HasRemedies)
         {
             json["version"] = Version;
-        }
-
-        if (RestSeconds > 0)
-        {
-            json["restSeconds"] = RestSeconds;
         }
 
         if (IsAdopted)

@@ -51,6 +51,9 @@ public sealed record GenesisConfig
     /// <summary>How far the chain may run ahead of L1; null for a chain that does not.</summary>
     public BacklogRules? Backlog { get; init; }
 
+    /// <summary>How long the unused chain may go without a block; null where each node's setting decides.</summary>
+    public TimeSpan? LongestRest { get; init; }
+
     /// <summary>The rules of certified batches; null where the slot's proposer takes transactions in.</summary>
     public BatchRules? Batches { get; init; }
 

@@ -133,6 +133,11 @@ public static class GenesisFile
             file["backlog"] = new JsonObject { ["maxSlots"] = backlog.MaxSlots, ["forcedAfter"] = backlog.ForcedAfter };
         }
 
+        if (genesis.LongestRest is { } rest)
+        {
+            file["longestRest"] = rest.TotalSeconds;
+        }
+
         if (genesis.Fees.HasTarget)
         {
             file["fees"]!["target"] = true;
@@ -211,6 +216,7 @@ public static class GenesisFile
                     Number(Required(backlog, "maxSlots"), "backlog.maxSlots"),
                     Number(Required(backlog, "forcedAfter"), "backlog.forcedAfter"))
                 : null,
+            LongestRest = Seconds(file, "longestRest"),
             Batches = Optional(file, "batches") is { } batches ? Batches(batches) : null,
             Accounts = Optional(file, "alloc") is { } alloc ? ReadAccounts(alloc) : [],
         };

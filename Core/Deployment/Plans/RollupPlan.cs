@@ -52,6 +52,16 @@ public sealed record RollupPlan
     public TimeSpan? MaxBacklog { get; init; }
 
     /// <summary>
+    /// How long the unused chain may go without a block, in whole seconds up to a day; zero for a checkpoint in each
+    /// slot. Null leaves it to each node's setting, as on contracts that do not publish the genesis file.
+    /// </summary>
+    public TimeSpan? LongestRest
+    {
+        get => Rules.PublishesGenesis ? field : null;
+        init => field = value is { } rest ? TimeSpan.FromSeconds(Math.Ceiling(rest.TotalSeconds)) : null;
+    }
+
+    /// <summary>
     /// Slots of an epoch, which is proven at once. By default those of <see cref="MaxBacklog"/>, and 4 on a development
     /// chain without one.
     /// </summary>
@@ -217,6 +227,11 @@ public sealed record RollupPlan
         if (ProofWindow < 1)
         {
             faults.Add($"{nameof(ProofWindow)} is {ProofWindow}; it is at least 1 epoch.");
+        }
+
+        if (LongestRest < TimeSpan.Zero || LongestRest > TimeSpan.FromDays(1))
+        {
+            faults.Add("The longest rest must be from 0 to a day.");
         }
 
         if (ForcedAfter < 1)

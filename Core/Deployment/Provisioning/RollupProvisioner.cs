@@ -220,6 +220,7 @@ public sealed class RollupProvisioner
             Committee = plan.Committee,
             Fees = FeeRules.ForNewRollup(record?.InitialBaseFee ?? FeeTerms.Default.MinFloor),
             Backlog = plan.Backlog.Rules,
+            LongestRest = plan.LongestRest,
             Accounts = record is { FillsReserved: false } ? accounts : Predeploys.FillReserved(accounts),
         });
     }

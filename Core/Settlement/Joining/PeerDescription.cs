@@ -21,9 +21,6 @@ public sealed record PeerDescription(
         RespectRequiredConstructorParameters = true,
     };
 
-    /// <summary>How long its rollup may go without a block while it is unused; 0 if every slot has one.</summary>
-    public uint RestSeconds { get; init; }
-
     /// <summary>The hash of a rollup's block 0, which tells apart development chains that share an address.</summary>
     /// <param name="deployment">The rollup.</param>
     /// <returns>The hash.</returns>

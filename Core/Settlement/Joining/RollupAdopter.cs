@@ -178,6 +178,8 @@ public sealed class RollupAdopter(IL1Client l1)
                 ? $"{rollup} is no rollup contract that this release knows"
             : await FindOtherValueAsync(deployment, Require(read), token).ConfigureAwait(false) is { } value
                 ? $"the contract has another {value}"
+            : Require(read).GenesisRecord is null && deployment.Genesis.LongestRest is not null
+                ? "it names a longest rest, which a rollup of that age cannot have"
             : null;
         return mismatch is null
             ? new Adoption.Adopted(deployment) { Caveat = Require(read).GenesisRecord is null ? Caveat : null }

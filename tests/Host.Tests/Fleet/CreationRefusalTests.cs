@@ -68,6 +68,7 @@ public sealed class CreationRefusalTests : IAsyncLifetime
             (With("\"ingest\":\"1\""), 400, "ingest is one of leader, certified"),
             (With("\"stake\":3"), 400, "12 ETH are stakes"),
             (With("\"title\":\"a\\u202e\""), 400, "title has 1 to 64"),
+            (With("\"longestRest\":\"2d\""), 400, "from 0 to a day"),
             (With("\"perDay\":-1"), 400, "perDay is a number"),
             (With("\"budgetEther\":-1"), 400, "budgetEther is an amount"),
             (With("\"budgetEther\":4"), 400, "The budget of 4 ETH is too small"),

@@ -68,6 +68,8 @@ public sealed class FirstCustomerTests : IDisposable
         JsonElement registered = await api.GetAsync($"bakery/operator/v1/validators/{validator}", key);
         Assert.Equal(Address.Parse(Owner), Address.Parse(registered.GetProperty("withdrawer").GetString()!));
 
+        Assert.Equal(3600, (await api.GetAsync("bakery/peer/genesis.json")).GetProperty("longestRest").GetInt32());
+
         // What L1 has gives the checklist that the request gave.
         JsonElement checklist = (await api.GetAsync("bakery/api/v1/checklist")).GetProperty("items");
         Assert.True(JsonElement.DeepEquals(created.GetProperty("checklist"), checklist), $"{checklist}");

@@ -83,7 +83,6 @@ public sealed class MemberTests : IAsyncLifetime
         await using RollupHost member = await RollupHost.StartAsync(Options(Participation.Member), Token);
         Assert.Equal([validator], member.Node.Validators.AsEnumerable());
         Assert.Equal(TimeSpan.FromHours(1), member.Replica.Options.LongestRest);
-        Assert.Equal(3600U, RollupDeployment.Load(Data)!.RestSeconds);
 
         // Each transaction goes to the member, and the founder shows what became of it.
         RollupL1 l1 = _founder.Services.GetRequiredService<RollupL1>();
@@ -204,6 +203,7 @@ public sealed class MemberTests : IAsyncLifetime
         [
             ("block 0", "genesis.json", file =>
                 file["alloc"]![$"{TestAccount.Of(1).Address}"] = new JsonObject { ["balance"] = "1" }),
+            ("L1 does not confirm", "genesis.json", file => file["longestRest"] = 86_400),
             ("no rollup contract", "genesis.json", file => file["rollup"] = $"{TestAccount.Of(1).Address}"),
             ("describe no rollup", "genesis.json", file => file["timing"] = "soon"),
             ("another timing", "rollup.json", file => file["proofWindow"] = 7_000_000),
