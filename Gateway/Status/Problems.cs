@@ -32,6 +32,14 @@ internal static class Problems
     public static ProblemDocument NotReady(string detail) =>
         new("/problems/not-ready", "Not ready", StatusCodes.Status503ServiceUnavailable, detail, RetryAfterMs: 1000);
 
+    /// <summary>The client must wait.</summary>
+    public static ProblemDocument RateLimited(string detail, TimeSpan wait) => new(
+        "/problems/rate-limited",
+        "Too many requests",
+        StatusCodes.Status429TooManyRequests,
+        detail,
+        RetryAfterMs: (int)Math.Min(int.MaxValue, Math.Ceiling(wait.TotalMilliseconds)));
+
     /// <summary>A stored record is damaged. The log has the file and the remedy.</summary>
     public static ProblemDocument Damaged() => new(
         "/problems/internal",

@@ -83,9 +83,14 @@ internal sealed class StatusEndpoints(
         GetAtOnce(application, "checklist", context =>
             services.GetService<ChecklistCache>()?.AnswerAsync(context.RequestAborted)
             ?? Answer(Problems.NotReady("This gateway has no L1 to ask.")));
-        BridgedTokens tokens = new(services.GetService<Settlement.L1.IL1Client>(), node.Genesis.Rollup);
-        GetAtOnce(application, "tokens/{address}", context =>
-            tokens.FindAsync(RouteText(context, "address"), context.RequestAborted));
+        BridgedTokens tokens = new(
+            services.GetService<Settlement.L1.IL1Client>(),
+            node.Genesis.Rollup,
+            services.GetRequiredService<TimeProvider>());
+        GetAtOnce(application, "tokens/{address}", context => tokens.FindAsync(
+            RouteText(context, "address"),
+            clients.TryResolve(context, out _, out ClientId client) ? client.Partition : "",
+            context.RequestAborted));
         Get(application, "committee", CommitteeAnswer);
         Get(application, "validators/{address}", ValidatorAnswer);
         Get(application, "addresses/{address}", AddressAnswer);
@@ -140,8 +145,8 @@ internal sealed class StatusEndpoints(
 
             if (rates.TryTake(in client, Cost) is { } refusal)
             {
-                await Problems.WriteAsync(context, new ProblemDocument(
-                    "/problems/rate-limited", "Too many requests", StatusCodes.Status429TooManyRequests, refusal.Message, RetryAfterMs: (int)Math.Min(int.MaxValue, Math.Ceiling(refusal.RetryAfter.TotalMilliseconds)))).ConfigureAwait(false);
+                await Problems.WriteAsync(context, Problems.RateLimited(refusal.Message, refusal.RetryAfter))
+                    .ConfigureAwait(false);
                 return;
             }
 

@@ -29,13 +29,26 @@ public sealed partial class WithdrawalTests : IDisposable
         await using PreconfCloud cloud = await PreconfCloud.StartAsync(
             new PreconfCloudOptions { Accounts = 0, Plan = PreconfCloudOptions.Quick with { WithdrawalDelay = TimeSpan.FromSeconds(2) } }, limit.Token);
 
-        Address token = await TestToken.DeployAsync(cloud.L1Client, cloud.Deployment.L1ChainId, Browser, limit.Token);
+        Address token = await TestToken.DeployAsync(cloud.L1Client, cloud.Deployment.L1ChainId, limit.Token);
+        Address other = await TestToken.DeployAsync(cloud.L1Client, cloud.Deployment.L1ChainId, Browser, limit.Token);
 
         // Side by side, since all mostly wait for proofs.
         await Task.WhenAll(
             UseTerminalAsync(cloud, root, token, limit),
-            UseBrowserAsync(cloud, root, token),
+            UseBrowserAsync(cloud, root, other),
             UseViemAsync(cloud, root));
+    }
+
+    [Fact]
+    [Trait("Category", "Long")]
+    public async Task A_browser_alone_creates_and_opens_the_token_bridge_and_deposits()
+    {
+        CancellationToken cancel = TestContext.Current.CancellationToken;
+        PreconfCloudOptions options =
+            new() { Accounts = 0, Plan = PreconfCloudOptions.Quick with { WithdrawalDelay = TimeSpan.FromSeconds(2) } };
+        await using PreconfCloud cloud = await PreconfCloud.StartAsync(options, cancel);
+        Address token = await TestToken.DeployAsync(cloud.L1Client, cloud.Deployment.L1ChainId, Browser, cancel);
+        await UseBrowserAsync(cloud, Root(), token, "opens");
     }
 
     [Fact]
@@ -84,7 +97,7 @@ public sealed partial class WithdrawalTests : IDisposable
     }
 
     /// <summary>The dashboard's bridge page and explorer, in Chromium with a wallet of its own.</summary>
-    private static async Task UseBrowserAsync(PreconfCloud cloud, string root, Address token)
+    private static async Task UseBrowserAsync(PreconfCloud cloud, string root, Address token, string mode = "all")
     {
         string dashboard = Path.Combine(root, "dashboard");
         bool hasBrowser =
@@ -106,7 +119,8 @@ public sealed partial class WithdrawalTests : IDisposable
             cloud.Address.ToString(),
             cloud.L1!.Address.ToString(),
             token.ToString(),
-            Browser.PrivateKey);
+            Browser.PrivateKey,
+            mode);
         Assert.True(code == 0, $"The browser test ended with {code}: {errors}{said}");
         TestContext.Current.TestOutputHelper?.WriteLine(said.Trim());
     }

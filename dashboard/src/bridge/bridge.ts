@@ -81,9 +81,10 @@ export class Bridge {
     return this.#act('transfer', true, async () => {
       const named = readReceiver(receiver);
       const session = await this.#open('transfer');
-      const token = await findToken(session, address);
+      const token = await findToken(address);
       const [to, amount] = [named ?? session.account, readAmount(text, token.symbol, token.decimals)];
-      const hash = await (kind === 'deposit' ? depositToken : withdrawToken)(session, token, to, amount);
+      const hash = await (kind === 'deposit' ? depositToken(session, token, to, amount, this.#store)
+        : withdrawToken(session, token, to, amount));
       this.#store.save({ ...newTransfer(kind, hash, to, 0n, Date.now()), tokens: amountOf(token, amount) });
     });
   }

@@ -30,6 +30,9 @@ export function findPortal(l1: Chain, network: Network): Promise<Address | null>
 
 /** One account of a wallet for one action, with the rollup found on the wallet's L1. */
 export class Session {
+  /** The purpose of each transaction that the wallet has sent. */
+  readonly sent: string[] = [];
+
   private constructor(
     private readonly wallet: Provider,
     private readonly network: Network,
@@ -128,7 +131,13 @@ export class Session {
     if (typeof hash !== 'string' || !isHash(hash)) {
       throw uncertain(`The wallet returned no transaction hash for ${purpose} on ${chain.name}.`);
     }
+    this.sent.push(purpose);
     return hash.toLowerCase() as Hex;
+  }
+
+  /** L1 is read through the wallet, which a transaction on L2 has switched away. */
+  async switchToL1(): Promise<void> {
+    await switchTo(this.wallet, this.network, 'L1');
   }
 
   /** The checks ran on the gateway's chain, so the wallet's network with that id must be the same chain. */

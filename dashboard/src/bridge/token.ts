@@ -4,16 +4,22 @@ import { tokenBridgeAbi } from '../chain/abi.js';
 import { plain, units } from '../text.js';
 import { Refusal } from '../wallet.js';
 import type { Chain } from './chain.js';
+import { prepareCrossing } from './preparation.js';
 import { absent, l2, Uncertain, type Session } from './session.js';
+import type { Transfers } from './transfers.js';
 
-export type Token = Record<'onL1' | 'onL2' | 'bridge' | 'bridgeOnL2', Address> & { symbol: string; decimals: number };
+export type Token = Record<'onL1' | 'onL2' | 'bridge' | 'bridgeOnL2', Address> & {
+  symbol: string;
+  decimals: number;
+  creation: { deployer: Address } & Record<'bridge' | 'bridgeOnL2' | 'token', Hex>;
+};
 
 // Of the gas that a withdrawal has on L1 (contracts/src/L2StandardBridge.sol), what is left for the token.
 const transferGas = 150_000n;
 const approvalTimeoutMs = 300_000;
 
-/** Finds a token that has crossed before, by its address on either chain. */
-export async function findToken({ l1 }: Session, address: string): Promise<Token> {
+/** Finds a token by its address on either chain. */
+export async function findToken(address: string): Promise<Token> {
   if (!isAddress(address)) {
     throw new Refusal('The token is not an address, or its checksum is wrong. Copy it again.');
   }
@@ -29,10 +35,6 @@ export async function findToken({ l1 }: Session, address: string): Promise<Token
   if (remote !== null && !isAddressEqual(token.onL2, address)) {
     throw new Refusal('The bridge has not made this token, or it was renamed on L1. The cloud commands can tell.');
   }
-  if ((await l2.code(token.onL2)) === undefined || (await l1.code(token.bridge)) === undefined || !(await l1.ask(
-    (client) => client.readContract({ address: token.bridge, abi: tokenBridgeAbi, functionName: 'isOpen' })))) {
-    throw new Refusal(`This token has not crossed yet. Its first deposit needs: cloud deposit --token ${token.onL1}`);
-  }
   return { ...token, symbol: plain(token.symbol, 16) };
 }
 
@@ -40,25 +42,28 @@ export function amountOf({ symbol, decimals }: Token, amount: bigint): string {
   return `${units(amount, decimals)}\u00a0${symbol}`;
 }
 
-/** Approves exactly the amount, and deposits it. */
-export async function depositToken(session: Session, token: Token, to: Address, amount: bigint): Promise<Hex> {
-  const { account, l1 } = session;
+/** Prepares a first crossing, approves exactly the amount, and deposits it. */
+export async function depositToken(
+  session: Session, token: Token, to: Address, amount: bigint, transfers: Transfers,
+): Promise<Hex> {
+  const { account, l1, sent } = session;
   await check(session, l1, token, to, amount);
-  const allowed = await l1.ask((client) => client.readContract(
-    { address: token.onL1, abi: erc20Abi, functionName: 'allowance', args: [account, token.bridge] }));
-  let approval: Hex | null = null;
   try {
+    await prepareCrossing(session, token, transfers);
+    const allowed = await l1.ask((client) => client.readContract(
+      { address: token.onL1, abi: erc20Abi, functionName: 'allowance', args: [account, token.bridge] }));
+
     // Some tokens change an allowance only from or to zero.
     for (const sum of allowed >= amount ? [] : allowed === 0n ? [amount] : [0n, amount]) {
       const data = encodeFunctionData({ abi: erc20Abi, functionName: 'approve', args: [token.bridge, sum] });
-      const hash = approval = await session.send(l1, 'the approval', { to: token.onL1, data, value: 0n }, '');
+      const hash = await session.send(l1, 'the approval', { to: token.onL1, data, value: 0n }, '');
       session.report('Waiting for L1 to include the approval…');
       await l1.ask((client) => client.waitForTransactionReceipt({ hash, timeout: approvalTimeoutMs }));
     }
     const call = { to: token.bridge, data: crossing(token.onL1, token.onL2, to, amount, 0n), value: 0n };
     return await session.send(l1, 'the deposit', call, 'The bridge takes only tokens that it can transfer in full.');
   } catch (error) {
-    throw approval === null ? error : new Uncertain(`The approval ${approval} was sent. ${(error as Error).message}`);
+    throw sent.length === 0 ? error : new Uncertain(`Sent: ${sent.join(', ')}. ${(error as Error).message}`);
   }
 }
 
@@ -86,7 +91,7 @@ async function check(session: Session, source: Chain, token: Token, to: Address,
   }
   await session.checkReceiver(source, source === l2 ? session.l1 : l2, to);
   const address = source === l2 ? token.onL2 : token.onL1;
-  const held = await source.ask(
+  const held = (await source.code(address)) === undefined ? 0n : await source.ask(
     (client) => client.readContract({ address, abi: erc20Abi, functionName: 'balanceOf', args: [session.account] }));
   if (held < amount) {
     throw new Refusal(`The account has only ${amountOf(token, held)} on ${source.name}.`);

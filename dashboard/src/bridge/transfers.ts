@@ -34,6 +34,9 @@ export interface Transfer {
   setback: string | null;
 }
 
+/** `tokens` of the withdrawal with which L2 opens the token bridge on L1. */
+export const opening = 'no funds, to open the token bridge';
+
 export function isFinished({ stage }: Transfer): boolean {
   return ['arrived', 'paid', 'failed', 'replaced'].includes(stage);
 }

@@ -9,7 +9,7 @@ import { Refusal } from '../wallet.js';
 import type { Chain } from './chain.js';
 import { failureOnL2, followUnmined } from './inclusion.js';
 import { findPortal, l2, type Session } from './session.js';
-import type { Transfer } from './transfers.js';
+import { opening, type Transfer } from './transfers.js';
 
 /** A risk that the user may accept. */
 export class Warning extends Refusal {}
@@ -138,7 +138,8 @@ export async function followWithdrawal(transfer: Transfer, l1: Chain | null): Pr
   const to = transfer.tokens === undefined ? progress.target as Address : transfer.to;
   const seen = { ...describe(progress), to, wei: progress.value };
   if (transfer.tokens !== undefined && seen.stage === 'paid') {
-    seen.note = 'It is finalized on L1. If the token has refused the payment, the bridge keeps it for the receiver.';
+    seen.note = transfer.tokens === opening ? 'It is finalized on L1. Deposit the tokens now.'
+      : 'It is finalized on L1. If the token has refused the payment, the bridge keeps it for the receiver.';
   }
   if (pending === null) {
     return seen;

@@ -34,6 +34,7 @@ export const portalAbi = parseAbi([
 
 /** Of contracts/src/L1StandardBridge.sol, L2StandardBridge.sol and BridgedToken.sol. */
 export const tokenBridgeAbi = parseAbi([
+  'function announce()',
   'function bridgeERC20To(address local, address remote, address to, uint256 amount, uint32 extraGas, bytes data)',
   'function isOpen() view returns (bool)',
   'function remoteToken() view returns (address)',

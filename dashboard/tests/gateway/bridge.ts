@@ -1,6 +1,7 @@
 // Uses the bridge page and the explorer of a running gateway: `bridge.ts URL L1_URL TOKEN KEY`. L1 must be anvil. The
-// key's account is unused, and has some of the token, whose first deposit somebody else makes meanwhile. The script
-// exits with 0 if everything holds. SCREENSHOTS names a folder for pictures of the pages.
+// key's account is unused, and has some of the token, which has not crossed yet. Somebody else opens the token bridge
+// meanwhile; with a last argument `opens` the script does only that, and a deposit. It exits with 0 if everything
+// holds. SCREENSHOTS names a folder for pictures of the pages.
 import assert from 'node:assert/strict';
 import {
   createTestClient, createWalletClient, erc20Abi, http, maxUint256, parseEther, publicActions, type Abi, type Address,
@@ -8,11 +9,12 @@ import {
 } from 'viem';
 import { generatePrivateKey, privateKeyToAccount } from 'viem/accounts';
 import type { Network } from '../../src/api/types.js';
+import { tokenBridgeAbi } from '../../src/chain/abi.js';
 import { launch, phoneWidth } from '../browser/browser.js';
 import { deploying, reverting, tokenNamed, uniswap } from './contracts.js';
 import { Wallet } from './wallet.js';
 
-const [url, l1Url, dollars, key] = process.argv.slice(2);
+const [url, l1Url, dollars, key, mode] = process.argv.slice(2);
 const folder = process.env['SCREENSHOTS'];
 if (url === undefined || l1Url === undefined || dollars === undefined || key === undefined) {
   throw new Error('Give URL, L1_URL, TOKEN and KEY.');
@@ -51,12 +53,17 @@ try {
   await l1.setBalance({ address: account.address, value: parseEther('10') });
   await l1.setCode({ address: refuser, bytecode: reverting(markup) });
   await depositEther();
-  const withdrawal = await startWithdrawal();
-  await explore();
-  await finishWithdrawal(withdrawal);
-  await moveTokens();
+  if (mode === 'opens') {
+    await openBridge();
+    await depositTokens();
+  } else {
+    const withdrawal = await startWithdrawal();
+    await explore();
+    await finishWithdrawal(withdrawal);
+    await withdrawTokens(await depositTokens());
+  }
   assert.deepEqual(complaints, []);
-  console.log('ETH went in and out through the bridge page, and the explorer showed why a swap reverted');
+  console.log(`The bridge page has sent ${wallet.sent.length} transactions, and no page has complained`);
 } catch (error) {
   console.error(await page.locator('main').innerText(), complaints);
   throw error;
@@ -139,25 +146,46 @@ async function finishWithdrawal(hash: Hex): Promise<void> {
   await checkLayout('bridge-paid');
 }
 
-async function moveTokens(): Promise<void> {
+async function openBridge(): Promise<void> {
+  await page.getByLabel("Token's address").fill(dollars!);
+  await refused('Withdraw', '1', '', 'has only 0 USD on L2');
+  await submit('Deposit', '2.5', '');
+  assert.match(await alert(), /^Sent: .* bridge on L1, .* bridge on L2, .* token on L2\. The token bridge is not open/);
+  await refused('Deposit', '2.5', '', 'is not open yet');
+  await checkLayout('bridge-opening');
+
+  // Another browser does not depend on this one.
+  await page.evaluate('localStorage.clear()');
+  await submit('Deposit', '2.5', '');
+  assert.match(await alert(), /^Sent: the opening of the bridge\./);
+  await press('Prove');
+  await press('Finalize');
+  await transfer('to open the token bridge', 'paid').waitFor();
+}
+
+/** Returns the token's address on L2. */
+async function depositTokens(): Promise<Address> {
+  const answer = await fetch(`${url}api/v1/tokens/${dollars}`);
+  const { onL2, bridge: address } = (await answer.json()) as Record<'onL2' | 'bridge', Address>;
+  const isOpen = async () => (await l1.getCode({ address })) !== undefined
+    && l1.readContract({ address, abi: tokenBridgeAbi, functionName: 'isOpen' });
+  for (const end = Date.now() + 3 * timeout; !(await isOpen()); await page.waitForTimeout(1000)) {
+    assert.ok(Date.now() < end, 'Nobody has opened the token bridge.');
+  }
+
   const token = page.getByLabel("Token's address");
   await token.fill(refuser);
   await refused('Deposit', '1', '', 'is no ERC-20 token on L1');
   await token.fill(dollars!);
-  for (const end = Date.now() + 3 * timeout; ; await page.waitForTimeout(5000)) {
-    await submit('Deposit', '0.0000001', '');
-    const said = await alert();
-    if (said.includes('at most 6 decimals')) {
-      break;
-    }
-    assert.ok(said.includes('has not crossed yet') && Date.now() < end, said);
-  }
+  await refused('Deposit', '0.0000001', '', 'at most 6 decimals');
   await refused('Deposit', '1', dollars!, 'where tokens are lost');
   await submit('Deposit', '2.5', '');
   await transfer('Deposit of 2.5 USD', 'arrived').waitFor();
+  return onL2;
+}
 
-  const { onL2 } = (await (await fetch(`${url}api/v1/tokens/${dollars}`)).json()) as { onL2: Address };
-  await token.fill(onL2);
+async function withdrawTokens(onL2: Address): Promise<void> {
+  await page.getByLabel("Token's address").fill(onL2);
   await refused('Withdraw', '3', '', 'USD on L2');
   await submit('Withdraw', '2.5', receiver);
   await press('Prove');
