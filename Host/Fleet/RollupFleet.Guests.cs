@@ -9,6 +9,7 @@ using Cloud.Settlement.L1;
 using Cloud.Settlement.Publishing;
 using Cloud.Silo;
 using Cloud.Silo.Hosting;
+using Cloud.Silo.Roles;
 using Cloud.Silo.Rollups;
 
 namespace Cloud.Host.Fleet;
@@ -37,7 +38,8 @@ internal sealed partial class RollupFleet
             peers.Add((await ReadUrlAsync(fields, "peers", text, token).ConfigureAwait(false))!);
         }
 
-        if (fields.Fault is not null || HostConfiguration.ReadSilo(ReadSettings()).Role != SiloRole.Both)
+        SiloOptions silo = HostConfiguration.ReadSilo(ReadSettings());
+        if (fields.Fault is not null || !RoleChoice.HostsGrains(silo) || !RoleChoice.ServesUsers(silo))
         {
             return (FleetChange?)fields.Fault ?? new FleetChange.Refused(
                 "This process is only a gateway or only a silo, and a customer's node is both.",

@@ -47,6 +47,17 @@ public sealed class FleetListTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_long_reason_leaves_a_rollups_line_in_the_list_whole()
+    {
+        Store(Path.Combine(Hosted, "bakery"), 1, 7357);
+        await using RollupFleet fleet = await HostApi.StartAsync(Hosted, _l1.Address);
+        await HostApi.UntilAsync(() => Task.FromResult(fleet.Find("bakery")!.State is HostedState.Failed));
+
+        string list = await HostApi.CloudAsync(["rollup", "list", "--url", $"{fleet.Address}"]);
+        Assert.Matches(@"^bakery +failed +founder +chain 7357\n  \S", list);
+    }
+
+    [Fact]
     public async Task Two_rollups_with_one_chain_id_are_warned_of_when_added_listed_and_started()
     {
         const string Warning = "has the same chain id, 7357, as";

@@ -66,8 +66,7 @@ public sealed class GuestNodeTests : IAsyncLifetime
     public async Task A_reorganised_registration_whose_nonce_is_taken_leaves_the_node_stuck_with_the_cause()
     {
         GuestNode member = await RegisterAndReorganiseAsync();
-        await Chain.AskAsync(
-            "anvil_setNonce", [$"{LocalL1.Rich.Address}", await NonceAsync(BlockTag.Latest) + 1], _token);
+        await AskAsync("anvil_setNonce", $"{LocalL1.Rich.Address}", $"0x{await NonceAsync(BlockTag.Latest) + 1:x}");
         Task<bool> step = member.StepAsync(hasCaughtUp: true, _token);
         await MineUntilAsync(() => Task.FromResult(step.IsCompleted));
         Assert.True(await step);
@@ -107,7 +106,7 @@ public sealed class GuestNodeTests : IAsyncLifetime
 
         async Task MineDearBlockAsync()
         {
-            await Chain.AskAsync("anvil_setNextBlockBaseFeePerGas", ["0x174876e800"], _token);
+            await AskAsync("anvil_setNextBlockBaseFeePerGas", "0x174876e800");
             await Chain.MineAsync(_token);
         }
     }
@@ -137,6 +136,12 @@ public sealed class GuestNodeTests : IAsyncLifetime
         GuestNode guest = new(options, Chain.Client);
         await guest.OpenAsync(_token);
         return guest;
+    }
+
+    private async Task AskAsync(string method, params object[] parameters)
+    {
+        using HostApi anvil = new(Chain.Address);
+        Assert.True((await anvil.CallAsync("", null, method, parameters)).TryGetProperty("result", out _), method);
     }
 
     private Task MineUntilAsync(Func<Task<bool>> condition) => HostApi.UntilAsync(async () =>

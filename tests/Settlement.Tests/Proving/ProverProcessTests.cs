@@ -30,6 +30,7 @@ public sealed class ProverProcessTests(Anvil anvil) : IClassFixture<Anvil>
         {
             Assert.True(code == 0, text);
             Assert.Contains("checkpoint 2 is proven", text, StringComparison.Ordinal);
+            Assert.DoesNotContain("{ Receipt =", text, StringComparison.Ordinal);
             Assert.Contains($"state {scene.Chain.Head.StateRoot}", text, StringComparison.Ordinal);
         }
 
