@@ -15,9 +15,9 @@ internal static class PublishedRollup
     /// <exception cref="IOException">L1 does not answer, or the address is no rollup's.</exception>
     internal static async Task<RollupDeployment?> ReadAsync(IL1Client l1, Address rollup, CancellationToken token)
     {
-        DeployedRollup deployed = Require(await DeployedRollup.ReadAsync(l1, rollup, token).ConfigureAwait(false));
+        DeployedRollup deployed = (await DeployedRollup.ReadAsync(l1, rollup, token).ConfigureAwait(false)).OrThrow();
         if (deployed.GenesisRecord is not { } record
-            || Require(await record.FetchAsync(l1, token).ConfigureAwait(false)) is not { } genesis)
+            || (await record.FetchAsync(l1, token).ConfigureAwait(false)).OrThrow() is not { } genesis)
         {
             return null;
         }
@@ -28,12 +28,12 @@ internal static class PublishedRollup
             throw new IOException($"The genesis file of {rollup} names the rollup {genesis.Rollup}.");
         }
 
-        L1Block created = Require(await l1.GetBlockAsync(BlockTag.Of(record.CreatedIn), token).ConfigureAwait(false))
+        L1Block created = (await l1.GetBlockAsync(BlockTag.Of(record.CreatedIn), token).ConfigureAwait(false)).OrThrow()
             ?? throw new IOException($"L1 lacks block {record.CreatedIn}. Add an endpoint with full history to --l1.");
         GovernanceState? governance =
-            Require(await new GovernanceReader(l1, rollup).ReadAsync(token).ConfigureAwait(false));
+            (await new GovernanceReader(l1, rollup).ReadAsync(token).ConfigureAwait(false)).OrThrow();
         return new RollupDeployment(
-            Require(await l1.GetChainIdAsync(token).ConfigureAwait(false)),
+            (await l1.GetChainIdAsync(token).ConfigureAwait(false)).OrThrow(),
             created.Number,
             created.Hash,
             deployed.Verifier,
@@ -43,16 +43,9 @@ internal static class PublishedRollup
             genesis)
         {
             Version = deployed.Version,
-            Portal = Require(await WithdrawalGuide.FindPortalAsync(l1, rollup, token).ConfigureAwait(false)),
+            Portal = (await WithdrawalGuide.FindPortalAsync(l1, rollup, token).ConfigureAwait(false)).OrThrow(),
             Governor = governance?.Calls.Governor,
             IsAdopted = true,
         };
     }
-
-    /// <summary>The value of a result.</summary>
-    /// <exception cref="IOException">It is a failure.</exception>
-    internal static T Require<T>(L1Result<T> result) =>
-        result.TryGet(out T? value, out L1Failure? failure) || failure is null
-            ? value!
-            : throw new IOException(failure.Message);
 }

@@ -8,7 +8,6 @@ using Cloud.Settlement.Rollups;
 using Cloud.Settlement.Withdrawals;
 using Cloud.Silo.Rollups;
 using Cloud.Storage;
-using static Cloud.Settlement.Joining.PublishedRollup;
 using static System.FormattableString;
 
 namespace Cloud.Settlement.Joining;
@@ -170,19 +169,19 @@ public sealed class RollupAdopter(IL1Client l1)
     private async Task<Adoption> ConfirmAsync(RollupDeployment deployment, string source, CancellationToken token)
     {
         Address rollup = deployment.Genesis.Rollup;
-        ulong chainId = Require(await l1.GetChainIdAsync(token).ConfigureAwait(false));
+        ulong chainId = (await l1.GetChainIdAsync(token).ConfigureAwait(false)).OrThrow();
         L1Result<DeployedRollup> read = await DeployedRollup.ReadAsync(l1, rollup, token).ConfigureAwait(false);
         string? mismatch = chainId != deployment.L1ChainId
                 ? Invariant($"it is on chain {deployment.L1ChainId}, and L1 is chain {chainId}")
             : read is L1Result<DeployedRollup>.Failed { Failure: L1Failure.WrongVersion }
                 ? $"{rollup} is no rollup contract that this release knows"
-            : await FindOtherValueAsync(deployment, Require(read), token).ConfigureAwait(false) is { } value
+            : await FindOtherValueAsync(deployment, read.OrThrow(), token).ConfigureAwait(false) is { } value
                 ? $"the contract has another {value}"
-            : Require(read).GenesisRecord is null && deployment.Genesis.LongestRest is not null
+            : read.OrThrow().GenesisRecord is null && deployment.Genesis.LongestRest is not null
                 ? "it names a longest rest, which a rollup of that age cannot have"
             : null;
         return mismatch is null
-            ? new Adoption.Adopted(deployment) { Caveat = Require(read).GenesisRecord is null ? Caveat : null }
+            ? new Adoption.Adopted(deployment) { Caveat = read.OrThrow().GenesisRecord is null ? Caveat : null }
             : new Adoption.Refused($"L1 does not confirm the rollup that {source} describes: {mismatch}.", OtherPeer);
     }
 
@@ -206,9 +205,9 @@ public sealed class RollupAdopter(IL1Client l1)
         // An L1 node may have expired the block of an old deployment.
         _ = (await l1.GetBlockAsync(BlockTag.Of(deployment.DeploymentBlock), token).ConfigureAwait(false))
             .TryGet(out L1Block? first, out _);
-        ulong head = Require(await l1.GetBlockAsync(BlockTag.Latest, token).ConfigureAwait(false))?.Number ?? 0;
+        ulong head = (await l1.GetBlockAsync(BlockTag.Latest, token).ConfigureAwait(false)).OrThrow()?.Number ?? 0;
         Address? portal =
-            Require(await WithdrawalGuide.FindPortalAsync(l1, genesis.Rollup, token).ConfigureAwait(false));
+            (await WithdrawalGuide.FindPortalAsync(l1, genesis.Rollup, token).ConfigureAwait(false)).OrThrow();
         RollupClock clock = new(
             (ulong)genesis.Timing.Genesis.ToUnixTimeSeconds(),
             (uint)genesis.Timing.Slot.TotalSeconds,
@@ -239,8 +238,8 @@ public sealed class RollupAdopter(IL1Client l1)
             : null;
 
         async Task<bool> DiffersAsync(string function, ulong expected) =>
-            Require(await ContractWord.ReadAsync(l1, genesis.Rollup, RollupCalls.Query(function), token)
-                .ConfigureAwait(false)) is not { } word
+            (await ContractWord.ReadAsync(l1, genesis.Rollup, RollupCalls.Query(function), token)
+                .ConfigureAwait(false)).OrThrow() is not { } word
             || UInt256.FromBigEndian(Hash256.AsSpan(in word)) != expected;
     }
 }
