@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Cloud.Cli.CommandLine;
 using Cloud.Deployment.Checklists;
+using Cloud.Deployment.Plans;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
@@ -18,7 +19,6 @@ namespace Cloud.Cli.Commands;
 /// <summary><c>cloud deploy</c>: puts a new rollup on an L1 and makes the data folder of the process that will run it.</summary>
 internal static class DeployCommand
 {
-    private const int MostValidators = 128;
     private static readonly UInt256 Funds = UInt256.Parse("10000000000000000000000");
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(250);
 
@@ -28,7 +28,7 @@ internal static class DeployCommand
         Option<IReadOnlyList<Uri>?> l1 = L1Options.L1();
         Option<DirectoryInfo> data = new("--data") { Description = "The new data folder: keys, genesis and deployment", DefaultValueFactory = _ => new DirectoryInfo("data") };
         Option<int?> chainId = new("--chain-id") { Description = "Chain id of the L2 (default: 7357)", CustomParser = result => OptionValues.Number(result, 1, int.MaxValue) };
-        Option<int?> committee = new("--committee") { Description = "Members of the committee, 1 to 128 (default: 4)", CustomParser = result => OptionValues.Number(result, 1, MostValidators) };
+        Option<int?> committee = new("--committee") { Description = "Members of the committee, 1 to 128 (default: 4)", CustomParser = result => OptionValues.Number(result, PlanRanges.Committee) };
         Option<TimingProfile?> profile = new("--profile") { Description = "continuous, pipelined or sequential (default: continuous)", CustomParser = OptionValues.Profile };
         Option<TimeSpan?> l1Block = new("--l1-block") { Description = "Time between L1's blocks (default: 12s)", CustomParser = OptionValues.Duration };
         Option<TimeSpan?> slot = new("--slot") { Description = "Duration of a slot (default: six L1 blocks)", CustomParser = OptionValues.Duration };
@@ -37,14 +37,20 @@ internal static class DeployCommand
         Option<int?> maxData = CapacityOptions.MaxData();
         Option<int?> maxBlobs = CapacityOptions.MaxBlobs();
         Option<TimeSpan?> maxBacklog = CapacityOptions.MaxBacklog();
+        Option<TimeSpan?> longestRest = new("--longest-rest")
+        {
+            Description = "How long the unused chain goes without a block on all its nodes, up to 1d; 0 posts in every "
+                + "slot (default: each node's Silo:LongestRest; a host fixes its own)",
+            CustomParser = static result => Durations.Parse(result.Tokens[0].Value) ?? OptionValues.Duration(result),
+        };
         Option<IngestMode?> ingest = IngestOptions.Ingest();
         Option<TimeSpan?> batchInterval = IngestOptions.BatchInterval();
         Option<BatchScheme?> batchSignatures = IngestOptions.BatchSignatures();
-        Option<int?> epochSlots = new("--epoch-slots") { Description = "Slots per epoch, 1 to 1024; one proof covers an epoch (default: those of --max-backlog; 4 on a development chain)", CustomParser = result => OptionValues.Number(result, 1, 1024) };
-        Option<int?> proofWindow = new("--proof-window") { Description = "Proof window: how many epochs after its end an epoch can still be proven (default: those of 7 days)", CustomParser = result => OptionValues.Number(result, 1, 1_000_000) };
+        Option<int?> epochSlots = new("--epoch-slots") { Description = "Slots per epoch, 1 to 1024; one proof covers an epoch (default: those of --max-backlog; 4 on a development chain)", CustomParser = result => OptionValues.Number(result, PlanRanges.EpochSlots) };
+        Option<int?> proofWindow = new("--proof-window") { Description = "Proof window: how many epochs after its end an epoch can still be proven (default: those of 7 days)", CustomParser = result => OptionValues.Number(result, PlanRanges.ProofWindow) };
         Option<TimeSpan?> withdrawalDelay = new("--withdrawal-delay") { Description = "Time from a withdrawal's proof on L1 to its payment (default: 60m)", CustomParser = OptionValues.Duration };
         Option<TimeSpan?> closeDelay = new("--close-delay") { Description = "Time without a proof after which anyone may end the chain; at least the proof window plus one epoch (default: 17d)", CustomParser = OptionValues.Duration };
-        Option<int?> withholding = new("--withholding-penalty") { Description = "Share of stake that a proposer loses for passing by a locked checkpoint that was called for on L1, in basis points; 0 for none (default: 1700)", CustomParser = result => OptionValues.Number(result, 0, 10_000) };
+        Option<int?> withholding = new("--withholding-penalty") { Description = "Share of stake that a proposer loses for passing by a locked checkpoint that was called for on L1, in basis points; 0 for none (default: 1700)", CustomParser = result => OptionValues.Number(result, PlanRanges.Penalty) };
         Option<Address[]> fund = new("--fund")
         {
             Description = "For tests: an account that gets 10000 ETH in the L2 genesis, which nothing on L1 backs; "
@@ -69,8 +75,8 @@ internal static class DeployCommand
             $"Deploys a rollup's contracts on an L1, registers its validators, and writes the data folder with which {Launcher.Node} --l1 URL --data FOLDER runs it. The paying key comes from --keystore or {L1Options.PayerVariable}. It needs the stake of each validator, 30 ETH for publisher, keeper and prover, and gas. On a development chain (id 31337 or 1337) the default periods are seconds. Exit code 2: the rollup is not deployed. The same command resumes an interrupted deployment.")
         {
             l1, data, chainId, committee, profile, l1Block, slot, chunk, maxGas, maxData, maxBlobs, ingest, batchInterval, batchSignatures,
-            maxBacklog, epochSlots, proofWindow, withdrawalDelay, closeDelay, withholding, fund, network, dryRun,
-            keystore, password, json,
+            maxBacklog, longestRest, epochSlots, proofWindow, withdrawalDelay, closeDelay, withholding, fund, network,
+            dryRun, keystore, password, json,
         };
         SafeguardOptions safeguards = new();
         safeguards.AddTo(command);
@@ -89,6 +95,7 @@ internal static class DeployCommand
                 BatchInterval = arguments.GetValue(batchInterval),
                 BatchScheme = arguments.GetValue(batchSignatures),
                 MaxBacklog = arguments.GetValue(maxBacklog),
+                LongestRest = arguments.GetValue(longestRest),
                 WithholdingPenalty = (ushort)(arguments.GetValue(withholding) ?? plan.WithholdingPenalty),
                 WithdrawalDelay = arguments.GetValue(withdrawalDelay) ?? plan.WithdrawalDelay,
                 Accounts = [.. (arguments.GetValue(fund) ?? []).Distinct().Select(static account => new GenesisAccount(account, Funds))],
@@ -238,7 +245,7 @@ internal static class DeployCommand
             return ExitCode.Unusable;
         }
 
-        plan.Risks().ToList().ForEach(terminal.Warn);
+        Checklist.OtherRisksOf(plan).ToList().ForEach(terminal.Warn);
         return await DeployDryRun.RunAsync(terminal, client, plan, checklist, data.FullName, isJson, cancellationToken)
             .ConfigureAwait(false);
     }

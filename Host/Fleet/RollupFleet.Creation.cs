@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Security.Cryptography;
+using Cloud.Deployment.Checklists;
 using Cloud.Protocol.Inputs;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Deployment;
@@ -40,6 +41,7 @@ internal sealed partial class RollupFleet
         {
             ulong l1ChainId = await new L1Check(FreshL1).ChainIdAsync(token).ConfigureAwait(false);
             RollupPlan defaults = _options.Rollup.Plan.For(l1ChainId) with { ChainId = DrawChainId() };
+            request = request with { LongestRest = request.LongestRest ?? UsualRest };
             if (!request.TryPlan(defaults, out RollupPlan? plan, out FleetChange.Invalid? fault))
             {
                 return fault;
@@ -117,8 +119,9 @@ internal sealed partial class RollupFleet
     internal RollupCreation? FindCreation(string name) => _creations.Find(creation => creation.Name == name);
 
     /// <summary>A rollup that is added keeps its chain id, so two can have the same.</summary>
-    internal string[] WarningsOf(HostedRollup rollup) =>
-        rollup is { IsGuest: false, ChainId: { } id }
+    internal string[] WarningsOf(HostedRollup rollup) => rollup.IsGuest && IsClustered
+        ? [$"{rollup.Name} runs only in this process, on its own disk. Never copy its folder to another one."]
+        : rollup is { IsGuest: false, ChainId: { } id }
         && NamesWith(id).Where(name => name != rollup.Name && Find(name)?.IsGuest != true).ToArray()
             is [_, ..] others
             ? [$"{rollup.Name} has the same chain id, {id}, as {string.Join(", ", others)}. "
@@ -193,7 +196,7 @@ internal sealed partial class RollupFleet
         {
             L1ChainId = l1ChainId,
             Checklist = await _options.Rollup.ChecklistOn(FreshL1).OfAsync(plan, token).ConfigureAwait(false),
-            Risks = [.. plan.Risks()],
+            Risks = [.. Checklist.OtherRisksOf(plan)],
         };
         return await RefuseUnfundedAsync(budget, token).ConfigureAwait(false) ?? new FleetChange.Quoted(record, budget);
     }
@@ -210,7 +213,9 @@ internal sealed partial class RollupFleet
 
         foreach (HostedRollup guest in All.Where(static one => one.IsGuest))
         {
-            owed += StakeOrder.Load(guest.Folder) is { Failure: null } order ? order.Budget.Needed : default;
+            owed += StakeOrder.Load(guest.Folder) is { Failure: null, IsMined: false } order
+                ? order.Budget.Needed
+                : default;
         }
 
         UInt256 balance = (await ReadPayerBalanceAsync(token).ConfigureAwait(false)).OrThrow();
