@@ -1,4 +1,5 @@
-// Plain ethereumjs with its defaults and its caches. It has the state in memory, and checks only the three roots.
+// Plain ethereumjs with its caches, and with compiled hashing and recovery. It has the state in memory, and checks
+// only the three roots.
 // It is a program of its own, because loading the prover's EVM speeds the library up.
 import assert from 'node:assert/strict';
 import { createBlock, createBlockHeaderFromRLP } from '@ethereumjs/block';
@@ -9,7 +10,7 @@ import { createTxFromRLP } from '@ethereumjs/tx';
 import { createAddressFromString as address } from '@ethereumjs/util';
 import { createVM, encodeReceipt, runTx } from '@ethereumjs/vm';
 import { fromHex, shortest, toHex, word } from '../dist/base/bytes.js';
-import { keccak } from '../dist/base/crypto.js';
+import { keccak, recover } from '../dist/base/crypto.js';
 import { scalar } from '../dist/base/rlp.js';
 import { beaconRoots, blockHashes } from '../dist/rules/block-zero.js';
 import type { Genesis } from '../dist/rules/genesis.js';
@@ -18,14 +19,21 @@ import { rateOf } from './rate.js';
 import { readRecording } from './recording.js';
 
 async function rootOf(values: Uint8Array[]): Promise<string> {
-  const trie = new MerklePatriciaTrie();
+  const trie = new MerklePatriciaTrie({ useKeyHashingFunction: keccak });
   for (const [index, value] of values.entries()) await trie.put(scalar(index), value);
   return toHex(trie.root());
 }
 
+function ecrecover(digest: Uint8Array, v: bigint, r: Uint8Array, s: Uint8Array): Uint8Array {
+  // From 27 on, an odd v has the parity 0, with a chain id or without.
+  return recover(digest, r, s, Number(v < 2n ? v : (v + 1n) % 2n))!;
+}
+
 /** Gives a function that executes the next block. */
 async function openBaseline(genesis: Genesis, stateRoot: string, preimages: Set<string>) {
-  const common = createCustomCommon({ chainId: Number(genesis.chainId) }, Mainnet, { hardfork: Hardfork.Osaka });
+  const common = createCustomCommon({ chainId: Number(genesis.chainId) }, Mainnet, {
+    hardfork: Hardfork.Osaka, customCrypto: { keccak256: keccak, ecrecover },
+  });
   const trie = new MerklePatriciaTrie({ useKeyHashing: true, common, root: fromHex(stateRoot) });
   for (const bytes of [...preimages].map(fromHex)) await trie.database().put(keccak(bytes), new Uint8Array(bytes));
   const state = new MerkleStateManager({ common, trie, caches: new Caches(), prefixCodeHashes: false });
