@@ -19,8 +19,6 @@ internal sealed partial record CreationRequest
 
     public string? MaxBacklog { get; init; }
 
-    public string? LongestRest { get; init; }
-
     public string? Ingest { get; init; }
 
     public string? BatchInterval { get; init; }

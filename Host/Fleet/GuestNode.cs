@@ -41,8 +41,6 @@ internal sealed class GuestNode(RollupHostOptions options, IL1Client l1)
 
     private string Journal => Path.Combine(Folder, StakeOrder.JournalFile);
 
-    private string OrderFile => Path.Combine(Folder, StakeOrder.FileName);
-
     private bool HasStake => _validators.Any(static one => one.Validator.Status != RegistrationStatus.None);
 
     /// <summary>Chooses the role of this run.</summary>
@@ -52,7 +50,7 @@ internal sealed class GuestNode(RollupHostOptions options, IL1Client l1)
         _condition = isOrdered ? new("starting", Step: "catching up before the validator is registered") : null;
         try
         {
-            await ReadAsync(token).ConfigureAwait(false);
+            await ReadAsync(_validators, token).ConfigureAwait(false);
             Signs = HasStake;
         }
         catch (IOException failure)
@@ -77,7 +75,10 @@ internal sealed class GuestNode(RollupHostOptions options, IL1Client l1)
     {
         try
         {
-            await ReadAsync(token).ConfigureAwait(false);
+            await ReadAsync(_validators, token).ConfigureAwait(false);
+
+            // A new member must begin to sign even if L1 gives no receipt.
+            await (HasStake && !Signs ? Task.CompletedTask : CloseOrderIfFinalAsync(token)).ConfigureAwait(false);
             if (UpdateOrder() is { IsMined: false } order)
             {
                 if (order.Failure is not null)
@@ -87,13 +88,12 @@ internal sealed class GuestNode(RollupHostOptions options, IL1Client l1)
                 else if (hasCaughtUp)
                 {
                     await PayAsync(order, token).ConfigureAwait(false);
-                    await ReadAsync(token).ConfigureAwait(false);
+                    await ReadAsync(_validators, token).ConfigureAwait(false);
                     _ = UpdateOrder();
                 }
             }
             else if (HasStake == Signs)
             {
-                await CloseOrderIfFinalAsync(token).ConfigureAwait(false);
                 _condition = null;
             }
 
@@ -111,7 +111,8 @@ internal sealed class GuestNode(RollupHostOptions options, IL1Client l1)
     {
         try
         {
-            await ReadAsync(token).ConfigureAwait(false);
+            // An endpoint may have left the event of a removal out of an earlier reading.
+            await ReadAsync([], token).ConfigureAwait(false);
             return Array.Find(_validators, static one => one.MustSign) is { } seated
                 ? $"Its validator {seated.Validator.Address} must still sign: {seated.Describe()}."
                 : StakeOrder.Load(Folder) is { Failure: null } && File.Exists(Journal)
@@ -150,14 +151,14 @@ internal sealed class GuestNode(RollupHostOptions options, IL1Client l1)
         }
     }
 
-    private async Task ReadAsync(CancellationToken token)
+    private async Task ReadAsync(ValidatorDuties[] known, CancellationToken token)
     {
         // The operator API can add keys while the node runs.
         ImmutableArray<Address> added = _host?.Node.Parts.Keys.Validators ?? [];
         List<ValidatorDuties> read = [];
         foreach (Address key in _keys.Signers.Select(static key => key.Address).Union(added))
         {
-            ValidatorDuties? earlier = Array.Find(_validators, one => one.Validator.Address == key);
+            ValidatorDuties? earlier = Array.Find(known, one => one.Validator.Address == key);
             read.Add((await ValidatorDuties.ReadAsync(l1, _deployment.Genesis.Rollup, key, earlier, token)
                 .ConfigureAwait(false)).OrThrow());
         }
@@ -184,22 +185,24 @@ internal sealed class GuestNode(RollupHostOptions options, IL1Client l1)
         return order;
     }
 
+    /// <summary>By the receipt, because the validator's whole life can pass while the host is down.</summary>
     private async Task CloseOrderIfFinalAsync(CancellationToken token)
     {
-        if (!File.Exists(OrderFile))
+        if (StakeOrder.Load(Folder) is not { } order || !File.Exists(Journal))
         {
             return;
         }
 
-        // The final block can be older than the contract, or than the state that the endpoint keeps.
-        L1Result<RegisteredValidator> read = await RegisteredValidator
-            .ReadAtAsync(l1, _deployment.Genesis.Rollup, _keys.Signers[0].Address, BlockTag.Finalized, token)
-            .ConfigureAwait(false);
-        bool isTooOld = !read.TryGet(out _, out L1Failure? failure)
-            && failure is L1Failure.WrongVersion or L1Failure.Refused { IsPruned: true };
-        if (!isTooOld && read.OrThrow().Status != RegistrationStatus.None)
+        L1Request registration = (await order.StepsAsync(_deployment, _keys, token).ConfigureAwait(false))[^1];
+        L1Block? final = (await l1.GetBlockAsync(BlockTag.Finalized, token).ConfigureAwait(false)).OrThrow();
+        foreach (Hash256 sent in await SendJournal.Open(Journal)
+            .FindHashesAsync(options.Payer.Address, registration, token).ConfigureAwait(false))
         {
-            File.Delete(OrderFile);
+            L1Receipt? receipt = (await l1.GetReceiptAsync(sent, token).ConfigureAwait(false)).OrThrow();
+            if (receipt is { Succeeded: true, Logs.IsEmpty: false } && receipt.BlockNumber <= final?.Number)
+            {
+                File.Delete(Path.Combine(Folder, StakeOrder.FileName));
+            }
         }
     }
 
@@ -219,7 +222,6 @@ internal sealed class GuestNode(RollupHostOptions options, IL1Client l1)
             FeeCap = order.Budget.FeeCap,
             Journal = SendJournal.Open(Journal, options.PayerTurn),
         };
-        ulong minedIn = 0;
         foreach (L1Request step in steps)
         {
             _condition = _condition is { Reason: not null } ? _condition : new("starting", Step: step.Name);
@@ -231,19 +233,11 @@ internal sealed class GuestNode(RollupHostOptions options, IL1Client l1)
                 (order with { Failure = failure }).Save(Folder);
             }
 
-            if (outcome is not SenderOutcome.Mined mined)
+            if (outcome is not SenderOutcome.Mined)
             {
                 _condition = new("stuck", failure);
                 return;
             }
-
-            minedIn = mined.Receipt.BlockNumber;
-        }
-
-        // The validator's whole life has passed while the host was down.
-        if ((await l1.GetBlockAsync(BlockTag.Finalized, token).ConfigureAwait(false)).OrThrow()?.Number >= minedIn)
-        {
-            File.Delete(OrderFile);
         }
     }
 }

@@ -1,6 +1,5 @@
 using Cloud.Gateway.Operators;
 using Cloud.Settlement.Deployment;
-using Cloud.Silo;
 using Cloud.Silo.Hosting;
 using Cloud.Silo.Peering;
 
@@ -14,6 +13,9 @@ internal sealed record HostedTerms(string? Title = null, IReadOnlyList<Uri>? Pee
 {
     internal const string FileName = RollupBackup.HostingFile;
     internal const string SecretFile = RollupBackup.BuilderSecretFile;
+
+    /// <summary>Of another operator's rollup whose genesis file has no such time.</summary>
+    public TimeSpan LongestRest { get; init; }
 
     /// <exception cref="Storage.StorageException">The file is damaged.</exception>
     internal static HostedTerms Load(string folder) => FleetFile.Load<HostedTerms>(folder, FileName) ?? new();
@@ -49,15 +51,8 @@ internal sealed record HostedTerms(string? Title = null, IReadOnlyList<Uri>? Pee
             own[setting.Name] = setting.Value;
         }
 
-        // It is no cluster, whatever the host's own rollups are: its keys, its order and what it has signed are in one
-        // folder, which one process has locked.
-        own["Silo:GrainStorage"] = nameof(GrainStorageKind.Local);
-        (own["Silo:SiloPort"], own["Silo:ClientPort"], own["Silo:AdvertisedAddress"]) = (null, null, "");
-        own.Remove("Silo:ClusterId");
-        own.Remove("Silo:ServiceId");
-
         // A host's wish to idle is for its own rollups.
-        own["Silo:LongestRest"] = "00:00:00";
+        own["Silo:LongestRest"] = $"{LongestRest:c}";
         return options with
         {
             Overrides = own,

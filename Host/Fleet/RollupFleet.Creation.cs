@@ -54,7 +54,7 @@ internal sealed partial class RollupFleet
                 return change;
             }
 
-            using FolderDraft draft = Draft(request, plan.CommitteeSize, peers: null);
+            using FolderDraft draft = Draft(request, plan.CommitteeSize, new HostedTerms());
             record.Save(draft.Folder);
             Begin(draft.MoveTo(CreationFolderOf(request.Name!)), record);
             return new FleetChange.Done(request.Name!);
@@ -119,9 +119,8 @@ internal sealed partial class RollupFleet
     internal RollupCreation? FindCreation(string name) => _creations.Find(creation => creation.Name == name);
 
     /// <summary>A rollup that is added keeps its chain id, so two can have the same.</summary>
-    internal string[] WarningsOf(HostedRollup rollup) => rollup.IsGuest && IsClustered
-        ? [$"{rollup.Name} runs only in this process, on its own disk. Never copy its folder to another one."]
-        : rollup is { IsGuest: false, ChainId: { } id }
+    internal string[] WarningsOf(HostedRollup rollup) =>
+        rollup is { IsGuest: false, ChainId: { } id }
         && NamesWith(id).Where(name => name != rollup.Name && Find(name)?.IsGuest != true).ToArray()
             is [_, ..] others
             ? [$"{rollup.Name} has the same chain id, {id}, as {string.Join(", ", others)}. "
@@ -228,11 +227,11 @@ internal sealed partial class RollupFleet
     private async Task<DeploymentQuote> QuoteAsync(RollupPlan plan, string folder, CancellationToken token) =>
         (await DeploymentQuote.ReadAsync(FreshL1, plan, folder, token).ConfigureAwait(false)).OrThrow();
 
-    private FolderDraft Draft(CustomerRequest request, int validators, IReadOnlyList<Uri>? peers)
+    private FolderDraft Draft(CustomerRequest request, int validators, HostedTerms terms)
     {
         FolderDraft draft = new(_options.Folder, validators, _options.Rollup.KeyPassword);
         request.SaveQuotas(draft.Folder, ReadSettings().GetValue("Gateway:Keys:RequireForRpc", false));
-        new HostedTerms(request.Title, peers).Save(draft.Folder);
+        (terms with { Title = request.Title }).Save(draft.Folder);
         return draft;
     }
 

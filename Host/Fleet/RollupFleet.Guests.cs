@@ -7,9 +7,6 @@ using Cloud.Settlement.Governance;
 using Cloud.Settlement.Joining;
 using Cloud.Settlement.L1;
 using Cloud.Settlement.Publishing;
-using Cloud.Silo;
-using Cloud.Silo.Hosting;
-using Cloud.Silo.Roles;
 using Cloud.Silo.Rollups;
 
 namespace Cloud.Host.Fleet;
@@ -32,18 +29,18 @@ internal sealed partial class RollupFleet
             "body",
             "A follower has no withdrawer, feeRecipient or budgetEther. Use join for a validator.");
         fields.Rule(request.Peers?.Count is > 0 and <= MaxPeers, "peers", $"peers is a list of 1 to {MaxPeers} URLs.");
+        TimeSpan rest = fields.DurationFromZero("longestRest", request.LongestRest) ?? TimeSpan.Zero;
+        fields.Rule(rest <= TimeSpan.FromDays(1), "longestRest", "longestRest is from 0 to a day.");
         List<Uri> peers = [];
         foreach (string? text in fields.Fault is null ? request.Peers! : [])
         {
             peers.Add((await ReadUrlAsync(fields, "peers", text, token).ConfigureAwait(false))!);
         }
 
-        SiloOptions silo = HostConfiguration.ReadSilo(ReadSettings());
-        if (fields.Fault is not null || !RoleChoice.HostsGrains(silo) || !RoleChoice.ServesUsers(silo))
+        if (fields.Fault is not null || IsClustered)
         {
             return (FleetChange?)fields.Fault ?? new FleetChange.Refused(
-                "This process is only a gateway or only a silo, and a customer's node is both.",
-                "Ask a process without Silo:Role.");
+                "This host shares its storage, and a follower is one process.", "Use a host with local storage.");
         }
 
         // Outside the turn, so that a slow peer holds up no other customer.
@@ -54,7 +51,7 @@ internal sealed partial class RollupFleet
 
         async Task<FleetChange> StoreAsync()
         {
-            using FolderDraft draft = Draft(request, joins ? 1 : 0, peers);
+            using FolderDraft draft = Draft(request, joins ? 1 : 0, new(Peers: peers) { LongestRest = rest });
             RollupDeployment deployment = ((Adoption.Adopted)adoption).Deployment with
             {
                 Prover = draft.Keys.Prover.Address,

@@ -39,7 +39,14 @@ internal sealed partial class RepaymentService(
 
     private async Task StepAsync(CancellationToken token)
     {
-        if (time.GetUtcNow() < _idleUntil || !isDuty() || l1.View is not { } view
+        if (!isDuty())
+        {
+            keeper.Forget();
+            alarms.Update(NodeAlarms.ValidatorKeyShared, null);
+            return;
+        }
+
+        if (time.GetUtcNow() < _idleUntil || l1.View is not { } view
             || governance.State?.Treasury is not { } treasury)
         {
             return;

@@ -23,6 +23,9 @@ internal sealed class RepaymentKeeper(L1Sender sender, ulong l1ChainId, Address 
     /// <remarks>Nothing is sent for them, or both installations would pay for enrolments without end.</remarks>
     public IReadOnlyList<Address> Shared { get; private set; } = [];
 
+    /// <summary>For a silo that has lost the duty: its successor's enrolments are no other installation's.</summary>
+    public void Forget() => _signed.Clear();
+
     /// <summary>The founder's part: it acts for the provers, and frees the shares that others do not need.</summary>
     /// <param name="payees">The keys that are refilled anyway.</param>
     /// <param name="head">L1's newest block.</param>

@@ -34,6 +34,7 @@ export interface Registration {
   keystore?: unknown;
   password?: string;
   withdrawer?: string;
+  longestRest?: string;
 }
 
 /** The operators' endpoints for validators, with a key that is kept for this visit only. */

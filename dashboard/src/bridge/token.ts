@@ -90,12 +90,20 @@ async function check(session: Session, source: Chain, token: Token, to: Address,
     throw new Refusal('The receiver is the token or a contract of the rollup, where tokens are lost. Name another.');
   }
   await session.checkReceiver(source, source === l2 ? session.l1 : l2, to);
-  const address = source === l2 ? token.onL2 : token.onL1;
-  const held = (await source.code(address)) === undefined ? 0n : await source.ask(
-    (client) => client.readContract({ address, abi: erc20Abi, functionName: 'balanceOf', args: [session.account] }));
+
+  // The L2 address follows from the token's name, so a renamed token would get a second one.
+  if ((await l2.code(token.onL2)) === undefined && (await balanceOf(session.l1, token.onL1, token.bridge)) > 0n) {
+    throw new Refusal('The bridge holds this token already, so it may have been renamed. The cloud commands can tell.');
+  }
+  const held = await balanceOf(source, source === l2 ? token.onL2 : token.onL1, session.account);
   if (held < amount) {
     throw new Refusal(`The account has only ${amountOf(token, held)} on ${source.name}.`);
   }
+}
+
+async function balanceOf(chain: Chain, address: Address, holder: Address): Promise<bigint> {
+  return (await chain.code(address)) === undefined ? 0n : chain.ask(
+    (client) => client.readContract({ address, abi: erc20Abi, functionName: 'balanceOf', args: [holder] }));
 }
 
 function crossing(local: Address, remote: Address, to: Address, amount: bigint, extraGas: bigint): Hex {

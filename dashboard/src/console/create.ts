@@ -21,6 +21,7 @@ const joining: View[] = [
   field('rollup', 'Rollup contract', 'Its address on L1, which gets the stake.', true),
   field('withdrawer', 'Withdrawer', "The customer's account. It alone can exit, and gets the stake.", true),
   field('feeRecipient', 'Fee recipient', 'Gets the tips. The withdrawer by default.'),
+  field('longestRest', 'Longest rest', "The operator's, such as 1h. Only for a rollup whose genesis file has none."),
   field('budgetEther', 'Budget in ETH', 'Most that the host pays for stake, gas and the keys; 10 by default.'),
 ];
 
@@ -110,7 +111,7 @@ function create(api: Api, of: Values): Promise<Rollup> {
 
 function guest(verb: 'join' | 'follow'): Way['send'] {
   return (api, of) => api.send('POST', `operator/v1/rollups/${encodeURIComponent(of('name')!)}/${verb}?wait=false`, {
-    ...pick(of, ['title', 'perMonth', 'rollup', 'withdrawer', 'feeRecipient', 'budgetEther']),
+    ...pick(of, ['title', 'perMonth', 'rollup', 'withdrawer', 'feeRecipient', 'longestRest', 'budgetEther']),
     peers: listOf(of('peers')),
   });
 }

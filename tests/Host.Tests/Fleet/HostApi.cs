@@ -29,7 +29,7 @@ internal sealed class HostApi(Uri address, string? hostName = null) : IDisposabl
     /// <summary>Starts a host in this process. Like the program's, its own plan funds well-known accounts.</summary>
     public static Task<RollupFleet> StartAsync(
         string folder, Uri l1, Action<string>? progress = null, int port = 0, bool dialsPrivate = true,
-        IL1Signer? payer = null, bool sharesStorage = false) =>
+        IL1Signer? payer = null) =>
         RollupFleet.StartAsync(
             new FleetOptions
             {
@@ -48,10 +48,6 @@ internal sealed class HostApi(Uri address, string? hostName = null) : IDisposabl
                     [
                         new("Gateway:Keys:OperatorKey", Key), new("Gateway:Webhooks:AllowPrivateAddresses", "true"),
                         new("Silo:Peers:AllowPrivateAddresses", $"{dialsPrivate}"),
-
-                        // No database listens in that folder, so only nodes that need none can run.
-                        new("Silo:GrainStorage", sharesStorage ? "PostgreSql" : "Local"),
-                        new("Silo:StorageConnection", sharesStorage ? $"Host={folder}" : ""),
                     ]).Build(),
                 },
             },

@@ -58,7 +58,7 @@ public sealed class HostedMemberTests : IAsyncLifetime
     {
         ulong nonce = await NonceAsync(LocalL1.Rich.Address);
         await JoinAndStopHalfWayAsync(nonce);
-        await using RollupFleet fleet = await HostApi.StartAsync(_folder, L1, sharesStorage: true);
+        await using RollupFleet fleet = await HostApi.StartAsync(_folder, L1);
         using HostApi api = new(fleet.Address);
         using HostApi chain = new(_founder.Address);
         int first = (await SlotsAsync(chain))[0].GetProperty("slot").GetInt32();
@@ -125,6 +125,7 @@ public sealed class HostedMemberTests : IAsyncLifetime
         await RefusedAsync(400, "withdrawer is an address", JoinAsync(api, peer, "withdrawer", null));
         await RefusedAsync(400, "never begin the exit", JoinAsync(api, peer, "withdrawer", Rollup));
         await RefusedAsync(409, $"and not {Till}", JoinAsync(api, peer, "rollup", $"{Till}"));
+        await RefusedAsync(400, "from 0 to a day", JoinAsync(api, peer, "longestRest", "2d"));
         await RefusedAsync(400, "http or https", JoinAsync(api, "peer"));
         await RefusedAsync(409, "another contract version", JoinAsync(api, $"{lies}/version"));
         await RefusedAsync(409, "another timing", JoinAsync(api, $"{lies}/proofWindow"));
@@ -180,7 +181,7 @@ public sealed class HostedMemberTests : IAsyncLifetime
 
     private async Task JoinAndStopHalfWayAsync(ulong nonce)
     {
-        await using RollupFleet fleet = await HostApi.StartAsync(_folder, L1, sharesStorage: true);
+        await using RollupFleet fleet = await HostApi.StartAsync(_folder, L1);
         using HostApi api = new(fleet.Address);
         (HttpStatusCode status, JsonElement body) = await JoinAsync(api, $"{_founder.Address}");
         Assert.True(status == HttpStatusCode.Accepted, $"{body}");
