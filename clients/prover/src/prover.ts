@@ -48,7 +48,7 @@ export class Prover {
     this.verifier = new Verifier(genesis, blocks, options.workers);
     this.derivation = new Derivation(genesis, blocks, new Judge(new Blobs(l1, genesis, sources), this.verifier));
     const sender = wallet && new Sender(l1, wallet, identity.l1ChainId, options.feeCeiling);
-    this.duties = sender && new Duties(l1, genesis, sender, identity.firstCheckpoint);
+    this.duties = sender && new Duties(l1, genesis, sender, identity.firstCheckpoint, store);
     for (const [index, server] of options.gateways.map((url) => new Server(url)).entries()) {
       const name = this.followers.has(server.name) ? `${server.name}#${index + 1}` : server.name;
       const onChange = (): void => loops.wake(`reports to ${name}`);

@@ -60,7 +60,7 @@ test('blobs that do not decode stop derivation until a mend fits, which is endor
   await assert.rejects(derivation.step(viewOf(events.slice(0, 2))), /is unreadable: its blobs do not decode/);
   assert.equal(derivation.progress(viewOf(events.slice(0, 2), 200)).endorsable, 0);
   assert.equal(derivation.progress(viewOf(events.slice(0, 3))).stop?.kind, 'unmended');
-  await assert.rejects(derivation.step(viewOf(events.slice(0, 3), 101)), /is unmended: no source has it/);
+  await assert.rejects(derivation.step(viewOf(events.slice(0, 3), 101)), /is unavailable: no source has it/);
   await deriveAll(derivation, viewOf(events, 102));
   assert.deepEqual(derivation.progress(viewOf(events, 111)), { followed: 1, endorsable: 0, stop: undefined });
   assert.equal(derivation.progress(viewOf(events, 112)).endorsable, 1);

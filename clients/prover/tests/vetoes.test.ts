@@ -39,48 +39,48 @@ function stopped(t: TestContext) {
   return { blobs, events, step, fail, vetoesAt, failWithoutVeto };
 }
 
-test('twenty minutes of false mends before the right one cause no veto', async (t) => {
-  const { events, step, failWithoutVeto } = stopped(t);
-  events.push(...mends(unfit, 11), ...mends(right), proof);
-  await failWithoutVeto(100, 200);
-  assert.equal(await step(210), true);
-});
-
 for (const [sort, own] of [['false mends', unfit], ['mends without blobs', absent]] as const) {
-  test(`${sort} before a proof put off vetoes for half the challenge period`, async (t) => {
+  test(`an endless flood of ${sort} saves neither a false proof nor a later one`, async (t) => {
     const { events, fail, vetoesAt, failWithoutVeto } = stopped(t);
     events.push(...mends(own, 30), proof);
-    await failWithoutVeto(100, 240);
-    await fail(250);
-    assert.deepEqual([vetoesAt(250, 280), vetoesAt(250, 281)], [[true, true], [false, false]]);
+    for (let block = 100; block < 150; block += 10) {
+      await failWithoutVeto(block, block);
+      events.push(...mends(own, 30));
+    }
+    await fail(150);
+    assert.deepEqual([vetoesAt(150, 180), vetoesAt(150, 181)], [[true, true], [false, false]]);
   });
 
-  test(`${sort} after a false proof save neither it nor a later proof`, async (t) => {
-    const { events, fail, vetoesAt, failWithoutVeto } = stopped(t);
-    events.push(...mends(unfit, 2), proof, ...mends(own, 30));
-    await failWithoutVeto(100, 140);
-    await fail(150);
-    events.push(...mends(own, 30));
-    assert.deepEqual([vetoesAt(150, 180), vetoesAt(150, 181)], [[true, true], [false, false]]);
+  test(`a flood of ${sort} does not keep the prover from asking again for a missing mend`, async (t) => {
+    const { events, blobs, step, fail } = stopped(t);
+    events.push(...mends('0x04'), ...mends(own, 100), proof);
+    await fail(100);
+    blobs.set('0x04', blobs.get(right)!);
+    for (let block = 101; block < 116; block++) await fail(block);
+    assert.equal(await step(116), true);
   });
 }
 
-test('a right mend that has come during a pass over false ones prevents a veto', async (t) => {
-  const { events, step, fail, failWithoutVeto } = stopped(t);
-  events.push(...mends(unfit, 8));
-  await fail(100);
-  events.push(...mends(right), proof, ...mends(unfit, 30));
-  await failWithoutVeto(110, 170);
-  assert.equal(await step(180), true);
+test('missing mends spare later proofs, also while they are requested again', async (t) => {
+  const { events, fail, vetoesAt, failWithoutVeto } = stopped(t);
+  events.push(...mends(absent, 3), ...mends(unfit), proof);
+  await failWithoutVeto(100, 140);
+  for (let block = 150; block < 300; block += 10) {
+    if (block === 200) events.push(...mends(unfit));
+    await fail(block);
+    assert.deepEqual(vetoesAt(block), [true, false]);
+  }
 });
 
-test('mends after the proof do not keep the prover from asking again for an earlier one', async (t) => {
-  const { events, blobs, step, fail } = stopped(t);
-  events.push(...mends(absent), proof, ...mends(unfit, 100));
-  await fail(100);
-  blobs.set(absent, blobs.get(right)!);
-  for (let block = 101; block <= 116; block++) await fail(block);
-  assert.equal(await step(117), true);
+test('changes between missing and untried mends put off no veto', async (t) => {
+  const { events, fail, vetoesAt, failWithoutVeto } = stopped(t);
+  events.push(...mends(absent), proof);
+  await failWithoutVeto(100, 140);
+  events.push(...mends(unfit, 2));
+  await fail(150);
+  assert.deepEqual(vetoesAt(150), [true, true]);
+  await fail(151);
+  assert.deepEqual(vetoesAt(151), [true, false]);
 });
 
 test('an outage after a verdict is no work on mends', async (t) => {
@@ -88,16 +88,6 @@ test('an outage after a verdict is no work on mends', async (t) => {
   await fail(100);
   events.push(...mends(unfit, 2), ...mends(right), proof);
   await failWithoutVeto(400, 410);
-});
-
-test("the wait for a checkpoint's own blobs is no work on mends", async (t) => {
-  const { events, blobs, fail, failWithoutVeto } = stopped(t);
-  const own = blobs.get(first.blobsHash)!;
-  blobs.delete(first.blobsHash);
-  events.push(...mends(unfit, 2), ...mends(right), proof);
-  for (let block = 100; block < 300; block += 10) await fail(block);
-  blobs.set(first.blobsHash, own);
-  await failWithoutVeto(300, 310);
 });
 
 test('a slow try to get data counts in full and by its end, unless an outage interrupts it', async (t) => {

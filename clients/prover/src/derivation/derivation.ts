@@ -13,14 +13,12 @@ import type { Judge, Steps } from './judge.js';
 /** Why derivation does not pass a checkpoint. The last three kinds are no verdicts, and are tried again. */
 export interface Stop {
   entry: Entry;
-  /** `unmended`: its own blobs are unreadable, and it has mends that are untried or cannot be had. */
+  /** `unmended`: its own blobs are unreadable, and it has untried mends. */
   kind: 'invalid' | 'unreadable' | 'diverged' | 'unavailable' | 'unmended' | 'unexecuted';
   reason: string;
   /** L1's time at the end of the first and of the latest step that failed, in seconds. Outages move the first. */
   since: number;
   triedAt: number;
-  /** For `unmended`: whether one of those mends came before the checkpoint's proof. */
-  hasEarlyMend?: boolean;
 }
 
 export interface Progress {
@@ -54,7 +52,6 @@ interface Span {
 const mendDepth = 12;
 /** A longer time between two tries to get data, or two views of L1, was an outage, and counts as this long. */
 const longestPauseSeconds = 120;
-const untried: Failure = { kind: 'unmended', reason: 'its own blobs are unreadable, and its mends are being tried' };
 
 export const isVerdict = ({ kind }: Stop): boolean => ['invalid', 'unreadable', 'diverged'].includes(kind);
 export const tipName = (number: number): string => `tip/${sortable(number)}`;
@@ -64,8 +61,8 @@ const newestEventOf = ({ origin, mends }: Entry): string => idOf(mends.at(-1)?.o
 
 /** No false mend moves `since`, or a stranger could put off objections and vetoes. */
 function sinceOf(before: Stop | undefined, { kind }: Failure, { start, end }: Span): number {
-  // Data that has come at last gets its own time for its mends, and to execute.
-  if (!before || (kind !== before.kind && (before.kind === 'unavailable' || kind === 'unexecuted'))) return end;
+  // Data that has come at last gets its own time to execute.
+  if (!before || (kind !== before.kind && kind === 'unexecuted')) return end;
   return before.since + (kind === 'unexecuted' ? 0 : Math.max(0, start - before.triedAt - longestPauseSeconds));
 }
 
@@ -147,7 +144,7 @@ export class Derivation {
     const span = this.latestTry = { start: time, end: time };
     const next = await steps.next();
     if (!next.done) this.paused = attempt;
-    const failure = next.done ? next.value : untried;
+    const failure = next.value;
     this.stop = failure && { ...failure, entry, since: sinceOf(before, failure, span), triedAt: span.end };
     return failure;
   }
@@ -156,8 +153,7 @@ export class Derivation {
     const { stop } = this;
     if (!entry || !stop || !isSamePosting(entry, stop.entry)) return undefined;
     const hasNewMend = stop.kind === 'unreadable' && newestEventOf(entry) !== newestEventOf(stop.entry);
-    if (stop.kind !== 'unmended' && !hasNewMend) return stop;
-    return { ...stop, kind: 'unmended', hasEarlyMend: this.judge.hasEarlyMend(entry) };
+    return hasNewMend ? { ...stop, kind: 'unmended' } : stop;
   }
 
   private followedIn(ledger: Ledger, lastMendBlock = Infinity): number {

@@ -1,10 +1,12 @@
-// The table of verdicts. Waiting is an exception, or `unmended` if it is for a mend's blobs.
+// The table of verdicts. Waiting is an exception.
 import type { Hex } from '../base/bytes.js';
 import { describe, Malformed, Unavailable } from '../base/errors.js';
 import type { Verifier } from '../chain/verifier.js';
 import type { BlobReader } from '../l1/blobs.js';
 import { idOf, type Origin } from '../l1/contracts.js';
-import { committeeOf, entryAt, inHashAt, messagesOf, postingOf, type Entry, type Ledger } from '../l1/ledger.js';
+import {
+  committeeOf, entryAt, inHashAt, messagesOf, postingOf, type Entry, type Ledger, type Mend,
+} from '../l1/ledger.js';
 import { faultOfAttestations } from '../rules/attestations.js';
 import { blockOf, readBody, requireConsistent, type Checkpoint } from '../rules/body.js';
 import { depositOf } from '../rules/deposits.js';
@@ -16,26 +18,30 @@ import { isInsideBatch } from '../rules/statements.js';
 
 export type Verdict =
   | { kind: 'followed'; tip: Tip; mend: Origin | undefined }
-  | { kind: 'invalid' | 'unreadable' | 'diverged' | 'unmended'; reason: string };
+  | { kind: 'invalid' | 'unreadable' | 'diverged'; reason: string };
 
-/** It pauses between two mends, of which anybody can post any number. */
-export type Steps<Result> = AsyncGenerator<void, Result, void>;
+/** It pauses between two mends, of which anybody can post any number, and says what it waits for. */
+export type Steps<Result> = AsyncGenerator<{ kind: 'unmended' | 'unavailable'; reason: string }, Result, void>;
 
 /** A string says why the blobs do not decode. */
 type Body = { isBatch: boolean; checkpoints: Checkpoint[] } | string;
 /** By the mend's event. */
 type Tried = Map<string, 'fit' | 'unfit' | 'unavailable'>;
-/** `missing` says why a mend could not be read. */
-type Search = { checkpoint?: Checkpoint; mend?: Origin; missing?: string | undefined };
 
-/** Late mends have no end, so after this many false ones a missing early mend is requested again. */
-const mostLateMends = 16;
+/** After so many first tries one missing mend is requested again, since a flood need not end. */
+const triesPerRetry = 16;
 
-/** The mends that may fit: a known one, the early ones, the late ones. In each group the untried come first. */
-function queueOf({ mends }: Entry, tried: Tried): Entry['mends'] {
-  const withState = (state?: 'fit' | 'unavailable') => mends.filter(({ origin }) => tried.get(idOf(origin)) === state);
-  const open = [...withState(undefined), ...withState('unavailable')];
-  return [...withState('fit'), ...open.filter(({ isLate }) => !isLate), ...open.filter(({ isLate }) => isLate)];
+/** One pass over the mends that may fit. The caller notes each result in `tried` before it takes the next. */
+function* queueOf({ mends }: Entry, tried: Tried): Generator<Mend> {
+  const has = (state?: 'fit' | 'unavailable') => ({ origin }: Mend) => tried.get(idOf(origin)) === state;
+  const missed = mends.filter(has('unavailable'));
+  const retries = [...missed];
+  for (const [index, mend] of [...mends.filter(has('fit')), ...mends.filter(has(undefined))].entries()) {
+    const turn = (index + 1) % triesPerRetry === 0 ? [mend, ...retries.splice(0, 1)] : [mend];
+    yield* turn;
+    retries.push(...turn.filter(has('unavailable')));
+  }
+  yield* missed.filter(has('unavailable'));
 }
 
 function reasonOf(error: unknown): string {
@@ -85,40 +91,37 @@ export class Judge {
       if (reason !== undefined) return { kind: 'invalid', reason };
     }
     const own = await select(this.posting.body ??= decode(blobs), entry, together.length > 1);
-    const { checkpoint = own, mend, missing } = typeof own === 'string' ? yield* this.findMend(entry, tried) : {};
-    if (missing !== undefined) return { kind: 'unmended', reason: missing };
+    const { checkpoint = own, mend } = typeof own === 'string' ? yield* this.findMend(entry, tried) : {};
     if (typeof checkpoint === 'string') return { kind: 'unreadable', reason: checkpoint };
     const tip = await this.execute(rules, ledger, entry, checkpoint, parent);
     return typeof tip === 'string' ? { kind: 'diverged', reason: tip } : { kind: 'followed', tip, mend };
   }
 
-  /** Whether a mend from before the checkpoint's proof may still fit. */
-  hasEarlyMend({ mends }: Entry): boolean {
-    const tried = this.posting?.tried;
-    // From the end, because the oldest are tried first.
-    return mends.findLastIndex(({ origin, isLate }) => !isLate && tried?.get(idOf(origin)) !== 'unfit') >= 0;
-  }
-
   /** All mends that fit hold the same blocks, so one without blobs hides no later one. */
-  private async *findMend(entry: Entry, tried: Tried): Steps<Search> {
-    let missing: string | undefined;
-    let lateLeft = Infinity;
-    for (const [index, mend] of queueOf(entry, tried).entries()) {
-      if (index > 0) yield;
+  private async *findMend(entry: Entry, tried: Tried): Steps<{ checkpoint?: Checkpoint; mend?: Origin }> {
+    const untried = new Set(entry.mends.filter(({ origin }) => !tried.has(idOf(origin))));
+    let missing = new Unavailable('the blobs of a mend cannot be had');
+    let tries = 0;
+    for (const mend of queueOf(entry, tried)) {
+      if (tries++ > 0) {
+        yield untried.size > 0
+          ? { kind: 'unmended', reason: 'its own blobs are unreadable, and its mends are being tried' }
+          : { kind: 'unavailable', reason: describe(missing) };
+      }
+      untried.delete(mend);
       try {
         const body = decode(await this.blobs.ofMend(mend));
         const checkpoint = typeof body === 'string' ? body : await find(body.checkpoints, entry);
         tried.set(idOf(mend.origin), typeof checkpoint === 'string' ? 'unfit' : 'fit');
         if (typeof checkpoint !== 'string') return { checkpoint, mend: mend.origin };
-        if (mend.isLate && --lateLeft === 0) break;
       } catch (error) {
         if (!(error instanceof Unavailable)) throw error;
         tried.set(idOf(mend.origin), 'unavailable');
-        missing = describe(error);
-        if (!mend.isLate) lateLeft = mostLateMends;
+        missing = error;
       }
     }
-    return { missing };
+    if (entry.mends.some(({ origin }) => tried.get(idOf(origin)) === 'unavailable')) throw missing;
+    return {};
   }
 
   private async execute(

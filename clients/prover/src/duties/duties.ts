@@ -1,6 +1,6 @@
 import { zeroHash, type Hex } from '../base/bytes.js';
 import { info } from '../base/log.js';
-import type { Progress, Stop } from '../derivation/derivation.js';
+import { isVerdict, type Progress, type Stop } from '../derivation/derivation.js';
 import { abi, Contract } from '../l1/contracts.js';
 import { isRevert, type Endpoints } from '../l1/endpoints.js';
 import { entriesOf, postingOf } from '../l1/ledger.js';
@@ -8,6 +8,8 @@ import type { Call, Sender } from '../l1/sender.js';
 import type { View } from '../l1/watcher.js';
 import type { Genesis } from '../rules/genesis.js';
 import { dropStatement, proofStatements } from '../rules/statements.js';
+import type { Store } from '../state/store.js';
+import { Hold } from './hold.js';
 import { objects, vetoes, type Clock } from './policy.js';
 import { Seat } from './seat.js';
 
@@ -22,14 +24,17 @@ export class Duties {
   /** In wei. */
   balance: bigint | undefined;
   private readonly seats = new Map<Hex, Seat | undefined>();
+  private readonly hold: Hold;
   private reviewed = '';
   private balanceRound = -1;
 
   /** @param unchecked The checkpoint of the snapshot that the state began with, or 0. */
   constructor(
     private readonly l1: Endpoints, private readonly genesis: Genesis, readonly sender: Sender,
-    private unchecked: number,
-  ) {}
+    private unchecked: number, store: Store,
+  ) {
+    this.hold = new Hold(l1, store, genesis.rollup, sender.address);
+  }
 
   async step(view: View, progress: Progress): Promise<void> {
     const round = Math.floor(view.head.number / reviewBlocks);
@@ -59,6 +64,7 @@ export class Duties {
     this.role = role;
     const isProven = stop && stop.entry.number <= ledger.proven;
     if (isProven && (role === 'prover' || role === 'former prover')) yield* this.vetoes(view, stop);
+    yield* this.endOfHold(view, endorsable);
     const isStandbyDue = spare && (await this.rollupAt(view).read('standby'))[1];
     for (const seat of [own, isStandbyDue ? spare : undefined]) {
       if (!seat) continue;
@@ -71,8 +77,7 @@ export class Duties {
 
   private async *vetoes(view: View, stop: Stop): AsyncGenerator<Call> {
     const [rollup, clock] = [this.rollupAt(view), this.clockAt(view)];
-    const [provers, numbers] = await rollup.read('vetoes');
-    const standing = Number(numbers[provers.indexOf(this.sender.address)] ?? Infinity);
+    const standing = (await this.hold.vetoAt(view.head))?.from ?? Infinity;
     const proofs = view.ledger.proofs.filter(({ from, to }) => to >= stop.entry.number && from < standing);
     const calls: Call[] = [];
     for (const { from, to } of proofs.reverse()) {
@@ -82,7 +87,31 @@ export class Duties {
       const data = abi.encodeFunctionData('veto', [Math.max(from, stop.entry.number)]);
       calls.unshift({ kind: 'veto', subject: `checkpoints ${from} to ${to}`, to: rollup.address, data });
     }
-    yield* calls;
+    if (calls.length === 0) return;
+    // A key has one veto. If this one moves another, a lift would end both.
+    const isHold = !isVerdict(stop) && (standing === Infinity || await this.hold.stands(view.head));
+    yield* calls.map((call) => ({ ...call, onSigned: isHold ? this.hold.markVeto : undefined }));
+  }
+
+  private async *endOfHold(view: View, endorsable: number): AsyncGenerator<Call> {
+    const { mark, markLift } = this.hold;
+    if (!mark) return;
+    const [nonce, isChecked] = [await this.sender.nonceAt(view.head), await this.hasCheckedAll(view, endorsable)];
+    // A lift that stays in a mempool could be mined when a false proof can no longer be vetoed.
+    if (!isChecked && nonce <= mark.liftNonce) yield this.sender.cancel;
+    const [stands, mayBeMined] = [await this.hold.stands(view.head), nonce <= Math.max(mark.vetoNonce, mark.liftNonce)];
+    await this.hold.review(view, stands || mayBeMined);
+    if (!isChecked) return;
+    const data = abi.encodeFunctionData('liftVeto');
+    if (stands) yield { kind: 'lift', subject: 'its hold', to: this.genesis.rollup, data, onSigned: markLift };
+    if (mayBeMined) yield this.sender.cancel;
+  }
+
+  /** A lift frees all proofs, so it asks L1 anew: the view stays the same while the watcher fails. */
+  private async hasCheckedAll(view: View, endorsable: number): Promise<boolean> {
+    if (!view.isCurrent || endorsable < view.ledger.proven || !await this.trustsSnapshot(view)) return false;
+    const [, , , proven] = await this.rollupAt({ ...view, head: await this.l1.block('latest') }).read('tips');
+    return Number(proven) === view.ledger.proven;
   }
 
   private async objection(view: View, seat: Seat, stop: Stop): Promise<Call[]> {
@@ -124,14 +153,17 @@ export class Duties {
 
   /** A later unanimous proof would end the challenge of a state that this prover has never checked. */
   private async requireTrustedSnapshot(view: View): Promise<void> {
-    if (this.unchecked === 0) return;
+    if (await this.trustsSnapshot(view)) return;
+    throw new Error(`the proof of the snapshot's checkpoint ${this.unchecked} is vetoed or can still be, `
+      + 'so nothing is endorsed; wait, or start from an older snapshot');
+  }
+
+  private async trustsSnapshot(view: View): Promise<boolean> {
+    if (this.unchecked === 0) return true;
     const { isUnanimous, isVetoed, payableAt } = await this.accepted(view, this.unchecked);
-    const isOver = view.head.time >= payableAt;
-    if (isVetoed || !(isUnanimous || isOver)) {
-      throw new Error(`the proof of the snapshot's checkpoint ${this.unchecked} is vetoed or can still be, `
-        + 'so nothing is endorsed; wait, or start from an older snapshot');
-    }
-    if (isOver) this.unchecked = 0;
+    if (isVetoed) return false;
+    if (view.head.time >= payableAt) this.unchecked = 0;
+    return isUnanimous || this.unchecked === 0;
   }
 
   private async accepted(view: View, number: number) {

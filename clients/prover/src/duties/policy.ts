@@ -37,7 +37,5 @@ export function vetoes(stop: Stop, proof: AcceptedProof, { now, challengePeriod 
   if (isVerdict(stop)) return true;
   if (proof.isUnanimous || (stop.kind === 'unavailable' && proof.from > stop.entry.number)) return false;
   const knownAt = stop.kind === 'unexecuted' ? now : stop.triedAt;
-  // A right proof rests on one of the finitely many mends before it. While one may fit, the prover is only behind.
-  const leastWork = Math.max(retrySeconds, stop.hasEarlyMend ? challengePeriod / 2 : 0);
-  return knownAt >= proof.payableAt - challengePeriod / 10 && stop.triedAt - stop.since >= leastWork;
+  return knownAt >= proof.payableAt - challengePeriod / 10 && stop.triedAt - stop.since >= retrySeconds;
 }

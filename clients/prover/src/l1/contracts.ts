@@ -16,6 +16,7 @@ export const abi = new Interface([
   'event BlobsNamed(bytes32 indexed blobsHash, bytes versionedHashes)',
   'event CheckpointMended(uint256 indexed number, bytes own, bytes ahead)',
   'event GenesisPublished(bytes32 indexed fileHash, bytes packed)',
+  'event ProofVetoed(address indexed verifier, uint256 indexed from)',
   'function VERSION() view returns (uint256)',
   'function genesisHash() view returns (bytes32)',
   'function genesisFile() view returns (bytes32, uint256, uint256)',
@@ -30,6 +31,7 @@ export const abi = new Interface([
   'function proofOf(uint256) view returns (uint256, (uint40, uint64, bytes32, bytes32), bool)',
   'function vetoes() view returns (address[], uint256[], uint256[])',
   'function veto(uint256)',
+  'function liftVeto()',
   'function confirmProof(uint256, bytes)',
   'function proposeWith(bytes32, bytes32, bytes32, bytes, bytes[],'
     + ' (address[], uint256, bytes, bytes, (bytes32, bytes32, uint64, uint64)[]))',
@@ -71,6 +73,7 @@ interface Events {
   BlobsNamed: [blobsHash: Hex, versionedHashes: Hex];
   CheckpointMended: [number: bigint, own: Hex, ahead: Hex];
   GenesisPublished: [fileHash: Hex, packed: Hex];
+  ProofVetoed: [prover: Hex, from: bigint];
   StatementApproved: [statement: Hex, prover: Hex];
 }
 

@@ -8,8 +8,6 @@ export interface Mend {
   origin: Origin;
   own: Hex;
   ahead: Hex;
-  /** Whether it came after the checkpoint's proof, which therefore does not rest on it. */
-  isLate?: boolean;
 }
 
 export interface Entry extends Posted {
@@ -112,7 +110,7 @@ function applyToChain(ledger: Ledger, event: Event): void {
     const [number, own, ahead] = event.args;
     const entry = entryAt(ledger, Number(number))!;
     expect(number <= tipOf(ledger).number, `checkpoint ${number}`);
-    const mends = [...entry.mends, { origin: event.origin, own, ahead, isLate: entry.number <= ledger.proven }];
+    const mends = [...entry.mends, { origin: event.origin, own, ahead }];
     ledger.checkpoints[entry.number - base] = { ...entry, mends };
   } else if (event.name === 'EpochProven' && event.args[1] > base) {
     const [from, to] = [Number(event.args[0]), Number(event.args[1])];

@@ -1,15 +1,18 @@
 import type { Wallet } from 'ethers/wallet';
-import { max, min, quantity, type Hex } from '../base/bytes.js';
+import { fromHex, max, min, quantity, type Hex } from '../base/bytes.js';
+import { hashOf } from '../base/crypto.js';
 import { describe } from '../base/errors.js';
 import { info } from '../base/log.js';
 import type { Endpoints, L1Block } from './endpoints.js';
 
 export interface Call {
-  kind: 'endorsement' | 'confirmation' | 'objection' | 'veto' | 'cancel';
+  kind: 'endorsement' | 'confirmation' | 'objection' | 'veto' | 'lift' | 'cancel';
   /** For the log, such as "checkpoints 1 to 4". */
   subject: string;
   to: Hex;
   data: Hex;
+  /** Runs for each bid, before any mempool can have it. */
+  onSigned?: ((nonce: number, hash: Hex) => void) | undefined;
 }
 
 interface Bid {
@@ -50,7 +53,7 @@ function nextBid(baseFee: bigint, marketTip: bigint, ceiling: bigint, last?: Bid
  * nothing is stored, and a restart or a reorganisation needs no rule.
  */
 export class Sender {
-  readonly sent = { endorsement: 0, confirmation: 0, objection: 0, veto: 0, cancel: 0 };
+  readonly sent = { endorsement: 0, confirmation: 0, objection: 0, veto: 0, lift: 0, cancel: 0 };
   readonly address: Hex;
   private pending: Pending | undefined;
 
@@ -78,11 +81,16 @@ export class Sender {
   async rest(head: L1Block): Promise<void> {
     if (this.pending) await this.nonceAt(head);
     if (this.pending?.call.kind === 'veto' || this.pending?.call.kind === 'cancel') {
-      await this.offer({ kind: 'cancel', subject: 'a veto', to: this.address, data: '0x' }, head);
+      await this.offer(this.cancel, head);
     }
   }
 
-  private async nonceAt(head: L1Block): Promise<number> {
+  /** Uses up the next nonce. */
+  get cancel(): Call {
+    return { kind: 'cancel', subject: 'a veto or a lift', to: this.address, data: '0x' };
+  }
+
+  async nonceAt(head: L1Block): Promise<number> {
     const nonce = Number(await this.l1.call<string>('eth_getTransactionCount', this.address, quantity(head.number)));
     if (this.pending?.nonce !== nonce) this.pending = undefined;
     return nonce;
@@ -99,6 +107,7 @@ export class Sender {
     const bid = nextBid(head.baseFee, marketTip, min(this.ceiling, affordable), toBeat);
     const fees = { maxFeePerGas: bid.feeCap, maxPriorityFeePerGas: bid.tip };
     const raw = await this.wallet.signTransaction({ chainId: this.chainId, nonce, to, data, gasLimit, ...fees });
+    call.onSigned?.(nonce, hashOf(fromHex(raw)));
     // After an unclear answer a mempool may have it. The next answer then says so.
     this.pending = { toBeat, call, nonce, since, replaceAt: head.number + 1 };
     try {

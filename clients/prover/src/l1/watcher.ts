@@ -39,6 +39,9 @@ const settlingBlocks = 32;
 const mostContradictions = 5;
 const stuckMs = 120_000;
 
+export const settledBlockOf = ({ head, finalized }: Pick<View, 'head' | 'finalized'>): number =>
+  Math.min(finalized, head.number - settlingBlocks);
+
 /** Reads the rollup's events. It stores only the settled ledger, and reads the rest again after a reorganisation. */
 export class Watcher {
   view: View | undefined;
@@ -98,7 +101,7 @@ export class Watcher {
   private async read(head: L1Block): Promise<View | undefined> {
     const rollup = new Contract(this.l1, this.filter.address, head.number);
     const finalized = (await this.l1.block('finalized')).number;
-    const target = Math.min(finalized, head.number - settlingBlocks);
+    const target = settledBlockOf({ head, finalized });
     const before = this.view;
     const isDue = (): boolean => target >= this.settled.block!.number + settlingBlocks;
     if (before?.isCurrent && head.parentHash === before.head.hash && !isDue()) {

@@ -9,10 +9,15 @@ import { encryptKeystoreJsonSync, Wallet } from 'ethers/wallet';
 import { quantity, toHex, word, zeroAddress, zeroHash } from '../../dist/base/bytes.js';
 import { sha256 } from '../../dist/base/crypto.js';
 import { Server } from '../../dist/base/http.js';
+import { Duties } from '../../dist/duties/duties.js';
 import { abi, Contract, topicOf } from '../../dist/l1/contracts.js';
 import { Endpoints } from '../../dist/l1/endpoints.js';
+import { entryAt } from '../../dist/l1/ledger.js';
+import { Sender } from '../../dist/l1/sender.js';
+import { Watcher } from '../../dist/l1/watcher.js';
 import type { Health } from '../../dist/monitor.js';
-import { temporaryFolder } from '../fixtures.js';
+import { Store } from '../../dist/state/store.js';
+import { genesis, temporaryFolder } from '../fixtures.js';
 import { launch, password, payerKey, root, serve, startAnvil, until } from '../processes.js';
 
 const home = join(root, 'clients/prover');
@@ -107,6 +112,28 @@ test('provers of the second implementation', async (t) => {
     await provesMore();
   });
 
+  await step('lift a hold that was cast before a restart', async () => {
+    await prover.kill();
+    const { number } = await l1.block('latest');
+    await until(() => "the key's last transaction", async () => (await l1.block('latest')).number > number + 1);
+    const store = new Store(join(folder, `${alice.address}.data`)).claim();
+    const watcher = new Watcher(l1, store, 0);
+    while (!watcher.view?.isCurrent) await watcher.poll();
+    const { ledger } = watcher.view;
+    // This stop stands in for most of an hour of false mends.
+    const entry = entryAt(ledger, ledger.proven)!;
+    const stop = { entry, kind: 'unmended', reason: '', since: 0, triedAt: Infinity } as const;
+    const sender = new Sender(l1, alice, ledger.domain.l1ChainId, 10n ** 12n);
+    const duties = new Duties(l1, { ...genesis, rollup }, sender, 0, store);
+    await duties.step(watcher.view, { followed: 0, endorsable: 0, stop });
+    await store.close();
+    const isVetoed = async () => (await (await at()).read('vetoes'))[0].includes(sender.address);
+    await until(() => 'the hold', isVetoed);
+    prover = start(alice);
+    await prover.reaches(async () => !await isVetoed());
+    await provesMore();
+  });
+
   await step('reject a false snapshot, and endorse nothing from one that can be challenged', async () => {
     const store = join(folder, 'snapshots');
     await cloud('snapshot', 'create', store);
@@ -165,6 +192,7 @@ test('provers of the second implementation', async (t) => {
     await mended.reaches(async ({ status, checkpoints }) => status === 'healthy' && checkpoints!.followed >= number
       && !(await new Server(gateway).get('api/v1/proving')).includes(hash));
     await mended.kill();
+    assert.doesNotMatch(mended.output(), /sent the lift/);
   });
 
   await step('endorse as a standby once that is due, and only a true statement', async () => {

@@ -1,0 +1,82 @@
+import { Transaction } from 'ethers/transaction';
+import { toHex, word } from '../dist/base/bytes.js';
+import { abi, type Event } from '../dist/l1/contracts.js';
+import { Endpoints } from '../dist/l1/endpoints.js';
+import type { View } from '../dist/l1/watcher.js';
+import { genesis, viewOf } from './fixtures.js';
+
+type Request = { data: string; fromBlock: string };
+
+/** An L1 with the vectors' checkpoints, which no contract takes, and one key's veto. Each proof has one checkpoint. */
+export class VetoModel extends Endpoints {
+  number = 100;
+  mined: { nonce: number; veto?: { from: number; block: number; hash: string } | undefined } = { nonce: 0 };
+  pending: Transaction | undefined;
+  /** The block at which the challenge period ends, by checkpoint. */
+  readonly ends = [0, 160, 400];
+
+  constructor(private readonly prover: string, readonly events: Event[]) {
+    super([]);
+  }
+
+  get view(): View {
+    const view = viewOf(this.events, this.number);
+    return { ...view, terms: { ...view.terms, verifier: genesis.rollup, challengePeriod: 3600 } };
+  }
+
+  /** The function that the pending transaction calls. */
+  get waiting(): string | undefined {
+    return this.pending && (this.pending.data === '0x' ? 'cancel' : abi.parseTransaction(this.pending)!.name);
+  }
+
+  mine(): void {
+    const { pending, waiting } = this;
+    if (waiting === 'veto') return this.veto(Number(abi.parseTransaction(pending!)!.args[0]), pending!.hash!);
+    this.include(waiting === 'liftVeto' ? undefined : this.mined.veto);
+  }
+
+  veto(from: number, hash = toHex(word(1))): void {
+    this.include({ from, block: this.number + 1, hash });
+  }
+
+  override block(id: number | string) {
+    return Promise.resolve(viewOf([], typeof id === 'number' ? id : this.number).head);
+  }
+
+  override call<T>(method: string, first?: unknown): Promise<T> {
+    const { nonce, veto } = this.mined;
+    const answers: Record<string, () => unknown> = {
+      eth_getBalance: () => 10n ** 19n,
+      eth_estimateGas: () => 50_000,
+      eth_maxPriorityFeePerGas: () => 1,
+      eth_getTransactionCount: () => nonce,
+      eth_sendRawTransaction: () => (this.pending = Transaction.from(first as string)).hash,
+      eth_call: () => this.read(first as Request),
+      eth_getLogs: () => veto && veto.block >= Number((first as Request).fromBlock)
+        ? [{ topics: [], blockNumber: veto.block, blockHash: toHex(word(veto.block)), transactionHash: veto.hash }]
+        : [],
+    };
+    return Promise.resolve(answers[method]!() as T);
+  }
+
+  private include(veto: VetoModel['mined']['veto']): void {
+    this.mined = { nonce: this.mined.nonce + 1, veto };
+    this.pending = undefined;
+    this.number++;
+  }
+
+  private read({ data }: Request): string {
+    const { name, args } = abi.parseTransaction({ data })!;
+    const [{ veto }, number, hash] = [this.mined, Number(args.toArray()[0]), word(1)];
+    const timeOf = (block: number): number => viewOf([], block).head.time;
+    const answers: Record<string, () => unknown[]> = {
+      allProvers: () => [[this.prover]],
+      approvals: () => [1],
+      isUnanimous: () => [false],
+      tips: () => [0, 0, 0, this.view.ledger.proven, false],
+      vetoes: () => veto ? [[this.prover], [veto.from], [timeOf(veto.block)]] : [[], [], []],
+      proofOf: () => [number, [number, timeOf(this.ends[number]!), hash, hash], !!veto && veto.from <= number],
+    };
+    return abi.encodeFunctionResult(name, answers[name]!());
+  }
+}
