@@ -114,6 +114,16 @@ contract ProofModule is Module, Challenges {
         _liftVeto(msg.sender);
     }
 
+    /// The same, unless another proof has come. A veto holds all later proofs, so a lift that waited in a mempool would
+    /// free one that its sender has not checked.
+    /// @param provenTip The hash that is kept for the proven checkpoint.
+    function liftVetoAt(bytes32 provenTip) external onlyThroughRollup {
+        _checkOpen();
+        uint256 proven = (_tips >> 120) & FIELD_MASK;
+        if (_kept(proven) != provenTip) revert CheckpointMismatch(proven);
+        _liftVeto(msg.sender);
+    }
+
     /// Reverts unless the state of a checkpoint may pay now. Whoever pays calls it first, and from then on neither
     /// this proof nor an earlier one can be vetoed.
     function releasePayouts(uint256 number) external onlyThroughRollup {

@@ -95,6 +95,7 @@ abstract contract Router is IRouter, RollupConfig {
             selector == ProofModule.confirmProof.selector ||
             selector == ProofModule.veto.selector ||
             selector == ProofModule.liftVeto.selector ||
+            selector == ProofModule.liftVetoAt.selector ||
             selector == ProofModule.releasePayouts.selector ||
             selector == ProofModule.proofOf.selector ||
             selector == ProofModule.payoutOf.selector ||

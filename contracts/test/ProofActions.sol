@@ -97,7 +97,11 @@ abstract contract ProofActions is ProofModel {
     function liftVeto(bytes32 seed) external action(seed) {
         uint256 prover = _oneIn(8) ? _anyVetoer() : _roll(_provers.length);
         if (prover == HONEST_PROVER) return;
-        if (!_tryAs(_provers[prover], _rollup, 0, abi.encodeCall(ProofModule.liftVeto, ()))) return;
+        bytes32 tip = ProofModule(_rollup).checkpointHash(_proven);
+        bytes memory data = abi.encodeCall(ProofModule.liftVetoAt, (~tip));
+        _check(!_tryAs(_provers[prover], _rollup, 0, data), "a lift freed a proof that it did not name");
+        data = _oneIn(2) ? abi.encodeCall(ProofModule.liftVeto, ()) : abi.encodeCall(ProofModule.liftVetoAt, (tip));
+        if (!_tryAs(_provers[prover], _rollup, 0, data)) return;
         _check(_vetoes[prover] != 0 && !_isClosed, "a veto was lifted that was not the caller's, or after the end");
         _vetoes[prover] = 0;
         _exitsResumedAt = block.timestamp;

@@ -66,30 +66,27 @@ for (const restarts of [false, true]) {
     l1.mine();
     assert.equal(await isMarkedAfter(100), true);
     await follow(restarts ? 6 : 0);
-    assert.equal(await act(), 'liftVeto');
+    assert.equal(await act(), 'liftVetoAt');
     const held = l1.mined;
     l1.mine();
     assert.equal(await isMarkedAfter(63), true);
     [l1.mined, l1.number] = [held, l1.number + 1];
-    assert.equal(await act(), 'liftVeto', 'a reorganisation has removed the lift');
+    assert.equal(await act(), 'liftVetoAt', 'a reorganisation has removed the lift');
     l1.mine();
     assert.deepEqual([await isMarkedAfter(63), await isMarkedAfter(1)], [true, false]);
   });
 
-  test(`a pending lift gives way to a false proof${suffix}`, async (t) => {
+  test(`a pending lift frees no proof that comes before it${suffix}`, async (t) => {
     const { l1, restart, act, follow, hold, refuteSecond } = open(t);
     await hold();
     l1.mine();
     await follow();
-    assert.equal(await act(), 'liftVeto');
-    const lift = l1.pending;
+    assert.equal(await act(), 'liftVetoAt');
     if (restarts) restart();
     l1.events.push(...secondProof);
     await refuteSecond();
-    assert.deepEqual([await act(), l1.pending!.nonce], ['cancel', lift!.nonce]);
-    l1.pending = lift;
     l1.mine();
-    assert.equal(await act(), 'veto', 'the lift has won the race');
+    assert.deepEqual([await act(), l1.mined.veto?.from], [undefined, 1]);
   });
 }
 
@@ -143,7 +140,9 @@ test('a hold stays while a later proven checkpoint is unseen, unchecked or refut
   await follow();
   const stale = l1.view;
   l1.events.push(...secondProof);
-  assert.deepEqual([await act(stale), await act()], [undefined, undefined]);
+  await act(stale);
+  l1.mine();
+  assert.deepEqual([await act(), l1.mined.veto?.from], [undefined, 1]);
   await refuteSecond();
   assert.equal(await act(), undefined);
 });
@@ -159,5 +158,5 @@ test('a lift needs a deep mend, a current view and a trusted snapshot', async (t
   restart(1);
   await assert.rejects(act(), /snapshot's checkpoint 1/);
   restart();
-  assert.deepEqual([l1.waiting, await act()], [undefined, 'liftVeto']);
+  assert.deepEqual([l1.waiting, await act()], [undefined, 'liftVetoAt']);
 });

@@ -2,7 +2,9 @@ import { Transaction } from 'ethers/transaction';
 import { toHex, word } from '../dist/base/bytes.js';
 import { abi, type Event } from '../dist/l1/contracts.js';
 import { Endpoints } from '../dist/l1/endpoints.js';
+import { entryAt } from '../dist/l1/ledger.js';
 import type { View } from '../dist/l1/watcher.js';
+import { entryOf } from '../dist/rules/statements.js';
 import { genesis, viewOf } from './fixtures.js';
 
 type Request = { data: string; fromBlock: string };
@@ -32,7 +34,9 @@ export class VetoModel extends Endpoints {
   mine(): void {
     const { pending, waiting } = this;
     if (waiting === 'veto') return this.veto(Number(abi.parseTransaction(pending!)!.args[0]), pending!.hash!);
-    this.include(waiting === 'liftVeto' ? undefined : this.mined.veto);
+    const { ledger } = this.view;
+    const lift = abi.encodeFunctionData('liftVetoAt', [entryOf(entryAt(ledger, ledger.proven)!)]);
+    this.include(pending!.data === lift ? undefined : this.mined.veto);
   }
 
   veto(from: number, hash = toHex(word(1))): void {
@@ -73,7 +77,6 @@ export class VetoModel extends Endpoints {
       allProvers: () => [[this.prover]],
       approvals: () => [1],
       isUnanimous: () => [false],
-      tips: () => [0, 0, 0, this.view.ledger.proven, false],
       vetoes: () => veto ? [[this.prover], [veto.from], [timeOf(veto.block)]] : [[], [], []],
       proofOf: () => [number, [number, timeOf(this.ends[number]!), hash, hash], !!veto && veto.from <= number],
     };

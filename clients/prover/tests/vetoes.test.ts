@@ -40,7 +40,7 @@ function stopped(t: TestContext) {
 }
 
 for (const [sort, own] of [['false mends', unfit], ['mends without blobs', absent]] as const) {
-  test(`an endless flood of ${sort} saves neither a false proof nor a later one`, async (t) => {
+  test(`an endless flood of ${sort} saves no false proof`, async (t) => {
     const { events, fail, vetoesAt, failWithoutVeto } = stopped(t);
     events.push(...mends(own, 30), proof);
     for (let block = 100; block < 150; block += 10) {
@@ -48,7 +48,7 @@ for (const [sort, own] of [['false mends', unfit], ['mends without blobs', absen
       events.push(...mends(own, 30));
     }
     await fail(150);
-    assert.deepEqual([vetoesAt(150, 180), vetoesAt(150, 181)], [[true, true], [false, false]]);
+    assert.deepEqual([vetoesAt(150, 180), vetoesAt(150, 181)], [[true, own === unfit], [false, false]]);
   });
 
   test(`a flood of ${sort} does not keep the prover from asking again for a missing mend`, async (t) => {
@@ -72,13 +72,13 @@ test('missing mends spare later proofs, also while they are requested again', as
   }
 });
 
-test('changes between missing and untried mends put off no veto', async (t) => {
+test('false mends beside a missing one neither put off a veto nor bring one on later proofs', async (t) => {
   const { events, fail, vetoesAt, failWithoutVeto } = stopped(t);
   events.push(...mends(absent), proof);
   await failWithoutVeto(100, 140);
   events.push(...mends(unfit, 2));
   await fail(150);
-  assert.deepEqual(vetoesAt(150), [true, true]);
+  assert.deepEqual(vetoesAt(150), [true, false]);
   await fail(151);
   assert.deepEqual(vetoesAt(151), [true, false]);
 });

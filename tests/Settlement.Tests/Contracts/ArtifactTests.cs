@@ -45,12 +45,12 @@ public sealed partial class ArtifactTests
         Assert.Equal(
             [
                 "callForCheckpoint", "close", "confirmProof", "deposit", "depositFrom", "depositTransaction", "drop",
-                "eject", "growRing", "initialize", "invalidate", "liftVeto", "mend", "multicall", "overrule", "pause",
-                "postBlobs", "propose", "proposeBatch", "proposeWith", "prune", "publishGenesis", "register",
-                "releasePayouts", "removeAbsent", "requestExit", "rollBack", "rollCall", "setAdmitted", "setCouncil", "setFork",
-                "setGuardian", "setSeats", "setStandby", "setTerm", "setUpEpoch", "setVerifier", "slash",
-                "slashEquivocation", "slashWithholding", "submitProof", "unpause", "upgradeCore", "upgradePortal",
-                "veto", "warmRing", "withdrawStake",
+                "eject", "growRing", "initialize", "invalidate", "liftVeto", "liftVetoAt", "mend", "multicall",
+                "overrule", "pause", "postBlobs", "propose", "proposeBatch", "proposeWith", "prune", "publishGenesis",
+                "register", "releasePayouts", "removeAbsent", "requestExit", "rollBack", "rollCall", "setAdmitted",
+                "setCouncil", "setFork", "setGuardian", "setSeats", "setStandby", "setTerm", "setUpEpoch",
+                "setVerifier", "slash", "slashEquivocation", "slashWithholding", "submitProof", "unpause",
+                "upgradeCore", "upgradePortal", "veto", "warmRing", "withdrawStake",
             ],
             writing);
     }

@@ -13,7 +13,7 @@ import type { Judge, Steps } from './judge.js';
 /** Why derivation does not pass a checkpoint. The last three kinds are no verdicts, and are tried again. */
 export interface Stop {
   entry: Entry;
-  /** `unmended`: its own blobs are unreadable, and it has untried mends. */
+  /** `unmended`: its own blobs are unreadable, and it has untried mends but no missing one. */
   kind: 'invalid' | 'unreadable' | 'diverged' | 'unavailable' | 'unmended' | 'unexecuted';
   reason: string;
   /** L1's time at the end of the first and of the latest step that failed, in seconds. Outages move the first. */

@@ -99,16 +99,17 @@ export class Judge {
 
   /** All mends that fit hold the same blocks, so one without blobs hides no later one. */
   private async *findMend(entry: Entry, tried: Tried): Steps<{ checkpoint?: Checkpoint; mend?: Origin }> {
-    const untried = new Set(entry.mends.filter(({ origin }) => !tried.has(idOf(origin))));
+    const lacking = new Set(entry.mends.filter(({ origin }) => tried.get(idOf(origin)) === 'unavailable'));
     let missing = new Unavailable('the blobs of a mend cannot be had');
     let tries = 0;
     for (const mend of queueOf(entry, tried)) {
       if (tries++ > 0) {
-        yield untried.size > 0
+        // A stranger can add mends, but cannot make one missing. That is this prover's own trouble.
+        yield lacking.size === 0
           ? { kind: 'unmended', reason: 'its own blobs are unreadable, and its mends are being tried' }
           : { kind: 'unavailable', reason: describe(missing) };
       }
-      untried.delete(mend);
+      lacking.delete(mend);
       try {
         const body = decode(await this.blobs.ofMend(mend));
         const checkpoint = typeof body === 'string' ? body : await find(body.checkpoints, entry);
@@ -117,10 +118,11 @@ export class Judge {
       } catch (error) {
         if (!(error instanceof Unavailable)) throw error;
         tried.set(idOf(mend.origin), 'unavailable');
+        lacking.add(mend);
         missing = error;
       }
     }
-    if (entry.mends.some(({ origin }) => tried.get(idOf(origin)) === 'unavailable')) throw missing;
+    if (lacking.size > 0) throw missing;
     return {};
   }
 

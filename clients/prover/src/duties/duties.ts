@@ -3,11 +3,11 @@ import { info } from '../base/log.js';
 import { isVerdict, type Progress, type Stop } from '../derivation/derivation.js';
 import { abi, Contract } from '../l1/contracts.js';
 import { isRevert, type Endpoints } from '../l1/endpoints.js';
-import { entriesOf, postingOf } from '../l1/ledger.js';
+import { entriesOf, entryAt, postingOf } from '../l1/ledger.js';
 import type { Call, Sender } from '../l1/sender.js';
 import type { View } from '../l1/watcher.js';
 import type { Genesis } from '../rules/genesis.js';
-import { dropStatement, proofStatements } from '../rules/statements.js';
+import { dropStatement, entryOf, proofStatements } from '../rules/statements.js';
 import type { Store } from '../state/store.js';
 import { Hold } from './hold.js';
 import { objects, vetoes, type Clock } from './policy.js';
@@ -64,7 +64,6 @@ export class Duties {
     this.role = role;
     const isProven = stop && stop.entry.number <= ledger.proven;
     if (isProven && (role === 'prover' || role === 'former prover')) yield* this.vetoes(view, stop);
-    yield* this.endOfHold(view, endorsable);
     const isStandbyDue = spare && (await this.rollupAt(view).read('standby'))[1];
     for (const seat of [own, isStandbyDue ? spare : undefined]) {
       if (!seat) continue;
@@ -73,6 +72,8 @@ export class Duties {
       yield* this.endorsements(view, seat, endorsable);
     }
     if (own && !terms.isTakenOver) yield* this.lateEndorsements(view, own, endorsable);
+    // Last, because it needs an old event, which an endpoint may lack.
+    yield* this.endOfHold(view, endorsable);
   }
 
   private async *vetoes(view: View, stop: Stop): AsyncGenerator<Call> {
@@ -89,29 +90,20 @@ export class Duties {
     }
     if (calls.length === 0) return;
     // A key has one veto. If this one moves another, a lift would end both.
-    const isHold = !isVerdict(stop) && (standing === Infinity || await this.hold.stands(view.head));
+    const isHold = !isVerdict(stop) && standing === Infinity;
     yield* calls.map((call) => ({ ...call, onSigned: isHold ? this.hold.markVeto : undefined }));
   }
 
   private async *endOfHold(view: View, endorsable: number): AsyncGenerator<Call> {
-    const { mark, markLift } = this.hold;
+    const [{ mark }, { head, ledger }] = [this.hold, view];
     if (!mark) return;
-    const [nonce, isChecked] = [await this.sender.nonceAt(view.head), await this.hasCheckedAll(view, endorsable)];
-    // A lift that stays in a mempool could be mined when a false proof can no longer be vetoed.
-    if (!isChecked && nonce <= mark.liftNonce) yield this.sender.cancel;
-    const [stands, mayBeMined] = [await this.hold.stands(view.head), nonce <= Math.max(mark.vetoNonce, mark.liftNonce)];
+    const [stands, mayBeMined] = [await this.hold.stands(head), await this.sender.nonceAt(head) <= mark.vetoNonce];
     await this.hold.review(view, stands || mayBeMined);
-    if (!isChecked) return;
-    const data = abi.encodeFunctionData('liftVeto');
-    if (stands) yield { kind: 'lift', subject: 'its hold', to: this.genesis.rollup, data, onSigned: markLift };
+    if (!view.isCurrent || endorsable < ledger.proven || !await this.trustsSnapshot(view)) return;
+    // L1 rejects it once it has a proof that this view lacks, however long the lift has waited.
+    const data = abi.encodeFunctionData('liftVetoAt', [entryOf(entryAt(ledger, ledger.proven)!)]);
+    if (stands) yield { kind: 'lift', subject: 'its hold', to: this.genesis.rollup, data };
     if (mayBeMined) yield this.sender.cancel;
-  }
-
-  /** A lift frees all proofs, so it asks L1 anew: the view stays the same while the watcher fails. */
-  private async hasCheckedAll(view: View, endorsable: number): Promise<boolean> {
-    if (!view.isCurrent || endorsable < view.ledger.proven || !await this.trustsSnapshot(view)) return false;
-    const [, , , proven] = await this.rollupAt({ ...view, head: await this.l1.block('latest') }).read('tips');
-    return Number(proven) === view.ledger.proven;
   }
 
   private async objection(view: View, seat: Seat, stop: Stop): Promise<Call[]> {

@@ -8,9 +8,8 @@ interface Mark {
   prover: Hex;
   /** Of each bid. A veto by hand can have the same proof and nonce. */
   hashes: Hex[];
-  /** The highest nonces that were signed, or -1. */
+  /** The highest nonce that was signed. */
   vetoNonce: number;
-  liftNonce: number;
 }
 
 const markName = 'hold';
@@ -32,13 +31,8 @@ export class Hold {
   }
 
   readonly markVeto = (nonce: number, hash: Hex): void => {
-    const { hashes = [], vetoNonce = -1, liftNonce = -1 } = this.mark ?? {};
-    this.save({ hashes: [...new Set([...hashes, hash])], vetoNonce: Math.max(vetoNonce, nonce), liftNonce });
-  };
-
-  readonly markLift = (nonce: number): void => {
-    const mark = this.mark!;
-    this.save({ ...mark, liftNonce: Math.max(mark.liftNonce, nonce) });
+    const { hashes = [], vetoNonce = -1 } = this.mark ?? {};
+    this.save({ hashes: [...new Set([...hashes, hash])], vetoNonce: Math.max(vetoNonce, nonce) });
   };
 
   /** The key's veto, whoever has cast it. */

@@ -87,7 +87,7 @@ export class Sender {
 
   /** Uses up the next nonce. */
   get cancel(): Call {
-    return { kind: 'cancel', subject: 'a veto or a lift', to: this.address, data: '0x' };
+    return { kind: 'cancel', subject: 'a veto', to: this.address, data: '0x' };
   }
 
   async nonceAt(head: L1Block): Promise<number> {
