@@ -19,6 +19,7 @@ internal sealed class ProverState(string data, Terminal terminal)
     private readonly string _present = Path.Combine(data, "state");
     private readonly string _draft = Path.Combine(data, "state.draft");
     private readonly string _next = Path.Combine(data, "state.next");
+    private readonly string _dropped = Path.Combine(data, "state.dropped");
     private DateTimeOffset _retryAt;
 
     /// <summary>Opens the state, or its replacement if one is ready.</summary>
@@ -46,6 +47,9 @@ internal sealed class ProverState(string data, Terminal terminal)
         string obstacle = "that state cannot go back; restart with --blobs and a copy of all blobs";
         try
         {
+            // Two states are all that the disk needs room for.
+            Delete(_dropped);
+            Delete(_next);
             if (TryCopy(follower, token) || hasAllBlobs)
             {
                 Move(Directory.CreateDirectory(_draft).FullName, _next);
@@ -90,8 +94,7 @@ internal sealed class ProverState(string data, Terminal terminal)
     {
         if (Directory.Exists(_present))
         {
-            Delete($"{_present}.dropped");
-            Move(_present, $"{_present}.dropped");
+            Move(_present, _dropped);
         }
     }
 

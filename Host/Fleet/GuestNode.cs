@@ -188,22 +188,31 @@ internal sealed class GuestNode(RollupHostOptions options, IL1Client l1)
     /// <summary>By the receipt, because the validator's whole life can pass while the host is down.</summary>
     private async Task CloseOrderIfFinalAsync(CancellationToken token)
     {
-        if (StakeOrder.Load(Folder) is not { } order || !File.Exists(Journal))
+        // An exit ends it too, because the endpoint may have dropped the receipt, or another payer has sent it.
+        if (StakeOrder.Load(Folder) is { } order
+            && (_validators[0].Validator.WithdrawableAt is not null
+                || await IsFinalAsync(order, token).ConfigureAwait(false)))
         {
-            return;
+            File.Delete(Path.Combine(Folder, StakeOrder.FileName));
         }
+    }
 
+    private async Task<bool> IsFinalAsync(StakeOrder order, CancellationToken token)
+    {
         L1Request registration = (await order.StepsAsync(_deployment, _keys, token).ConfigureAwait(false))[^1];
-        L1Block? final = (await l1.GetBlockAsync(BlockTag.Finalized, token).ConfigureAwait(false)).OrThrow();
         foreach (Hash256 sent in await SendJournal.Open(Journal)
             .FindHashesAsync(options.Payer.Address, registration, token).ConfigureAwait(false))
         {
-            L1Receipt? receipt = (await l1.GetReceiptAsync(sent, token).ConfigureAwait(false)).OrThrow();
-            if (receipt is { Succeeded: true, Logs.IsEmpty: false } && receipt.BlockNumber <= final?.Number)
+            // Without logs it is the replacement of an abandoned one.
+            if ((await l1.GetReceiptAsync(sent, token).ConfigureAwait(false)).OrThrow()
+                is { Succeeded: true, Logs.IsEmpty: false } receipt)
             {
-                File.Delete(Path.Combine(Folder, StakeOrder.FileName));
+                L1Block? final = (await l1.GetBlockAsync(BlockTag.Finalized, token).ConfigureAwait(false)).OrThrow();
+                return receipt.BlockNumber <= final?.Number;
             }
         }
+
+        return false;
     }
 
     /// <summary>The journal has each step before L1 does, so a repetition pays for none twice.</summary>
