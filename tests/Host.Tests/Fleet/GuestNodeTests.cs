@@ -3,7 +3,6 @@ using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Deployment;
 using Cloud.Settlement.L1;
 using Cloud.Silo.Hosting;
-using Cloud.Silo.Rollups;
 using Cloud.Testing;
 using Cloud.Testing.L1;
 
