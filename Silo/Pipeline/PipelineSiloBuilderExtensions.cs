@@ -1,3 +1,4 @@
+using Cloud.Consensus.Batches;
 using Cloud.Consensus.Duties;
 using Cloud.Consensus.Members;
 using Cloud.Consensus.Node;
@@ -115,6 +116,7 @@ public static class PipelineSiloBuilderExtensions
         services.TryAddSingleton<CommitteeCache>();
         services.AddSingleton<ICommittees>(static services => services.GetRequiredService<CommitteeCache>());
         services.AddSingleton<IValidators, GrainValidators>();
+        services.AddSingleton<IBatchMembers, OwnBatchMembers>();
         services.AddSingleton<IChunkTallies, GrainChunkTallies>();
         services.AddSingleton<GrainSlotTallies>();
         services.AddSingleton<ISlotTallies>(static services => services.GetRequiredService<GrainSlotTallies>());

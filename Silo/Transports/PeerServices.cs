@@ -1,4 +1,5 @@
 using Cloud.Consensus.Duties;
+using Cloud.Consensus.Members;
 using Cloud.Consensus.Node;
 using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
@@ -29,6 +30,7 @@ internal static class PeerServices
         services.AddSingleton<IChunkTallies>(static all => NetworkOf(all).ChunkTallies);
         services.AddSingleton<ISlotTallies>(static all => NetworkOf(all).SlotTallies);
         services.AddSingleton<IArchive>(static all => NetworkOf(all).Archive);
+        services.AddSingleton<IBatchMembers>(static all => NetworkOf(all).BatchMembers);
     }
 
     /// <summary>Replaces the two ports that peers change.</summary>
@@ -65,6 +67,7 @@ internal static class PeerServices
             all.GetRequiredService<PipelineOptions>(),
             all.GetRequiredService<LocalReplica>(),
             all.GetRequiredService<IValidatorKeys>(),
+            all.GetRequiredService<Residents>(),
             all.GetRequiredService<ICommittees>(),
             all.GetRequiredService<SiloTurns>(),
             all.GetRequiredService<AlarmRegistry>(),

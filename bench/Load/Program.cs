@@ -187,7 +187,7 @@ command.Add(GovernanceDrill.Create());
 command.Add(OverloadDrill.Create(log));
 command.Add(QuietDrill.Create());
 command.Add(OutageDrill.Create());
-command.Add(OperatorsDrill.Create());
+command.Add(OperatorsDrill.Create(ingest));
 command.Add(child);
 IConfiguration variables = new ConfigurationBuilder().AddEnvironmentVariables().Build();
 

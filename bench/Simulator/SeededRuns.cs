@@ -47,12 +47,6 @@ internal static class SeededRuns
             return 2;
         }
 
-        if (ingest == IngestMode.Certified && transport == SimulatedTransport.Peers)
-        {
-            Console.Error.WriteLine("error: certified batches need all members in one installation; omit --transport");
-            return 2;
-        }
-
         if (ingest == IngestMode.Certified && hasBuilder)
         {
             Console.Error.WriteLine("error: a rollup with certified batches has no builder; omit --builder");

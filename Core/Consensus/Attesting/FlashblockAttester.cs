@@ -32,6 +32,7 @@ internal sealed class FlashblockAttester(
     DutyScope scope)
 {
     private static readonly TimeSpan LongestRest = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan OrderPause = TimeSpan.FromMilliseconds(10);
     private const int RestFactor = 10;
 
     private readonly FlashblockCadence _cadence = new(rollup.AttestationInterval);
@@ -85,17 +86,32 @@ internal sealed class FlashblockAttester(
             payload.Diff.BlockHash,
             count,
             FlashblockPrefix.HashOf(transactions));
-        scope.Runner.Start(DutyKind.Attest, payload.Slot, () => AttestAsync(payload, flashblock));
+        scope.Runner.Start(DutyKind.Attest, payload.Slot, () => AttestAsync(payload, flashblock, pending));
     }
 
     private static int CountAt(PendingBlock pending, uint index) =>
         index < (uint)pending.Counts.Length ? pending.Counts[(int)index] : 0;
 
-    private async Task AttestAsync(FlashblockPayload payload, FlashblockPrefix flashblock)
+    /// <summary>No chunk out of order gets a vote, so its attested flashblocks would be broken promises.</summary>
+    private async Task<bool> IsInOrderAsync(PendingBlock pending)
+    {
+        // A flashblock can overtake its list, and the chunk before it.
+        OrderVerdict? verdict = null;
+        await scope.Runner.RetryAsync(
+            DutyKind.Attest,
+            pending.Slot,
+            new RetryPolicy(scope.Now + options.ResendAfter) { Pause = OrderPause },
+            async _ => (verdict = await replica.Node.CheckOrderAsync(pending)) is not OrderVerdict.Unknown,
+            scope.Stopped);
+        return verdict is OrderVerdict.Follows;
+    }
+
+    private async Task AttestAsync(FlashblockPayload payload, FlashblockPrefix flashblock, PendingBlock pending)
     {
         try
         {
-            if (!await replica.Node.WaitForReexecutionAsync(payload).WaitAsync(scope.Stopped))
+            if (!await replica.Node.WaitForReexecutionAsync(payload).WaitAsync(scope.Stopped)
+                || (rollup.Batches is not null && !await IsInOrderAsync(pending)))
             {
                 return;
             }

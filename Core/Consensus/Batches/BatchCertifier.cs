@@ -18,7 +18,7 @@ internal sealed partial class BatchCertifier(
     ISigningLedger ledger,
     RollupSettings rollup,
     ILocal<IBuildingReplica> replica,
-    IValidators validators,
+    IBatchMembers members,
     SiloTurns turns,
     Requests requests,
     DutyScope scope)
@@ -42,8 +42,8 @@ internal sealed partial class BatchCertifier(
             return outcome is LedgerOutcome.Refused ? Certification.Forbidden : Certification.NotSigned;
         }
 
-        if (await CollectAsync(new BatchProposal(batch.Context, header, signed.Signature), committee, isUnwanted)
-            is not { } certificate)
+        BatchProposal proposal = new(batch.Context, header, signed.Signature);
+        if (await CollectAsync(proposal, batch, committee, isUnwanted) is not { } certificate)
         {
             return Certification.Refused;
         }
@@ -53,7 +53,8 @@ internal sealed partial class BatchCertifier(
     }
 
     /// <summary>Asks all members, each again while that can help.</summary>
-    private Task<BatchCertificate?> CollectAsync(BatchProposal proposal, Committee committee, Func<bool> isUnwanted)
+    private Task<BatchCertificate?> CollectAsync(
+        BatchProposal proposal, Batch batch, Committee committee, Func<bool> isUnwanted)
     {
         BatchTally tally = new(proposal.Header, committee, rollup.Domains, batches.Validator.Bls);
         TaskCompletionSource<BatchCertificate?> done = new();
@@ -86,7 +87,7 @@ internal sealed partial class BatchCertifier(
                 return true;
             }
 
-            BatchAnswer? reply = await requests.Ask(validators.Find(member).RequestBatchSignature(proposal));
+            BatchAnswer? reply = await requests.Ask(members.RequestSignature(member, proposal, batch));
             if (reply is { Refusal: null })
             {
                 tally.Add(member, reply.Signature, reply.Share);

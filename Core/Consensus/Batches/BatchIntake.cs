@@ -18,7 +18,7 @@ internal sealed class BatchIntake(
     RollupSettings rollup,
     ILocal<IVotingReplica> replica,
     ICommittees committees,
-    IValidators validators,
+    IBatchMembers members,
     ISlasher slasher,
     SiloTurns turns,
     Requests requests,
@@ -30,8 +30,10 @@ internal sealed class BatchIntake(
     private readonly Dictionary<Duty, Request> _requests = [];
     private readonly PriorityQueue<Duty, ulong> _ends = new();
 
+    /// <param name="proposal">The producer's request.</param>
+    /// <param name="sent">What came with it as its batch; null to fetch that.</param>
     /// <returns>Null when the batch is on this silo's disk.</returns>
-    internal async Task<BatchRefusal?> StoreAsync(BatchProposal proposal)
+    internal async Task<BatchRefusal?> StoreAsync(BatchProposal proposal, Batch? sent = null)
     {
         BatchHeader header = proposal.Header;
         if (validator.Validate(proposal, await committees.OfNearSlot(rollup, time, header.Round.Slot), time.GetUtcNow())
@@ -52,7 +54,7 @@ internal sealed class BatchIntake(
             if (request.Stored is null or { IsFaulted: true } or { IsCompletedSuccessfully: true, Result.MayRetry: true })
             {
                 // Not in the turns of the grain that asks first: others wait for it also when that one goes.
-                request.Stored = turns.InTurn(() => FetchAsync(header));
+                request.Stored = turns.InTurn(() => FetchAsync(header, sent));
             }
 
             stored = request.Stored;
@@ -95,11 +97,11 @@ internal sealed class BatchIntake(
         return new BatchRefusal(BatchFault.Conflicting, $"{first.Header.Producer} has signed {first.Header.Hash} in this round");
     }
 
-    private async Task<BatchRefusal?> FetchAsync(BatchHeader header)
+    private async Task<BatchRefusal?> FetchAsync(BatchHeader header, Batch? sent)
     {
         Hash256 hash = header.Hash;
-        Batch? batch = replica.Node.Batches!.Find(in hash).Batch
-            ?? await requests.Ask(validators.Find(header.Producer).RequestBatch(hash, header.Expiry));
+        Batch? batch = replica.Node.Batches!.Find(in hash).Batch ?? sent
+            ?? await requests.Ask(members.RequestBatch(header.Producer, hash, header.Expiry));
         if (batch is null)
         {
             return new BatchRefusal(BatchFault.NotAvailable, $"{header.Producer} did not serve it");

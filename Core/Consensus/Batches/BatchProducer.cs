@@ -16,7 +16,7 @@ namespace Cloud.Consensus.Batches;
 /// One member's batches, one after the other: bundled, stored, signed, certified, announced. In the turns of its grain.
 /// </summary>
 /// <remarks>
-/// It keeps nothing of its own. Where it dies, the transactions are still in the pools, and the ledger keeps whoever
+/// It stores nothing of its own. Where it dies, the transactions are still in the pools, and the ledger keeps whoever
 /// goes on out of the same round.
 /// </remarks>
 internal sealed class BatchProducer(
@@ -31,6 +31,9 @@ internal sealed class BatchProducer(
 {
     private readonly TaskScheduler _turns = TaskScheduler.Current;
     private readonly BatchRules _rules = batches.Validator.Rules;
+
+    // For each waiting transaction, the batch to which this member has left it.
+    private Dictionary<Hash256, Hash256> _leftTo = [];
     private BatchRound? _used;
     private int _isWanted;
     private bool _isRunning;
@@ -118,11 +121,14 @@ internal sealed class BatchProducer(
         // A batch that no chunk can hold would keep this producer's later ones out until it expires.
         BlockRules rules = replica.Node.Rules.In(round.Slot);
         ChunkLimits most = rules.LimitsAfter(default);
+        Dictionary<Hash256, Hash256> before = _leftTo;
+        _leftTo = [];
         IReadOnlyList<(Transaction Transaction, Hash256? Anchor)> taken = replica.Node.Pool.Unranked(
             sender => AccountPartition.WaitOf(committee, position, in sender),
             Batch.MaxTransactions,
             (int)Math.Min(_rules.MaxBytes, most.Data),
-            Math.Min(replica.Node.Options.MaxTransactionGas, most.Gas));
+            Math.Min(replica.Node.Options.MaxTransactionGas, most.Gas),
+            hash => LeavesToItsBatch(hash, before));
         if (taken.Count == 0)
         {
             return null;
@@ -141,6 +147,7 @@ internal sealed class BatchProducer(
             }
 
             size = more;
+            _leftTo.Remove(transaction.Hash);
         }
 
         taken = [.. taken.Take(size.Transactions)];
@@ -154,5 +161,19 @@ internal sealed class BatchProducer(
                 static one => one.Anchor is not null) ? [.. taken.Select(static one => one.Anchor ?? default)] : [],
             size.Gas);
         return (batch, committee);
+    }
+
+    /// <summary>Another member's batch gets one chance with a transaction.</summary>
+    /// <remarks>Else a producer could keep it for ever, in one batch after another that no chunk holds.</remarks>
+    private bool LeavesToItsBatch(Hash256 transaction, Dictionary<Hash256, Hash256> before)
+    {
+        BatchHeader? batch = replica.Node.Batches!.PlaceOf(transaction)?.Certificate.Header;
+        Hash256? first = before.TryGetValue(transaction, out Hash256 known) ? known : batch?.Hash;
+        if (first is not null)
+        {
+            _leftTo[transaction] = first.Value;
+        }
+
+        return batch is not null && (batch.Producer == self || batch.Hash == first);
     }
 }

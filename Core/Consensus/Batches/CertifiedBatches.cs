@@ -23,7 +23,7 @@ internal sealed partial class CertifiedBatches(
     PipelineOptions options,
     ILocal<IImportingReplica> replica,
     ICommittees committees,
-    IValidators validators,
+    IBatchMembers members,
     Requests requests,
     DutyScope scope)
 {
@@ -166,7 +166,7 @@ internal sealed partial class CertifiedBatches(
             {
                 Address signer = committee.Members[signers[(first + asked++) % signers.Length]];
                 Batch? served = replica.Node.Batches!.Find(header.Hash).Batch
-                    ?? await requests.Ask(validators.Find(signer).RequestBatch(header.Hash, header.Expiry));
+                    ?? await requests.Ask(members.RequestBatch(signer, header.Hash, header.Expiry));
                 if (served?.Header == header)
                 {
                     found.TrySetResult(served);

@@ -27,7 +27,7 @@ internal sealed class ListProposer(
     PipelineOptions options,
     ILocal<IBuildingReplica> replica,
     ICommittees committees,
-    IValidators validators,
+    IBatchMembers members,
     SiloTurns turns,
     Requests requests,
     DutyScope scope)
@@ -187,7 +187,7 @@ internal sealed class ListProposer(
         {
             scope.Runner.Start(DutyKind.Batch, slot, async () =>
             {
-                Batch[]? answer = await requests.Ask(validators.Find(member).RequestBatch(BatchList.NewestOf(slot), 0)
+                Batch[]? answer = await requests.Ask(members.RequestBatch(member, BatchList.NewestOf(slot), 0)
                     .Map(static Batch[] (list) => list is null ? [] : [list]));
                 served.AddRange(answer?.Where(list => list.Header.Round.Slot == slot) ?? []);
                 answered += answer is null ? 0 : 1;

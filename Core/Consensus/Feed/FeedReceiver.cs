@@ -27,7 +27,7 @@ internal sealed partial class FeedReceiver(
     SiloAttester attester,
     CertificateBook certificates,
     VotingInbox votes,
-    CertifiedBatches? batches,
+    SiloBatches? batches,
     RollupSettings rollup,
     PipelineOptions options,
     ILocal<IImportingReplica> replica,
@@ -37,7 +37,7 @@ internal sealed partial class FeedReceiver(
 {
     /// <summary>For the silo's turns, where the rollup has batches.</summary>
     private FlashblockFiller Filler =>
-        field ??= new FlashblockFiller(batches!, TakeFlashblock, options, scope);
+        field ??= new FlashblockFiller(batches!.Certified, TakeFlashblock, options, scope);
 
     /// <summary>Whether the rollup has certified batches. Without them their gossip must not be passed in.</summary>
     internal bool HasBatches => batches is not null;
@@ -74,11 +74,15 @@ internal sealed partial class FeedReceiver(
         {
             Batch? batch = messages is [_, var second] ? Read<Batch>(second) : null;
             turns.StartInTurn(
-                DutyKind.Batch, certificate.Header.Round.Slot, () => batches!.TakeAsync(certificate, batch));
+                DutyKind.Batch, certificate.Header.Round.Slot, () => batches!.Certified.TakeAsync(certificate, batch));
         }
 
         return Task.CompletedTask;
     }
+
+    /// <summary>Checks and stores a batch or list that has no certificate yet. Null when it is durable.</summary>
+    internal Task<BatchRefusal?> StoreBatchAsync(BatchProposal proposal, Batch batch) =>
+        batches!.Intake.StoreAsync(proposal, batch);
 
     internal Task TakeListed(ImmutableArray<byte[]> messages)
     {

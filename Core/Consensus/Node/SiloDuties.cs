@@ -26,7 +26,7 @@ internal sealed class SiloDuties : ITransportInbox
     private readonly PipelineOptions _options;
     private readonly TransportPorts _transport;
     private readonly ICommittees _committees;
-    private readonly IValidators _validators;
+    private readonly IBatchMembers _members;
     private readonly IChunkTallies _chunkTallies;
     private readonly ISlotTallies _slotTallies;
     private readonly IPublisher _publisher;
@@ -53,6 +53,7 @@ internal sealed class SiloDuties : ITransportInbox
         IValidatorKeys keys,
         ICommittees committees,
         IValidators validators,
+        IBatchMembers members,
         IChunkTallies chunkTallies,
         ISlotTallies slotTallies,
         IArchive archive,
@@ -65,8 +66,8 @@ internal sealed class SiloDuties : ITransportInbox
         AlarmRegistry alarms,
         DutyScope scope)
     {
-        (_rollup, _options, _transport, _committees, _validators) =
-            (rollup, options, transport, committees, validators);
+        (_rollup, _options, _transport, _committees, _members) =
+            (rollup, options, transport, committees, members);
         (_chunkTallies, _slotTallies, _publisher, _sender) = (chunkTallies, slotTallies, publisher, sender);
         (_alarms, _scope) = (alarms, scope);
         (Local, Residents, Turns) = (replica, residents, turns);
@@ -98,7 +99,7 @@ internal sealed class SiloDuties : ITransportInbox
             residents, _pulse, NewFlashblockAttester, transport.Gossip, Batches, options, replica, archive, slasher,
             scope);
         Receiver = new FeedReceiver(
-            _attester, certificates, votes, Batches?.Certified, rollup, options, replica, committees, turns, scope);
+            _attester, certificates, votes, Batches, rollup, options, replica, committees, turns, scope);
         _backlog = new BacklogSync(locks, rollup, options, replica, committees, slotTallies, _requests, scope);
         _heartbeat = new SlotHeartbeat(
             residents, _attester, certificates, votes, voters, adoptions, _pulse, keys, transport.Gossip,
@@ -181,14 +182,14 @@ internal sealed class SiloDuties : ITransportInbox
         ParentSearch parentSearch = new(slot, self, _pulse, _rollup, Local, _scope.Time, _scope.Logger);
         ListProposer? lists = Batches is null ? null : new(
             slot, self, Batches, NewCertifier(Batches, ledger), ledger, _rollup, _options, Local, _committees,
-            _validators, Turns, _requests, _scope);
+            _members, Turns, _requests, _scope);
         return new ProposerDuty(
             slot, self, ledger, messages, publication, lists, _transport.Handover, _transport.Sync, parentSearch,
             _pulse, Residents, _attester, _follower, _l1, _rollup, _options, Local, _scope);
     }
 
     private BatchCertifier NewCertifier(SiloBatches batches, ISigningLedger ledger) =>
-        new(batches, ledger, _rollup, Local, _validators, Turns, _requests, _scope);
+        new(batches, ledger, _rollup, Local, _members, Turns, _requests, _scope);
 
     private FlashblockAttester NewFlashblockAttester() =>
         new(Residents, _rollup, _options, Local, _transport.Signing, _chunkTallies, _requests, _scope);
@@ -197,9 +198,9 @@ internal sealed class SiloDuties : ITransportInbox
     {
         ListChecker lists = new(validator, work, _rollup, Local, _committees, _scope.Time);
         BatchIntake intake = new(
-            validator, lists, work, _rollup, Local, _committees, _validators, slasher, Turns, _requests, _scope.Time);
+            validator, lists, work, _rollup, Local, _committees, _members, slasher, Turns, _requests, _scope.Time);
         CertifiedBatches certified = new(
-            validator, _transport.Gossip, work, _rollup, _options, Local, _committees, _validators, _requests, _scope);
+            validator, _transport.Gossip, work, _rollup, _options, Local, _committees, _members, _requests, _scope);
         return new SiloBatches(validator, intake, certified, _rollup, _options, Local, _committees, _scope);
     }
 }

@@ -89,9 +89,8 @@ internal sealed partial class Agreement(
         // Read before the chain, so that a sync which ends in between does not vouch for an old anchor.
         bool isSyncing = !replica.Node.Synced.IsCompleted;
 
-        // Only contract version 3 takes a checkpoint without any signature of its proposer, and only a proposer can
-        // tell how far a chunk has come in the order of certified batches.
-        ChainStanding chain = await replica.Node.FindStandingAsync(rollup is { LocksNameBlobs: true, Batches: null });
+        // Only contract version 3 takes a checkpoint without any signature of its proposer.
+        ChainStanding chain = await replica.Node.FindStandingAsync(rollup.LocksNameBlobs);
         DateTimeOffset time = scope.Now;
         ulong building = Timetable.BuildingSlotAt(time + ConsensusTimetable.ClockTolerance) ?? 0;
         ulong overdueBefore = building + 1;

@@ -36,7 +36,12 @@ public sealed partial class TransactionPool
 
     /// <summary>The same, without transactions above a gas limit and those behind them.</summary>
     public IReadOnlyList<(Transaction Transaction, Hash256? Anchor)> Unranked(
-        Func<Address, TimeSpan> waitOf, int maxCount, int maxBytes, ulong maxGasEach)
+        Func<Address, TimeSpan> waitOf, int maxCount, int maxBytes, ulong maxGasEach) =>
+        Unranked(waitOf, maxCount, maxBytes, maxGasEach, hash => Order?.TryRank(hash, out _) == true);
+
+    /// <summary>The same, where the caller says which transactions have a rank, under the pool's lock.</summary>
+    internal IReadOnlyList<(Transaction Transaction, Hash256? Anchor)> Unranked(
+        Func<Address, TimeSpan> waitOf, int maxCount, int maxBytes, ulong maxGasEach, Predicate<Hash256> isRanked)
     {
         List<(Transaction, Hash256?)> taken = [];
         PriorityQueue<(SenderChain Chain, int Index), PoolSelection.Key> best = new();
@@ -67,7 +72,7 @@ public sealed partial class TransactionPool
                 for (int i = from; i < chain.PendingCount && _time.GetElapsedTime(chain.Entries[i].AddedAt, now) >= wait; i++)
                 {
                     PoolEntry entry = chain.Entries[i];
-                    if (Order?.TryRank(entry.Transaction.Hash, out _) != true)
+                    if (!isRanked(entry.Transaction.Hash))
                     {
                         if (EffectiveTip.TryGet(entry.Transaction, _head.BaseFeePerGas, out UInt256 tip))
                         {

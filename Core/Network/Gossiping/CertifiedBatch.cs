@@ -4,7 +4,7 @@ using Cloud.Protocol.Rlp;
 
 namespace Cloud.Network.Gossiping;
 
-/// <summary>A batch of transactions with its certificate, from which a follower shows them as stored.</summary>
+/// <summary>A batch or list with its certificate.</summary>
 internal sealed record CertifiedBatch(BatchCertificate Certificate, Batch Batch)
 {
     /// <summary>Null if the bytes are none, or the certificate is of another batch.</summary>
@@ -14,7 +14,8 @@ internal sealed record CertifiedBatch(BatchCertificate Certificate, Batch Batch)
         return fields.TryReadItem(out ReadOnlySpan<byte> first) && fields.TryReadItem(out ReadOnlySpan<byte> second)
             && fields.TryEnd()
             && BatchCertificate.Decode(first) is Decoded<BatchCertificate>.Ok { Value: var certificate }
-            && Batch.Decode(second) is Decoded<Batch>.Ok { Value: var batch } && batch.Header == certificate.Header
+            && Batch.Decode(second) is Decoded<Batch>.Ok { Value: var batch }
+            && (batch.Context, batch.Header) == (certificate.Context, certificate.Header)
                 ? new(certificate, batch)
                 : null;
     }

@@ -1,3 +1,4 @@
+using Cloud.Protocol.Batches;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Locks;
@@ -38,9 +39,9 @@ internal sealed record GossipItem(GossipKey Key, Hash256 Subject, object Message
                 (new(GossipTopic.CheckpointCertificate, it.Slot, 0, (uint)it.Attestation), it.CheckpointHash),
             LockCertificate { Checkpoint: var it } => (new(GossipTopic.Lock, it.Slot), it.Hash),
             Evidence it => (new(GossipTopic.Evidence, it.Position.Slot), Hash256.Zero),
-            CertifiedBatch { Batch.Header: var it } =>
-                (new(GossipTopic.CertifiedBatch, it.Round.Slot, it.Listing is null ? 0u : 1u, it.Round.Index,
-                    it.Producer), it.Hash),
+            CertifiedBatch { Batch.Header: var it } => (GossipKey.Of(GossipTopic.CertifiedBatch, it), it.Hash),
+            BatchOffer { Batch.Header: var it } => (GossipKey.Of(GossipTopic.BatchOffer, it), it.Hash),
+            BatchReceipt it => (it.Offer with { Topic = GossipTopic.BatchReceipt }, it.Hash),
             PeerNote it => (new GossipKey((GossipTopic)it.Topic, it.Slot, 0, it.Round), Hash256.Zero),
             _ => throw new ArgumentException($"A {message.GetType().Name} is not gossiped.", nameof(message)),
         };
@@ -71,6 +72,8 @@ internal sealed record GossipItem(GossipKey Key, Hash256 Subject, object Message
             GossipTopic.Lock => Read<LockCertificate>(encoded),
             GossipTopic.Evidence => Read<Evidence>(encoded),
             GossipTopic.CertifiedBatch => CertifiedBatch.Decode(encoded),
+            GossipTopic.BatchOffer => BatchOffer.Decode(encoded),
+            GossipTopic.BatchReceipt => BatchReceipt.Decode(encoded),
             GossipTopic.BatchRequest or GossipTopic.BatchAnswer =>
                 Read<PeerNote>(encoded) is { } note && note.Topic == wire[0] ? note : null,
             _ => null,
@@ -97,6 +100,8 @@ internal sealed record GossipItem(GossipKey Key, Hash256 Subject, object Message
             LockCertificate it => it.Encode(),
             Evidence it => it.Encode(),
             CertifiedBatch it => it.Encode(),
+            BatchOffer it => it.Encode(),
+            BatchReceipt it => it.Encode(),
             PeerNote it => it.Encode(),
             _ => throw new InvalidOperationException("Only the identity of this message was kept."),
         };
@@ -108,7 +113,16 @@ internal sealed record GossipItem(GossipKey Key, Hash256 Subject, object Message
     {
         Flashblock it => this with { Message = it.Payload.Diff.BlockHash },
         ChunkProposal it => this with { Message = it.WithoutBodies() },
-        CertifiedBatch => this with { Message = Subject },
+        CertifiedBatch it => this with { Message = it.Certificate },
+        BatchOffer it => this with { Message = it.Proposal },
+        _ => this,
+    };
+
+    /// <summary>A pooled message as it travels; null if it needs a batch that is not found by its hash.</summary>
+    internal GossipItem? Restored(Func<Hash256, Batch?> find) => Message switch
+    {
+        BatchCertificate it => find(Subject) is { } batch ? Of(new CertifiedBatch(it, batch)) : null,
+        BatchProposal it => find(Subject) is { } batch ? Of(new BatchOffer(it, batch)) : null,
         _ => this,
     };
 

@@ -17,6 +17,12 @@ internal sealed class GossipPool(Func<ulong> neededFrom, TimeProvider time)
     private readonly SortedDictionary<ulong, List<Entry>> _slots = [];
     private readonly PriorityQueue<Entry, DateTimeOffset> _expiries = new();
 
+    // Each producer's newest batch and list. An honest one waits for no other, so no other is repeated.
+    private readonly Dictionary<(Address Producer, uint Kind), GossipKey> _newestOffers = [];
+
+    /// <summary>Pulsed for each new receipt of a batch.</summary>
+    internal Signal Receipts { get; } = new(time);
+
     /// <summary>Pulsed for each new note.</summary>
     internal Signal Notes { get; } = new(time);
 
@@ -70,11 +76,22 @@ internal sealed class GossipPool(Func<ulong> neededFrom, TimeProvider time)
             {
                 ListOf(_slots, item.Key.Slot).Add(entry);
             }
+
+            if (item.Key is { Topic: GossipTopic.BatchOffer } offer
+                && _newestOffers.GetValueOrDefault((offer.Producer, offer.Chunk)) is var newest
+                && (offer.Slot, offer.Index).CompareTo((newest.Slot, newest.Index)) >= 0)
+            {
+                _newestOffers[(offer.Producer, offer.Chunk)] = offer;
+            }
         }
 
         if (item.Key.Topic >= GossipTopic.BatchRequest)
         {
             Notes.Pulse();
+        }
+        else if (item.Key.Topic == GossipTopic.BatchReceipt)
+        {
+            Receipts.Pulse();
         }
 
         return true;
@@ -96,6 +113,15 @@ internal sealed class GossipPool(Func<ulong> neededFrom, TimeProvider time)
         lock (_gate)
         {
             return _positions.ContainsKey(key);
+        }
+    }
+
+    /// <summary>Whether an offer is its producer's newest, and has no certificate.</summary>
+    internal bool IsAwaited(GossipKey offer)
+    {
+        lock (_gate)
+        {
+            return IsNewest(offer) && !_positions.ContainsKey(offer.SupersededBy!.Value);
         }
     }
 
@@ -167,7 +193,10 @@ internal sealed class GossipPool(Func<ulong> neededFrom, TimeProvider time)
     private IEnumerable<Entry> Offered() => _slots.Values.SelectMany(static list => list)
         .Where(entry => !entry.Item.Key.IsAgeless || entry.Item.Key.Slot >= neededFrom())
         .Where(entry => entry.Item.Key.Topic != GossipTopic.Skip || _positions[entry.Item.Key][^1] == entry)
+        .Where(entry => entry.Item.Key.Offer is not { } offer || IsNewest(offer))
         .Where(entry => entry.Item.Key.SupersededBy is not { } better || !_positions.ContainsKey(better));
+
+    private bool IsNewest(GossipKey offer) => _newestOffers.GetValueOrDefault((offer.Producer, offer.Chunk)) == offer;
 
     /// <summary>A proposer may sign more proposals than are kept. The certified one always finds room.</summary>
     private Hash256? FindCertified(GossipKey key) =>
@@ -181,6 +210,10 @@ internal sealed class GossipPool(Func<ulong> neededFrom, TimeProvider time)
             _encodings.Remove(entry.Encoding);
             Remove(_positions, entry.Item.Key, entry);
             Remove(_slots, entry.Item.Key.Slot, entry);
+            if (IsNewest(entry.Item.Key))
+            {
+                _newestOffers.Remove((entry.Item.Key.Producer, entry.Item.Key.Chunk));
+            }
         }
     }
 
@@ -207,6 +240,7 @@ internal sealed class GossipPool(Func<ulong> neededFrom, TimeProvider time)
             writer.Write((ulong)item.Key.Chunk);
             writer.Write((ulong)item.Key.Index);
             writer.Write(Address.AsSpan(item.Key.Signer));
+            writer.Write(item.Key.Producer);
             writer.Write(subject);
             return BinaryPrimitives.ReadUInt64BigEndian(Keccak256.Hash(writer.WrittenSpan).ToArray());
         }

@@ -17,7 +17,12 @@ namespace Cloud.Network.Gossiping;
 
 /// <summary>Which messages a node accepts from its peers, and for how long. Thread-safe.</summary>
 internal sealed class GossipRules(
-    RollupSettings rollup, ICommittees committees, NoteRules notes, ILocal<IReplicaReader> replica, TimeProvider time)
+    RollupSettings rollup,
+    ICommittees committees,
+    NoteRules notes,
+    GossipPool pool,
+    ILocal<IReplicaReader> replica,
+    TimeProvider time)
 {
     private const ulong EvidenceSlots = 64;
 
@@ -33,7 +38,11 @@ internal sealed class GossipRules(
     {
         _ when key.IsAgeless => time.GetUtcNow() + (Timetable.Timing.Slot * ConsensusTimetable.LateSlots),
         GossipTopic.Flashblock or GossipTopic.FlashblockVote => Timetable.ReceiveDeadline(key.Slot),
-        GossipTopic.ChunkVote or GossipTopic.CertifiedBatch => Timetable.AttestationDeadline(key.Slot),
+        GossipTopic.ChunkVote => Timetable.AttestationDeadline(key.Slot),
+        GossipTopic.CertifiedBatch or GossipTopic.BatchOffer or GossipTopic.BatchReceipt =>
+            key.Chunk == 0 && rollup.Batches is { } batches
+                ? Timetable.FrameEnd(key.Slot) + batches.Rules.Lifetime
+                : Timetable.AttestationDeadline(key.Slot),
         GossipTopic.Evidence => Timetable.AttestationDeadline(key.Slot + EvidenceSlots),
         _ => Timetable.AttestationDeadline(key.Slot + 1),
     } + ConsensusTimetable.ClockTolerance;
@@ -86,7 +95,7 @@ internal sealed class GossipRules(
             {
                 GossipTopic.Evidence => OfOffence(item.By(signer)),
                 GossipTopic.FlashblockVote or GossipTopic.ChunkVote or GossipTopic.CheckpointVote
-                    or GossipTopic.Ballot or >= GossipTopic.Skip => item.By(signer),
+                    or GossipTopic.Ballot or GossipTopic.Skip or >= GossipTopic.BatchReceipt => item.By(signer),
                 _ => item,
             }, null),
 
@@ -100,6 +109,13 @@ internal sealed class GossipRules(
 
     private static Validity Of(CertificateCheck check) =>
         check is CertificateCheck.Valid ? new Validity.Accepted(default) : Reject(RejectReason.InvalidSignature);
+
+    private static Validity? Of(BatchRefusal? refusal) => refusal switch
+    {
+        null => new Validity.Accepted(default),
+        { Fault: BatchFault.Expired or BatchFault.TooFarAhead } => null,
+        _ => Reject(RejectReason.InvalidSignature),
+    };
 
     /// <summary>One piece of evidence is enough for each offender, slot and kind of message.</summary>
     private static GossipItem OfOffence(GossipItem item)
@@ -135,12 +151,13 @@ internal sealed class GossipRules(
             LockCertificate { Data: null } when rollup.LocksNameBlobs => null,
             LockCertificate it => Of(it.Check(rollup.Domains, committee)),
             CertifiedBatch it when rollup.Batches is { } batches =>
-                batches.Validate(it.Certificate, committee, time.GetUtcNow()) switch
-                {
-                    null => new Validity.Accepted(default),
-                    { Fault: BatchFault.Expired or BatchFault.TooFarAhead } => null,
-                    _ => Reject(RejectReason.InvalidSignature),
-                },
+                Of(batches.Validate(it.Certificate, committee, time.GetUtcNow())),
+            BatchOffer it when rollup.Batches is { } batches =>
+                Of(batches.Validate(it.Proposal, committee, time.GetUtcNow())),
+            BatchReceipt it =>
+                Array.Find(pool.At<BatchProposal>(it.Offer), offer => offer.Header.Hash == it.Hash) is { } answered
+                    ? Verify(answered.Header.Statement, it.Signed, committee)
+                    : null,
             _ => Reject(RejectReason.Inconsistent),
         };
     }
@@ -152,12 +169,14 @@ internal sealed class GossipRules(
     private Validity Verify(FlashblockVote vote, Committee committee)
     {
         Duty duty = Duty.FlashblockAttestation(vote.Slot, committee.ProposerAt(vote.Slot), vote.Chunk, vote.Index);
-        return Signature.DecodeStrict(vote.Signed, out Signature signature) == SignatureFault.None
-            && rollup.Domains.TryRecover(new Statement(duty, vote.BlockHash), signature, out Address signer)
-            && committee.IndexOf(signer) >= 0
-                ? new Validity.Accepted(signer)
-                : Reject(RejectReason.InvalidSignature);
+        return Verify(new Statement(duty, vote.BlockHash), vote.Signed, committee);
     }
+
+    private Validity Verify(Statement statement, byte[] signed, Committee committee) =>
+        Signature.DecodeStrict(signed, out Signature signature) == SignatureFault.None
+        && rollup.Domains.TryRecover(statement, signature, out Address signer) && committee.IndexOf(signer) >= 0
+            ? new Validity.Accepted(signer)
+            : Reject(RejectReason.InvalidSignature);
 
     private Validity Verify(Evidence evidence, Committee committee) => Travels(evidence)
         && evidence.Verify(rollup.Domains) is EvidenceVerdict.Proven { Offender: var offender }

@@ -27,6 +27,9 @@ internal enum GossipTopic : byte
     /// <summary>A member's skip or stand-in.</summary>
     Skip = 14,
 
+    BatchOffer = 15,
+    BatchReceipt = 16,
+
     BatchRequest = 19,
     BatchAnswer = 20,
 }

@@ -2,6 +2,8 @@ using System.Buffers.Binary;
 using System.Collections.Immutable;
 using Cloud.Consensus.Ports;
 using Cloud.Network.Links;
+using Cloud.Protocol.Batches;
+using Cloud.Protocol.Primitives;
 using Cloud.Replica.Node;
 using Cloud.Replica.Views;
 
@@ -17,6 +19,9 @@ internal sealed class PeerSync(
     TimeProvider time)
 {
     private const int MaxIds = 65_536;
+
+    // Bytes of batches in answer to one status. All that a peer has missed at once could overfill its link.
+    private const int MaxBatchBytes = 4 << 20;
 
     // In requests: a status costs a walk through the pool.
     private const int StatusCost = 40;
@@ -111,7 +116,9 @@ internal sealed class PeerSync(
 
         // What came just now is still on its way to the peer, unless the link is newer.
         DateTimeOffset settled = time.GetUtcNow() - (options.SyncInterval / 2);
-        GossipItem[] missing = pool.FindMissing(inventory, settled > peer.Since ? settled : peer.Since);
+        long batchBytes = 0;
+        IEnumerable<GossipItem> missing = pool.FindMissing(inventory, settled > peer.Since ? settled : peer.Since)
+            .Select(item => item.Restored(FindBatch)).OfType<GossipItem>();
         foreach (ImmutableArray<byte[]> part in PeerFrame.Split(missing.Select(static item => item.Encode())))
         {
             if (!peer.IsSilos && !peer.Budget.Served.TryTake(part.Sum(static item => item.Length)))
@@ -121,5 +128,11 @@ internal sealed class PeerSync(
 
             peer.Send(new PeerFrame(FrameKind.Gossip, [], part));
         }
+
+        Batch? FindBatch(Hash256 hash) => replica.Node.Batches!.Find(in hash).Batch is { } batch
+            && batch.Header.Expiry >= (ulong)time.GetUtcNow().ToUnixTimeMilliseconds()
+            && (batchBytes += batch.Header.Length) <= MaxBatchBytes
+                ? batch
+                : null;
     }
 }

@@ -2,6 +2,7 @@ using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
 using Cloud.Consensus.Signing;
 using Cloud.Duties;
+using Cloud.Protocol.Batches;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
@@ -19,9 +20,11 @@ internal sealed class Handshake(
     // Anybody can connect, and a remote signer charges for each signature.
     private readonly TokenBucket _signatures = new(rate: 4, capacity: 128, scope.Time);
 
+    private IngestMode Ingest => rollup.Batches is null ? IngestMode.Leader : IngestMode.Certified;
+
     internal PeerFrame Hello(byte[] nonce) => new(
         FrameKind.Hello,
-        [Version, rollup.Context.ChainId, (ulong)scope.Now.ToUnixTimeMilliseconds()],
+        [Version, rollup.Context.ChainId, (ulong)scope.Now.ToUnixTimeMilliseconds(), (ulong)Ingest],
         [Address.AsSpan(rollup.Context.Rollup).ToArray(), options.Genesis.ToArray(), nonce]);
 
     /// <summary>Why a peer's first frame is refused; null if its last item is its nonce.</summary>
@@ -36,7 +39,7 @@ internal sealed class Handshake(
         if (hello is not
             {
                 Kind: FrameKind.Hello,
-                Numbers: [_, var chainId, var clock],
+                Numbers: [_, var chainId, var clock, var ingest],
                 Items: [{ Length: Address.Length } contract, { Length: Hash256.Length } hash, { Length: NonceLength }],
             })
         {
@@ -48,6 +51,13 @@ internal sealed class Handshake(
         {
             return Refusals.Of(
                 PeerFault.OtherRollup, Invariant($"The peer has chain {chainId} at {address}, genesis {genesis}."));
+        }
+
+        // Block 0 does not commit to the mode, and L1 lacks the genesis file of an older rollup.
+        if (ingest != (ulong)Ingest)
+        {
+            string own = Ingest == IngestMode.Leader ? "leader" : "certified";
+            return Refusals.Of(PeerFault.OtherIngest, $"This node has --ingest {own}, and the peer has not.");
         }
 
         double skew = Math.Abs((double)clock - scope.Now.ToUnixTimeMilliseconds()) / 1000;

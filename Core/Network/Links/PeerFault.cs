@@ -44,4 +44,7 @@ internal enum PeerFault : byte
 
     /// <summary>The node is starting or stopping.</summary>
     NotRunning = 14,
+
+    /// <summary>Only one of the two nodes has certified batches.</summary>
+    OtherIngest = 15,
 }

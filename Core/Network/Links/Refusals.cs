@@ -10,6 +10,7 @@ internal static class Refusals
     {
         PeerFault.OtherVersion or PeerFault.Undecodable => "Run the same release on both nodes.",
         PeerFault.OtherRollup => "Check the peer's URL, and that both nodes have the same genesis.json.",
+        PeerFault.OtherIngest => "Give both nodes the genesis.json of the deployment, which has the ingest mode.",
         PeerFault.ClockSkew => "Synchronise both clocks, for example with NTP.",
         PeerFault.UnknownKey => "Register the key with cloud validator register, or follow without a key.",
         PeerFault.TooManyPeers => "Dial another node, such as a follower.",

@@ -21,6 +21,7 @@ internal sealed class GossipDelivery(
     FeedReceiver receiver,
     IHandover handover,
     PeerBatchVotes batchVotes,
+    OfferAnswers offers,
     RollupSettings rollup,
     ILocal<IImportingReplica> replica,
     IChunkTallies chunkTallies,
@@ -72,6 +73,9 @@ internal sealed class GossipDelivery(
             case CertifiedBatch { Certificate: var certificate, Batch: var batch }:
                 scope.Runner.Start(
                     DutyKind.Batch, slot, () => receiver.TakeBatch([certificate.Encode(), batch.Encode()]));
+                break;
+            case BatchOffer offer:
+                scope.Runner.Start(DutyKind.Batch, slot, () => offers.AnswerAsync(item.Key, offer));
                 break;
             case PeerNote request when item.Key.Topic == GossipTopic.BatchRequest:
                 scope.Runner.Start(DutyKind.Request, slot, () => batchVotes.AnswerAsync(request, item.Key.Signer));

@@ -1,7 +1,9 @@
 using System.Diagnostics.Metrics;
+using Cloud.Consensus.Batches;
 using Cloud.Consensus.Cluster;
 using Cloud.Consensus.Duties;
 using Cloud.Consensus.Feed;
+using Cloud.Consensus.Members;
 using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
 using Cloud.Consensus.Signing;
@@ -47,6 +49,7 @@ internal sealed class PeerNetwork : IFrameHandler
         PipelineOptions pipeline,
         LocalReplica replica,
         IValidatorKeys keys,
+        Residents residents,
         ICommittees committees,
         SiloTurns turns,
         AlarmRegistry alarms,
@@ -62,7 +65,7 @@ internal sealed class PeerNetwork : IFrameHandler
         metrics.Observe(Router, () => Pool.Count);
 
         NoteRules noteRules = new(rollup, committees);
-        GossipRules rules = new(rollup, committees, noteRules, replica, time);
+        GossipRules rules = new(rollup, committees, noteRules, Pool, replica, time);
         Gossip = new Gossip(Router, Pool, rules, metrics, scope);
         NoteSigner notes = new(Gossip, Pool, keys, rollup, scope);
         _sync = new PeerSync(Router, Pool, options, replica, time);
@@ -73,6 +76,8 @@ internal sealed class PeerNetwork : IFrameHandler
 
         BatchVotes = new PeerBatchVotes(
             own.BatchSigners, Router, Pool, notes, keys, rollup, replica, committees, scope);
+        BatchMembers = new PeerBatchMembers(
+            new OwnBatchMembers(own.Validators), Router, Gossip, Pool, pulls, keys, rollup, pipeline, scope);
         ChunkTallies = new PeerChunkTallies(own.ChunkTallies, Router, Gossip, Pool, pulls, committees);
         SlotTallies = new PeerSlotTallies(own.SlotTallies, Router, Gossip, Pool, pulls, rollup, options, time);
         Archive = new PeerArchive(own.Archive, Router, pulls);
@@ -84,9 +89,11 @@ internal sealed class PeerNetwork : IFrameHandler
         Transactions = new TransactionGossip(_relay, resending, replica, own.Validators, scope);
         _keeper = new LockedDataKeeper(pulls, replica);
         _alarms = new PeerAlarms(Router, Gossip, keys, rollup, options, committees, alarms, time);
+        Requests requests = new(pipeline.CallTimeout, scope);
         _newDelivery = (receiver, handover) => new GossipDelivery(
-            receiver, handover, BatchVotes, rollup, replica, own.ChunkTallies, own.SlotTallies, own.Slasher,
-            scope);
+            receiver, handover, BatchVotes,
+            new OfferAnswers(receiver, residents, keys, committees, Gossip, Pool, requests, scope),
+            rollup, replica, own.ChunkTallies, own.SlotTallies, own.Slasher, scope);
     }
 
     internal PeerRouter Router { get; }
@@ -98,6 +105,8 @@ internal sealed class PeerNetwork : IFrameHandler
     internal TransactionGossip Transactions { get; }
 
     internal PeerBatchVotes BatchVotes { get; }
+
+    internal PeerBatchMembers BatchMembers { get; }
 
     internal PeerChunkTallies ChunkTallies { get; }
 
@@ -207,6 +216,12 @@ internal sealed class PeerNetwork : IFrameHandler
         foreach (object certificate in view.Locks.Concat<object>(view.Views.All))
         {
             Gossip.Publish(certificate, isUrgent: false);
+        }
+
+        if (_replica.Node.Lists?.Newest is { } newest
+            && _replica.Node.Batches!.Find(newest.Header.Hash).Batch is { } list)
+        {
+            Gossip.Publish(new CertifiedBatch(newest, list), isUrgent: false);
         }
     }
 

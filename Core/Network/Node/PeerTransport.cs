@@ -75,7 +75,7 @@ internal sealed class PeerTransport(
     public void Announce(BatchCertificate certificate, Batch batch, bool isRepeated)
     {
         own.Gossip.Announce(certificate, batch, isRepeated);
-        if (network.Router.HasPeers)
+        if (IsActive)
         {
             network.Gossip.Publish(new CertifiedBatch(certificate, batch));
         }

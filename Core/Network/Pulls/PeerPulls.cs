@@ -3,6 +3,7 @@ using Cloud.Consensus.Ports;
 using Cloud.Network.Gossiping;
 using Cloud.Network.Links;
 using Cloud.Network.Ports;
+using Cloud.Protocol.Batches;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Locks;
@@ -164,6 +165,19 @@ internal sealed class PeerPulls(PullClient client, GossipRules rules, IBlobShelf
         }
 
         return true;
+    }
+
+    /// <summary>The batch or list with a hash; null if no peer serves it.</summary>
+    internal async Task<Batch?> PullBatchAsync(SigningContext context, Hash256 hash)
+    {
+        Batch? found = null;
+        await client.AskAsync(new(RequestKind.Batch) { Hashes = [hash] }, items =>
+        {
+            found = items is [var encoded] && GossipItem.Read<Batch>(encoded) is { Header.Terms: not null } batch
+                && (batch.Context, batch.Header.Hash) == (context, hash) ? batch : null;
+            return new(found is not null ? AnswerUse.Enough : items.IsEmpty ? AnswerUse.Partial : AnswerUse.Invalid);
+        });
+        return found;
     }
 
     private static IEnumerable<T> Of<T>(List<GossipItem> items) =>

@@ -79,6 +79,9 @@ internal sealed class PullServer(
             { Kind: RequestKind.Lock } => Encode([await replica.Node.FindLockAsync(slot)]),
             { Kind: RequestKind.Blob, Hashes: [var hash] } =>
                 await blobs.FindAsync(hash, scope.Stopped) is { } blob ? [blob.ToArray()] : [],
+            { Kind: RequestKind.Batch, Hashes: [var hash] }
+                when replica.Node.Batches?.Find(in hash).Batch is { } batch && batch.Header.Hash == hash =>
+                [batch.Encode()],
             _ => [],
         };
     }

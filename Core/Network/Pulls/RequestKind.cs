@@ -19,4 +19,7 @@ internal enum RequestKind : byte
 
     /// <summary>The hashes of so many first chunks of a slot, and then that of the last with its flag set.</summary>
     ChunkHashes = 7,
+
+    /// <summary>A batch or list, by its hash.</summary>
+    Batch = 8,
 }

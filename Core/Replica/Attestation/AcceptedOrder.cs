@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Cloud.Execution.Building;
 using Cloud.Execution.Ordering;
+using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
 using Cloud.Protocol.Transactions;
@@ -28,6 +29,17 @@ internal sealed class AcceptedOrder(
     internal int? PlaceOfHead(ulong slot) =>
         lists.OrderOf(slot).PlaceAfter(BlocksOf(slot, tree.Head.Hash).SelectMany(HashesOf));
 
+    /// <summary>A chunk's share, with room for the oldest waiting batch that only the slot's rest can hold.</summary>
+    /// <remarks>In busy slots no share ever grows to it, and its producer's later batches wait behind it.</remarks>
+    internal ChunkLimits Widen(ChunkLimits share, ChunkLimits rest)
+    {
+        ChunkLimits large = store.FindWaiting().Select(static one => one.Header)
+            .Select(static batch => new ChunkLimits(batch.Load!.Gas, (int)batch.Load.Count, batch.Length))
+            .FirstOrDefault(size => ChunkLimits.Min(size, share) != size && ChunkLimits.Min(size, rest) == size);
+        ChunkLimits more = ChunkLimits.Min(large, rest.Minus(share));
+        return new(share.Gas + more.Gas, share.Transactions + more.Transactions, share.Data + more.Data);
+    }
+
     /// <summary>Makes a chunk take its transactions from the order.</summary>
     internal ChunkPlan Apply(ChunkPlan plan, ulong slot, IEnumerable<EmittedFlashblock> emitted)
     {
@@ -45,14 +57,17 @@ internal sealed class AcceptedOrder(
     }
 
     /// <summary>Judges a block and the blocks of its slot below it.</summary>
-    internal List<Task<OrderVerdict>> Judge(ulong slot, Hash256 hash)
+    /// <param name="slot">The slot.</param>
+    /// <param name="hash">The block, or the parent of the open one.</param>
+    /// <param name="open">A chunk under construction to judge as well; null for none.</param>
+    internal List<Task<OrderVerdict>> Judge(ulong slot, Hash256 hash, PendingBlock? open)
     {
         if (IsExempt(slot))
         {
             return [];
         }
 
-        if (tree.Find(in hash)?.Slot != slot)
+        if (open?.Chunk != 0 && tree.Find(in hash)?.Slot != slot)
         {
             return [Task.FromResult<OrderVerdict>(new OrderVerdict.Unknown())];
         }
@@ -60,9 +75,12 @@ internal sealed class AcceptedOrder(
         FixedOrder order = lists.OrderOf(slot);
         List<Task<OrderVerdict>> verdicts = [];
         int from = 0;
-        foreach (ExecutedBlock block in BlocksOf(slot, hash))
+        IEnumerable<Judged> blocks = BlocksOf(slot, hash)
+            .Select(one => new Judged(slot, one.Proposal!.Header.Index, one.Hash, one.Header, one.Transactions))
+            .Concat(open is null ? [] : [new Judged(slot, open.Chunk, open.Hash, open.Header, [.. open.Transactions])]);
+        foreach (Judged block in blocks)
         {
-            ImmutableArray<Hash256> included = [.. HashesOf(block)];
+            ImmutableArray<Hash256> included = [.. HashesOf(block.Transactions)];
             if (order.PlaceAfter(included, from) is not { } end)
             {
                 return [Task.FromResult<OrderVerdict>(new OrderVerdict.Unknown())];
@@ -99,7 +117,7 @@ internal sealed class AcceptedOrder(
         return blocks;
     }
 
-    private Task<OrderVerdict> Repeat(ExecutedBlock block, FixedOrder order, int from, ImmutableArray<Hash256> included)
+    private Task<OrderVerdict> Repeat(Judged block, FixedOrder order, int from, ImmutableArray<Hash256> included)
     {
         if (_repeated.TryGetValue(block.Hash, out Task<OrderVerdict>? known) && !known.IsFaulted)
         {
@@ -116,7 +134,7 @@ internal sealed class AcceptedOrder(
             _repeated.Remove(gone);
         }
 
-        (ulong slot, uint index) = (block.Slot!.Value, block.Proposal!.Header.Index);
+        (ulong slot, uint index) = (block.Slot, block.Index);
         ChunkContext context = rules.ContextOf(
             parent.Header, parent.Hash, slot, index, block.Header.FeeRecipient,
             pending.HashesAbove(parent.Hash, parent.Header.Number), block.Header.ExtraData) with
@@ -130,4 +148,7 @@ internal sealed class AcceptedOrder(
                 ? new OrderVerdict.Omits(index, omitted)
                 : new OrderVerdict.Follows()));
     }
+
+    private sealed record Judged(
+        ulong Slot, uint Index, Hash256 Hash, BlockHeader Header, ImmutableArray<Transaction> Transactions);
 }

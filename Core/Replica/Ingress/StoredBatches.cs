@@ -106,7 +106,9 @@ internal sealed class StoredBatches(
             }
         }
 
-        DateTimeOffset chainTime = ChainTime;
+        // A later slot may still adopt a chunk without a lock, and members then check it against its lists.
+        DateTimeOffset chainTime = tree.Chain.Where(block => block.Number > tree.Tips.Tips.Locked.Number)
+            .Select(block => timetable.Consensus.AttestationDeadline(block.Slot!.Value)).Append(ChainTime).Min();
         foreach (BatchHeader waiting in store.FindWaiting().Select(static certificate => certificate.Header))
         {
             if (lists.HasSkipped(waiting))

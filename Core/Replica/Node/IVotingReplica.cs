@@ -6,6 +6,7 @@ using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Voting;
 using Cloud.Replica.Chain;
+using Cloud.Replica.Chains;
 using Cloud.Replica.Feed;
 
 namespace Cloud.Replica.Node;
@@ -28,6 +29,9 @@ internal interface IVotingReplica : IReplicaReader
         ChunkProposal proposal, DateTimeOffset deadline, CancellationToken cancellationToken);
 
     Task<OrderVerdict> CheckOrderAsync(ulong slot, Hash256 block);
+
+    /// <summary>Whether a chunk under construction and its slot's blocks below it follow the accepted order.</summary>
+    Task<OrderVerdict> CheckOrderAsync(PendingBlock open);
 
     Task<(bool IsOpen, bool Agrees)> CompareAsync(Hash256 own, Hash256 other);
 

@@ -1,6 +1,7 @@
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Batches;
+using Cloud.Replica.Chains;
 
 namespace Cloud.Replica.Node;
 
@@ -51,9 +52,15 @@ public sealed partial class ReplicaNode
     }
 
     /// <summary>Whether an executed block and its slot's blocks below it follow the accepted order.</summary>
-    public async Task<OrderVerdict> CheckOrderAsync(ulong slot, Hash256 block)
+    public Task<OrderVerdict> CheckOrderAsync(ulong slot, Hash256 block) => CheckOrderAsync(slot, block, null);
+
+    Task<OrderVerdict> IVotingReplica.CheckOrderAsync(PendingBlock open) =>
+        CheckOrderAsync(open.Slot, open.Header.ParentHash, open);
+
+    private async Task<OrderVerdict> CheckOrderAsync(ulong slot, Hash256 block, PendingBlock? open)
     {
-        foreach (Task<OrderVerdict> one in _order is null ? [] : await _turns.AskAsync(_ => _order.Judge(slot, block)))
+        foreach (Task<OrderVerdict> one in
+            _order is null ? [] : await _turns.AskAsync(_ => _order.Judge(slot, block, open)))
         {
             if (await one is not OrderVerdict.Follows and var verdict)
             {

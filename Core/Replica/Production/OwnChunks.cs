@@ -78,6 +78,7 @@ internal sealed class OwnChunks(
         Address feeRecipient = session?.Base.FeeRecipient ?? request.FeeRecipient;
         Bytes extraData = session?.Base.ExtraData ?? fees.ExtraDataAfter(parent);
         ChunkLimits used = parent.UsedInSlot(request.Slot);
+        ChunkLimits share = rules.In(request.Slot).ShareAfter(in used, request.ChunksLeft);
         DateTimeOffset earliest = request.Deadline - timetable.Consensus.Timing.Chunk;
         DateTimeOffset begun = emitted is null
             ? now
@@ -88,7 +89,7 @@ internal sealed class OwnChunks(
             Context = rules.ContextOf(
                 parent.Header, parent.Hash, request.Slot, request.Index, in feeRecipient,
                 pending.HashesAbove(parent.Hash, parent.Header.Number), extraData) with { Deposits = deposits },
-            Limits = rules.In(request.Slot).ShareAfter(in used, request.ChunksLeft),
+            Limits = order?.Widen(share, rules.In(request.Slot).LimitsAfter(in used)) ?? share,
             Schedule = timetable.Flashblocks(begun > earliest ? begun : earliest, request.Deadline, request.Index == 0),
             MaxTransactionGas = options.MaxTransactionGas,
             FlashblockSpacing = SpacingIn(timetable),

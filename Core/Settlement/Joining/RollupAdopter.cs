@@ -33,11 +33,9 @@ public sealed class RollupAdopter(IL1Client l1)
     public static Adoption.Refused? RefuseMembers(RollupDeployment deployment)
     {
         ArgumentNullException.ThrowIfNull(deployment);
-        string? reason = !deployment.Rules.LocksNameBlobs ? Invariant($"has contracts of version {deployment.Version}")
-            : deployment.Genesis.Batches is not null ? "uses certified batches (--ingest certified)"
-            : null;
-        return reason is null ? null : new(
-            $"The rollup {deployment.Genesis.Rollup} {reason}, so other installations cannot join its committee.",
+        return deployment.Rules.LocksNameBlobs ? null : new(
+            Invariant($"The rollup {deployment.Genesis.Rollup} has contracts of version {deployment.Version}, ")
+                + "so other installations cannot join its committee.",
             "Follow it with --follow, or ask its operator to host your validator.");
     }
 

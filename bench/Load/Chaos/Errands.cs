@@ -1,8 +1,10 @@
+using System.Net.Http.Json;
 using System.Text.Json.Nodes;
 using Cloud.Harness;
 using Cloud.Load.Operators;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Contracts;
+using Cloud.Settlement.Deployment;
 using Cloud.Settlement.L1;
 using Cloud.Testing;
 
@@ -39,6 +41,7 @@ internal sealed class Errands(Run run, PublicL1 l1, Site site, CloudCommand clou
         Item.Tokens => DepositTokensAsync(),
         Item.Governance => ExecuteChangeAsync(),
         Item.JoinAndExit => ReplaceValidatorAsync(),
+        Item.HostedValidator => HostValidatorAsync(),
         _ => Task.CompletedTask,
     };
 
@@ -136,6 +139,43 @@ internal sealed class Errands(Run run, PublicL1 l1, Site site, CloudCommand clou
         await run.WaitAsync(Site.EpochSlots + 1);
         Address leaver = site.Deployment.Genesis.Validators[0];
         await cloud.TryAsync(CloudCommand.Owner, "validator", "exit", $"{leaver}", "--data", site.Origin);
+    }
+
+    /// <summary>One call has a host join. Ends when L1 has a slot that the customer's validator has proposed.</summary>
+    private async Task HostValidatorAsync()
+    {
+        (Machine host, Installation founder) = (site.ValidatorHost!, site.Gateways[0].Node);
+        string keys = Path.Combine(host.Data, RollupKeys.FileName);
+        while (!File.Exists(keys) && !await run.UntilAsync(0, JoinAsync))
+        {
+            await run.WaitAsync(1);
+        }
+
+        string validator = $"{RollupKeys.LoadOrCreate(keys, 0).Signers[0].Address}";
+        while (!await run.UntilAsync(0, async () => (await founder.ListAsync("slots", run.Token)).Exists(IsItsOwn)))
+        {
+            await run.WaitAsync(1);
+        }
+
+        run.Say($"L1 has a slot of the hosted validator {validator}");
+
+        bool IsItsOwn(JsonNode slot) => $"{slot["proposer"]}" == validator && $"{slot["result"]}" == "checkpoint-mined";
+
+        async Task<bool> JoinAsync()
+        {
+            using HttpRequestMessage request =
+                new(HttpMethod.Post, new Uri(host.Node.Url, $"operator/v1/rollups/{Site.HostedName}/join?wait=false"));
+            request.Headers.Authorization = new("Bearer", CloudCommand.OperatorKey);
+            request.Content = JsonContent.Create(new JsonObject
+            {
+                ["peers"] = new JsonArray($"{founder.Api}"),
+                ["rollup"] = $"{site.Rollup}",
+                ["withdrawer"] = $"{TestAccount.Of(24).Address}",
+            });
+            using HttpResponseMessage answer = await host.Node.Http.SendAsync(request, run.Token);
+            run.Say($"{host} is asked to join: {await answer.Content.ReadAsStringAsync(run.Token)}");
+            return answer.IsSuccessStatusCode;
+        }
     }
 
     private async Task<L1Account> OpenAccountAsync(int number)

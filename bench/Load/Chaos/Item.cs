@@ -38,6 +38,7 @@ internal enum Item
     Tokens,
     Governance,
     JoinAndExit,
+    HostedValidator,
 
     // Mishaps.
     Kill,

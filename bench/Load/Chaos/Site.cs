@@ -51,6 +51,9 @@ internal sealed class Site(Run run, PublicL1 l1, CloudCommand cloud) : IAsyncDis
     /// <summary>The host to which the rollup will move; null for none.</summary>
     internal Machine? NextHost { get; private set; }
 
+    /// <summary>Another operator's host, which is empty until a customer has it join; null for none.</summary>
+    internal Machine? ValidatorHost { get; private set; }
+
     internal LinkProxy? Links { get; private set; }
 
     internal PostgreSqlServer? Database { get; private set; }
@@ -90,6 +93,7 @@ internal sealed class Site(Run run, PublicL1 l1, CloudCommand cloud) : IAsyncDis
             // Short chunks give many blocks for little CPU. A block keeps room for the largest transaction.
             .. run.Scenario.Blocks > 0 ? (string[])["--chunk", "1s", "--max-gas", "6"] : ["--chunk", "3s"],
             .. run.Has(Item.SecondProver) ? (string[])["--second-prover", $"{SecondKey.Address}"] : [],
+            .. run.Has(Item.HostedValidator) ? (string[])["--open-registration"] : [],
             .. provers.SelectMany(static prover => (string[])["--prover", $"{prover}"]),
             .. run.Has(Item.ProverAwayPastWindow) ? (string[])["--proof-window", $"{ShortProofWindow}"] : [],
         ];
@@ -332,6 +336,13 @@ internal sealed class Site(Run run, PublicL1 l1, CloudCommand cloud) : IAsyncDis
         {
             NextHost = AddHost("next-host");
             Directory.Delete(NextHost.Data);
+        }
+
+        if (run.Has(Item.HostedValidator))
+        {
+            ValidatorHost = AddHost("validator-host");
+            ValidatorHost.Settings["Silo__Peers__AllowPrivateAddresses"] = "true";
+            Directory.Delete(ValidatorHost.Data);
         }
 
         string peers = string.Join(',', Gateways.Append(NextHost).OfType<Machine>().Select(one => one.Node.Api));

@@ -40,7 +40,10 @@ internal sealed class FinalChecks(SharedRollup rollup, PromiseWatch promises, Cl
         IEnumerable<double> medians = times.Chunk((times.Length / Parts) + 1).Select(part => Percentiles.Of(part).P50);
         claims.Say($"p50 in {Parts} parts of the run, ms: {string.Join(' ', medians.Select(ms => (int)ms))}");
         Percentiles took = Percentiles.Of(times);
-        double limit = (AttestationInterval + (LinkProxy.Delay * 2 * RoundTrips)).TotalMilliseconds;
+
+        // A transaction first waits for its producer's round, and for the quorums of its batch and its list.
+        TimeSpan ordering = rollup.Deployment.Genesis.Batches?.Interval + (LinkProxy.Delay * 2 * 2) ?? TimeSpan.Zero;
+        double limit = (ordering + AttestationInterval + (LinkProxy.Delay * 2 * RoundTrips)).TotalMilliseconds;
         claims.Check(
             took.P50 <= limit,
             Invariant($"from sending to attested: p50 {took.P50} ms, at most {limit}; p99 {took.P99}, max {took.Max}"));

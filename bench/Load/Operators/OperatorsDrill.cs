@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Diagnostics;
+using Cloud.Protocol.Batches;
 using Cloud.Testing;
 using Cloud.Traffic;
 using static System.FormattableString;
@@ -23,7 +24,7 @@ internal sealed class OperatorsDrill(
 
     private readonly PromiseWatch _promises = new();
 
-    internal static Command Create()
+    internal static Command Create(Option<IngestMode> ingest)
     {
         Option<int?> seconds = Number(
             "--seconds",
@@ -45,9 +46,9 @@ internal sealed class OperatorsDrill(
         Command command = new(
             Name,
             "Four operators and a watchtower as processes, 40 ms apart, under load and faults: no attested promise "
-                + "breaks, everything reaches L1, and a quorum takes at most 440 ms at p50")
+                + "breaks, everything reaches L1, and a quorum takes at most 440 ms at p50 (850 with batches)")
         {
-            seconds, tps, faults, down, cutAt, cutFor,
+            seconds, tps, faults, down, cutAt, cutFor, ingest,
         };
         command.SetAction((arguments, cancellation) =>
         {
@@ -58,7 +59,10 @@ internal sealed class OperatorsDrill(
                 [.. Enum.GetValues<OperatorFault>().Where(one => chosen.Contains(FaultNames[(int)one]))],
                 TimeSpan.FromSeconds(arguments.GetValue(down) ?? 30),
                 TimeSpan.FromSeconds(arguments.GetValue(cutAt) ?? 7),
-                TimeSpan.FromSeconds(arguments.GetValue(cutFor) ?? 35));
+                TimeSpan.FromSeconds(arguments.GetValue(cutFor) ?? 35))
+            {
+                Ingest = arguments.GetValue(ingest),
+            };
             return DrillChain.RunAsync(
                 options.Duration + TimeSpan.FromMinutes(20), token => RunAsync(options, token), cancellation);
         });
@@ -83,7 +87,7 @@ internal sealed class OperatorsDrill(
     private async Task RunAsync()
     {
         TestAccount[] users = [.. Enumerable.Range(0, UsersOfMember * rollup.Members.Length).Select(TestAccount.Of)];
-        await rollup.DeployAsync(users);
+        await rollup.DeployAsync(users, options.Ingest);
         using CancellationTokenSource over = CancellationTokenSource.CreateLinkedTokenSource(token);
         Task[] watches =
         [

@@ -1,3 +1,5 @@
+using Cloud.Protocol.Batches;
+
 namespace Cloud.Load.Operators;
 
 /// <summary>What the command line of the drill asks for.</summary>
@@ -8,4 +10,8 @@ namespace Cloud.Load.Operators;
 /// <param name="CutAt">From the start of the slot before the member's own to the cut.</param>
 /// <param name="CutFor">How long the cut lasts.</param>
 internal sealed record OperatorsOptions(
-    TimeSpan Duration, int Tps, IReadOnlyList<OperatorFault> Faults, TimeSpan Down, TimeSpan CutAt, TimeSpan CutFor);
+    TimeSpan Duration, int Tps, IReadOnlyList<OperatorFault> Faults, TimeSpan Down, TimeSpan CutAt, TimeSpan CutFor)
+{
+    /// <summary>How the rollup takes transactions in.</summary>
+    internal IngestMode Ingest { get; init; }
+}

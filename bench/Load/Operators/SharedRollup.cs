@@ -1,5 +1,6 @@
 using System.Net.Http.Json;
 using Cloud.Load.Age;
+using Cloud.Protocol.Batches;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
@@ -69,7 +70,7 @@ internal sealed class SharedRollup : IAsyncDisposable
         : null;
 
     /// <summary>Deploys the rollup. Its founder keeps one validator, too few for a committee.</summary>
-    internal async Task DeployAsync(IEnumerable<TestAccount> users)
+    internal async Task DeployAsync(IEnumerable<TestAccount> users, IngestMode ingest)
     {
         await L1.HurryAsync(CloudAsync(
             Founder,
@@ -77,6 +78,7 @@ internal sealed class SharedRollup : IAsyncDisposable
                 "deploy", "--committee", "4", "--min-committee", "3", "--open-registration",
                 "--l1-block", "2s", "--slot", "12s", "--chunk", "2s",
                 "--epoch-slots", $"{EpochSlots}", "--max-backlog", "144s",
+                "--ingest", ingest == IngestMode.Certified ? "certified" : "leader",
                 .. users.SelectMany(static user => (string[])["--fund", $"{user.Address}"]),
             ]));
         Deployment = RollupDeployment.Load(Founder.Folder)!;

@@ -38,6 +38,7 @@ public sealed class BadPeerScenarios
         await Refuse(PeerFault.ClockSkew, "6.0 s", static hello => WithNumber(hello, 2, hello.Numbers[2] + 6000));
         await Refuse(PeerFault.ClockSkew, "6.0 s", static hello => WithNumber(hello, 2, hello.Numbers[2] - 6000));
         await Refuse(PeerFault.ClockSkew, "NTP", static hello => WithNumber(hello, 2, ulong.MaxValue));
+        await Refuse(PeerFault.OtherIngest, "--ingest leader", static hello => WithNumber(hello, 3, 1));
         await Refuse(PeerFault.BadHandshake, "no hello", static _ => new(FrameKind.Gossip, [], []));
 
         static PeerFrame WithNumber(PeerFrame hello, int place, ulong number) =>

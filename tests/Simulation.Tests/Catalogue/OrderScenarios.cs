@@ -145,6 +145,7 @@ public sealed class OrderScenarios
         await p.Until(() => stored.All(one => StatusOf(p, honest, one.Batch.Hashes[0])?.Level >= 5));
         Assert.DoesNotContain(p.Signed, signed => SiloOf(p, signed.Validator) != builder
             && signed.Duty is { Slot: 1, Attestation: AttestationKind.Executed });
+        Assert.Equal(0, p.AttestedPromises(honest).Broken);
         Assert.Contains(Breaks(p, honest, stored[0].Batch.Hashes[0]), reason => reason is BreakReason.NotExecuted);
 
         // The first proposer that knows the accepted order builds nothing on them, and passes them.
@@ -232,6 +233,46 @@ public sealed class OrderScenarios
     });
 
     [Fact]
+    public void A_transaction_above_the_share_of_a_busy_chunk_does_not_hold_up_its_producer() => Run(
+        async p =>
+        {
+            int[] alike = [.. Enumerable.Range(0, 8).GroupBy(user => ProducerOf(p, user)).MaxBy(its => its.Count())!];
+            int other = Enumerable.Range(0, 8).Except(alike).First();
+            Hash256 large = (await p.Submit(alike[0], p.Depositor, default, 0, gas: 4_950_000))!.Value;
+            await p.Until(() => StatusOf(p, 0, large) is TransactionStatus.Stored, Soon);
+            Hash256 small = (await p.Submit(alike[1], 0))!.Value;
+            while (p.Now < p.Timetable.FrameStart(3))
+            {
+                await p.Submit(other, 0);
+                await p.Delay(p.Setup.Slot / 12);
+            }
+
+            Assert.All([small, large], hash => Assert.True(StatusOf(p, 0, hash)?.Level >= 4, "it still waits"));
+            Assert.Empty(Breaks(p, 0, large));
+        },
+        slotGas: 5_000_000);
+
+    [Fact]
+    public void A_producer_cannot_keep_a_transaction_in_batches_that_no_chunk_holds() => Run(
+        async p =>
+        {
+            Address bad = ProducerOf(p, 0);
+            p.RefuseToSign = (key, duty) => key == bad && duty.Attestation == AttestationKind.Stored;
+            ForgedBatches forged = new(p, bad);
+            Bytes[] held = [Transfer(p, 0, 0), .. Enumerable.Repeat(forged.Rubbish(0), 240)];
+            for (ulong slot = 2; slot <= 6; slot++)
+            {
+                Batch batch = forged.Make([.. held]);
+                BatchCertificate certificate = Assert.Single(await forged.CertifyAsync(batch));
+                Array.ForEach(Silos, silo => _ = p.Replica(silo).BatchCertifiedAsync(batch, certificate));
+                await p.UntilSlot(slot);
+            }
+
+            Assert.True(StatusOf(p, 0, Keccak256.Hash(held[0].Span))?.Level >= 4, "it still waits");
+        },
+        slotGas: 5_000_000);
+
+    [Fact]
     public void A_successor_does_not_sign_a_list_that_a_member_has_made_up() => Run(async p =>
     {
         int builder = SiloOf(p, p.ProposerOf(1));
@@ -273,14 +314,14 @@ public sealed class OrderScenarios
         Assert.Empty(Breaks(p, 0, old.Hashes[0]));
     });
 
-    private static void Run(Func<SimulatedPipeline, Task> scenario) => PipelineTest.Run(
+    private static void Run(Func<SimulatedPipeline, Task> scenario, ulong? slotGas = null) => PipelineTest.Run(
         async pipeline =>
         {
             await pipeline.UntilSlot(1);
             await scenario(pipeline);
             await pipeline.SettleAsync();
         },
-        new PipelineSetup { Batches = new BatchRules(), Validators = 7 });
+        new PipelineSetup { Batches = new BatchRules(), Validators = 7, SlotGas = slotGas });
 
     private static Bytes Transfer(SimulatedPipeline pipeline, int user, ulong nonce) =>
         SimulatedPipeline.Transfer(pipeline.Genesis.Chain.ChainId, user, nonce);

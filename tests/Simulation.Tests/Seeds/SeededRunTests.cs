@@ -64,6 +64,13 @@ public sealed class SeededRunTests
         Assert.Empty(Failures(1, 4, PipelineSetup.ForSeeds().On(SimulatedTransport.Peers).WithAllFaults(), 1, 12));
 
     [Fact]
+    public void No_invariant_breaks_between_installations_with_certified_batches_and_all_faults()
+    {
+        PipelineSetup setup = PipelineSetup.ForSeeds().On(SimulatedTransport.Peers).WithAllFaults();
+        Assert.Empty(Failures(1, 4, setup with { Batches = new BatchRules { Lifetime = setup.Slot * 3 } }, 4, 12));
+    }
+
+    [Fact]
     public void A_displaced_deposit_voids_a_lock_that_came_after_all_keys_were_restored() =>
         Assert.Empty(Failures(46, 46, PipelineSetup.ForSeeds().On(SimulatedTransport.Local).WithAllFaults(), 1, 50));
 

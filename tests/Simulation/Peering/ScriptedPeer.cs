@@ -46,7 +46,10 @@ internal sealed class ScriptedPeer
     /// <summary>The first frame of an honest peer.</summary>
     internal PeerFrame Hello => new(
         FrameKind.Hello,
-        [Handshake.Version, _pipeline.Genesis.Context.ChainId, (ulong)_pipeline.Now.ToUnixTimeMilliseconds()],
+        [
+            Handshake.Version, _pipeline.Genesis.Context.ChainId, (ulong)_pipeline.Now.ToUnixTimeMilliseconds(),
+            (ulong)_pipeline.Genesis.Ingest,
+        ],
         [Address.AsSpan(_pipeline.Genesis.Rollup).ToArray(), new PeerOptions().Genesis.ToArray(), _nonce]);
 
     /// <summary>Dials and shakes hands: as a member with a key, else as a follower.</summary>

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Cloud.Grains.Interfaces.Validators;
+using Cloud.Network.Gossiping;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Primitives;
 using Microsoft.Extensions.DependencyInjection;
@@ -42,8 +43,11 @@ internal sealed class ForgedBatches(SimulatedPipeline pipeline, Address producer
         }
     }
 
+    internal BatchOffer Offer(Batch batch) =>
+        new(new BatchProposal(batch.Context, batch.Header, pipeline.Sign(producer, batch.Header.Proposal)), batch);
+
     internal Task<BatchSignature?> AskAsync(Address member, Batch batch) =>
-        pipeline.Ask(pipeline.Grains.Validator(member).RequestBatchSignature(new BatchProposal(batch.Context, batch.Header, pipeline.Sign(producer, batch.Header.Proposal))));
+        pipeline.Ask(pipeline.Grains.Validator(member).RequestBatchSignature(Offer(batch).Proposal));
 
     /// <summary>Asks every other member for all of the batches, each in another order.</summary>
     /// <returns>The certificates that came of it.</returns>

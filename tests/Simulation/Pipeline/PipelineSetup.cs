@@ -104,6 +104,9 @@ public sealed record PipelineSetup
     /// <summary>Most transactions of a slot; null for the default.</summary>
     public int? SlotTransactions { get; init; }
 
+    /// <summary>Most gas of a slot, and of a block; null for the default.</summary>
+    public ulong? SlotGas { get; init; }
+
     /// <summary>The rules of certified batches; null where the proposer takes transactions in.</summary>
     public BatchRules? Batches { get; init; }
 

@@ -85,6 +85,9 @@ public sealed partial class SimulatedPipeline
             Accounts = [.. Enumerable.Range(0, setup.Users).Select(user => new GenesisAccount(AddressOf(KeyOf(user)), UInt256.Parse("1000000000000000000000")))],
         };
         Genesis = setup.SlotTransactions is { } most ? Genesis with { SlotLimits = Genesis.SlotLimits with { Transactions = (ulong)most } } : Genesis;
+        Genesis = setup.SlotGas is { } gas
+            ? Genesis with { GasLimit = gas, SlotLimits = Genesis.SlotLimits with { Gas = gas } }
+            : Genesis;
         Settings = new RollupSettings(Genesis.Context, Protocol.Time.Timetable.Create(timing, setup.Budgets).OrThrow(), Genesis.Committee, scheme: SimulatedSignatures.Instance, batches: setup.Batches)
         {
             LocksNameBlobs = setup.ContractVersion >= 3,
@@ -313,13 +316,14 @@ public sealed partial class SimulatedPipeline
     /// <param name="to">The contract; null for a creation.</param>
     /// <param name="data">Call data or init code.</param>
     /// <param name="silo">The silo; null for the user's own.</param>
+    /// <param name="gas">The gas limit.</param>
     /// <returns>The transaction's hash; null where the silo is down or does not take it.</returns>
-    public Task<Hash256?> Submit(int user, Address? to, Bytes data, int? silo = null) => Submit(user, silo, nonce => new TransactionFields
+    public Task<Hash256?> Submit(int user, Address? to, Bytes data, int? silo = null, ulong gas = 200_000) => Submit(user, silo, nonce => new TransactionFields
     {
         Type = TransactionType.DynamicFee,
         ChainId = Genesis.Chain.ChainId,
         Nonce = nonce,
-        GasLimit = 200_000,
+        GasLimit = gas,
         MaxFeePerGas = 10_000_000_000,
         MaxPriorityFeePerGas = 1_000_000,
         To = to,

@@ -208,7 +208,7 @@ internal sealed class Traitor(SimulatedPipeline pipeline, Address self, Action<o
     private async Task SplitRound()
     {
         ForgedBatches forged = new(pipeline, self);
-        if (await forged.CertifyAsync(forged.Make(forged.Rubbish(0)), forged.Make(forged.Rubbish(1))) is [var first, _])
+        if (await CertifyAsync(forged.Make(forged.Rubbish(0)), forged.Make(forged.Rubbish(1))) is [var first, _])
         {
             pipeline.Invariants.Break($"9: {self} has two certificates in {first.Header.Round}");
         }
@@ -219,10 +219,16 @@ internal sealed class Traitor(SimulatedPipeline pipeline, Address self, Action<o
             Batch early = forged.List(null);
             await pipeline.Delay(pipeline.Setup.Batches!.Interval);
             if (pipeline.Timetable.BuildingSlotAt(pipeline.Now) == slot
-                && await forged.CertifyAsync(early, forged.List(null)) is [_, _])
+                && await CertifyAsync(early, forged.List(null)) is [_, _])
             {
                 pipeline.Invariants.Break($"9: {self} has two first lists in slot {slot}");
             }
+        }
+
+        Task<BatchCertificate[]> CertifyAsync(params Batch[] rivals)
+        {
+            Array.ForEach(rivals, rival => spread?.Invoke(forged.Offer(rival)));
+            return forged.CertifyAsync(rivals);
         }
     }
 }

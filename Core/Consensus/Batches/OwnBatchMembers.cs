@@ -1,0 +1,15 @@
+using Cloud.Consensus.Ports;
+using Cloud.Protocol.Batches;
+using Cloud.Protocol.Primitives;
+
+namespace Cloud.Consensus.Batches;
+
+/// <summary>The members of this installation. A request has no body: each silo fetches that once.</summary>
+internal sealed class OwnBatchMembers(IValidators validators) : IBatchMembers
+{
+    public Task<BatchAnswer> RequestSignature(Address member, BatchProposal proposal, Batch batch) =>
+        validators.Find(member).RequestBatchSignature(proposal);
+
+    public Task<Batch?> RequestBatch(Address member, Hash256 hash, ulong expiry) =>
+        validators.Find(member).RequestBatch(hash, expiry);
+}
