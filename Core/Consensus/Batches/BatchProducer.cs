@@ -29,11 +29,14 @@ internal sealed class BatchProducer(
     ICommittees committees,
     DutyScope scope)
 {
+    // How long a transaction is left to another member's batch that no list names.
+    private static readonly TimeSpan Patience = 2 * AccountPartition.HandOver;
+
     private readonly TaskScheduler _turns = TaskScheduler.Current;
     private readonly BatchRules _rules = batches.Validator.Rules;
 
-    // For each waiting transaction, the batch to which this member has left it.
-    private Dictionary<Hash256, Hash256> _leftTo = [];
+    // For each waiting transaction, the batch to which this member has left it, and since when.
+    private Dictionary<Hash256, Left> _leftTo = [];
     private BatchRound? _used;
     private int _isWanted;
     private bool _isRunning;
@@ -121,14 +124,19 @@ internal sealed class BatchProducer(
         // A batch that no chunk can hold would keep this producer's later ones out until it expires.
         BlockRules rules = replica.Node.Rules.In(round.Slot);
         ChunkLimits most = rules.LimitsAfter(default);
-        Dictionary<Hash256, Hash256> before = _leftTo;
+        Dictionary<Hash256, Left> before = _leftTo;
         _leftTo = [];
+
+        // Where this member's own batches wait as long, a copy would only add to the backlog.
+        bool isBehind = replica.Node.Batches!.FindWaiting().Any(one => one.Header.Producer == self
+            && !IsListed(one.Header)
+            && scope.Now - _rules.StartOf(one.Header.Round, rollup.Timetable.Consensus) >= Patience);
         IReadOnlyList<(Transaction Transaction, Hash256? Anchor)> taken = replica.Node.Pool.Unranked(
             sender => AccountPartition.WaitOf(committee, position, in sender),
             Batch.MaxTransactions,
             (int)Math.Min(_rules.MaxBytes, most.Data),
             Math.Min(replica.Node.Options.MaxTransactionGas, most.Gas),
-            hash => LeavesToItsBatch(hash, before));
+            hash => LeavesToItsBatch(hash, before, isBehind));
         if (taken.Count == 0)
         {
             return null;
@@ -163,17 +171,27 @@ internal sealed class BatchProducer(
         return (batch, committee);
     }
 
-    /// <summary>Another member's batch gets one chance with a transaction.</summary>
+    /// <summary>Another member's batch gets one short chance with a transaction.</summary>
     /// <remarks>Else a producer could keep it for ever, in one batch after another that no chunk holds.</remarks>
-    private bool LeavesToItsBatch(Hash256 transaction, Dictionary<Hash256, Hash256> before)
+    private bool LeavesToItsBatch(Hash256 transaction, Dictionary<Hash256, Left> before, bool isBehind)
     {
         BatchHeader? batch = replica.Node.Batches!.PlaceOf(transaction)?.Certificate.Header;
-        Hash256? first = before.TryGetValue(transaction, out Hash256 known) ? known : batch?.Hash;
-        if (first is not null)
+        if (!before.TryGetValue(transaction, out Left first))
         {
-            _leftTo[transaction] = first.Value;
+            if (batch is null)
+            {
+                return false;
+            }
+
+            first = new Left(batch.Hash, scope.Now);
         }
 
-        return batch is not null && (batch.Producer == self || batch.Hash == first);
+        _leftTo[transaction] = first;
+        return batch is not null && (batch.Producer == self
+            || (batch.Hash == first.Batch && (isBehind || scope.Now - first.Since < Patience || IsListed(batch))));
     }
+
+    private bool IsListed(BatchHeader batch) => replica.Node.Lists!.Newest?.Header.Listing!.HasPassed(batch) == true;
+
+    private readonly record struct Left(Hash256 Batch, DateTimeOffset Since);
 }

@@ -80,7 +80,7 @@ internal sealed partial class CertifiedBatches(
         DateTimeOffset now = scope.Now;
         FetchMissing();
         _waiting.RemoveAll(
-            waiting => waiting.Batch.Header.Expiry < (ulong)now.ToUnixTimeMilliseconds() || !IsNeeded(waiting.Batch));
+            waiting => replica.Node.Lists!.HasExpired(waiting.Batch.Header, now) || !IsNeeded(waiting.Batch));
         int repeated = 0;
         for (int i = 0; i < _waiting.Count && repeated < RepeatedAtOnce; i++)
         {
@@ -119,10 +119,11 @@ internal sealed partial class CertifiedBatches(
     private async Task<Batch?> CheckAsync(BatchCertificate certificate, Batch? batch, bool isListed)
     {
         Committee? committee = await committees.OfNearSlot(rollup, scope.Time, certificate.Header.Round.Slot);
+        DateTimeOffset at = replica.Node.Lists!.JudgedAt(certificate.Header, scope.Now);
 
         // The voters of a list have checked its certificates, at the list's time and not by this clock.
         if ((!isListed || committee is null)
-            && await work.Run(() => validator.Validate(certificate, committee, scope.Now)) is { } refusal)
+            && await work.Run(() => validator.Validate(certificate, committee, at)) is { } refusal)
         {
             LogRefused(scope.Logger, refusal.Fault, refusal.Detail);
             return null;

@@ -9,6 +9,7 @@ using Cloud.Grains.Hosting;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Primitives;
+using Cloud.Replica.Batches;
 using Cloud.Replica.Node;
 
 namespace Cloud.Consensus.Batches;
@@ -161,8 +162,7 @@ internal sealed class ListProposer(
         long signatures = Batch.MaxBytes / 2;
         foreach (BatchCertificate one in waiting.TakeWhile(_ => listed.Count < BatchList.MaxCertificates))
         {
-            ChunkLimits size = new(one.Header.Load!.Gas, (int)one.Header.Load.Count, one.Header.Length);
-            if (heldUp.Contains(one.Header.Producer) || ChunkLimits.Min(in size, in room) != size
+            if (heldUp.Contains(one.Header.Producer) || !ChunkRoom.Holds(room, one.Header)
                 || one.Signatures.Length > signatures)
             {
                 heldUp.Add(one.Header.Producer);
@@ -170,7 +170,7 @@ internal sealed class ListProposer(
             }
 
             listed.Add(one);
-            room = room.Minus(in size);
+            room = room.Minus(ChunkRoom.SizeOf(one.Header));
             signatures -= one.Signatures.Length;
         }
 
@@ -183,12 +183,11 @@ internal sealed class ListProposer(
         List<Batch> served = [];
         TaskCompletionSource enough = new();
         (int answered, int open) = (0, committee.Size);
-        foreach (Address member in committee.Members)
+        foreach (Task<Batch[]?> asked in members.RequestNewestLists(committee.Members, slot))
         {
             scope.Runner.Start(DutyKind.Batch, slot, async () =>
             {
-                Batch[]? answer = await requests.Ask(members.RequestBatch(member, BatchList.NewestOf(slot), 0)
-                    .Map(static Batch[] (list) => list is null ? [] : [list]));
+                Batch[]? answer = await requests.Ask(asked);
                 served.AddRange(answer?.Where(list => list.Header.Round.Slot == slot) ?? []);
                 answered += answer is null ? 0 : 1;
                 if (--open == 0 || answered >= committee.Quorum)

@@ -1,3 +1,4 @@
+using Cloud.Consensus.Duties;
 using Cloud.Consensus.Ports;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Primitives;
@@ -12,4 +13,10 @@ internal sealed class OwnBatchMembers(IValidators validators) : IBatchMembers
 
     public Task<Batch?> RequestBatch(Address member, Hash256 hash, ulong expiry) =>
         validators.Find(member).RequestBatch(hash, expiry);
+
+    public Task<Batch[]?>[] RequestNewestLists(IEnumerable<Address> members, ulong slot) =>
+    [
+        .. members.Select(member => RequestBatch(member, BatchList.NewestOf(slot), 0)
+            .Map<Batch?, Batch[]?>(static list => list is null ? [] : [list])),
+    ];
 }

@@ -1,11 +1,7 @@
 using System.Collections.Immutable;
 using Cloud.Execution.Building;
-using Cloud.Execution.Evm;
-using Cloud.Execution.Processing;
-using Cloud.Execution.State;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
-using Cloud.Storage;
 
 namespace Cloud.Execution.Ordering;
 
@@ -28,41 +24,7 @@ public static class FixedOrderCheck
         ImmutableArray<Hash256> included,
         Action<Transaction, Exception> faulted)
     {
-        using ChunkExecution execution = new(parent, context);
-        foreach (Transaction deposit in context.Deposits)
-        {
-            _ = execution.Execute(deposit, deposit.Deposit!.From);
-        }
-
-        for (int next = 0; next < included.Length && order.At(from++) is { } item;)
-        {
-            bool isIncluded = item.Hash == included[next];
-            next += isIncluded ? 1 : 0;
-            if ((isIncluded || !item.IsAnchored)
-                && order.TryOpen(item, out Transaction? transaction, out Address sender)
-                && IsDue(transaction, in sender) && !isIncluded)
-            {
-                return item.Hash;
-            }
-        }
-
-        return null;
-
-        bool IsDue(Transaction transaction, in Address sender)
-        {
-            try
-            {
-                // What does not fit belongs at the start of the next chunk.
-                return transaction.GasLimit > context.GasLimit - Math.Min(context.GasLimit, execution.Used.Gas)
-                    || execution.Execute(transaction, in sender) is TransactionResult.Included;
-            }
-            catch (Exception exception) when (exception is not (StateUnavailableException or StateCorruptException
-                or AncestorUnavailableException or ObjectDisposedException or StorageException))
-            {
-                faulted(transaction, exception);
-                execution.Recover();
-                return false;
-            }
-        }
+        using OrderReplay replay = new(order, from, parent, context, faulted);
+        return replay.FindOmitted(included);
     }
 }

@@ -85,7 +85,7 @@ internal sealed class Gossip(
         return fresh.Count > 0;
     }
 
-    /// <summary>Checks a peer's messages, and relays those that are new and valid.</summary>
+    /// <summary>Checks a peer's messages, and relays those that are new and valid, except offers.</summary>
     /// <returns>Those messages.</returns>
     internal async ValueTask<List<GossipItem>> ReceiveAsync(PeerSession peer, ImmutableArray<byte[]> wires)
     {
@@ -112,7 +112,11 @@ internal sealed class Gossip(
             {
                 metrics.OnMessage("accepted");
                 accepted.Add(valid);
-                relayed.Add(wire);
+                if (valid.Message is not BatchOffer)
+                {
+                    relayed.Add(wire);
+                }
+
                 if (valid.Key.Topic != GossipTopic.Evidence)
                 {
                     _heard[valid.Key.Signer] = scope.Now;
@@ -128,6 +132,10 @@ internal sealed class Gossip(
         router.Broadcast(FrameKind.Gossip, relayed, peer);
         return accepted;
     }
+
+    /// <summary>Relays an offer that is stored here. Only the store checks its body and its budget.</summary>
+    internal void Relay(BatchOffer offer, PeerSession? source) =>
+        router.Broadcast(FrameKind.Gossip, [GossipItem.Of(offer).Encode()], source);
 
     /// <summary>A flashblock precedes its votes on every link. Votes for others would crowd the tally.</summary>
     private bool IsWanted(GossipItem item) => rules.IsCurrent(item.Key) && pool.Wants(item)

@@ -37,6 +37,8 @@ internal sealed class GossipRules(
     internal DateTimeOffset ExpiryOf(GossipKey key) => key.Topic switch
     {
         _ when key.IsAgeless => time.GetUtcNow() + (Timetable.Timing.Slot * ConsensusTimetable.LateSlots),
+        GossipTopic.CertifiedBatch when key.Chunk == 1 && time.GetUtcNow() > Timetable.AttestationDeadline(key.Slot)
+            && replica.Node.Lists?.Unlocked.Contains(key.Slot) == true => time.GetUtcNow() + Timetable.Timing.Slot,
         GossipTopic.Flashblock or GossipTopic.FlashblockVote => Timetable.ReceiveDeadline(key.Slot),
         GossipTopic.ChunkVote => Timetable.AttestationDeadline(key.Slot),
         GossipTopic.CertifiedBatch or GossipTopic.BatchOffer or GossipTopic.BatchReceipt =>
@@ -150,8 +152,8 @@ internal sealed class GossipRules(
             // A relay could cut off the blobs, and the rest would keep the whole lock out.
             LockCertificate { Data: null } when rollup.LocksNameBlobs => null,
             LockCertificate it => Of(it.Check(rollup.Domains, committee)),
-            CertifiedBatch it when rollup.Batches is { } batches =>
-                Of(batches.Validate(it.Certificate, committee, time.GetUtcNow())),
+            CertifiedBatch it when rollup.Batches is { } batches => Of(batches.Validate(
+                it.Certificate, committee, replica.Node.Lists!.JudgedAt(it.Batch.Header, time.GetUtcNow()))),
             BatchOffer it when rollup.Batches is { } batches =>
                 Of(batches.Validate(it.Proposal, committee, time.GetUtcNow())),
             BatchReceipt it =>

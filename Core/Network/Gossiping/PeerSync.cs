@@ -117,7 +117,10 @@ internal sealed class PeerSync(
         // What came just now is still on its way to the peer, unless the link is newer.
         DateTimeOffset settled = time.GetUtcNow() - (options.SyncInterval / 2);
         long batchBytes = 0;
+
+        // Offers wait for a vote, and lists lead to the batches that matter. Other batches get the bytes that are left.
         IEnumerable<GossipItem> missing = pool.FindMissing(inventory, settled > peer.Since ? settled : peer.Since)
+            .OrderBy(static item => item.Key is { Topic: GossipTopic.CertifiedBatch, Chunk: 0 })
             .Select(item => item.Restored(FindBatch)).OfType<GossipItem>();
         foreach (ImmutableArray<byte[]> part in PeerFrame.Split(missing.Select(static item => item.Encode())))
         {
@@ -130,7 +133,7 @@ internal sealed class PeerSync(
         }
 
         Batch? FindBatch(Hash256 hash) => replica.Node.Batches!.Find(in hash).Batch is { } batch
-            && batch.Header.Expiry >= (ulong)time.GetUtcNow().ToUnixTimeMilliseconds()
+            && !replica.Node.Lists!.HasExpired(batch.Header, time.GetUtcNow())
             && (batchBytes += batch.Header.Length) <= MaxBatchBytes
                 ? batch
                 : null;

@@ -4,6 +4,7 @@ using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
 using Cloud.Duties;
 using Cloud.Network.Gossiping;
+using Cloud.Network.Links;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
@@ -32,9 +33,10 @@ internal sealed class GossipDelivery(
     /// <summary>Delivers new, verified messages.</summary>
     /// <param name="items">The messages.</param>
     /// <param name="isTallied">Whether the silo with the link has given them to the tallies.</param>
-    internal void Deliver(List<GossipItem> items, bool isTallied)
+    /// <param name="source">The peer that has gossiped them; null for a pull.</param>
+    internal void Deliver(List<GossipItem> items, bool isTallied, PeerSession? source = null)
     {
-        items.ForEach(ToProcess);
+        items.ForEach(item => ToProcess(item, source));
 
         // The signatures of one position go to its tally in one call. A silo may not have entered the slot of an old
         // certificate, so it hears from that tally only in the answer to its own call.
@@ -51,7 +53,7 @@ internal sealed class GossipDelivery(
     private bool IsTimely(ulong slot) =>
         scope.Now <= rollup.Timetable.Consensus.ReceiveDeadline(slot) + ConsensusTimetable.ClockTolerance;
 
-    private void ToProcess(GossipItem item)
+    private void ToProcess(GossipItem item, PeerSession? source)
     {
         ulong slot = item.Key.Slot;
         switch (item.Message)
@@ -75,7 +77,7 @@ internal sealed class GossipDelivery(
                     DutyKind.Batch, slot, () => receiver.TakeBatch([certificate.Encode(), batch.Encode()]));
                 break;
             case BatchOffer offer:
-                scope.Runner.Start(DutyKind.Batch, slot, () => offers.AnswerAsync(item.Key, offer));
+                scope.Runner.Start(DutyKind.Batch, slot, () => offers.AnswerAsync(item.Key, offer, source));
                 break;
             case PeerNote request when item.Key.Topic == GossipTopic.BatchRequest:
                 scope.Runner.Start(DutyKind.Request, slot, () => batchVotes.AnswerAsync(request, item.Key.Signer));

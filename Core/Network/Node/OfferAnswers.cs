@@ -5,6 +5,7 @@ using Cloud.Consensus.Ports;
 using Cloud.Consensus.Signing;
 using Cloud.Duties;
 using Cloud.Network.Gossiping;
+using Cloud.Network.Links;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Primitives;
 using Microsoft.Extensions.Logging;
@@ -24,25 +25,37 @@ internal sealed partial class OfferAnswers(
     DutyScope scope)
 {
     /// <summary>An offer comes once, so this node asks again in the producer's place.</summary>
-    internal Task AnswerAsync(GossipKey position, BatchOffer offer)
+    internal Task AnswerAsync(GossipKey position, BatchOffer offer, PeerSession? source)
     {
+        bool isRelayed = false;
         RetryPolicy policy = new(DateTimeOffset.FromUnixTimeMilliseconds((long)offer.Batch.Header.Expiry));
         return scope.Runner.RetryAsync(
             DutyKind.Batch,
             position.Slot,
             policy with { RetriesExceptions = true },
-            async attempt => (attempt > 1 && !pool.IsAwaited(position)) || await TryAsync(position, offer),
+            async attempt => (attempt > 1 && !pool.IsAwaited(position)) || await TryStoreAsync(),
             scope.Stopped);
+
+        async Task<bool> TryStoreAsync()
+        {
+            if (await receiver.StoreBatchAsync(offer.Proposal, offer.Batch) is { } refusal)
+            {
+                return IsFinal(position, refusal);
+            }
+
+            if (!isRelayed)
+            {
+                isRelayed = true;
+                gossip.Relay(offer, source);
+            }
+
+            return await TryAsync(position, offer);
+        }
     }
 
     /// <returns>False if asking again can help.</returns>
     private async Task<bool> TryAsync(GossipKey position, BatchOffer offer)
     {
-        if (await receiver.StoreBatchAsync(offer.Proposal, offer.Batch) is { } refusal)
-        {
-            return IsFinal(position, refusal);
-        }
-
         return await committees.OfSlot(position.Slot) is { } committee && Array.TrueForAll(
             await Task.WhenAll(committee.Members.Where(IsDue).Select(member => TryAsync(position, offer, member))),
             static isDone => isDone);

@@ -13,6 +13,7 @@ using Cloud.Network.Gossiping;
 using Cloud.Network.Links;
 using Cloud.Network.Ports;
 using Cloud.Network.Pulls;
+using Cloud.Protocol.Batches;
 using Cloud.Replica.Chains;
 using Cloud.Replica.Views;
 using Cloud.Settlement.Alarms;
@@ -150,7 +151,7 @@ internal sealed class PeerNetwork : IFrameHandler
         switch (frame)
         {
             case { Kind: FrameKind.Gossip }:
-                _delivery!.Deliver(await Gossip.ReceiveAsync(peer, frame.Items), isTallied: peer.IsSilos);
+                _delivery!.Deliver(await Gossip.ReceiveAsync(peer, frame.Items), isTallied: peer.IsSilos, peer);
                 break;
             case { Kind: FrameKind.Transactions }:
                 await _relay.ReceiveAsync(peer, frame.Items);
@@ -218,10 +219,13 @@ internal sealed class PeerNetwork : IFrameHandler
             Gossip.Publish(certificate, isUrgent: false);
         }
 
-        if (_replica.Node.Lists?.Newest is { } newest
-            && _replica.Node.Batches!.Find(newest.Header.Hash).Batch is { } list)
+        foreach (BatchCertificate? newest in
+            _replica.Node.Lists is { } lists ? lists.Unlocked.Select(lists.NewestOf).Append(lists.Newest) : [])
         {
-            Gossip.Publish(new CertifiedBatch(newest, list), isUrgent: false);
+            if (newest is not null && _replica.Node.Batches!.Find(newest.Header.Hash).Batch is { } list)
+            {
+                Gossip.Publish(new CertifiedBatch(newest, list), isUrgent: false);
+            }
         }
     }
 

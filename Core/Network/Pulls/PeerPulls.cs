@@ -180,6 +180,24 @@ internal sealed class PeerPulls(PullClient client, GossipRules rules, IBlobShelf
         return found;
     }
 
+    /// <summary>Each peer's newest list of a slot, unchecked; null if no member or dialed peer answers.</summary>
+    internal async Task<Batch[]?> PullNewestListsAsync(SigningContext context, ulong slot)
+    {
+        List<Batch> found = [];
+        bool isAnswered = await client.AskAsync(new(RequestKind.Batch) { Hashes = [BatchList.NewestOf(slot)] }, items =>
+        {
+            if (items is [var encoded] && GossipItem.Read<Batch>(encoded) is { Header.Listing: not null } list
+                && (list.Context, list.Header.Round.Slot) == (context, slot))
+            {
+                found.Add(list);
+                return new(AnswerUse.Partial);
+            }
+
+            return new(items.IsEmpty ? AnswerUse.Partial : AnswerUse.Invalid);
+        });
+        return isAnswered ? [.. found] : null;
+    }
+
     private static IEnumerable<T> Of<T>(List<GossipItem> items) =>
         items.Select(static item => item.Message).OfType<T>();
 

@@ -80,8 +80,7 @@ internal sealed class PullServer(
             { Kind: RequestKind.Blob, Hashes: [var hash] } =>
                 await blobs.FindAsync(hash, scope.Stopped) is { } blob ? [blob.ToArray()] : [],
             { Kind: RequestKind.Batch, Hashes: [var hash] }
-                when replica.Node.Batches?.Find(in hash).Batch is { } batch && batch.Header.Hash == hash =>
-                [batch.Encode()],
+                when replica.Node.Batches?.Find(in hash).Batch is { } batch => [batch.Encode()],
             _ => [],
         };
     }

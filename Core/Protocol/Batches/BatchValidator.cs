@@ -26,7 +26,7 @@ public sealed class BatchValidator(SigningDomains domains, ConsensusTimetable ti
     /// <param name="now">The present.</param>
     public BatchRefusal? Validate(BatchProposal proposal, Committee? committee, DateTimeOffset now) =>
         proposal.Context != domains.Context ? new BatchRefusal(BatchFault.OtherRollup, $"it is of chain {proposal.Context.ChainId}, rollup {proposal.Context.Rollup}")
-        : Validate(proposal.Header, committee, now)
+        : Validate(proposal.Header, committee, now) ?? RefuseLateList(proposal.Header, now)
             ?? (domains.TryRecover(proposal.Header.Proposal, proposal.Signature, out Address signer) && signer == proposal.Header.Producer
                 ? null
                 : new BatchRefusal(BatchFault.ProducerSignatureInvalid, $"{proposal.Header.Producer} did not sign it"));
@@ -65,6 +65,13 @@ public sealed class BatchValidator(SigningDomains domains, ConsensusTimetable ti
                 $"it declares {wanted.Load?.Gas} gas in {wanted.Load?.Count} transactions, "
                     + $"and has {gas} in {batch.Transactions.Length}");
     }
+
+    /// <summary>No chunk that executes it could arrive in time.</summary>
+    private BatchRefusal? RefuseLateList(BatchHeader header, DateTimeOffset now) =>
+        header.Listing is not null
+        && now > timetable.ReceiveDeadline(header.Round.Slot) + ConsensusTimetable.ClockTolerance
+            ? new BatchRefusal(BatchFault.Expired, $"the receive deadline of slot {header.Round.Slot} has passed")
+            : null;
 
     private BatchRefusal? Validate(BatchHeader header, Committee? committee, DateTimeOffset now)
     {

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Cloud.Execution.Building;
 using Cloud.Execution.Ordering;
+using Cloud.Protocol.Batches;
 using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
@@ -25,19 +26,41 @@ internal sealed class AcceptedOrder(
     // The blocks that were executed once more, because they leave something out.
     private readonly Dictionary<Hash256, Task<OrderVerdict>> _repeated = [];
 
+    // The check of the open chunk so far. A worker takes it out while it goes on with it.
+    private OrderReplay? _prefix;
+
+    /// <summary>The slots with a chunk, sealed or open, that a later slot may still adopt.</summary>
+    internal ImmutableArray<ulong> FindUnlocked() =>
+    [
+        .. tree.Blocks.Where(block => block.Number > tree.Tips.Tips.Locked.Number).Select(static block => block.Slot)
+            .OfType<ulong>().Union(pending.Above(tree.Head.Hash).Select(static open => open.Slot)).Order(),
+    ];
+
+    /// <summary>Refuses a batch that no chunk can hold: it would only keep its transactions waiting.</summary>
+    internal BatchRefusal? CheckLoad(BatchHeader batch)
+    {
+        ChunkLimits most = rules.In(batch.Round.Slot).LimitsAfter(default);
+        return batch.Load is null || ChunkRoom.Holds(most, batch)
+            ? null
+            : new BatchRefusal(
+                BatchFault.Malformed,
+                $"it exceeds a chunk's {most.Gas} gas, {most.Transactions} transactions or {most.Data} bytes");
+    }
+
     /// <summary>The place in a slot's order after the chain's head; null if the order here does not reach it.</summary>
     internal int? PlaceOfHead(ulong slot) =>
         lists.OrderOf(slot).PlaceAfter(BlocksOf(slot, tree.Head.Hash).SelectMany(HashesOf));
 
-    /// <summary>A chunk's share, with room for the oldest waiting batch that only the slot's rest can hold.</summary>
-    /// <remarks>In busy slots no share ever grows to it, and its producer's later batches wait behind it.</remarks>
-    internal ChunkLimits Widen(ChunkLimits share, ChunkLimits rest)
+    /// <summary>A chunk's share, with room for the large batches that are due.</summary>
+    internal ChunkLimits Widen(ulong slot, ChunkLimits share, ChunkLimits rest, DateTimeOffset now)
     {
-        ChunkLimits large = store.FindWaiting().Select(static one => one.Header)
-            .Select(static batch => new ChunkLimits(batch.Load!.Gas, (int)batch.Load.Count, batch.Length))
-            .FirstOrDefault(size => ChunkLimits.Min(size, share) != size && ChunkLimits.Min(size, rest) == size);
-        ChunkLimits more = ChunkLimits.Min(large, rest.Minus(share));
-        return new(share.Gas + more.Gas, share.Transactions + more.Transactions, share.Data + more.Data);
+        BatchTerms.Listing? listed = (lists.NewestOf(slot) ?? lists.Newest)?.Header.Listing;
+        return ChunkRoom.Widen(
+            share,
+            rest,
+            lists.FindPassed(slot, int.MaxValue).Select(static open => open.Header),
+            store.FindWaiting().Select(static one => one.Header).Where(
+                batch => listed?.HasPassed(batch) != true && batch.Expiry >= (ulong)now.ToUnixTimeMilliseconds()));
     }
 
     /// <summary>Makes a chunk take its transactions from the order.</summary>
@@ -141,12 +164,33 @@ internal sealed class AcceptedOrder(
         {
             Deposits = L1Inbox.Leading(block.Transactions),
         };
-        return _repeated[block.Hash] = work.RunAsync(() => Task.FromResult<OrderVerdict>(
-            FixedOrderCheck.FindOmitted(
-                order, from, parent.State, context, included, (cause, exception) => faulted(slot, cause, exception))
-                is { } omitted
-                ? new OrderVerdict.Omits(index, omitted)
-                : new OrderVerdict.Follows()));
+        bool isOpen = tree.Find(block.Hash) is null;
+        return _repeated[block.Hash] = work.RunAsync(() => Task.FromResult(Check()));
+
+        OrderVerdict Check()
+        {
+            OrderReplay? replay = Interlocked.Exchange(ref _prefix, null);
+            try
+            {
+                if (replay?.LeadsTo(order, parent.State, context, included) != true)
+                {
+                    replay?.Dispose();
+                    replay = new(order, from, parent.State, context, (cause, error) => faulted(slot, cause, error));
+                }
+
+                if (replay.FindOmitted(included) is { } omitted)
+                {
+                    return new OrderVerdict.Omits(index, omitted);
+                }
+
+                replay = isOpen ? Interlocked.Exchange(ref _prefix, replay) : replay;
+                return new OrderVerdict.Follows();
+            }
+            finally
+            {
+                replay?.Dispose();
+            }
+        }
     }
 
     private sealed record Judged(

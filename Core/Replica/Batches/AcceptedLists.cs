@@ -24,6 +24,9 @@ public sealed class AcceptedLists
     /// <summary>The certificate of the newest list; null for none.</summary>
     public BatchCertificate? Newest => _newest;
 
+    /// <summary>The slots that have a chunk without a lock here. Their accepted lists count at any age.</summary>
+    internal ImmutableArray<ulong> Unlocked { get; set; } = [];
+
     /// <summary>The slots with batches that the chain has not passed.</summary>
     internal ulong[] OpenSlots
     {
@@ -87,6 +90,17 @@ public sealed class AcceptedLists
             ];
         }
     }
+
+    /// <summary>Whether a certified batch or list is too old to be sent or taken.</summary>
+    internal bool HasExpired(BatchHeader header, DateTimeOffset now) =>
+        header.Expiry < (ulong)JudgedAt(header, now).ToUnixTimeMilliseconds();
+
+    /// <summary>The time at which to check a certificate. For an unlocked slot's list it stops at the expiry.</summary>
+    internal DateTimeOffset JudgedAt(BatchHeader header, DateTimeOffset now) =>
+        header.Listing is not null && Unlocked.Contains(header.Round.Slot)
+        && header.Expiry < (ulong)now.ToUnixTimeMilliseconds()
+            ? DateTimeOffset.FromUnixTimeMilliseconds((long)header.Expiry)
+            : now;
 
     internal FixedOrder OrderOf(ulong slot)
     {

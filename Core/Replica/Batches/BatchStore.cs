@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Collections.Immutable;
 using Cloud.Execution.Pool;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Crypto;
@@ -18,6 +19,9 @@ public sealed class BatchStore(BatchRules rules, ConsensusTimetable timetable) :
 
     // An honest proposer offers another list at a height only after a crash.
     private const int MaxListsAtHeight = 4;
+
+    // Bytes of a slot's lists without a certificate. Those with one name each batch only once.
+    private const int MaxOfferedListBytes = 2 * Batch.MaxBytes;
 
     private readonly Lock _gate = new();
     private readonly Dictionary<Hash256, Entry> _entries = [];
@@ -125,11 +129,14 @@ public sealed class BatchStore(BatchRules rules, ConsensusTimetable timetable) :
         {
             if (header.Listing is { Height: var height } && !_entries.ContainsKey(header.Hash))
             {
-                int rivals = _lists.GetValueOrDefault(BatchList.NewestOf(header.Round.Slot))
-                    ?.Count(list => list.Batch.Header.Listing!.Height == height) ?? 0;
-                return rivals < MaxListsAtHeight
-                    ? null
-                    : new BatchRefusal(BatchFault.Conflicting, $"{rivals} other lists have height {height}");
+                List<Entry> known = _lists.GetValueOrDefault(BatchList.NewestOf(header.Round.Slot)) ?? [];
+                int rivals = known.Count(list => list.Batch.Header.Listing!.Height == height);
+                long offered = BytesOf(known.FindAll(static list => list.Certificate is null));
+                return rivals >= MaxListsAtHeight
+                        ? new BatchRefusal(BatchFault.Conflicting, $"{rivals} other lists have height {height}")
+                    : offered + header.Length > MaxOfferedListBytes
+                        ? new BatchRefusal(BatchFault.ProducerBudgetExceeded, $"{offered} bytes of lists wait")
+                    : null;
             }
 
             if (_entries.ContainsKey(header.Hash) || !_charged.TryGetValue(header.Producer, out List<Entry>? charged) || BytesOf(charged) + header.Length <= rules.ProducerBudget)
@@ -167,6 +174,7 @@ public sealed class BatchStore(BatchRules rules, ConsensusTimetable timetable) :
                 Hash256 slot = BatchList.NewestOf(header.Round.Slot);
                 _lists.TryAdd(slot, []);
                 _lists[slot].Add(entry);
+                entry.Named = list.Hashes;
                 foreach (Hash256 listed in list.Hashes)
                 {
                     _neededUntil[listed] = Math.Max(header.Expiry, _neededUntil.GetValueOrDefault(listed));
@@ -210,8 +218,12 @@ public sealed class BatchStore(BatchRules rules, ConsensusTimetable timetable) :
     }
 
     /// <summary>Removes and gives the batches that a time has passed, unless a list that it has not passed has them.</summary>
-    public IReadOnlyList<Batch> Expire(DateTimeOffset now)
+    public IReadOnlyList<Batch> Expire(DateTimeOffset now) => Expire(now, []);
+
+    /// <summary>The same, but the accepted lists of some slots stay, with the batches that they name.</summary>
+    internal IReadOnlyList<Batch> Expire(DateTimeOffset now, ImmutableArray<ulong> unlocked)
     {
+        HashSet<Hash256>? held = null;
         List<Batch> expired = [];
         lock (_gate)
         {
@@ -222,6 +234,10 @@ public sealed class BatchStore(BatchRules rules, ConsensusTimetable timetable) :
                     && needed >= (ulong)now.ToUnixTimeMilliseconds())
                 {
                     _expiries.Enqueue(entry, needed);
+                }
+                else if ((held ??= FindAccepted(unlocked)).Contains(entry.Batch.Header.Hash))
+                {
+                    _expiries.Enqueue(entry, (ulong)now.ToUnixTimeMilliseconds());
                 }
                 else
                 {
@@ -250,15 +266,30 @@ public sealed class BatchStore(BatchRules rules, ConsensusTimetable timetable) :
     }
 
     /// <summary>The chain has passed a batch. It is still served, and its transactions may be bundled again.</summary>
-    internal void Release(in Hash256 hash)
+    internal void Release(in Hash256 hash, bool wasOrdered)
     {
         lock (_gate)
         {
-            if (_entries.TryGetValue(hash, out Entry? entry) && entry.IsWaiting)
+            if (!_entries.TryGetValue(hash, out Entry? entry))
+            {
+                return;
+            }
+
+            entry.WasOrdered |= wasOrdered;
+            if (entry.IsWaiting)
             {
                 Unplace(entry);
                 _overlapping.RemoveAll(Place);
             }
+        }
+    }
+
+    /// <summary>Whether the chain has passed a batch in a slot's order.</summary>
+    internal bool WasOrdered(Batch batch)
+    {
+        lock (_gate)
+        {
+            return _entries.GetValueOrDefault(batch.Header.Hash) is { WasOrdered: true };
         }
     }
 
@@ -272,6 +303,13 @@ public sealed class BatchStore(BatchRules rules, ConsensusTimetable timetable) :
 
         return bytes;
     }
+
+    private HashSet<Hash256> FindAccepted(ImmutableArray<ulong> slots) =>
+    [
+        .. slots.SelectMany(slot => _lists.GetValueOrDefault(BatchList.NewestOf(slot)) ?? [])
+            .Where(static list => list.Certificate is not null)
+            .SelectMany(static list => list.Named.Append(list.Batch.Header.Hash)),
+    ];
 
     private long RankOf(BatchHeader header)
     {
@@ -299,14 +337,15 @@ public sealed class BatchStore(BatchRules rules, ConsensusTimetable timetable) :
     {
         BatchHeader header = entry.Batch.Header;
         _entries.Remove(header.Hash);
-        if (BatchList.Of(entry.Batch) is { } list)
+        Hash256 slot = BatchList.NewestOf(header.Round.Slot);
+        if (_lists.TryGetValue(slot, out List<Entry>? lists) && lists.Remove(entry) && lists.Count == 0)
         {
-            // The lists of a slot expire together.
-            _lists.Remove(BatchList.NewestOf(header.Round.Slot));
-            foreach (Hash256 listed in list.Hashes.Where(one => _neededUntil.GetValueOrDefault(one) <= header.Expiry))
-            {
-                _neededUntil.Remove(listed);
-            }
+            _lists.Remove(slot);
+        }
+
+        foreach (Hash256 listed in entry.Named.Where(one => _neededUntil.GetValueOrDefault(one) <= header.Expiry))
+        {
+            _neededUntil.Remove(listed);
         }
 
         if (_charged.TryGetValue(header.Producer, out List<Entry>? charged) && charged.Remove(entry) && charged.Count == 0)
@@ -352,5 +391,10 @@ public sealed class BatchStore(BatchRules rules, ConsensusTimetable timetable) :
 
         /// <summary>Whether it is a certified batch of transactions that the chain has not passed.</summary>
         internal bool IsWaiting { get; set; }
+
+        internal bool WasOrdered { get; set; }
+
+        /// <summary>The batches of a list.</summary>
+        internal ImmutableArray<Hash256> Named { get; set; } = [];
     }
 }

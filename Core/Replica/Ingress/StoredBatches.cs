@@ -1,9 +1,9 @@
+using System.Collections.Immutable;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
 using Cloud.Replica.Batches;
 using Cloud.Replica.Chain;
-using Cloud.Replica.Chains;
 using Cloud.Replica.Journaling;
 using Cloud.Replica.Statuses;
 
@@ -18,8 +18,7 @@ internal sealed class StoredBatches(
     Timetable timetable,
     NodeJournal journal,
     TransactionStatuses statuses,
-    BlockTree tree,
-    IChainStorage storage)
+    BlockTree tree)
 {
     // The head when Follow last ran; null if a list has been accepted since.
     private Hash256? _followed;
@@ -49,7 +48,7 @@ internal sealed class StoredBatches(
     /// <summary>Keeps a batch within its producer's budget, in one turn so that two cannot pass it together.</summary>
     internal BatchRefusal? Admit(Batch batch, DateTimeOffset now)
     {
-        BatchRefusal? refusal = store.CheckBudget(batch.Header, IsBuilt);
+        BatchRefusal? refusal = order.CheckLoad(batch.Header) ?? store.CheckBudget(batch.Header, store.WasOrdered);
         if (refusal is null)
         {
             Keep(batch, now);
@@ -106,9 +105,6 @@ internal sealed class StoredBatches(
             }
         }
 
-        // A later slot may still adopt a chunk without a lock, and members then check it against its lists.
-        DateTimeOffset chainTime = tree.Chain.Where(block => block.Number > tree.Tips.Tips.Locked.Number)
-            .Select(block => timetable.Consensus.AttestationDeadline(block.Slot!.Value)).Append(ChainTime).Min();
         foreach (BatchHeader waiting in store.FindWaiting().Select(static certificate => certificate.Header))
         {
             if (lists.HasSkipped(waiting))
@@ -117,8 +113,11 @@ internal sealed class StoredBatches(
             }
         }
 
-        Expire(chainTime, now);
-        lists.Forget(slot => timetable.Consensus.AttestationDeadline(slot) < chainTime);
+        // A later slot may still adopt a chunk without a lock, and members then check it against its lists.
+        (DateTimeOffset chainTime, ImmutableArray<ulong> unlocked) = (ChainTime, order.FindUnlocked());
+        lists.Unlocked = unlocked;
+        Expire(chainTime, unlocked, now);
+        lists.Forget(slot => timetable.Consensus.AttestationDeadline(slot) < chainTime && !unlocked.Contains(slot));
     }
 
     /// <summary>What a batch has not brought into a block waits for another batch.</summary>
@@ -128,7 +127,7 @@ internal sealed class StoredBatches(
     internal void Release(Hash256 hash, ulong? slot, DateTimeOffset now)
     {
         journal.Record(new NodeRecord.BatchReleased(now, hash, slot));
-        store.Release(in hash);
+        store.Release(in hash, wasOrdered: slot is not null);
         if (slot is not null)
         {
             lists.Pass(slot.Value, in hash);
@@ -147,12 +146,12 @@ internal sealed class StoredBatches(
         Unstore(batch, new BreakReason.BatchExpired(batch.Header), now);
     }
 
-    internal void Expire(DateTimeOffset chainTime, DateTimeOffset now)
+    internal void Expire(DateTimeOffset chainTime, ImmutableArray<ulong> unlocked, DateTimeOffset now)
     {
-        IReadOnlyList<Batch> expired = store.Expire(chainTime);
+        IReadOnlyList<Batch> expired = store.Expire(chainTime, unlocked);
         if (expired.Count > 0 || journal.IsReplaying)
         {
-            journal.Record(new NodeRecord.BatchesExpired(now, chainTime));
+            journal.Record(new NodeRecord.BatchesExpired(now, chainTime, unlocked));
         }
 
         foreach (Batch batch in expired)
@@ -173,10 +172,4 @@ internal sealed class StoredBatches(
             journal.Raise(statuses.Unstored(in transaction, reason, now), now);
         }
     }
-
-    /// <summary>Nothing of it waits, and something is in a block: rubbish is charged until it expires.</summary>
-    private bool IsBuilt(Batch batch) =>
-        !batch.Hashes.Any(
-            hash => statuses.Find(in hash)?.Status is TransactionStatus.Pending or TransactionStatus.Stored)
-        && batch.Hashes.Any(hash => !tree.Index.Find(in hash).IsEmpty || storage.TryFindTransaction(in hash, out _));
 }

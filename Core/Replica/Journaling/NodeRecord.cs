@@ -87,7 +87,8 @@ internal abstract record NodeRecord(DateTimeOffset At)
     internal sealed record BatchCertified(DateTimeOffset At, BatchCertificate Certificate) : NodeRecord(At);
 
     /// <summary>Earlier releases expired batches by the clock, and their records have only one time.</summary>
-    internal sealed record BatchesExpired(DateTimeOffset At, DateTimeOffset ChainTime) : NodeRecord(At);
+    internal sealed record BatchesExpired(DateTimeOffset At, DateTimeOffset ChainTime, ImmutableArray<ulong> Unlocked)
+        : NodeRecord(At);
 
     /// <summary>The chain has passed a batch, in a slot's order or without listing it.</summary>
     internal sealed record BatchReleased(DateTimeOffset At, Hash256 Batch, ulong? Slot) : NodeRecord(At);

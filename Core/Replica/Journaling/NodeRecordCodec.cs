@@ -118,6 +118,11 @@ internal static class NodeRecordCodec
                 break;
             case BatchesExpired expired:
                 writer.Write((ulong)expired.ChainTime.UtcTicks);
+                foreach (ulong unlocked in expired.Unlocked)
+                {
+                    writer.Write(unlocked);
+                }
+
                 break;
             case BatchReleased released:
                 writer.Write(released.Batch);
@@ -199,10 +204,7 @@ internal static class NodeRecordCodec
             13 => Message<LockCertificate>(ref fields) is { } certificate ? new Locked(at, certificate) : null,
             14 => Message<Batch>(ref fields) is { } batch ? new BatchStored(at, batch) : null,
             15 => Message<BatchCertificate>(ref fields) is { } certificate ? new BatchCertified(at, certificate) : null,
-            16 => fields.IsAtEnd ? new BatchesExpired(at, at)
-                : fields.TryReadUInt64(out ulong reached) && reached <= (ulong)DateTimeOffset.MaxValue.UtcTicks
-                    ? new BatchesExpired(at, new DateTimeOffset((long)reached, TimeSpan.Zero))
-                    : null,
+            16 => fields.IsAtEnd ? new BatchesExpired(at, at, []) : ReadExpired(at, ref fields),
             29 => fields.TryReadHash256(out Hash256 released) && fields.TryReadUInt64(out ulong after)
                 ? new BatchReleased(at, released, after == 0 ? null : after - 1)
                 : null,
@@ -219,6 +221,24 @@ internal static class NodeRecordCodec
             30 => ReadTerm(at, ref fields),
             _ => null,
         };
+    }
+
+    private static BatchesExpired? ReadExpired(DateTimeOffset at, ref RlpReader fields)
+    {
+        List<ulong> numbers = [];
+        while (!fields.IsAtEnd)
+        {
+            if (!fields.TryReadUInt64(out ulong number))
+            {
+                return null;
+            }
+
+            numbers.Add(number);
+        }
+
+        return numbers[0] <= (ulong)DateTimeOffset.MaxValue.UtcTicks
+            ? new BatchesExpired(at, new DateTimeOffset((long)numbers[0], TimeSpan.Zero), [.. numbers.Skip(1)])
+            : null;
     }
 
     private static ulong KindOf(NodeRecord record) => record switch

@@ -155,7 +155,7 @@ internal sealed class JournalReplay(
                 batches?.Release(released.Batch, released.Slot, at);
                 break;
             case NodeRecord.BatchesExpired expired:
-                batches?.Expire(expired.ChainTime, at);
+                batches?.Expire(expired.ChainTime, expired.Unlocked, at);
                 break;
             case NodeRecord.L1Moved moved:
                 driver.HandleL1(moved);

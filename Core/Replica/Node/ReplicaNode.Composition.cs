@@ -160,7 +160,7 @@ public sealed partial class ReplicaNode
         _ingress = new TransactionIngress(
             Pool, intake, _turns, _journal, statuses, _histories, terms, _view, conditions, RunAhead);
         _storedBatches = Batches is { } store
-            ? new StoredBatches(store, Lists!, _order!, genesis.Batches!, timetable, _journal, statuses, _tree, storage)
+            ? new StoredBatches(store, Lists!, _order!, genesis.Batches!, timetable, _journal, statuses, _tree)
             : null;
 
         // Recovery.

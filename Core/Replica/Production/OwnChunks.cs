@@ -89,7 +89,7 @@ internal sealed class OwnChunks(
             Context = rules.ContextOf(
                 parent.Header, parent.Hash, request.Slot, request.Index, in feeRecipient,
                 pending.HashesAbove(parent.Hash, parent.Header.Number), extraData) with { Deposits = deposits },
-            Limits = order?.Widen(share, rules.In(request.Slot).LimitsAfter(in used)) ?? share,
+            Limits = order?.Widen(request.Slot, share, rules.In(request.Slot).LimitsAfter(in used), now) ?? share,
             Schedule = timetable.Flashblocks(begun > earliest ? begun : earliest, request.Deadline, request.Index == 0),
             MaxTransactionGas = options.MaxTransactionGas,
             FlashblockSpacing = SpacingIn(timetable),

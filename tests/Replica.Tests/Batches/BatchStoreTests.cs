@@ -67,6 +67,38 @@ public sealed class BatchStoreTests
         Assert.Equal(new BatchPlace(_batches.Certify(second), 1), _store.PlaceOf(first.Hashes[0]));
     }
 
+    [Fact]
+    public void Only_the_accepted_lists_of_unlocked_slots_and_their_batches_outlast_their_expiry()
+    {
+        (Batch named, Batch other) = (Certified(_batches.Make()), Certified(_batches.Make(round: 1)));
+        Batch accepted = Certified(List(0, null, _batches.Certify(named)));
+        Batch rival = List(1, null, _batches.Certify(other));
+        _store.Add(rival);
+        Assert.Equal([other, rival], _store.Expire(Expiry.AddHours(1), [3]).ToHashSet());
+        Assert.Empty(_store.Expire(Expiry.AddHours(2), [3]));
+        Assert.Equal([named, accepted], _store.Expire(Expiry.AddHours(3), [4]).ToHashSet());
+    }
+
+    [Fact]
+    public void A_slot_has_at_most_4_MiB_of_lists_without_a_certificate()
+    {
+        BatchCertificate[] full = [.. Enumerable.Repeat(_batches.Certify(_batches.Make()), BatchList.MaxCertificates)];
+        List<Batch> lists = [List(0, null, full)];
+        while (lists.Sum(static list => list.Header.Length) <= 4 << 20)
+        {
+            Assert.Null(_store.CheckBudget(lists[^1].Header, _store.WasOrdered));
+            _store.Add(lists[^1]);
+            lists.Add(List((uint)lists.Count, _batches.Certify(lists[^1]), full));
+        }
+
+        Assert.Equal(BatchFault.ProducerBudgetExceeded, _store.CheckBudget(lists[^1].Header, _store.WasOrdered)?.Fault);
+        _store.Certify(_batches.Certify(lists[1]));
+        Assert.Null(_store.CheckBudget(lists[^1].Header, _store.WasOrdered));
+    }
+
+    private Batch List(uint round, BatchCertificate? parent, params BatchCertificate[] named) =>
+        _batches.Validator.Lists.Make(new BatchRound(3, round), _batches.Members[0], parent, [.. named]).Batch;
+
     private Batch Certified(Batch batch)
     {
         _store.Add(batch);

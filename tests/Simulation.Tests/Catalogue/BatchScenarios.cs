@@ -119,7 +119,10 @@ public sealed class BatchScenarios
     [Fact]
     public void A_batch_that_expires_is_reported_and_its_transactions_are_bundled_again() => Run(async pipeline =>
     {
-        pipeline.RefuseToSign = static (_, duty) => duty.Attestation == AttestationKind.Listed;
+        // Another member's batch would keep the transaction stored.
+        Address producer = ProducerOf(pipeline, 0);
+        pipeline.RefuseToSign = (_, duty) => duty.Attestation == AttestationKind.Listed
+            || (duty.Attestation == AttestationKind.Stored && duty.Producer != producer);
         Hash256 hash = (await pipeline.Submit(0, 0))!.Value;
         await pipeline.Until(() => Changes(pipeline, 0, hash).Length >= 4, TimeSpan.FromSeconds(120));
         StatusChange[] changes = Changes(pipeline, 0, hash);
@@ -209,6 +212,24 @@ public sealed class BatchScenarios
             {
                 Hash256 hash = (await pipeline.Submit(user, 0))!.Value;
                 await pipeline.Until(() => StatusOf(pipeline, 0, hash)?.Level >= 2, TimeSpan.FromSeconds(3));
+            }
+        },
+        Certified with { Batches = new BatchRules { MaxBytes = 500, ProducerBudget = 500 } });
+
+    [Fact]
+    public void A_mined_transaction_does_not_free_the_budget_of_an_unlisted_batch() => Run(
+        async pipeline =>
+        {
+            Hash256 hash = (await pipeline.Submit(0, 0))!.Value;
+            await pipeline.Until(() => Silos.All(silo => StatusOf(pipeline, silo, hash)?.Level >= 4));
+            Bytes mined = SimulatedPipeline.Transfer(pipeline.Genesis.Chain.ChainId, 0, 0);
+            (ForgedBatches forged, Address member) = Apart(pipeline);
+            foreach (BatchFault? fault in (BatchFault?[])[null, BatchFault.ProducerBudgetExceeded])
+            {
+                Batch batch = forged.Make(mined, forged.Rubbish(0), forged.Rubbish(1));
+                await forged.ServeAsync(batch);
+                Assert.Equal(fault, (await forged.AskAsync(member, batch))!.Fault);
+                await pipeline.Delay(Round);
             }
         },
         Certified with { Batches = new BatchRules { MaxBytes = 500, ProducerBudget = 500 } });

@@ -259,16 +259,28 @@ public sealed class OrderScenarios
             Address bad = ProducerOf(p, 0);
             p.RefuseToSign = (key, duty) => key == bad && duty.Attestation == AttestationKind.Stored;
             ForgedBatches forged = new(p, bad);
-            Bytes[] held = [Transfer(p, 0, 0), .. Enumerable.Repeat(forged.Rubbish(0), 240)];
-            for (ulong slot = 2; slot <= 6; slot++)
+            Batch batch = forged.Make([Transfer(p, 0, 0), .. Enumerable.Repeat(forged.Rubbish(0), 240)]);
+
+            // Members may have signed it before a fork lowered the limits.
+            BatchTally tally = new(batch.Header, p.CommitteeOf(1), p.Settings.Domains, p.Settings.Batches!.Bls);
+            foreach (Address member in p.Validators)
             {
-                Batch batch = forged.Make([.. held]);
-                BatchCertificate certificate = Assert.Single(await forged.CertifyAsync(batch));
-                Array.ForEach(Silos, silo => _ = p.Replica(silo).BatchCertifiedAsync(batch, certificate));
-                await p.UntilSlot(slot);
+                tally.Add(member, p.Sign(member, batch.Header.Statement).ToArray(), []);
             }
 
-            Assert.True(StatusOf(p, 0, Keccak256.Hash(held[0].Span))?.Level >= 4, "it still waits");
+            Array.ForEach(Silos, silo => _ = p.Replica(silo).BatchCertifiedAsync(batch, tally.Certificate!));
+            await p.Until(() => StatusOf(p, 0, batch.Hashes[0])?.Level >= 2, 3 * Soon);
+        },
+        slotGas: 5_000_000);
+
+    [Fact]
+    public void Members_do_not_sign_a_batch_that_no_chunk_holds() => Run(
+        async p =>
+        {
+            ForgedBatches forged = new(p, p.Validators[0]);
+            Batch batch = forged.Make([.. Enumerable.Repeat(forged.Rubbish(0), 240)]);
+            await forged.ServeAsync(batch);
+            Assert.Equal(BatchFault.Malformed, (await forged.AskAsync(p.Validators[1], batch))!.Fault);
         },
         slotGas: 5_000_000);
 

@@ -1,6 +1,7 @@
 using Cloud.Network.Gossiping;
 using Cloud.Network.Links;
 using Cloud.Protocol.Batches;
+using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Events;
 using Cloud.Replica.Statuses;
@@ -60,6 +61,67 @@ public sealed class PeerBatchScenarios
             () => p.Replica(away).Batches!.Find(ordered.Certificate.Header.Hash).Batch is not null
                 && p.Replica(away).Lists!.NewestOf(1)?.Header == ordered.List.Header,
             Soon);
+    });
+
+    [Fact]
+    public void A_member_that_returns_late_gets_the_lists_of_an_unlocked_slot_and_completes_a_quorum() => Run(async p =>
+    {
+        int home = p.ProposerHome(1);
+        int[] others = [.. Members.Except([home, p.HomeOf(ProducerOf(p, 0))])];
+        p.Kill(others[0]);
+        p.RefuseToSign = static (_, duty) => duty.Attestation == AttestationKind.Vote || duty.Kind == MessageKind.Skip;
+        Hash256 hash = (await p.Submit(0, home))!.Value;
+        await UntilAsync<TransactionStatus.Attested>(p, home, hash);
+        await p.Delay(p.Setup.Batches!.Lifetime + (2 * p.Setup.Slot));
+        p.Kill(others[1]);
+        await p.Restart(others[0]);
+        p.RefuseToSign = null;
+        await p.Until(() => p.Replica(home).FindReport(hash)?.Status.Level >= 5, 10 * p.Setup.Slot);
+        Assert.Equal((1, 0), p.AttestedPromises(home));
+    });
+
+    [Fact]
+    public void Only_a_stored_offer_is_relayed_and_no_list_is_stored_after_the_receive_deadline() => Run(async p =>
+    {
+        int silo = (p.ProposerHome(1) + 1) % Members.Length;
+        ForgedBatches forged = new(p, p.ProposerOf(1));
+        (Batch malformed, Batch late) = (forged.Make(new Bytes(new byte[] { 2, 3 })), forged.List(null));
+        await p.Delay(p.Timetable.ReceiveDeadline(1) + TimeSpan.FromSeconds(0.6) - p.Now);
+        Batch good = forged.Make(forged.Rubbish(0));
+        List<GossipItem> seen = Watch(await ScriptedPeer.ConnectAsync(p, silo));
+        (await ScriptedPeer.ConnectAsync(p, silo))
+            .Gossip(forged.Offer(malformed), forged.Offer(late), forged.Offer(good));
+        await p.Delay(p.Setup.Batches!.Interval);
+        Assert.Equal([good.Header.Hash], seen.Where(it => it.Message is BatchOffer).Select(it => it.Subject));
+    });
+
+    [Fact]
+    public void Repair_sends_lists_and_offers_before_certified_batches() => Run(async p =>
+    {
+        await UntilAsync<TransactionStatus.Ordered>(p, 0, (await p.Submit(0, 0))!.Value);
+        ForgedBatches forged = new(p, p.Validators.First(key => key != ProducerOf(p, 0)));
+        (await ScriptedPeer.ConnectAsync(p, 0)).Gossip(forged.Offer(forged.Make(forged.Rubbish(0))));
+        await p.Delay(p.Setup.Batches!.Interval);
+        ScriptedPeer peer = await ScriptedPeer.ConnectAsync(p, 0);
+        List<GossipItem> seen = Watch(peer);
+        await peer.SendAsync(new PeerFrame(FrameKind.Status, [0, 0, 0, 0, 0, 0], [[]]));
+        Assert.Equal(
+            [(GossipTopic.CertifiedBatch, 1u), (GossipTopic.BatchOffer, 0u), (GossipTopic.CertifiedBatch, 0u)],
+            seen.Where(it => it.Message is BatchOffer or CertifiedBatch).Select(it => (it.Key.Topic, it.Key.Chunk)));
+    });
+
+    [Fact]
+    public void A_successor_gets_a_list_that_only_one_peer_has_and_takes_silence_for_no_answer() => Run(async p =>
+    {
+        int home = p.ProposerHome(1);
+        Batch list = new ForgedBatches(p, p.ProposerOf(1)).List(null);
+        p.Replica((home + 1) % Members.Length).Batches!.Add(list);
+        Assert.Equal(list.Header, Assert.Single((await AskAsync())!).Header);
+        p.Links.Separate(Soon, home);
+        Assert.Null(await AskAsync());
+
+        Task<Batch[]?> AskAsync() => p.Node(home).Duties.Turns.InTurn(
+            () => p.Network(home).BatchMembers.RequestNewestLists(p.Validators.Remove(p.ProposerOf(1)), 1)[0]);
     });
 
     [Fact]
@@ -161,6 +223,14 @@ public sealed class PeerBatchScenarios
             await pipeline.SettleAsync();
         },
         Installations.Of(layout ?? new PeerLayout()) with { Batches = new() { Lifetime = TimeSpan.FromSeconds(18) } });
+
+    private static List<GossipItem> Watch(ScriptedPeer peer)
+    {
+        List<GossipItem> seen = [];
+        peer.OnFrame = frame => seen.AddRange(
+            frame.Items.Where(_ => frame.Kind == FrameKind.Gossip).Select(static wire => GossipItem.Decode(wire)!));
+        return seen;
+    }
 
     private static Address ProducerOf(SimulatedPipeline pipeline, int user) =>
         AccountPartition.ProducerOf(pipeline.CommitteeOf(1), SimulatedPipeline.AddressOf(user));
