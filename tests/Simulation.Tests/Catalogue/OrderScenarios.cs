@@ -18,6 +18,7 @@ namespace Cloud.Simulation.Tests.Catalogue;
 [Trait("Category", "Simulation")]
 public sealed class OrderScenarios
 {
+    private static readonly PipelineSetup Seven = new() { Batches = new BatchRules(), Validators = 7 };
     private static readonly int[] Silos = [0, 1, 2];
     private static readonly TimeSpan Soon = TimeSpan.FromSeconds(3);
 
@@ -156,7 +157,8 @@ public sealed class OrderScenarios
         }
 
         Assert.Equal(passing + 1, p.Landed().First(static landed => landed.Header.Slot > 0).Header.Slot);
-    });
+    },
+    Seven with { Options = Seven.Options with { AttestsFlashblocks = true } });
 
     [Fact]
     public void Ordered_chunks_that_their_proposer_does_not_propose_are_adopted() => Run(async p =>
@@ -250,7 +252,7 @@ public sealed class OrderScenarios
             Assert.All([small, large], hash => Assert.True(StatusOf(p, 0, hash)?.Level >= 4, "it still waits"));
             Assert.Empty(Breaks(p, 0, large));
         },
-        slotGas: 5_000_000);
+        Seven with { SlotGas = 5_000_000 });
 
     [Fact]
     public void A_producer_cannot_keep_a_transaction_in_batches_that_no_chunk_holds() => Run(
@@ -270,7 +272,7 @@ public sealed class OrderScenarios
 
             Assert.True(StatusOf(p, 0, Keccak256.Hash(held[0].Span))?.Level >= 4, "it still waits");
         },
-        slotGas: 5_000_000);
+        Seven with { SlotGas = 5_000_000 });
 
     [Fact]
     public void A_successor_does_not_sign_a_list_that_a_member_has_made_up() => Run(async p =>
@@ -314,14 +316,14 @@ public sealed class OrderScenarios
         Assert.Empty(Breaks(p, 0, old.Hashes[0]));
     });
 
-    private static void Run(Func<SimulatedPipeline, Task> scenario, ulong? slotGas = null) => PipelineTest.Run(
+    private static void Run(Func<SimulatedPipeline, Task> scenario, PipelineSetup? setup = null) => PipelineTest.Run(
         async pipeline =>
         {
             await pipeline.UntilSlot(1);
             await scenario(pipeline);
             await pipeline.SettleAsync();
         },
-        new PipelineSetup { Batches = new BatchRules(), Validators = 7, SlotGas = slotGas });
+        setup ?? Seven);
 
     private static Bytes Transfer(SimulatedPipeline pipeline, int user, ulong nonce) =>
         SimulatedPipeline.Transfer(pipeline.Genesis.Chain.ChainId, user, nonce);
