@@ -16,7 +16,7 @@ namespace Cloud.Consensus.Batches;
 /// One member's batches, one after the other: bundled, stored, signed, certified, announced. In the turns of its grain.
 /// </summary>
 /// <remarks>
-/// It keeps nothing of its own. Where it dies, the transactions are still in the pools, and the ledger keeps whoever
+/// It stores nothing of its own. Where it dies, the transactions are still in the pools, and the ledger keeps whoever
 /// goes on out of the same round.
 /// </remarks>
 internal sealed class BatchProducer(
@@ -29,8 +29,14 @@ internal sealed class BatchProducer(
     ICommittees committees,
     DutyScope scope)
 {
+    // How long a transaction is left to another member's batch that no list names.
+    private static readonly TimeSpan Patience = 2 * AccountPartition.HandOver;
+
     private readonly TaskScheduler _turns = TaskScheduler.Current;
     private readonly BatchRules _rules = batches.Validator.Rules;
+
+    // For each waiting transaction, the batch to which this member has left it, and since when.
+    private Dictionary<Hash256, Left> _leftTo = [];
     private BatchRound? _used;
     private int _isWanted;
     private bool _isRunning;
@@ -118,11 +124,19 @@ internal sealed class BatchProducer(
         // A batch that no chunk can hold would keep this producer's later ones out until it expires.
         BlockRules rules = replica.Node.Rules.In(round.Slot);
         ChunkLimits most = rules.LimitsAfter(default);
+        Dictionary<Hash256, Left> before = _leftTo;
+        _leftTo = [];
+
+        // Where this member's own batches wait as long, a copy would only add to the backlog.
+        bool isBehind = replica.Node.Batches!.FindWaiting().Any(one => one.Header.Producer == self
+            && !IsListed(one.Header)
+            && scope.Now - _rules.StartOf(one.Header.Round, rollup.Timetable.Consensus) >= Patience);
         IReadOnlyList<(Transaction Transaction, Hash256? Anchor)> taken = replica.Node.Pool.Unranked(
             sender => AccountPartition.WaitOf(committee, position, in sender),
             Batch.MaxTransactions,
             (int)Math.Min(_rules.MaxBytes, most.Data),
-            Math.Min(replica.Node.Options.MaxTransactionGas, most.Gas));
+            Math.Min(replica.Node.Options.MaxTransactionGas, most.Gas),
+            hash => LeavesToItsBatch(hash, before, isBehind));
         if (taken.Count == 0)
         {
             return null;
@@ -141,6 +155,7 @@ internal sealed class BatchProducer(
             }
 
             size = more;
+            _leftTo.Remove(transaction.Hash);
         }
 
         taken = [.. taken.Take(size.Transactions)];
@@ -155,4 +170,28 @@ internal sealed class BatchProducer(
             size.Gas);
         return (batch, committee);
     }
+
+    /// <summary>Another member's batch gets one short chance with a transaction.</summary>
+    /// <remarks>Else a producer could keep it for ever, in one batch after another that no chunk holds.</remarks>
+    private bool LeavesToItsBatch(Hash256 transaction, Dictionary<Hash256, Left> before, bool isBehind)
+    {
+        BatchHeader? batch = replica.Node.Batches!.PlaceOf(transaction)?.Certificate.Header;
+        if (!before.TryGetValue(transaction, out Left first))
+        {
+            if (batch is null)
+            {
+                return false;
+            }
+
+            first = new Left(batch.Hash, scope.Now);
+        }
+
+        _leftTo[transaction] = first;
+        return batch is not null && (batch.Producer == self
+            || (batch.Hash == first.Batch && (isBehind || scope.Now - first.Since < Patience || IsListed(batch))));
+    }
+
+    private bool IsListed(BatchHeader batch) => replica.Node.Lists!.Newest?.Header.Listing!.HasPassed(batch) == true;
+
+    private readonly record struct Left(Hash256 Batch, DateTimeOffset Since);
 }

@@ -1,7 +1,9 @@
 using System.Diagnostics.Metrics;
+using Cloud.Consensus.Batches;
 using Cloud.Consensus.Cluster;
 using Cloud.Consensus.Duties;
 using Cloud.Consensus.Feed;
+using Cloud.Consensus.Members;
 using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
 using Cloud.Consensus.Signing;
@@ -11,6 +13,7 @@ using Cloud.Network.Gossiping;
 using Cloud.Network.Links;
 using Cloud.Network.Ports;
 using Cloud.Network.Pulls;
+using Cloud.Protocol.Batches;
 using Cloud.Replica.Chains;
 using Cloud.Replica.Views;
 using Cloud.Settlement.Alarms;
@@ -47,6 +50,7 @@ internal sealed class PeerNetwork : IFrameHandler
         PipelineOptions pipeline,
         LocalReplica replica,
         IValidatorKeys keys,
+        Residents residents,
         ICommittees committees,
         SiloTurns turns,
         AlarmRegistry alarms,
@@ -62,7 +66,7 @@ internal sealed class PeerNetwork : IFrameHandler
         metrics.Observe(Router, () => Pool.Count);
 
         NoteRules noteRules = new(rollup, committees);
-        GossipRules rules = new(rollup, committees, noteRules, replica, time);
+        GossipRules rules = new(rollup, committees, noteRules, Pool, replica, time);
         Gossip = new Gossip(Router, Pool, rules, metrics, scope);
         NoteSigner notes = new(Gossip, Pool, keys, rollup, scope);
         _sync = new PeerSync(Router, Pool, options, replica, time);
@@ -73,6 +77,8 @@ internal sealed class PeerNetwork : IFrameHandler
 
         BatchVotes = new PeerBatchVotes(
             own.BatchSigners, Router, Pool, notes, keys, rollup, replica, committees, scope);
+        BatchMembers = new PeerBatchMembers(
+            new OwnBatchMembers(own.Validators), Router, Gossip, Pool, pulls, keys, rollup, pipeline, scope);
         ChunkTallies = new PeerChunkTallies(own.ChunkTallies, Router, Gossip, Pool, pulls, committees);
         SlotTallies = new PeerSlotTallies(own.SlotTallies, Router, Gossip, Pool, pulls, rollup, options, time);
         Archive = new PeerArchive(own.Archive, Router, pulls);
@@ -84,9 +90,11 @@ internal sealed class PeerNetwork : IFrameHandler
         Transactions = new TransactionGossip(_relay, resending, replica, own.Validators, scope);
         _keeper = new LockedDataKeeper(pulls, replica);
         _alarms = new PeerAlarms(Router, Gossip, keys, rollup, options, committees, alarms, time);
+        Requests requests = new(pipeline.CallTimeout, scope);
         _newDelivery = (receiver, handover) => new GossipDelivery(
-            receiver, handover, BatchVotes, rollup, replica, own.ChunkTallies, own.SlotTallies, own.Slasher,
-            scope);
+            receiver, handover, BatchVotes,
+            new OfferAnswers(receiver, residents, keys, committees, Gossip, Pool, requests, scope),
+            rollup, replica, own.ChunkTallies, own.SlotTallies, own.Slasher, scope);
     }
 
     internal PeerRouter Router { get; }
@@ -98,6 +106,8 @@ internal sealed class PeerNetwork : IFrameHandler
     internal TransactionGossip Transactions { get; }
 
     internal PeerBatchVotes BatchVotes { get; }
+
+    internal PeerBatchMembers BatchMembers { get; }
 
     internal PeerChunkTallies ChunkTallies { get; }
 
@@ -141,7 +151,7 @@ internal sealed class PeerNetwork : IFrameHandler
         switch (frame)
         {
             case { Kind: FrameKind.Gossip }:
-                _delivery!.Deliver(await Gossip.ReceiveAsync(peer, frame.Items), isTallied: peer.IsSilos);
+                _delivery!.Deliver(await Gossip.ReceiveAsync(peer, frame.Items), isTallied: peer.IsSilos, peer);
                 break;
             case { Kind: FrameKind.Transactions }:
                 await _relay.ReceiveAsync(peer, frame.Items);
@@ -207,6 +217,15 @@ internal sealed class PeerNetwork : IFrameHandler
         foreach (object certificate in view.Locks.Concat<object>(view.Views.All))
         {
             Gossip.Publish(certificate, isUrgent: false);
+        }
+
+        foreach (BatchCertificate? newest in
+            _replica.Node.Lists is { } lists ? lists.Unlocked.Select(lists.NewestOf).Append(lists.Newest) : [])
+        {
+            if (newest is not null && _replica.Node.Batches!.Find(newest.Header.Hash).Batch is { } list)
+            {
+                Gossip.Publish(new CertifiedBatch(newest, list), isUrgent: false);
+            }
         }
     }
 

@@ -1,6 +1,8 @@
 using System.Collections.Immutable;
 using Cloud.Execution.Building;
 using Cloud.Execution.Ordering;
+using Cloud.Protocol.Batches;
+using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
 using Cloud.Protocol.Transactions;
@@ -24,9 +26,42 @@ internal sealed class AcceptedOrder(
     // The blocks that were executed once more, because they leave something out.
     private readonly Dictionary<Hash256, Task<OrderVerdict>> _repeated = [];
 
+    // The check of the open chunk so far. A worker takes it out while it goes on with it.
+    private OrderReplay? _prefix;
+
+    /// <summary>The slots with a chunk, sealed or open, that a later slot may still adopt.</summary>
+    internal ImmutableArray<ulong> FindUnlocked() =>
+    [
+        .. tree.Blocks.Where(block => block.Number > tree.Tips.Tips.Locked.Number).Select(static block => block.Slot)
+            .OfType<ulong>().Union(pending.Above(tree.Head.Hash).Select(static open => open.Slot)).Order(),
+    ];
+
+    /// <summary>Refuses a batch that no chunk can hold: it would only keep its transactions waiting.</summary>
+    internal BatchRefusal? CheckLoad(BatchHeader batch)
+    {
+        ChunkLimits most = rules.In(batch.Round.Slot).LimitsAfter(default);
+        return batch.Load is null || ChunkRoom.Holds(most, batch)
+            ? null
+            : new BatchRefusal(
+                BatchFault.Malformed,
+                $"it exceeds a chunk's {most.Gas} gas, {most.Transactions} transactions or {most.Data} bytes");
+    }
+
     /// <summary>The place in a slot's order after the chain's head; null if the order here does not reach it.</summary>
     internal int? PlaceOfHead(ulong slot) =>
         lists.OrderOf(slot).PlaceAfter(BlocksOf(slot, tree.Head.Hash).SelectMany(HashesOf));
+
+    /// <summary>A chunk's share, with room for the large batches that are due.</summary>
+    internal ChunkLimits Widen(ulong slot, ChunkLimits share, ChunkLimits rest, DateTimeOffset now)
+    {
+        BatchTerms.Listing? listed = (lists.NewestOf(slot) ?? lists.Newest)?.Header.Listing;
+        return ChunkRoom.Widen(
+            share,
+            rest,
+            lists.FindPassed(slot, int.MaxValue).Select(static open => open.Header),
+            store.FindWaiting().Select(static one => one.Header).Where(
+                batch => listed?.HasPassed(batch) != true && batch.Expiry >= (ulong)now.ToUnixTimeMilliseconds()));
+    }
 
     /// <summary>Makes a chunk take its transactions from the order.</summary>
     internal ChunkPlan Apply(ChunkPlan plan, ulong slot, IEnumerable<EmittedFlashblock> emitted)
@@ -45,14 +80,17 @@ internal sealed class AcceptedOrder(
     }
 
     /// <summary>Judges a block and the blocks of its slot below it.</summary>
-    internal List<Task<OrderVerdict>> Judge(ulong slot, Hash256 hash)
+    /// <param name="slot">The slot.</param>
+    /// <param name="hash">The block, or the parent of the open one.</param>
+    /// <param name="open">A chunk under construction to judge as well; null for none.</param>
+    internal List<Task<OrderVerdict>> Judge(ulong slot, Hash256 hash, PendingBlock? open)
     {
         if (IsExempt(slot))
         {
             return [];
         }
 
-        if (tree.Find(in hash)?.Slot != slot)
+        if (open?.Chunk != 0 && tree.Find(in hash)?.Slot != slot)
         {
             return [Task.FromResult<OrderVerdict>(new OrderVerdict.Unknown())];
         }
@@ -60,9 +98,12 @@ internal sealed class AcceptedOrder(
         FixedOrder order = lists.OrderOf(slot);
         List<Task<OrderVerdict>> verdicts = [];
         int from = 0;
-        foreach (ExecutedBlock block in BlocksOf(slot, hash))
+        IEnumerable<Judged> blocks = BlocksOf(slot, hash)
+            .Select(one => new Judged(slot, one.Proposal!.Header.Index, one.Hash, one.Header, one.Transactions))
+            .Concat(open is null ? [] : [new Judged(slot, open.Chunk, open.Hash, open.Header, [.. open.Transactions])]);
+        foreach (Judged block in blocks)
         {
-            ImmutableArray<Hash256> included = [.. HashesOf(block)];
+            ImmutableArray<Hash256> included = [.. HashesOf(block.Transactions)];
             if (order.PlaceAfter(included, from) is not { } end)
             {
                 return [Task.FromResult<OrderVerdict>(new OrderVerdict.Unknown())];
@@ -99,7 +140,7 @@ internal sealed class AcceptedOrder(
         return blocks;
     }
 
-    private Task<OrderVerdict> Repeat(ExecutedBlock block, FixedOrder order, int from, ImmutableArray<Hash256> included)
+    private Task<OrderVerdict> Repeat(Judged block, FixedOrder order, int from, ImmutableArray<Hash256> included)
     {
         if (_repeated.TryGetValue(block.Hash, out Task<OrderVerdict>? known) && !known.IsFaulted)
         {
@@ -116,18 +157,42 @@ internal sealed class AcceptedOrder(
             _repeated.Remove(gone);
         }
 
-        (ulong slot, uint index) = (block.Slot!.Value, block.Proposal!.Header.Index);
+        (ulong slot, uint index) = (block.Slot, block.Index);
         ChunkContext context = rules.ContextOf(
             parent.Header, parent.Hash, slot, index, block.Header.FeeRecipient,
             pending.HashesAbove(parent.Hash, parent.Header.Number), block.Header.ExtraData) with
         {
             Deposits = L1Inbox.Leading(block.Transactions),
         };
-        return _repeated[block.Hash] = work.RunAsync(() => Task.FromResult<OrderVerdict>(
-            FixedOrderCheck.FindOmitted(
-                order, from, parent.State, context, included, (cause, exception) => faulted(slot, cause, exception))
-                is { } omitted
-                ? new OrderVerdict.Omits(index, omitted)
-                : new OrderVerdict.Follows()));
+        bool isOpen = tree.Find(block.Hash) is null;
+        return _repeated[block.Hash] = work.RunAsync(() => Task.FromResult(Check()));
+
+        OrderVerdict Check()
+        {
+            OrderReplay? replay = Interlocked.Exchange(ref _prefix, null);
+            try
+            {
+                if (replay?.LeadsTo(order, parent.State, context, included) != true)
+                {
+                    replay?.Dispose();
+                    replay = new(order, from, parent.State, context, (cause, error) => faulted(slot, cause, error));
+                }
+
+                if (replay.FindOmitted(included) is { } omitted)
+                {
+                    return new OrderVerdict.Omits(index, omitted);
+                }
+
+                replay = isOpen ? Interlocked.Exchange(ref _prefix, replay) : replay;
+                return new OrderVerdict.Follows();
+            }
+            finally
+            {
+                replay?.Dispose();
+            }
+        }
     }
+
+    private sealed record Judged(
+        ulong Slot, uint Index, Hash256 Hash, BlockHeader Header, ImmutableArray<Transaction> Transactions);
 }

@@ -18,6 +18,7 @@ namespace Cloud.Simulation.Tests.Catalogue;
 [Trait("Category", "Simulation")]
 public sealed class OrderScenarios
 {
+    private static readonly PipelineSetup Seven = new() { Batches = new BatchRules(), Validators = 7 };
     private static readonly int[] Silos = [0, 1, 2];
     private static readonly TimeSpan Soon = TimeSpan.FromSeconds(3);
 
@@ -145,6 +146,7 @@ public sealed class OrderScenarios
         await p.Until(() => stored.All(one => StatusOf(p, honest, one.Batch.Hashes[0])?.Level >= 5));
         Assert.DoesNotContain(p.Signed, signed => SiloOf(p, signed.Validator) != builder
             && signed.Duty is { Slot: 1, Attestation: AttestationKind.Executed });
+        Assert.Equal(0, p.AttestedPromises(honest).Broken);
         Assert.Contains(Breaks(p, honest, stored[0].Batch.Hashes[0]), reason => reason is BreakReason.NotExecuted);
 
         // The first proposer that knows the accepted order builds nothing on them, and passes them.
@@ -155,7 +157,8 @@ public sealed class OrderScenarios
         }
 
         Assert.Equal(passing + 1, p.Landed().First(static landed => landed.Header.Slot > 0).Header.Slot);
-    });
+    },
+    Seven with { Options = Seven.Options with { AttestsFlashblocks = true } });
 
     [Fact]
     public void Ordered_chunks_that_their_proposer_does_not_propose_are_adopted() => Run(async p =>
@@ -232,6 +235,58 @@ public sealed class OrderScenarios
     });
 
     [Fact]
+    public void A_transaction_above_the_share_of_a_busy_chunk_does_not_hold_up_its_producer() => Run(
+        async p =>
+        {
+            int[] alike = [.. Enumerable.Range(0, 8).GroupBy(user => ProducerOf(p, user)).MaxBy(its => its.Count())!];
+            int other = Enumerable.Range(0, 8).Except(alike).First();
+            Hash256 large = (await p.Submit(alike[0], p.Depositor, default, 0, gas: 4_950_000))!.Value;
+            await p.Until(() => StatusOf(p, 0, large) is TransactionStatus.Stored, Soon);
+            Hash256 small = (await p.Submit(alike[1], 0))!.Value;
+            while (p.Now < p.Timetable.FrameStart(3))
+            {
+                await p.Submit(other, 0);
+                await p.Delay(p.Setup.Slot / 12);
+            }
+
+            Assert.All([small, large], hash => Assert.True(StatusOf(p, 0, hash)?.Level >= 4, "it still waits"));
+            Assert.Empty(Breaks(p, 0, large));
+        },
+        Seven with { SlotGas = 5_000_000 });
+
+    [Fact]
+    public void A_producer_cannot_keep_a_transaction_in_batches_that_no_chunk_holds() => Run(
+        async p =>
+        {
+            Address bad = ProducerOf(p, 0);
+            p.RefuseToSign = (key, duty) => key == bad && duty.Attestation == AttestationKind.Stored;
+            ForgedBatches forged = new(p, bad);
+            Batch batch = forged.Make([Transfer(p, 0, 0), .. Enumerable.Repeat(forged.Rubbish(0), 240)]);
+
+            // Members may have signed it before a fork lowered the limits.
+            BatchTally tally = new(batch.Header, p.CommitteeOf(1), p.Settings.Domains, p.Settings.Batches!.Bls);
+            foreach (Address member in p.Validators)
+            {
+                tally.Add(member, p.Sign(member, batch.Header.Statement).ToArray(), []);
+            }
+
+            Array.ForEach(Silos, silo => _ = p.Replica(silo).BatchCertifiedAsync(batch, tally.Certificate!));
+            await p.Until(() => StatusOf(p, 0, batch.Hashes[0])?.Level >= 2, 3 * Soon);
+        },
+        Seven with { SlotGas = 5_000_000 });
+
+    [Fact]
+    public void Members_do_not_sign_a_batch_that_no_chunk_holds() => Run(
+        async p =>
+        {
+            ForgedBatches forged = new(p, p.Validators[0]);
+            Batch batch = forged.Make([.. Enumerable.Repeat(forged.Rubbish(0), 240)]);
+            await forged.ServeAsync(batch);
+            Assert.Equal(BatchFault.Malformed, (await forged.AskAsync(p.Validators[1], batch))!.Fault);
+        },
+        Seven with { SlotGas = 5_000_000 });
+
+    [Fact]
     public void A_successor_does_not_sign_a_list_that_a_member_has_made_up() => Run(async p =>
     {
         int builder = SiloOf(p, p.ProposerOf(1));
@@ -273,14 +328,14 @@ public sealed class OrderScenarios
         Assert.Empty(Breaks(p, 0, old.Hashes[0]));
     });
 
-    private static void Run(Func<SimulatedPipeline, Task> scenario) => PipelineTest.Run(
+    private static void Run(Func<SimulatedPipeline, Task> scenario, PipelineSetup? setup = null) => PipelineTest.Run(
         async pipeline =>
         {
             await pipeline.UntilSlot(1);
             await scenario(pipeline);
             await pipeline.SettleAsync();
         },
-        new PipelineSetup { Batches = new BatchRules(), Validators = 7 });
+        setup ?? Seven);
 
     private static Bytes Transfer(SimulatedPipeline pipeline, int user, ulong nonce) =>
         SimulatedPipeline.Transfer(pipeline.Genesis.Chain.ChainId, user, nonce);
