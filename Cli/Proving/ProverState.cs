@@ -94,6 +94,7 @@ internal sealed class ProverState(string data, Terminal terminal)
     {
         if (Directory.Exists(_present))
         {
+            Delete(_dropped);
             Move(_present, _dropped);
         }
     }

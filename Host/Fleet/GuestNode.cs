@@ -188,7 +188,7 @@ internal sealed class GuestNode(RollupHostOptions options, IL1Client l1)
     /// <summary>By the receipt, because the validator's whole life can pass while the host is down.</summary>
     private async Task CloseOrderIfFinalAsync(CancellationToken token)
     {
-        // An exit ends it too, because the endpoint may have dropped the receipt, or another payer has sent it.
+        // An exit ends it too, because the endpoint may have dropped the receipt.
         if (StakeOrder.Load(Folder) is { } order
             && (_validators[0].Validator.WithdrawableAt is not null
                 || await IsFinalAsync(order, token).ConfigureAwait(false)))
@@ -200,8 +200,9 @@ internal sealed class GuestNode(RollupHostOptions options, IL1Client l1)
     private async Task<bool> IsFinalAsync(StakeOrder order, CancellationToken token)
     {
         L1Request registration = (await order.StepsAsync(_deployment, _keys, token).ConfigureAwait(false))[^1];
-        foreach (Hash256 sent in await SendJournal.Open(Journal)
-            .FindHashesAsync(options.Payer.Address, registration, token).ConfigureAwait(false))
+        Hash256[] bids = await SendJournal.Open(Journal)
+            .FindHashesAsync(options.Payer.Address, registration, token).ConfigureAwait(false);
+        foreach (Hash256 sent in bids)
         {
             // Without logs it is the replacement of an abandoned one.
             if ((await l1.GetReceiptAsync(sent, token).ConfigureAwait(false)).OrThrow()
@@ -212,7 +213,8 @@ internal sealed class GuestNode(RollupHostOptions options, IL1Client l1)
             }
         }
 
-        return false;
+        // What a former payer has paid, this one must not pay again.
+        return order.IsMined && bids.Length == 0;
     }
 
     /// <summary>The journal has each step before L1 does, so a repetition pays for none twice.</summary>

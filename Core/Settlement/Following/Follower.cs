@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using Cloud.Execution.Building;
-using Cloud.Execution.Evm;
 using Cloud.Execution.State;
 using Cloud.Execution.Verification;
 using Cloud.Protocol.Blocks;

@@ -104,7 +104,7 @@ export class Judge {
     let tries = 0;
     for (const mend of queueOf(entry, tried)) {
       if (tries++ > 0) {
-        // A stranger can add mends, but cannot make one missing. That is this prover's own trouble.
+        // A missing mend is this prover's own trouble. A stranger's further mends must not turn it into a veto.
         yield lacking.size === 0
           ? { kind: 'unmended', reason: 'its own blobs are unreadable, and its mends are being tried' }
           : { kind: 'unavailable', reason: describe(missing) };

@@ -1,4 +1,5 @@
 import { zeroHash, type Hex } from '../base/bytes.js';
+import { describe } from '../base/errors.js';
 import { info } from '../base/log.js';
 import { isVerdict, type Progress, type Stop } from '../derivation/derivation.js';
 import { abi, Contract } from '../l1/contracts.js';
@@ -90,7 +91,10 @@ export class Duties {
     }
     if (calls.length === 0) return;
     // A key has one veto. If this one moves another, a lift would end both.
-    const isHold = !isVerdict(stop) && standing === Infinity;
+    const isHold = !isVerdict(stop) && (standing === Infinity || await this.hold.stands(view.head).catch((error) => {
+      info(`its next veto must be lifted by hand: ${describe(error)}`);
+      return false;
+    }));
     yield* calls.map((call) => ({ ...call, onSigned: isHold ? this.hold.markVeto : undefined }));
   }
 
