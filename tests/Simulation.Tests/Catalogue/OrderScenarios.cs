@@ -273,7 +273,7 @@ public sealed class OrderScenarios
             Array.ForEach(Silos, silo => _ = p.Replica(silo).BatchCertifiedAsync(batch, tally.Certificate!));
             await p.Until(() => StatusOf(p, 0, batch.Hashes[0])?.Level >= 2, 3 * Soon);
         },
-        slotGas: 5_000_000);
+        Seven with { SlotGas = 5_000_000 });
 
     [Fact]
     public void Members_do_not_sign_a_batch_that_no_chunk_holds() => Run(

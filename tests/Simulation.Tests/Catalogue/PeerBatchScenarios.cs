@@ -67,7 +67,9 @@ public sealed class PeerBatchScenarios
     public void A_member_that_returns_late_gets_the_lists_of_an_unlocked_slot_and_completes_a_quorum() => Run(async p =>
     {
         int home = p.ProposerHome(1);
-        int[] others = [.. Members.Except([home, p.HomeOf(ProducerOf(p, 0))])];
+
+        // It returns in slot 6. As the next proposer it would build beside the chunk, which it has never seen.
+        int[] others = [.. Members.Except([home, p.HomeOf(ProducerOf(p, 0))]).OrderBy(one => one == p.ProposerHome(7))];
         p.Kill(others[0]);
         p.RefuseToSign = static (_, duty) => duty.Attestation == AttestationKind.Vote || duty.Kind == MessageKind.Skip;
         Hash256 hash = (await p.Submit(0, home))!.Value;
@@ -78,6 +80,7 @@ public sealed class PeerBatchScenarios
         p.RefuseToSign = null;
         await p.Until(() => p.Replica(home).FindReport(hash)?.Status.Level >= 5, 10 * p.Setup.Slot);
         Assert.Equal((1, 0), p.AttestedPromises(home));
+        Assert.Equal(1UL, p.Replica(others[0]).Lists!.Newest?.Header.Round.Slot);
     });
 
     [Fact]
