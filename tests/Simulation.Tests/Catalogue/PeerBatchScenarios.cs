@@ -68,7 +68,7 @@ public sealed class PeerBatchScenarios
     {
         int home = p.ProposerHome(1);
 
-        // It returns in slot 6. As the next proposer it would build beside the chunk, which has lapsed by then.
+        // It returns in slot 6. As the next proposer it would build beside the chunk, which it has never seen.
         int[] others = [.. Members.Except([home, p.HomeOf(ProducerOf(p, 0))]).OrderBy(one => one == p.ProposerHome(7))];
         p.Kill(others[0]);
         p.RefuseToSign = static (_, duty) => duty.Attestation == AttestationKind.Vote || duty.Kind == MessageKind.Skip;
