@@ -1,4 +1,3 @@
-using Cloud.Cli.CommandLine;
 using Cloud.Execution.State;
 using Cloud.Replica.Chains;
 using Cloud.Replica.Genesis;
