@@ -21,6 +21,10 @@ internal sealed class TransactionRelay(PeerRouter router, ILocal<IImportingRepli
     private const int FollowerInFlight = 128;
     private const int MemberInFlight = 2048;
 
+    // Relays after which a transaction that the mempool had before goes no further. On links that are slower than
+    // the memory below, each pending one would circle for ever, and keep those links slow.
+    private const ulong MaxHops = 3;
+
     // An anchored transaction can overtake the flashblock that it names.
     private static readonly TimeSpan AnchorWait = TimeSpan.FromMilliseconds(250);
 
@@ -43,7 +47,7 @@ internal sealed class TransactionRelay(PeerRouter router, ILocal<IImportingRepli
     }
 
     /// <summary>Submits a peer's transactions in order. The link waits only while too many are not durable.</summary>
-    internal async ValueTask ReceiveAsync(PeerSession peer, ImmutableArray<byte[]> messages)
+    internal async ValueTask ReceiveAsync(PeerSession peer, ImmutableArray<byte[]> messages, ulong hops)
     {
         if (!peer.TryCharge(messages.Length / PeerBudget.TransactionsPerMessage))
         {
@@ -58,7 +62,8 @@ internal sealed class TransactionRelay(PeerRouter router, ILocal<IImportingRepli
                 continue;
             }
 
-            Task done = scope.Runner.RunAsync(DutyKind.Import, null, () => SubmitAsync(peer, fresh, mayWait: true));
+            Task done =
+                scope.Runner.RunAsync(DutyKind.Import, null, () => SubmitAsync(peer, fresh, hops, mayWait: true));
 
             // The other silos' frames come concurrently, and their own links have paced them.
             if (!peer.IsSilos)
@@ -74,7 +79,7 @@ internal sealed class TransactionRelay(PeerRouter router, ILocal<IImportingRepli
         }
     }
 
-    private async Task SubmitAsync(PeerSession peer, List<byte[]> messages, bool mayWait)
+    private async Task SubmitAsync(PeerSession peer, List<byte[]> messages, ulong hops, bool mayWait)
     {
         TermsOrigin origin = peer.IsTrusted ? TermsOrigin.Trusted : TermsOrigin.Stranger;
         SubmitOutcome[] outcomes = await Task.WhenAll(messages.Select(AnchoredTransaction.Decode)
@@ -86,7 +91,7 @@ internal sealed class TransactionRelay(PeerRouter router, ILocal<IImportingRepli
             switch (outcome)
             {
                 case SubmitOutcome.Accepted:
-                case SubmitOutcome.Refused { Reason: PoolRefusal.AlreadyKnown } when IsPooled(message):
+                case SubmitOutcome.Refused { Reason: PoolRefusal.AlreadyKnown } when hops < MaxHops && IsPooled(message):
                     relayed.Add(message);
                     break;
                 case SubmitOutcome.Refused { Reason: PoolRefusal.Invalid }:
@@ -100,11 +105,11 @@ internal sealed class TransactionRelay(PeerRouter router, ILocal<IImportingRepli
             }
         }
 
-        router.Broadcast(FrameKind.Transactions, relayed, peer);
+        router.Broadcast(FrameKind.Transactions, relayed, peer, Math.Min(hops, MaxHops) + 1);
         if (early.Count > 0)
         {
             await scope.DelayAsync(AnchorWait);
-            await SubmitAsync(peer, early, mayWait: false);
+            await SubmitAsync(peer, early, hops, mayWait: false);
         }
     }
 

@@ -109,7 +109,8 @@ internal sealed partial class PeerRouter(
     }
 
     /// <summary>Sends items to everybody but the peer that they came from.</summary>
-    internal void Broadcast(FrameKind kind, IEnumerable<byte[]> items, PeerSession? source = null)
+    internal void Broadcast(
+        FrameKind kind, IEnumerable<byte[]> items, PeerSession? source = null, params ImmutableArray<ulong> numbers)
     {
         IReadOnlyList<PeerSession> audience = Audience;
         if (audience.All(peer => peer == source))
@@ -119,7 +120,7 @@ internal sealed partial class PeerRouter(
 
         foreach (ImmutableArray<byte[]> part in PeerFrame.Split(items))
         {
-            byte[] frame = new PeerFrame(kind, [], part).Encode();
+            byte[] frame = new PeerFrame(kind, numbers, part).Encode();
             foreach (PeerSession peer in audience.Where(
                 peer => peer != source && (source is null || peer.MayRelay(kind, part.Length, frame.Length))))
             {

@@ -154,7 +154,7 @@ internal sealed class PeerNetwork : IFrameHandler
                 _delivery!.Deliver(await Gossip.ReceiveAsync(peer, frame.Items), isTallied: peer.IsSilos, peer);
                 break;
             case { Kind: FrameKind.Transactions }:
-                await _relay.ReceiveAsync(peer, frame.Items);
+                await _relay.ReceiveAsync(peer, frame.Items, hops: frame.Numbers.FirstOrDefault());
                 break;
             case { Kind: FrameKind.Status } when _sync.OnStatus(peer, frame):
                 break;

@@ -205,6 +205,24 @@ public sealed class BadPeerScenarios
     });
 
     [Fact]
+    public void A_pending_transaction_does_not_circle_on_slow_links() => Run(async pipeline =>
+    {
+        ScriptedPeer listener = await ScriptedPeer.ConnectAsync(pipeline, 0);
+        ScriptedPeer peer = await ScriptedPeer.ConnectAsync(pipeline, 0);
+        Bytes queued = SimulatedPipeline.Transfer(pipeline.Genesis.Chain.ChainId, user: 0, nonce: 1);
+        List<PeerFrame> frames = [new(FrameKind.Transactions, [], [queued.ToArray()])];
+        listener.OnFrame = frame => frames.AddRange(frame.Kind == FrameKind.Transactions ? [frame] : []);
+        for (int round = 0; round < Math.Min(frames.Count, 5); round++)
+        {
+            await peer.SendAsync(frames[round]);
+            await listener.SendAsync(new PeerFrame(FrameKind.Gossip, [], []));
+            await pipeline.Delay(TimeSpan.FromSeconds(2.1));
+        }
+
+        Assert.Equal(3, frames.Count - 1);
+    });
+
+    [Fact]
     public void Garbage_behind_unknown_anchors_waits_on_its_own_link() => Run(async pipeline =>
     {
         ScriptedPeer peer = await ScriptedPeer.ConnectAsync(pipeline, 0);
