@@ -6,18 +6,12 @@ using Cloud.Protocol.Primitives;
 
 namespace Cloud.Grains.Committees;
 
-/// <summary>Asks the source once for all silos.</summary>
+/// <summary>Gives all silos one source's answer. It keeps none, so that a restarted silo sees a new draw.</summary>
 internal sealed class CommitteeGrain(ICommitteeSource source, RollupSettings rollup) : Grain, ICommitteeGrain
 {
-    private CommitteeView? _view;
-
-    public async Task<CommitteeView?> Get()
-    {
-        if (_view is null && GrainKeys.TryReadNumber(this.GetPrimaryKeyString(), out Address of, out ulong epoch) && of == rollup.Context.Rollup && await source.GetAsync(epoch) is Committee committee)
-        {
-            _view = CommitteeView.Of(committee);
-        }
-
-        return _view;
-    }
+    public async Task<CommitteeView?> Get() =>
+        GrainKeys.TryReadNumber(this.GetPrimaryKeyString(), out Address of, out ulong epoch)
+        && of == rollup.Context.Rollup && await source.GetAsync(epoch) is Committee committee
+            ? CommitteeView.Of(committee)
+            : null;
 }

@@ -181,7 +181,7 @@ internal sealed partial class SlotGrain(
 
         DateTimeOffset deadline = rollup.Timetable.Consensus.AttestationDeadline(_slot);
         SlotTally tally = new(rollup.Context, _slot, committee, deadline, rollup.LocksNameBlobs);
-        StoredSlot stored = new(state, tally, rollup.Context, time, logger);
+        StoredSlot stored = new(state, tally, rollup.Domains, time, logger);
         stored.Restore();
         if (deadline > Now)
         {

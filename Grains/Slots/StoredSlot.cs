@@ -9,7 +9,7 @@ namespace Cloud.Grains.Slots;
 
 /// <summary>Stores what a slot's tally has certified, and knows what is durable. For the turns of its grain.</summary>
 internal sealed partial class StoredSlot(
-    IPersistentState<TallyState> state, SlotTally tally, SigningContext context, TimeProvider time, ILogger logger)
+    IPersistentState<TallyState> state, SlotTally tally, SigningDomains domains, TimeProvider time, ILogger logger)
 {
     private readonly StateWriter<TallyState> _writer = new(state);
     private readonly HashSet<uint> _views = [];
@@ -38,7 +38,8 @@ internal sealed partial class StoredSlot(
     /// <summary>Adds what is stored to the tally.</summary>
     internal void Restore()
     {
-        object[] stored = [.. state.State.Certificates.Concat(state.State.Views ?? []).Select(Read)];
+        object[] stored =
+            [.. state.State.Certificates.Concat(state.State.Views ?? []).Select(Read).Where(IsOfCommittee)];
         _views.Clear();
         foreach (ViewCertificate certificate in stored.OfType<ViewCertificate>())
         {
@@ -77,6 +78,14 @@ internal sealed partial class StoredSlot(
     private static object Read(byte[] encoded) => VotingMessages.Decode(encoded)
         ?? throw new InvalidDataException("The stored state of a slot holds what is no certificate.");
 
+    /// <summary>A reorganisation can draw a committee anew. Peers take the old certificates as forged.</summary>
+    private bool IsOfCommittee(object stored) => stored switch
+    {
+        ViewCertificate votes => votes.Check(domains, tally.Committee) is CertificateCheck.Valid,
+        CheckpointCertificate votes => votes.Check(domains, tally.Committee) is CertificateCheck.Valid,
+        _ => false,
+    };
+
     private async Task WriteAsync()
     {
         (ViewCertificate[] views, CheckpointCertificate? signOff, (CheckpointHeader?, bool, bool) rest) =
@@ -85,7 +94,7 @@ internal sealed partial class StoredSlot(
         state.State.Certificates =
             [.. new[] { signOff, tally.LockVotes }.OfType<CheckpointCertificate>().Select(static one => one.Encode())];
         state.State.Proposals =
-            rest.Item1 is { } closed ? [new CheckpointProposal(context, closed, default).Encode()] : [];
+            rest.Item1 is { } closed ? [new CheckpointProposal(domains.Context, closed, default).Encode()] : [];
         try
         {
             await _writer.WriteAsync();

@@ -296,6 +296,7 @@ public sealed class RollupHost : IAsyncDisposable
         bool lacksPromises = await Replica.BeginSyncAsync(Path.Combine(folder, "promises")).ConfigureAwait(false) > 0;
         bool hasPeers = silo.IsClustered || !_peering.Clients.IsEmpty;
         TimeSpan peerTimeout = hasPeers && lacksPromises ? Deployment.Genesis.Timing.Slot : TimeSpan.Zero;
+        services.AddSingleton<RedrawnCommittees>();
         services.AddDuties(all => ActivatorUtilities.CreateInstance<NodeSync>(all, repair, peerTimeout));
         services.AddLoops(all =>
             [DutyLoop.Once("show-rebuild", token => RebuildProgress.ShowAsync(all.GetRequiredService<RollupL1>(), Replica, say, token))]);

@@ -14,6 +14,7 @@ namespace Cloud.Silo.Repair;
 /// <param name="peerTimeout">How long peers get to bring back lost blocks; zero where there are none.</param>
 /// <param name="replica">The replica.</param>
 /// <param name="l1">L1.</param>
+/// <param name="redrawn">Finds the certificates of a former committee.</param>
 /// <param name="time">The clock.</param>
 /// <param name="logger">The log.</param>
 internal sealed partial class NodeSync(
@@ -21,6 +22,7 @@ internal sealed partial class NodeSync(
     TimeSpan peerTimeout,
     ReplicaNode replica,
     RollupL1 l1,
+    RedrawnCommittees redrawn,
     TimeProvider time,
     ILogger<NodeSync> logger) : IDutyService
 {
@@ -33,7 +35,18 @@ internal sealed partial class NodeSync(
         DutyLoop.Once("sync", SyncAsync),
         DutyLoop.Once("watch-contradiction", token => WatchAsync(replica.Contradicted, token)),
         DutyLoop.Once("watch-divergence", token => WatchAsync(replica.Diverged, token)),
+        DutyLoop.Every("watch-draws", replica.Genesis.Timing.Slot, time, CheckDrawAsync),
     ];
+
+    /// <summary>The repair's restart also makes the process forget the former committee.</summary>
+    private async Task CheckDrawAsync(CancellationToken token)
+    {
+        if (await redrawn.FindVoidSlotAsync(replica.View, token).ConfigureAwait(false) is { } slot)
+        {
+            repair.OnContradiction(new Contradiction(
+                $"L1 has taken back the draw of the committee that decided slot {slot}.", IsDivergence: false));
+        }
+    }
 
     private async Task WatchAsync(Task<Contradiction> found, CancellationToken stoppingToken) =>
         repair.OnContradiction(await found.WaitAsync(stoppingToken).ConfigureAwait(false));
@@ -48,8 +61,10 @@ internal sealed partial class NodeSync(
             }
 
             await RecallInboxAsync(l1.View).ConfigureAwait(false);
+            WatcherView seen = l1.View;
             string[] setAside = [.. repair.Replaced.Select(static replaced => replaced.Folder)];
-            int broken = await replica.SyncAsync(l1.View.Head.Number, setAside, peerTimeout, stoppingToken)
+            int broken = await replica.SyncWithoutAsync(
+                    seen.Head.Number, setAside, old => redrawn.IsVoid(old, seen), peerTimeout, stoppingToken)
                 .ConfigureAwait(false);
             if (broken > 0)
             {

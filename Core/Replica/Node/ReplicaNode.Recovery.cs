@@ -48,14 +48,23 @@ public sealed partial class ReplicaNode
     /// <param name="peerTimeout">How long peers get to bring back lost blocks that are not on L1.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <returns>How many promises were reported as broken.</returns>
-    public async Task<int> SyncAsync(
+    public Task<int> SyncAsync(
         ulong l1Head,
         IReadOnlyList<string> setAside,
         TimeSpan peerTimeout,
-        CancellationToken cancellationToken = default)
+        CancellationToken cancellationToken = default) =>
+        SyncWithoutAsync(l1Head, setAside, isVoid: static _ => false, peerTimeout, cancellationToken);
+
+    /// <summary>The same, without the old journals' records that L1 has made void.</summary>
+    internal async Task<int> SyncWithoutAsync(
+        ulong l1Head,
+        IReadOnlyList<string> setAside,
+        Func<NodeRecord, bool> isVoid,
+        TimeSpan peerTimeout,
+        CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(setAside);
-        List<NodeRecord> salvaged = [.. setAside.SelectMany(Salvage.ReadJournal)];
+        List<NodeRecord> salvaged = [.. setAside.SelectMany(Salvage.ReadJournal).Where(one => !isVoid(one))];
         ulong locked = await RestoreAsync(l1Head, salvaged, cancellationToken);
 
         // The wait ends early only if the head stands still, as it does behind an expired lock.

@@ -1,6 +1,7 @@
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
 using Cloud.Replica.Statuses;
+using Cloud.Settlement.Contracts;
 using Cloud.Settlement.JsonRpc;
 using Cloud.Settlement.L1;
 using Cloud.Silo.Hosting;
@@ -21,6 +22,7 @@ public sealed class FalseChainTests : IDisposable
         PreconfCloudOptions.Quick with { Slot = TimeSpan.FromSeconds(6) }, 3, throughInbox: false);
 
     private readonly string _folder = Directory.CreateTempSubdirectory("false-chain-").FullName;
+    private L1Habits? _habits;
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
@@ -36,11 +38,7 @@ public sealed class FalseChainTests : IDisposable
             await FinalizeAsync(host, account: 0);
             ulong fork = await HeightAsync(l1);
             promised = await FinalizeAsync(host, account: 1);
-
-            using HttpJsonRpc anvil = new(l1.Address, TimeSpan.FromMinutes(1), 1 << 20, TimeProvider.System);
-            _ = (await anvil.CallAsync("anvil_rollback", [await HeightAsync(l1) - fork], Cancel)).Require();
-            await l1.AdvanceAsync(TimeSpan.Zero, Cancel);
-            await StoppedChain.UntilAsync(static () => false, host);
+            await RollBackAsync(host, l1, fork, TimeSpan.Zero);
         }));
         Assert.NotNull(RepairLog.FindDue(_folder));
 
@@ -51,10 +49,47 @@ public sealed class FalseChainTests : IDisposable
         });
     }
 
+    [Fact]
+    [Trait("Time", "Driven")]
+    public async Task A_lock_whose_committee_L1_has_never_drawn_is_given_up_and_the_chain_goes_on()
+    {
+        // The first draw is settled long before it is final, and before any checkpoint is settled.
+        _habits = new L1Habits();
+        Hash256 promised = default;
+        StorageException stop = await Assert.ThrowsAsync<StorageException>(() => RunAsync(async (host, l1) =>
+        {
+            promised = await SendAsync(host, account: 0, static status => status is TransactionStatus.Locked);
+            LogFilter all = new(host.Deployment.Genesis.Rollup, 0, await HeightAsync(l1));
+            ulong drawnIn = (await l1.Chain.Client.GetLogsAsync(all, Cancel)).Require()
+                .First(static log => RollupEvent.Read(log) is RollupEvent.CommitteeDrawn).BlockNumber;
+            await RollBackAsync(host, l1, drawnIn - 1, later: TimeSpan.FromSeconds(24));
+        }));
+        Assert.Contains("taken back the draw", stop.Message, StringComparison.Ordinal);
+
+        await RunAsync(async (host, _) =>
+        {
+            await StoppedChain.UntilAsync(
+                () => host.Replica.FindReport(promised)?.Status is TransactionStatus.Checkpointed, host);
+            Assert.Contains(host.Replica.FindReport(promised)!.History, static change => change.Broken is not null);
+        });
+    }
+
+    /// <summary>Takes L1 back to a block, and waits until the node stops for its repair.</summary>
+    private static async Task RollBackAsync(RollupHost host, DevNetL1 l1, ulong fork, TimeSpan later)
+    {
+        using HttpJsonRpc anvil = new(l1.Address, TimeSpan.FromMinutes(1), 1 << 20, TimeProvider.System);
+        _ = (await anvil.CallAsync("anvil_rollback", [await HeightAsync(l1) - fork], Cancel)).Require();
+        await l1.AdvanceAsync(later, Cancel);
+        await StoppedChain.UntilAsync(static () => false, host);
+    }
+
     private static async Task<ulong> HeightAsync(DevNetL1 l1) =>
         (await l1.Chain.Client.GetBlockAsync(BlockTag.Latest, Cancel)).Require()!.Number;
 
-    private static async Task<Hash256> FinalizeAsync(RollupHost host, int account)
+    private static Task<Hash256> FinalizeAsync(RollupHost host, int account) =>
+        SendAsync(host, account, static status => status is TransactionStatus.Finalized);
+
+    private static async Task<Hash256> SendAsync(RollupHost host, int account, Func<TransactionStatus?, bool> isReached)
     {
         Transaction transfer = TestAccount.Of(account).Sign(new TransactionFields
         {
@@ -65,14 +100,13 @@ public sealed class FalseChainTests : IDisposable
             To = StoppedChain.Receiver,
         });
         _ = await host.Replica.SubmitAsync(transfer.Raw.Memory);
-        await StoppedChain.UntilAsync(
-            () => host.Replica.FindReport(transfer.Hash)?.Status is TransactionStatus.Finalized, host);
+        await StoppedChain.UntilAsync(() => isReached(host.Replica.FindReport(transfer.Hash)?.Status), host);
         return transfer.Hash;
     }
 
     private async Task RunAsync(Func<RollupHost, DevNetL1, Task> act)
     {
-        DevNetL1 l1 = new();
+        DevNetL1 l1 = new() { Habits = _habits };
         await using RollupHost host = await RollupHost.StartAsync(
             new RollupHostOptions
             {
