@@ -201,7 +201,8 @@ internal sealed partial class SiloAttester(
         {
             alarms.Raise(
                 OutOfOrder,
-                $"Chunk {omits.Chunk} of slot {slot} leaves out the ordered transaction {omits.Transaction}.");
+                $"Chunk {omits.Chunk} of slot {slot}, or of a slot that it adopts, leaves out the ordered "
+                + $"transaction {omits.Transaction}.");
         }
 
         return verdict;

@@ -135,7 +135,8 @@ internal sealed class SlotHeartbeat(
             .Where(slot => slot > view.NeededFrom || view.NeededFrom == 0)
             .Concat(votes.Offers.Select(static offer => offer.Previous?.Slot).OfType<ulong>()
                 .Where(slot => slot >= view.NeededFrom));
-        return recent.Concat(linked).Concat(pulse.Now?.Chain.Closed.Select(static closed => closed.Header.Slot) ?? []);
+        return recent.Concat(linked).Concat(pulse.Now?.Chain.Closed.Select(static closed => closed.Header.Slot) ?? [])
+            .Concat(pulse.Now?.Chain.Begun.Take(Proposal.MaxAdopted) ?? []);
     }
 
     private async Task Compare(List<Task<bool>> running)

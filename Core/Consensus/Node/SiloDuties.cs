@@ -86,7 +86,7 @@ internal sealed class SiloDuties : ITransportInbox
         VoterCalls voters =
             new(residents, votes, certificates, isolated, transport.Gossip, slotTallies, options, _requests, scope);
         Adoptions adoptions =
-            new(residents, _source, transport.Handover, chunkTallies, rollup, options, replica, scope);
+            new(residents, _pulse, _source, transport.Handover, chunkTallies, rollup, options, replica, scope);
         _agreement = new Agreement(
             votes, voters, locks, adoptions, new EpochCommittees(rollup, prompt), certificates, residents, keys,
             _pulse, rollup, options, replica, scope);

@@ -43,10 +43,15 @@ internal sealed partial class ParentSearch(
         LocalBudgets budgets = rollup.Timetable.Budgets;
         DateTimeOffset patience = frame + budgets.Init + budgets.Propagation;
         bool isHeldUp = false;
+        DateTimeOffset? missesSince = null;
         while (isWanted())
         {
             switch (await replica.Node.ChooseParentAsync(slot))
             {
+                // An attested chunk is being fetched for adoption. It gets a chunk's time, since nobody may have it.
+                case ParentChoice.Chosen when pulse.Now?.Missed.Any() == true
+                    && time.GetUtcNow() - (missesSince ??= time.GetUtcNow()) < rollup.Timetable.Consensus.Timing.Chunk:
+                    break;
                 case ParentChoice.Chosen chosen when MayBegin(key, chosen, isPatient: time.GetUtcNow() < patience):
                     LogParent(logger, slot, chosen.Block.Number, chosen.Slot ?? 0);
                     return chosen;

@@ -16,10 +16,11 @@ using Cloud.Replica.Views;
 
 namespace Cloud.Consensus.Voting;
 
-/// <summary>Provides the chunks of proposals that came late: adopted ones (rule 3), and certified ones.</summary>
+/// <summary>Readies the chain for an adoption (rule 3), and provides the chunks that others have missed.</summary>
 /// <remarks>It runs in the silo's turns.</remarks>
 internal sealed class Adoptions(
     Residents residents,
+    AgreementPulse pulse,
     IFeedSource source,
     IHandover handover,
     IChunkTallies chunkTallies,
@@ -47,6 +48,22 @@ internal sealed class Adoptions(
         if (now.Chain.Open is { } open && VotingRules.IsOpenSkipped(now))
         {
             scope.Runner.Start(DutyKind.Import, open.Slot, () => replica.Node.SealAsync(open));
+        }
+
+        // Nobody would vote for their adoption, so the next proposer builds below them.
+        if (rollup.Batches is not null && now.Begun.Max(static slot => (ulong?)slot) is { } newest
+            && VotingRules.AreSkippedBefore(now, newest + 1))
+        {
+            scope.Runner.Start(DutyKind.Import, newest, () => replica.Node.GiveUpOutOfOrderAsync(newest));
+        }
+
+        // The feed follows only the newest slots.
+        foreach (ChunkCertificate missed in now.Missed.Take(Proposal.MaxAdopted * rollup.Timetable.ChunksPerSlot))
+        {
+            if ((_repeated.Add(missed.ChunkHash) || isBeat) && _running.Add(missed.ChunkHash))
+            {
+                scope.Runner.Start(DutyKind.Import, missed.Slot, () => FetchAsync(missed));
+            }
         }
 
         // A process with a quorum of keys has the certificate before it has looked at the proposal.
@@ -115,6 +132,25 @@ internal sealed class Adoptions(
         foreach (ChunkProposal chunk in replica.Node.View.FindChunks(header) ?? [])
         {
             await chunkTallies.Keep(handover.ForTally(chunk));
+        }
+    }
+
+    /// <summary>Rule 8: a node that was away gets an attested chunk at any age, so that it can adopt it.</summary>
+    private async Task FetchAsync(ChunkCertificate attested)
+    {
+        try
+        {
+            ChunkSnapshot? found =
+                await chunkTallies.Pull(attested.Slot, attested.Index).Within(options.CallTimeout, scope);
+            if (found?.Proposals.FirstOrDefault(one => one.Header.Hash == attested.ChunkHash) is { } chunk
+                && pulse.Now!.Missed.Contains(attested))
+            {
+                await replica.Node.ImportAsync([chunk]);
+            }
+        }
+        finally
+        {
+            _running.Remove(attested.ChunkHash);
         }
     }
 

@@ -6,7 +6,6 @@ using Cloud.Consensus.Settings;
 using Cloud.Consensus.Signing;
 using Cloud.Duties;
 using Cloud.Grains.Hosting;
-using Cloud.Protocol.Checkpoints;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
@@ -119,7 +118,6 @@ internal sealed partial class Agreement(
             RepairedBefore = isSyncing ? 0 : options.RepairedBefore,
             IsOwnKey = keys.IsInCluster,
             Built = pulse.Built,
-            OutOfOrder = rollup.Batches is null ? null : await FindOutOfOrderAsync(chain),
         };
         (Hash256, Hash256, bool) seen = (chain.Ground.Hash, now.Head, chain.LapsedBefore > chain.Unposted);
         _unchanged = _unchanged?.Chain == seen ? _unchanged : (seen, building);
@@ -154,19 +152,6 @@ internal sealed partial class Agreement(
                 ?? "its chunks do not follow the order of the certified batches";
             LogNoVote(scope.Logger, proposal.View.Index, proposal.View.Slot, fault);
         }
-    }
-
-    private async Task<ulong?> FindOutOfOrderAsync(ChainStanding chain)
-    {
-        foreach (IGrouping<ulong, CandidateChunk> slot in chain.Chunks.GroupBy(static chunk => chunk.Header.Slot))
-        {
-            if (await replica.Node.CheckOrderAsync(slot.Key, slot.Last().BlockHash) is not OrderVerdict.Follows)
-            {
-                return slot.Key;
-            }
-        }
-
-        return null;
     }
 
     /// <summary>The proposals and closed checkpoints whose content is valid here. A verdict for them stays.</summary>

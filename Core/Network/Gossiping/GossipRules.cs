@@ -39,6 +39,8 @@ internal sealed class GossipRules(
         _ when key.IsAgeless => time.GetUtcNow() + (Timetable.Timing.Slot * ConsensusTimetable.LateSlots),
         GossipTopic.CertifiedBatch when key.Chunk == 1 && time.GetUtcNow() > Timetable.AttestationDeadline(key.Slot)
             && replica.Node.Lists?.Unlocked.Contains(key.Slot) == true => time.GetUtcNow() + Timetable.Timing.Slot,
+        GossipTopic.ChunkCertificate when time.GetUtcNow() > Timetable.AttestationDeadline(key.Slot + 1)
+            && IsUndecided(key.Slot) => time.GetUtcNow() + Timetable.Timing.Slot,
         GossipTopic.Flashblock or GossipTopic.FlashblockVote => Timetable.ReceiveDeadline(key.Slot),
         GossipTopic.ChunkVote => Timetable.AttestationDeadline(key.Slot),
         GossipTopic.CertifiedBatch or GossipTopic.BatchOffer or GossipTopic.BatchReceipt =>
@@ -163,6 +165,10 @@ internal sealed class GossipRules(
             _ => Reject(RejectReason.Inconsistent),
         };
     }
+
+    /// <summary>Whether a proposal may still adopt chunks of a slot.</summary>
+    private bool IsUndecided(ulong slot) => replica.Node.View is var view && slot >= view.NeededFrom
+        && !(slot <= view.CheckpointedSlot) && !(slot < view.Views.Newest?.Proposal.Next.Slot);
 
     /// <summary>A late proposal is valid, because it may get a certificate. Until then it has no effect.</summary>
     private DateTimeOffset InTime(ulong slot) =>

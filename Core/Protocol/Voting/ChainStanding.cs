@@ -32,6 +32,9 @@ internal sealed record ChainStanding
     /// <summary>The view of the chunk under construction, if it can be sealed at its newest flashblock.</summary>
     internal ViewId? Open { get; init; }
 
+    /// <summary>The attested chunks that are not here, of slots that are not over.</summary>
+    internal ImmutableArray<ChunkCertificate> Missed { get; init; } = [];
+
     /// <summary>The closed checkpoints that are not settled, from the newest locked one on.</summary>
     internal ImmutableArray<ClosedCheckpoint> Closed { get; init; } = [];
 

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Cloud.Protocol.Committees;
+using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
 
@@ -47,11 +48,6 @@ internal sealed record Situation(ConsensusTimetable Timetable, ulong SlotsPerEpo
     /// <summary>The slot since which the node has seen the same ground, head and lapsed windows (rule 11).</summary>
     internal ulong UnchangedSince { get; init; }
 
-    /// <summary>
-    /// The first slot with an uncertified chunk that breaks the order of certified batches; null for none.
-    /// </summary>
-    internal ulong? OutOfOrder { get; init; }
-
     /// <summary>The newest slot whose proposer is on this node and builds no more; null for none.</summary>
     internal ulong? Built { get; init; }
 
@@ -72,6 +68,14 @@ internal sealed record Situation(ConsensusTimetable Timetable, ulong SlotsPerEpo
         .Concat(Undecided.Index > 0 ? [Undecided.Slot] : [])
         .Where(slot => slot >= Undecided.Slot).Distinct().Order();
 
+    /// <summary>The attested chunks of overdue, undecided slots that the node lacks, oldest first.</summary>
+    /// <remarks>None while it lacks the certified chain below them, or a running slot would lose its parent.</remarks>
+    internal IEnumerable<ChunkCertificate> Missed =>
+        Head != Chain.Top.Hash || Chain.Begun.Any(slot => slot >= OverdueBefore)
+            ? []
+            : Chain.Missed.Where(one => new ViewId(one.Slot, one.Index) >= Undecided && one.Slot < OverdueBefore)
+                .OrderBy(static one => (one.Slot, one.Index));
+
     internal Committee? CommitteeOf(ulong slot) => Committees.GetValueOrDefault(slot / SlotsPerEpoch);
 
     internal bool IsMember(Address key, ulong slot) => CommitteeOf(slot)?.IndexOf(key) >= 0;
@@ -89,8 +93,7 @@ internal sealed record Situation(ConsensusTimetable Timetable, ulong SlotsPerEpo
         + $"epochs [{string.Join(' ', Committees.Keys.Order())}]; {Skips}";
 
     internal bool IsSameAs(Situation other) =>
-        (Skips, Committees, Building, OverdueBefore, WindowsOpenFrom, Built, OutOfOrder)
-        == (other.Skips, other.Committees, other.Building, other.OverdueBefore, other.WindowsOpenFrom, other.Built,
-            other.OutOfOrder)
+        (Skips, Committees, Building, OverdueBefore, WindowsOpenFrom, Built)
+        == (other.Skips, other.Committees, other.Building, other.OverdueBefore, other.WindowsOpenFrom, other.Built)
         && IsSyncing == other.IsSyncing && Offers.SequenceEqual(other.Offers) && Chain.IsSameAs(other.Chain);
 }

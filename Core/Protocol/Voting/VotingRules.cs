@@ -294,7 +294,7 @@ internal sealed class VotingRules(Address self, VotingState stored, Situation no
     /// <summary>
     /// Rule 3: whether the node's uncertified chunks cannot be adopted, so that a proposal must end them.
     /// </summary>
-    private bool MustPass(ulong slot) => IsStalled() || now.OutOfOrder < slot
+    private bool MustPass(ulong slot) => IsStalled()
         || Chain.Begun.Count(begun => begun < slot) > Proposal.MaxAdopted
         || Chain.Begun.Any(begun => begun < State.UnknownBefore);
 

@@ -79,7 +79,7 @@ internal sealed class AcceptedOrder(
         };
     }
 
-    /// <summary>Judges a block and the blocks of its slot below it.</summary>
+    /// <summary>Judges a block, the blocks of its slot below it, and earlier slots that it would adopt.</summary>
     /// <param name="slot">The slot.</param>
     /// <param name="hash">The block, or the parent of the open one.</param>
     /// <param name="open">A chunk under construction to judge as well; null for none.</param>
@@ -96,9 +96,14 @@ internal sealed class AcceptedOrder(
         }
 
         FixedOrder order = lists.OrderOf(slot);
-        List<Task<OrderVerdict>> verdicts = [];
+        Stack<ExecutedBlock> ofSlot = BlocksOf(slot, hash);
+        Hash256 parent = ofSlot.TryPeek(out ExecutedBlock? first) ? first.Header.ParentHash : hash;
+        List<Task<OrderVerdict>> verdicts = tree.Tips.Uncertified.FirstOrDefault(one => one.Block.Hash == parent)
+            is { Slot: var adopted }
+            ? Judge(adopted, parent, null)
+            : [];
         int from = 0;
-        IEnumerable<Judged> blocks = BlocksOf(slot, hash)
+        IEnumerable<Judged> blocks = ofSlot
             .Select(one => new Judged(slot, one.Proposal!.Header.Index, one.Hash, one.Header, one.Transactions))
             .Concat(open is null ? [] : [new Judged(slot, open.Chunk, open.Hash, open.Header, [.. open.Transactions])]);
         foreach (Judged block in blocks)

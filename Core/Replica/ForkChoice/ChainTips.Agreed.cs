@@ -10,7 +10,7 @@ using static Cloud.Protocol.Voting.ChainStanding;
 namespace Cloud.Replica.Chain;
 
 // The chain above L1: first the locked checkpoints, and then those of the newest certified proposal. No deadline takes
-// a chunk back. Only a certificate that passes it does, or L1.
+// a chunk back. A certificate that passes it does, or L1, or a quorum's skips if it breaks the order of batches.
 public sealed partial class ChainTips
 {
     // The blocks above L1's that a lock or a certified proposal has, and the slots of those that are still to come.
@@ -42,6 +42,9 @@ public sealed partial class ChainTips
     /// <summary>The newest commit certificate whose chunks are all in the chain.</summary>
     internal ViewCertificate? Final => Views.All.LastOrDefault(
         known => known.IsCommit && FindHeader(known.Proposal.Head) is { } head && IsInChain(head));
+
+    /// <summary>The chunks of the chain that no certified proposal has, lowest first.</summary>
+    internal ImmutableArray<ChainChunk> Uncertified => ChunksAbove(_topNumber);
 
     /// <summary>The closed checkpoints that are neither locked nor settled, oldest first.</summary>
     internal IEnumerable<CheckpointHeader> Closed => Views.NewestCommit?.Proposal is { } final
@@ -85,7 +88,7 @@ public sealed partial class ChainTips
     internal ChainStanding FindStanding(IEnumerable<ulong> pending, ulong recent)
     {
         // The chunks of the top checkpoint count too where its slot goes on, because its next header has them all.
-        ImmutableArray<ChainChunk> above = ChunksAbove(_topNumber);
+        ImmutableArray<ChainChunk> above = Uncertified;
         ImmutableArray<ChainChunk> chunks =
             above is [{ Index: > 0 and var index }, ..] ? ChunksAbove(_topNumber - index) : above;
         Landmark anchor = _locks.Values.Select(static held => held.Checkpoint).LastOrDefault(
@@ -106,6 +109,7 @@ public sealed partial class ChainTips
             [
                 .. above.Select(static chunk => chunk.Slot).Concat(pending).Where(slot => !IsOver(slot)).Distinct(),
             ],
+            Missed = [.. _earlyCertificates.Values.Where(attested => !IsOver(attested.Slot))],
             Closed =
             [
                 .. _locks.Values.TakeLast(1).Select(static held => held.Checkpoint)

@@ -166,7 +166,7 @@ public sealed partial class ChainTips
         return Step(outcome);
     }
 
-    /// <summary>Takes blocks back, with all that stands on them, as the journal of an earlier release says.</summary>
+    /// <summary>Takes blocks back, with all that stands on them. A certificate can bring them back.</summary>
     internal ChainStep GiveUp(IEnumerable<Hash256> blocks)
     {
         foreach (Hash256 block in blocks)

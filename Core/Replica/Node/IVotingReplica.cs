@@ -47,6 +47,10 @@ internal interface IVotingReplica : IReplicaReader
     /// <summary>Ends the chunk under construction of a skipped view at its newest flashblock.</summary>
     Task SealAsync(ViewId view);
 
+    /// <summary>Takes back the unattested chunks from the first one on that breaks the order of batches.</summary>
+    /// <param name="skipped">The last slot that a quorum has skipped. A chain that goes beyond it stays.</param>
+    Task GiveUpOutOfOrderAsync(ulong skipped);
+
     /// <summary>Executes chunks that a proposal adopts, whatever their age.</summary>
     Task ImportAsync(ImmutableArray<ChunkProposal> chunks);
 

@@ -160,9 +160,8 @@ internal sealed class JournalReplay(
             case NodeRecord.L1Moved moved:
                 driver.HandleL1(moved);
                 break;
-            case NodeRecord.GaveUp { Blocks: var blocks }:
-                journal.Record(record);
-                engine.Apply(tree.Tips.GiveUp(blocks.IsEmpty ? driver.FindOrphans(at) : blocks).Effects, at);
+            case NodeRecord.GaveUp gaveUp:
+                driver.GiveUp(gaveUp);
                 break;
             case NodeRecord.PromiseLost lost:
                 promises.Break(lost.Transaction, at);

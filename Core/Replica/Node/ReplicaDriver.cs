@@ -163,8 +163,16 @@ internal sealed class ReplicaDriver(
         return step.Outcome;
     }
 
+    internal ChainOutcome GiveUp(NodeRecord.GaveUp record)
+    {
+        _journal.Record(record);
+        ChainStep step = _tree.Tips.GiveUp(record.Blocks.IsEmpty ? FindOrphans(record.At) : record.Blocks);
+        engine.Apply(step.Effects, record.At);
+        return step.Outcome;
+    }
+
     /// <summary>The blocks that no proposed checkpoint had at a time. The oldest journals do not name them.</summary>
-    internal Hash256[] FindOrphans(DateTimeOffset at) =>
+    private Hash256[] FindOrphans(DateTimeOffset at) =>
     [
         .. _tree.Blocks
             .Where(block => block.Number > _tree.Tips.Tips.Locked.Number && block.Slot is { } slot

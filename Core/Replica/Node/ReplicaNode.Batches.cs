@@ -1,6 +1,8 @@
+using System.Collections.Immutable;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Batches;
+using Cloud.Replica.Chain;
 using Cloud.Replica.Chains;
 
 namespace Cloud.Replica.Node;
@@ -56,6 +58,37 @@ public sealed partial class ReplicaNode
 
     Task<OrderVerdict> IVotingReplica.CheckOrderAsync(PendingBlock open) =>
         CheckOrderAsync(open.Slot, open.Header.ParentHash, open);
+
+    async Task IVotingReplica.GiveUpOutOfOrderAsync(ulong skipped)
+    {
+        if (await FindOutOfOrderAsync(await _turns.AskAsync(_ => FindSkipped())) is { Block.Hash: var block } chunk)
+        {
+            _ = await _turns.AskAsync(now => FindSkipped().Contains(chunk) ? _driver.GiveUp(new(now, [block])) : null);
+        }
+
+        // A quorum has checked what it has attested or voted for. This node may only lack the lists.
+        ImmutableArray<ChainChunk> FindSkipped() => _tree.Head.Slot <= skipped
+            ? [.. _tree.Tips.Uncertified.Reverse().TakeWhile(one => !IsAttested(one)).Reverse()]
+            : [];
+
+        bool IsAttested(ChainChunk one) => one.Block.Number <= _tree.Tips.Tips.Attested.Number
+            || _proofs.CertificateOf(one.Header.Hash) is not null
+            || _attested.Find(one.Slot, one.Index)?.BlockHash == one.Block.Hash;
+    }
+
+    /// <summary>The first of some chunks that does not follow the order that is known here; null for none.</summary>
+    private async Task<ChainChunk?> FindOutOfOrderAsync(ImmutableArray<ChainChunk> chunks)
+    {
+        foreach (ChainChunk chunk in chunks)
+        {
+            if (await CheckOrderAsync(chunk.Slot, chunk.Block.Hash) is not OrderVerdict.Follows)
+            {
+                return chunk;
+            }
+        }
+
+        return null;
+    }
 
     private async Task<OrderVerdict> CheckOrderAsync(ulong slot, Hash256 block, PendingBlock? open)
     {

@@ -30,6 +30,7 @@ public sealed partial class ReplicaNode
     private readonly NodeJournal _journal;
     private readonly TransactionHistories _histories;
     private readonly ProofBook _proofs;
+    private readonly AttestedFlashblocks _attested;
     private readonly BlockTree _tree;
     private readonly CurrentView _view;
     private readonly TransactionReports _reports;
@@ -103,7 +104,7 @@ public sealed partial class ReplicaNode
         L1Inbox inbox = new(options.DepositDepth, consensus.Timing.L1Slot, forced);
         PendingChunks pending = _pending = new(_tree, inbox, storage, Rules, _verifier, _journal);
         _proofs = new ProofBook();
-        AttestedFlashblocks attested = new(_proofs);
+        _attested = new AttestedFlashblocks(_proofs);
         _view = new CurrentView(storage, _tree, pending, inbox, _journal);
         RunAhead = runAhead is null ? null : new RunAheadGuard(runAhead, consensus, _tree, _view, inbox, time);
         _reports = new TransactionReports(_view, _histories, _proofs, storage, Pool);
@@ -135,13 +136,13 @@ public sealed partial class ReplicaNode
             options.CompactAfter,
             holdsLocks: options.Chain.Late is not null);
         SettledBlocks settled = new(
-            _tree, storage, _journal, compaction, _turns, _lane, _view, _verdicts, _checkpoints, attested, _proofs,
+            _tree, storage, _journal, compaction, _turns, _lane, _view, _verdicts, _checkpoints, _attested, _proofs,
             _histories);
 
         // Import.
         _pulls = new FeedPulls(_work, time, options.PullTimeout, _turns);
         _chunks = new ChunkExecutions(_tree, pending, inbox, Pool, storage, Rules, consensus, options, _journal);
-        _news = new FlashblockNews(_journal, _tree, _view, _proofs, attested, statuses, poolFollower);
+        _news = new FlashblockNews(_journal, _tree, _view, _proofs, _attested, statuses, poolFollower);
         _engine = new ChainEngine(
             genesis, consensus, options, _turns, _lane, _journal, _tree, pending, _view, poolFollower, statuses,
             _proofs, _pulls, _chunks, _verifier, _verdicts, _second, _checkpoints, _news, settled, services.Alarms);

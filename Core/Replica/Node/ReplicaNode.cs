@@ -357,8 +357,14 @@ public sealed partial class ReplicaNode : IBuildingReplica, IVotingReplica, IImp
         _turns.AskAsync(_ => _checkpoints.Find(slot) is { } proposal && proposal.Header.Hash == checkpoint ? proposal : null);
 
     /// <summary>Chooses the block that a slot is built on.</summary>
-    public Task<ParentChoice> ChooseParentAsync(ulong slot) =>
-        _turns.AskAsync(now => _production.ChooseParent(slot, now));
+    public async Task<ParentChoice> ChooseParentAsync(ulong slot)
+    {
+        (ParentChoice choice, ImmutableArray<ChainChunk> adopted) =
+            await _turns.AskAsync(now => (_production.ChooseParent(slot, now), _tree.Tips.Uncertified));
+        return choice is ParentChoice.Chosen && await FindOutOfOrderAsync(adopted) is { } chunk
+            ? new ParentChoice.NotSynced($"chunk {chunk.Index} of slot {chunk.Slot} is not in the accepted order")
+            : choice;
+    }
 
     /// <summary>What the journal has of a slot that was being built when the process ended; null where nothing of it is here.</summary>
     public Task<SlotResumption?> FindResumptionAsync(ulong slot, Address producer) =>

@@ -149,14 +149,16 @@ public sealed class OrderScenarios
         Assert.Equal(0, p.AttestedPromises(honest).Broken);
         Assert.Contains(Breaks(p, honest, stored[0].Batch.Hashes[0]), reason => reason is BreakReason.NotExecuted);
 
-        // The first proposer that knows the accepted order builds nothing on them, and passes them.
+        // The first proposer that knows the accepted order passes them, and keeps its own slot.
         ulong passing = 2;
         while (SiloOf(p, p.ProposerOf(passing)) == builder)
         {
             passing++;
         }
 
-        Assert.Equal(passing + 1, p.Landed().First(static landed => landed.Header.Slot > 0).Header.Slot);
+        Assert.DoesNotContain(p.Signed, signed => SiloOf(p, signed.Validator) != builder
+            && signed.Duty is { Slot: > 1, Attestation: AttestationKind.Executed } && signed.Duty.Slot < passing);
+        Assert.Equal(passing, p.Landed().First(static landed => landed.Header.Slot > 0).Header.Slot);
     },
     Seven with { Options = Seven.Options with { AttestsFlashblocks = true } });
 

@@ -63,13 +63,16 @@ public sealed class PeerBatchScenarios
             Soon);
     });
 
-    [Fact]
-    public void A_member_that_returns_late_gets_the_lists_of_an_unlocked_slot_and_completes_a_quorum() => Run(async p =>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_member_that_returns_late_gets_an_attested_chunk_with_its_lists(bool proposesNext) => Run(async p =>
     {
-        int home = p.ProposerHome(1);
-
-        // It returns in slot 6. As the next proposer it would build beside the chunk, which it has never seen.
-        int[] others = [.. Members.Except([home, p.HomeOf(ProducerOf(p, 0))]).OrderBy(one => one == p.ProposerHome(7))];
+        // It returns in slot 6, and completes a quorum.
+        (int home, int next) = (p.ProposerHome(1), p.ProposerHome(7));
+        int[] others =
+            [.. Members.Except([home, p.HomeOf(ProducerOf(p, 0))]).OrderBy(one => (one == next) != proposesNext)];
+        Assert.Equal(proposesNext, others[0] == next);
         p.Kill(others[0]);
         p.RefuseToSign = static (_, duty) => duty.Attestation == AttestationKind.Vote || duty.Kind == MessageKind.Skip;
         Hash256 hash = (await p.Submit(0, home))!.Value;
