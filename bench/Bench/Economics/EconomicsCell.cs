@@ -6,9 +6,8 @@ using Cloud.Testing.Load;
 namespace Cloud.Bench.Economics;
 
 /// <summary>One new rollup under one kind of traffic at one scenario's prices, until that traffic is proven.</summary>
-internal sealed class EconomicsCell(PriceScenario scenario, TrafficMix traffic, bool isShared = false)
+internal sealed class EconomicsCell(PriceScenario scenario, TrafficMix traffic, bool isShared = false, int rate = 50)
 {
-    private const int Rate = 50;
     private const int BlocksPerSlot = 6;
     private const int EpochSlots = 4;
 
@@ -26,7 +25,7 @@ internal sealed class EconomicsCell(PriceScenario scenario, TrafficMix traffic, 
 
     private int _chunks;
 
-    public string Name => $"{scenario.Name}, {traffic.Name}{(isShared ? ", shared" : "")}";
+    public string Name => $"{scenario.Name}, {traffic.Name}{(isShared ? $", shared, {rate} tx/s" : "")}";
 
     /// <summary>The load ends with the epoch in which the prices have settled, or two later if it is shared.</summary>
     private ulong LastSlot =>
@@ -44,7 +43,7 @@ internal sealed class EconomicsCell(PriceScenario scenario, TrafficMix traffic, 
         await (treasury?.EnrolAsync(cancellation) ?? Task.CompletedTask);
         SenderBills senders = new(rollup.Chain);
         int chunksPerSlot = rollup.Genesis.Timing.MaxChunksPerSlot;
-        int perChunk = (int)Math.Ceiling(Rate * Plan.Slot.TotalSeconds / chunksPerSlot);
+        int perChunk = (int)Math.Ceiling(rate * Plan.Slot.TotalSeconds / chunksPerSlot);
         for (int block = 0; block == 0 || rollup.View.State.Proven.Record.Slot < LastSlot; block++)
         {
             // A slot is built during the one before it, and is locked when its own time begins.

@@ -26,6 +26,7 @@ public sealed class EconomicsSubject : ISubject
             .. Scenarios.SelectMany(_ => mixes, static (scenario, mix) => new EconomicsCell(scenario, mix)),
             new(BlobSpike, TrafficMix.Calldata),
             new(Scenarios[1], TrafficMix.Transfers, isShared: true),
+            new(Scenarios[1], TrafficMix.Transfers, isShared: true, rate: 150),
         ];
         EconomicsCell[] chosen = [.. cells.Where(cell => cell.Name.Contains(bench.Cell, StringComparison.Ordinal))];
         if (chosen.Length == 0)

@@ -1,4 +1,3 @@
-using System.Net.Http.Json;
 using System.Text.Json.Nodes;
 using Cloud.Harness;
 using Cloud.Load.Operators;
@@ -141,40 +140,45 @@ internal sealed class Errands(Run run, PublicL1 l1, Site site, CloudCommand clou
         await cloud.TryAsync(CloudCommand.Owner, "validator", "exit", $"{leaver}", "--data", site.Origin);
     }
 
-    /// <summary>One call has a host join. Ends when L1 has a slot that the customer's validator has proposed.</summary>
+    /// <summary>One call has a host join. The validator proposes a slot, exits, and serves its last seat.</summary>
     private async Task HostValidatorAsync()
     {
         (Machine host, Installation founder) = (site.ValidatorHost!, site.Gateways[0].Node);
-        string keys = Path.Combine(host.Data, RollupKeys.FileName);
-        while (!File.Exists(keys) && !await run.UntilAsync(0, JoinAsync))
+        L1Account customer = await OpenAccountAsync(24);
+        JsonObject terms = new()
         {
-            await run.WaitAsync(1);
-        }
+            ["peers"] = new JsonArray($"{founder.Api}"),
+            ["rollup"] = $"{site.Rollup}",
+            ["withdrawer"] = $"{customer.Key.Address}",
+        };
+        string keys = Path.Combine(host.Data, RollupKeys.FileName);
+        await UntilAsync(async () =>
+            File.Exists(keys) || await site.AskHostAsync(host, HttpMethod.Post, "/join?wait=false", terms) is not null);
 
         string validator = $"{RollupKeys.LoadOrCreate(keys, 0).Signers[0].Address}";
-        while (!await run.UntilAsync(0, async () => (await founder.ListAsync("slots", run.Token)).Exists(IsItsOwn)))
-        {
-            await run.WaitAsync(1);
-        }
-
+        await UntilAsync(async () => (await founder.ListAsync("slots", run.Token)).Exists(
+            slot => $"{slot["proposer"]}" == validator && $"{slot["result"]}" == "checkpoint-mined"));
         run.Say($"L1 has a slot of the hosted validator {validator}");
 
-        bool IsItsOwn(JsonNode slot) => $"{slot["proposer"]}" == validator && $"{slot["result"]}" == "checkpoint-mined";
+        // A fault can cut the command short before or after L1 has the exit.
+        await UntilAsync(async () => await ShowsAsync("it must sign until") || await ShowsAsync("last seat is over")
+            || await cloud.TryAsync(customer.Key, "validator", "exit", validator, "--rollup", $"{site.Rollup}"));
+        await UntilAsync(() => ShowsAsync("last seat is over"));
+        run.Say("the hosted validator has exited, and its last seat is over");
 
-        async Task<bool> JoinAsync()
+        async Task<bool> ShowsAsync(string words) =>
+            (await site.AskHostAsync(host, HttpMethod.Get, ""))?.Contains(words, StringComparison.Ordinal) == true;
+
+        async Task UntilAsync(Func<Task<bool>> holds)
         {
-            using HttpRequestMessage request =
-                new(HttpMethod.Post, new Uri(host.Node.Url, $"operator/v1/rollups/{Site.HostedName}/join?wait=false"));
-            request.Headers.Authorization = new("Bearer", CloudCommand.OperatorKey);
-            request.Content = JsonContent.Create(new JsonObject
+            for (; !await run.UntilAsync(0, holds); await run.WaitAsync(1))
             {
-                ["peers"] = new JsonArray($"{founder.Api}"),
-                ["rollup"] = $"{site.Rollup}",
-                ["withdrawer"] = $"{TestAccount.Of(24).Address}",
-            });
-            using HttpResponseMessage answer = await host.Node.Http.SendAsync(request, run.Token);
-            run.Say($"{host} is asked to join: {await answer.Content.ReadAsStringAsync(run.Token)}");
-            return answer.IsSuccessStatusCode;
+                // A resting chain builds a slot only for a reason.
+                if (run.Has(Item.Resting))
+                {
+                    await customer.SendAsync(site.Rollup, RollupCalls.Deposit(customer.Key.Address, 100_000, []), 1);
+                }
+            }
         }
     }
 

@@ -20,6 +20,7 @@ internal sealed class Mishaps(Run run, Site site, CloudCommand cloud) : IDisposa
     internal Task RunAsync(Item item, Random random) => item switch
     {
         Item.Kill => InTurnAsync(() => KillAsync(random)),
+        Item.HostedValidator when run.Has(Item.Kill) => InTurnAsync(() => KillAsync(random, site.ValidatorHost)),
         Item.Pause => InTurnAsync(() => PauseAsync(random)),
         Item.DamagedFile => InTurnAsync(() => DamageAsync(random)),
         Item.FullDisk => InTurnAsync(() => FillDiskAsync(random)),
@@ -82,11 +83,11 @@ internal sealed class Mishaps(Run run, Site site, CloudCommand cloud) : IDisposa
         victim.Signal(signal);
     }
 
-    private async Task KillAsync(Random random)
+    private async Task KillAsync(Random random, Machine? chosen = null)
     {
         for (int kills = 1 + random.Next(2); kills > 0; kills--)
         {
-            Machine victim = VictimOf(random);
+            Machine victim = chosen ?? VictimOf(random);
             await StrikeAsync(victim, UnixSignal.Kill, random);
             site.SecondProver?.Signal(UnixSignal.Kill);
             await LastAsync($"{victim} is down", random, isOn => (isOn ? (Action)victim.Kill : victim.Start)());

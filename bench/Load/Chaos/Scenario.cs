@@ -15,7 +15,7 @@ internal sealed record Scenario(int Seed, ImmutableSortedSet<Item> Items)
         (Watchtower, 0.15, null),
         (TwoOfThreeProvers, 0.3, null),
         (CertifiedBatches, 0.2, null),
-        (Item.Builder, 0.25, static it => !it.Has(CertifiedBatches) && !it.Has(Item.Host)),
+        (Item.Builder, 0.25, static it => !it.Has(CertifiedBatches)),
         (Bundles, 0.3, static it => !it.Has(CertifiedBatches)),
         (Resting, 0.2, null),
         (PostingBatches, 0.7, null),
@@ -58,8 +58,8 @@ internal sealed record Scenario(int Seed, ImmutableSortedSet<Item> Items)
         (Item.CapacityForks, 0.2, null),
         (SecondProver, 0.3, null),
 
-        // The founder has to list a slot of it. A resting chain builds few, and a restore loses the list.
-        (HostedValidator, 0.2, static it => it.Has(Item.Operators) && !it.Has(Resting) && !it.Has(Restore)),
+        // The founder has to list a slot of it, and a restore loses the list.
+        (HostedValidator, 0.2, static it => it.Has(Item.Operators) && !it.Has(Restore)),
     ];
 
     /// <summary>The bugs to plant after the faults, one at a time.</summary>

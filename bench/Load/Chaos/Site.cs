@@ -1,3 +1,4 @@
+using System.Net.Http.Json;
 using System.Text.Json.Nodes;
 using Cloud.Harness;
 using Cloud.Load.Operators;
@@ -21,6 +22,7 @@ internal sealed class Site(Run run, PublicL1 l1, CloudCommand cloud) : IAsyncDis
 
     private const int CommitteeSize = 4;
 
+    private static readonly string BuilderSecret = new('7', 64);
     private static readonly TestAccount OutsideProver = TestAccount.Of(30);
     private static readonly TestAccount SecondKey = TestAccount.Of(33);
 
@@ -40,7 +42,7 @@ internal sealed class Site(Run run, PublicL1 l1, CloudCommand cloud) : IAsyncDis
     internal IReadOnlyList<Machine> Gateways { get; set; } = [];
 
     /// <summary>Every honest machine that has the chain.</summary>
-    internal Machine[] Nodes => [.. Signers.Union(Gateways)];
+    internal Machine[] Nodes => [.. Signers.Union(Gateways).Append(ValidatorHost).OfType<Machine>()];
 
     /// <summary>The second of the two provers that a proof needs; null where the node's own is enough.</summary>
     internal Machine? Prover { get; private set; }
@@ -94,6 +96,7 @@ internal sealed class Site(Run run, PublicL1 l1, CloudCommand cloud) : IAsyncDis
             .. run.Scenario.Blocks > 0 ? (string[])["--chunk", "1s", "--max-gas", "6"] : ["--chunk", "3s"],
             .. run.Has(Item.SecondProver) ? (string[])["--second-prover", $"{SecondKey.Address}"] : [],
             .. run.Has(Item.HostedValidator) ? (string[])["--open-registration"] : [],
+            .. run.Has(Item.Resting) ? (string[])["--longest-rest", "1h"] : [],
             .. provers.SelectMany(static prover => (string[])["--prover", $"{prover}"]),
             .. run.Has(Item.ProverAwayPastWindow) ? (string[])["--proof-window", $"{ShortProofWindow}"] : [],
         ];
@@ -124,9 +127,18 @@ internal sealed class Site(Run run, PublicL1 l1, CloudCommand cloud) : IAsyncDis
             await MoveKeysToSignerAsync();
         }
 
-        Machine? builder = run.Has(Item.Builder) ? AddBuilder() : null;
+        string engine = Loopback.FreeAddress();
+        Machine? builder = run.Has(Item.Builder) ? AddBuilder(engine) : null;
         Machine[] first = [.. _all.Where(machine => machine != builder && !machine.Arguments.Contains("--join"))];
         Array.ForEach(first, static machine => machine.Start());
+        if (builder is not null && run.Has(Item.Host))
+        {
+            JsonObject terms = new() { ["url"] = engine, ["secret"] = BuilderSecret };
+            await run.RequireAsync(
+                Check.Start, 10, "the host takes the builder",
+                async () => await AskHostAsync(Signers[0], HttpMethod.Put, "/builder", terms) is not null);
+        }
+
         await run.RequireAsync(
             Check.Start, 10, "the rollup's files are served", async () =>
             {
@@ -145,6 +157,23 @@ internal sealed class Site(Run run, PublicL1 l1, CloudCommand cloud) : IAsyncDis
         {
             Array.ForEach([.. _all], static machine => machine.Supervise());
         }
+    }
+
+    /// <summary>Calls a route of the rollup in a host's API. Null for a refusal, which it logs.</summary>
+    internal async Task<string?> AskHostAsync(Machine host, HttpMethod method, string route, JsonObject? body = null)
+    {
+        using HttpRequestMessage request =
+            new(method, new Uri(host.Node.Url, $"operator/v1/rollups/{HostedName}{route}"));
+        request.Headers.Authorization = new("Bearer", CloudCommand.OperatorKey);
+        request.Content = body is null ? null : JsonContent.Create(body);
+        using HttpResponseMessage answer = await host.Node.Http.SendAsync(request, run.Token);
+        string text = await answer.Content.ReadAsStringAsync(run.Token);
+        if (!answer.IsSuccessStatusCode)
+        {
+            run.Say($"{host} refuses {method} {request.RequestUri}: {text}");
+        }
+
+        return answer.IsSuccessStatusCode ? text : null;
     }
 
     internal void KillAll() => _all.ForEach(static machine => machine.Kill());
@@ -187,6 +216,7 @@ internal sealed class Site(Run run, PublicL1 l1, CloudCommand cloud) : IAsyncDis
         Machine host = Configure(new Machine(run, name, $"{HostedName}/"));
         host.Arguments.AddRange(["--rollups", host.Node.Folder]);
         host.Settings["PRECONF_L1_KEY"] = TestAccount.Of(1).PrivateKey;
+        host.Settings["Silo__Peers__AllowPrivateAddresses"] = "true";
         return host;
     }
 
@@ -197,7 +227,9 @@ internal sealed class Site(Run run, PublicL1 l1, CloudCommand cloud) : IAsyncDis
             ["--l1", l1.Urls, "--l1-beacon", $"{l1.Beacon}", "--listen", machine.Node.Url.OriginalString]);
         Dictionary<string, string> settings = machine.Settings;
         settings["Gateway__Keys__OperatorKey"] = CloudCommand.OperatorKey;
-        settings["Silo__LongestRest"] = run.Has(Item.Resting) ? "1h" : "0s";
+
+        // A resting rollup's genesis file overrides this.
+        settings["Silo__LongestRest"] = "0s";
         if (!run.Has(Item.PostingBatches))
         {
             settings["Silo__MaxPostDelay"] = "0s";
@@ -287,18 +319,18 @@ internal sealed class Site(Run run, PublicL1 l1, CloudCommand cloud) : IAsyncDis
         }
     }
 
-    private Machine AddBuilder()
+    private Machine AddBuilder(string engine)
     {
         Machine builder = new(run, "builder") { Program = "cloud" };
         _all.Add(builder);
-        string secret = run.PathOf("jwt.hex"), engine = Loopback.FreeAddress();
-        File.WriteAllText(secret, new string('7', 64));
+        string secret = run.PathOf("jwt.hex");
+        File.WriteAllText(secret, BuilderSecret);
         builder.Arguments.AddRange(
         [
             "builder", $"{Gateways[0].Node.Api}", "--l1", l1.Urls, "--l1-beacon", $"{l1.Beacon}", "--secret", secret,
             "--listen", engine, "--gateway", builder.Node.Url.OriginalString, "--data", builder.Data,
         ]);
-        foreach (Machine machine in run.Has(Item.Cluster) ? Signers : Signers.Take(1))
+        foreach (Machine machine in run.Has(Item.Host) ? [] : run.Has(Item.Cluster) ? Signers : Signers.Take(1))
         {
             machine.Arguments.AddRange(["--builder", engine, "--builder-secret", secret]);
         }
@@ -343,7 +375,6 @@ internal sealed class Site(Run run, PublicL1 l1, CloudCommand cloud) : IAsyncDis
         if (run.Has(Item.HostedValidator))
         {
             ValidatorHost = AddHost("validator-host");
-            ValidatorHost.Settings["Silo__Peers__AllowPrivateAddresses"] = "true";
             Directory.Delete(ValidatorHost.Data);
         }
 

@@ -36,7 +36,7 @@ internal sealed class Verdict(Run run, PublicL1 l1, Site site, Users users, Prom
     internal async Task<string> JudgeAsync()
     {
         JsonNode proven = (await site.Gateways[0].Node.GetAsync("tips", run.Token))["proven"]!;
-        foreach (Machine node in site.Gateways)
+        foreach (Machine node in site.Nodes)
         {
             if (!await run.UntilAsync(CatchUpSlots, () => HasAsync(node, proven)))
             {

@@ -5,7 +5,9 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using Cloud.Gateway.Http;
 using Cloud.Harness;
+using Cloud.Host.Tests.Repair;
 using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Time;
 using Cloud.Protocol.Transactions;
 using Cloud.Replica.Statuses;
 using Cloud.Settlement.Deployment;
@@ -82,7 +84,6 @@ public sealed class MemberTests : IAsyncLifetime
         await _founder.AdvanceTimeAsync(TimeSpan.FromMinutes(1), Token);
         await using RollupHost member = await RollupHost.StartAsync(Options(Participation.Member), Token);
         Assert.Equal([validator], member.Node.Validators.AsEnumerable());
-        Assert.Equal(TimeSpan.FromHours(1), member.Replica.Options.LongestRest);
 
         // Each transaction goes to the member, and the founder shows what became of it.
         RollupL1 l1 = _founder.Services.GetRequiredService<RollupL1>();
@@ -104,7 +105,25 @@ public sealed class MemberTests : IAsyncLifetime
         Assert.Contains(seen!.Peers, link => link.Member == $"{validator}" && !link.IsDialed);
         string health = await _http.GetStringAsync($"{member.Address}api/v1/health", Token);
         Assert.Contains("links to members: 1, to followers: 0", health, StringComparison.Ordinal);
+        await TheMemberRestsInItsOwnSlotAsync(validator, l1);
         await TheMemberIsRepaidAndEachHasItsOwnBooksAsync(member);
+    }
+
+    private async Task TheMemberRestsInItsOwnSlotAsync(Address validator, RollupL1 l1)
+    {
+        ConsensusTimetable timetable = _founder.Replica.Timetable.Consensus;
+        ulong slot = Building() + 1;
+        while (l1.View!.State.Committees.GetValueOrDefault(slot / 2)?.ProposerAt(slot) != validator)
+        {
+            await StoppedChain.UntilAsync(() => Building() >= slot);
+            slot++;
+        }
+
+        await StoppedChain.UntilAsync(() => Building() > slot);
+        Assert.False(_founder.Replica.View.HasChunk(slot, 0), "The member has built an empty block.");
+
+        ulong Building() => timetable.BuildingSlotAt(DateTimeOffset.FromUnixTimeSeconds((long)l1.View!.Head.Timestamp))
+            ?? 0;
     }
 
     private async Task TheMemberIsRepaidAndEachHasItsOwnBooksAsync(RollupHost member)
