@@ -1,9 +1,7 @@
 using System.Buffers;
 using System.Collections.Immutable;
 using System.IO.Compression;
-using Cloud.Protocol.Locks;
 using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Rlp;
 using Cloud.Settlement.Transactions;
 
 namespace Cloud.Settlement.Blobs;
@@ -50,48 +48,17 @@ public static class CheckpointBatch
     public static BlobResult<ImmutableArray<CheckpointData>> Decode(BlobFrame frame)
     {
         ArgumentNullException.ThrowIfNull(frame);
-        if (frame.Compression != BodyCompression.BrotliBatch)
+        if (!OpenedBody.Open(frame).TryGet(out OpenedBody? body, out BlobRefusal? reason))
         {
-            return CheckpointData.FromFrame(frame).TryGet(out CheckpointData? alone, out BlobRefusal? reason)
-                ? new BlobResult<ImmutableArray<CheckpointData>>.Ok([alone])
-                : Refuse(reason);
+            return Refuse(reason);
         }
 
-        if (frame.BodyLength > BlobFrame.MaxBodyLength)
+        ImmutableArray<CheckpointData>.Builder checkpoints = ImmutableArray.CreateBuilder<CheckpointData>(body.Count);
+        while (checkpoints.Count < body.Count)
         {
-            return Refuse(new BlobRefusal.TooLarge(frame.BodyLength, BlobFrame.MaxBodyLength));
-        }
-
-        byte[] body = new byte[frame.BodyLength];
-        return BrotliDecoder.TryDecompress(frame.Body.Span, body, out int length) && length == body.Length
-            ? Read(body)
-            : Refuse(new BlobRefusal.BadCompression(frame.BodyLength));
-    }
-
-    private static BlobResult<ImmutableArray<CheckpointData>> Read(ReadOnlySpan<byte> body)
-    {
-        RlpReader items = new(body);
-        if (!items.TryCountItems(out int count) || count is < 1 or > LockedBatch.MaxCheckpoints)
-        {
-            return Refuse(new BlobRefusal.BadBody("checkpoints", $"a batch has 1 to {LockedBatch.MaxCheckpoints}"));
-        }
-
-        ImmutableArray<CheckpointData>.Builder checkpoints = ImmutableArray.CreateBuilder<CheckpointData>(count);
-        while (checkpoints.Count < count)
-        {
-            if (!items.TryReadItem(out ReadOnlySpan<byte> item))
-            {
-                return Refuse(new BlobRefusal.BadBody("checkpoints", items.Error.ToString()));
-            }
-
-            if (!CheckpointData.Decode(item).TryGet(out CheckpointData? data, out BlobRefusal? reason))
+            if (!body.UnpackAt(checkpoints.Count).TryGet(out CheckpointData? data, out reason))
             {
                 return Refuse(reason);
-            }
-
-            if (checkpoints.Count > 0 && data.Header.Parent != checkpoints[^1].Header.Hash)
-            {
-                return Refuse(new BlobRefusal.Inconsistent("each checkpoint of a batch names the one before it"));
             }
 
             checkpoints.Add(data);

@@ -53,13 +53,14 @@ public sealed record LockedCheckpoint(LockCertificate Lock, ImmutableArray<Bytes
             return $"its lock is invalid: {votes.GetType().Name}";
         }
 
-        if (!BlobFrame.Decode(Blobs).TryGet(out BlobFrame? frame, out BlobRefusal? refusal) || !CheckpointData.FromFrame(frame).TryGet(out CheckpointData? data, out refusal))
+        if (!OpenedBody.Open(Blobs).TryGet(out OpenedBody? body, out BlobRefusal? refusal)
+            || !body.Find(Header.Hash, Header.Slot).TryGet(out _, out refusal))
         {
             return $"its blobs are damaged: {refusal.Message}";
         }
 
         CheckpointRecord record = new(Header.Hash, default, Header.Slot, 0);
-        return data.Header != Header ? "its blobs are those of another checkpoint"
+        return BlobFrame.IsBatch(Blobs[0].Span) ? "its blobs are those of a batch"
             : AttestationCheck.Find(domains, committee, record, Blobs[0].Span) is { } fault ? $"the attestations in its blobs are bad: {fault.GetType().Name}"
             : Lock.Data is { } named && !AreBlobsOf(named.Blobs) ? "its blobs are not those that its lock names"
             : null;

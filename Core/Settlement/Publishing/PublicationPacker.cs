@@ -87,9 +87,8 @@ public sealed class PublicationPacker(CheckpointReader reader, RollupClock clock
         // Readers take a batch's frame for unreadable unless it was posted as a batch.
         && !BlobFrame.IsBatch(blobs[0].Span)
         && AttestationCheck.Find(reader.Domains, committee, new(header.Hash, default, header.Slot, 0), blobs[0].Span) is null
-        && BlobFrame.Decode(blobs).TryGet(out BlobFrame? frame, out _)
-        && CheckpointBatch.Decode(frame).TryGet(out ImmutableArray<CheckpointData> all, out _)
-        && all is [var data] && data.Header == header;
+        && OpenedBody.Open(blobs).TryGet(out OpenedBody? body, out _)
+        && body.Find(header.Hash, header.Slot).TryGet(out _, out _);
 
     /// <summary>The proposer and the lock voters of a process ask at the same time, and share the work.</summary>
     private Task<Blobs> BlobsOfAsync(CheckpointPublication publication)

@@ -80,9 +80,9 @@ public sealed partial class CheckpointReader
     }
 
     private static CheckpointData? FindData(CheckpointRecord record, ImmutableArray<Bytes> mend) =>
-        BlobFrame.Decode(mend).TryGet(out BlobFrame? frame, out _)
-        && CheckpointBatch.Decode(frame).TryGet(out ImmutableArray<CheckpointData> all, out _)
-            ? all.FirstOrDefault(one => one.Header.Hash == record.PayloadHash && one.Header.Slot == record.Slot)
+        OpenedBody.Open(mend).TryGet(out OpenedBody? body, out _)
+        && body.Find(record.PayloadHash, record.Slot).TryGet(out CheckpointData? data, out _)
+            ? data
             : null;
 
     /// <summary>The newest block that the watcher has, so that its readers are told if a mend is reorganised.</summary>

@@ -22,7 +22,7 @@ public sealed partial class CheckpointReader(IL1Client client, IBlobSource blobs
     private readonly PartSearch _parts = new(client, blobs, domains.Context.Rollup);
     private readonly StoredWatcher? _watcher;
 
-    // The checkpoints of a batch are read one after the other, and its blobs are fetched and decoded once.
+    // The checkpoints of a batch are read one after the other, and its blobs are fetched and decompressed once.
     private volatile OpenBatch? _batch;
 
     /// <summary>Makes a reader that stores in a watcher what the calldata of a posting does not show.</summary>
@@ -62,7 +62,8 @@ public sealed partial class CheckpointReader(IL1Client client, IBlobSource blobs
         if (posted.Record.IsInsideBatch && _batch is { } batch && batch.Mark == posted.Record.BlobsHash
             && batch.Posting.Transaction.Hash == posted.Transaction)
         {
-            CheckpointReading picked = Pick(posted, batch.Posting, batch.Checkpoints, null);
+            CheckpointReading picked = await BackgroundWork
+                .RunAsync(() => Pick(posted, batch.Posting, batch.Body, null), cancellationToken).ConfigureAwait(false);
             return await OrMendedAsync(picked, posted, batch.Posting, default, cancellationToken).ConfigureAwait(false);
         }
 
@@ -223,30 +224,23 @@ public sealed partial class CheckpointReader(IL1Client client, IBlobSource blobs
         }
 
         if (!BlobFrame.Decode(blobs).TryGet(out BlobFrame? frame, out BlobRefusal? reason)
-            || !CheckpointBatch.Decode(frame).TryGet(out ImmutableArray<CheckpointData> checkpoints, out reason))
+            || !OpenedBody.Open(frame).TryGet(out OpenedBody? body, out reason))
         {
             return new CheckpointReading.Unreadable(reason, posting.FindHeader(record));
         }
 
-        _batch = record.IsInsideBatch ? new OpenBatch(record.BlobsHash, posting, checkpoints) : null;
-        return record.IsInsideBatch
-            ? Pick(posted, posting, checkpoints, null)
-            : Pick(posted, posting, [checkpoints[^1]], frame.Attestations);
+        _batch = record.IsInsideBatch ? new OpenBatch(record.BlobsHash, posting, body) : null;
+        return Pick(posted, posting, body, record.IsInsideBatch ? null : frame.Attestations);
     }
 
     private CheckpointReading Pick(
-        PostedCheckpoint posted,
-        PostingRecord posting,
-        ImmutableArray<CheckpointData> checkpoints,
-        BlobAttestations? attestations)
+        PostedCheckpoint posted, PostingRecord posting, OpenedBody body, BlobAttestations? attestations)
     {
         CheckpointRecord record = posted.Record;
-        if (checkpoints.FirstOrDefault(one => one.Header.Hash == record.PayloadHash && one.Header.Slot == record.Slot)
-            is not { } data)
+        if (!body.Find(record.PayloadHash, record.Slot, isLast: !record.IsInsideBatch)
+            .TryGet(out CheckpointData? data, out BlobRefusal? reason))
         {
-            return new CheckpointReading.Unreadable(
-                new BlobRefusal.Inconsistent("the header in the blobs is the one that was posted"),
-                posting.FindHeader(record));
+            return new CheckpointReading.Unreadable(reason, posting.FindHeader(record));
         }
 
         Complete(posted, posting, data.Header);
@@ -261,5 +255,5 @@ public sealed partial class CheckpointReader(IL1Client client, IBlobSource blobs
         }
     }
 
-    private sealed record OpenBatch(Hash256 Mark, PostingRecord Posting, ImmutableArray<CheckpointData> Checkpoints);
+    private sealed record OpenBatch(Hash256 Mark, PostingRecord Posting, OpenedBody Body);
 }

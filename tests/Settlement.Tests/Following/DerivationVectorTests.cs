@@ -133,6 +133,7 @@ public sealed class DerivationVectorTests
             foreach ((JsonNode vector, CheckpointData data) in events.Zip(checkpoints))
             {
                 Assert.Equal(BytesOf(vector["header"]).ToArray(), data.Header.Encode());
+                Assert.Equal(data, Accepted(Accepted(OpenedBody.Open(blobs)).Find(data.Header.Hash, data.Header.Slot)));
                 Assert.Equal(
                     Items(vector, "blocks").Select(block => block.ToJsonString()),
                     chain.Execute(data)?.Select(block => Describe(block).ToJsonString()));

@@ -37,7 +37,7 @@ internal static class SampleCheckpoint
                 StateRoot = Random(random),
                 Number = 100 + (ulong)i,
                 GasLimit = 30_000_000,
-                GasUsed = 21_000,
+                GasUsed = 21_000 * (ulong)Math.Max(1, transactions),
                 Timestamp = 1_700_000_000 + (ulong)i,
                 BaseFeePerGas = 1_000_000UL,
             };
