@@ -1,3 +1,5 @@
+using Cloud.Protocol.Messages;
+
 namespace Cloud.Grains.Interfaces.Proving;
 
 /// <summary>Spreads the provers' reports over a cluster. Its key is the rollup's contract.</summary>
@@ -6,6 +8,5 @@ internal interface IReportsGrain : IGrainWithStringKey
 {
     /// <summary>Takes the reports of the caller's silo, and gives the newest of all silos.</summary>
     [Alias("Exchange")]
-    Task<(string Text, byte[] Signature, DateTimeOffset ReceivedAt)[]> Exchange(
-        (string Text, byte[] Signature, DateTimeOffset ReceivedAt)[] reports);
+    Task<ReportSource[]> Exchange(ReportSource[] reports);
 }

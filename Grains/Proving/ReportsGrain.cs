@@ -1,4 +1,5 @@
 using Cloud.Grains.Interfaces.Proving;
+using Cloud.Protocol.Messages;
 using Cloud.Settlement.Proving;
 
 namespace Cloud.Grains.Proving;
@@ -6,8 +7,7 @@ namespace Cloud.Grains.Proving;
 /// <summary>Collects reports in its silo's book. It stores nothing, because provers and silos repeat them.</summary>
 internal sealed class ReportsGrain(ReportBook book) : Grain, IReportsGrain
 {
-    public Task<(string Text, byte[] Signature, DateTimeOffset ReceivedAt)[]> Exchange(
-        (string Text, byte[] Signature, DateTimeOffset ReceivedAt)[] reports)
+    public Task<ReportSource[]> Exchange(ReportSource[] reports)
     {
         book.Merge(reports);
         return Task.FromResult(book.Sources);

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Governance;
 
@@ -41,8 +42,8 @@ internal sealed class ReportBook(
     internal bool IsBlocked => DisputedBlock is not null;
 
     /// <summary>The reports that it holds, for another silo's <see cref="Merge"/>.</summary>
-    internal (string Text, byte[] Signature, DateTimeOffset ReceivedAt)[] Sources =>
-        [.. _held.Values.Select(static report => (report.Source.Text, report.Source.Signature, report.ReceivedAt))];
+    internal ReportSource[] Sources =>
+        [.. _held.Values.Select(static one => new ReportSource(one.Source.Text, one.Source.Signature, one.ReceivedAt))];
 
     private ProverSet? Heeded => !IgnoresDisputes && status()?.Terms.Set is { SecondCount: > 0 } set ? set : null;
 
@@ -66,11 +67,13 @@ internal sealed class ReportBook(
     }
 
     /// <summary>Takes another silo's reports at any age. That silo has checked each when it came.</summary>
-    internal void Merge(IEnumerable<(string Text, byte[] Signature, DateTimeOffset ReceivedAt)> sources)
+    internal void Merge(IEnumerable<ReportSource> sources)
     {
-        foreach ((string text, byte[] signature, DateTimeOffset receivedAt) in sources)
+        foreach ((string text, Bytes signature, DateTimeOffset receivedAt) in sources)
         {
-            if (SignedReport.TryRead(text, signature, out SignedReport? report, out _))
+            // Most are held already, and reading one recovers its signer.
+            if (!_held.Values.Any(held => held.Source == (text, signature))
+                && SignedReport.TryRead(text, signature.Span, out SignedReport? report, out _))
             {
                 Keep(report with { ReceivedAt = receivedAt });
             }

@@ -37,7 +37,7 @@ internal sealed record SignedReport(
     internal DateTimeOffset ReceivedAt { get; init; }
 
     /// <summary>What it was read from, so that it can be passed on.</summary>
-    internal (string Text, byte[] Signature) Source { get; init; }
+    internal (string Text, Bytes Signature) Source { get; init; }
 
     /// <summary>Reads a report, and recovers its signer by EIP-191.</summary>
     internal static bool TryRead(

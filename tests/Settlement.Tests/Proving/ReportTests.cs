@@ -1,12 +1,15 @@
 using System.Text;
 using Cloud.Protocol.Crypto;
+using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Alarms;
 using Cloud.Settlement.Governance;
 using Cloud.Settlement.Proving;
 using Cloud.Settlement.Tests.Support;
 using Cloud.Silo.Health;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Time.Testing;
+using Orleans.Serialization;
 
 namespace Cloud.Settlement.Tests.Proving;
 
@@ -22,6 +25,7 @@ public sealed class ReportTests
     private readonly AlarmRegistry _alarms = new(TimeProvider.System);
     private readonly ReportBook _book;
     private bool _isOnChain = true;
+    private int _lookups;
 
     public ReportTests() =>
         _book = new(Rollup, () => Status, HashAt, () => 0, new FakeTimeProvider(DateTimeOffset.UnixEpoch));
@@ -131,19 +135,45 @@ public sealed class ReportTests
         Assert.False(SignedReport.TryRead(text, [], out _, out _));
         string[] malformed = ["", "null", "{}", text.Replace("0x", "0y"), text.Replace("6,", "-6,"), new(' ', 2_049)];
         Assert.All(malformed, static bad => Assert.False(SignedReport.TryRead(bad, Sign(bad), out _, out _)));
-
-        static byte[] Sign(string text) => Secp256k1.Sign(
-            TestRollup.Key("prover 1"),
-            Keccak256.Hash([0x19, .. Encoding.UTF8.GetBytes($"Ethereum Signed Message:\n{text.Length}{text}")]))
-            .ToArray();
     }
+
+    [Fact]
+    public void An_exchange_reads_only_the_reports_that_have_changed()
+    {
+        string text = $$"""
+            {"rollup":"{{Rollup}}","implementation":"p","l1Block":100,"sequence":1,"verified":6,
+            "verifiedHash":"{{Hash256.Zero}}","disagreement":null}
+            """;
+        using ServiceProvider services = new ServiceCollection().AddSerializer().BuildServiceProvider();
+        Serializer wire = services.GetRequiredService<Serializer>();
+        ReportSource[] sent = [new(text, Sign(text), DateTimeOffset.UnixEpoch)];
+        _book.Merge(services.GetRequiredService<DeepCopier>().Copy(sent)!);
+        ReportSource[] returned = wire.Deserialize<ReportSource[]>(wire.SerializeToArray(_book.Sources))!;
+        Assert.Equal(sent, returned);
+
+        _lookups = 0;
+        _book.Merge(returned);
+        Assert.Equal(0, _lookups);
+
+        _book.Merge([sent[0] with { Signature = Sign(text, prover: 2) }]);
+        Assert.NotNull(_book.Find(AddressOf(2)));
+    }
+
+    private static byte[] Sign(string text, int prover = 1) => Secp256k1.Sign(
+        TestRollup.Key($"prover {prover}"),
+        Keccak256.Hash([0x19, .. Encoding.UTF8.GetBytes($"Ethereum Signed Message:\n{text.Length}{text}")]))
+        .ToArray();
 
     private static Address AddressOf(int prover) => Anvil.AddressOf(TestRollup.Key($"prover {prover}"));
 
     private static SignedReport Report(int prover, ulong sequence, Disagreement? found) =>
         new(AddressOf(prover), Rollup, "p", 100, sequence, 6, Hash256.Zero, found);
 
-    private Hash256? HashAt(ulong block) => _isOnChain || block < Found.Block ? Hash256.Zero : null;
+    private Hash256? HashAt(ulong block)
+    {
+        _lookups++;
+        return _isOnChain || block < Found.Block ? Hash256.Zero : null;
+    }
 
     private Alarm[] AlarmsAt(ulong time, ProverStanding? only = null)
     {
