@@ -84,6 +84,14 @@ internal sealed partial class SigningLedger(
         return Protection.Records.GetValueOrDefault(statement.Duty) == rollup.Domains.Digest(statement);
     }
 
+    /// <inheritdoc/>
+    public uint? FindListRound(ulong slot)
+    {
+        Load();
+        return Protection.Records.Keys.Where(duty => duty.Slot == slot && duty.Attestation == AttestationKind.Listed)
+            .Max(static duty => (uint?)duty.Chunk);
+    }
+
     /// <summary>What was signed.</summary>
     public async Task<ValidatorHistory> ExportAsync(Address validator)
     {

@@ -29,6 +29,10 @@ internal sealed class BatchProducer(
     ICommittees committees,
     DutyScope scope)
 {
+    // One batch in so many takes the oldest transactions. Gas that is not used pays no tip, so by tip alone a user
+    // could fill every batch almost for free.
+    private const int ByAgeEvery = 4;
+
     // How long a transaction is left to another member's batch that no list names.
     private static readonly TimeSpan Patience = 2 * AccountPartition.HandOver;
 
@@ -38,6 +42,7 @@ internal sealed class BatchProducer(
     // For each waiting transaction, the batch to which this member has left it, and since when.
     private Dictionary<Hash256, Left> _leftTo = [];
     private BatchRound? _used;
+    private long _certified;
     private int _isWanted;
     private bool _isRunning;
     private bool _hasEnded;
@@ -75,8 +80,9 @@ internal sealed class BatchProducer(
                 while (!_hasEnded && await BundleAsync(await NextRoundAsync()) is var (batch, committee))
                 {
                     _used = batch.Header.Round;
-                    if (await certifier.CertifyAsync(batch, committee, () => _hasEnded)
-                        is Certification.NotSigned or Certification.Forbidden)
+                    Certification outcome = await certifier.CertifyAsync(batch, committee, () => _hasEnded);
+                    _certified += outcome == Certification.Certified ? 1 : 0;
+                    if (outcome is Certification.NotSigned or Certification.Forbidden)
                     {
                         // Each attempt stores the same transactions once more.
                         await scope.DelayAsync(options.ResendAfter);
@@ -127,16 +133,21 @@ internal sealed class BatchProducer(
         Dictionary<Hash256, Left> before = _leftTo;
         _leftTo = [];
 
-        // Where this member's own batches wait as long, a copy would only add to the backlog.
-        bool isBehind = replica.Node.Batches!.FindWaiting().Any(one => one.Header.Producer == self
-            && !IsListed(one.Header)
-            && scope.Now - _rules.StartOf(one.Header.Round, rollup.Timetable.Consensus) >= Patience);
+        // A copy adds to a backlog, so only the account's producer makes one while its earlier batches wait.
+        DateTimeOffset? behindSince = replica.Node.Batches!.FindWaiting()
+            .Where(one => one.Header.Producer == self && !IsListed(one.Header))
+            .Min(one => (DateTimeOffset?)_rules.StartOf(one.Header.Round, rollup.Timetable.Consensus));
+        HashSet<Hash256> bundled = replica.Node.Batches.FindOverlapping(self);
         IReadOnlyList<(Transaction Transaction, Hash256? Anchor)> taken = replica.Node.Pool.Unranked(
             sender => AccountPartition.WaitOf(committee, position, in sender),
             Batch.MaxTransactions,
             (int)Math.Min(_rules.MaxBytes, most.Data),
             Math.Min(replica.Node.Options.MaxTransactionGas, most.Gas),
-            hash => LeavesToItsBatch(hash, before, isBehind));
+            (sender, hash) =>
+                LeavesToItsBatch(
+                    hash, before, AccountPartition.ProducerOf(committee, in sender) == self ? null : behindSince)
+                || bundled.Contains(hash),
+            isByAge: (_certified + 1) % ByAgeEvery == 0);
         if (taken.Count == 0)
         {
             return null;
@@ -155,7 +166,6 @@ internal sealed class BatchProducer(
             }
 
             size = more;
-            _leftTo.Remove(transaction.Hash);
         }
 
         taken = [.. taken.Take(size.Transactions)];
@@ -173,7 +183,7 @@ internal sealed class BatchProducer(
 
     /// <summary>Another member's batch gets one short chance with a transaction.</summary>
     /// <remarks>Else a producer could keep it for ever, in one batch after another that no chunk holds.</remarks>
-    private bool LeavesToItsBatch(Hash256 transaction, Dictionary<Hash256, Left> before, bool isBehind)
+    private bool LeavesToItsBatch(Hash256 transaction, Dictionary<Hash256, Left> before, DateTimeOffset? behindSince)
     {
         BatchHeader? batch = replica.Node.Batches!.PlaceOf(transaction)?.Certificate.Header;
         if (!before.TryGetValue(transaction, out Left first))
@@ -187,8 +197,9 @@ internal sealed class BatchProducer(
         }
 
         _leftTo[transaction] = first;
-        return batch is not null && (batch.Producer == self
-            || (batch.Hash == first.Batch && (isBehind || scope.Now - first.Since < Patience || IsListed(batch))));
+        bool isPatient = scope.Now - first.Since < Patience || behindSince <= first.Since;
+        return batch is not null
+            && (batch.Producer == self || (batch.Hash == first.Batch && (isPatient || IsListed(batch))));
     }
 
     private bool IsListed(BatchHeader batch) => replica.Node.Lists!.Newest?.Header.Listing!.HasPassed(batch) == true;

@@ -38,14 +38,20 @@ internal sealed class ListProposer(
     // The round in which each producer was listed last.
     private readonly Dictionary<Address, uint> _listedIn = [];
 
-    // Another activation may have proposed lists of a slot that has begun.
-    private bool _mayHaveLists = scope.Now > rollup.Timetable.Consensus.FrameStart(slot);
+    // Until when a missing list is searched for.
+    private DateTimeOffset? _searchEnd;
+    private bool _wasRefused;
     private (DateTimeOffset Deadline, bool IsLast)? _chunk;
     private Hash256 _unsignable;
     private TimeSpan _took;
     private bool _isRunning;
 
     private uint NextHeight => replica.Node.Lists!.NewestOf(slot)?.Header.Listing!.Height + 1 ?? 0;
+
+    private Batch? Begun => replica.Node.Batches!.Find(BatchList.NewestOf(slot)).Batch;
+
+    /// <summary>Whether another activation has signed a list that is not here.</summary>
+    private bool LacksOwnList => ledger.FindListRound(slot) is { } round && !(Begun?.Header.Round.Index >= round);
 
     /// <summary>A chunk is built from now until a deadline.</summary>
     internal void Open(DateTimeOffset deadline, bool isLast, IDutyOwner owner, CancellationToken ended)
@@ -93,28 +99,33 @@ internal sealed class ListProposer(
         }
     }
 
-    /// <returns>False if a list was proposed and not accepted.</returns>
+    /// <returns>False if a list was proposed and not accepted, or is still missing.</returns>
     private async Task<bool> TryListAsync(Committee committee, DateTimeOffset now, CancellationToken ended)
     {
-        if (_mayHaveLists)
+        // No answer proves that a list has no votes. But it may have died with its silo, so half of the slot's rest
+        // is kept for a new one.
+        if (_wasRefused
+            || (LacksOwnList && now < (_searchEnd ??= now + ((rollup.Timetable.Consensus.FrameEnd(slot) - now) / 2))))
         {
             await RecoverAsync(committee, ended);
-            _mayHaveLists = false;
-            return true;
+            _wasRefused = false;
+            return !LacksOwnList;
         }
 
         // Members vote once at a height, so a list that some may have voted for comes before a new one.
-        Batch? begun = replica.Node.Batches!.Find(BatchList.NewestOf(slot)).Batch;
+        Batch? begun = Begun;
         bool isBegun = begun?.Header.Listing!.Height >= NextHeight && begun.Header.Hash != _unsignable;
         if ((isBegun ? begun : Choose(now)) is not { } list)
         {
             return true;
         }
 
-        Certification outcome = await certifier.CertifyAsync(list, committee, () => ended.IsCancellationRequested);
+        // Refusals of other installations do not travel, so only a rival's certificate shows that a list has lost.
+        Certification outcome = await certifier.CertifyAsync(
+            list, committee, () => ended.IsCancellationRequested || NextHeight > list.Header.Listing!.Height);
         _took = scope.Now - now;
         _unsignable = outcome == Certification.Forbidden ? list.Header.Hash : _unsignable;
-        _mayHaveLists = outcome is Certification.Refused or Certification.Forbidden;
+        _wasRefused = outcome is Certification.Refused or Certification.Forbidden;
         return outcome == Certification.Certified;
     }
 
@@ -177,39 +188,29 @@ internal sealed class ListProposer(
         return listed.ToImmutable();
     }
 
-    /// <summary>Fetches the newest lists that members have. If one was accepted, a quorum's answers have it.</summary>
+    /// <summary>Fetches the members' newest lists, until all have answered or the missing one is here.</summary>
     private async Task RecoverAsync(Committee committee, CancellationToken ended)
     {
-        List<Batch> served = [];
-        TaskCompletionSource enough = new();
-        (int answered, int open) = (0, committee.Size);
-        foreach (Task<Batch[]?> asked in members.RequestNewestLists(committee.Members, slot))
+        bool isSearch = LacksOwnList;
+        List<Task<Batch[]?>> open =
+            [.. members.RequestNewestLists(committee.Members, slot).Select(requests.Ask)];
+        while (open.Count > 0 && (!isSearch || LacksOwnList))
         {
-            scope.Runner.Start(DutyKind.Batch, slot, async () =>
+            Task<Batch[]?> answered = await Task.WhenAny(open).WaitAsync(ended);
+            open.Remove(answered);
+            foreach (BatchList list in (await answered ?? []).Where(one => one.Header.Round.Slot == slot)
+                .DistinctBy(static one => one.Header).Select(BatchList.Of).OfType<BatchList>())
             {
-                Batch[]? answer = await requests.Ask(asked);
-                served.AddRange(answer?.Where(list => list.Header.Round.Slot == slot) ?? []);
-                answered += answer is null ? 0 : 1;
-                if (--open == 0 || answered >= committee.Quorum)
+                // A served list has no signature. Its parent proves itself, and the ledger knows the key's own.
+                if (list.Parent is { } parent)
                 {
-                    enough.TrySetResult();
+                    await turns.InTurn(() => batches.Certified.TakeAsync(parent));
                 }
-            });
-        }
 
-        await enough.Task.WaitAsync(ended);
-        foreach (BatchList list in served.DistinctBy(static one => one.Header).Select(BatchList.Of).OfType<BatchList>()
-            .ToArray())
-        {
-            // A served list has no signature. Its parent proves itself, and the ledger knows what this key proposed.
-            if (list.Parent is { } parent)
-            {
-                await turns.InTurn(() => batches.Certified.TakeAsync(parent));
-            }
-
-            if (ledger.HasRecorded(list.Header.Proposal))
-            {
-                await replica.Node.StoreBatchAsync(list.Batch);
+                if (ledger.HasRecorded(list.Header.Proposal))
+                {
+                    await replica.Node.StoreBatchAsync(list.Batch);
+                }
             }
         }
     }

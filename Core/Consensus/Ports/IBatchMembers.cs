@@ -12,6 +12,6 @@ internal interface IBatchMembers
     /// <summary>Fetches a batch that a member should have; null if it is not served.</summary>
     Task<Batch?> RequestBatch(Address member, Hash256 hash, ulong expiry);
 
-    /// <summary>Asks for a slot's newest lists, accepted or not. One task for each member; null is no answer.</summary>
+    /// <summary>Asks for a slot's newest lists, accepted or not. One task for each source; null is no answer.</summary>
     Task<Batch[]?>[] RequestNewestLists(IEnumerable<Address> members, ulong slot);
 }

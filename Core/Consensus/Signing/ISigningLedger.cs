@@ -44,6 +44,9 @@ internal interface ISigningLedger
     /// <summary>Whether the key has the record of a statement. It does not ask the store.</summary>
     bool HasRecorded(Statement statement);
 
+    /// <summary>The round of the key's newest list in a slot; null for none. It does not ask the store.</summary>
+    uint? FindListRound(ulong slot);
+
     /// <summary>The key's votes as they are known without asking the store.</summary>
     VotingState Voting { get; }
 }

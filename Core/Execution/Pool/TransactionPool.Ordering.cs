@@ -37,11 +37,13 @@ public sealed partial class TransactionPool
     /// <summary>The same, without transactions above a gas limit and those behind them.</summary>
     public IReadOnlyList<(Transaction Transaction, Hash256? Anchor)> Unranked(
         Func<Address, TimeSpan> waitOf, int maxCount, int maxBytes, ulong maxGasEach) =>
-        Unranked(waitOf, maxCount, maxBytes, maxGasEach, hash => Order?.TryRank(hash, out _) == true);
+        Unranked(waitOf, maxCount, maxBytes, maxGasEach, (_, hash) => Order?.TryRank(hash, out long _) == true);
 
     /// <summary>The same, where the caller says which transactions have a rank, under the pool's lock.</summary>
+    /// <remarks>With <c>isByAge</c> the oldest come first, whatever their tips.</remarks>
     internal IReadOnlyList<(Transaction Transaction, Hash256? Anchor)> Unranked(
-        Func<Address, TimeSpan> waitOf, int maxCount, int maxBytes, ulong maxGasEach, Predicate<Hash256> isRanked)
+        Func<Address, TimeSpan> waitOf, int maxCount, int maxBytes, ulong maxGasEach,
+        Func<Address, Hash256, bool> isRanked, bool isByAge = false)
     {
         List<(Transaction, Hash256?)> taken = [];
         PriorityQueue<(SenderChain Chain, int Index), PoolSelection.Key> best = new();
@@ -72,11 +74,11 @@ public sealed partial class TransactionPool
                 for (int i = from; i < chain.PendingCount && _time.GetElapsedTime(chain.Entries[i].AddedAt, now) >= wait; i++)
                 {
                     PoolEntry entry = chain.Entries[i];
-                    if (!isRanked(entry.Transaction.Hash))
+                    if (!isRanked(chain.Sender, entry.Transaction.Hash))
                     {
                         if (EffectiveTip.TryGet(entry.Transaction, _head.BaseFeePerGas, out UInt256 tip))
                         {
-                            best.Enqueue((chain, i), new PoolSelection.Key(tip, entry.Sequence));
+                            best.Enqueue((chain, i), new PoolSelection.Key(isByAge ? default : tip, entry.Sequence));
                         }
 
                         return;

@@ -4,6 +4,7 @@ using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Rlp;
 using Cloud.Protocol.Voting;
 
 namespace Cloud.Network.Gossiping;
@@ -71,8 +72,10 @@ internal sealed record GossipItem(GossipKey Key, Hash256 Subject, object Message
             GossipTopic.CheckpointCertificate => Read<CheckpointCertificate>(encoded),
             GossipTopic.Lock => Read<LockCertificate>(encoded),
             GossipTopic.Evidence => Read<Evidence>(encoded),
-            GossipTopic.CertifiedBatch => CertifiedBatch.Decode(encoded),
-            GossipTopic.BatchOffer => BatchOffer.Decode(encoded),
+            GossipTopic.CertifiedBatch => ReadWithBatch<BatchCertificate>(encoded, static it => it.Header)
+                is var (certificate, batch) ? new CertifiedBatch(certificate, batch) : null,
+            GossipTopic.BatchOffer => ReadWithBatch<BatchProposal>(encoded, static it => it.Header)
+                is var (proposal, batch) ? new BatchOffer(proposal, batch) : null,
             GossipTopic.BatchReceipt => BatchReceipt.Decode(encoded),
             GossipTopic.BatchRequest or GossipTopic.BatchAnswer =>
                 Read<PeerNote>(encoded) is { } note && note.Topic == wire[0] ? note : null,
@@ -132,6 +135,18 @@ internal sealed record GossipItem(GossipKey Key, Hash256 Subject, object Message
         : Subject == other.Subject;
 
     internal GossipItem By(Address signer) => this with { Key = Key with { Signer = signer } };
+
+    /// <summary>A message and its batch; null if the bytes are none, or the message is about another batch.</summary>
+    private static (T Message, Batch Batch)? ReadWithBatch<T>(ReadOnlySpan<byte> encoded, Func<T, BatchHeader> headerOf)
+        where T : class, IMessage<T>
+    {
+        RlpReader fields = new(encoded);
+        return fields.TryReadItem(out ReadOnlySpan<byte> first) && fields.TryReadItem(out ReadOnlySpan<byte> second)
+            && fields.TryEnd() && Read<T>(first) is { } message && Read<Batch>(second) is { } batch
+            && (batch.Context, batch.Header) == (message.Context, headerOf(message))
+                ? (message, batch)
+                : null;
+    }
 
     private static Hash256 SubjectOf(CheckpointAttestation vote) => vote.Data is { } data
         ? Keccak256.Hash((byte[])[.. vote.CheckpointHash.ToArray(), .. data.Blobs.Hash.ToArray()])

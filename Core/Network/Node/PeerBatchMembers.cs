@@ -34,16 +34,12 @@ internal sealed class PeerBatchMembers(
     public Task<Batch?> RequestBatch(Address member, Hash256 hash, ulong expiry) =>
         IsOwn(member) ? inner.RequestBatch(member, hash, expiry) : Pull(hash);
 
-    /// <remarks>A peer stores a list before it relays it, so the peers answer for all members behind them.</remarks>
+    /// <remarks>A peer stores a list before it relays it, so one pull serves for all remote members.</remarks>
     public Task<Batch[]?>[] RequestNewestLists(IEnumerable<Address> members, ulong slot)
     {
         ILookup<bool, Address> byOwn = members.ToLookup(IsOwn);
-        Task<Batch[]?>? pulled = null;
-        return
-        [
-            .. inner.RequestNewestLists(byOwn[true], slot),
-            .. byOwn[false].Select(_ => pulled ??= pulls.PullNewestListsAsync(rollup.Context, slot)),
-        ];
+        Task<Batch[]?>[] own = inner.RequestNewestLists(byOwn[true], slot);
+        return byOwn.Contains(false) ? [.. own, pulls.PullNewestListsAsync(rollup.Context, slot)] : own;
     }
 
     private bool IsOwn(Address member) => !router.IsActive || keys.IsInCluster(member);

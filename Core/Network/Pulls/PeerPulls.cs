@@ -184,7 +184,8 @@ internal sealed class PeerPulls(PullClient client, GossipRules rules, IBlobShelf
     internal async Task<Batch[]?> PullNewestListsAsync(SigningContext context, ulong slot)
     {
         List<Batch> found = [];
-        bool isAnswered = await client.AskAsync(new(RequestKind.Batch) { Hashes = [BatchList.NewestOf(slot)] }, items =>
+        PeerRequest request = new(RequestKind.Batch) { Hashes = [BatchList.NewestOf(slot)], IsPoll = true };
+        bool isAnswered = await client.AskAsync(request, items =>
         {
             if (items is [var encoded] && GossipItem.Read<Batch>(encoded) is { Header.Listing: not null } list
                 && (list.Context, list.Header.Round.Slot) == (context, slot))

@@ -9,9 +9,12 @@ internal sealed record PeerRequest(RequestKind Kind, ulong Slot = 0, uint Chunk 
 {
     internal ImmutableArray<Hash256> Hashes { get; init; } = [];
 
+    /// <summary>Whether every answer counts: peers are asked at once, and slow ones awaited. It is not sent.</summary>
+    internal bool IsPoll { get; init; }
+
     /// <summary>Whether an answer can be large, so that peers are asked one after the other.</summary>
     internal bool IsBulky =>
-        Kind is RequestKind.Flashblocks or RequestKind.Bodies or RequestKind.Blob or RequestKind.Batch;
+        !IsPoll && Kind is RequestKind.Flashblocks or RequestKind.Bodies or RequestKind.Blob or RequestKind.Batch;
 
     /// <summary>Null if the frame is no request. Its first number is the ID for the answer.</summary>
     internal static PeerRequest? Read(PeerFrame frame) =>

@@ -86,7 +86,8 @@ internal sealed class PullClient(PeerRouter router, PipelineOptions options, Dut
             }
 
             TimeSpan elapsed = scope.Time.GetElapsedTime(start);
-            bool isAwaited = waiting.Exists(peer => IsResponsive(peer) && (peer.IsTrusted || elapsed < graceEnd));
+            bool isAwaited = waiting.Exists(peer =>
+                (request.IsPoll ? !peer.IsClosed : IsResponsive(peer)) && (peer.IsTrusted || elapsed < graceEnd));
             if (elapsed >= limit)
             {
                 waiting.ForEach(peer => peer.MissedAt = scope.Time.GetTimestamp());

@@ -265,6 +265,19 @@ public sealed class BatchStore(BatchRules rules, ConsensusTimetable timetable) :
         }
     }
 
+    /// <summary>The transactions of a producer's waiting batches, where another batch has one of them first.</summary>
+    internal HashSet<Hash256> FindOverlapping(Address producer)
+    {
+        lock (_gate)
+        {
+            return
+            [
+                .. _overlapping.Where(entry => entry.Batch.Header.Producer == producer)
+                    .SelectMany(static entry => entry.Batch.Hashes),
+            ];
+        }
+    }
+
     /// <summary>The chain has passed a batch. It is still served, and its transactions may be bundled again.</summary>
     internal void Release(in Hash256 hash, bool wasOrdered)
     {

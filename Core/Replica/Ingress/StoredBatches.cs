@@ -20,6 +20,11 @@ internal sealed class StoredBatches(
     TransactionStatuses statuses,
     BlockTree tree)
 {
+    private readonly ProducerDebts _debts = new(rules);
+
+    // The number of the newest block that has repaid debts.
+    private ulong _repaidThrough;
+
     // The head when Follow last ran; null if a list has been accepted since.
     private Hash256? _followed;
 
@@ -48,7 +53,10 @@ internal sealed class StoredBatches(
     /// <summary>Keeps a batch within its producer's budget, in one turn so that two cannot pass it together.</summary>
     internal BatchRefusal? Admit(Batch batch, DateTimeOffset now)
     {
-        BatchRefusal? refusal = order.CheckLoad(batch.Header) ?? store.CheckBudget(batch.Header, store.WasOrdered);
+        BatchHeader header = batch.Header;
+        bool isCharged = header.Listing is null && store.Find(header.Hash).Batch is null;
+        BatchRefusal? refusal = order.CheckLoad(header) ?? store.CheckBudget(header, store.WasOrdered)
+            ?? (isCharged ? _debts.Charge(header, now) : null);
         if (refusal is null)
         {
             Keep(batch, now);
@@ -95,6 +103,7 @@ internal sealed class StoredBatches(
     internal void Follow(DateTimeOffset now)
     {
         _followed = tree.Head.Hash;
+        RepayDebts();
         foreach (ulong slot in lists.OpenSlots)
         {
             bool isOver = HeadSlot > slot || now > timetable.Deadlines(slot).Orphaned
@@ -158,6 +167,18 @@ internal sealed class StoredBatches(
         {
             Unstore(batch, new BreakReason.BatchExpired(batch.Header), now);
         }
+    }
+
+    private void RepayDebts()
+    {
+        Hash256 hash = tree.Head.Hash;
+        while (tree.Find(in hash) is { Slot: not null } block && block.Number > _repaidThrough)
+        {
+            _debts.Repay(block.Transactions.Sum(static transaction => transaction.Raw.Length));
+            hash = block.Header.ParentHash;
+        }
+
+        _repaidThrough = tree.Head.Number;
     }
 
     private TransactionStatus StatusByPlace(Hash256 transaction) =>

@@ -649,7 +649,7 @@ public sealed partial class SimulatedPipeline
         Value = 1,
     }.Sign(KeyOf(key.User)).Raw);
 
-    private static byte[] KeyOf(int user)
+    internal static byte[] KeyOf(int user)
     {
         byte[] key = new byte[32];
         BinaryPrimitives.WriteInt32BigEndian(key.AsSpan(28), FirstUser + user);
