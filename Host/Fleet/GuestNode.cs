@@ -200,27 +200,30 @@ internal sealed class GuestNode(RollupHostOptions options, IL1Client l1)
     private async Task<bool> IsFinalAsync(StakeOrder order, CancellationToken token)
     {
         L1Request registration = (await order.StepsAsync(_deployment, _keys, token).ConfigureAwait(false))[^1];
-        Hash256[] bids = await SendJournal.Open(Journal)
-            .FindHashesAsync(options.Payer.Address, registration, token).ConfigureAwait(false);
-        foreach (Hash256 sent in bids)
-        {
-            // Without logs it is the replacement of an abandoned one.
-            if ((await l1.GetReceiptAsync(sent, token).ConfigureAwait(false)).OrThrow()
-                is { Succeeded: true, Logs.IsEmpty: false } receipt)
-            {
-                L1Block? final = (await l1.GetBlockAsync(BlockTag.Finalized, token).ConfigureAwait(false)).OrThrow();
-                return receipt.BlockNumber <= final?.Number;
-            }
-        }
+        List<StepPayment> sent = await StepPayment.ReadAsync(l1, Journal, registration, token).ConfigureAwait(false);
 
-        // What a former payer has paid, this one must not pay again.
-        return order.IsMined && bids.Length == 0;
+        // Without any, somebody else has registered the key, and the host owes no stake.
+        return sent.Count == 0 ? order.IsMined : sent.Exists(static payment => payment.IsFinal);
     }
 
-    /// <summary>The journal has each step before L1 does, so a repetition pays for none twice.</summary>
+    /// <summary>The journal has each step before L1 does, so no repetition and no other key pays one twice.</summary>
     private async Task PayAsync(StakeOrder order, CancellationToken token)
     {
         L1Request[] steps = await order.StepsAsync(_deployment, _keys, token).ConfigureAwait(false);
+        List<L1Request> own = [];
+        foreach (L1Request step in steps)
+        {
+            List<StepPayment> sent = await StepPayment.ReadAsync(l1, Journal, step, token).ConfigureAwait(false);
+            if (sent.Find(payment => payment.Payer != options.Payer.Address) is not { } former)
+            {
+                own.Add(step);
+            }
+            else if (StopsAt(order, step, former.ForOtherPayer()))
+            {
+                return;
+            }
+        }
+
         if (await order.CheckAsync(l1, steps[^1], options.Payer.Address, token).ConfigureAwait(false) is { } refused)
         {
             _condition = new("stuck", $"{refused.What} {refused.Remedy}");
@@ -233,22 +236,37 @@ internal sealed class GuestNode(RollupHostOptions options, IL1Client l1)
             FeeCap = order.Budget.FeeCap,
             Journal = SendJournal.Open(Journal, options.PayerTurn),
         };
-        foreach (L1Request step in steps)
+        foreach (L1Request step in own)
         {
             _condition = _condition is { Reason: not null } ? _condition : new("starting", Step: step.Name);
-            SenderOutcome outcome = await payer.SendAsync(step, token).ConfigureAwait(false);
-            string failure = $"It has stopped at {step.Name}: {outcome.Describe()}";
-            if (outcome is SenderOutcome.Reverted or SenderOutcome.NotSent { IsNonceTaken: true })
+            if (StopsAt(order, step, await payer.SendAsync(step, token).ConfigureAwait(false)))
             {
-                failure += " Another attempt may cost ETH, so check L1, remove the node and join again.";
-                (order with { Failure = failure }).Save(Folder);
-            }
-
-            if (outcome is not SenderOutcome.Mined)
-            {
-                _condition = new("stuck", failure);
                 return;
             }
         }
+    }
+
+    /// <summary>Reports a step that is not mined; false if it is.</summary>
+    private bool StopsAt(StakeOrder order, L1Request step, SenderOutcome outcome)
+    {
+        if (outcome is SenderOutcome.Mined)
+        {
+            return false;
+        }
+
+        string failure = $"It has stopped at {step.Name}: {outcome.Describe()}";
+        if (outcome is SenderOutcome.Reverted or SenderOutcome.NotSent { IsNonceTaken: true })
+        {
+            failure += " Another attempt may cost ETH, so check L1, remove the node and join again.";
+            (order with { Failure = failure }).Save(Folder);
+        }
+
+        if (failure != _condition?.Reason)
+        {
+            options.Progress?.Invoke($"warning: {failure}");
+        }
+
+        _condition = new("stuck", failure);
+        return true;
     }
 }

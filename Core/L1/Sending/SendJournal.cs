@@ -78,6 +78,16 @@ public sealed class SendJournal
                 [.. (Find(key, IdOf(request))?.Attempts ?? []).Select(attempt => attempt.Hash).OfType<Hash256>()]),
             cancellationToken);
 
+    /// <summary>What any key has signed for a request. It takes a turn of its own.</summary>
+    internal Task<(Address Key, LaneItem Item)[]> FindSignedAsync(L1Request request, CancellationToken token)
+    {
+        Hash256 id = IdOf(request);
+        return InTurnAsync(
+            () => Task.FromResult(_items.Where(entry => entry.Key.Id == id && entry.Value.MayBeSent)
+                .Select(static entry => (entry.Key.Key, entry.Value)).ToArray()),
+            token);
+    }
+
     /// <summary>Whether a transaction with a nonce was signed.</summary>
     internal bool HasSigned(Address key, ulong nonce) =>
         _items.Any(entry => entry.Key.Key == key && entry.Value.Nonce == nonce && entry.Value.MayBeSent);

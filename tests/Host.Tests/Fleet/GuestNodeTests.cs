@@ -1,6 +1,7 @@
 using Cloud.Host.Fleet;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Deployment;
+using Cloud.Settlement.Keys;
 using Cloud.Settlement.L1;
 using Cloud.Silo.Hosting;
 using Cloud.Testing;
@@ -13,6 +14,9 @@ namespace Cloud.Host.Tests.Fleet;
 public sealed class GuestNodeTests : IAsyncLifetime
 {
     private const ulong Ether = 1_000_000_000_000_000_000;
+
+    private static readonly IL1Signer NewPayer =
+        ((KeyResult.Loaded)LocalSigner.Create(Hex.Decode(TestAccount.Of(4).PrivateKey))).Signer;
 
     private readonly string _folder = Directory.CreateTempSubdirectory("guest-node-").FullName;
     private readonly CancellationToken _token = TestContext.Current.CancellationToken;
@@ -28,7 +32,12 @@ public sealed class GuestNodeTests : IAsyncLifetime
         RollupProvisioner provisioner =
             new(Chain.Client, AnvilProcess.ChainId, LocalL1.Rich, TimeSpan.FromMilliseconds(5), TimeProvider.System);
         ProvisioningOutcome outcome = await provisioner.DeployAsync(
-            PreconfCloudOptions.Quick with { CommitteeSize = 1, WithPredeploys = false },
+            PreconfCloudOptions.Quick with
+            {
+                CommitteeSize = 1,
+                WithPredeploys = false,
+                Safeguards = new RollupSafeguards { OpenRegistration = true },
+            },
             RollupKeys.LoadOrCreate(Path.Combine(_folder, "founder.json"), 1, null),
             await Chain.HeadTimeAsync(_token) + _l1.DeploymentTime,
             _l1.ReachAsync,
@@ -79,13 +88,7 @@ public sealed class GuestNodeTests : IAsyncLifetime
     public async Task The_pending_payment_of_an_abandoned_join_is_replaced_and_pays_nobody()
     {
         ulong nonce = await NonceAsync(BlockTag.Latest);
-        await Chain.RunAsync(TimeSpan.Zero, _token);
-        GuestNode guest = await OpenAsync();
-        using CancellationTokenSource removed = CancellationTokenSource.CreateLinkedTokenSource(_token);
-        Task paying = guest.StepAsync(hasCaughtUp: true, removed.Token);
-        await HostApi.UntilAsync(async () => await NonceAsync(BlockTag.Pending) > nonce);
-        await removed.CancelAsync();
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => paying);
+        GuestNode guest = await StopAtFirstPaymentAsync();
         Assert.Equal("Its validator is being registered.", await guest.FindDutyAsync(_token));
 
         // Gas costs 100 gwei, more than the budget allows, so the payment stays in the mempool.
@@ -110,6 +113,57 @@ public sealed class GuestNodeTests : IAsyncLifetime
         }
     }
 
+    [Fact]
+    public async Task A_new_payer_reports_the_pending_payment_of_the_former_one_and_then_pays_only_the_rest()
+    {
+        await StopAtFirstPaymentAsync();
+        GuestNode guest = await OpenAsync(NewPayer);
+        Task<bool> step = guest.StepAsync(hasCaughtUp: true, _token);
+        await HostApi.UntilAsync(async () => step.IsCompleted || await NonceAsync(BlockTag.Pending, NewPayer) > 0);
+        Assert.Equal(0UL, await NonceAsync(BlockTag.Pending, NewPayer));
+        Assert.False(await step || await guest.StepAsync(hasCaughtUp: true, _token));
+        Assert.Equal("stuck", guest.Condition?.State);
+        Assert.Matches($"former payer {LocalL1.Rich.Address} .* no receipt.* with that key", Assert.Single(_log));
+
+        await Chain.MineAsync(_token);
+        Assert.False(await guest.StepAsync(hasCaughtUp: true, _token));
+        Assert.EndsWith("is final on L1.", guest.Condition?.Reason, StringComparison.Ordinal);
+
+        await AskAsync("evm_setAutomine", true);
+        await MineUntilAsync(() => guest.StepAsync(hasCaughtUp: true, _token));
+        Assert.Equal(3UL, await NonceAsync(BlockTag.Pending, NewPayer));
+        foreach (IL1Signer key in (IL1Signer[])[_keys.Publisher, _keys.Keeper, _keys.Prover])
+        {
+            UInt256 funds = (await Chain.Client.GetBalanceAsync(key.Address, BlockTag.Latest, _token)).Require();
+            Assert.Equal((UInt256)Ether, funds);
+        }
+    }
+
+    [Fact]
+    public async Task A_new_payer_keeps_the_order_until_the_registration_of_the_former_one_is_final()
+    {
+        Assert.True(await (await OpenAsync()).StepAsync(hasCaughtUp: true, _token));
+        GuestNode member = await OpenAsync(NewPayer);
+        Assert.False(await member.StepAsync(hasCaughtUp: true, _token));
+        Assert.NotNull(StakeOrder.Load(_folder));
+
+        await MineUntilAsync(async () => !await member.StepAsync(true, _token) && StakeOrder.Load(_folder) is null);
+        Assert.Equal(0UL, await NonceAsync(BlockTag.Pending, NewPayer));
+    }
+
+    private async Task<GuestNode> StopAtFirstPaymentAsync()
+    {
+        ulong nonce = await NonceAsync(BlockTag.Latest);
+        await Chain.RunAsync(TimeSpan.Zero, _token);
+        GuestNode guest = await OpenAsync();
+        using CancellationTokenSource stopped = CancellationTokenSource.CreateLinkedTokenSource(_token);
+        Task paying = guest.StepAsync(hasCaughtUp: true, stopped.Token);
+        await HostApi.UntilAsync(async () => await NonceAsync(BlockTag.Pending) > nonce);
+        await stopped.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => paying);
+        return guest;
+    }
+
     private async Task<GuestNode> RegisterAndReorganiseAsync()
     {
         GuestNode follower = await OpenAsync();
@@ -122,14 +176,14 @@ public sealed class GuestNodeTests : IAsyncLifetime
         return member;
     }
 
-    private async Task<GuestNode> OpenAsync()
+    private async Task<GuestNode> OpenAsync(IL1Signer? payer = null)
     {
         RollupHostOptions options = new()
         {
             DataFolder = _folder,
             Listen = "",
             Plan = PreconfCloudOptions.Quick,
-            Payer = LocalL1.Rich,
+            Payer = payer ?? LocalL1.Rich,
             Progress = _log.Add,
         };
         GuestNode guest = new(options, Chain.Client);
@@ -149,6 +203,6 @@ public sealed class GuestNodeTests : IAsyncLifetime
         return await condition();
     });
 
-    private async Task<ulong> NonceAsync(BlockTag block) =>
-        (await Chain.Client.GetNonceAsync(LocalL1.Rich.Address, block, _token)).Require();
+    private async Task<ulong> NonceAsync(BlockTag block, IL1Signer? payer = null) =>
+        (await Chain.Client.GetNonceAsync((payer ?? LocalL1.Rich).Address, block, _token)).Require();
 }

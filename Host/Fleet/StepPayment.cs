@@ -1,0 +1,53 @@
+using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Deployment;
+using Cloud.Settlement.L1;
+using Cloud.Settlement.Publishing;
+using static System.FormattableString;
+
+namespace Cloud.Host.Fleet;
+
+/// <summary>What one payer has signed for a step of a <see cref="StakeOrder"/>, and what L1 has made of it.</summary>
+/// <param name="Payer">The host's key at that time.</param>
+/// <param name="Nonce">That of all its bids.</param>
+/// <param name="Receipt">Of the bid that is mined; null if L1 gives none.</param>
+/// <param name="IsFinal">Whether it has succeeded in a final block.</param>
+internal sealed record StepPayment(Address Payer, ulong Nonce, L1Receipt? Receipt, bool IsFinal)
+{
+    /// <summary>Reads the payments of all payers.</summary>
+    /// <exception cref="IOException">L1 does not answer.</exception>
+    internal static async Task<List<StepPayment>> ReadAsync(
+        IL1Client l1, string journal, L1Request step, CancellationToken token)
+    {
+        List<StepPayment> payments = [];
+        foreach ((Address payer, LaneItem item) in
+            await SendJournal.Open(journal).FindSignedAsync(step, token).ConfigureAwait(false))
+        {
+            // Before the receipt, which a reorganisation could otherwise undo in between.
+            L1Block? final = (await l1.GetBlockAsync(BlockTag.Finalized, token).ConfigureAwait(false)).OrThrow();
+            L1Receipt? receipt = null;
+            foreach (LaneAttempt bid in item.Attempts.Where(static one => one is { IsCancel: false, Hash: not null }))
+            {
+                receipt ??= (await l1.GetReceiptAsync(bid.Hash!.Value, token).ConfigureAwait(false)).OrThrow();
+            }
+
+            bool isFinal = receipt is { Succeeded: true } && receipt.BlockNumber <= final?.Number;
+            payments.Add(new(payer, item.Nonce, receipt, isFinal));
+        }
+
+        return payments;
+    }
+
+    /// <summary>Its outcome for a host that has another key now, and so can neither repeat nor replace it.</summary>
+    /// <remarks>It counts only when final: no nonce keeps the other key's registration behind this funding.</remarks>
+    internal SenderOutcome ForOtherPayer() => Receipt switch
+    {
+        null => new SenderOutcome.NotSent(
+            Invariant($"the former payer {Payer} has sent it with nonce {Nonce}, and L1 gives no receipt. ")
+            + "It is not paid twice, and the join resumes if it is mined. Otherwise start the host with that key, or "
+            + "remove the node with --force and join again."),
+        { Succeeded: false } => new SenderOutcome.Reverted(Receipt),
+        _ when IsFinal => new SenderOutcome.Mined(Receipt),
+        _ => new SenderOutcome.NotSent(
+            $"the former payer {Payer} has paid it. The join resumes when {Receipt.TransactionHash} is final on L1."),
+    };
+}
