@@ -2,23 +2,27 @@ using Cloud.Protocol.Primitives;
 using Cloud.Settlement.L1;
 using Cloud.Settlement.Rollups;
 using Cloud.Settlement.Withdrawals;
+using Microsoft.AspNetCore.Http;
 
 namespace Cloud.Gateway.Status;
 
 /// <summary>The addresses with which a token crosses. They follow from bytecode that a browser lacks.</summary>
-/// <remarks>Anybody may ask for any address, so requests share a reading of L1, and only so many begin.</remarks>
+/// <remarks>
+/// The caller reads the token, and the gateway only the contract version, once. Any shared allowance of L1 requests
+/// for addresses that strangers choose could be used up by them.
+/// </remarks>
 internal sealed class BridgedTokens(IL1Client? l1, Address rollup, TimeProvider time)
 {
-    private const int MaxReadings = 16;
-    private const int MaxPerClient = 4;
+    private const int MaxAnswerBytes = 1024;
 
-    private static readonly TimeSpan Lifetime = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(5);
 
     private readonly Lock _gate = new();
-    private readonly List<Reading> _readings = [];
+    private Task<L1Result<DeployedRollup>>? _reading;
+    private long _begunAt;
     private TokenBridge? _bridge;
 
-    public async Task<object> FindAsync(string text, string client, CancellationToken cancellationToken)
+    public async Task<object> FindAsync(string text, IQueryCollection query, CancellationToken cancellationToken)
     {
         if (!Address.TryParse(text, null, out Address token))
         {
@@ -30,40 +34,27 @@ internal sealed class BridgedTokens(IL1Client? l1, Address rollup, TimeProvider 
             return Problems.NotReady("This gateway has no L1 to ask.");
         }
 
-        Reading? reading;
-        lock (_gate)
+        List<Bytes> answers = [];
+        foreach (string getter in (string[])["name", "symbol", "decimals"])
         {
-            _readings.RemoveAll(one => one.Answer.IsCompleted && time.GetElapsedTime(one.BegunAt) >= Lifetime);
-            reading = _readings.Find(one => one.Token == token);
-            if (reading is null && _readings.Count < MaxReadings
-                && _readings.Count(one => one.Client == client) < MaxPerClient)
+            if (query[getter] is not [{ } hex] || !Hex.TryDecode(hex, out byte[] data) || data.Length > MaxAnswerBytes)
             {
-                _readings.Add(reading = new(token, client, time.GetTimestamp(), ReadAsync(l1, token)));
+                return Problems.Invalid(
+                    getter, $"What the token's {getter}() returns is expected: 0x and up to {MaxAnswerBytes} bytes.");
             }
+
+            answers.Add(data);
         }
 
-        return reading is null
-            ? Problems.RateLimited("Too many different tokens were asked for. Try again shortly.", Lifetime)
-            : await reading.Answer.WaitAsync(cancellationToken);
-    }
-
-    private async Task<object> ReadAsync(IL1Client chain, Address token)
-    {
-        L1Failure? failure = null;
-        if (_bridge is null && (await DeployedRollup.ReadAsync(chain, rollup, CancellationToken.None))
-            .TryGet(out DeployedRollup? deployed, out failure))
+        if (!(await ReadRollupAsync(l1).WaitAsync(cancellationToken))
+            .TryGet(out DeployedRollup? deployed, out L1Failure? failure))
         {
-            _bridge = new TokenBridge(rollup, deployed.Version);
+            return Problems.NotReady($"L1 does not answer: {failure.Message}");
         }
 
-        if (_bridge is not { } bridge
-            || !(await TokenBridgeGuide.DescribeAsync(chain, bridge, token, CancellationToken.None))
-                .TryGet(out BridgedPair? pair, out failure))
-        {
-            return Problems.NotReady($"L1 does not answer: {failure?.Message}");
-        }
-
-        return pair is null ? Problems.NotFound($"{token} is no ERC-20 token on L1.") : new
+        TokenBridge bridge = _bridge ??= new TokenBridge(rollup, deployed.Version);
+        BridgedPair pair = TokenBridgeGuide.PairOf(bridge, token, answers[0], answers[1], answers[2]);
+        return new
         {
             pair.OnL1,
             pair.OnL2,
@@ -81,5 +72,18 @@ internal sealed class BridgedTokens(IL1Client? l1, Address rollup, TimeProvider 
         };
     }
 
-    private sealed record Reading(Address Token, string Client, long BegunAt, Task<object> Answer);
+    private Task<L1Result<DeployedRollup>> ReadRollupAsync(IL1Client chain)
+    {
+        lock (_gate)
+        {
+            if (_reading is null
+                || (_bridge is null && _reading.IsCompleted && time.GetElapsedTime(_begunAt) >= RetryPause))
+            {
+                _begunAt = time.GetTimestamp();
+                _reading = DeployedRollup.ReadAsync(chain, rollup, CancellationToken.None);
+            }
+
+            return _reading;
+        }
+    }
 }

@@ -87,10 +87,8 @@ internal sealed class StatusEndpoints(
             services.GetService<Settlement.L1.IL1Client>(),
             node.Genesis.Rollup,
             services.GetRequiredService<TimeProvider>());
-        GetAtOnce(application, "tokens/{address}", context => tokens.FindAsync(
-            RouteText(context, "address"),
-            clients.TryResolve(context, out _, out ClientId client) ? client.Partition : "",
-            context.RequestAborted));
+        GetAtOnce(application, "tokens/{address}", context =>
+            tokens.FindAsync(RouteText(context, "address"), context.Request.Query, context.RequestAborted));
         Get(application, "committee", CommitteeAnswer);
         Get(application, "validators/{address}", ValidatorAnswer);
         Get(application, "addresses/{address}", AddressAnswer);

@@ -141,7 +141,16 @@ public sealed class TokenBridgeGuide
                 : new TokenBridgeStep.Ready());
     }
 
-    /// <summary>Reads name, symbol and decimals, which ERC-20 leaves optional: missing ones are empty and 0.</summary>
+    /// <summary>Decodes the three getters that ERC-20 leaves optional: missing ones are empty and 0.</summary>
+    internal static BridgedPair PairOf(
+        TokenBridge bridge, Address onL1, Bytes nameAnswer, Bytes symbolAnswer, Bytes decimalsAnswer)
+    {
+        (string name, string symbol) = (ReadText(nameAnswer), ReadText(symbolAnswer));
+        byte decimals =
+            new AbiReader(decimalsAnswer.Span).UInt64() is <= byte.MaxValue and var read ? (byte)read : (byte)0;
+        return new BridgedPair(onL1, bridge.TokenOnL2(onL1, name, symbol, decimals), name, symbol, decimals);
+    }
+
     private static async Task<L1Result<BridgedPair?>> ReadPairAsync(
         IL1Client chain, Address contract, TokenBridge bridge, Address onL1, CancellationToken cancellationToken)
     {
@@ -155,11 +164,7 @@ public sealed class TokenBridgeGuide
             return new L1Result<BridgedPair?>.Failed(failure);
         }
 
-        (string name, string symbol) = (ReadText(nameAnswer), ReadText(symbolAnswer));
-        byte decimals =
-            new AbiReader(decimalsAnswer.Span).UInt64() is <= byte.MaxValue and var read ? (byte)read : (byte)0;
-        return new L1Result<BridgedPair?>.Ok(
-            new BridgedPair(onL1, bridge.TokenOnL2(onL1, name, symbol, decimals), name, symbol, decimals));
+        return new L1Result<BridgedPair?>.Ok(PairOf(bridge, onL1, nameAnswer, symbolAnswer, decimalsAnswer));
     }
 
     /// <summary>ABI strings; some old tokens answer with 32 bytes instead.</summary>

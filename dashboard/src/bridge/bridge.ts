@@ -81,7 +81,7 @@ export class Bridge {
     return this.#act('transfer', true, async () => {
       const named = readReceiver(receiver);
       const session = await this.#open('transfer');
-      const token = await findToken(address);
+      const token = await findToken(session.l1, address);
       const [to, amount] = [named ?? session.account, readAmount(text, token.symbol, token.decimals)];
       const hash = await (kind === 'deposit' ? depositToken(session, token, to, amount, this.#store)
         : withdrawToken(session, token, to, amount));

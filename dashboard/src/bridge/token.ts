@@ -4,6 +4,7 @@ import { tokenBridgeAbi } from '../chain/abi.js';
 import { plain, units } from '../text.js';
 import { Refusal } from '../wallet.js';
 import type { Chain } from './chain.js';
+import { readGetters } from './getters.js';
 import { prepareCrossing } from './preparation.js';
 import { absent, l2, Uncertain, type Session } from './session.js';
 import type { Transfers } from './transfers.js';
@@ -19,13 +20,14 @@ const transferGas = 150_000n;
 const approvalTimeoutMs = 300_000;
 
 /** Finds a token by its address on either chain. */
-export async function findToken(address: string): Promise<Token> {
+export async function findToken(l1: Chain, address: string): Promise<Token> {
   if (!isAddress(address)) {
     throw new Refusal('The token is not an address, or its checksum is wrong. Copy it again.');
   }
   const remote = (await l2.code(address)) === undefined ? null : await l2.ask(
     (client) => client.readContract({ address, abi: tokenBridgeAbi, functionName: 'remoteToken' }).catch(absent));
-  const params = { path: { address: remote ?? address } };
+  const onL1 = remote ?? address;
+  const params = { path: { address: onL1 }, query: await readGetters(l1, onL1) };
   const token = await read((signal) => api.GET('/api/v1/tokens/{address}', { params, signal })).catch(
     (error: Error) => {
       throw new Refusal(error.message, { cause: error });

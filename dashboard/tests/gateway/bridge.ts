@@ -4,14 +4,16 @@
 // holds. SCREENSHOTS names a folder for pictures of the pages.
 import assert from 'node:assert/strict';
 import {
-  createTestClient, createWalletClient, erc20Abi, http, maxUint256, parseEther, publicActions, type Abi, type Address,
-  type Hex,
+  createPublicClient, createTestClient, createWalletClient, erc20Abi, http, maxUint256, parseEther, publicActions,
+  type Abi, type Address, type Hex,
 } from 'viem';
 import { generatePrivateKey, privateKeyToAccount } from 'viem/accounts';
 import type { Network } from '../../src/api/types.js';
+import { Chain } from '../../src/bridge/chain.js';
+import { readGetters } from '../../src/bridge/getters.js';
 import { tokenBridgeAbi } from '../../src/chain/abi.js';
 import { launch, phoneWidth } from '../browser/browser.js';
-import { deploying, reverting, tokenNamed, uniswap } from './contracts.js';
+import { answering, deploying, reverting, tokenNamed, uniswap } from './contracts.js';
 import { Wallet } from './wallet.js';
 
 const [url, l1Url, dollars, key, mode] = process.argv.slice(2);
@@ -165,7 +167,9 @@ async function openBridge(): Promise<void> {
 
 /** Returns the token's address on L2. */
 async function depositTokens(): Promise<Address> {
-  const answer = await fetch(`${url}api/v1/tokens/${dollars}`);
+  const chain = new Chain('L1', createPublicClient({ transport: http(l1Url) }));
+  const query = new URLSearchParams(await readGetters(chain, dollars as Address)).toString();
+  const answer = await fetch(`${url}api/v1/tokens/${dollars}?${query}`);
   const { onL2, bridge: address } = (await answer.json()) as Record<'onL2' | 'bridge', Address>;
   const isOpen = async () => (await l1.getCode({ address })) !== undefined
     && l1.readContract({ address, abi: tokenBridgeAbi, functionName: 'isOpen' });
@@ -181,7 +185,18 @@ async function depositTokens(): Promise<Address> {
   await refused('Deposit', '1', dollars!, 'where tokens are lost');
   await submit('Deposit', '2.5', '');
   await transfer('Deposit of 2.5 USD', 'arrived').waitFor();
+  await refuseRenamed(dollars as Address, onL2);
   return onL2;
+}
+
+/** An upgrade on L1 gives the token another name, from which a second L2 token would follow. */
+async function refuseRenamed(address: Address, onL2: Address): Promise<void> {
+  const bytecode = (await l1.getCode({ address }))!;
+  await l1.setCode({ address, bytecode: answering('Euro') });
+  await refused('Deposit', '1', '', 'holds this token already, so it may have been renamed');
+  await page.getByLabel("Token's address").fill(onL2);
+  await refused('Withdraw', '1', '', 'or it was renamed on L1');
+  await l1.setCode({ address, bytecode });
 }
 
 async function withdrawTokens(onL2: Address): Promise<void> {

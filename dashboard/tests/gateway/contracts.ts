@@ -15,6 +15,11 @@ export function reverting(reason: string): Hex {
   return ending('0xfd', encodeErrorResult({ abi: parseAbi(['error Error(string)']), args: [reason] }));
 }
 
+/** Code that answers every call with one string. Read as a number, that is 32. */
+export function answering(text: string): Hex {
+  return ending('0xf3', encodeAbiParameters([{ type: 'string' }], [text]));
+}
+
 /** Init code that deploys the given code. */
 export function deploying(code: Hex): Hex {
   return ending('0xf3', code);
@@ -23,7 +28,7 @@ export function deploying(code: Hex): Hex {
 /** Init code of a token that mints 7 units to its deployer, and answers every call with one string. */
 export function tokenNamed(name: string): Hex {
   const mint = concat(['0x60075f52335f7f', toEventSelector('Transfer(address,address,uint256)'), '0x60205fa3']);
-  return ending('0xf3', ending('0xf3', encodeAbiParameters([{ type: 'string' }], [name])), mint);
+  return ending('0xf3', answering(name), mint);
 }
 
 /** Runs `first`, copies `data` from behind the 12 bytes of this code, and ends with RETURN or REVERT. */

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Chain } from '../../src/bridge/chain.js';
+import { readGetters } from '../../src/bridge/getters.js';
 import { followUnmined } from '../../src/bridge/inclusion.js';
 import { readAmount, readReceiver } from '../../src/bridge/input.js';
 import { newTransfer, Transfers } from '../../src/bridge/transfers.js';
@@ -107,4 +108,13 @@ test('a transaction counts as replaced only when its nonce is used', async () =>
 test('a wallet that lacks L1 is not given a URL for it', async () => {
   const wallet = walletOf({ wallet_switchEthereumChain: Object.assign(new Error('unknown'), { code: 4902 }) });
   await assert.rejects(switchTo(wallet, { ...network, l1ChainId: 5 }, 'L1'), /L1 \(chain 5\): it does not have that/);
+});
+
+test('a token is read through the wallet, whose failure never counts as a missing name', async () => {
+  const read = (answer: unknown) => readGetters(Chain.behind(walletOf({ eth_call: answer }), 'L1', 1), alice);
+  assert.equal((await read(`0x55${'00'.repeat(4095)}`)).name, `0x55${'00'.repeat(1023)}`);
+  await assert.rejects(read(`0x${'55'.repeat(1025)}`), /too long for this page/);
+  await assert.rejects(read('0x'), /is no ERC-20 token/);
+  await assert.rejects(read(new Error('execution reverted')), /is no ERC-20 token/);
+  await assert.rejects(read(new Error('too many requests')), /L1 did not answer/);
 });

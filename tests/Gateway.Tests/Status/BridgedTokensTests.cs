@@ -2,49 +2,89 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using Cloud.Gateway.Status;
 using Cloud.Gateway.Status.Documents;
+using Cloud.Protocol.Primitives;
 using Cloud.Settlement.JsonRpc;
 using Cloud.Settlement.L1;
+using Cloud.Settlement.Withdrawals;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.WebUtilities;
 using Microsoft.Extensions.Time.Testing;
 
 namespace Cloud.Gateway.Tests.Status;
 
 public sealed class BridgedTokensTests
 {
+    private static readonly string Dollars = $"name=0x&symbol=0x555344{0:x58}&decimals=0x{6:x64}";
+
+    private readonly FakeTimeProvider _time = new();
+    private readonly CountingL1 _l1 = new();
+    private readonly BridgedTokens _tokens;
+
+    public BridgedTokensTests() => _tokens = new(new L1Client(_l1), default, _time);
+
     [Fact]
-    public async Task Strangers_cause_a_bounded_number_of_readings_of_L1_and_one_leaves_room_for_others()
+    public async Task Any_number_of_tokens_is_answered_from_one_reading_of_L1()
     {
-        FakeTimeProvider time = new();
-        CountingL1 l1 = new();
-        BridgedTokens tokens = new(new L1Client(l1), default, time);
-        Assert.True(await IsReadAsync(token: 0, client: 0));
-        int perReading = l1.Calls;
-        for (int token = 0; token < 100; token++)
+        await FindAsync(0, Dollars);
+        int calls = _l1.Calls;
+        TokenBridge bridge = new(default, 3);
+        for (int token = 1; token < 100; token++)
         {
-            Assert.Equal(token < 40 && token % 10 < 4, await IsReadAsync(token, client: token / 10));
-            Assert.True(await IsReadAsync(0, client: token));
+            _time.Advance(TimeSpan.FromMilliseconds(100));
+            JsonElement found = JsonElement.Parse(StatusJson.Write(await FindAsync(token, Dollars)));
+            Assert.Equal(
+                bridge.TokenOnL2(Address.Parse($"0x{token:x40}"), "", "USD", 6),
+                Address.Parse($"{found.GetProperty("onL2")}"));
         }
 
-        Assert.Equal(16 * perReading, l1.Calls);
-        time.Advance(TimeSpan.FromSeconds(15));
-        Assert.True(await IsReadAsync(99, client: 0));
-
-        async Task<bool> IsReadAsync(int token, int client) =>
-            await tokens.FindAsync($"0x{token:x40}", $"{client}", TestContext.Current.CancellationToken)
-                is not ProblemDocument { Status: 429 };
+        Assert.Equal(calls, _l1.Calls);
     }
 
+    [Fact]
+    public async Task An_L1_that_is_down_is_asked_again_only_after_a_pause()
+    {
+        _l1.IsDown = true;
+        for (int token = 0; token < 10; token++)
+        {
+            Assert.Equal(503, Assert.IsType<ProblemDocument>(await FindAsync(token, Dollars)).Status);
+        }
+
+        Assert.Equal(1, _l1.Calls);
+        _l1.IsDown = false;
+        _time.Advance(TimeSpan.FromSeconds(5));
+        Assert.IsNotType<ProblemDocument>(await FindAsync(0, Dollars));
+    }
+
+    [Fact]
+    public async Task A_missing_malformed_or_long_answer_of_a_getter_is_refused()
+    {
+        foreach (string name in (string[])["", "name=USD", "name=0x&name=0x", $"name=0x{0:x2050}"])
+        {
+            ProblemDocument bad = Assert.IsType<ProblemDocument>(await FindAsync(1, $"symbol=0x&decimals=0x&{name}"));
+            Assert.Equal(400, bad.Status);
+            Assert.Contains("name()", bad.Detail, StringComparison.Ordinal);
+        }
+    }
+
+    private Task<object> FindAsync(int token, string query) => _tokens.FindAsync(
+        $"0x{token:x40}", new QueryCollection(QueryHelpers.ParseQuery(query)), TestContext.Current.CancellationToken);
+
+    /// <summary>Answers every call with the number 3, which is also a contract version.</summary>
     private sealed class CountingL1 : IJsonRpc
     {
         public int Calls { get; private set; }
 
-        public string Endpoint => "an L1 that is down";
+        public bool IsDown { get; set; }
+
+        public string Endpoint => "a counting L1";
 
         public Task<L1Result<JsonElement>> CallAsync(
             string method, JsonArray parameters, CancellationToken cancellationToken = default)
         {
             Calls++;
-            return Task.FromResult<L1Result<JsonElement>>(
-                new L1Result<JsonElement>.Failed(new L1Failure.Unavailable(Endpoint)));
+            return Task.FromResult<L1Result<JsonElement>>(IsDown
+                ? new L1Result<JsonElement>.Failed(new L1Failure.Unavailable(Endpoint))
+                : new L1Result<JsonElement>.Ok(JsonSerializer.SerializeToElement($"0x{3:x64}")));
         }
     }
 }
