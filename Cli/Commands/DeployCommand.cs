@@ -40,7 +40,7 @@ internal static class DeployCommand
         Option<TimeSpan?> longestRest = new("--longest-rest")
         {
             Description = "How long the unused chain goes without a block on all its nodes, up to 1d; 0 posts in every "
-                + "slot (default: each node's Silo:LongestRest; a host fixes its own)",
+                + "slot (default: the founder's Silo:LongestRest; a host fixes its own)",
             CustomParser = static result => Durations.Parse(result.Tokens[0].Value) ?? OptionValues.Duration(result),
         };
         Option<IngestMode?> ingest = IngestOptions.Ingest();

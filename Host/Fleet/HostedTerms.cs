@@ -14,8 +14,8 @@ internal sealed record HostedTerms(string? Title = null, IReadOnlyList<Uri>? Pee
     internal const string FileName = RollupBackup.HostingFile;
     internal const string SecretFile = RollupBackup.BuilderSecretFile;
 
-    /// <summary>Of another operator's rollup whose genesis file has no such time.</summary>
-    public TimeSpan LongestRest { get; init; }
+    /// <summary>Of another operator's rollup whose genesis file has no such time; null for the operator's.</summary>
+    public TimeSpan? LongestRest { get; init; }
 
     /// <exception cref="Storage.StorageException">The file is damaged.</exception>
     internal static HostedTerms Load(string folder) => FleetFile.Load<HostedTerms>(folder, FileName) ?? new();
@@ -52,7 +52,7 @@ internal sealed record HostedTerms(string? Title = null, IReadOnlyList<Uri>? Pee
         }
 
         // A host's wish to idle is for its own rollups.
-        own["Silo:LongestRest"] = $"{LongestRest:c}";
+        own["Silo:LongestRest"] = LongestRest is { } rest ? $"{rest:c}" : null;
         return options with
         {
             Overrides = own,

@@ -29,8 +29,8 @@ internal sealed partial class RollupFleet
             "body",
             "A follower has no withdrawer, feeRecipient or budgetEther. Use join for a validator.");
         fields.Rule(request.Peers?.Count is > 0 and <= MaxPeers, "peers", $"peers is a list of 1 to {MaxPeers} URLs.");
-        TimeSpan rest = fields.DurationFromZero("longestRest", request.LongestRest) ?? TimeSpan.Zero;
-        fields.Rule(rest <= TimeSpan.FromDays(1), "longestRest", "longestRest is from 0 to a day.");
+        TimeSpan? rest = fields.DurationFromZero("longestRest", request.LongestRest);
+        fields.Rule(rest is null || rest <= TimeSpan.FromDays(1), "longestRest", "longestRest is from 0 to a day.");
         List<Uri> peers = [];
         foreach (string? text in fields.Fault is null ? request.Peers! : [])
         {

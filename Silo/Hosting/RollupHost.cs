@@ -46,6 +46,7 @@ public sealed class RollupHost : IAsyncDisposable
     private HostL1 _l1 = null!;
     private NodeRepair _repair = null!;
     private NodePeering _peering = null!;
+    private RestTime _rest = null!;
     private NodeBuilder? _blockBuilder;
 
     private RollupHost(RollupHostOptions options) => _options = options;
@@ -215,10 +216,13 @@ public sealed class RollupHost : IAsyncDisposable
                 .ConfigureAwait(false)
             : await _l1.TakeUpAsync(found, cancellationToken).ConfigureAwait(false);
         elsewhere.CheckProver(Deployment);
-        if (Deployment.Genesis.LongestRest is { } rest && rest != silo.LongestRest && _options.SharedL1 is null
-            && builder.Configuration["Silo:LongestRest"] is not null)
+        TimeSpan? ownRest = builder.Configuration["Silo:LongestRest"] is null ? null : silo.LongestRest;
+        _rest = new RestTime(Deployment, ownRest, choice.IsFounder, _options.DataFolder, TimeProvider.System);
+        _rest.Open(start.Rest, _options.Progress);
+        if (ownRest is not null && ownRest != _rest.Longest && _options.SharedL1 is null)
         {
-            _options.Progress?.Invoke($"warning: Silo:LongestRest is not used: the rollup's genesis file says {rest}");
+            _options.Progress?.Invoke(
+                $"warning: Silo:LongestRest is not used: the rollup's genesis file says {_rest.Longest}");
         }
 
         if (SiloName.FindFault(await ClusterStore.FindMembersAsync(silo, cancellationToken).ConfigureAwait(false), silo.ClusterId, Deployment.Genesis.Rollup) is var (what, remedy))
@@ -330,7 +334,7 @@ public sealed class RollupHost : IAsyncDisposable
         },
         BlockHistory = silo.BlockHistory,
         StateHistory = silo.Archive ? Execution.State.WorldStateOptions.AllBlocks : silo.StateHistory,
-        LongestRest = Deployment.Genesis.LongestRest ?? silo.LongestRest,
+        LongestRest = _rest.Longest,
         DataFolder = _options.DataFolder,
         SharesStorage = silo.IsClustered,
         BlobStore = _options.Blobs is { } blobs ? BlobStoreAddress.Open(blobs) : null,
@@ -354,6 +358,7 @@ public sealed class RollupHost : IAsyncDisposable
         IsGateway = RoleChoice.ServesUsers(silo);
         new HostServices(_options, silo, Node, _repair).AddTo(builder, _peering, _blockBuilder);
         builder.Services.AddLoops(_ => _l1.WatchClock(Alarms));
+        builder.Services.AddLoops(_ => _rest.Watch(_peering.Clients, Alarms));
         _options.Configure?.Invoke(builder);
         _application = builder.Build();
         Own(() => _application.DisposeAsync());
@@ -363,7 +368,7 @@ public sealed class RollupHost : IAsyncDisposable
         _ = IsGateway ? _application.MapGateway() : _application.MapMetrics();
         if (IsGateway)
         {
-            _peering.Map(_application, Deployment, Node.Blobs);
+            _peering.Map(_application, Deployment, Node.Blobs, _rest);
         }
 
         try

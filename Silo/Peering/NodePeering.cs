@@ -69,14 +69,14 @@ internal sealed class NodePeering(
     }
 
     /// <summary>Maps <c>/peer</c> on a gateway.</summary>
-    internal void Map(WebApplication gateway, RollupDeployment deployment, BlobArchive blobs)
+    internal void Map(WebApplication gateway, RollupDeployment deployment, BlobArchive blobs, RestTime rest)
     {
         if (settings.Accepts)
         {
             PeerDoor door = ActivatorUtilities.CreateInstance<PeerDoor>(gateway.Services);
             PeerEndpoint endpoint = ActivatorUtilities.CreateInstance<PeerEndpoint>(gateway.Services, settings, door);
             gateway.MapGet("/peer", endpoint.HandleAsync);
-            ActivatorUtilities.CreateInstance<PeerFiles>(gateway.Services, deployment, blobs, door).Map(gateway);
+            ActivatorUtilities.CreateInstance<PeerFiles>(gateway.Services, deployment, blobs, door, rest).Map(gateway);
         }
     }
 }

@@ -23,6 +23,7 @@ internal sealed partial class PeerFiles(
     IOptions<SiloOptions> silo,
     IPeerRouter router,
     PeerDoor door,
+    RestTime rest,
     LimitOptions limits,
     TimeProvider time,
     ILogger<PeerFiles> logger)
@@ -95,7 +96,10 @@ internal sealed partial class PeerFiles(
                     peer.IsDialed,
                     peer.Since,
                     Math.Round(peer.RoundTrip.TotalMilliseconds, 1))),
-            ]),
+            ])
+        {
+            Rest = rest.Notice,
+        },
         PeerDescription.Json);
 
     private async Task SendBlobAsync(HttpContext context)

@@ -29,6 +29,9 @@ internal sealed class PeerStart(
     /// <summary>The time of a peer's local L1; null for the real time.</summary>
     internal TimeProvider? Clock { get; private set; }
 
+    /// <summary>What the first peer of this rollup has said of its idle time; null for nothing.</summary>
+    internal RestNotice? Rest { get; private set; }
+
     /// <summary>Refuses another operator's rollup to a founder.</summary>
     /// <param name="found">The folder's rollup; null for none.</param>
     /// <returns>The same.</returns>
@@ -143,6 +146,7 @@ internal sealed class PeerStart(
             (PeerClient peer, PeerDescription? description, _) = await answer.ConfigureAwait(false);
             if (description?.Runs(deployment) == true)
             {
+                Rest = description.Rest;
                 await met.CancelAsync().ConfigureAwait(false);
 
                 // Only where ETH is free does a peer decide what time it is. L1's newest block must still agree.

@@ -20,6 +20,9 @@ internal sealed class RoleChoice(Participation participation, SiloOptions silo)
     /// <remarks>A gateway follows L1 only once it has a silo. Inside one process those start after it.</remarks>
     public bool CanSyncAtStart => HostsGrains(silo) || silo.AddProviders is null;
 
+    /// <summary>Whether its installation has deployed the rollup.</summary>
+    public bool IsFounder => participation == Participation.Founder;
+
     private bool IsFollower => participation == Participation.Follower;
 
     /// <summary>Whether validators, the publisher and the rollup's other grains can run in a process.</summary>

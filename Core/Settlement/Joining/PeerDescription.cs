@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Genesis;
 using Cloud.Silo.Rollups;
@@ -20,6 +21,10 @@ public sealed record PeerDescription(
         RespectNullableAnnotations = true,
         RespectRequiredConstructorParameters = true,
     };
+
+    /// <summary>The newest that the node knows; null for none, or if the genesis file has the time.</summary>
+    [JsonInclude]
+    internal RestNotice? Rest { get; init; }
 
     /// <summary>The hash of a rollup's block 0, which tells apart development chains that share an address.</summary>
     /// <param name="deployment">The rollup.</param>

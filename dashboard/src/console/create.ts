@@ -21,7 +21,7 @@ const joining: View[] = [
   field('rollup', 'Rollup contract', 'Its address on L1, which gets the stake.', true),
   field('withdrawer', 'Withdrawer', "The customer's account. It alone can exit, and gets the stake.", true),
   field('feeRecipient', 'Fee recipient', 'Gets the tips. The withdrawer by default.'),
-  field('longestRest', 'Longest rest', "The operator's, such as 1h. Only for a rollup whose genesis file has none."),
+  field('longestRest', 'Longest rest', "Such as 1h, if the genesis file has none. By default the operator's."),
   field('budgetEther', 'Budget in ETH', 'Most that the host pays for stake, gas and the keys; 10 by default.'),
 ];
 
