@@ -16,6 +16,11 @@ internal sealed partial class RollupFleet
 {
     private const int MaxPeers = 8;
 
+    /// <summary>A guest begins and ends as a follower, which has no cluster, and its order is a local file.</summary>
+    private static readonly FleetChange.Refused NoGuestsInCluster = new(
+        "This host has shared storage, and a node of another operator's rollup keeps its state in one process.",
+        "Use a second host with Silo:GrainStorage Local, a lasting disk and its own PRECONF_L1_KEY.");
+
     /// <summary>Checks a request, and starts a follower. A validator is paid for once that has caught up.</summary>
     internal async Task<FleetChange> AddGuestAsync(
         string name, GuestRequest request, bool joins, CancellationToken token)
@@ -39,8 +44,7 @@ internal sealed partial class RollupFleet
 
         if (fields.Fault is not null || IsClustered)
         {
-            return (FleetChange?)fields.Fault ?? new FleetChange.Refused(
-                "This host shares its storage, and a follower is one process.", "Use a host with local storage.");
+            return (FleetChange?)fields.Fault ?? NoGuestsInCluster;
         }
 
         // Outside the turn, so that a slow peer holds up no other customer.

@@ -148,6 +148,11 @@ internal sealed partial class RollupFleet : IAsyncDisposable
                     "Use cloud restore, and start it with --join or --follow.");
             }
 
+            if (deployment.IsAdopted && IsClustered)
+            {
+                return NoGuestsInCluster;
+            }
+
             Directory.Move(coming, folder);
             Host(name, folder);
             return new FleetChange.Done(name);

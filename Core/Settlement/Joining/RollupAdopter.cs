@@ -169,6 +169,14 @@ public sealed class RollupAdopter(IL1Client l1)
         Address rollup = deployment.Genesis.Rollup;
         ulong chainId = (await l1.GetChainIdAsync(token).ConfigureAwait(false)).OrThrow();
         L1Result<DeployedRollup> read = await DeployedRollup.ReadAsync(l1, rollup, token).ConfigureAwait(false);
+        if (chainId == deployment.L1ChainId
+            && read is L1Result<DeployedRollup>.Failed { Failure: L1Failure.WrongVersion(_, _, { } version) })
+        {
+            return new Adoption.Refused(
+                Invariant($"The rollup {rollup} has contract version {version}, which this release does not know."),
+                "Run the same release as the rollup's operator.");
+        }
+
         string? mismatch = chainId != deployment.L1ChainId
                 ? Invariant($"it is on chain {deployment.L1ChainId}, and L1 is chain {chainId}")
             : read is L1Result<DeployedRollup>.Failed { Failure: L1Failure.WrongVersion }

@@ -29,7 +29,7 @@ internal sealed class HostApi(Uri address, string? hostName = null) : IDisposabl
     /// <summary>Starts a host in this process. Like the program's, its own plan funds well-known accounts.</summary>
     public static Task<RollupFleet> StartAsync(
         string folder, Uri l1, Action<string>? progress = null, int port = 0, bool dialsPrivate = true,
-        IL1Signer? payer = null) =>
+        IL1Signer? payer = null, string storage = "Local") =>
         RollupFleet.StartAsync(
             new FleetOptions
             {
@@ -47,7 +47,7 @@ internal sealed class HostApi(Uri address, string? hostName = null) : IDisposabl
                     Settings = new ConfigurationBuilder().AddInMemoryCollection(
                     [
                         new("Gateway:Keys:OperatorKey", Key), new("Gateway:Webhooks:AllowPrivateAddresses", "true"),
-                        new("Silo:Peers:AllowPrivateAddresses", $"{dialsPrivate}"),
+                        new("Silo:Peers:AllowPrivateAddresses", $"{dialsPrivate}"), new("Silo:GrainStorage", storage),
                     ]).Build(),
                 },
             },

@@ -105,22 +105,31 @@ public sealed class HostedMemberTests : IAsyncLifetime
     [Fact]
     public async Task A_rollup_that_cannot_be_joined_is_refused_with_the_cause_and_nothing_is_paid()
     {
+        ulong nonce = await NonceAsync(LocalL1.Rich.Address);
         await using (RollupFleet strict = await HostApi.StartAsync(_folder, L1, dialsPrivate: false))
         {
             using HostApi host = new(strict.Address);
             await RefusedAsync(400, "is a private", JoinAsync(host, $"{_founder.Address}"));
             await RefusedAsync(400, "is a private", JoinAsync(host, $"http://localhost:{_founder.Address.Port}"));
+            await RefusedAsync(400, "is a private", FollowAsync(host, $"{_founder.Address}"));
             object builder = new { url = _founder.Address, secret = new string('a', 64) };
             await RefusedAsync(400, "is a private", host.SendAsync(HttpMethod.Put, $"{Acme}/builder", builder));
         }
 
+        await AClusterRefusesGuestsAsync();
         IL1Signer stranger = ((KeyResult.Loaded)LocalSigner.Create(Hex.Decode(Customer.PrivateKey))).Signer;
-        await using RollupFleet fleet = await HostApi.StartAsync(_folder, L1, payer: stranger);
+        await using (RollupFleet unadmitted = await HostApi.StartAsync(_folder, L1, payer: stranger))
+        {
+            using HostApi host = new(unadmitted.Address);
+            await RefusedAsync(409, "closed to the host's payer", JoinAsync(host, $"{_founder.Address}"));
+        }
+
+        // This payer could join, so only each request's own fault keeps it from paying.
+        await using RollupFleet fleet = await HostApi.StartAsync(_folder, L1);
         using HostApi api = new(fleet.Address);
         using HostApi chain = new(_founder.Address);
         await using WebApplication liar = await StartLiarAsync(chain);
         (string peer, string lies) = ($"{_founder.Address}", liar.Urls.First());
-        await RefusedAsync(409, "closed to the host's payer", JoinAsync(api, peer));
         await RefusedAsync(400, "The stake is 1 ETH", JoinAsync(api, peer, "budgetEther", "0.5"));
         await RefusedAsync(400, "withdrawer is an address", JoinAsync(api, peer, "withdrawer", null));
         await RefusedAsync(400, "never begin the exit", JoinAsync(api, peer, "withdrawer", Rollup));
@@ -130,6 +139,14 @@ public sealed class HostedMemberTests : IAsyncLifetime
         await RefusedAsync(409, "another contract version", JoinAsync(api, $"{lies}/version"));
         await RefusedAsync(409, "another timing", JoinAsync(api, $"{lies}/proofWindow"));
         await RefusedAsync(409, "cannot be reached", JoinAsync(api, $"{lies}/down"));
+        await RefusedAsync(409, "cannot be reached", FollowAsync(api, $"{lies}/down"));
+        await RefusedAsync(409, "another genesis file", JoinAsync(api, $"{lies}/longestRest"));
+
+        // A contract that answers 99 to every call, and so to VERSION().
+        using HostApi anvil = new(L1);
+        await anvil.CallAsync("", null, "anvil_setCode", $"{Till}", "0x60635f5260205ff3");
+        await RefusedAsync(409, "has contract version 99", JoinAsync(api, $"{lies}/rollup", "rollup", $"{Till}"));
+        Assert.Equal(nonce, await NonceAsync(LocalL1.Rich.Address));
         Assert.Equal(0UL, await NonceAsync(stranger.Address));
         Assert.Empty(Directory.GetDirectories(_folder));
 
@@ -179,6 +196,22 @@ public sealed class HostedMemberTests : IAsyncLifetime
         Assert.True((int)got == status && Text(body, "detail").Contains(cause, StringComparison.Ordinal), $"{body}");
     }
 
+    private static Task<(HttpStatusCode Status, JsonElement Body)> FollowAsync(HostApi api, string peer) =>
+        api.SendAsync(HttpMethod.Post, $"{Acme}/follow?wait=false", new { peers = new[] { peer } });
+
+    private async Task AClusterRefusesGuestsAsync()
+    {
+        const string Remedy = "a second host with Silo:GrainStorage Local";
+        using FolderDraft guest = new(_folder, validators: 1, password: null);
+        (_founder.Deployment with { IsAdopted = true }).Save(guest.Folder);
+        new HostedTerms(Peers: [_founder.Address]).Save(guest.Folder);
+        await using RollupFleet cluster = await HostApi.StartAsync(_folder, L1, storage: "PostgreSql");
+        using HostApi api = new(cluster.Address);
+        await RefusedAsync(409, Remedy, JoinAsync(api, $"{_founder.Address}"));
+        await RefusedAsync(409, Remedy, FollowAsync(api, $"{_founder.Address}"));
+        await RefusedAsync(409, Remedy, api.SendAsync(HttpMethod.Put, Acme, RollupBackup.Read(guest.Folder)));
+    }
+
     private async Task JoinAndStopHalfWayAsync(ulong nonce)
     {
         await using RollupFleet fleet = await HostApi.StartAsync(_folder, L1);
@@ -200,7 +233,7 @@ public sealed class HostedMemberTests : IAsyncLifetime
             [field] = value,
         });
 
-    /// <summary>Passes the rollup's files on, with 99 in the field that the path names.</summary>
+    /// <summary>Passes the rollup's files on, with a false value in the field that the path names.</summary>
     private async Task<WebApplication> StartLiarAsync(HostApi chain)
     {
         WebApplicationBuilder builder = WebHosts.CreateBuilder();
@@ -211,9 +244,9 @@ public sealed class HostedMemberTests : IAsyncLifetime
         liar.MapGet("/{field}/peer/{name}", async (string field, string name) =>
         {
             JsonObject file = JsonObject.Create(await chain.GetAsync($"peer/{name}", null))!;
-            if (name == "rollup.json")
+            if (name == (field is "rollup" or "longestRest" ? "genesis.json" : "rollup.json"))
             {
-                file[field] = 99;
+                file[field] = field == "rollup" ? (JsonNode)$"{Till}" : 99;
             }
 
             return file.ToJsonString();
