@@ -31,6 +31,7 @@ public sealed class RestTimeTests : IDisposable
 
     [Fact]
     [Trait("Category", "EndToEnd")]
+    [Trait("Time", "Driven")]
     public async Task Other_nodes_rest_as_the_founder_does_on_a_rollup_that_was_deployed_without_a_time()
     {
         TimeSpan rest = TimeSpan.FromMinutes(20);
