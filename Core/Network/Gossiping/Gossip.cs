@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using Cloud.Consensus.Ports;
+using Cloud.Consensus.Signing;
 using Cloud.Duties;
 using Cloud.Network.Links;
 using Cloud.Protocol.Crypto;
@@ -12,7 +13,7 @@ namespace Cloud.Network.Gossiping;
 
 /// <summary>Floods signed messages: each is verified, pooled, and relayed once. Thread-safe.</summary>
 internal sealed class Gossip(
-    PeerRouter router, GossipPool pool, GossipRules rules, PeerMetrics metrics, DutyScope scope)
+    PeerRouter router, GossipPool pool, GossipRules rules, IValidatorKeys keys, PeerMetrics metrics, DutyScope scope)
     : IEvidenceListener
 {
     // What a useless message costs its sender, in messages: it may have taken two signature recoveries.
@@ -69,7 +70,7 @@ internal sealed class Gossip(
     /// <returns>Whether one of them was new.</returns>
     internal async Task<bool> PublishAsync(IEnumerable<object> messages)
     {
-        List<byte[]> fresh = [];
+        List<(GossipKey, byte[])> fresh = [];
         foreach (GossipItem item in messages.Select(GossipItem.Of))
         {
             byte[] wire = item.Encode();
@@ -77,11 +78,11 @@ internal sealed class Gossip(
             if (!pool.HasEncoding(hash) && rules.IsCurrent(item.Key) && await rules.VerifyAsync(item) is ({ } valid, _)
                 && pool.TryAdd(valid, hash, rules.ExpiryOf(item.Key)))
             {
-                fresh.Add(wire);
+                fresh.Add((valid.Key, wire));
             }
         }
 
-        router.Broadcast(FrameKind.Gossip, fresh);
+        Send(fresh, null);
         return fresh.Count > 0;
     }
 
@@ -90,7 +91,7 @@ internal sealed class Gossip(
     internal async ValueTask<List<GossipItem>> ReceiveAsync(PeerSession peer, ImmutableArray<byte[]> wires)
     {
         List<GossipItem> accepted = [];
-        List<byte[]> relayed = [];
+        List<(GossipKey, byte[])> relayed = [];
         foreach (byte[] wire in wires.TakeWhile(_ => !peer.IsClosed))
         {
             Hash256 hash = Keccak256.Hash(wire);
@@ -114,7 +115,7 @@ internal sealed class Gossip(
                 accepted.Add(valid);
                 if (valid.Message is not BatchOffer)
                 {
-                    relayed.Add(wire);
+                    relayed.Add((valid.Key, wire));
                 }
 
                 if (valid.Key.Topic != GossipTopic.Evidence)
@@ -129,13 +130,29 @@ internal sealed class Gossip(
             }
         }
 
-        router.Broadcast(FrameKind.Gossip, relayed, peer);
+        Send(relayed, peer);
         return accepted;
     }
 
     /// <summary>Relays an offer that is stored here. Only the store checks its body and its budget.</summary>
     internal void Relay(BatchOffer offer, PeerSession? source) =>
         router.Broadcast(FrameKind.Gossip, [GossipItem.Of(offer).Encode()], source);
+
+    private void Send(List<(GossipKey Key, byte[] Wire)> messages, PeerSession? source)
+    {
+        foreach (IGrouping<Address?, byte[]> wires in messages.GroupBy(
+            static one => one.Key.Topic == GossipTopic.BatchReceipt ? one.Key.Producer : (Address?)null,
+            static one => one.Wire))
+        {
+            PeerRouter.Send(AudienceOf(wires.Key), FrameKind.Gossip, wires, source);
+        }
+    }
+
+    /// <summary>Only its producer needs a receipt. If their link loses it, the next status floods it.</summary>
+    private IReadOnlyList<PeerSession> AudienceOf(Address? producer) =>
+        producer is { } key && (keys.IsInCluster(key) || router.Audience.Any(peer => peer.Member == key))
+            ? [.. router.Audience.Where(peer => peer.IsSilos || peer.Member == key)]
+            : router.Audience;
 
     /// <summary>A flashblock precedes its votes on every link. Votes for others would crowd the tally.</summary>
     private bool IsWanted(GossipItem item) => rules.IsCurrent(item.Key) && pool.Wants(item)

@@ -143,6 +143,7 @@ internal sealed class GossipPool(Func<ulong> neededFrom, TimeProvider time)
         lock (_gate)
         {
             Expire(time.GetUtcNow());
+            ForgetOlderOffers();
             HashSet<ulong> ids = [];
             foreach (Entry entry in Offered())
             {
@@ -195,6 +196,19 @@ internal sealed class GossipPool(Func<ulong> neededFrom, TimeProvider time)
         .Where(entry => entry.Item.Key.Topic != GossipTopic.Skip || _positions[entry.Item.Key][^1] == entry)
         .Where(entry => entry.Item.Key.Offer is not { } offer || IsNewest(offer))
         .Where(entry => entry.Item.Key.SupersededBy is not { } better || !_positions.ContainsKey(better));
+
+    /// <summary>They and their receipts would be most of what each peer's status walks through.</summary>
+    private void ForgetOlderOffers()
+    {
+        foreach ((ulong slot, List<Entry> entries) in _slots.ToArray())
+        {
+            entries.RemoveAll(entry => entry.Item.Key.Offer is { } offer && !IsNewest(offer));
+            if (entries.Count == 0)
+            {
+                _slots.Remove(slot);
+            }
+        }
+    }
 
     private bool IsNewest(GossipKey offer) => _newestOffers.GetValueOrDefault((offer.Producer, offer.Chunk)) == offer;
 

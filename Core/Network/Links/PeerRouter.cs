@@ -110,9 +110,17 @@ internal sealed partial class PeerRouter(
 
     /// <summary>Sends items to everybody but the peer that they came from.</summary>
     internal void Broadcast(
-        FrameKind kind, IEnumerable<byte[]> items, PeerSession? source = null, params ImmutableArray<ulong> numbers)
+        FrameKind kind, IEnumerable<byte[]> items, PeerSession? source = null, params ImmutableArray<ulong> numbers) =>
+        Send(Audience, kind, items, source, numbers);
+
+    /// <summary>The same for some of the peers.</summary>
+    internal static void Send(
+        IReadOnlyList<PeerSession> audience,
+        FrameKind kind,
+        IEnumerable<byte[]> items,
+        PeerSession? source,
+        params ImmutableArray<ulong> numbers)
     {
-        IReadOnlyList<PeerSession> audience = Audience;
         if (audience.All(peer => peer == source))
         {
             return;

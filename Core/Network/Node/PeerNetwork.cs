@@ -67,7 +67,7 @@ internal sealed class PeerNetwork : IFrameHandler
 
         NoteRules noteRules = new(rollup, committees);
         GossipRules rules = new(rollup, committees, noteRules, Pool, replica, time);
-        Gossip = new Gossip(Router, Pool, rules, metrics, scope);
+        Gossip = new Gossip(Router, Pool, rules, keys, metrics, scope);
         NoteSigner notes = new(Gossip, Pool, keys, rollup, scope);
         _sync = new PeerSync(Router, Pool, options, replica, time);
 
