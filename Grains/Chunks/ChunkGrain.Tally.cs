@@ -121,7 +121,8 @@ internal sealed partial class ChunkGrain
         tally.Restore(
             proposals,
             state.State.Certificates.Select(encoded =>
-                (ChunkCertificate.Decode(encoded) as Decoded<ChunkCertificate>.Ok)?.Value ?? throw Damaged()),
+                    (ChunkCertificate.Decode(encoded) as Decoded<ChunkCertificate>.Ok)?.Value ?? throw Damaged())
+                .Where(stored => stored.Check(rollup.Domains, committee) is CertificateCheck.Valid),
             Now);
         if (proposals is [var first, ..])
         {

@@ -44,7 +44,7 @@ internal sealed partial class NodeSync(
         if (await redrawn.FindVoidSlotAsync(replica.View, token).ConfigureAwait(false) is { } slot)
         {
             repair.OnContradiction(new Contradiction(
-                $"L1 has taken back the draw of the committee that decided slot {slot}.", IsDivergence: false));
+                $"L1 has taken back the draw of the committee of slot {slot}.", IsDivergence: false));
         }
     }
 
@@ -63,8 +63,8 @@ internal sealed partial class NodeSync(
             await RecallInboxAsync(l1.View).ConfigureAwait(false);
             WatcherView seen = l1.View;
             string[] setAside = [.. repair.Replaced.Select(static replaced => replaced.Folder)];
-            int broken = await replica.SyncWithoutAsync(
-                    seen.Head.Number, setAside, old => redrawn.IsVoid(old, seen), peerTimeout, stoppingToken)
+            int broken = await replica.SyncRevisedAsync(
+                    seen.Head.Number, setAside, old => redrawn.Revise(old, seen), peerTimeout, stoppingToken)
                 .ConfigureAwait(false);
             if (broken > 0)
             {

@@ -1,7 +1,9 @@
+using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
 using Cloud.Grains.Committees;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Messages;
+using Cloud.Protocol.Validation;
 using Cloud.Replica.Journaling;
 using Cloud.Replica.Views;
 using Cloud.Settlement.Watching;
@@ -10,13 +12,22 @@ namespace Cloud.Silo.Repair;
 
 /// <summary>Finds certificates of a committee whose settled draw a reorganisation has taken back.</summary>
 /// <remarks>L1 never takes such a lock, and the chain would wait behind it until it expires.</remarks>
-internal sealed class RedrawnCommittees(RollupSettings rollup, ICommitteeSource settled)
+internal sealed class RedrawnCommittees(
+    RollupSettings rollup, ICommitteeSource settled, ICommittees cached, TimeProvider time)
 {
     private delegate CertificateCheck Check(SigningDomains domains, Committee committee);
 
-    /// <summary>A locked or certified slot above L1's for which settled L1 has another committee, or none.</summary>
+    /// <summary>A running, locked or certified slot for which settled L1 has another committee, or none.</summary>
     internal async Task<ulong?> FindVoidSlotAsync(ReplicaView view, CancellationToken token)
     {
+        ulong running = rollup.Timetable.Consensus.BuildingSlotAt(time.GetUtcNow()) ?? 0;
+        if (cached.Known(running) is SlotCommittee.Known { Committee: var used }
+            && await settled.GetAsync(used.Epoch, token).ConfigureAwait(false) is { } drawn
+            && (drawn.Seed != used.Seed || !drawn.Members.SequenceEqual(used.Members)))
+        {
+            return running;
+        }
+
         // One certificate stands for its epoch, because each check recovers a quorum's signatures.
         foreach ((ulong slot, Check check) in view.Locks
             .Select(static held => (held.Checkpoint.Slot, (Check)held.Check))
@@ -35,12 +46,18 @@ internal sealed class RedrawnCommittees(RollupSettings rollup, ICommitteeSource 
         return null;
     }
 
-    /// <summary>Whether a repair leaves out a record of an old journal. It cannot wait for a draw to settle.</summary>
-    internal bool IsVoid(NodeRecord record, WatcherView l1) => record switch
+    /// <summary>What a repair keeps of an old journal's record. It cannot wait for a draw to settle.</summary>
+    internal IEnumerable<NodeRecord> Revise(NodeRecord record, WatcherView l1) => record switch
     {
-        NodeRecord.Locked { Certificate: var held } => IsVoid(held.Checkpoint.Slot, held.Check, l1),
-        NodeRecord.Agreed { Certificate: var agreed } => IsVoid(agreed.View.Slot, agreed.Check, l1),
-        _ => false,
+        NodeRecord.Locked { Certificate: var held } when IsVoid(held.Checkpoint.Slot, held.Check, l1) =>
+            [new NodeRecord.Voided(record.At, held.Checkpoint)],
+
+        // What it adopts of an earlier epoch can have a good lock.
+        NodeRecord.Agreed { Certificate: var agreed } when IsVoid(agreed.View.Slot, agreed.Check, l1) =>
+            agreed.Proposal.Checkpoints
+                .Where(header => rollup.Committees.EpochOf(header.Slot) == rollup.Committees.EpochOf(agreed.View.Slot))
+                .Select(header => new NodeRecord.Voided(record.At, header)),
+        _ => [record],
     };
 
     // An L1 block from before the slot may only be too old to have the draw.

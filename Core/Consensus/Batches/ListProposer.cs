@@ -125,7 +125,8 @@ internal sealed class ListProposer(
             list, committee, () => ended.IsCancellationRequested || NextHeight > list.Header.Listing!.Height);
         _took = scope.Now - now;
         _unsignable = outcome == Certification.Forbidden ? list.Header.Hash : _unsignable;
-        _wasRefused = outcome is Certification.Refused or Certification.Forbidden;
+        _wasRefused = outcome is Certification.Refused or Certification.Forbidden
+            && NextHeight <= list.Header.Listing!.Height;
         return outcome == Certification.Certified;
     }
 

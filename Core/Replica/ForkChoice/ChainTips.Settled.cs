@@ -18,7 +18,7 @@ public sealed partial class ChainTips
     // Expired locks, with the L1 block that ended each: the block that replaces it must be able to end them again.
     private readonly List<(LockCertificate Lock, ulong L1Block)> _expired = [];
 
-    // Slots of checkpoints whose deposits a settled L1 block has displaced.
+    // Slots of checkpoints whose deposits a settled L1 block has displaced, or whose committee L1 has drawn anew.
     private readonly HashSet<ulong> _displaced = [];
 
     // Slots at which L1 has rolled the chain back, with the L1 block that did it.
@@ -159,6 +159,15 @@ public sealed partial class ChainTips
         }
 
         Choose(reason);
+        return Step(ChainOutcome.Accepted.Instance);
+    }
+
+    /// <summary>Rules out a checkpoint that a repair has left behind, and all that is certified on top of it.</summary>
+    internal ChainStep Void(CheckpointHeader checkpoint)
+    {
+        _former[checkpoint.Hash] = checkpoint;
+        _displaced.Add(checkpoint.Slot);
+        Choose(null);
         return Step(ChainOutcome.Accepted.Instance);
     }
 

@@ -82,6 +82,9 @@ internal abstract record NodeRecord(DateTimeOffset At)
     /// <summary>A lock is void. A replay cannot find that again, since the journal does not keep the inbox.</summary>
     internal sealed record Displaced(DateTimeOffset At, BreakReason.DepositsReorged Reason) : NodeRecord(At);
 
+    /// <summary>L1 does not have the committee that has decided a checkpoint. Replaces its certificates.</summary>
+    internal sealed record Voided(DateTimeOffset At, CheckpointHeader Checkpoint) : NodeRecord(At);
+
     internal sealed record BatchStored(DateTimeOffset At, Batch Batch) : NodeRecord(At);
 
     internal sealed record BatchCertified(DateTimeOffset At, BatchCertificate Certificate) : NodeRecord(At);

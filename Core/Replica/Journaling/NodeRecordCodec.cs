@@ -106,6 +106,9 @@ internal static class NodeRecordCodec
             case Locked locked:
                 writer.Write(locked.Certificate.Encode());
                 break;
+            case Voided voided:
+                writer.Write(voided.Checkpoint.Encode());
+                break;
             case Displaced { Reason: var reason }:
                 writer.Write(reason.Slot);
                 Write(writer, new BlockId(reason.Block.Number, reason.Block.Hash));
@@ -219,6 +222,10 @@ internal static class NodeRecordCodec
             23 => ReadChunk(ref fields, submittedBefore) is { } outline ? new Outlined(at, outline) : null,
             24 => fields.TryReadUInt64(out ulong parked) ? new Parked(at, parked) : null,
             30 => ReadTerm(at, ref fields),
+            41 => fields.TryReadString(out ReadOnlySpan<byte> header)
+                && CheckpointHeader.Decode(header) is Decoded<CheckpointHeader>.Ok voided
+                ? new Voided(at, voided.Value)
+                : null,
             _ => null,
         };
     }
@@ -271,6 +278,7 @@ internal static class NodeRecordCodec
         Parked => 24,
         Term => 30,
         Agreed => 40,
+        Voided => 41,
         _ => throw new ArgumentOutOfRangeException(nameof(record)),
     };
 

@@ -145,6 +145,9 @@ internal sealed class JournalReplay(
             case NodeRecord.Displaced displaced:
                 driver.HandleDisplaced(displaced.Reason, at);
                 break;
+            case NodeRecord.Voided voided:
+                driver.HandleVoided(voided);
+                break;
             case NodeRecord.BatchStored stored:
                 batches?.Keep(stored.Batch, at);
                 break;

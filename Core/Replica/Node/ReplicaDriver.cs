@@ -253,6 +253,13 @@ internal sealed class ReplicaDriver(
         return true;
     }
 
+    internal void HandleVoided(NodeRecord.Voided record)
+    {
+        _journal.Record(record);
+        engine.Apply(_tree.Tips.Void(record.Checkpoint).Effects, record.At);
+        view.Change();
+    }
+
     internal void HandleDisplaced(BreakReason.DepositsReorged reason, DateTimeOffset now)
     {
         _journal.Record(new NodeRecord.Displaced(now, reason));

@@ -53,18 +53,18 @@ public sealed partial class ReplicaNode
         IReadOnlyList<string> setAside,
         TimeSpan peerTimeout,
         CancellationToken cancellationToken = default) =>
-        SyncWithoutAsync(l1Head, setAside, isVoid: static _ => false, peerTimeout, cancellationToken);
+        SyncRevisedAsync(l1Head, setAside, revise: static same => [same], peerTimeout, cancellationToken);
 
-    /// <summary>The same, without the old journals' records that L1 has made void.</summary>
-    internal async Task<int> SyncWithoutAsync(
+    /// <summary>The same, where the caller replaces the old journals' records that L1 has made void.</summary>
+    internal async Task<int> SyncRevisedAsync(
         ulong l1Head,
         IReadOnlyList<string> setAside,
-        Func<NodeRecord, bool> isVoid,
+        Func<NodeRecord, IEnumerable<NodeRecord>> revise,
         TimeSpan peerTimeout,
         CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(setAside);
-        List<NodeRecord> salvaged = [.. setAside.SelectMany(Salvage.ReadJournal).Where(one => !isVoid(one))];
+        List<NodeRecord> salvaged = [.. setAside.SelectMany(Salvage.ReadJournal).SelectMany(revise)];
         ulong locked = await RestoreAsync(l1Head, salvaged, cancellationToken);
 
         // The wait ends early only if the head stands still, as it does behind an expired lock.
@@ -101,6 +101,13 @@ public sealed partial class ReplicaNode
         await UntilAsync(_ => _tree.Tips.L1Head?.Number >= l1Head && !_tree.Tips.IsBehindL1, cancellationToken);
         return await _turns.AskAsync(now =>
         {
+            foreach (NodeRecord.Voided voided in salvaged.OfType<NodeRecord.Voided>()
+                .Where(one => !(one.Checkpoint.Slot <= _tree.Tips.CheckpointedSlot))
+                .DistinctBy(static one => one.Checkpoint.Hash))
+            {
+                _driver.HandleVoided(voided with { At = now });
+            }
+
             ulong locked = RestoreLocks(salvaged, now);
 
             // A member skips nothing that it has committed, so it needs those certificates again (rule 5).

@@ -102,6 +102,7 @@ internal sealed class JournalCompaction(
             NodeRecord.Agreed { Certificate: var agreed } =>
                 tree.Tips.Views.Find(agreed.View)?.IsCommit == agreed.IsCommit,
             NodeRecord.Locked held => !(held.Certificate.Checkpoint.Slot <= start.Slot),
+            NodeRecord.Voided voided => !(voided.Checkpoint.Slot <= start.Slot),
             NodeRecord.Displaced displaced => !(displaced.Reason.Slot <= start.Slot),
             NodeRecord.CheckpointProposed proposed => !(proposed.Proposal.Header.Slot <= start.Slot),
             NodeRecord.L1Moved when isBeforeReorg => false,
