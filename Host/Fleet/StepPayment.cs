@@ -43,8 +43,8 @@ internal sealed record StepPayment(Address Payer, ulong Nonce, L1Receipt? Receip
     {
         null => new SenderOutcome.NotSent(
             Invariant($"the former payer {Payer} has sent it with nonce {Nonce}, and L1 gives no receipt. ")
-            + "It is not paid twice, and the join resumes if it is mined. Otherwise start the host with that key, or "
-            + "remove the node with --force and join again."),
+            + "It is not paid twice, and the join resumes if it is mined. Otherwise start the host with that key. "
+            + "Join again only once another transaction with that nonce is final, or the stake can be paid twice."),
         { Succeeded: false } => new SenderOutcome.Reverted(Receipt),
         _ when IsFinal => new SenderOutcome.Mined(Receipt),
         _ => new SenderOutcome.NotSent(

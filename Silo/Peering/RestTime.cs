@@ -25,7 +25,7 @@ internal sealed class RestTime(
     private static readonly AlarmKind Changed = new(
         "rest-changed",
         AlarmSeverity.Degraded,
-        "Restart the node to take the rollup's time, or set Silo:LongestRest to keep another one.");
+        "Restart the node or its host to take the rollup's time. Silo:LongestRest keeps another one outside a host.");
 
     private readonly string _file = Path.Combine(folder, FileName);
     private volatile RestNotice? _heard;
@@ -59,7 +59,9 @@ internal sealed class RestTime(
 
     internal async Task PollAsync(IReadOnlyList<PeerClient> peers, AlarmRegistry alarms, CancellationToken token)
     {
-        Array.ForEach(await Task.WhenAll(peers.Select(peer => AskAsync(peer, token))).ConfigureAwait(false), Hear);
+        // In the order in which the peers are named, because a liar can always claim the newest word.
+        RestNotice?[] answers = await Task.WhenAll(peers.Select(peer => AskAsync(peer, token))).ConfigureAwait(false);
+        Hear(Array.Find(answers, one => one?.Replaces(_heard, time.GetUtcNow()) == true));
         if (_heard is { } heard)
         {
             DurableFile.Write(_file, JsonSerializer.SerializeToUtf8Bytes(heard, PeerDescription.Json));

@@ -15,7 +15,11 @@ export interface Call {
 export type Simulation = { gas: bigint } | { failure: string };
 
 // What nodes say when the EVM, and not the node or the connection, ends a call.
-const evmFailure = /revert|out of gas|gas required|invalid (opcode|jump)|insufficient funds|stack|EVM error/i;
+const evmFailure = new RegExp(
+  'revert|out of gas|gas required|invalid (opcode|jump)|insufficient funds|stack ?(underflow|overflow|limit)' +
+    '|EVM error|VM execution error',
+  'i',
+);
 
 // EIP-7702: such code belongs to an account with a key, which is the same on every chain.
 const delegation = '0xef0100';
