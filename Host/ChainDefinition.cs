@@ -12,8 +12,9 @@ internal static class ChainDefinition
     /// <param name="deployment">The rollup.</param>
     /// <param name="gateway">The gateway's address, without a final slash.</param>
     /// <param name="webSocket">The address of its WebSocket.</param>
+    /// <param name="title">The setting <c>Gateway:Status:Name</c>; null where it is not set.</param>
     /// <returns>JSON on one line.</returns>
-    internal static string Of(RollupDeployment deployment, string gateway, Uri webSocket)
+    internal static string Of(RollupDeployment deployment, string gateway, Uri webSocket, string? title)
     {
         JsonObject contracts = [];
         if (deployment.Genesis.Accounts.Any(static account =>
@@ -38,7 +39,7 @@ internal static class ChainDefinition
         return new JsonObject
         {
             ["id"] = id,
-            ["name"] = string.Create(CultureInfo.InvariantCulture, $"Preconf Cloud {id}"),
+            ["name"] = title ?? string.Create(CultureInfo.InvariantCulture, $"Preconf Cloud {id}"),
             ["nativeCurrency"] = new JsonObject { ["name"] = "Ether", ["symbol"] = "ETH", ["decimals"] = 18 },
             ["rpcUrls"] = new JsonObject { ["default"] = urls },
             ["sourceId"] = deployment.L1ChainId,

@@ -156,6 +156,7 @@ internal static class Node
         string version = Assembly.GetExecutingAssembly().GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion ?? "unknown";
         GenesisConfig genesis = host.Deployment.Genesis;
         string url = host.Address.ToString().TrimEnd('/');
+        string? title = host.Services.GetRequiredService<IConfiguration>()["Gateway:Status:Name"];
         string where = options.Listen == RunOptions.DefaultListen ? "" : $" --url {url}";
         Console.WriteLine($"""
 
@@ -167,7 +168,7 @@ internal static class Node
               {(account is null ? "" : $"account    {account.Address} has 10000 ETH, key {account.PrivateKey}")}
 
             For viem and wagmi:
-              defineChain({ChainDefinition.Of(host.Deployment, url, host.WebSocketUrl)})
+              defineChain({ChainDefinition.Of(host.Deployment, url, host.WebSocketUrl, title)})
 
             gateway: {url}
             Try:  {Launcher.Cli} status --watch{where}

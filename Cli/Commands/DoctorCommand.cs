@@ -66,6 +66,10 @@ internal static class DoctorCommand
                     ? ChecklistReport.Read(list.GetProperty("items"))
                     : [new("checklist", null, refusal!)];
             }
+            else if (findings.Exists(static finding => finding.Name == "host"))
+            {
+                checklist = [new("checklist", null, "each rollup has its own: run cloud doctor --url HOST/NAME")];
+            }
         }
 
         return Show(terminal, findings, isJson, checklist);

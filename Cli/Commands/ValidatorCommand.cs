@@ -92,15 +92,12 @@ internal static class ValidatorCommand
                 arguments.GetValue(withdrawer),
                 _ => remote is not null || Keep(terminal, data, secret, arguments.GetValue(options.Payer.Password)),
                 cancellationToken).ConfigureAwait(false);
-            if (outcome is ValidatorOutcome.Done && !arguments.GetValue(options.Json))
+            if (outcome is ValidatorOutcome.Done)
             {
-                L1Result<SeatShare> seats = await SeatShare.ReadAsync(
-                    new L1Client(l1.Payer.Rpc), deployment.Genesis.Rollup, [validator.Address], cancellationToken)
+                string[] warnings = await SeatShare.WarnAsync(
+                    new L1Client(l1.Payer.Rpc), deployment.Genesis.Rollup, [validator.Address], [], cancellationToken)
                     .ConfigureAwait(false);
-                if (!seats.TryGet(out SeatShare? share, out L1Failure? failure) || !share.IsTolerated)
-                {
-                    terminal.Warn(share?.ToString() ?? $"the operators' seats cannot be counted: {failure?.Message}");
-                }
+                Array.ForEach(warnings, terminal.Warn);
             }
 
             string next = remote is null ? "restart the node, so that it signs with the new key" : "name its address in Silo:Keys:Validators and restart the node, so that it signs with the key";

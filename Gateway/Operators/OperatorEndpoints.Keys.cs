@@ -60,6 +60,19 @@ internal sealed partial class OperatorEndpoints
         };
     }
 
+    private string[] WarningsOf(ApiKey key) =>
+        key.Quota is not null && !keys.RequiresKey && keys.Present.Config.KeylessQuota is null
+            ? ["Requests without a key have no quota, so a client can avoid this one by leaving its key out. "
+                + "Set one with PUT quotas/keyless, or under Usage in the console."]
+            : [];
+
+    private JsonNode ChangedDocument(ApiKey key)
+    {
+        JsonNode document = JsonSerializer.SerializeToNode(KeyDocument(key), StatusJson.Options)!;
+        document["warnings"] = JsonSerializer.SerializeToNode(WarningsOf(key));
+        return document;
+    }
+
     private async Task<object> CreateKeyAsync(HttpContext context)
     {
         const string Expected = """JSON such as {"id": "wallet", "scopes": ["rpc"]}""";
@@ -108,7 +121,7 @@ internal sealed partial class OperatorEndpoints
         const int Most = TenantConfig.MaxKeys;
         return await ChangeConfigAsync(new AddKey(((KeyGrant.Granted)grant).Key, maker)) switch
         {
-            null => new { Id = id, Secret = secret },
+            null => new { Id = id, Secret = secret, Warnings = WarningsOf(wanted) },
             TenantRefusal.TooMany =>
                 TooMany("keys", "Too many keys", Most, $"There are {Most} keys, which is the limit."),
             TenantRefusal.Revoked => Problems.Unauthorized($"The key {maker.Id} was deleted."),
@@ -133,7 +146,7 @@ internal sealed partial class OperatorEndpoints
         KeyRequest request = Merge(key, JsonNode.Parse(body)!.AsObject());
         ApiKey changer = KeyOf(context);
         return RefuseLimits(request) ?? await ReplaceAsync(
-            key, changer, KeyGrant.OfChange(changer, WithLimits(key, request, changer), UsualRate), KeyDocument);
+            key, changer, KeyGrant.OfChange(changer, WithLimits(key, request, changer), UsualRate), ChangedDocument);
     });
 
     private Task<object> RotateKeyAsync(HttpContext context) => WithKeyAsync(context, async key =>

@@ -11,8 +11,12 @@ namespace Cloud.Gateway.Operators;
 internal sealed partial class OperatorEndpoints
 {
     /// <summary>Any key may ask, so the answer comes from this gateway's copy and costs the store nothing.</summary>
-    private Task<object> MeAsync(HttpContext context) =>
-        Task.FromResult<object>(new { Key = KeyDocument(KeyOf(context)), Usage = UsageOf(KeyOf(context)) });
+    private Task<object> MeAsync(HttpContext context) => Task.FromResult<object>(new
+    {
+        Key = KeyDocument(KeyOf(context)),
+        Usage = UsageOf(KeyOf(context)),
+        CanRegister = MayPay(KeyOf(context)),
+    });
 
     private async Task<object> UsageAsync(HttpContext context)
     {

@@ -23,11 +23,13 @@ namespace Cloud.Gateway.Operators;
 internal sealed partial class OperatorEndpoints
 {
     private readonly IHostedValidators? _hosted = services.GetService<IHostedValidators>();
+    private readonly ValidatorReader? _reader = services.GetService<ValidatorReader>();
+    private readonly PayerAccess _payerAccess = services.GetService<PayerAccess>() ?? PayerAccess.Usual;
 
     private void MapValidators(IEndpointRouteBuilder application)
     {
         ShowHosted();
-        ApiScope pays = (services.GetService<PayerAccess>() ?? PayerAccess.Usual).Scopes;
+        ApiScope pays = _payerAccess.Scopes;
         application.MapGet($"{Root}/validators", Guarded(ApiScope.OperatorRead | ApiScope.Validators, null, context => Task.FromResult<object>(Seen(KeyOf(context)))));
         application.MapPost($"{Root}/validators", Guarded(pays, "register-validator", RegisterAsync));
         application.MapGet($"{Root}/validators/payments", Guarded(ApiScope.OperatorRead | ApiScope.Validators, null, context => Task.FromResult<object>(Payments(KeyOf(context)))));
@@ -86,7 +88,8 @@ internal sealed partial class OperatorEndpoints
         }
 
         return _hosted is null ? NotHosted()
-            : (await _hosted.FindAsync(validator, context.RequestAborted).ConfigureAwait(false)).TryGet(out RegisteredValidator? found, out L1Failure? failure) ? DocumentOf(found)
+            : (await _hosted.FindAsync(validator, context.RequestAborted).ConfigureAwait(false)).TryGet(out RegisteredValidator? found, out L1Failure? failure)
+                ? await DescribeAsync(context, found)
             : Problems.NotReady(failure.Message);
     }
 
@@ -138,14 +141,17 @@ internal sealed partial class OperatorEndpoints
         };
         HostedOutcome outcome = await _hosted.RegisterAsync(registration, context.RequestAborted).ConfigureAwait(false);
         ShowHosted();
-        return AnswerTo(outcome);
+        object answer = await AnswerAsync(context, outcome);
+        return answer is ValidatorDocument added && _reader is not null
+            ? added with { Warnings = await _reader.WarnOfSeatsAsync(added.Validator, context.RequestAborted) }
+            : answer;
     }
 
     private async Task<object> ChangeAsync(HttpContext context, Func<IHostedValidators, Func<Address, string, CancellationToken, Task<HostedOutcome>>> change) =>
         await RefuseBodyAsync(context).ConfigureAwait(false) is { } unwanted ? unwanted
         : FindValidator(context, out Address validator) is { } refusal ? refusal
         : _hosted is null ? NotHosted()
-        : AnswerTo(await change(_hosted)(validator, OwnerOf(validator) ?? KeyOf(context).Id, context.RequestAborted).ConfigureAwait(false));
+        : await AnswerAsync(context, await change(_hosted)(validator, OwnerOf(validator) ?? KeyOf(context).Id, context.RequestAborted).ConfigureAwait(false));
 
     /// <summary>A limit that is no amount of wei allows nothing.</summary>
     private static UInt256 WeiOf(decimal ether) =>
@@ -153,14 +159,16 @@ internal sealed partial class OperatorEndpoints
 
     private static ProblemDocument NotHosted() => Problems.NotFound("This process pays for no validators: use cloud validator where the keys are.");
 
-    private static object AnswerTo(HostedOutcome outcome) => outcome switch
+    private async Task<object> AnswerAsync(HttpContext context, HostedOutcome outcome) => outcome switch
     {
         HostedOutcome.KeyRefused refused => Problems.Invalid("keystore", refused.Why),
         HostedOutcome.TooDear dear => Problems.Forbidden(
             $"The validators of this key cost {EtherAmount.Text(dear.Cost)}, and may cost {EtherAmount.Text(dear.Limit)} (maxEther); another one needs a stake of {EtherAmount.Text(dear.Stake)}."),
         HostedOutcome.Asked asked => asked.Outcome switch
         {
-            ValidatorOutcome.Done done => DocumentOf(done.Validator),
+            ValidatorOutcome.Done done => await DescribeAsync(context, done.Validator),
+            ValidatorOutcome.Refused { Why: ValidatorRefusal.OthersWithdraw } refused => Problems.Invalid(
+                "address", $"It is refused: {refused.Message}. The withdrawer sends the validator's exitCall on L1."),
             ValidatorOutcome.Refused { Why: ValidatorRefusal.WouldStopChain } refused => Problems.Invalid(
                 "address",
                 $"It is refused: {refused.Message}. Register another validator first, or have the host force-exit."),
@@ -180,15 +188,12 @@ internal sealed partial class OperatorEndpoints
         _ => throw new InvalidOperationException("An outcome of an unknown kind."),
     };
 
-    private static object DocumentOf(RegisteredValidator validator) => new
-    {
-        Validator = validator.Address,
-        Status = validator.Status.ToString().ToLowerInvariant(),
-        validator.Withdrawer,
-        StakeWei = validator.Stake.ToString(),
-        validator.WithdrawableAt,
-        Text = validator.Describe(),
-    };
+    private async Task<object> DescribeAsync(HttpContext context, RegisteredValidator validator) => _reader is null
+        ? ValidatorDocument.Of(validator)
+        : await _reader.DescribeAsync(
+            validator, MayPay(KeyOf(context)), KeyOf(context).Allows(ApiScope.Host), context.RequestAborted);
+
+    private bool MayPay(ApiKey key) => _hosted is not null && (key.Scopes & _payerAccess.Scopes) != 0;
 
     private async Task<object> ExportAsync(HttpContext context) => FindValidator(context, out Address validator) is { } refusal
         ? refusal

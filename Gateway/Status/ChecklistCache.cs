@@ -31,7 +31,7 @@ internal sealed class ChecklistCache(
         try
         {
             return await checklist.OfAsync(rollup, validators(), CancellationToken.None) is { } items
-                ? new { Items = items }
+                ? new Document(items)
                 : Problems.NotFound("Contract versions 1 and 2 have none of the checklist's safeguards.");
         }
         catch (IOException failure)
@@ -39,4 +39,6 @@ internal sealed class ChecklistCache(
             return Problems.NotReady($"L1 does not answer: {failure.Message}");
         }
     }
+
+    internal sealed record Document(IReadOnlyList<ChecklistItem> Items);
 }

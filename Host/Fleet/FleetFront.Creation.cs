@@ -69,6 +69,7 @@ internal sealed partial class FleetFront
 
         RollupDocument? document = await RollupDocument.FindAsync(_fleet, name, request).ConfigureAwait(false);
         RollupDocument? accepted = document;
+        string[] seats = await _fleet.WarnOfSeatsAsync(name, aborted).ConfigureAwait(false);
         while (wait != false && document is { Reason: null, State: not RollupDocument.Running })
         {
             await Task.Delay(CreationPoll, aborted).ConfigureAwait(false);
@@ -82,7 +83,7 @@ internal sealed partial class FleetFront
 
         document = document with
         {
-            Warnings = [.. accepted!.Warnings.Union(document.Warnings)],
+            Warnings = [.. seats, .. accepted!.Warnings.Union(document.Warnings)],
             Checklist = accepted.Checklist,
         };
         if (document.State == RollupDocument.Running)

@@ -59,7 +59,7 @@ internal sealed partial class FleetFront : IAsyncDisposable
         host.AddEndpointFilter(_key);
         host.MapGet("/usage", (HttpRequest request) => FleetUsage.ExportAsync(_fleet.All, request));
         host.MapGet("/payer", ReadPayerAsync);
-        operators.MapGet("/", (HttpRequest request) => RollupDocument.AllOfAsync(_fleet, request));
+        operators.MapGet("/", ListAsync);
         operators.MapGet("/{name}", ReadAsync);
         operators.MapPost("/", CreateAsync);
         operators.MapPost("/{name}/cancel", CancelAsync);
@@ -125,9 +125,18 @@ internal sealed partial class FleetFront : IAsyncDisposable
         _ => throw new InvalidOperationException("A change of an unknown kind."),
     };
 
+    private async Task<RollupDocument> WithRisksAsync(RollupDocument one) =>
+        one with { Warnings = [.. one.Warnings, .. await _fleet.ReadRisksAsync(one.Name).ConfigureAwait(false)] };
+
+    private async Task<RollupDocument[]> ListAsync(HttpRequest request)
+    {
+        RollupDocument[] all = await RollupDocument.AllOfAsync(_fleet, request).ConfigureAwait(false);
+        return await Task.WhenAll(all.Select(WithRisksAsync)).ConfigureAwait(false);
+    }
+
     private async Task<IResult> ReadAsync(string name, HttpRequest request) =>
         await RollupDocument.FindAsync(_fleet, name, request).ConfigureAwait(false) is { } document
-            ? Results.Json(document)
+            ? Results.Json(await WithRisksAsync(document).ConfigureAwait(false))
             : Unknown(name);
 
     /// <summary>The names are those of customers, so only the host gets them.</summary>

@@ -1,12 +1,15 @@
 using Cloud.Duties;
 using Cloud.Gateway.Eth;
+using Cloud.Gateway.Status;
 using Cloud.Grains.Interfaces;
+using Cloud.Protocol.Primitives;
 using Cloud.Replica.Node;
 using Cloud.Replica.Views;
 using Cloud.Settlement.L1;
 using Cloud.Settlement.Work;
 using Cloud.Silo.Health;
 using Cloud.Silo.Hosting;
+using Cloud.Silo.Keys;
 using Cloud.Silo.Rollups;
 using Cloud.Silo.Tenants;
 using Cloud.Storage;
@@ -31,7 +34,8 @@ internal sealed class HostedRollup(string name, RollupHostOptions options, Semap
 
     private readonly CancellationTokenSource _ended = new();
     private readonly Retries _retries = new(TimeSpan.FromSeconds(1), TimeSpan.FromMinutes(1), TimeProvider.System);
-    private (ulong ChainId, bool IsAdopted)? _stored;
+    private (ulong ChainId, bool IsAdopted, Address Contract)? _stored;
+    private volatile SiloValidatorKeys? _keys;
     private Task _life = Task.CompletedTask;
     private volatile HostedState _state = new HostedState.Starting();
 
@@ -46,6 +50,8 @@ internal sealed class HostedRollup(string name, RollupHostOptions options, Semap
     /// <summary>What copies them into its folder; null before its first start.</summary>
     internal TenantBackup? TenantBackup { get; private set; }
 
+    internal RollupHostOptions Options => options;
+
     internal string Folder => options.DataFolder;
 
     /// <summary>Its chain id, also while it does not run; null where its genesis cannot be read.</summary>
@@ -56,6 +62,16 @@ internal sealed class HostedRollup(string name, RollupHostOptions options, Semap
 
     /// <summary>A guest's newest run; null before the first.</summary>
     internal GuestNode? Guest { get; private set; }
+
+    /// <summary>Null where its genesis cannot be read.</summary>
+    internal Address? Contract => (_stored ??= ReadStored())?.Contract;
+
+    /// <summary>Those of its newest run, registered or not.</summary>
+    internal IEnumerable<Address> Validators =>
+        (Guest?.Validators ?? []).Select(static one => one.Validator.Address).Union(_keys?.Known ?? []);
+
+    /// <summary>Null before its first start.</summary>
+    internal ChecklistCache? Checklist { get; private set; }
 
     internal HostedState State => _state;
 
@@ -169,11 +185,13 @@ internal sealed class HostedRollup(string name, RollupHostOptions options, Semap
 
     private DutyRunner NewRunner() => LoneRunner.Of(TimeProvider.System, (line, _) => options.Progress?.Invoke(line));
 
-    private (ulong, bool)? ReadStored()
+    private (ulong, bool, Address)? ReadStored()
     {
         try
         {
-            return RollupDeployment.Load(Folder) is { } found ? (found.Genesis.Chain.ChainId, found.IsAdopted) : null;
+            return RollupDeployment.Load(Folder) is { } found
+                ? (found.Genesis.Chain.ChainId, found.IsAdopted, found.Genesis.Rollup)
+                : null;
         }
         catch (StorageException)
         {
@@ -230,6 +248,8 @@ internal sealed class HostedRollup(string name, RollupHostOptions options, Semap
         {
             _retries.Succeeded();
             Replica = host.Replica;
+            _keys = host.Node.Parts.Keys;
+            Checklist = host.Services.GetRequiredService<ChecklistCache>();
             Tenants = host.Services.GetRequiredService<ITenantStore>();
             TenantBackup = host.Services.GetRequiredService<TenantBackup>();
             _state = new HostedState.Running(

@@ -6,6 +6,7 @@ using Cloud.Gateway.Operators;
 using Cloud.Gateway.Status;
 using Cloud.Grains.Feed;
 using Cloud.Grains.Interfaces;
+using Cloud.Protocol.Primitives;
 using Cloud.Replica.Genesis;
 using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Rollups;
@@ -60,7 +61,7 @@ internal sealed class HostServices(RollupHostOptions options, SiloOptions silo, 
         blockBuilder?.AddTo(services, node.Replica);
         AddOperating(services);
         services.AddSingleton(
-            new ChecklistCache(options.ChecklistOn(Parts.Client), Genesis.Rollup, () => Parts.Keys.Known, Parts.Time));
+            new ChecklistCache(options.ChecklistOn(Parts.Client), Genesis.Rollup, OwnValidators, Parts.Time));
         services.AddSingleton<IAttendanceSource>(
             static all => new GrainAttendance(all.GetRequiredService<RollupGrains>()));
         builder.Configuration["Gateway:Status:DashboardFolder"] ??= FindDashboard();
@@ -124,6 +125,8 @@ internal sealed class HostServices(RollupHostOptions options, SiloOptions silo, 
             all => new StakeLog(all.GetRequiredService<RollupL1>().Watcher, Genesis.Timing.L1Slot));
     }
 
+    private Address[] OwnValidators() => [.. Parts.Keys.Known, .. options.HostValidators?.Invoke(Genesis.Rollup) ?? []];
+
     private void AddOperating(IServiceCollection services)
     {
         services.AddSingleton<IValidatorControl>(all => new GrainValidatorControl(
@@ -144,6 +147,8 @@ internal sealed class HostServices(RollupHostOptions options, SiloOptions silo, 
             Genesis.Timing.Slot * Genesis.Committee.SlotsPerEpoch * deployment.ProofWindow,
             Parts.Time);
         services.AddSingleton(options.PayerAccess);
+        services.AddSingleton(
+            new ValidatorReader(Parts.Client, Genesis.Rollup, silo.IsClustered ? null : payer.Address, OwnValidators));
         node.Role.AddOperating(services, operating, deployment, silo);
     }
 }

@@ -1,5 +1,6 @@
 using Cloud.Deployment.Checklists;
 using Cloud.Gateway.Operators;
+using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Keys;
 using Cloud.Settlement.L1;
@@ -104,6 +105,9 @@ public sealed record RollupHostOptions
 
     /// <summary>Which API keys may use <see cref="Payer"/>.</summary>
     internal PayerAccess PayerAccess { get; init; } = PayerAccess.Usual;
+
+    /// <summary>The validators that all nodes of this process have in a rollup; null for a single node.</summary>
+    internal Func<Address, IEnumerable<Address>>? HostValidators { get; init; }
 
     internal Checklist ChecklistOn(IL1Client l1) => new(l1, L1, Blobs is not null);
 }

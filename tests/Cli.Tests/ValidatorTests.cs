@@ -36,7 +36,11 @@ public sealed class ValidatorTests : IDisposable
 
         await CloudProcess.RefusedAsync(
             "is on the rollup's allow-list", "govern schedule allow", Stranger, ["validator", "register", .. where]);
-        JsonElement registered = await CloudProcess.JsonAsync(Payer, ["validator", "register", .. where]);
+        (int exitCode, string json, string warnings) =
+            await CloudProcess.RunAsync(Payer, ["validator", "register", "--json", .. where]);
+        Assert.True(exitCode == 0, warnings);
+        Assert.Matches("warning: .* 2 of 2 seats", warnings);
+        JsonElement registered = JsonElement.Parse(json);
         string validator = registered.GetProperty("validator").GetString()!;
         Assert.Equal(("queued", TestAccount.Of(0).Address.ToString()), (Status(registered), registered.GetProperty("withdrawer").GetString()));
         Assert.True(RollupKeys.IsSealed(keys));
@@ -60,7 +64,9 @@ public sealed class ValidatorTests : IDisposable
         await ReachNextCommitteeAsync(l1, rollup, TimeSpan.FromSeconds(96));
         Assert.Equal("active", Status((await CloudProcess.JsonAsync(Payer, ["validator", "status", validator, .. where]))[0]));
         await CloudProcess.RefusedAsync("only", "--keystore", Stranger, ["validator", "exit", validator, .. where]);
-        Assert.Equal("exiting", Status(await CloudProcess.JsonAsync(Payer, ["validator", "exit", validator, .. where])));
+        (exitCode, string advice, _) = await CloudProcess.RunAsync(Payer, ["validator", "exit", validator, .. where]);
+        Assert.Equal(0, exitCode);
+        Assert.Matches(@"last\s+seat\s+is\s+over", advice);
 
         // Of four, one is on its way out. A committee of two may shrink to one, so two more may leave.
         string[] last = [.. RollupDeployment.Load(where[^1])!.Genesis.Validators.Select(static one => one.ToString())];

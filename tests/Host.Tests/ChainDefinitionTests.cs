@@ -31,8 +31,9 @@ public sealed class ChainDefinitionTests
         Assert.Equal($"{Predeploys.Multicall3.Address}", (string?)chain["contracts"]!["multicall3"]!["address"]);
         Assert.Equal($"{portal}", (string?)chain["contracts"]!["portal"]!["1"]!["address"]);
         Assert.Empty(Define(old)["contracts"]!.AsObject());
+        Assert.Equal("Acme Chain", (string?)Define(old, "Acme Chain")["name"]);
 
-        static JsonNode Define(RollupDeployment deployment) =>
-            JsonNode.Parse(ChainDefinition.Of(deployment, "http://node:1", new Uri("ws://node:1/ws")))!;
+        static JsonNode Define(RollupDeployment deployment, string? title = null) =>
+            JsonNode.Parse(ChainDefinition.Of(deployment, "http://node:1", new Uri("ws://node:1/ws"), title))!;
     }
 }

@@ -50,7 +50,8 @@ internal sealed class Checklist(IL1Client l1, IEnumerable<Uri> endpoints, bool? 
             .. set is null ? [new("provers", null, "this release does not know the verifier's kind")] : Provers(set),
             await OwnerAsync(state.Owner, token).ConfigureAwait(false),
             .. Roles(state.Guardian, state.Council),
-            .. Operation((await SeatShare.ReadAsync(l1, rollup, ownValidators, token).ConfigureAwait(false)).OrThrow()),
+            .. Operation(
+                (await SeatShare.ReadAsync(l1, rollup, ownValidators, [], token).ConfigureAwait(false)).OrThrow()),
         ];
     }
 

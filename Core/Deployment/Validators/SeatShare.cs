@@ -26,18 +26,33 @@ internal sealed record SeatShare(int Seats, int Committee)
         + (IsTolerated ? "" : ", so its outage stops the chain; let more operators join");
 
     /// <summary>L1 knows no operators. Validators count as one's if they share a withdrawer, or are all here.</summary>
-    internal static SeatShare Of(IEnumerable<RegisteredValidator> all, IReadOnlyCollection<Address> own, int fullSize)
+    /// <param name="all">The rollup's validators.</param>
+    /// <param name="own">Those that are here.</param>
+    /// <param name="fullSize">The size of a whole committee.</param>
+    /// <param name="joining">The withdrawer of each validator here that is still to be registered.</param>
+    internal static SeatShare Of(
+        IEnumerable<RegisteredValidator> all, IReadOnlyCollection<Address> own, int fullSize, params Address[] joining)
     {
         RegisteredValidator[] staying =
             [.. all.Where(static one => one.Status is RegistrationStatus.Queued or RegistrationStatus.Active)];
-        int most = staying.CountBy(static one => one.Withdrawer).Select(static group => group.Value)
-            .Append(staying.Count(one => own.Contains(one.Address))).Max();
-        return new(Math.Min(most, fullSize), Math.Min(staying.Length, fullSize));
+        int most = staying.Select(static one => one.Withdrawer).Concat(joining)
+            .CountBy(static withdrawer => withdrawer).Select(static group => group.Value)
+            .Append(staying.Count(one => own.Contains(one.Address)) + joining.Length).Max();
+        return new(Math.Min(most, fullSize), Math.Min(staying.Length + joining.Length, fullSize));
     }
+
+    /// <summary>The warning for whoever adds a validator, or none.</summary>
+    internal static async Task<string[]> WarnAsync(
+        IL1Client client, Address rollup, Address[] own, Address[] joining, CancellationToken token) =>
+        !(await ReadAsync(client, rollup, own, joining, token).ConfigureAwait(false))
+            .TryGet(out SeatShare? share, out L1Failure? failure)
+            ? [$"The operators' seats cannot be counted: {failure.Message}"]
+            : share.IsTolerated ? [] : [$"With this validator, {share}."];
 
     /// <summary>Reads the validator set, and the caller's own validators, which may not be in it yet.</summary>
     internal static async Task<L1Result<SeatShare>> ReadAsync(
-        IL1Client client, Address rollup, IReadOnlyCollection<Address> own, CancellationToken cancellationToken)
+        IL1Client client, Address rollup, IReadOnlyCollection<Address> own, Address[] joining,
+        CancellationToken cancellationToken)
     {
         PinnedViews views = new(client, rollup, BlockTag.Latest, cancellationToken);
         ulong count = await views.NumberAsync("validatorCount").ConfigureAwait(false);
@@ -63,6 +78,6 @@ internal sealed record SeatShare(int Seats, int Committee)
 
         views.Expect(!all.Contains(null));
         int size = (int)await views.NumberAsync("committeeSize").ConfigureAwait(false);
-        return views.Result(Of(all.OfType<RegisteredValidator>(), own, size));
+        return views.Result(Of(all.OfType<RegisteredValidator>(), own, size, joining));
     }
 }

@@ -12,6 +12,6 @@ public enum RegistrationStatus
     /// <summary>In the set: committees are drawn from it.</summary>
     Active = 2,
 
-    /// <summary>It asked to leave, or was slashed. It has duties until it is out of the set.</summary>
+    /// <summary>It asked to leave, or was slashed. It keeps its seats for epochs after it has left the set.</summary>
     Exiting = 3,
 }

@@ -9,6 +9,12 @@ export interface HostedValidator {
   stakeWei: string;
   withdrawableAt: string | null;
   text: string;
+  mustSign: boolean | null;
+  exitCall: { to: string; data: string } | null;
+  withdrawCall: { to: string; data: string } | null;
+  /** Whether this key can have the node send that call; null where only an attempt tells. */
+  canSend: boolean | null;
+  warnings: string[];
 }
 
 export interface Payment {

@@ -1,9 +1,11 @@
 import { html, nothing } from 'lit-html';
 import { isAddress } from 'viem/utils';
+import { ether } from '../format.js';
 import { facts, panel, type View } from '../view/parts.js';
 import type { Api, Rollup, Secret } from './api.js';
+import { checklistView, type Item } from './overview.js';
 import type { Context, Page } from './page.js';
-import { copyable, field, form, notice, pick, secretOnce, type Values } from './parts.js';
+import { copyable, field, form, notice, pick, secretOnce, warned, type Values } from './parts.js';
 
 const naming: View[] = [
   field('name', 'Name', 'Lowercase letters, digits and hyphens.', true),
@@ -29,7 +31,7 @@ const creating: View[] = [
   ...naming,
   field('chainId', 'Chain id', 'A free one by default.'),
   field('budgetEther', 'Budget in ETH', "Most that the host pays for stakes, gas and the keys; 10 by default."),
-  field('owner', 'Owner', 'Gets the tips. It alone can exit the first validators, and gets their stakes.'),
+  field('owner', 'Owner', 'Gets the tips by default. It alone can exit the first validators, and gets their stakes.'),
   field('provers', 'Provers', 'Addresses, separated by commas. One key on this host by default.'),
   field('secondProvers', 'Second provers', 'Those that run the second implementation. None by default.'),
   field('guardian', 'Guardian', 'Can pause payouts. Nobody by default.'),
@@ -54,15 +56,16 @@ interface Way {
   fields: View[];
   action: string;
   send: (api: Api, of: Values) => Promise<Rollup>;
+  check?: (api: Api, of: Values) => Promise<View>;
 }
 
 export const ways = new Map<string, Way>([
-  ['new', { title: 'Create a rollup', fields: creating, action: 'Create and pay', send: create }],
+  ['new', { title: 'Create a rollup', fields: creating, action: 'Create and pay', send: create, check: dryRun }],
   ['join', { title: 'Join a rollup', fields: joining, action: 'Join and pay', send: guest('join') }],
   ['follow', { title: 'Follow a rollup', fields: following, action: 'Follow', send: guest('follow') }],
 ]);
 
-export function createPage(context: Context, { fields, action, send }: Way): Page {
+export function createPage(context: Context, { fields, action, send, check }: Way): Page {
   const { api } = context;
   let accepted: Rollup | null = null;
   let key: Promise<View> | null = null;
@@ -72,7 +75,7 @@ export function createPage(context: Context, { fields, action, send }: Way): Pag
         return panel('Settings', form(context, fields, action, async (of) => {
           accepted = await send(api, of);
           return nothing;
-        }));
+        }, check && ((of) => check(api, of))));
       }
       const rollup = await api.get<Rollup>(`operator/v1/rollups/${accepted.name}`);
       const warnings = accepted.warnings.map((warning) => notice('warn', warning));
@@ -94,11 +97,29 @@ export function createPage(context: Context, { fields, action, send }: Way): Pag
 }
 
 function create(api: Api, of: Values): Promise<Rollup> {
+  const request = requestOf(of);
+
+  // The host reads a field's name in any case.
+  if (Object.keys(request).some((name) => name.toLowerCase() === 'dryrun')) {
+    throw new Error('Remove dryRun from the other options. Check first makes a dry run.');
+  }
+  return api.send('POST', 'operator/v1/rollups?wait=false', request);
+}
+
+async function dryRun(api: Api, of: Values): Promise<View> {
+  type Quote = { neededWei: string; checklist: Item[]; warnings: string[] };
+  const { neededWei, checklist, warnings } =
+    await api.send<Quote>('POST', 'operator/v1/rollups', { ...requestOf(of), dryRun: true });
+  return html`<p>Nothing was created. The payer needs ${ether(neededWei)}. The checklist for real money:</p>
+    ${checklistView(checklist)}${warned(warnings.filter((one) => !checklist.some(({ text }) => one.includes(text))))}`;
+}
+
+function requestOf(of: Values): object {
   const owner = of('owner');
   if (owner !== undefined && !isAddress(owner)) {
     throw new Error('The owner is no address, or its checksum is wrong. Copy it again.');
   }
-  return api.send('POST', 'operator/v1/rollups?wait=false', {
+  return {
     ...pick(of, ['name', 'title', 'perMonth', 'chainId', 'budgetEther', 'owner', 'guardian', 'council']),
     ...pick(of, ['committee', 'slot', 'chunk', 'withdrawalDelay']),
     provers: listOf(of('provers')),
@@ -106,7 +127,7 @@ function create(api: Api, of: Values): Promise<Rollup> {
     alloc: parse('genesis allocations', of('alloc')),
     predeploys: of('predeploys') !== undefined,
     ...parse('other options', of('options')) as object,
-  });
+  };
 }
 
 function guest(verb: 'join' | 'follow'): Way['send'] {

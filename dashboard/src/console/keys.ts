@@ -4,7 +4,7 @@ import { plain } from '../text.js';
 import { panel, type View } from '../view/parts.js';
 import type { Secret } from './api.js';
 import type { Context, Page } from './page.js';
-import { button, choice, field, form, list, secretOnce, type Values } from './parts.js';
+import { button, choice, field, form, list, secretOnce, warned, type Values } from './parts.js';
 
 interface Key {
   id: string;
@@ -14,6 +14,10 @@ interface Key {
   perMonth: number | null;
   maxEther: number | null;
   expiresAt: string | null;
+}
+
+interface Warned {
+  warnings: string[];
 }
 
 const uses = {
@@ -72,16 +76,17 @@ export function keysPage(context: Context): Page {
   }
 
   async function change(of: Values): Promise<View> {
-    await api.send('PATCH', `operator/v1/keys/${of('changed')}`, { [of('limit')!]: of('value') ?? null });
-    return `The key ${of('changed')} is changed.`;
+    const { warnings } =
+      await api.send<Warned>('PATCH', `operator/v1/keys/${of('changed')}`, { [of('limit')!]: of('value') ?? null });
+    return html`<p>The key ${of('changed')} is changed.</p>${warned(warnings)}`;
   }
 
   async function create(of: Values): Promise<View> {
-    const { id, secret } = await api.send<Secret>('POST', 'operator/v1/keys', {
+    const { id, secret, warnings } = await api.send<Secret & Warned>('POST', 'operator/v1/keys', {
       ...Object.fromEntries(['id', 'perSecond', 'perDay', 'perMonth'].map((name) => [name, of(name)])),
       scopes: of('scopes')?.split(' '),
       maxEther: of('maxEther') ?? 0,
     });
-    return secretOnce(`The key ${id}`, secret);
+    return html`${secretOnce(`The key ${id}`, secret)}${warned(warnings)}`;
   }
 }

@@ -7,7 +7,7 @@ import type { Context, Page } from './page.js';
 import { copyable, list, notice } from './parts.js';
 
 type Overview = components['schemas']['Overview'];
-type Item = components['schemas']['ChecklistItem'];
+export type Item = components['schemas']['ChecklistItem'];
 
 /** A rollup's addresses, its alarms, and the balances of the keys that pay on L1. */
 export function overviewPage({ api }: Context): Page {
@@ -16,7 +16,7 @@ export function overviewPage({ api }: Context): Page {
       const [overview, metrics] =
         await Promise.all([api.get<Overview>('api/v1/overview'), api.find<string>('metrics')]);
       const checklist = await api.get<{ items: Item[] }>('api/v1/checklist').then(
-        ({ items }) => list('Checklist', ['Item', 'State', ['Finding', 'wrap']], items.map(itemRow), ''),
+        ({ items }) => checklistView(items),
         (error: Error) => notice('warn', error.message),
       );
       const root = location.origin + api.base;
@@ -31,6 +31,10 @@ export function overviewPage({ api }: Context): Page {
         ${panel('Checklist for real money', checklist)}`;
     },
   };
+}
+
+export function checklistView(items: Item[]): View {
+  return list('Checklist', ['Item', 'State', ['Finding', 'wrap']], items.map(itemRow), '');
 }
 
 function itemRow({ name, isMet, text }: Item): View[] {

@@ -22,20 +22,28 @@ export function field(name: string, label: string, hint = '', isRequired = false
     spellcheck="false" />${hint === '' ? nothing : html`<span class="note">${hint}</span>`}</label>`;
 }
 
-/** A form that is emptied when its change has succeeded. */
-export function form(context: Context, fields: View[], action: string, submit: (of: Values) => Promise<View>): View {
+type Submit = (of: Values) => Promise<View>;
+
+/** A form that is emptied when its change has succeeded. `check` tries the change, and keeps the values. */
+export function form(context: Context, fields: View[], action: string, submit: Submit, check?: Submit): View {
   const onSubmit = (event: SubmitEvent) => {
     event.preventDefault();
     const element = event.target as HTMLFormElement;
     const data = new FormData(element);
     context.act(async () => {
-      const result = await submit((name) => (data.get(name) as string | null)?.trim() || undefined);
+      const of: Values = (name) => (data.get(name) as string | null)?.trim() || undefined;
+      if (check !== undefined && event.submitter?.hasAttribute('data-check') === true) {
+        return check(of);
+      }
+      const result = await submit(of);
       element.reset();
       return result;
     });
   };
   return html`<form class="fields" @submit=${onSubmit}>${fields}
-    <div class="whole"><button class="button primary" ?disabled=${context.isBusy()}>${action}</button></div></form>`;
+    <div class="whole">${check === undefined ? nothing
+      : html`<button class="button" data-check ?disabled=${context.isBusy()}>Check first</button>`}
+      <button class="button primary" ?disabled=${context.isBusy()}>${action}</button></div></form>`;
 }
 
 /** A button for a change; with a question, it asks first. */
@@ -59,6 +67,10 @@ export function secretOnce(what: string, secret: string): View {
 
 export function notice(tone: 'bad' | 'warn', text: string): View {
   return html`<p class=${`notice ${tone}`}>${plain(text, 1000)}</p>`;
+}
+
+export function warned(warnings: string[]): View {
+  return html`${warnings.map((warning) => html`<p class="tone-warn">${plain(warning, 1000)}</p>`)}`;
 }
 
 /** A table whose cells carry their column's name, for a phone. A column is of `[name, class]`. */

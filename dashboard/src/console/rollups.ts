@@ -1,14 +1,18 @@
 import { html, nothing } from 'lit-html';
+import { ApiError } from '../api/client.js';
 import { ether, none } from '../format.js';
 import { plain } from '../text.js';
 import { badge, facts, panel, type View } from '../view/parts.js';
 import type { Rollup } from './api.js';
 import type { Context, Page } from './page.js';
-import { button, choice, copyable, field, form, list, notice, pick, type Values } from './parts.js';
+import { button, choice, copyable, field, form, list, notice, pick, warned, type Values } from './parts.js';
 
 export function rollupsPage(context: Context): Page {
   const { api } = context;
   let backup: File | undefined;
+
+  /** Why the host has refused to remove a rollup. */
+  const refusals = new Map<string, string>();
   const adding: View[] = [
     field('name', 'Name', 'Its name on this host.', true),
     html`<label>Backup<input name="backup" type="file" required
@@ -46,10 +50,25 @@ export function rollupsPage(context: Context): Page {
     return `${name} is added.`;
   }
 
-  async function remove(name: string): Promise<View> {
-    const href = URL.createObjectURL(await api.send<Blob>('DELETE', `operator/v1/rollups/${name}`));
+  async function remove(name: string, force: boolean): Promise<View> {
+    refusals.delete(name);
+    const file = await api.send<Blob>('DELETE', `operator/v1/rollups/${name}?force=${force}`).catch((error: Error) => {
+      if (!force && error instanceof ApiError && error.status === 409) {
+        refusals.set(name, error.message);
+      }
+      throw error;
+    });
+    const href = URL.createObjectURL(file);
     Object.assign(document.createElement('a'), { href, download: `${name}.tar.gz` }).click();
     return html`${name} is removed. <a href=${href} download=${`${name}.tar.gz`}>Its backup</a> holds its keys.`;
+  }
+
+  function removal(name: string): View {
+    const refusal = refusals.get(name);
+    return html`<div class="actions">
+      ${button(context, 'Remove', () => remove(name, false), `Stop ${name} here, and download its backup?`)}
+      ${refusal === undefined ? nothing
+        : button(context, 'Remove anyway', () => remove(name, true), `${refusal}\n\nForce the removal?`)}</div>`;
   }
 
   function row({ name, state, role, chainId, progress, reason, warnings, validators }: Rollup): View[] {
@@ -65,9 +84,8 @@ export function rollupsPage(context: Context): Page {
       String(chainId ?? none),
       html`${progress?.text}${reason === null ? nothing : html`<p class="tone-bad">${plain(reason, 1000)}</p>`}
         ${validators.map(({ address, text }) => html`<p><code>${address}</code>: ${text}</p>`)}
-        ${warnings.map((warning) => html`<p class="tone-warn">${warning}</p>`)}`,
-      state === 'creating' ? button(context, 'Cancel', cancel, question)
-        : button(context, 'Remove', () => remove(name), `Stop ${name} here, and download its backup?`),
+        ${warned(warnings)}`,
+      state === 'creating' ? button(context, 'Cancel', cancel, question) : removal(name),
     ];
   }
 }

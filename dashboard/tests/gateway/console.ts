@@ -80,7 +80,12 @@ async function createRollup(): Promise<string> {
   await submit('Create and pay', { alloc: '', budgetEther: '1' });
   await sees('The budget of 1 ETH is too small');
   await picture('create');
-  await submit('Create and pay', { budgetEther: '5' });
+  await submit('Create and pay', { budgetEther: '5', options: '{"dryRun":true}' });
+  await sees('Check first makes a dry run.');
+  await submit('Check first', { options: '', slot: '6s' });
+  await sees('a proof needs 1 of 1 provers');
+  await picture('check');
+  await press('Create and pay');
   await sees(/\(step \d+ of \d+\)/);
   await picture('progress');
   await sees('dairy runs');
@@ -89,6 +94,7 @@ async function createRollup(): Promise<string> {
   const key = await secret();
   await follow('Preconf Cloud console');
   await sees('Balance on L1');
+  await sees('checklist for real money: provers');
   await picture('rollups');
   return key;
 }
@@ -112,9 +118,9 @@ async function followAndMove(): Promise<void> {
   await remove('moved');
 }
 
-async function remove(name: string): Promise<string> {
+async function remove(name: string, action = 'Remove'): Promise<string> {
   const download = page.waitForEvent('download');
-  await page.getByRole('row', { name }).getByRole('button', { name: 'Remove' }).click();
+  await page.getByRole('row', { name }).getByRole('button', { name: action, exact: true }).click();
   await sees(`${name} is removed.`);
   return (await download).path();
 }
@@ -135,17 +141,51 @@ async function setBuilder(): Promise<void> {
 }
 
 async function addValidatorAsHost(): Promise<void> {
+  await follow('Preconf Cloud console');
   await follow('dairy');
   await follow('Validators');
   await press('Register and pay the stake');
   await page.getByRole('region', { name: 'Costs' }).getByText('configured-operator').first().waitFor();
   await page.locator('td[data-label=Validator]').nth(1).waitFor();
+  await sees('With this validator, one operator can hold');
   await picture('validators');
+}
+
+async function join(): Promise<string> {
+  const { rollup } = await (await fetch(`${url}dairy/peer/genesis.json`)).json() as { rollup: string };
+  await follow('Preconf Cloud console');
+  await follow('Join a rollup');
+  await submit('Join and pay', { name: 'guest', peers: `${url}dairy`, rollup, withdrawer: `0x${'2'.repeat(40)}` });
+  await sees('With this validator, one operator can hold');
+  await sees('guest runs');
+  await picture('joined');
+  return secret();
+}
+
+/** This comes last, because the empty seat can stop the chain. */
+async function leave(key: string): Promise<void> {
+  await press('Sign out');
+  await submit('Sign in', { key, rollup: 'guest' });
+  await follow('Validators');
+  await sees('Only the withdrawer can start the exit.');
+  await sees('active, must sign');
+  assert.equal(await page.getByRole('button', { name: /Exit|Withdraw|Register/ }).count(), 0);
+  await picture('joined-validator');
+  await press('Sign out');
+  await submit('Sign in', { key: hostKey! });
+  await page.getByRole('button', { name: 'Sign out' }).waitFor();
+  await follow('Preconf Cloud console');
+  await page.getByRole('row', { name: 'guest' }).getByRole('button', { name: 'Remove' }).click();
+  await sees('must still sign');
+  await page.getByRole('button', { name: 'Remove anyway' }).waitFor();
+  await picture('remove-anyway');
+  await remove('guest', 'Remove anyway');
 }
 
 async function manageAsCustomer(key: string): Promise<string> {
   await press('Sign out');
   await submit('Sign in', { key, rollup: 'dairy' });
+  await follow('Validators');
   await press('Register and pay the stake');
   await sees('(maxEther)');
 
@@ -156,7 +196,11 @@ async function manageAsCustomer(key: string): Promise<string> {
 
   await follow('API keys');
   await submit('Create key', { id: 'wallet', perDay: '10' });
+  const first = await secret();
+  await page.getByRole('row', { name: 'wallet' }).getByRole('button', { name: 'New secret' }).click();
+  await page.locator('[data-secret]', { hasNotText: first }).waitFor();
   const wallet = await secret();
+  await callUntil(401, first);
   await callUntil(200, wallet);
   await picture('keys');
   await page.locator('[name=changed]').selectOption('wallet');
@@ -197,8 +241,10 @@ try {
   const admin = await createRollup();
   await followAndMove();
   await setBuilder();
+  const guest = await join();
   await addValidatorAsHost();
-  const keys = [hostKey, admin, await manageAsCustomer(admin)];
+  const keys = [hostKey, admin, guest, await manageAsCustomer(admin)];
+  await leave(guest);
   const stored = await page.evaluate(() => JSON.stringify([{ ...localStorage }, { ...sessionStorage }]));
   const lasting = JSON.stringify([addresses, page.url(), stored, await context.storageState({ indexedDB: true })]);
   assert.deepEqual(keys.filter((key) => lasting.includes(key) || lasting.includes(encodeURIComponent(key))), []);

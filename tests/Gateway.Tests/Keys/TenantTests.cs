@@ -80,6 +80,22 @@ public sealed class TenantTests
             """{"units":1,"requests":1,"refused":1}""", me.GetProperty("usage").GetProperty("total").ToString());
     }
 
+    [Theory]
+    [InlineData(false, 1)]
+    [InlineData(true, 0)]
+    public async Task A_quota_that_a_client_can_avoid_by_leaving_its_key_out_is_warned_of(bool requiresKeys, int count)
+    {
+        await using StatusChain chain = await StartAsync(requiresKeys: requiresKeys);
+        Assert.Equal(0, await WarningsAsync("POST /operator/v1/keys", """{"id":"a","role":"application"}"""));
+        Assert.Equal(count, await WarningsAsync("POST /operator/v1/keys", """{"id":"b","role":"admin","perDay":9}"""));
+        Assert.Equal(count, await WarningsAsync("PATCH /operator/v1/keys/a", """{"perMonth":9}"""));
+        await ExpectAsync(chain, 200, "PUT quotas/keyless", Host, """{"perDay":1}""");
+        Assert.Equal(0, await WarningsAsync("PATCH /operator/v1/keys/a", """{"perMonth":8}"""));
+
+        async Task<int> WarningsAsync(string route, string body) => JsonElement
+            .Parse((await SendAsync(chain, route, Host, body)).Body).GetProperty("warnings").GetArrayLength();
+    }
+
     [Fact]
     public async Task The_quotas_of_a_rollup_bind_every_key_and_none_and_leave_the_status_api_open()
     {

@@ -34,15 +34,23 @@ public sealed class CreationOptionsTests
     [InlineData("aabcdef", 0, 7, true)]
     [InlineData("aabcdef", 0, 4, false)]
     [InlineData("", 0, 4, false)]
+    [InlineData("abc", 0, 4, true, "d")]
+    [InlineData("abc", 1, 4, false, "d")]
+    [InlineData("abc", 0, 4, false, "a")]
+    [InlineData("abc", 0, 4, false, "de")]
     public void An_operator_is_tolerated_if_every_draw_has_a_quorum_without_it(
-        string withdrawers, int own, int committee, bool isTolerated)
+        string withdrawers, int own, int committee, bool isTolerated, string joining = "")
     {
         RegisteredValidator[] all =
         [
             .. withdrawers.Select(static (letter, i) => new RegisteredValidator(
                 TestAccount.Of(i).Address, TestAccount.Of(letter).Address, 1, RegistrationStatus.Active, null)),
         ];
-        SeatShare share = SeatShare.Of(all, [.. all.Take(own).Select(static one => one.Address)], committee);
+        SeatShare share = SeatShare.Of(
+            all,
+            [.. all.Take(own).Select(static one => one.Address)],
+            committee,
+            [.. joining.Select(static letter => TestAccount.Of(letter).Address)]);
         Assert.Equal(isTolerated, share.IsTolerated);
     }
 }

@@ -2,9 +2,11 @@ using System.Collections.Concurrent;
 using System.Net;
 using System.Text.Json;
 using Cloud.Execution.Processing;
+using Cloud.Gateway.Metrics;
 using Cloud.Gateway.Status;
 using Cloud.Host.Fleet;
 using Cloud.Host.Tests.Repair;
+using Cloud.Protocol.Batches;
 using Cloud.Replica.Genesis;
 using Cloud.Settlement.Deployment;
 using Cloud.Silo;
@@ -13,6 +15,7 @@ using Cloud.Storage.Lmdb;
 using Cloud.Storage.Records;
 using Cloud.Testing;
 using Cloud.Testing.L1;
+using Microsoft.Extensions.Configuration;
 
 namespace Cloud.Host.Tests.Fleet;
 
@@ -44,6 +47,35 @@ public sealed class FleetListTests : IAsyncLifetime
         Assert.Equal("{}", (await api.GetAsync("health/ready", null)).GetRawText());
         Assert.Equal("{}", (await api.GetAsync("health/ready", "another key")).GetRawText());
         Assert.Equal("bakery", Assert.Single((await api.GetAsync("health/ready")).EnumerateObject()).Name);
+    }
+
+    [Fact]
+    public async Task Each_rollup_has_its_own_otlp_namespace_and_its_own_checklist()
+    {
+        Store(Path.Combine(Hosted, "bakery"), 1, 7357);
+        Store(Path.Combine(Hosted, "dairy"), 2, 7358);
+        await using RollupFleet fleet = await HostApi.StartAsync(Hosted, _l1.Address);
+
+        Assert.Equal(["bakery", "dairy"], fleet.All.Select(static one => new ConfigurationBuilder()
+            .AddInMemoryCollection(one.Options.Overrides).Build()
+            .GetSection(OtlpOptions.Section).Get<OtlpOptions>()!.ServiceNamespace));
+        (_, string doctor, _) = await RepairTests.CloudAsync(_folder, "doctor", "--url", $"{fleet.Address}");
+        Assert.Matches(@"--url\s+HOST/NAME", doctor);
+    }
+
+    [Fact]
+    public async Task A_rollup_with_certified_batches_gets_no_builder()
+    {
+        string folder = Store(Path.Combine(Hosted, "bakery"), 1, 7357, new BatchRules());
+        await using RollupFleet fleet = await HostApi.StartAsync(Hosted, _l1.Address);
+        using HostApi api = new(fleet.Address);
+
+        (HttpStatusCode status, JsonElement refusal) = await api.SendAsync(
+            HttpMethod.Put, $"{HostApi.Rollups}/bakery/builder", new { url = _l1.Address, secret = $"{1:x64}" });
+
+        Assert.Equal(HttpStatusCode.Conflict, status);
+        Assert.Contains("certified batches", $"{refusal}", StringComparison.Ordinal);
+        Assert.Null(HostedTerms.Load(folder).Builder);
     }
 
     [Fact]
@@ -155,7 +187,7 @@ public sealed class FleetListTests : IAsyncLifetime
         }
     }
 
-    internal static string Store(string folder, int contract, ulong chainId)
+    internal static string Store(string folder, int contract, ulong chainId, BatchRules? batches = null)
     {
         Directory.CreateDirectory(folder);
         _ = RollupKeys.LoadOrCreate(Path.Combine(folder, RollupKeys.FileName), 1);
@@ -163,6 +195,7 @@ public sealed class FleetListTests : IAsyncLifetime
         {
             Chain = new ChainConfig { ChainId = chainId, PragueTime = 0, OsakaTime = 0 },
             Rollup = TestAccount.Of(contract).Address,
+            Batches = batches,
             Timing = PreconfCloudOptions.Quick.TimingFrom(DateTimeOffset.UnixEpoch.AddYears(50)),
         };
         new RollupDeployment(1, 1, default, default, default, 30, GenesisWorld.RootOf(genesis), genesis).Save(folder);

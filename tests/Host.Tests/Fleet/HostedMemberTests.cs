@@ -7,6 +7,7 @@ using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Keys;
 using Cloud.Settlement.L1;
+using Cloud.Settlement.Publishing;
 using Cloud.Testing;
 using Cloud.Testing.L1;
 using Microsoft.AspNetCore.Builder;
@@ -70,25 +71,47 @@ public sealed class HostedMemberTests : IAsyncLifetime
         await HostApi.UntilAsync(async () => Till == Address.Parse(Text(
             (await chain.CallAsync("rpc", null, "eth_getBlockByNumber", "latest", false)).GetProperty("result"),
             "miner")), Pause);
-        string advice = await CloudAsync("validator", "exit", validator, "--rollup", Rollup, "--l1", $"{L1}");
-        Assert.Matches(@"last\s+seat\s+is\s+over", advice);
+        await ShowsAsync(api, "2 of 2 seats");
+        Assert.Equal(
+            [Address.Parse(validator)], fleet.Find("acme")!.Options.HostValidators!(Address.Parse(Rollup)));
+
+        object admin = new { id = "customer", role = "admin" };
+        string secret = Text((await api.SendAsync(HttpMethod.Post, "acme/operator/v1/keys", admin)).Body, "secret");
+        string path = $"acme/operator/v1/validators/{validator}";
+        await RefusedAsync(400, "exitCall", api.SendAsync(HttpMethod.Post, $"{path}/exit"));
+        Assert.Equal("False", Text(await api.GetAsync(path), "canSend"));
+        Assert.Equal("[]", Text(await api.GetAsync(path), "warnings"));
+        await SendAsCustomerAsync((await api.GetAsync(path, secret)).GetProperty("exitCall"));
         await ShowsAsync(api, "it must sign until");
+        JsonElement left = default;
+        await HostApi.UntilAsync(async () => Text(left = await api.GetAsync(path, secret), "withdrawableAt") != "");
+        Assert.Equal(("True", "False"), (Text(left, "mustSign"), Text(left, "canSend")));
+        Assert.Contains("it must sign until", Text(left, "text"), StringComparison.Ordinal);
         await RefusedAsync(409, "must still sign", api.SendAsync(HttpMethod.Delete, Acme));
         await ShowsAsync(api, "its last seat is over");
         int over = (await SlotsAsync(chain))[0].GetProperty("slot").GetInt32();
         string status =
             await CloudAsync("validator", "status", validator, "--rollup", Rollup, "--l1", $"{L1}", "--json");
         Assert.False(JsonElement.Parse(status)[0].GetProperty("mustSign").GetBoolean());
+        JsonElement free = await api.GetAsync(path);
+        Assert.Equal(("False", "True"), (Text(free, "mustSign"), Text(free, "canSend")));
 
         UInt256 before = await BalanceAsync();
-        string withdraw = $"acme/operator/v1/validators/{validator}/withdraw";
-        object admin = new { id = "customer", role = "admin" };
-        string secret = Text((await api.SendAsync(HttpMethod.Post, "acme/operator/v1/keys", admin)).Body, "secret");
+        string withdraw = $"{path}/withdraw";
         await RefusedAsync(403, "the scope host", api.SendAsync(HttpMethod.Post, withdraw, null, secret));
+
+        // The customer could send the withdrawal too.
+        L1Call own = RequestOf(left.GetProperty("withdrawCall")).ToCall(Customer.Address);
+        await HostApi.UntilAsync(
+            async () =>
+                (await _founder.L1Client.CallAsync(own, BlockTag.Latest, _token)).Require() is CallOutcome.Returned,
+            Pause);
         await HostApi.UntilAsync(
             async () => (await api.SendAsync(HttpMethod.Post, withdraw)).Status == HttpStatusCode.OK, Pause);
         Assert.Equal(before + Ether, await BalanceAsync());
         await RunsAsync(api, "follower");
+        object builder = new { url = _founder.Address, secret = new string('a', 64) };
+        await RefusedAsync(409, "is a follower", api.SendAsync(HttpMethod.Put, $"{Acme}/builder", builder));
         JsonElement[] slots = [.. (await SlotsAsync(chain))
             .Where(one => one.GetProperty("slot").GetInt32() is var n && n >= first && n <= over)];
         Assert.Equal(Enumerable.Repeat("checkpoint-mined", over - first + 1), slots.Select(one => Text(one, "result")));
@@ -199,6 +222,17 @@ public sealed class HostedMemberTests : IAsyncLifetime
     private static Task<(HttpStatusCode Status, JsonElement Body)> FollowAsync(HostApi api, string peer) =>
         api.SendAsync(HttpMethod.Post, $"{Acme}/follow?wait=false", new { peers = new[] { peer } });
 
+    private static L1Request RequestOf(JsonElement call) =>
+        new(Address.Parse(Text(call, "to")), Bytes.FromHex(Text(call, "data")));
+
+    private async Task SendAsCustomerAsync(JsonElement call)
+    {
+        IL1Signer key = ((KeyResult.Loaded)LocalSigner.Create(Hex.Decode(Customer.PrivateKey))).Signer;
+        L1Sender wallet = new(
+            _founder.L1Client, key, _founder.Deployment.L1ChainId, TimeSpan.FromMinutes(1), Pause, TimeProvider.System);
+        Assert.IsType<SenderOutcome.Mined>(await wallet.SendAsync(RequestOf(call), _token));
+    }
+
     private async Task AClusterRefusesGuestsAsync()
     {
         const string Remedy = "a second host with Silo:GrainStorage Local";
@@ -218,6 +252,7 @@ public sealed class HostedMemberTests : IAsyncLifetime
         using HostApi api = new(fleet.Address);
         (HttpStatusCode status, JsonElement body) = await JoinAsync(api, $"{_founder.Address}");
         Assert.True(status == HttpStatusCode.Accepted, $"{body}");
+        Assert.Contains("2 of 2 seats", Text(body, "warnings"), StringComparison.Ordinal);
         await HostApi.UntilAsync(async () => await NonceAsync(LocalL1.Rich.Address) > nonce);
         Assert.Equal("False", Text(await api.CallAsync("acme/rpc", null, "eth_syncing"), "result"));
     }

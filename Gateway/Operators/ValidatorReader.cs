@@ -1,0 +1,60 @@
+using Cloud.Gateway.Status;
+using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Contracts;
+using Cloud.Settlement.Deployment;
+using Cloud.Settlement.L1;
+
+namespace Cloud.Gateway.Operators;
+
+/// <summary>Reads from L1 what a validator's owner needs for its next step.</summary>
+/// <param name="l1">L1.</param>
+/// <param name="rollup">The rollup contract.</param>
+/// <param name="payer">Who sends for the API; null in a cluster, where another process may do so.</param>
+/// <param name="own">The validators that fail together with this node.</param>
+internal sealed class ValidatorReader(
+    IL1Client l1, Address rollup, Address? payer, Func<IReadOnlyCollection<Address>> own)
+{
+    /// <summary>Gives a validator's document, or a problem.</summary>
+    /// <param name="validator">The validator.</param>
+    /// <param name="mayPay">Whether the request's key may use the payer.</param>
+    /// <param name="isHost">Whether that key has the scope host.</param>
+    /// <param name="token">Gives up.</param>
+    internal async Task<object> DescribeAsync(
+        RegisteredValidator validator, bool mayPay, bool isHost, CancellationToken token)
+    {
+        ValidatorDuties? duties = new(validator, null);
+        if (validator.WithdrawableAt is not null
+            && !(await ValidatorDuties.ReadAsync(l1, rollup, validator.Address, null, token))
+                .TryGet(out duties, out L1Failure? failure))
+        {
+            return Problems.NotReady(failure.Message);
+        }
+
+        validator = duties.Validator;
+        bool isActive = validator.Status == RegistrationStatus.Active;
+        bool hasLeft = validator.WithdrawableAt is not null;
+        bool? isPayers = payer is null ? null : validator.Withdrawer == payer;
+        bool? canSend = (mayPay && (isActive || hasLeft)) & (isPayers | (hasLeft && isHost));
+        return ValidatorDocument.Of(validator) with
+        {
+            Text = duties.Describe(),
+            MustSign = duties.MustSign,
+            SignsUntil = duties.End,
+            ExitCall = isActive ? new(rollup, RollupCalls.RequestExit(validator.Address)) : null,
+            WithdrawCall = hasLeft ? new(rollup, RollupCalls.WithdrawStake(validator.Address)) : null,
+            CanSend = canSend,
+            Warnings = isActive ? await WarnOfExitAsync(token) : [],
+        };
+    }
+
+    internal Task<string[]> WarnOfSeatsAsync(Address added, CancellationToken token) =>
+        SeatShare.WarnAsync(l1, rollup, [.. own(), added], [], token);
+
+    /// <summary>The route rejects an exit that stops the chain, but the contract accepts it from a wallet.</summary>
+    private async Task<string[]> WarnOfExitAsync(CancellationToken token) =>
+        !(await l1.GetBlockAsync(BlockTag.Latest, token)).TryGet(out L1Block? head, out L1Failure? failure)
+        || !(await ValidatorSetSize.ReadAsync(l1, rollup, head?.Number ?? 0, token))
+            .TryGet(out ValidatorSetSize? size, out failure)
+            ? [$"It is not known whether its exit would stop the chain: {failure.Message}"]
+            : size.HasSpare ? [] : ["Its exit would stop the chain. Register another validator first."];
+}
