@@ -373,6 +373,7 @@ internal sealed partial class RollupFleet : IAsyncDisposable
         {
             Name = name,
             SharedL1 = _sharedL1,
+            HostValidators = ValidatorsIn,
             DataFolder = folder,
             Listen = "http://127.0.0.1:0",
             Overrides = own,
