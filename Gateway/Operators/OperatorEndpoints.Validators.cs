@@ -88,7 +88,8 @@ internal sealed partial class OperatorEndpoints
         }
 
         return _hosted is null ? NotHosted()
-            : (await _hosted.FindAsync(validator, context.RequestAborted).ConfigureAwait(false)).TryGet(out RegisteredValidator? found, out L1Failure? failure)
+            : (await _hosted.FindAsync(validator, context.RequestAborted).ConfigureAwait(false))
+                .TryGet(out RegisteredValidator? found, out L1Failure? failure)
                 ? await DescribeAsync(context, found)
             : Problems.NotReady(failure.Message);
     }
@@ -151,7 +152,8 @@ internal sealed partial class OperatorEndpoints
         await RefuseBodyAsync(context).ConfigureAwait(false) is { } unwanted ? unwanted
         : FindValidator(context, out Address validator) is { } refusal ? refusal
         : _hosted is null ? NotHosted()
-        : await AnswerAsync(context, await change(_hosted)(validator, OwnerOf(validator) ?? KeyOf(context).Id, context.RequestAborted).ConfigureAwait(false));
+        : await AnswerAsync(context, await change(_hosted)(
+            validator, OwnerOf(validator) ?? KeyOf(context).Id, context.RequestAborted).ConfigureAwait(false));
 
     /// <summary>A limit that is no amount of wei allows nothing.</summary>
     private static UInt256 WeiOf(decimal ether) =>

@@ -151,6 +151,23 @@ async function addValidatorAsHost(): Promise<void> {
   await picture('validators');
 }
 
+/** An observer cannot use the payer, so it gets the call for a wallet. */
+async function warnOfLastExit(): Promise<void> {
+  const headers = { authorization: `Bearer ${hostKey}` };
+  const body = JSON.stringify({ id: 'observer', scopes: ['operator-read'] });
+  const made = await fetch(`${url}dairy/operator/v1/keys`, { method: 'POST', headers, body });
+  await signInAgain({ key: (await made.json() as { secret: string }).secret, rollup: 'dairy' });
+  await follow('Validators');
+  await sees('Its exit would stop the chain.');
+  await signInAgain({ key: hostKey! });
+}
+
+async function signInAgain(values: Record<string, string>): Promise<void> {
+  await press('Sign out');
+  await submit('Sign in', values);
+  await page.getByRole('button', { name: 'Sign out' }).waitFor();
+}
+
 async function join(): Promise<string> {
   const { rollup } = await (await fetch(`${url}dairy/peer/genesis.json`)).json() as { rollup: string };
   await follow('Preconf Cloud console');
@@ -164,16 +181,13 @@ async function join(): Promise<string> {
 
 /** This comes last, because the empty seat can stop the chain. */
 async function leave(key: string): Promise<void> {
-  await press('Sign out');
-  await submit('Sign in', { key, rollup: 'guest' });
+  await signInAgain({ key, rollup: 'guest' });
   await follow('Validators');
   await sees('Only the withdrawer can start the exit.');
   await sees('active, must sign');
   assert.equal(await page.getByRole('button', { name: /Exit|Withdraw|Register/ }).count(), 0);
   await picture('joined-validator');
-  await press('Sign out');
-  await submit('Sign in', { key: hostKey! });
-  await page.getByRole('button', { name: 'Sign out' }).waitFor();
+  await signInAgain({ key: hostKey! });
   await follow('Preconf Cloud console');
   await page.getByRole('row', { name: 'guest' }).getByRole('button', { name: 'Remove' }).click();
   await sees('must still sign');
@@ -241,6 +255,7 @@ try {
   const admin = await createRollup();
   await followAndMove();
   await setBuilder();
+  await warnOfLastExit();
   const guest = await join();
   await addValidatorAsHost();
   const keys = [hostKey, admin, guest, await manageAsCustomer(admin)];
