@@ -1,4 +1,3 @@
-using Cloud.Gateway.Status;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Contracts;
 using Cloud.Settlement.Deployment;
@@ -14,20 +13,24 @@ namespace Cloud.Gateway.Operators;
 internal sealed class ValidatorReader(
     IL1Client l1, Address rollup, Address? payer, Func<IReadOnlyCollection<Address>> own)
 {
-    /// <summary>Gives a validator's document, or a problem.</summary>
+    // Each costs two calls to an endpoint that all rollups of a host share.
+    private const ulong MaxValidators = 256;
+
+    /// <summary>Gives a validator's document.</summary>
     /// <param name="validator">The validator.</param>
     /// <param name="mayPay">Whether the request's key may use the payer.</param>
     /// <param name="isHost">Whether that key has the scope host.</param>
     /// <param name="token">Gives up.</param>
-    internal async Task<object> DescribeAsync(
+    internal async Task<ValidatorDocument> DescribeAsync(
         RegisteredValidator validator, bool mayPay, bool isHost, CancellationToken token)
     {
         ValidatorDuties? duties = new(validator, null);
+        L1Failure? failure = null;
         if (validator.WithdrawableAt is not null
             && !(await ValidatorDuties.ReadAsync(l1, rollup, validator.Address, null, token))
-                .TryGet(out duties, out L1Failure? failure))
+                .TryGet(out duties, out failure))
         {
-            return Problems.NotReady(failure.Message);
+            duties = new(validator, null);
         }
 
         validator = duties.Validator;
@@ -37,13 +40,15 @@ internal sealed class ValidatorReader(
         bool? canSend = (mayPay && (isActive || hasLeft)) & (isPayers | (hasLeft && isHost));
         return ValidatorDocument.Of(validator) with
         {
-            Text = duties.Describe(),
-            MustSign = duties.MustSign,
+            Text = failure is null ? duties.Describe() : validator.Describe(),
+            MustSign = failure is null ? duties.MustSign : null,
             SignsUntil = duties.End,
             ExitCall = isActive ? new(rollup, RollupCalls.RequestExit(validator.Address)) : null,
             WithdrawCall = hasLeft ? new(rollup, RollupCalls.WithdrawStake(validator.Address)) : null,
             CanSend = canSend,
-            Warnings = isActive ? await WarnOfExitAsync(token) : [],
+            Warnings = failure is not null ? [$"It is not known whether it must still sign: {failure.Message}"]
+                : isActive ? await WarnOfExitAsync(token)
+                : [],
         };
     }
 
@@ -53,7 +58,7 @@ internal sealed class ValidatorReader(
     /// <summary>The route rejects an exit that stops the chain, but the contract accepts it from a wallet.</summary>
     private async Task<string[]> WarnOfExitAsync(CancellationToken token) =>
         !(await l1.GetBlockAsync(BlockTag.Latest, token)).TryGet(out L1Block? head, out L1Failure? failure)
-        || !(await ValidatorSetSize.ReadAsync(l1, rollup, head?.Number ?? 0, token))
+        || !(await ValidatorSetSize.ReadAsync(l1, rollup, head?.Number ?? 0, MaxValidators, token))
             .TryGet(out ValidatorSetSize? size, out failure)
             ? [$"It is not known whether its exit would stop the chain: {failure.Message}"]
             : size.HasSpare ? [] : ["Its exit would stop the chain. Register another validator first."];

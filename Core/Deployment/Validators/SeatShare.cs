@@ -77,7 +77,7 @@ internal sealed record SeatShare(int Seats, int Committee)
         }
 
         views.Expect(!all.Contains(null));
-        int size = (int)await views.NumberAsync("committeeSize").ConfigureAwait(false);
+        int size = (int)Math.Min(await views.NumberAsync("committeeSize").ConfigureAwait(false), int.MaxValue);
         return views.Result(Of(all.OfType<RegisteredValidator>(), own, size, joining));
     }
 }

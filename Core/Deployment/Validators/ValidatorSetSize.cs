@@ -14,8 +14,13 @@ internal sealed record ValidatorSetSize(ulong Validators, ulong Floor)
     internal bool HasSpare => Validators > Floor;
 
     /// <summary>Reads it as of one L1 block.</summary>
+    internal static Task<L1Result<ValidatorSetSize>> ReadAsync(
+        IL1Client client, Address rollup, ulong block, CancellationToken cancellationToken) =>
+        ReadAsync(client, rollup, block, ulong.MaxValue, cancellationToken);
+
+    /// <summary>The same for a contract that a customer has named, of which only so many validators are read.</summary>
     internal static async Task<L1Result<ValidatorSetSize>> ReadAsync(
-        IL1Client client, Address rollup, ulong block, CancellationToken cancellationToken)
+        IL1Client client, Address rollup, ulong block, ulong most, CancellationToken cancellationToken)
     {
         PinnedViews views = new(client, rollup, BlockTag.Of(block), cancellationToken);
         ulong floor = !new ContractRules(await views.NumberAsync("VERSION").ConfigureAwait(false)).IsGoverned
@@ -23,6 +28,11 @@ internal sealed record ValidatorSetSize(ulong Validators, ulong Floor)
             : await views.NumberAsync("term", (ulong)RollupTerm.MinCommittee).ConfigureAwait(false);
         ulong count = await views.NumberAsync("validatorCount").ConfigureAwait(false);
         ulong changes = await views.NumberAsync("pendingChanges").ConfigureAwait(false);
+        if (changes > 0 && count > most)
+        {
+            return new L1Result<ValidatorSetSize>.Failed(
+                new L1Failure.Unavailable($"The set has more than the {most} validators that are read."));
+        }
 
         // The contract does not list its queue. Exits show in the members' statuses, and the other changes are joins.
         // The queue is applied in order, so these joins take effect before an exit that is requested now.

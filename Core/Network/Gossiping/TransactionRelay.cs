@@ -91,7 +91,8 @@ internal sealed class TransactionRelay(PeerRouter router, ILocal<IImportingRepli
             switch (outcome)
             {
                 case SubmitOutcome.Accepted:
-                case SubmitOutcome.Refused { Reason: PoolRefusal.AlreadyKnown } when hops < MaxHops && IsPooled(message):
+                case SubmitOutcome.Refused { Reason: PoolRefusal.AlreadyKnown }
+                    when hops < MaxHops && IsPooled(message):
                     relayed.Add(message);
                     break;
                 case SubmitOutcome.Refused { Reason: PoolRefusal.Invalid }:
