@@ -59,7 +59,7 @@ internal sealed record Scenario(int Seed, ImmutableSortedSet<Item> Items)
         (SecondProver, 0.3, null),
 
         // The founder has to list a slot of it, and a restore loses the list.
-        (HostedValidator, 0.2, static it => it.Has(Item.Operators) && !it.Has(Restore)),
+        (HostedValidator, 0.5, static it => it.Has(Item.Operators) && !it.Has(Restore)),
     ];
 
     /// <summary>The bugs to plant after the faults, one at a time.</summary>

@@ -35,7 +35,7 @@ public sealed class MemberTests : IAsyncLifetime
 {
     private const string OperatorKey = "the-operator-key-of-the-member-tests";
 
-    private readonly CancellationTokenSource _limit = new(TimeSpan.FromMinutes(8));
+    private readonly CancellationTokenSource _limit = new(TimeSpan.FromMinutes(12));
     private readonly string _folder = Directory.CreateTempSubdirectory("member-").FullName;
     private readonly HttpClient _http = new();
     private PreconfCloud _founder = null!;
@@ -111,8 +111,10 @@ public sealed class MemberTests : IAsyncLifetime
 
     private async Task TheMemberRestsInItsOwnSlotAsync(Address validator, RollupL1 l1)
     {
+        // Nodes with peers keep building for three minutes after a transaction.
         ConsensusTimetable timetable = _founder.Replica.Timetable.Consensus;
-        ulong slot = Building() + 1;
+        ulong slot = Building() + (ulong)(TimeSpan.FromMinutes(3) / timetable.Timing.Slot) + 1;
+        await StoppedChain.UntilAsync(() => Building() + 1 >= slot);
         while (l1.View!.State.Committees.GetValueOrDefault(slot / 2)?.ProposerAt(slot) != validator)
         {
             await StoppedChain.UntilAsync(() => Building() >= slot);
