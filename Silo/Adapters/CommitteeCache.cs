@@ -8,7 +8,7 @@ using Cloud.Silo.Adapters;
 
 namespace Cloud.Grains.Committees;
 
-/// <summary>The committees that a process has asked for. A committee never changes, so that one answer is enough.</summary>
+/// <summary>The committees that a process has asked for. Another draw of one restarts the node.</summary>
 /// <param name="grains">Where committees are.</param>
 /// <param name="rollup">The rollup.</param>
 /// <param name="source">Where this process sees committees; null where it sees none by itself.</param>
@@ -40,7 +40,8 @@ public sealed class CommitteeCache(IGrainFactory grains, RollupSettings rollup, 
 
     private async ValueTask<Committee?> Ask(ulong epoch)
     {
-        if (epoch > long.MaxValue || await rollup.GrainsOf(grains).Committee(epoch).Get() is not CommitteeView view)
+        if (epoch > long.MaxValue || await rollup.GrainsOf(grains).Committee(epoch).Get() is not CommitteeView view
+            || (source is not null && await source.IsSkippedAsync(epoch)))
         {
             return null;
         }
@@ -50,6 +51,8 @@ public sealed class CommitteeCache(IGrainFactory grains, RollupSettings rollup, 
             _committees.TryRemove(_committees.Keys.Min(), out _);
         }
 
-        return _committees.GetOrAdd(epoch, view.ToCommittee());
+        // The grain's silo may still follow a fork that this one has left. Its answer would cause repair after repair.
+        Committee? own = source is null ? null : await source.GetAsync(epoch);
+        return _committees.GetOrAdd(epoch, own ?? view.ToCommittee());
     }
 }

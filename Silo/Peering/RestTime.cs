@@ -61,7 +61,7 @@ internal sealed class RestTime(
     {
         // In the order in which the peers are named, because a liar can always claim the newest word.
         RestNotice?[] answers = await Task.WhenAll(peers.Select(peer => AskAsync(peer, token))).ConfigureAwait(false);
-        Hear(Array.Find(answers, one => one?.Replaces(_heard, time.GetUtcNow()) == true));
+        Hear(Array.Find(answers, one => one?.Replaces(null, time.GetUtcNow()) == true));
         if (_heard is { } heard)
         {
             DurableFile.Write(_file, JsonSerializer.SerializeToUtf8Bytes(heard, PeerDescription.Json));

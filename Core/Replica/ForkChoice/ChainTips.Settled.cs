@@ -18,8 +18,11 @@ public sealed partial class ChainTips
     // Expired locks, with the L1 block that ended each: the block that replaces it must be able to end them again.
     private readonly List<(LockCertificate Lock, ulong L1Block)> _expired = [];
 
-    // Slots of checkpoints whose deposits a settled L1 block has displaced, or whose committee L1 has drawn anew.
+    // Slots of checkpoints whose deposits a settled L1 block has displaced.
     private readonly HashSet<ulong> _displaced = [];
+
+    // Slots whose committee L1 has drawn anew. A lock that is good for the new one still counts.
+    private readonly HashSet<ulong> _voided = [];
 
     // Slots at which L1 has rolled the chain back, with the L1 block that did it.
     private readonly List<(ulong Slot, ulong L1Block)> _rolledBack = [];
@@ -99,7 +102,8 @@ public sealed partial class ChainTips
     private bool HasExpired(Hash256 checkpoint) =>
         Views.All.Any(known => known.Proposal.Base == checkpoint && known.Proposal.Previous?.Slot < PostableFrom);
 
-    private bool IsLost(CheckpointHeader header) => IsClosed(header.Slot) || _displaced.Contains(header.Slot);
+    private bool IsLost(CheckpointHeader header) => IsClosed(header.Slot) || _displaced.Contains(header.Slot)
+        || (_voided.Contains(header.Slot) && FindLock(header.Slot)?.Checkpoint != header);
 
     /// <summary>Whether L1 takes no checkpoint of a slot any more: it has expired, or was rolled back.</summary>
     private bool IsClosed(ulong slot) => slot < PostableFrom || _rolledBack.Exists(one => one.Slot == slot);
@@ -166,7 +170,7 @@ public sealed partial class ChainTips
     internal ChainStep Void(CheckpointHeader checkpoint)
     {
         _former[checkpoint.Hash] = checkpoint;
-        _displaced.Add(checkpoint.Slot);
+        _voided.Add(checkpoint.Slot);
         Choose(null);
         return Step(ChainOutcome.Accepted.Instance);
     }
