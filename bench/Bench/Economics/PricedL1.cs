@@ -87,11 +87,16 @@ internal sealed class PricedL1(AnvilProcess anvil, L1Prices prices) : IJsonRpc
         {
             // Anvil mines after it has answered, and the prices must not change before that.
             Hash256 hash = Hash256.Parse(answer.GetString()!);
-            using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-            limit.CancelAfter(TimeSpan.FromMinutes(1));
-            while ((await anvil.Client.GetReceiptAsync(hash, limit.Token)).Require() is null)
+            long sentAt = TimeProvider.System.GetTimestamp();
+            while ((await anvil.Client.GetReceiptAsync(hash, cancellation)).Require() is null)
             {
-                await Task.Delay(TimeSpan.FromMilliseconds(2), TimeProvider.System, limit.Token);
+                if (TimeProvider.System.GetElapsedTime(sentAt) > TimeSpan.FromMinutes(1))
+                {
+                    JsonElement waiting = await anvil.AskAsync("txpool_inspect", [], cancellation);
+                    throw new GoalMissedException($"Anvil has not mined {hash}. Its mempool has: {waiting}");
+                }
+
+                await Task.Delay(TimeSpan.FromMilliseconds(2), TimeProvider.System, cancellation);
             }
 
             _sent.Add((hash, Prices.BlobBaseFee));
