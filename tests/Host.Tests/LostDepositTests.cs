@@ -1,9 +1,13 @@
 using Cloud.Execution.State;
+using Cloud.Host.Tests.Repair;
 using Cloud.Protocol.Deposits;
+using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
+using Cloud.Replica.Statuses;
 using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Rollups;
 using Cloud.Silo.Hosting;
+using Cloud.Silo.Rollups;
 using Cloud.Testing;
 using Cloud.Testing.L1;
 using Microsoft.Extensions.Configuration;
@@ -33,12 +37,11 @@ public sealed class LostDepositTests : IDisposable
     {
         _limit.CancelAfter(TimeSpan.FromMinutes(8));
         DevNetL1 own = new() { Habits = new L1Habits { EpochBlocks = 8 } };
+        RollupPlan plan = PreconfCloudOptions.Quick with { CommitteeSize = 4, L1Slot = TimeSpan.FromSeconds(2) };
         RollupHostOptions options = new()
         {
             DataFolder = _folder,
-
-            // The chain consumes a deposit well before the 12 blocks that settle it.
-            Plan = PreconfCloudOptions.Quick with { CommitteeSize = 4, L1Slot = TimeSpan.FromSeconds(2) },
+            Plan = FundedAccounts.AddTo(plan, 2, throughInbox: false),
             Payer = LocalL1.Rich,
             OwnL1 = own,
             Listen = "http://127.0.0.1:0",
@@ -46,7 +49,13 @@ public sealed class LostDepositTests : IDisposable
         };
         await using RollupHost host = await RollupHost.StartAsync(options, _limit.Token);
         RollupL1 l1 = host.Services.GetRequiredService<RollupL1>();
-        await UntilAsync(() => host.Replica.View.Tips.Attested.Number > 0);
+
+        // The chain must consume the deposit well before the 12 blocks that settle it. So a transaction ends its idle
+        // pace, and the deposit is sent early in a whole slot.
+        await StoppedChain.ProbeAsync(host, static status => status is not TransactionStatus.Pending);
+        await UntilAsync(() => NewestChunk(host)?.Index > 0);
+        ulong woken = NewestChunk(host)!.Slot;
+        await UntilAsync(() => NewestChunk(host) is { Index: 0 } chunk && chunk.Slot > woken);
 
         (TimeSpan timeout, TimeSpan poll) = (TimeSpan.FromMinutes(1), TimeSpan.FromMilliseconds(50));
         L1Sender sender = new(host.L1Client, LocalL1.Rich, AnvilProcess.ChainId, timeout, poll, TimeProvider.System);
@@ -57,13 +66,18 @@ public sealed class LostDepositTests : IDisposable
         await UntilAsync(() => host.Replica.View.Tips.Attested.Number > consumer);
 
         // One more, in case the watcher has not seen the newest block.
-        await own.Chain.ReorganiseAsync((int)(l1.View!.Head.Number - mined.Receipt.BlockNumber) + 2, _limit.Token);
+        int depth = (int)(l1.View!.Head.Number - mined.Receipt.BlockNumber) + 2;
+        Assert.True(depth <= 12, $"A reorganisation of {depth} blocks takes settled ones, which restarts the node.");
+        await own.Chain.ReorganiseAsync(depth, _limit.Token);
         await UntilAsync(() => l1.View.State.Pending.Record.DepositCount > 0 && !IsPaid(host));
 
         Inbox inbox = l1.View.State.Inbox;
         Address keeper = RollupKeys.LoadOrCreate(Path.Combine(_folder, RollupKeys.FileName), 0).Keeper.Address;
         Assert.Equal((1UL, keeper, (UInt256)1UL), (inbox.Count, inbox[1].To, inbox[1].Value));
     }
+
+    private static ChunkHeader? NewestChunk(RollupHost host) =>
+        host.Replica.View.Recent.MaxBy(static block => block.Number)?.Proposal?.Header;
 
     private static bool IsPaid(RollupHost host) =>
         host.Replica.View.Latest.State.TryGetAccount(Receiver, out Account account) && !account.Balance.IsZero;
