@@ -136,7 +136,7 @@ internal sealed class Gossip(
 
     /// <summary>Relays an offer that is stored here. Only the store checks its body and its budget.</summary>
     internal void Relay(BatchOffer offer, PeerSession? source) =>
-        router.Broadcast(FrameKind.Gossip, [GossipItem.Of(offer).Encode()], source);
+        PeerRouter.Send(router.Audience, FrameKind.Gossip, [GossipItem.Of(offer).Encode()], source);
 
     private void Send(List<(GossipKey Key, byte[] Wire)> messages, PeerSession? source)
     {

@@ -55,10 +55,16 @@ internal sealed class PeerSync(
             _hasCaughtUp ? 1u : 0,
             view.Locks is [.., var newest] ? newest.Checkpoint.Slot + 1 : 0,
         ];
+
+        // A link that has gone dark is closed much later, and until then the others must relay again.
+        IEnumerable<byte[]> heard = router.Audience.Where(peer => peer.Silence < options.SyncInterval * 2)
+            .Select(static peer => peer.Member).OfType<Address>().Distinct().Take(PeerFrame.MaxItems - 1)
+            .Select(static member => Address.AsSpan(member).ToArray());
+        ImmutableArray<byte[]> items = [ids, .. heard];
         foreach (PeerSession peer in peers)
         {
             (ulong stamp, ulong echo) = peer.RoundTrips.Next();
-            peer.Send(new PeerFrame(FrameKind.Status, [.. chain, stamp, echo], [ids]));
+            peer.Send(new PeerFrame(FrameKind.Status, [.. chain, stamp, echo], items));
         }
     }
 
@@ -66,8 +72,8 @@ internal sealed class PeerSync(
     internal bool OnStatus(PeerSession peer, PeerFrame status)
     {
         if (status.Numbers is not [var head, var hasLinks, var hasCaughtUp, var lockedBefore, var stamp, var echo]
-            || status.Items is not [var ids] || ids.Length > MaxIds * sizeof(ulong)
-            || ids.Length % sizeof(ulong) != 0)
+            || status.Items is not [var ids, .. var heard] || ids.Length > MaxIds * sizeof(ulong)
+            || ids.Length % sizeof(ulong) != 0 || heard.Any(static member => member.Length != Address.Length))
         {
             return false;
         }
@@ -89,6 +95,8 @@ internal sealed class PeerSync(
 
         if (peer.IsSilos || peer.Budget.Requests.TryTake(StatusCost))
         {
+            // The one session of all other silos has no single set of links.
+            peer.Hears = peer.IsSilos ? [] : [.. heard.Select(static member => new Address(member))];
             SendMissing(peer, ids);
         }
 

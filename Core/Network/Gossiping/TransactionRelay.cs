@@ -106,7 +106,10 @@ internal sealed class TransactionRelay(PeerRouter router, ILocal<IImportingRepli
             }
         }
 
-        router.Broadcast(FrameKind.Transactions, relayed, peer, Math.Min(hops, MaxHops) + 1);
+        // A repeated one goes to everybody, because some link of its origin may not have delivered it.
+        bool isFirstCopy = hops == 0 && Array.TrueForAll(outcomes, static one => one is SubmitOutcome.Accepted);
+        IReadOnlyList<PeerSession> audience = isFirstCopy ? router.AudienceBeyond(peer) : router.Audience;
+        PeerRouter.Send(audience, FrameKind.Transactions, relayed, peer, Math.Min(hops, MaxHops) + 1);
         if (early.Count > 0)
         {
             await scope.DelayAsync(AnchorWait);

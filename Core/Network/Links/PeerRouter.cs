@@ -108,12 +108,14 @@ internal sealed partial class PeerRouter(
         Handler.OnActive();
     }
 
-    /// <summary>Sends items to everybody but the peer that they came from.</summary>
-    internal void Broadcast(
-        FrameKind kind, IEnumerable<byte[]> items, PeerSession? source = null, params ImmutableArray<ulong> numbers) =>
-        Send(Audience, kind, items, source, numbers);
+    /// <summary>Those who need a relay of what a peer has sent on all its links.</summary>
+    internal IReadOnlyList<PeerSession> AudienceBeyond(PeerSession origin) =>
+        origin.Member is { } member ? [.. Audience.Where(peer => !peer.Hears.Contains(member))] : Audience;
 
-    /// <summary>The same for some of the peers.</summary>
+    /// <summary>Sends this node's own items to everybody.</summary>
+    internal void Broadcast(FrameKind kind, IEnumerable<byte[]> items) => Send(Audience, kind, items, null);
+
+    /// <summary>Sends items to some of the peers, but not to the one that they came from.</summary>
     internal static void Send(
         IReadOnlyList<PeerSession> audience,
         FrameKind kind,

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Security.Cryptography;
 using Cloud.Duties;
 using Cloud.Protocol.Primitives;
@@ -56,6 +57,9 @@ internal sealed class PeerSession(
 
     /// <summary>Its newest status; null before the first.</summary>
     internal PeerStatus? Status { get; set; }
+
+    /// <summary>The members from which it has frames on links of its own, by its newest status.</summary>
+    internal ImmutableHashSet<Address> Hears { get; set; } = [];
 
     /// <summary>Its transactions that the replica is still working on, oldest first. Only its reader uses it.</summary>
     internal Queue<(Task Done, int Count)> Submissions { get; } = new();

@@ -78,6 +78,7 @@ public sealed class BadPeerScenarios
         await Refuse(PeerFault.Undecodable, new PeerFrame((FrameKind)99, [], []).Encode());
         await Refuse(PeerFault.Undecodable, new PeerFrame(FrameKind.Proof, [], []).Encode());
         await Refuse(PeerFault.Undecodable, new PeerFrame(FrameKind.Status, [0, 0, 0, 0, 0, 0], [[1, 2, 3]]).Encode());
+        await Refuse(PeerFault.Undecodable, new PeerFrame(FrameKind.Status, [0, 0, 0, 0, 0, 0], [[], [1]]).Encode());
         await Refuse(PeerFault.Undecodable, new PeerFrame(FrameKind.Request, [1], []).Encode());
         await Refuse(PeerFault.Undecodable, Gossip(Enumerable.Repeat<byte[]>([], PeerFrame.MaxItems + 1)));
         await Refuse(PeerFault.InvalidMessages, Gossip([[], [1, 0xc0]]));

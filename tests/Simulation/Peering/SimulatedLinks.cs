@@ -40,6 +40,10 @@ internal sealed class SimulatedLinks(SimulationContext context, PeerLayout layou
     internal void Separate(TimeSpan time, params int[] silos) =>
         Cut(time, _all.Where(link => silos.Contains(link.Dialer) != silos.Contains(link.Dialed)), isReset: false);
 
+    /// <summary>The same for the links among these silos only.</summary>
+    internal void Darken(TimeSpan time, params int[] silos) =>
+        Cut(time, _all.Where(link => silos.Contains(link.Dialer) && silos.Contains(link.Dialed)), isReset: false);
+
     /// <summary>Ends all cuts.</summary>
     internal void Heal()
     {
