@@ -122,7 +122,7 @@ public sealed class BacklogPoster(
             first.Slot <= _singlyThrough ? (1, true) : PostingPlan.Next(CollectionsMarshal.AsSpan(items));
 
         // A posting with room left grows while those before it are in flight.
-        if ((!isFull && !chain.IsEmpty) || !(isCalled || IsDue(first, items, view)))
+        if ((!isFull && !chain.IsEmpty) || !(isCalled || IsDue(waiting, items, chain, view)))
         {
             return false;
         }
@@ -218,14 +218,23 @@ public sealed class BacklogPoster(
     }
 
     /// <summary>An unlocked checkpoint can only land in its window, and needs all below it on L1 for that.</summary>
-    private bool IsDue(CheckpointHeader first, List<PostingPlan.Item> items, WatcherView view)
+    private bool IsDue(
+        List<LockCertificate> waiting, List<PostingPlan.Item> items, PostingChain chain, WatcherView view)
     {
-        ulong next = view.Head.Timestamp + publisher.Options.Policy.L1BlockTime;
-        return publisher.Options.CurrentWait is not { } wait
-            || first.Slot <= _singlyThrough
-            || wait.IsOverdue(first.Slot, next)
-            || (Backlog.FirstUnlockedSlot is { } unlocked && wait.IsLockOverdue(unlocked, next))
-            || (publisher.Market is { } market && PostingPlan.HasPaid(CollectionsMarshal.AsSpan(items), market));
+        ulong first = waiting[0].Checkpoint.Slot;
+        (ulong now, ulong block) = (view.Head.Timestamp, publisher.Options.Policy.L1BlockTime);
+        if (publisher.Options.CurrentWait is not { } wait || first <= _singlyThrough
+            || (Backlog.FirstUnlockedSlot is { } unlocked && wait.IsLockOverdue(unlocked, now + block)))
+        {
+            return true;
+        }
+
+        // The wait ends for all installations at once, and nobody repays the loser of a race. So all but the
+        // proposer's own post only what was due a slot ago.
+        ulong at = chain.IsEmpty && !options.Proposes(first) ? now - options.Clock.SlotDuration : now;
+        int begun = waiting.Take(items.Count).Count(held => options.Clock.StartOf(held.Checkpoint.Slot) <= at);
+        return view.State.Pending.Timestamp <= at && (wait.IsOverdue(first, at + block) || (
+            publisher.Market is { } market && PostingPlan.HasPaid(CollectionsMarshal.AsSpan(items)[..begun], market)));
     }
 
     /// <summary>Reads each checkpoint once. The list ends with the first one whose data is missing.</summary>

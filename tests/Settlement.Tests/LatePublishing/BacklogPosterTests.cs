@@ -169,6 +169,27 @@ public sealed class BacklogPosterTests
     }
 
     [Fact]
+    public async Task Another_operator_posts_a_slot_after_the_wait_has_ended_and_so_races_nobody()
+    {
+        await using BacklogScene scene = await BacklogScene.StartAsync();
+        scene.Restart(maxDelay: 4 * BacklogScene.Slot, proposesFrom: 3);
+        scene.Lock(scene.Build(0));
+        await scene.GoToSlotAsync(3);
+        await scene.WorkAsync();
+        Assert.Empty(scene.Steps);
+        await scene.GoToSlotAsync(4);
+        Assert.Equal(1, await scene.DrainAsync(1));
+
+        // This one has paid for itself, but its proposer could not post it before its parent.
+        scene.Earned = Plenty;
+        scene.Lock(scene.Build(2));
+        await scene.WorkAsync();
+        Assert.Single(scene.Steps.OfType<BacklogStep.Queued>());
+        await scene.GoToSlotAsync(5);
+        Assert.InRange(await scene.DrainAsync(2), 1, 2);
+    }
+
+    [Fact]
     public async Task Blobs_that_went_ahead_of_a_missed_window_are_not_paid_for_again_and_none_go_ahead_of_a_backlog()
     {
         await using BacklogScene scene = await BacklogScene.StartAsync();
@@ -187,7 +208,7 @@ public sealed class BacklogPosterTests
     public async Task Nobody_calls_for_a_checkpoint_that_waits_on_purpose_and_a_call_is_answered_at_once()
     {
         await using BacklogScene scene = await BacklogScene.StartAsync();
-        scene.Restart(maxDelay: 20 * BacklogScene.Slot, isOurTurn: false);
+        scene.Restart(maxDelay: 20 * BacklogScene.Slot, proposesFrom: ulong.MaxValue);
         scene.Lock(scene.Build(1));
         await scene.GoToSlotAsync(6);
         await scene.WorkAsync();

@@ -102,7 +102,7 @@ internal sealed class BacklogScene : IAsyncDisposable, IBacklog, ILockedCheckpoi
     }
 
     /// <summary>Starts the publisher again on its store; on another silo with an empty blob store if asked.</summary>
-    public void Restart(ulong maxDelay = 0, ulong? maxFee = null, bool isOurTurn = true, bool losesBlobs = false)
+    public void Restart(ulong maxDelay = 0, ulong? maxFee = null, ulong proposesFrom = 0, bool losesBlobs = false)
     {
         _publisher?.Dispose();
         Blobs = losesBlobs ? new(new FileBlobStore(Path.Combine(_folder.Path, $"{++_restarts}")), null) : Blobs;
@@ -119,7 +119,7 @@ internal sealed class BacklogScene : IAsyncDisposable, IBacklog, ILockedCheckpoi
         _poster = new BacklogPoster(
             _publisher,
             new PostingDrafter(_publisher, this, Packer, VoteAsync, TestKeys.Signer("keeper"), Rollup.Context, Clock),
-            new() { Clock = Clock, Proposes = _ => isOurTurn, Patience = null, FirstRetry = default },
+            new() { Clock = Clock, Proposes = slot => slot >= proposesFrom, Patience = null, FirstRetry = default },
             TimeProvider.System);
     }
 
