@@ -59,9 +59,8 @@ internal sealed class RestTime(
 
     internal async Task PollAsync(IReadOnlyList<PeerClient> peers, AlarmRegistry alarms, CancellationToken token)
     {
-        // In the order in which the peers are named, because a liar can always claim the newest word.
         RestNotice?[] answers = await Task.WhenAll(peers.Select(peer => AskAsync(peer, token))).ConfigureAwait(false);
-        Hear(Array.Find(answers, one => one?.Replaces(null, time.GetUtcNow()) == true));
+        Hear(RestNotice.Choose(answers, time.GetUtcNow()));
         if (_heard is { } heard)
         {
             DurableFile.Write(_file, JsonSerializer.SerializeToUtf8Bytes(heard, PeerDescription.Json));

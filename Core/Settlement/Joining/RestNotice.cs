@@ -7,6 +7,15 @@ internal sealed record RestNotice(TimeSpan Longest, DateTimeOffset At)
 {
     private static readonly TimeSpan ClockSkew = TimeSpan.FromMinutes(1);
 
+    /// <summary>Several polls of each node on its way. An older one only circles among those who pass it on.</summary>
+    private static readonly TimeSpan StaleAfter = TimeSpan.FromMinutes(30);
+
+    /// <summary>The first possible one, and a stale one last. Not the newest, which a liar can always claim.</summary>
+    /// <param name="answers">In the order in which the operator has named the peers.</param>
+    /// <param name="now">The time.</param>
+    internal static RestNotice? Choose(IEnumerable<RestNotice?> answers, DateTimeOffset now) =>
+        answers.OfType<RestNotice>().Where(one => one.Replaces(null, now)).MinBy(one => now - one.At > StaleAfter);
+
     /// <summary>Whether it is a possible one, and newer than the known one.</summary>
     internal bool Replaces(RestNotice? known, DateTimeOffset now) =>
         Longest >= TimeSpan.Zero && Longest <= TimeSpan.FromDays(1) && At <= now + ClockSkew

@@ -30,6 +30,19 @@ public sealed class RestTimeTests : IDisposable
     }
 
     [Fact]
+    public void The_first_peer_counts_unless_it_has_long_heard_nothing_of_the_founder()
+    {
+        DateTimeOffset now = DateTimeOffset.UnixEpoch;
+        (RestNotice stale, RestNotice recent, RestNotice newest) = (Aged(60), Aged(10), Aged(0));
+
+        Assert.Equal(recent, RestNotice.Choose([null, Aged(-5), stale, recent, newest], now));
+        Assert.Equal(stale, RestNotice.Choose([stale, Aged(40)], now));
+        Assert.Null(RestNotice.Choose([null], now));
+
+        RestNotice Aged(int minutes) => new(TimeSpan.FromHours(1), now.AddMinutes(-minutes));
+    }
+
+    [Fact]
     [Trait("Category", "EndToEnd")]
     [Trait("Time", "Driven")]
     public async Task Other_nodes_rest_as_the_founder_does_on_a_rollup_that_was_deployed_without_a_time()
