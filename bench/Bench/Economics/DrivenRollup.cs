@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Cloud.Execution.State;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Crypto;
+using Cloud.Protocol.Locks;
 using Cloud.Replica.Chains;
 using Cloud.Replica.Genesis;
 using Cloud.Settlement.Alarms;
@@ -157,9 +158,13 @@ internal sealed class DrivenRollup : IDisposable
     {
         Committee committee = CommitteeOf(slot);
         LockedCheckpoint locked = await Chain.LockAsync(slot, committee, cancellation);
+        LockedBlobs named = locked.Lock.Data!.Blobs;
         PublicationRequest request = new(
-            new(locked.Header, default, new CommitteeTree(committee).ProposerProof(slot), 0, locked.Blobs),
-            locked.Lock.Data!.Blobs.Hash,
+            new(locked.Header, default, new CommitteeTree(committee).ProposerProof(slot), 0, locked.Blobs)
+            {
+                VersionedHashes = named.VersionedHashes,
+            },
+            named.Hash,
             Clock.StartOf(slot),
             Clock.DeadlineOf(slot));
         await OperatorOf(slot).Publisher.Queue.EnqueueAsync(
