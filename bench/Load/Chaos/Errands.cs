@@ -41,6 +41,7 @@ internal sealed class Errands(Run run, PublicL1 l1, Site site, CloudCommand clou
         Item.Governance => ExecuteChangeAsync(),
         Item.JoinAndExit => ReplaceValidatorAsync(),
         Item.HostedValidator => HostValidatorAsync(),
+        Item.HostedFollower => HostFollowerAsync(),
         _ => Task.CompletedTask,
     };
 
@@ -143,7 +144,7 @@ internal sealed class Errands(Run run, PublicL1 l1, Site site, CloudCommand clou
     /// <summary>One call has a host join. The validator proposes a slot, exits, and serves its last seat.</summary>
     private async Task HostValidatorAsync()
     {
-        (Machine host, Installation founder) = (site.ValidatorHost!, site.Gateways[0].Node);
+        (Machine host, Installation founder) = (site.GuestHost!, site.Gateways[0].Node);
         L1Account customer = await OpenAccountAsync(24);
         JsonObject terms = new()
         {
@@ -179,6 +180,22 @@ internal sealed class Errands(Run run, PublicL1 l1, Site site, CloudCommand clou
                     await customer.SendAsync(site.Rollup, RollupCalls.Deposit(customer.Key.Address, 100_000, []), 1);
                 }
             }
+        }
+    }
+
+    /// <summary>The verdict later holds that follower against L1, like every other node.</summary>
+    private async Task HostFollowerAsync()
+    {
+        Machine host = site.GuestHost!;
+        JsonObject terms = new()
+        {
+            ["peers"] = new JsonArray(
+                [.. site.Gateways.Append(site.NextHost).OfType<Machine>().Select(one => $"{one.Node.Api}")]),
+        };
+        while (!await run.UntilAsync(1, async () => await site.AskHostAsync(host, HttpMethod.Get, "") is not null
+            || await site.AskHostAsync(host, HttpMethod.Post, "/follow?wait=false", terms) is not null))
+        {
+            run.Say($"{host} does not follow yet");
         }
     }
 

@@ -39,6 +39,7 @@ internal enum Item
     Governance,
     JoinAndExit,
     HostedValidator,
+    HostedFollower,
 
     // Mishaps.
     Kill,

@@ -20,7 +20,8 @@ internal sealed class Mishaps(Run run, Site site, CloudCommand cloud) : IDisposa
     internal Task RunAsync(Item item, Random random) => item switch
     {
         Item.Kill => InTurnAsync(() => KillAsync(random)),
-        Item.HostedValidator when run.Has(Item.Kill) => InTurnAsync(() => KillAsync(random, site.ValidatorHost)),
+        Item.HostedValidator or Item.HostedFollower when run.Has(Item.Kill) =>
+            InTurnAsync(() => KillAsync(random, site.GuestHost)),
         Item.Pause => InTurnAsync(() => PauseAsync(random)),
         Item.DamagedFile => InTurnAsync(() => DamageAsync(random)),
         Item.FullDisk => InTurnAsync(() => FillDiskAsync(random)),

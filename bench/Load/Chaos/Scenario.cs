@@ -60,6 +60,7 @@ internal sealed record Scenario(int Seed, ImmutableSortedSet<Item> Items)
 
         // The founder has to list a slot of it, and a restore loses the list.
         (HostedValidator, 0.5, static it => it.Has(Item.Operators) && !it.Has(Restore)),
+        (HostedFollower, 0.15, static it => !it.Has(HostedValidator)),
     ];
 
     /// <summary>The bugs to plant after the faults, one at a time.</summary>

@@ -42,7 +42,7 @@ internal sealed class Site(Run run, PublicL1 l1, CloudCommand cloud) : IAsyncDis
     internal IReadOnlyList<Machine> Gateways { get; set; } = [];
 
     /// <summary>Every honest machine that has the chain.</summary>
-    internal Machine[] Nodes => [.. Signers.Union(Gateways).Append(ValidatorHost).OfType<Machine>()];
+    internal Machine[] Nodes => [.. Signers.Union(Gateways).Append(GuestHost).OfType<Machine>()];
 
     /// <summary>The second of the two provers that a proof needs; null where the node's own is enough.</summary>
     internal Machine? Prover { get; private set; }
@@ -53,8 +53,8 @@ internal sealed class Site(Run run, PublicL1 l1, CloudCommand cloud) : IAsyncDis
     /// <summary>The host to which the rollup will move; null for none.</summary>
     internal Machine? NextHost { get; private set; }
 
-    /// <summary>Another operator's host, which is empty until a customer has it join; null for none.</summary>
-    internal Machine? ValidatorHost { get; private set; }
+    /// <summary>Another operator's host, which is empty until a customer has it join or follow; null for none.</summary>
+    internal Machine? GuestHost { get; private set; }
 
     internal LinkProxy? Links { get; private set; }
 
@@ -372,10 +372,10 @@ internal sealed class Site(Run run, PublicL1 l1, CloudCommand cloud) : IAsyncDis
             Directory.Delete(NextHost.Data);
         }
 
-        if (run.Has(Item.HostedValidator))
+        if (run.Has(Item.HostedValidator) || run.Has(Item.HostedFollower))
         {
-            ValidatorHost = AddHost("validator-host");
-            Directory.Delete(ValidatorHost.Data);
+            GuestHost = AddHost("guest-host");
+            Directory.Delete(GuestHost.Data);
         }
 
         string peers = string.Join(',', Gateways.Append(NextHost).OfType<Machine>().Select(one => one.Node.Api));
