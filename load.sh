@@ -19,4 +19,8 @@ if [ "${1:-}" = chaos ]; then
   exec "$root/tests/driven/run.sh" dotnet "$(program Load)" "$@"
 fi
 
+if [ "${1:-}" = operators ] && [[ " $* " == *" --driven "* ]]; then
+  DRIVEN_SLACK_MS=10 exec "$root/tests/driven/run.sh" dotnet "$(program Load)" "$@"
+fi
+
 exec dotnet "$(program Load)" "$@"

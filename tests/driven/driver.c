@@ -18,7 +18,8 @@
 #include <unistd.h>
 
 // A jump goes this far beyond the first deadline, so that it serves several. No timer is later than that.
-#define SLACK (40 * MILLISECOND)
+// A command that measures latency asks for less in DRIVEN_SLACK_MS, and pays with more jumps.
+static int64_t slack = 40 * MILLISECOND;
 
 // While a thread works, the clock runs so many times slower than real time. It must run, or a spin would never end.
 #define SLOWDOWN 20
@@ -146,7 +147,7 @@ static int drive(pid_t command) {
             if (ended == command) return WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
         }
 
-        int64_t step = is_idle() ? wake() + SLACK : 0, now = read_clock(CLOCK_MONOTONIC);
+        int64_t step = is_idle() ? wake() + slack : 0, now = read_clock(CLOCK_MONOTONIC);
         shared->now += step + (now - before) / SLOWDOWN;
         before = now;
         wake();
@@ -184,6 +185,9 @@ int main(int count, char **arguments) {
         fputs("Usage: driven-time COMMAND [ARGUMENT...]\n", stderr);
         return 2;
     }
+
+    const char *slack_ms = getenv("DRIVEN_SLACK_MS");
+    if (slack_ms && (slack = atoi(slack_ms) * MILLISECOND) <= 0) errno = EINVAL, fail("DRIVEN_SLACK_MS");
 
     // A process has one clock, so a driver below another one only runs the command.
     bool is_driven = getenv(CLOCK_VARIABLE);

@@ -43,12 +43,19 @@ internal sealed class OperatorsDrill(
         Option<int?> cutAt = Number(
             "--cut-at", "Second at which a member is cut off; its own slot lasts from 12 to 24 (default: 7)", 0, 23);
         Option<int?> cutFor = Number("--cut-for", "Seconds for which it is cut off (default: 35)", 1, 120);
+
+        // load.sh starts the driver when it sees this option.
+        Option<bool> driven = new("--driven")
+        {
+            Description = "Run in driven time, where latency shows the protocol's rounds and hardly the CPU",
+            Arity = ArgumentArity.Zero,
+        };
         Command command = new(
             Name,
             "Four operators and a watchtower as processes, 40 ms apart, under load and faults: no attested promise "
                 + "breaks, everything reaches L1, and a quorum takes at most 440 ms at p50 (850 with batches)")
         {
-            seconds, tps, faults, down, cutAt, cutFor, ingest,
+            seconds, tps, faults, down, cutAt, cutFor, ingest, driven,
         };
         command.SetAction((arguments, cancellation) =>
         {
