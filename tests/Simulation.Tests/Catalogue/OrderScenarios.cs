@@ -289,7 +289,7 @@ public sealed class OrderScenarios
         Seven with { SlotGas = 5_000_000 });
 
     [Fact]
-    public void A_successor_does_not_sign_a_list_that_a_member_has_made_up() => Run(async p =>
+    public void A_successor_whose_key_has_signed_no_list_takes_none_from_a_member() => Run(async p =>
     {
         int builder = SiloOf(p, p.ProposerOf(1));
         await p.Delay(Soon);
