@@ -55,10 +55,16 @@ done
 if [ $build = yes ]; then
   install_all
   if [ -z "$filter" ]; then
-    case $group in e2e|all|long) install_test_tools ;; esac
-    case $group in unit|lint|all) install_linters ;; esac
-    case $group in model|all) install_model_checker ;; esac
-    build_solution
+    # These wait for the network while the compiler works.
+    (
+      case $group in e2e|all|long) install_test_tools ;; esac
+      case $group in unit|lint|all) install_linters ;; esac
+      case $group in model|all) install_model_checker ;; esac
+    ) &
+    installer=$! built=yes
+    (build_solution) || built=no
+    wait $installer
+    [ $built = yes ] || exit 1
   else
     for name in "${projects[@]}"; do build "$name" "$root/tests/$name"; done
   fi

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Numerics;
+using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 
@@ -102,6 +103,8 @@ internal static class Scrypt
         }
     }
 
+    // With constant indices the bounds checks go away, and one key takes 134 million calls.
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static void Quarter(Span<uint> x, int a, int b, int c, int d)
     {
         x[b] ^= BitOperations.RotateLeft(x[a] + x[d], 7);

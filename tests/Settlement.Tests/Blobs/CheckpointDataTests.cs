@@ -181,7 +181,7 @@ public sealed class CheckpointDataTests(ITestOutputHelper output)
     {
         byte[] zeros = new byte[64 << 20];
         byte[] bomb = new byte[1 << 16];
-        Assert.True(BrotliEncoder.TryCompress(zeros, bomb, out int length, 11, 24));
+        Assert.True(BrotliEncoder.TryCompress(zeros, bomb, out int length, 5, 24));
         Bytes body = bomb[..length];
         Assert.IsType<BlobRefusal.BadCompression>(Refusal(new BlobFrame(Nobody, body, 1000, BodyCompression.Brotli)));
         Assert.IsType<BlobRefusal.BadCompression>(Refusal(new BlobFrame(Nobody, body, BlobFrame.MaxBodyLength, BodyCompression.Brotli)));
