@@ -53,7 +53,7 @@ internal sealed class Site(Run run, PublicL1 l1, CloudCommand cloud) : IAsyncDis
     /// <summary>The host to which the rollup will move; null for none.</summary>
     internal Machine? NextHost { get; private set; }
 
-    /// <summary>Another operator's host, which is empty until a customer has it join or follow; null for none.</summary>
+    /// <summary>Another operator's host, empty until a customer has it join or follow; null for none.</summary>
     internal Machine? GuestHost { get; private set; }
 
     internal LinkProxy? Links { get; private set; }
