@@ -17,6 +17,7 @@
  *
  * A restored member forgets its commits and stands in for them. That covers an emptied database, and a member that
  * stands in for its own commit after a repair. A sign-off that waits for its parent (rule 9) is a delay like any other.
+ * A vote that is refused because a later slot has overtaken it (rule 4) is one that phase 1 never gives.
  *
  * It leaves out a change of committee (rules 1 and 12), two adoptions of one view and an empty proposal above index 0
  * (rule 3), the refusal of what conflicts with an attestation (rule 4), the condition on locks (rule 9), and blobs

@@ -18,8 +18,8 @@ public abstract record ChainEffect
     /// <param name="Reason">Why.</param>
     public sealed record Pruned(ulong Slot, ImmutableArray<ChainChunk> Chunks, BreakReason Reason) : ChainEffect
     {
-        /// <summary>Whether the slot's checkpoint ends with another version of the first of them.</summary>
-        internal bool IsFirstResealed { get; init; }
+        /// <summary>How many leading transactions of the first of them another version of it keeps.</summary>
+        internal int Resealed { get; init; }
     }
 
     /// <summary>Chunks stay in the chain but are behind a tip that they were not behind before.</summary>

@@ -136,6 +136,10 @@ public sealed partial class ChainTips
     internal Hash256? FindLastBlock(Hash256 checkpoint) =>
         checkpoint == _settled.CheckpointHash ? _root.Block.Hash : FindHeader(checkpoint)?.BlockHash;
 
+    /// <summary>The last block of a proposal's chain; null if it has no chunk, and its base is unknown.</summary>
+    internal Hash256? FindLastBlock(Proposal proposal) =>
+        proposal.Checkpoints.LastOrDefault()?.BlockHash ?? FindLastBlock(proposal.Base);
+
     /// <summary>The locked or certified checkpoint that ends with a block; null for none.</summary>
     internal CheckpointHeader? FindEndingWith(Hash256 block) =>
         _nodes.GetValueOrDefault(block)?.Slot is { } slot && FindLock(slot)?.Checkpoint is { } locked

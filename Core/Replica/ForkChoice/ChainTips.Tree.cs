@@ -310,7 +310,7 @@ public sealed partial class ChainTips
                 ImmutableArray<ChainChunk> chunks = [.. slot.Select(node => node.Chunk!)];
                 _effects.Add(new ChainEffect.Pruned(slot.Key!.Value, chunks, ReasonFor(chunks, reason))
                 {
-                    IsFirstResealed = IsResealed(chunks[0]),
+                    Resealed = CountResealed(chunks[0], chain.ElementAtOrDefault(common)?.Chunk),
                 });
             }
         }
@@ -344,12 +344,25 @@ public sealed partial class ChainTips
         }
     }
 
-    /// <summary>Whether the certified, locked or landed checkpoint of a chunk's slot ends with a rival of that chunk.</summary>
-    private bool IsResealed(ChainChunk chunk) =>
-        (_landed.All.LastOrDefault(landed => landed.Skipped is null && landed.Header.Slot == chunk.Slot)?.Header
+    /// <summary>How many leading transactions of a chunk keep their place in another version of it.</summary>
+    private int CountResealed(ChainChunk chunk, ChainChunk? successor)
+    {
+        if (successor is not null)
+        {
+            return (successor.Slot, successor.Index) == (chunk.Slot, chunk.Index)
+                ? chunk.Transactions.AsSpan().CommonPrefixLength(successor.Transactions.AsSpan())
+                : 0;
+        }
+
+        // The version that ends the slot's checkpoint decides about each of them, once it is executed.
+        CheckpointHeader? header =
+            _landed.All.LastOrDefault(landed => landed.Skipped is null && landed.Header.Slot == chunk.Slot)?.Header
             ?? FindLock(chunk.Slot)?.Checkpoint
-            ?? Lineage(Views.Newest?.Proposal.Head ?? default).FirstOrDefault(one => one.Slot == chunk.Slot)) is { } header
-        && LastBlockOf(header) == chunk.Block.Number && header.BlockHash != chunk.Block.Hash;
+            ?? Lineage(Views.Newest?.Proposal.Head ?? default).FirstOrDefault(one => one.Slot == chunk.Slot);
+        return header is not null && LastBlockOf(header) == chunk.Block.Number && header.BlockHash != chunk.Block.Hash
+            ? chunk.Transactions.Length
+            : 0;
+    }
 
     /// <summary>Without another reason, a certified proposal has passed the chunks.</summary>
     private BreakReason ReasonFor(ImmutableArray<ChainChunk> chunks, BreakReason? reason) =>

@@ -4,7 +4,6 @@ using Cloud.Execution.Verification;
 using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Deposits;
 using Cloud.Protocol.Flashblocks;
-using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
 using Cloud.Replica.Chain;
@@ -36,9 +35,8 @@ internal sealed class PendingChunks(BlockTree tree, L1Inbox inbox, IChainStorage
     /// <summary>The chunk that stands on a block and has flashblocks.</summary>
     internal PendingSession? FindOn(Hash256 parent) => _sessions.Find(session => session.ParentHash == parent && session.Block is not null);
 
-    /// <summary>Whether a later slot is shown in a chunk's place, and nothing of its own slot ever was.</summary>
-    internal bool IsPassed(ChunkHeader chunk) =>
-        !_begun.Contains(chunk.Slot) && FindOn(chunk.Block.ParentHash)?.Slot > chunk.Slot;
+    /// <summary>Whether a flashblock of a recent slot has ever been taken.</summary>
+    internal bool HasBegun(ulong slot) => _begun.Contains(slot);
 
     /// <summary>The same as <see cref="FindOn"/>, where it holds together.</summary>
     internal PendingBlock? FindSoundOn(Hash256 parent) =>

@@ -27,6 +27,9 @@ internal sealed class ChunkExecutions(
     ReplicaOptions options,
     NodeJournal journal)
 {
+    private static readonly ChunkStep.Reject Overtaken =
+        new(ChunkVerdict.TimedOut, "a later slot has begun in its place");
+
     // By header, since anybody's slot can have a false header for a block. The flag of the last chunk does not count.
     private readonly Dictionary<Hash256, ChunkWork> _works = [];
 
@@ -146,10 +149,9 @@ internal sealed class ChunkExecutions(
             return new ChunkStep.Reject(ChunkVerdict.WrongLink, fault.ToString());
         }
 
-        // The members have skipped that slot. As the head, its chunk would cost the next proposer's slot too.
-        if (work.Origin == ChunkOrigin.Feed && header.Index == 0 && pending.IsPassed(header))
+        if (IsOvertaken(work, now))
         {
-            return new ChunkStep.Reject(ChunkVerdict.TimedOut, "a later slot has begun in its place");
+            return Overtaken;
         }
 
         DepositOutcome outcome = journal.IsReplaying ? L1Inbox.Nothing : inbox.Expect(tree.InHashOf(parent), header.Index, header.InHash);
@@ -231,6 +233,8 @@ internal sealed class ChunkExecutions(
     {
         switch (result)
         {
+            case VerificationResult.Valid when IsOvertaken(work, now):
+                return Overtaken;
             case VerificationResult.Valid { Chunk: var chunk }:
                 if (pending.Find(work.Header.Slot, work.Header.Index) is { IsBroken: false, Block: { IsComplete: true } shown } session && shown.Hash == work.BlockHash)
                 {
@@ -334,6 +338,12 @@ internal sealed class ChunkExecutions(
 
         return taken;
     }
+
+    /// <summary>Whether a chunk of a skipped view would, as the head, cost the next proposer its slot.</summary>
+    private bool IsOvertaken(ChunkWork work, DateTimeOffset now) => work is { IsAgreed: false, Header: var chunk }
+        && pending.FindOn(chunk.Block.ParentHash)?.Slot is { } shown && shown > chunk.Slot
+        && now <= timetable.SyncedDeadline(shown)
+        && (now > timetable.SyncedDeadline(chunk.Slot) || (chunk.Index == 0 && !pending.HasBegun(chunk.Slot)));
 
     private bool IsProven(ChunkWork work) => work.IsAgreed && tree.Tips.Landed.Any(landed =>
         landed is { Skipped: null, ProvenIn: not null }

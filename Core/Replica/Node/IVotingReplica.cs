@@ -58,6 +58,9 @@ internal interface IVotingReplica : IReplicaReader
     Task<ImmutableArray<Hash256>> FindValidAsync(
         ImmutableArray<Proposal> proposals, ImmutableArray<CheckpointHeader> closed, ulong overdueBefore);
 
+    /// <summary>Whether a proposal that was found valid here would displace a slot, so that none attests it.</summary>
+    ValueTask<bool> IsContestedAsync(ulong slot);
+
     /// <summary>Why a member may not vote for a proposal's content now, for the log; null if it may.</summary>
     Task<string?> FindFaultAsync(Proposal proposal, ulong overdueBefore);
 

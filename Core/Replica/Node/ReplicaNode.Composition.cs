@@ -39,6 +39,7 @@ public sealed partial class ReplicaNode
     private readonly ChunkVerdicts _verdicts;
     private readonly SecondExecutions _second;
     private readonly CheckpointBook _checkpoints;
+    private readonly OvertakenProposals _overtaken;
     private readonly ChunkExecutions _chunks;
     private readonly FlashblockNews _news;
     private readonly ChainEngine _engine;
@@ -114,6 +115,7 @@ public sealed partial class ReplicaNode
         _verdicts = new ChunkVerdicts(_turns);
         _second = new SecondExecutions(_tree, pending, inbox, Rules, _verifier, _verdicts, _turns, _secondLane);
         _checkpoints = new CheckpointBook(_tree, consensus, Rules, _turns, _second);
+        _overtaken = new OvertakenProposals(_tree, pending, consensus);
         _second.Progressed += _checkpoints.Answer;
 
         // Settling. Compaction keeps the flashblocks that this node may have signed.

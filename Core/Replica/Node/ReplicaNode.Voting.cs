@@ -51,14 +51,21 @@ public sealed partial class ReplicaNode
 
     Task<ImmutableArray<Hash256>> IVotingReplica.FindValidAsync(
         ImmutableArray<Proposal> proposals, ImmutableArray<CheckpointHeader> closed, ulong overdueBefore) =>
-        _turns.AskAsync<ImmutableArray<Hash256>>(_ =>
-        [
-            .. proposals.Where(proposal => FindFault(proposal, overdueBefore) is null)
-                .Select(static proposal => proposal.Hash),
-            .. closed.Where(header => _tree.Tips.FindLastBlock(header.Parent) is { } below
-                    && _checkpoints.Check(header, below) is CheckpointCheck.Valid)
-                .Select(static header => header.Hash),
-        ]);
+        _turns.AskAsync<ImmutableArray<Hash256>>(now =>
+        {
+            Proposal[] valid = [.. proposals.Where(proposal => FindFault(proposal, overdueBefore) is null)];
+            _overtaken.Approve(valid, now);
+            return
+            [
+                .. valid.Select(static proposal => proposal.Hash),
+                .. closed.Where(header => _tree.Tips.FindLastBlock(header.Parent) is { } below
+                        && _checkpoints.Check(header, below) is CheckpointCheck.Valid)
+                    .Select(static header => header.Hash),
+            ];
+        });
+
+    async ValueTask<bool> IVotingReplica.IsContestedAsync(ulong slot) =>
+        _overtaken.MayContest(slot) && await _turns.AskAsync(now => _overtaken.Contests(slot, now));
 
     Task<string?> IVotingReplica.FindFaultAsync(Proposal proposal, ulong overdueBefore) =>
         _turns.AskAsync(_ => FindFault(proposal, overdueBefore));
@@ -88,7 +95,9 @@ public sealed partial class ReplicaNode
             below = header.BlockHash;
         }
 
-        return Conflicts(proposal, overdueBefore) ? "it leaves out a chunk or a flashblock that is shown here" : null;
+        return Conflicts(proposal, overdueBefore) ? "it leaves out a chunk or a flashblock that is shown here"
+            : _overtaken.Displaces(proposal) ? "a later slot has begun here on another block"
+            : null;
     }
 
     private string? FindFault(CheckpointHeader header, Hash256? below, CheckpointHeader? shorter) =>
@@ -111,8 +120,7 @@ public sealed partial class ReplicaNode
     // Rule 4: until a slot's sync deadline, no proposal may leave out what the node shows of that slot.
     private bool Conflicts(Proposal proposal, ulong overdueBefore)
     {
-        Hash256 head = proposal.Checkpoints.LastOrDefault()?.BlockHash
-            ?? _tree.Tips.FindLastBlock(proposal.Base) ?? default;
+        Hash256 head = _tree.Tips.FindLastBlock(proposal) ?? default;
         return _tree.Chain.Any(block => block is { Proposal.Header: var chunk }
                 && block.Number > _tree.Tips.Tips.Locked.Number && IsDecided(chunk.Slot, chunk.Index)
                 && !_tree.Tips.IsAncestor(block.Hash, head))

@@ -405,11 +405,11 @@ public sealed class TransactionStatuses
         {
             lowest = Math.Min(lowest, chunk.Block.Number);
             _landings.Remove(chunk.Block.Hash);
-            foreach (Hash256 transaction in chunk.Transactions)
+            foreach ((int index, Hash256 transaction) in chunk.Transactions.Index())
             {
                 if (_entries.TryGetValue(transaction, out Entry entry)
                     && entry.Status.Level > TransactionStatus.Pending.Instance.Level
-                    && !(pruned.IsFirstResealed && chunk == pruned.Chunks[0] && Reopen(transaction, entry)))
+                    && !(index < pruned.Resealed && chunk == pruned.Chunks[0] && Reopen(transaction, entry)))
                 {
                     Set(transaction, TransactionStatus.Pending.Instance, pruned.Reason, now);
                 }
@@ -423,7 +423,7 @@ public sealed class TransactionStatuses
         }
     }
 
-    /// <summary>An attested flashblock can outlive its chunk, if the committee has sealed that one earlier.</summary>
+    /// <summary>An attested flashblock can outlive its chunk, if the committee ends that at another flashblock.</summary>
     /// <returns>Whether the promise is open again, until the chunk's other version decides it.</returns>
     private bool Reopen(in Hash256 transaction, Entry entry)
     {
