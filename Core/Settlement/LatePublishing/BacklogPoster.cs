@@ -37,6 +37,9 @@ public sealed class BacklogPoster(
     private ulong? _singlyThrough;
     private volatile bool _isSending;
 
+    // Since when, in L1's Unix seconds, it has waited to post on a tip. The turn outlasts the slot that gave it.
+    private (Hash256 Tip, ulong Since)? _turn;
+
     /// <summary>Whether a posting was in L1's mempool at the last step.</summary>
     public bool IsSending => _isSending;
 
@@ -122,7 +125,13 @@ public sealed class BacklogPoster(
             first.Slot <= _singlyThrough ? (1, true) : PostingPlan.Next(CollectionsMarshal.AsSpan(items));
 
         // A posting with room left grows while those before it are in flight.
-        if ((!isFull && !chain.IsEmpty) || !(isCalled || IsDue(waiting, items, chain, view)))
+        if ((!isFull && !chain.IsEmpty) || !(isCalled || IsDue(first.Slot, items, view)))
+        {
+            _turn = null;
+            return false;
+        }
+
+        if (chain.IsEmpty && !isCalled && AwaitsOthers(first, ledger, view))
         {
             return false;
         }
@@ -206,8 +215,27 @@ public sealed class BacklogPoster(
     private bool IsOurs(CheckpointHeader next, PublicationLedger ledger, WatcherView view, bool isCalled) =>
         !ledger.Queue.Any(
             queued => queued.Job.Checkpoint == next.Hash && !publisher.Queue.HasExpired(queued.Job, view.Head))
-        && (isCalled || ledger.Knows(next.Hash)
+        && (isCalled || ledger.Knows(next.Hash) || _turn?.Tip == next.Parent
             || (options.Clock.SlotAt(view.Head.Timestamp) is { } current && options.IsTurn(current, next.Slot)));
+
+    /// <summary>Whether another installation comes first with a due posting.</summary>
+    /// <remarks>
+    /// It is due for all at once, and nobody repays the loser of a race. So they post half a slot apart: whoever has
+    /// posted L1's tip and may have more in flight, then the oldest checkpoint's proposer, then the rest.
+    /// </remarks>
+    private bool AwaitsOthers(CheckpointHeader next, PublicationLedger ledger, WatcherView view)
+    {
+        PostedCheckpoint tip = view.State.Pending;
+        (ulong now, ulong gap) = (view.Head.Timestamp, options.Clock.SlotDuration / 2);
+        if (tip.Number > 0 && now < tip.Timestamp + gap)
+        {
+            return !ledger.Lanes.SelectMany(static lane => lane.Items)
+                .Any(item => item.Attempts.Any(attempt => attempt.Hash == tip.Transaction));
+        }
+
+        _turn = _turn?.Tip == next.Parent ? _turn : (next.Parent, now);
+        return !options.Proposes(next.Slot) && now < _turn!.Value.Since + gap;
+    }
 
     private bool HasRoom(PostingChain chain, PublicationLedger ledger)
     {
@@ -218,23 +246,12 @@ public sealed class BacklogPoster(
     }
 
     /// <summary>An unlocked checkpoint can only land in its window, and needs all below it on L1 for that.</summary>
-    private bool IsDue(
-        List<LockCertificate> waiting, List<PostingPlan.Item> items, PostingChain chain, WatcherView view)
+    private bool IsDue(ulong first, List<PostingPlan.Item> items, WatcherView view)
     {
-        ulong first = waiting[0].Checkpoint.Slot;
-        (ulong now, ulong block) = (view.Head.Timestamp, publisher.Options.Policy.L1BlockTime);
-        if (publisher.Options.CurrentWait is not { } wait || first <= _singlyThrough
-            || (Backlog.FirstUnlockedSlot is { } unlocked && wait.IsLockOverdue(unlocked, now + block)))
-        {
-            return true;
-        }
-
-        // The wait ends for all installations at once, and nobody repays the loser of a race. So all but the
-        // proposer's own post only what was due a slot ago.
-        ulong at = chain.IsEmpty && !options.Proposes(first) ? now - options.Clock.SlotDuration : now;
-        int begun = waiting.Take(items.Count).Count(held => options.Clock.StartOf(held.Checkpoint.Slot) <= at);
-        return view.State.Pending.Timestamp <= at && (wait.IsOverdue(first, at + block) || (
-            publisher.Market is { } market && PostingPlan.HasPaid(CollectionsMarshal.AsSpan(items)[..begun], market)));
+        ulong next = view.Head.Timestamp + publisher.Options.Policy.L1BlockTime;
+        return publisher.Options.CurrentWait is not { } wait || first <= _singlyThrough || wait.IsOverdue(first, next)
+            || (Backlog.FirstUnlockedSlot is { } unlocked && wait.IsLockOverdue(unlocked, next))
+            || (publisher.Market is { } market && PostingPlan.HasPaid(CollectionsMarshal.AsSpan(items), market));
     }
 
     /// <summary>Reads each checkpoint once. The list ends with the first one whose data is missing.</summary>

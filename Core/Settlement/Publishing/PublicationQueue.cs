@@ -46,6 +46,11 @@ public sealed class PublicationQueue
     {
         ArgumentNullException.ThrowIfNull(request);
         PublicationPayload payload = request.Payload;
+        if (payload.Parts > 0 && payload.VersionedHashes.Length != payload.Blobs.Length)
+        {
+            throw new ArgumentException("A payload of several transactions needs its blobs' hashes.", nameof(request));
+        }
+
         Hash256 checkpoint = payload.Header.Hash;
         bool isKept = false;
         for (int attempt = 1; ; attempt++)

@@ -2,7 +2,6 @@ using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Costs;
-using Cloud.Settlement.Deployment;
 using Cloud.Settlement.LatePublishing;
 using Cloud.Settlement.Publishing;
 using Cloud.Settlement.Slashing;
@@ -92,10 +91,8 @@ public sealed class BacklogPosterTests
         await using BacklogScene scene = await BacklogScene.StartAsync();
         LockedCheckpoint[] locked = await scene.LockAllAsync(1, 1, 1);
         await scene.WorkAsync();
-        LatePublication first = LatePublication.Of(locked[0], scene.View.State, scene.Clock)!;
-        await scene.AsStrangerAsync(async caller => Assert.IsType<ContractCallOutcome.Mined>(
-            await new LockedCheckpointPoster(caller, TestKeys.Signer("stranger"), scene.Rollup.Context)
-                .PostAsync(first, Cancel)));
+        await scene.PostAsStrangerAsync(locked[0]);
+        await scene.GoToSlotAsync(5);
         await scene.WorkAsync();
 
         await scene.AsStrangerAsync(static _ => Task.CompletedTask);
@@ -168,25 +165,47 @@ public sealed class BacklogPosterTests
         Assert.Empty(scene.Alarms);
     }
 
-    [Fact]
-    public async Task Another_operator_posts_a_slot_after_the_wait_has_ended_and_so_races_nobody()
+    [Theory]
+    [InlineData("waited")]
+    [InlineData("paid")]
+    [InlineData("unlocked")]
+    public async Task Another_operator_leaves_the_proposer_half_a_slot_whatever_has_ended_the_wait(string cause)
     {
         await using BacklogScene scene = await BacklogScene.StartAsync();
-        scene.Restart(maxDelay: 4 * BacklogScene.Slot, proposesFrom: 3);
+        scene.Restart(maxDelay: (cause == "waited" ? 4 : 20U) * BacklogScene.Slot, proposesFrom: 1);
         scene.Lock(scene.Build(0));
+        await scene.GoToSlotAsync(2);
+        await scene.WorkAsync();
         await scene.GoToSlotAsync(3);
-        await scene.WorkAsync();
-        Assert.Empty(scene.Steps);
-        await scene.GoToSlotAsync(4);
-        Assert.Equal(1, await scene.DrainAsync(1));
 
-        // This one has paid for itself, but its proposer could not post it before its parent.
-        scene.Earned = Plenty;
-        scene.Lock(scene.Build(2));
-        await scene.WorkAsync();
-        Assert.Single(scene.Steps.OfType<BacklogStep.Queued>());
-        await scene.GoToSlotAsync(5);
-        Assert.InRange(await scene.DrainAsync(2), 1, 2);
+        scene.Earned = cause == "paid" ? Plenty : default;
+        scene.FirstUnlockedSlot = cause == "unlocked" ? 2 : null;
+        scene.Lock(scene.Build(1));
+
+        Assert.Equal(3 + 1, await scene.DrainAsync(2));
+    }
+
+    [Fact]
+    public async Task An_operator_that_has_just_posted_goes_on_before_the_next_proposer()
+    {
+        await using BacklogScene scene = await BacklogScene.StartAsync();
+        scene.Restart(proposesFrom: 2);
+        await scene.LockAllAsync(1);
+        await scene.DrainAsync(1);
+
+        scene.Lock(scene.Build(1));
+
+        Assert.Equal(1, await scene.DrainAsync(2));
+    }
+
+    [Fact]
+    public async Task The_proposer_leaves_half_a_slot_to_an_operator_that_may_be_draining_the_backlog()
+    {
+        await using BacklogScene scene = await BacklogScene.StartAsync();
+        LockedCheckpoint[] locked = await scene.LockAllAsync(1, 1);
+        await scene.PostAsStrangerAsync(locked[0]);
+
+        Assert.Equal(3 + 1, await scene.DrainAsync(2));
     }
 
     [Fact]

@@ -183,6 +183,11 @@ internal sealed class BacklogScene : IAsyncDisposable, IBacklog, ILockedCheckpoi
         await PollAsync();
     }
 
+    public Task PostAsStrangerAsync(LockedCheckpoint checkpoint) =>
+        AsStrangerAsync(async caller => Assert.IsType<ContractCallOutcome.Mined>(
+            await new LockedCheckpointPoster(caller, TestKeys.Signer("stranger"), Rollup.Context)
+                .PostAsync(LatePublication.Of(checkpoint, View.State, Clock)!, Cancel)));
+
     /// <summary>What publisher and poster do between two L1 blocks.</summary>
     public async Task WorkAsync()
     {
