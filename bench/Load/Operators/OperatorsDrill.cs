@@ -57,6 +57,13 @@ internal sealed class OperatorsDrill(
         {
             seconds, tps, faults, down, cutAt, cutFor, ingest, driven,
         };
+        command.Validators.Add(arguments =>
+        {
+            if (arguments.GetValue(driven) && Environment.GetEnvironmentVariable("DRIVEN_CLOCK") is null)
+            {
+                arguments.AddError("--driven needs the driver that ./load.sh starts.");
+            }
+        });
         command.SetAction((arguments, cancellation) =>
         {
             string[] chosen = arguments.GetRequiredValue(faults);
