@@ -30,11 +30,13 @@ internal sealed class BookingRounds
     private readonly OwnAccounts _own;
     private readonly Address? _treasury;
     private ulong? _doneAt;
+    private bool _areRepaymentsDue;
 
     public BookingRounds(ReplicaNode replica, RollupL1 l1, ITenantStore store, KeyBalances balances, OwnAccounts own)
     {
         (_l1, _store, _balances, _own) = (l1, store, balances, own);
         _treasury = VaultContract.TreasuryOf(replica.Genesis);
+        _areRepaymentsDue = _treasury is not null;
         L1CostReader costs = new(l1.Watcher.Client, replica.Genesis.Rollup);
         _payments = new FinalPayments(l1.Watcher.Client, costs);
         _checkpoints = new FinalCheckpoints(replica, l1.Watcher, costs, own);
@@ -69,20 +71,21 @@ internal sealed class BookingRounds
         BookFinal entries = new(at, payments, page.Checkpoints, page.Next, [.. ReadKeys()], _own.IsFounder);
         await _store.ExecuteAsync(entries, token);
         bool hasMore = payments.Length == FinalPayments.MaxPerRound || page.Next - next == FinalCheckpoints.MaxPerRound;
-        _doneAt = hasMore ? null : final;
 
         // Repayments are rare, and the treasury has their totals, so one reading for each proof is enough. A new key
         // is read at each final block until that succeeds, because only what it gets afterwards is this installation's.
         Address[] known = [.. books.Repayments?.ToKeys.Keys.Select(static key => Address.Parse(key)) ?? []];
         Address[] keys = [.. known.Union(_own.Payers)];
-        bool isDue = page.Next > next;
-        if (_treasury is { } treasury && (isDue || keys.Length > known.Length)
+        _areRepaymentsDue |= _treasury is not null && page.Next > next;
+        if (_treasury is { } treasury && (_areRepaymentsDue || keys.Length > known.Length)
             && (await ReadRepaidAsync(treasury, keys, final, token)).TryGet(out RepaidTotals? totals, out failure))
         {
             await _store.ExecuteAsync(new BookRepayments(at, totals, _own.IsFounder), token);
+            _areRepaymentsDue = false;
         }
 
-        return isDue ? failure : null;
+        _doneAt = hasMore || _areRepaymentsDue ? null : final;
+        return _areRepaymentsDue ? failure : null;
     }
 
     private async Task<L1Result<RepaidTotals>> ReadRepaidAsync(
