@@ -28,6 +28,9 @@ internal sealed class GuestNode(RollupHostOptions options, IL1Client l1)
     private volatile HostedCondition? _condition;
     private volatile RollupHost? _host;
 
+    // The contract refused the registration at the last attempt, and none that was signed can still be mined.
+    private volatile bool _isRefused;
+
     /// <summary>Whether this run is a member's.</summary>
     internal bool Signs { get; private set; }
 
@@ -37,11 +40,19 @@ internal sealed class GuestNode(RollupHostOptions options, IL1Client l1)
     /// <summary>Why it is not yet what the customer has asked for; null if it is.</summary>
     internal HostedCondition? Condition => _condition;
 
+    /// <summary>What the host should know before it keeps paying for the node.</summary>
+    internal string[] Warnings => _keys.Signers.Any() && !_deployment.Genesis.UnbackedEther.IsZero
+        ? ["The rollup's block 0 funds accounts, so it collects no fees and repays no member."]
+        : [];
+
     private string Folder => options.DataFolder;
 
     private string Journal => Path.Combine(Folder, StakeOrder.JournalFile);
 
     private bool HasStake => _validators.Any(static one => one.Validator.Status != RegistrationStatus.None);
+
+    /// <summary>Whether L1's newest block has the validator that the host pays for.</summary>
+    private bool IsRegistered => _validators[0].Validator.Status != RegistrationStatus.None;
 
     /// <summary>Chooses the role of this run.</summary>
     internal async Task OpenAsync(CancellationToken token)
@@ -85,9 +96,9 @@ internal sealed class GuestNode(RollupHostOptions options, IL1Client l1)
                 {
                     _condition = new("stuck", order.Failure);
                 }
-                else if (hasCaughtUp)
+                else if (hasCaughtUp || File.Exists(Journal))
                 {
-                    await PayAsync(order, token).ConfigureAwait(false);
+                    await PayAsync(order, hasCaughtUp, token).ConfigureAwait(false);
                     await ReadAsync(_validators, token).ConfigureAwait(false);
                     _ = UpdateOrder();
                 }
@@ -115,7 +126,7 @@ internal sealed class GuestNode(RollupHostOptions options, IL1Client l1)
             await ReadAsync([], token).ConfigureAwait(false);
             return Array.Find(_validators, static one => one.MustSign) is { } seated
                 ? $"Its validator {seated.Validator.Address} must still sign: {seated.Describe()}."
-                : StakeOrder.Load(Folder) is { Failure: null } && File.Exists(Journal)
+                : StakeOrder.Load(Folder) is { Failure: null } && File.Exists(Journal) && !_isRefused
                     ? "Its validator is being registered."
                     : null;
         }
@@ -170,7 +181,7 @@ internal sealed class GuestNode(RollupHostOptions options, IL1Client l1)
     private StakeOrder? UpdateOrder()
     {
         StakeOrder? order = StakeOrder.Load(Folder);
-        if (order is null || order.IsMined == (_validators[0].Validator.Status != RegistrationStatus.None))
+        if (order is null || order.IsMined == IsRegistered)
         {
             return order;
         }
@@ -203,48 +214,95 @@ internal sealed class GuestNode(RollupHostOptions options, IL1Client l1)
         List<StepPayment> sent = await StepPayment.ReadAsync(l1, Journal, registration, token).ConfigureAwait(false);
 
         // Without any, somebody else has registered the key, and the host owes no stake.
-        return sent.Count == 0 ? order.IsMined : sent.Exists(static payment => payment.IsFinal);
+        return sent.Count == 0
+            ? order.IsMined
+            : sent.Exists(payment => payment.IsFinal && (payment.Receipt?.Succeeded ?? IsRegistered));
     }
 
     /// <summary>The journal has each step before L1 does, so no repetition and no other key pays one twice.</summary>
-    private async Task PayAsync(StakeOrder order, CancellationToken token)
+    private async Task PayAsync(StakeOrder order, bool hasCaughtUp, CancellationToken token)
     {
-        L1Request[] steps = await order.StepsAsync(_deployment, _keys, token).ConfigureAwait(false);
-        List<L1Request> own = [];
-        foreach (L1Request step in steps)
+        List<(L1Request Step, List<StepPayment> Sent)> steps = [];
+        foreach (L1Request step in await order.StepsAsync(_deployment, _keys, token).ConfigureAwait(false))
         {
-            List<StepPayment> sent = await StepPayment.ReadAsync(l1, Journal, step, token).ConfigureAwait(false);
-            if (sent.Find(payment => payment.Payer != options.Payer.Address) is not { } former)
-            {
-                own.Add(step);
-            }
-            else if (StopsAt(order, step, former.ForOtherPayer()))
+            steps.Add((step, await StepPayment.ReadAsync(l1, Journal, step, token).ConfigureAwait(false)));
+        }
+
+        // The newest first: a join must not end for an earlier step while its registration can still be mined.
+        foreach ((L1Request step, List<StepPayment> sent) in Enumerable.Reverse(steps))
+        {
+            if (sent.Find(IsFormer) is { } former && StopsAt(order, step, former.ForOtherPayer()))
             {
                 return;
             }
         }
 
-        if (await order.CheckAsync(l1, steps[^1], options.Payer.Address, token).ConfigureAwait(false) is { } refused)
+        // A pending step holds up all payments of the host, so it goes on even if the node has fallen behind.
+        L1Request[] due =
+        [
+            .. from one in steps
+            where !one.Sent.Exists(IsFormer) && (hasCaughtUp || one.Sent.Exists(static payment => payment.IsPending))
+            select one.Step,
+        ];
+        if (due is [])
         {
-            _condition = new("stuck", $"{refused.What} {refused.Remedy}");
-            await AbandonAsync(token).ConfigureAwait(false);
             return;
         }
 
-        L1Sender payer = new(l1, options.Payer, _deployment.L1ChainId, MineLimit, ReceiptPoll, TimeProvider.System)
+        // Another join's pending registration can take the seat, and no simulation would show it.
+        L1Sender payer = OpenPayer(order);
+        if (!steps.SelectMany(static one => one.Sent).Any(static payment => payment.IsPending)
+            && await payer.AwaitPendingAsync(MineLimit, token).ConfigureAwait(false) is { } behind)
+        {
+            _ = StopsAt(order, due[0], behind);
+            return;
+        }
+
+        // It asks again with the next poll, which also notices a registration that is mined meanwhile.
+        if (!await options.JoinTurn.WaitAsync(0, token).ConfigureAwait(false))
+        {
+            ShowStep("waiting for another join's payments");
+            return;
+        }
+
+        try
+        {
+            FleetChange.Refused? refused =
+                await order.CheckAsync(l1, steps[^1].Step, payer.Address, token).ConfigureAwait(false);
+            _isRefused = refused is not null && steps[^1].Sent.TrueForAll(static payment => payment.IsFinal);
+            _condition = refused is null ? _condition : new("stuck", $"{refused.What} {refused.Remedy}");
+            await (refused is null ? SendAsync(order, payer, due, token) : AbandonAsync(token)).ConfigureAwait(false);
+        }
+        finally
+        {
+            options.JoinTurn.Release();
+        }
+    }
+
+    private bool IsFormer(StepPayment payment) => payment.Payer != options.Payer.Address;
+
+    private L1Sender OpenPayer(StakeOrder order) =>
+        new(l1, options.Payer, _deployment.L1ChainId, MineLimit, ReceiptPoll, TimeProvider.System)
         {
             FeeCap = order.Budget.FeeCap,
             Journal = SendJournal.Open(Journal, options.PayerTurn),
+            SendsAlone = true,
         };
-        foreach (L1Request step in own)
+
+    private async Task SendAsync(StakeOrder order, L1Sender payer, L1Request[] steps, CancellationToken token)
+    {
+        foreach (L1Request step in steps)
         {
-            _condition = _condition is { Reason: not null } ? _condition : new("starting", Step: step.Name);
+            ShowStep(step.Name);
             if (StopsAt(order, step, await payer.SendAsync(step, token).ConfigureAwait(false)))
             {
                 return;
             }
         }
     }
+
+    private void ShowStep(string step) =>
+        _condition = _condition is { Reason: not null } ? _condition : new("starting", Step: step);
 
     /// <summary>Reports a step that is not mined; false if it is.</summary>
     private bool StopsAt(StakeOrder order, L1Request step, SenderOutcome outcome)

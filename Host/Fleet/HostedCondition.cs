@@ -16,6 +16,9 @@ internal sealed record HostedCondition(string State, string? Reason = null, stri
     private static readonly string[] Passing =
         ["silo", SyncWatch.Name, SyncRules.Rebuilding.Name, SyncWatch.RestoreIncomplete.Name];
 
+    /// <summary>The keys of a running node that need ETH, which is the host's to send.</summary>
+    internal string[] Warnings { get; private init; } = [];
+
     internal static async Task<HostedCondition> OfAsync(HostedState state)
     {
         if (state is not HostedState.Running running)
@@ -43,9 +46,13 @@ internal sealed record HostedCondition(string State, string? Reason = null, stri
             .Where(static entry => entry.Value.Status == HealthStatus.Unhealthy).SelectMany(ReasonsOf)];
         string[] lasting = [.. all.Where(one => !Passing.Contains(one.Name) && !(hasLinks && one.Name == "peers"))
             .Select(static one => $"{one.Name}: {one.Cause} {one.Remedy}".TrimEnd())];
+        IEnumerable<string> dry = from entry in report.Entries.Values
+                                  from alarm in AlarmHealthCheck.AlarmsIn(entry.Data)
+                                  where alarm.Kind == NodeAlarms.KeyUnderfunded
+                                  select $"{alarm.Cause} {alarm.Remedy}";
         return lasting.Length > 0 ? new("stuck", string.Join(' ', lasting))
             : all.Length > 0 ? new("starting", Step: all.MaxBy(static one => one.Remedy.Length).Cause)
-            : new(RollupDocument.Running);
+            : new(RollupDocument.Running) { Warnings = [.. dry] };
     }
 
     private static IEnumerable<(string, string, string)> ReasonsOf(KeyValuePair<string, HealthReportEntry> entry) =>

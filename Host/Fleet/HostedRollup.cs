@@ -78,6 +78,8 @@ internal sealed class HostedRollup(string name, RollupHostOptions options, Semap
     /// <summary>Where requests for it go; null while it does not run.</summary>
     internal Uri? Address => (_state as HostedState.Running)?.Address;
 
+    private bool HasChain => Directory.Exists(Path.Combine(Folder, RollupNode.ReplicaFolder));
+
     internal void Start()
     {
         DutyLoop life = new(
@@ -107,7 +109,7 @@ internal sealed class HostedRollup(string name, RollupHostOptions options, Semap
         if (_state is not HostedState.Running running)
         {
             // Without a chain in its folder it has promised nothing here.
-            return Directory.Exists(Path.Combine(Folder, RollupNode.ReplicaFolder))
+            return HasChain
                 ? new FleetChange.Refused($"The rollup {name} does not run, so it cannot be drained.", Force)
                 : await drained().ConfigureAwait(false);
         }
@@ -233,15 +235,18 @@ internal sealed class HostedRollup(string name, RollupHostOptions options, Semap
         await (guest?.OpenAsync(_ended.Token) ?? Task.CompletedTask).ConfigureAwait(false);
         Guest = guest;
         RollupHostOptions own = terms.ApplyTo(options, guest?.Signs ?? true);
+
+        // A new guest downloads a snapshot from its customer's peers, which must not hold up the others' starts.
+        SemaphoreSlim? permits = guest is null || HasChain ? starts : null;
         RollupHost host;
-        await starts.WaitAsync(_ended.Token).ConfigureAwait(false);
+        await (permits?.WaitAsync(_ended.Token) ?? Task.CompletedTask).ConfigureAwait(false);
         try
         {
             host = await RollupHost.StartAsync(own, _ended.Token).ConfigureAwait(false);
         }
         finally
         {
-            starts.Release();
+            permits?.Release();
         }
 
         await using (host.ConfigureAwait(false))

@@ -90,7 +90,7 @@ internal sealed record RollupDocument(
             condition.Reason,
             condition.Step is { } step ? new CreationProgress(0, 0, step) : null,
             UrlsOf(rollup.Name, request),
-            fleet.WarningsOf(rollup))
+            [.. fleet.WarningsOf(rollup), .. condition.Warnings, .. guest?.Warnings ?? []])
         {
             Role = !rollup.IsGuest ? "founder" : guest?.Signs == true ? "member" : "follower",
             Validators =

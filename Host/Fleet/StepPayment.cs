@@ -10,8 +10,9 @@ namespace Cloud.Host.Fleet;
 /// <param name="Payer">The host's key at that time.</param>
 /// <param name="Nonce">That of all its bids.</param>
 /// <param name="Receipt">Of the bid that is mined; null if L1 gives none.</param>
-/// <param name="IsFinal">Whether it has succeeded in a final block.</param>
-internal sealed record StepPayment(Address Payer, ulong Nonce, L1Receipt? Receipt, bool IsFinal)
+/// <param name="IsPending">Whether no block has used its nonce.</param>
+/// <param name="IsFinal">Whether a final block has used its nonce.</param>
+internal sealed record StepPayment(Address Payer, ulong Nonce, L1Receipt? Receipt, bool IsPending, bool IsFinal)
 {
     /// <summary>Reads the payments of all payers.</summary>
     /// <exception cref="IOException">L1 does not answer.</exception>
@@ -27,11 +28,18 @@ internal sealed record StepPayment(Address Payer, ulong Nonce, L1Receipt? Receip
             L1Receipt? receipt = null;
             foreach (LaneAttempt bid in item.Attempts.Where(static one => one is { IsCancel: false, Hash: not null }))
             {
-                receipt ??= (await l1.GetReceiptAsync(bid.Hash!.Value, token).ConfigureAwait(false)).OrThrow();
+                receipt ??= await FindReceiptAsync(l1, bid.Hash!.Value, token).ConfigureAwait(false);
             }
 
-            bool isFinal = receipt is { Succeeded: true } && receipt.BlockNumber <= final?.Number;
-            payments.Add(new(payer, item.Nonce, receipt, isFinal));
+            // An endpoint may lack the state of the final block, which a pending payment must not need.
+            bool isPending = receipt is null && !await IsUsedAsync(BlockTag.Latest).ConfigureAwait(false);
+            bool isFinal = !isPending && final is not null && (receipt is null
+                ? await IsUsedAsync(BlockTag.Of(final.Number)).ConfigureAwait(false)
+                : receipt.BlockNumber <= final.Number);
+            payments.Add(new(payer, item.Nonce, receipt, isPending, isFinal));
+
+            async Task<bool> IsUsedAsync(BlockTag block) =>
+                (await l1.GetNonceAsync(payer, block, token).ConfigureAwait(false)).OrThrow() > item.Nonce;
         }
 
         return payments;
@@ -41,6 +49,11 @@ internal sealed record StepPayment(Address Payer, ulong Nonce, L1Receipt? Receip
     /// <remarks>It counts only when final: no nonce keeps the other key's registration behind this funding.</remarks>
     internal SenderOutcome ForOtherPayer() => Receipt switch
     {
+        null when IsFinal => new SenderOutcome.NotSent(
+            Invariant($"the former payer {Payer} has used its nonce {Nonce}, and L1 gives no receipt of this step."))
+        {
+            IsNonceTaken = true,
+        },
         null => new SenderOutcome.NotSent(
             Invariant($"the former payer {Payer} has sent it with nonce {Nonce}, and L1 gives no receipt. ")
             + "It is not paid twice, and the join resumes if it is mined. Otherwise start the host with that key. "
@@ -50,4 +63,10 @@ internal sealed record StepPayment(Address Payer, ulong Nonce, L1Receipt? Receip
         _ => new SenderOutcome.NotSent(
             $"the former payer {Payer} has paid it. The join resumes when {Receipt.TransactionHash} is final on L1."),
     };
+
+    private static async Task<L1Receipt?> FindReceiptAsync(IL1Client l1, Hash256 hash, CancellationToken token) =>
+        await l1.GetReceiptAsync(hash, token).ConfigureAwait(false) is var found
+        && found is L1Result<L1Receipt?>.Failed { Failure: L1Failure.Refused { IsPruned: true } }
+            ? null
+            : found.OrThrow();
 }

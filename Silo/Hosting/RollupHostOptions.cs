@@ -1,6 +1,7 @@
 using Cloud.Deployment.Checklists;
 using Cloud.Gateway.Operators;
 using Cloud.Protocol.Primitives;
+using Cloud.Settlement.BlobStores;
 using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Keys;
 using Cloud.Settlement.L1;
@@ -103,11 +104,15 @@ public sealed record RollupHostOptions
     /// <summary>Opens the connections to peers and builder that a customer has named; null for any address.</summary>
     internal Func<SocketsHttpConnectionContext, CancellationToken, ValueTask<Stream>>? Connect { get; init; }
 
+    /// <summary>Lets a host's joins check and pay one at a time, so that no two pay for the same seat.</summary>
+    internal SemaphoreSlim JoinTurn { get; init; } = new(1);
+
     /// <summary>Which API keys may use <see cref="Payer"/>.</summary>
     internal PayerAccess PayerAccess { get; init; } = PayerAccess.Usual;
 
     /// <summary>The validators that all nodes of this process have in a rollup; null for a single node.</summary>
     internal Func<Address, IEnumerable<Address>>? HostValidators { get; init; }
 
-    internal Checklist ChecklistOn(IL1Client l1) => new(l1, L1, Blobs is not null);
+    internal Checklist ChecklistOn(IL1Client l1) =>
+        new(l1, L1, Blobs is not null && BlobStoreAddress.IsOutside(Blobs, DataFolder));
 }

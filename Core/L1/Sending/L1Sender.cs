@@ -70,6 +70,11 @@ public sealed class L1Sender
     /// <summary>Told before each time that a transaction is sent; null for nobody. It must not block.</summary>
     public Action<SentTransaction>? Sending { get => _manager.Sending; init => _manager.Sending = value; }
 
+    /// <summary>
+    /// Whether a request waits unsigned for the key's pending ones, so that <see cref="ReplaceAsync"/> can reach it.
+    /// </summary>
+    internal bool SendsAlone { get; init; }
+
     private PublishingPolicy Bounds => FeeCap is { } ceiling ? Policy with { MaxFeeCap = ceiling } : Policy;
 
     /// <summary>The gas that a transaction may have at present, so that no node finds that it could cost too much.</summary>
@@ -121,22 +126,11 @@ public sealed class L1Sender
         Journal.InTurnAsync(async () =>
         {
             SenderOutcome.NotSent? refusal = await FinishOtherAsync(request, cancellationToken).ConfigureAwait(false);
-            if (refusal is not null || Journal.Unfinished is not null)
-            {
-                return refusal;
-            }
 
             // The journal lacks what another process has sent, such as this one before a restart.
-            if (!(await _client.GetNonceAsync(Address, BlockTag.Pending, cancellationToken).ConfigureAwait(false))
-                    .TryGet(out ulong pending, out L1Failure? failure)
-                || !(await _client.GetNonceAsync(Address, BlockTag.Latest, cancellationToken).ConfigureAwait(false))
-                    .TryGet(out ulong mined, out failure))
-            {
-                return SendRefusals.Of(failure, Address);
-            }
-
-            return pending <= mined ? null : new SenderOutcome.NotSent(
-                $"The earlier transaction of {Address} with nonce {mined} is not mined yet. Try again when it is.");
+            return refusal is not null || Journal.Unfinished is not null
+                ? refusal
+                : await AwaitPendingAsync(TimeSpan.Zero, cancellationToken).ConfigureAwait(false);
         }, cancellationToken);
 
     /// <summary>Replaces what a journal has pending by an empty transfer. For a sender that owns its key.</summary>
@@ -155,7 +149,31 @@ public sealed class L1Sender
 
     private async Task<SenderOutcome> SendInTurnAsync(L1Request request, CancellationToken cancellationToken) =>
         await FinishOtherAsync(request, cancellationToken).ConfigureAwait(false)
+        ?? (SendsAlone && Journal.Find(Address, SendJournal.IdOf(request)) is not { MayBeSent: true }
+            ? await AwaitPendingAsync(_timeout, cancellationToken).ConfigureAwait(false)
+            : null)
         ?? await RunAsync(request, cancellationToken).ConfigureAwait(false);
+
+    /// <summary>Waits until the mempool has nothing of the key; null once that is so.</summary>
+    internal async Task<SenderOutcome.NotSent?> AwaitPendingAsync(TimeSpan limit, CancellationToken token)
+    {
+        for (long begin = _time.GetTimestamp(); ; await Task.Delay(_poll, _time, token).ConfigureAwait(false))
+        {
+            if (!(await _client.GetNonceAsync(Address, BlockTag.Pending, token).ConfigureAwait(false))
+                    .TryGet(out ulong pending, out L1Failure? failure)
+                || !(await _client.GetNonceAsync(Address, BlockTag.Latest, token).ConfigureAwait(false))
+                    .TryGet(out ulong mined, out failure))
+            {
+                return SendRefusals.Of(failure, Address);
+            }
+
+            if (pending <= mined || _time.GetElapsedTime(begin) >= limit)
+            {
+                return pending <= mined ? null : new SenderOutcome.NotSent(
+                    $"The earlier transaction of {Address} with nonce {mined} is not mined yet. Try again when it is.");
+            }
+        }
+    }
 
     private async Task<SenderOutcome.NotSent?> FinishOtherAsync(L1Request request, CancellationToken cancellationToken)
     {

@@ -12,7 +12,7 @@ public static class BlobStoreAddress
     public static IBlobStore Open(string name)
     {
         ArgumentException.ThrowIfNullOrEmpty(name);
-        if (!name.Contains("://", StringComparison.Ordinal))
+        if (IsFolder(name))
         {
             return new FileBlobStore(name);
         }
@@ -22,4 +22,10 @@ public static class BlobStoreAddress
             ? throw new StorageException(StorageFault.InputOutput, name, fault, "Name a folder, or a container such as https://account.blob.core.windows.net/blobs.")
             : new AzureBlobStore(options);
     }
+
+    /// <summary>Whether a store is not lost with a folder, judged by their paths.</summary>
+    internal static bool IsOutside(string name, string folder) =>
+        !IsFolder(name) || Path.GetRelativePath(folder, name).Split(Path.DirectorySeparatorChar)[0] == "..";
+
+    private static bool IsFolder(string name) => !name.Contains("://", StringComparison.Ordinal);
 }

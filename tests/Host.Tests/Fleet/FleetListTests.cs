@@ -8,14 +8,18 @@ using Cloud.Host.Fleet;
 using Cloud.Host.Tests.Repair;
 using Cloud.Protocol.Batches;
 using Cloud.Replica.Genesis;
+using Cloud.Settlement.Alarms;
+using Cloud.Settlement.BlobStores;
 using Cloud.Settlement.Deployment;
 using Cloud.Silo;
+using Cloud.Silo.Health;
 using Cloud.Silo.Rollups;
 using Cloud.Storage.Lmdb;
 using Cloud.Storage.Records;
 using Cloud.Testing;
 using Cloud.Testing.L1;
 using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace Cloud.Host.Tests.Fleet;
 
@@ -61,6 +65,29 @@ public sealed class FleetListTests : IAsyncLifetime
             .GetSection(OtlpOptions.Section).Get<OtlpOptions>()!.ServiceNamespace));
         (_, string doctor, _) = await RepairTests.CloudAsync(_folder, "doctor", "--url", $"{fleet.Address}");
         Assert.Matches(@"--url\s+HOST/NAME", doctor);
+    }
+
+    [Theory]
+    [InlineData("data", false)]
+    [InlineData("./data/blobs/", false)]
+    [InlineData("data-blobs", true)]
+    [InlineData("https://account.example/blobs", true)]
+    public void Only_blobs_outside_the_data_folder_count_as_an_archive(string blobs, bool isArchive) =>
+        Assert.Equal(isArchive, BlobStoreAddress.IsOutside(blobs, "data/"));
+
+    [Fact]
+    public void The_list_warns_of_a_key_that_runs_dry_on_a_running_node()
+    {
+        AlarmRegistry alarms = new(TimeProvider.System);
+        alarms.Raise(NodeAlarms.KeyUnderfunded, "The keeper has 1 wei.");
+        Dictionary<string, object> data = new() { ["alarms"] = alarms.Active };
+        Dictionary<string, HealthReportEntry> checks =
+            new() { ["alarms"] = new(HealthStatus.Degraded, null, default, null, data) };
+
+        HostedCondition condition = HostedCondition.Of(new HealthReport(checks, default));
+
+        Assert.Equal("running", condition.State);
+        Assert.Equal(["The keeper has 1 wei. Send ETH to the key on L1."], condition.Warnings);
     }
 
     [Fact]

@@ -22,13 +22,19 @@ public sealed class GuestNodeTests : IAsyncLifetime
     private readonly CancellationToken _token = TestContext.Current.CancellationToken;
     private readonly DevNetL1 _l1 = new();
     private readonly List<string> _log = [];
+
+    private readonly RollupHostOptions _host =
+        new() { DataFolder = "", Listen = "", Plan = PreconfCloudOptions.Quick, Payer = LocalL1.Rich };
+
     private RollupKeys _keys = null!;
+    private RefusingRpc _rpc = null!;
 
     private LocalL1 Chain => _l1.Chain;
 
     public async ValueTask InitializeAsync()
     {
         await _l1.OpenAsync(_folder, isNew: true, _token);
+        _rpc = new RefusingRpc(Chain.Address);
         RollupProvisioner provisioner =
             new(Chain.Client, AnvilProcess.ChainId, LocalL1.Rich, TimeSpan.FromMilliseconds(5), TimeProvider.System);
         ProvisioningOutcome outcome = await provisioner.DeployAsync(
@@ -51,6 +57,7 @@ public sealed class GuestNodeTests : IAsyncLifetime
 
     public async ValueTask DisposeAsync()
     {
+        _rpc.Dispose();
         await _l1.DisposeAsync();
         Directory.Delete(_folder, recursive: true);
     }
@@ -88,7 +95,7 @@ public sealed class GuestNodeTests : IAsyncLifetime
     public async Task The_pending_payment_of_an_abandoned_join_is_replaced_and_pays_nobody()
     {
         ulong nonce = await NonceAsync(BlockTag.Latest);
-        GuestNode guest = await StopAtFirstPaymentAsync();
+        GuestNode guest = await StopAtPaymentAsync(1);
         Assert.Equal("Its validator is being registered.", await guest.FindDutyAsync(_token));
 
         // Gas costs 100 gwei, more than the budget allows, so the payment stays in the mempool.
@@ -116,7 +123,7 @@ public sealed class GuestNodeTests : IAsyncLifetime
     [Fact]
     public async Task A_new_payer_reports_the_pending_payment_of_the_former_one_and_then_pays_only_the_rest()
     {
-        await StopAtFirstPaymentAsync();
+        await StopAtPaymentAsync(1);
         GuestNode guest = await OpenAsync(NewPayer);
         Task<bool> step = guest.StepAsync(hasCaughtUp: true, _token);
         await HostApi.UntilAsync(async () => step.IsCompleted || await NonceAsync(BlockTag.Pending, NewPayer) > 0);
@@ -151,14 +158,143 @@ public sealed class GuestNodeTests : IAsyncLifetime
         Assert.Equal(0UL, await NonceAsync(BlockTag.Pending, NewPayer));
     }
 
-    private async Task<GuestNode> StopAtFirstPaymentAsync()
+    [Fact]
+    public async Task A_join_ends_once_the_former_payer_has_finally_used_its_nonce_otherwise()
+    {
+        await StopAtPaymentAsync(1);
+        await AskAsync("anvil_dropAllTransactions");
+        await AskAsync("anvil_setNonce", $"{LocalL1.Rich.Address}", $"0x{await NonceAsync(BlockTag.Latest) + 1:x}");
+        await MineUntilAsync(async () => await NonceAsync(BlockTag.Finalized) == await NonceAsync(BlockTag.Latest));
+        GuestNode guest = await OpenAsync(NewPayer);
+
+        Assert.False(await guest.StepAsync(hasCaughtUp: true, _token));
+
+        Assert.EndsWith("remove the node and join again.", guest.Condition?.Reason, StringComparison.Ordinal);
+        Assert.Null(await guest.FindDutyAsync(_token));
+        Assert.Equal(0UL, await NonceAsync(BlockTag.Pending, NewPayer));
+    }
+
+    [Fact]
+    public async Task A_join_that_the_contract_refuses_after_its_first_payment_can_be_removed()
+    {
+        GuestNode guest = await StopAtPaymentAsync(1);
+        await Chain.MineAsync(_token);
+        (StakeOrder.Load(_folder)! with { Stake = 2 * Ether }).Save(_folder);
+
+        Assert.False(await guest.StepAsync(hasCaughtUp: true, _token));
+
+        Assert.Contains("WrongStake", guest.Condition?.Reason, StringComparison.Ordinal);
+        Assert.Null(await guest.FindDutyAsync(_token));
+    }
+
+    [Fact]
+    public async Task Of_two_joins_for_one_seat_only_the_first_pays_anything()
+    {
+        ulong nonce = await NonceAsync(BlockTag.Latest);
+        GuestNode[] guests = [await OpenAsync(), await OpenAsync(folder: CopyFolder())];
+
+        await Task.WhenAll(guests.Select(guest => guest.StepAsync(hasCaughtUp: true, _token)));
+
+        Assert.Equal(nonce + 4, await NonceAsync(BlockTag.Pending));
+    }
+
+    [Fact]
+    public async Task A_join_pays_nothing_for_a_seat_that_a_pending_registration_takes()
+    {
+        GuestNode second = await OpenAsync(folder: CopyFolder());
+        await StopAtPaymentAsync(4);
+        ulong pending = await NonceAsync(BlockTag.Pending);
+        bool hasLooked = false;
+        _rpc.Before = (method, parameters) =>
+        {
+            hasLooked |= method == "eth_getTransactionCount" && $"{parameters[1]}" == "pending";
+            return null;
+        };
+
+        Task step = second.StepAsync(hasCaughtUp: true, _token);
+        await HostApi.UntilAsync(() => Task.FromResult(hasLooked));
+        await MineUntilAsync(() => Task.FromResult(step.IsCompleted));
+
+        Assert.Equal(pending, await NonceAsync(BlockTag.Pending));
+    }
+
+    [Fact]
+    public async Task A_join_does_not_end_while_the_registration_of_a_former_payer_can_be_mined()
+    {
+        await StopAtPaymentAsync(4);
+        await AskAsync("anvil_dropAllTransactions");
+        await MineUntilAsync(async () => await NonceAsync(BlockTag.Finalized) == await NonceAsync(BlockTag.Latest));
+        GuestNode guest = await OpenAsync(NewPayer);
+        ExpireReceipts();
+
+        Assert.False(await guest.StepAsync(hasCaughtUp: true, _token));
+
+        Assert.Equal("Its validator is being registered.", await guest.FindDutyAsync(_token));
+    }
+
+    [Fact]
+    public async Task A_join_signs_nothing_behind_a_pending_payment_which_its_removal_could_not_replace()
+    {
+        string other = CopyFolder();
+        await StopAtPaymentAsync(1);
+        ulong pending = await NonceAsync(BlockTag.Pending);
+        GuestNode guest = await OpenAsync(folder: other);
+        int looks = 0;
+        _rpc.Before = (method, parameters) =>
+            method == "eth_getTransactionCount" && $"{parameters[1]}" == "pending" && ++looks > 2
+                ? new L1Failure.Unavailable("L1 is away.")
+                : null;
+
+        Task step = guest.StepAsync(hasCaughtUp: true, _token);
+        await HostApi.UntilAsync(async () => step.IsCompleted || await NonceAsync(BlockTag.Pending) > pending);
+
+        Assert.Equal(pending, await NonceAsync(BlockTag.Pending));
+    }
+
+    [Fact]
+    public async Task A_member_whose_receipt_has_expired_is_not_stuck_and_its_order_ends()
+    {
+        Assert.True(await (await OpenAsync()).StepAsync(hasCaughtUp: true, _token));
+        await MineUntilAsync(async () => await NonceAsync(BlockTag.Finalized) == await NonceAsync(BlockTag.Latest));
+        GuestNode member = await OpenAsync();
+        ExpireReceipts();
+
+        Assert.False(await member.StepAsync(hasCaughtUp: true, _token));
+
+        Assert.Null(member.Condition);
+        Assert.Null(StakeOrder.Load(_folder));
+    }
+
+    /// <summary>Another guest's folder, with the same validator and so for the same seat.</summary>
+    private string CopyFolder()
+    {
+        string copy = Directory.CreateDirectory(Path.Combine(_folder, "other")).FullName;
+        foreach (string file in Directory.GetFiles(_folder, "*.json"))
+        {
+            File.Copy(file, Path.Combine(copy, Path.GetFileName(file)));
+        }
+
+        return copy;
+    }
+
+    private void ExpireReceipts() => _rpc.Before = static (method, _) => method == "eth_getTransactionReceipt"
+        ? new L1Failure.Refused("L1", method, 4444, "pruned history unavailable", default)
+        : null;
+
+    /// <summary>Stops a join while one of its payments is pending. The fourth is the registration.</summary>
+    private async Task<GuestNode> StopAtPaymentAsync(uint number)
     {
         ulong nonce = await NonceAsync(BlockTag.Latest);
         await Chain.RunAsync(TimeSpan.Zero, _token);
         GuestNode guest = await OpenAsync();
         using CancellationTokenSource stopped = CancellationTokenSource.CreateLinkedTokenSource(_token);
         Task paying = guest.StepAsync(hasCaughtUp: true, stopped.Token);
-        await HostApi.UntilAsync(async () => await NonceAsync(BlockTag.Pending) > nonce);
+        for (uint sent = 1; sent <= number; sent++)
+        {
+            await HostApi.UntilAsync(async () => await NonceAsync(BlockTag.Pending) == nonce + sent);
+            await (sent < number ? Chain.MineAsync(_token) : Task.CompletedTask);
+        }
+
         await stopped.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => paying);
         return guest;
@@ -176,17 +312,15 @@ public sealed class GuestNodeTests : IAsyncLifetime
         return member;
     }
 
-    private async Task<GuestNode> OpenAsync(IL1Signer? payer = null)
+    private async Task<GuestNode> OpenAsync(IL1Signer? payer = null, string? folder = null)
     {
-        RollupHostOptions options = new()
+        RollupHostOptions options = _host with
         {
-            DataFolder = _folder,
-            Listen = "",
-            Plan = PreconfCloudOptions.Quick,
+            DataFolder = folder ?? _folder,
             Payer = payer ?? LocalL1.Rich,
             Progress = _log.Add,
         };
-        GuestNode guest = new(options, Chain.Client);
+        GuestNode guest = new(options, new L1Client(_rpc));
         await guest.OpenAsync(_token);
         return guest;
     }
