@@ -228,13 +228,11 @@ internal sealed class GuestNode(RollupHostOptions options, IL1Client l1)
             steps.Add((step, await StepPayment.ReadAsync(l1, Journal, step, token).ConfigureAwait(false)));
         }
 
-        // The newest first: a join must not end for an earlier step while its registration can still be mined.
-        foreach ((L1Request step, List<StepPayment> sent) in Enumerable.Reverse(steps))
+        // Only the newest step counts: each was signed after those before it, or after a former payer's were final.
+        if (steps.FindLast(static one => one.Sent.Count > 0) is ({ } newest, var sent)
+            && sent.Find(IsFormer) is { } former && StopsAt(order, newest, former.ForOtherPayer()))
         {
-            if (sent.Find(IsFormer) is { } former && StopsAt(order, step, former.ForOtherPayer()))
-            {
-                return;
-            }
+            return;
         }
 
         // A pending step holds up all payments of the host, so it goes on even if the node has fallen behind.
@@ -252,6 +250,7 @@ internal sealed class GuestNode(RollupHostOptions options, IL1Client l1)
         // Another join's pending registration can take the seat, and no simulation would show it.
         L1Sender payer = OpenPayer(order);
         if (!steps.SelectMany(static one => one.Sent).Any(static payment => payment.IsPending)
+            && await payer.SettleBeforeAsync(due[^1], token).ConfigureAwait(false) is not null
             && await payer.AwaitPendingAsync(MineLimit, token).ConfigureAwait(false) is { } behind)
         {
             _ = StopsAt(order, due[0], behind);

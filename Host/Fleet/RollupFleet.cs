@@ -39,7 +39,8 @@ internal sealed partial class RollupFleet : IAsyncDisposable
 
     private RollupFleet(FleetOptions options, DirectoryLock folder)
     {
-        (_options, _folder) = (options, folder);
+        _options = options with { Rollup = options.Rollup with { HostFolder = options.Folder } };
+        _folder = folder;
         _l1 = HostL1.Connect(options.Rollup.L1);
         _sharedL1 = new SharedL1Client(new L1Client(_l1), L1Freshness, TimeProvider.System);
     }

@@ -113,6 +113,9 @@ public sealed record RollupHostOptions
     /// <summary>The validators that all nodes of this process have in a rollup; null for a single node.</summary>
     internal Func<Address, IEnumerable<Address>>? HostValidators { get; init; }
 
+    /// <summary>The folder of all nodes of this process; null for a single node.</summary>
+    internal string? HostFolder { get; init; }
+
     internal Checklist ChecklistOn(IL1Client l1) =>
-        new(l1, L1, Blobs is not null && BlobStoreAddress.IsOutside(Blobs, DataFolder));
+        new(l1, L1, Blobs is not null && BlobStoreAddress.IsOutside(Blobs, HostFolder ?? DataFolder));
 }

@@ -350,6 +350,7 @@ public sealed partial class ChainTips
         if (successor is not null)
         {
             return (successor.Slot, successor.Index) == (chunk.Slot, chunk.Index)
+                && successor.Header.Block.ParentHash == chunk.Header.Block.ParentHash
                 ? chunk.Transactions.AsSpan().CommonPrefixLength(successor.Transactions.AsSpan())
                 : 0;
         }
