@@ -118,7 +118,7 @@ public sealed class SeededRunTests
     public void Signatures_that_leave_before_they_are_recorded_are_found() =>
         Assert.Contains(
             "signed two things",
-            FirstFailure(PlantedDefect.SignBeforeStoring, transactionsPerSlot: 1, "signed two things"),
+            FirstFailure(PlantedDefect.SignBeforeStoring, transactionsPerSlot: 1, "signed two things", likely: 21),
             StringComparison.Ordinal);
 
     [Fact]
@@ -130,10 +130,11 @@ public sealed class SeededRunTests
         Assert.Contains("is lost", FirstFailure(PlantedDefect.ReorgLosesTransactions, transactionsPerSlot: 3, "is lost"), StringComparison.Ordinal);
 
     /// <summary>The first failure with some words. A defect can also end a run before an invariant finds it.</summary>
-    private static string FirstFailure(PlantedDefect defect, int transactionsPerSlot, string words = "")
+    /// <remarks>The likely seed only saves time: all are tried if a change of the schedule makes it pass.</remarks>
+    private static string FirstFailure(PlantedDefect defect, int transactionsPerSlot, string words = "", int likely = 1)
     {
         PipelineSetup setup = Setup.WithAllFaults() with { Defect = defect };
-        return Enumerable.Range(1, 40)
+        return Enumerable.Range(1, 40).Prepend(likely).Distinct()
             .SelectMany(seed => Failures((ulong)seed, (ulong)seed, setup, transactionsPerSlot, slots: 30))
             .FirstOrDefault(failure => failure.Contains(words, StringComparison.Ordinal), "");
     }
