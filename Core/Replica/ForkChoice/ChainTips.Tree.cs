@@ -310,7 +310,10 @@ public sealed partial class ChainTips
                 ImmutableArray<ChainChunk> chunks = [.. slot.Select(node => node.Chunk!)];
                 _effects.Add(new ChainEffect.Pruned(slot.Key!.Value, chunks, ReasonFor(chunks, reason))
                 {
-                    Resealed = CountResealed(chunks[0], chain.ElementAtOrDefault(common)?.Chunk),
+                    // Only the lowest chunk keeps its parent.
+                    Resealed = slot.First() == before[common]
+                        ? CountResealed(chunks[0], chain.ElementAtOrDefault(common)?.Chunk)
+                        : 0,
                 });
             }
         }
@@ -350,7 +353,6 @@ public sealed partial class ChainTips
         if (successor is not null)
         {
             return (successor.Slot, successor.Index) == (chunk.Slot, chunk.Index)
-                && successor.Header.Block.ParentHash == chunk.Header.Block.ParentHash
                 ? chunk.Transactions.AsSpan().CommonPrefixLength(successor.Transactions.AsSpan())
                 : 0;
         }
