@@ -214,8 +214,10 @@ public sealed class GuestNodeTests : IAsyncLifetime
         Task step = second.StepAsync(hasCaughtUp: true, _token);
         await HostApi.UntilAsync(() => Task.FromResult(hasLooked));
         await MineUntilAsync(() => Task.FromResult(step.IsCompleted));
+        await step;
 
         Assert.Equal(pending, await NonceAsync(BlockTag.Pending));
+        Assert.Contains("AlreadyRegistered", second.Condition?.Reason, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -249,6 +251,8 @@ public sealed class GuestNodeTests : IAsyncLifetime
         await HostApi.UntilAsync(async () => step.IsCompleted || await NonceAsync(BlockTag.Pending) > pending);
 
         Assert.Equal(pending, await NonceAsync(BlockTag.Pending));
+        await step;
+        Assert.Equal("stuck", guest.Condition?.State);
     }
 
     [Fact]
