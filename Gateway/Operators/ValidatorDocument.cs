@@ -10,7 +10,7 @@ internal sealed record ValidatorDocument(
     /// <summary>Whether it can still have a seat; null at a gateway that cannot read L1.</summary>
     public bool? MustSign { get; init; }
 
-    /// <summary>When its last seat is over; null before it has left the set, and after that time.</summary>
+    /// <summary>When its last seat is over; null before it has left the set, and once it may stop.</summary>
     public DateTimeOffset? SignsUntil { get; init; }
 
     /// <summary>For the withdrawer to send; null unless the validator is active.</summary>

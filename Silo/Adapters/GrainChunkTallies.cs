@@ -43,6 +43,20 @@ internal sealed class GrainChunkTallies(RollupGrains grains) : IChunkTallies
     public Task<ImmutableArray<Flashblock>> PullFlashblocks(ulong slot, uint chunk, uint from) =>
         grains.Chunk(slot, chunk).PullFlashblocks(from);
 
+    public async Task<Flashblock?> PullFlashblock(ulong slot, uint chunk, Hash256 block)
+    {
+        // An answer has a bounded number of flashblocks.
+        for (uint from = 0; await PullFlashblocks(slot, chunk, from) is [_, ..] page; from += (uint)page.Length)
+        {
+            if (page.FirstOrDefault(one => one.Payload.Diff.BlockHash == block) is { } found)
+            {
+                return found;
+            }
+        }
+
+        return null;
+    }
+
     public Task<ImmutableArray<byte[]>> PullBodies(ulong slot, uint chunk, ImmutableArray<Hash256> hashes) =>
         grains.Chunk(slot, chunk).PullBodies(hashes);
 

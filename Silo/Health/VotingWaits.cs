@@ -11,7 +11,7 @@ internal static class VotingWaits
     /// <param name="unknownBefore">A key here may have signed anything in the slots before this one.</param>
     internal static string? Describe(Situation now, ulong unknownBefore) =>
         DescribeUnknownAge(now) ?? DescribeDraw(now) ?? DescribeUndecided(now, unknownBefore)
-        ?? DescribeWrongBody(now) ?? DescribeUnposted(now);
+        ?? DescribeWrongBody(now) ?? DescribeLostDeposit(now) ?? DescribeUnposted(now) ?? DescribeSkippedEpoch(now);
 
     private static string? DescribeUnknownAge(Situation now) => VotingRules.IsChainAgeUnknown(now)
         ? "The node has not read L1 up to the time of its start. Until then a validator with an empty "
@@ -19,8 +19,17 @@ internal static class VotingWaits
         : null;
 
     // Rule 1. Without the running epoch's committee nobody proposes, whatever else is in the way.
-    private static string? DescribeDraw(Situation now) => now.CommitteeOf(now.Building) is null
+    private static string? DescribeDraw(Situation now) => !now.Committees.ContainsKey(now.Building / now.SlotsPerEpoch)
         ? Invariant($"No settled L1 block has the committee of epoch {now.Building / now.SlotsPerEpoch}.")
+        : null;
+
+    private static string? DescribeSkippedEpoch(Situation now) => now.CommitteeOf(now.Building) is null
+        ? Invariant($"L1 has drawn no committee for epoch {now.Building / now.SlotsPerEpoch}, so it is skipped.")
+        : null;
+
+    private static string? DescribeLostDeposit(Situation now) => now.Chain.AwaitsDeposit is { } slot
+        ? Invariant($"Slot {slot} consumes a deposit that a reorganisation has removed from L1. ")
+            + "Any new deposit ends the wait, and the keeper sends one of 1 wei."
         : null;
 
     private static string? DescribeUndecided(Situation now, ulong unknownBefore)

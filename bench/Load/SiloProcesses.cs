@@ -37,6 +37,9 @@ internal sealed class SiloProcesses(SiloRunOptions options, string folder, strin
             Chunk = options.Chunk,
             CommitteeSize = options.Validators,
             Ingest = options.Ingest,
+
+            // No earlier release runs a newer contract.
+            Version = options.NextProgram is null ? PreconfCloudOptions.Quick.Version : 3,
             Accounts = [.. users.Select(user => new GenesisAccount(user.Address, Funds))],
         };
         RollupKeys keys = RollupKeys.LoadOrCreate(Path.Combine(rollup, RollupKeys.FileName), plan.CommitteeSize);

@@ -69,6 +69,7 @@ else
   check l1IsFinal SIGN_OFF_PREFIXES SAFETY_ONLY
   check l1IsFinal SIGN_OFF_ON_SKIP SAFETY_ONLY
   check l1IsFinal ADOPTION ADOPT_AFTER_LAST SAFETY_ONLY
+  check keepsParent BEGIN_OVER_UNSEEN
   check progress COMMITTERS_NEVER_SKIP
   check progress COMMIT_WITHOUT_STORING
   check progress NO_EMPTY_PROPOSALS

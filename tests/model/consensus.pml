@@ -17,7 +17,7 @@
  *
  * A restored member forgets its commits and stands in for them. That covers an emptied database, and a member that
  * stands in for its own commit after a repair. A sign-off that waits for its parent (rule 9) is a delay like any other.
- * A vote that is refused because a later slot has overtaken it (rule 4) is one that phase 1 never gives.
+ * A certificate that waits because a later slot has overtaken it (rule 5) is one that phase 1 stores late.
  *
  * It leaves out a change of committee (rules 1 and 12), two adoptions of one view and an empty proposal above index 0
  * (rule 3), the refusal of what conflicts with an attestation (rule 4), the condition on locks (rule 9), and blobs
@@ -113,7 +113,7 @@ bit healed;
 
 /* Scratch values. Each is written before it is read within one step. */
 hidden byte a, b, c, i, j, k, top, oldest, lost, owed, found, ok, fits, anchored;
-hidden byte noFork, l1IsFinal, lockHolds, evidence, progress;
+hidden byte noFork, l1IsFinal, lockHolds, keepsParent, evidence, progress;
 hidden short swap;
 
 /* found: x is y, or one of its ancestors. */
@@ -328,6 +328,19 @@ inline checkSafety() {
             l1IsFinal = found; assert(l1IsFinal)
         :: else
         fi;
+
+        /* Rule 2: if the proposer after phase 1 may begin on a, nothing beside a's chain can become final. */
+        ok = voted[a];
+        for (i : (last[a] -> (SLOT(a) + 1) * CHUNKS : VIEW(a) + 1) .. (SLOTS + 1) * CHUNKS - 1) {
+#ifdef BEGIN_OVER_UNSEEN
+            ok = ok && (SKIPPED(i) || i / CHUNKS > SLOT(a))
+#else
+            ok = ok && SKIPPED(i)
+#endif
+        };
+#if F == (N - 1) / 3 && !defined(SAFETY_ONLY)
+        for (b : a + 1 .. SIZE - 1) { keepsParent = !(ok && COMMITTED(b)); assert(keepsParent) };
+#endif
 
         /* A proposal gives up a checkpoint of its own chain only if L1 can never take that one. */
         if

@@ -7,6 +7,7 @@ using Cloud.Duties;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
+using Cloud.Replica.Chain;
 using Cloud.Replica.Node;
 using Cloud.Replica.Work;
 using Microsoft.Extensions.Logging;
@@ -50,7 +51,11 @@ internal sealed partial class CertificateBook(
             return;
         }
 
-        await replica.Node.CertificateArrivedAsync(certificate);
+        if (await replica.Node.CertificateArrivedAsync(certificate)
+            is ChainOutcome.Ignored { Reason: ChainIgnoreReason.Overtaken })
+        {
+            _certified.TryRemove(certificate.ChunkHash, out _);
+        }
     }
 
     /// <summary>One of a chunk under construction.</summary>

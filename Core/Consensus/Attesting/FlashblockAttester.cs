@@ -111,7 +111,6 @@ internal sealed class FlashblockAttester(
         try
         {
             if (!await replica.Node.WaitForReexecutionAsync(payload).WaitAsync(scope.Stopped)
-                || await replica.Node.IsContestedAsync(payload.Slot)
                 || (rollup.Batches is not null && !await IsInOrderAsync(pending)))
             {
                 return;

@@ -121,16 +121,6 @@ internal sealed partial class SiloAttester(
                 pulse.Wake();
                 if (check.Verdict == ChunkVerdict.Valid)
                 {
-                    if (await replica.Node.IsContestedAsync(slot))
-                    {
-                        if (attempt == 1)
-                        {
-                            LogNotAttested(scope.Logger, slot, index, "Contested", "by a proposal of an earlier slot");
-                        }
-
-                        return false;
-                    }
-
                     proposal = replica.Node.View.Recent.FirstOrDefault(
                         block => block.Hash == blockHash)?.Proposal?.WithoutBodies();
 

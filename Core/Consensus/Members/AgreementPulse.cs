@@ -12,6 +12,7 @@ internal sealed class AgreementPulse(TimeProvider time)
     private TaskCompletionSource _woken = new();
     private volatile Situation? _now;
     private long _built = None;
+    private long _waiting = None;
     private ulong _unknownBefore;
 
     /// <summary>What the node knew at the loop's newest step; null before the first.</summary>
@@ -23,6 +24,9 @@ internal sealed class AgreementPulse(TimeProvider time)
 
     /// <summary>The newest slot whose proposer is here and builds no more; null for none.</summary>
     internal ulong? Built => Interlocked.Read(ref _built) is not None and var slot ? (ulong)slot : null;
+
+    /// <summary>The newest slot whose proposer is here, and has waited to build its first chunk.</summary>
+    internal ulong? Waiting => Interlocked.Read(ref _waiting) is not None and var slot ? (ulong)slot : null;
 
     /// <summary>A key here may have signed anything in the slots before this one. Only health reads it.</summary>
     internal ulong UnknownBefore => Volatile.Read(ref _unknownBefore);
@@ -36,6 +40,15 @@ internal sealed class AgreementPulse(TimeProvider time)
 
     /// <summary>Something has changed that the voting rules may depend on.</summary>
     internal void Wake() => Volatile.Read(ref _woken).TrySetResult();
+
+    /// <summary>A proposer here would build, if the slots before its own were decided.</summary>
+    internal void OnWaiting(ulong slot)
+    {
+        if (Interlocked.Exchange(ref _waiting, (long)slot) != (long)slot)
+        {
+            Wake();
+        }
+    }
 
     /// <summary>A proposer here adds no more chunks to its slot.</summary>
     internal void OnBuilt(ulong slot)

@@ -41,6 +41,9 @@ internal interface IChunkTallies
     /// <summary>Flashblocks from an index on, without gaps.</summary>
     Task<ImmutableArray<Flashblock>> PullFlashblocks(ulong slot, uint chunk, uint from);
 
+    /// <summary>The flashblock that gives a block, whichever rivals its proposer has signed; null for none.</summary>
+    Task<Flashblock?> PullFlashblock(ulong slot, uint chunk, Hash256 block);
+
     /// <summary>Transactions in the order of their hashes; a missing one is empty.</summary>
     Task<ImmutableArray<byte[]>> PullBodies(ulong slot, uint chunk, ImmutableArray<Hash256> hashes);
 }

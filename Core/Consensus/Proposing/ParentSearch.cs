@@ -25,15 +25,20 @@ internal sealed partial class ParentSearch(
 {
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(20);
 
+    private DateTimeOffset? _missesSince;
+
+    private ConsensusTimetable Times => rollup.Timetable.Consensus;
+
     /// <summary>Waits for the parent.</summary>
     /// <param name="key">The proposer's key.</param>
+    /// <param name="buildsNow">Whether the first chunk follows at once, which binds the slot to the parent.</param>
     /// <param name="isWanted">Whether the slot can still begin.</param>
     /// <param name="cancellationToken">Ends it.</param>
     /// <returns>The parent; null where it came too late.</returns>
     internal async Task<ParentChoice.Chosen?> FindAsync(
-        ISigningLedger key, Func<bool> isWanted, CancellationToken cancellationToken)
+        ISigningLedger key, bool buildsNow, Func<bool> isWanted, CancellationToken cancellationToken)
     {
-        DateTimeOffset frame = rollup.Timetable.Consensus.FrameStart(slot);
+        DateTimeOffset frame = Times.FrameStart(slot);
         TimeSpan early = frame - time.GetUtcNow();
         if (early > TimeSpan.Zero)
         {
@@ -43,18 +48,22 @@ internal sealed partial class ParentSearch(
         LocalBudgets budgets = rollup.Timetable.Budgets;
         DateTimeOffset patience = frame + budgets.Init + budgets.Propagation;
         bool isHeldUp = false;
-        DateTimeOffset? missesSince = null;
         while (isWanted())
         {
             switch (await replica.Node.ChooseParentAsync(slot))
             {
                 // An attested chunk is being fetched for adoption. It gets a chunk's time, since nobody may have it.
                 case ParentChoice.Chosen when pulse.Now?.Missed.Any() == true
-                    && time.GetUtcNow() - (missesSince ??= time.GetUtcNow()) < rollup.Timetable.Consensus.Timing.Chunk:
+                    && time.GetUtcNow() - (_missesSince ??= time.GetUtcNow()) < Times.Timing.Chunk:
                     break;
-                case ParentChoice.Chosen chosen when MayBegin(key, chosen, isPatient: time.GetUtcNow() < patience):
-                    LogParent(logger, slot, chosen.Block.Number, chosen.Slot ?? 0);
-                    return chosen;
+                case ParentChoice.Chosen chosen when pulse.Now is { } now
+                    && MayBegin(key, now, chosen, isPatient: time.GetUtcNow() < patience):
+                    if (!buildsNow || await MayBuildAsync(new VotingRules(self, key.Voting, now), chosen))
+                    {
+                        return chosen;
+                    }
+
+                    break;
                 case ParentChoice.SlotTaken taken when taken.Slot > slot:
                     LogTaken(logger, slot, taken.Slot);
                     break;
@@ -78,14 +87,42 @@ internal sealed partial class ParentSearch(
 
     /// <summary>Whether the voting rules let the slot begin on a block, as far as they have seen that block.</summary>
     /// <param name="key">The proposer's key.</param>
+    /// <param name="now">What the rules have seen.</param>
     /// <param name="parent">The block.</param>
     /// <param name="isPatient">Whether the first flashblock of the slot before may still be on its way.</param>
-    private bool MayBegin(ISigningLedger key, ParentChoice.Chosen parent, bool isPatient)
+    private bool MayBegin(ISigningLedger key, Situation now, ParentChoice.Chosen parent, bool isPatient)
     {
         bool endsSlot = replica.Node.View.EndsSlot(parent.Block.Hash, rollup.Timetable.ChunksPerSlot);
-        return pulse.Now is { } now && (!isPatient || (parent.Slot + 1 ?? 0) == slot)
+        return (!isPatient || (parent.Slot + 1 ?? 0) == slot)
             && (now.Chain.Begun is [.., var newest] ? newest + 1 : now.Chain.Top.NextSlot) >= (parent.Slot + 1 ?? 0)
             && new VotingRules(self, key.Voting, now).MayBegin(slot, endsSlot ? parent.Slot : null);
+    }
+
+    /// <summary>Whether the slot keeps its parent whatever others do. If not, this brings that about.</summary>
+    private async ValueTask<bool> MayBuildAsync(VotingRules rules, ParentChoice.Chosen parent)
+    {
+        // A slot's last votes have a chunk's time to arrive.
+        ulong votedFrom = slot;
+        while (votedFrom > 0 && time.GetUtcNow() <= Times.SyncedDeadline(votedFrom - 1) + Times.Timing.Chunk)
+        {
+            votedFrom--;
+        }
+
+        if (!rules.IsParentSure(slot, votedFrom))
+        {
+            pulse.OnWaiting(slot);
+            return false;
+        }
+
+        if (rules.FindUnadoptable() is { } first)
+        {
+            await replica.Node.GiveUpAsync(first);
+            pulse.Wake();
+            return false;
+        }
+
+        LogParent(logger, slot, parent.Block.Number, parent.Slot ?? 0);
+        return true;
     }
 
     [LoggerMessage(1, LogLevel.Debug, "Slot {Slot} is built on block {Number} of slot {ParentSlot}")]

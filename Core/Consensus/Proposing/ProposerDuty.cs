@@ -175,8 +175,7 @@ internal sealed partial class ProposerDuty(
         Begin();
         Apply(new ProposerInput.Tick());
         if (await parentSearch.FindAsync(
-            ledger, () => _machine.State == ProposerState.Starting && !_ended.IsCancellationRequested, _ended.Token)
-                is { } parent)
+            ledger, buildsNow: false, () => State == ProposerState.Starting && !IsEnded, _ended.Token) is { } parent)
         {
             (_parent, _mayRest) = (parent.Block.Hash, MayRestOn(parent.Block.Number));
             Apply(new ProposerInput.ParentChosen(_parent, _mayRest));
@@ -328,6 +327,13 @@ internal sealed partial class ProposerDuty(
 
     private async Task Build(ProposerEffect.BuildChunk build)
     {
+        bool begins = build is { Index: 0, IsResumed: false };
+        if (begins && !await ChooseParentAsync(build))
+        {
+            Apply(new ProposerInput.TooFewTransactions());
+            return;
+        }
+
         Hash256 parent = _chunks.Count > 0 ? _chunks[^1].Header.Block.ComputeHash() : _parent;
         BuildRequest request = new(
             Slot,
@@ -339,7 +345,10 @@ internal sealed partial class ProposerDuty(
             build.MinTransactions,
             build.IsLast,
             build.IsResumed,
-            Math.Max(1, rollup.Timetable.ChunksPerSlot - build.SubSlot));
+            Math.Max(1, rollup.Timetable.ChunksPerSlot - build.SubSlot))
+        {
+            IsOnHeadOnly = begins && FindShownParent() is null,
+        };
         lists?.Open(build.Deadline, build.IsLast, this, _ended.Token);
         BuildOutcome outcome = await replica.Node.BuildAsync(request, this, _ended.Token);
         lists?.Close();
@@ -376,6 +385,21 @@ internal sealed partial class ProposerDuty(
                 break;
         }
     }
+
+    /// <summary>The chain can move while a slot waits for its first transaction. False if the window is over.</summary>
+    private async Task<bool> ChooseParentAsync(ProposerEffect.BuildChunk first)
+    {
+        ParentChoice.Chosen? parent = await parentSearch.FindAsync(
+            ledger, buildsNow: true, () => scope.Now < first.Deadline && !IsEnded && FindShownParent() is null,
+            _ended.Token);
+        Hash256? block = FindShownParent() ?? parent?.Block.Hash;
+        _parent = block ?? _parent;
+        return block is not null;
+    }
+
+    /// <summary>Another activation can begin the slot first. The term then decides which of the two goes on.</summary>
+    private Hash256? FindShownParent() =>
+        replica.Node.FindFlashblocks(Slot, 0).FirstOrDefault()?.Payload.Base?.ParentHash;
 
     private async Task Sign(Statement statement) =>
         Apply(await SignInTime(statement) is LedgerOutcome.Signed signed ? new ProposerInput.Signed(

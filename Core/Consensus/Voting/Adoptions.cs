@@ -190,17 +190,8 @@ internal sealed class Adoptions(
             return replica.Node.View.FindRecent(block) is not null;
         }
 
-        // An answer has a bounded number of flashblocks. The chunk ends at the one that gives its block.
-        ImmutableArray<Flashblock> known = replica.Node.FindFlashblocks(header.Slot, header.Index);
-        for (uint from = (uint)known.Length; !known.Any(EndsThere); from += (uint)known.Length)
-        {
-            if ((known = await chunkTallies.PullFlashblocks(header.Slot, header.Index, from)).IsEmpty)
-            {
-                return false;
-            }
-        }
-
-        return true;
+        return replica.Node.FindFlashblocks(header.Slot, header.Index).Any(EndsThere)
+            || (await chunkTallies.PullFlashblock(header.Slot, header.Index, block) is { } pulled && EndsThere(pulled));
 
         bool EndsThere(Flashblock shown) => shown.Payload.Diff.BlockHash == block
             && (shown.Payload.Slot, shown.Payload.Chunk) == (header.Slot, header.Index)

@@ -118,6 +118,7 @@ internal sealed partial class Agreement(
             RepairedBefore = isSyncing ? 0 : options.RepairedBefore,
             IsOwnKey = keys.IsInCluster,
             Built = pulse.Built,
+            Waiting = pulse.Waiting,
         };
         (Hash256, Hash256, bool) seen = (chain.Ground.Hash, now.Head, chain.LapsedBefore > chain.Unposted);
         _unchanged = _unchanged?.Chain == seen ? _unchanged : (seen, building);

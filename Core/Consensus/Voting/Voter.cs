@@ -131,5 +131,6 @@ internal sealed class Voter(Address self, ISigningLedger ledger, AgreementPulse 
 
     private bool MayLock(SlashingProtection signing, Situation now, CheckpointHeader header) =>
         now.Chain.Closed.Any(closed => closed.AwaitsLock && closed.Header == header) && MaySignOff(signing, now, header)
-        && signing.HasSignedOffOnly(header.Slot, now.Chain.Closed.Select(static closed => closed.Header));
+        && signing.HasSignedOffOnly(
+            header.Slot, now.Chain.Final.Concat(now.Chain.Closed.Select(static closed => closed.Header)));
 }

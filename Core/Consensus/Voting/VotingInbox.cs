@@ -34,14 +34,14 @@ internal sealed partial class VotingInbox(
     private const int MaxSkipsKnown = 4 * Committee.MaxSize;
 
     private readonly HashSet<Skip> _skipsKnown = [];
-    private readonly Dictionary<Address, Skip> _standIns = [];
+    private readonly List<(Address Member, Skip Signed)> _standIns = [];
     private readonly HashSet<(ViewId View, bool IsCommit)> _checking = [];
     private readonly SkipWatch? _watch = rollup.JudgesSkips ? new SkipWatch(replica, committees) : null;
 
     internal SkipBook Skips { get; private set; } = SkipBook.Empty;
 
     /// <summary>The signed stand-ins of <see cref="Skips"/>.</summary>
-    internal IEnumerable<Skip> StandIns => _standIns.Values;
+    internal IEnumerable<Skip> StandIns => _standIns.Select(static one => one.Signed);
 
     /// <summary>The proposers' votes that can still get a certificate, oldest first; two at most in a view.</summary>
     internal ImmutableArray<Proposal> Offers { get; private set; } = [];
@@ -69,10 +69,7 @@ internal sealed partial class VotingInbox(
         Offers = Offers.RemoveAll(offer => offer.View.Slot < overdueBefore || chain.Views.Newest?.View >= offer.View);
         Skips = Skips.From(chain.NeededFrom);
         _watch?.Forget(chain.NeededFrom);
-        foreach ((Address member, _) in _standIns.Where(known => known.Value.Range.To < chain.NeededFrom))
-        {
-            _standIns.Remove(member);
-        }
+        _standIns.RemoveAll(one => !Skips.Has(one.Member, one.Signed.Range));
     }
 
     private async Task TakeAsync(Ballot ballot)
@@ -149,7 +146,7 @@ internal sealed partial class VotingInbox(
         Skips = Skips.With(signer, skip.Range);
         if (skip.Range.IsStandIn && Skips != before)
         {
-            _standIns[signer] = skip;
+            _standIns.Add((signer, skip));
         }
 
         pulse.Wake();

@@ -7,18 +7,18 @@ namespace Cloud.Settlement.Deployment;
 
 /// <summary>How long a validator must sign. It keeps its seats in the committees drawn before it left.</summary>
 /// <param name="Validator">The validator.</param>
-/// <param name="End">When its last seat is over; null before it has left the set, and after that time.</param>
+/// <param name="End">When its last seat is over; null before it has left the set, and once it may stop.</param>
 internal sealed record ValidatorDuties(RegisteredValidator Validator, DateTimeOffset? End)
 {
     /// <summary>Bounds the search of a stranger's contract. It is 18 days on Ethereum.</summary>
     private const ulong MaxBlocks = 1 << 17;
 
-    /// <summary>Whether it can have a seat, as of L1's newest block.</summary>
+    /// <summary>Whether a committee can need it, as of L1's newest block.</summary>
     internal bool MustSign =>
         Validator.WithdrawableAt is null ? Validator.Status != RegistrationStatus.None : End is not null;
 
     internal string Describe() => Validator.Describe() + (Validator.WithdrawableAt is null ? ""
-        : End is { } end ? $"; it must sign until {end:u}"
+        : End is { } end ? $"; it must sign until {end:u}, and until L1 has a checkpoint of that time"
         : "; its last seat is over");
 
     /// <summary>Reads L1. An earlier reading of the same removal saves the search for it.</summary>
@@ -42,7 +42,12 @@ internal sealed record ValidatorDuties(RegisteredValidator Validator, DateTimeOf
             DateTimeOffset? end = earlier?.Validator == validator
                 ? earlier.End
                 : await FindEndAsync(client, rollup, validator, head, token).ConfigureAwait(false);
-            return new L1Result<ValidatorDuties>.Ok(new(validator, end > TimeOf(head.Timestamp) ? end : null));
+
+            // A committee decides and signs off its slots however late. A chain that stands holds nobody for ever.
+            bool isNeeded = end > TimeOf(head.Timestamp)
+                || (end is not null && validator.WithdrawableAt > TimeOf(head.Timestamp)
+                    && end > await FindPostedUntilAsync(client, rollup, token).ConfigureAwait(false));
+            return new L1Result<ValidatorDuties>.Ok(new(validator, isNeeded ? end : null));
         }
         catch (IOException unanswered)
         {
@@ -50,7 +55,7 @@ internal sealed record ValidatorDuties(RegisteredValidator Validator, DateTimeOf
         }
     }
 
-    /// <summary>The end of its last seat if that is still to come, and otherwise some time in the past.</summary>
+    /// <summary>The end of its last seat. One in the past can come out too early after an upgrade.</summary>
     private static async Task<DateTimeOffset> FindEndAsync(
         IL1Client client, Address rollup, RegisteredValidator validator, L1Block head, CancellationToken token)
     {
@@ -75,6 +80,19 @@ internal sealed record ValidatorDuties(RegisteredValidator Validator, DateTimeOf
         return TimeOf(seconds + (removal is null
             ? unlock - Math.Min(unlock, delay)
             : Known(await client.GetBlockAsync(removal.BlockHash, token).ConfigureAwait(false)).Timestamp));
+    }
+
+    /// <summary>The end of a seat in the slot of L1's newest checkpoint.</summary>
+    private static async Task<DateTimeOffset> FindPostedUntilAsync(
+        IL1Client client, Address rollup, CancellationToken token)
+    {
+        PinnedViews views = new(client, rollup, BlockTag.Latest, token);
+        RollupTips? tips = RollupTips.Read(await views.CallAsync(RollupCalls.Query("tips")).ConfigureAwait(false));
+        views.Expect(tips is not null);
+        ulong genesis = await views.NumberAsync("genesisTime").ConfigureAwait(false);
+        ulong window = await views.NumberAsync("inclusionWindow").ConfigureAwait(false);
+        ulong slot = await views.NumberAsync("slotDuration").ConfigureAwait(false);
+        return TimeOf(genesis + ((views.Result(tips).OrThrow()!.PendingSlot + 1 + window) * slot));
     }
 
     /// <summary>The first block that is less than so many seconds older than the head.</summary>

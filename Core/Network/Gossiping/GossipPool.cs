@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Rlp;
+using Cloud.Protocol.Voting;
 
 namespace Cloud.Network.Gossiping;
 
@@ -19,6 +20,9 @@ internal sealed class GossipPool(Func<ulong> neededFrom, TimeProvider time)
 
     // Each producer's newest batch and list. An honest one waits for no other, so no other is repeated.
     private readonly Dictionary<(Address Producer, uint Kind), GossipKey> _newestOffers = [];
+
+    // The last slot of each member's skips, and of its stand-ins. Those that end far below count nowhere.
+    private readonly Dictionary<(Address Signer, uint Kind), ulong> _newestSkips = [];
 
     /// <summary>Pulsed for each new receipt of a batch.</summary>
     internal Signal Receipts { get; } = new(time);
@@ -51,9 +55,9 @@ internal sealed class GossipPool(Func<ulong> neededFrom, TimeProvider time)
     {
         lock (_gate)
         {
-            return !_positions.TryGetValue(item.Key, out List<Entry>? known)
+            return !IsReplacedSkip(item.Key) && (!_positions.TryGetValue(item.Key, out List<Entry>? known)
                 || (!known.Exists(entry => entry.Item.Covers(item))
-                    && (known.Count < item.Key.Capacity || FindCertified(item.Key) == item.Subject));
+                    && (known.Count < item.Key.Capacity || FindCertified(item.Key) == item.Subject)));
         }
     }
 
@@ -75,6 +79,11 @@ internal sealed class GossipPool(Func<ulong> neededFrom, TimeProvider time)
             if (!item.Key.IsTransient)
             {
                 ListOf(_slots, item.Key.Slot).Add(entry);
+            }
+
+            if (item.Key is { Topic: GossipTopic.Skip } skip && skip.Slot >= NewestSkipOf(skip))
+            {
+                _newestSkips[(skip.Signer, skip.Index)] = skip.Slot;
             }
 
             if (item.Key is { Topic: GossipTopic.BatchOffer } offer
@@ -143,7 +152,7 @@ internal sealed class GossipPool(Func<ulong> neededFrom, TimeProvider time)
         lock (_gate)
         {
             Expire(time.GetUtcNow());
-            ForgetOlderOffers();
+            ForgetReplaced();
             HashSet<ulong> ids = [];
             foreach (Entry entry in Offered())
             {
@@ -197,18 +206,24 @@ internal sealed class GossipPool(Func<ulong> neededFrom, TimeProvider time)
         .Where(entry => entry.Item.Key.Offer is not { } offer || IsNewest(offer))
         .Where(entry => entry.Item.Key.SupersededBy is not { } better || !_positions.ContainsKey(better));
 
-    /// <summary>They and their receipts would be most of what each peer's status walks through.</summary>
-    private void ForgetOlderOffers()
+    /// <summary>Older offers, their receipts and older skips would be most of what a status walks through.</summary>
+    private void ForgetReplaced()
     {
         foreach ((ulong slot, List<Entry> entries) in _slots.ToArray())
         {
-            entries.RemoveAll(entry => entry.Item.Key.Offer is { } offer && !IsNewest(offer));
+            entries.RemoveAll(
+                entry => IsReplacedSkip(entry.Item.Key) || (entry.Item.Key.Offer is { } offer && !IsNewest(offer)));
             if (entries.Count == 0)
             {
                 _slots.Remove(slot);
             }
         }
     }
+
+    private ulong NewestSkipOf(GossipKey key) => _newestSkips.GetValueOrDefault((key.Signer, key.Index));
+
+    private bool IsReplacedSkip(GossipKey key) =>
+        key.Topic == GossipTopic.Skip && key.Slot + SkipBook.SlotsKept <= NewestSkipOf(key);
 
     private bool IsNewest(GossipKey offer) => _newestOffers.GetValueOrDefault((offer.Producer, offer.Chunk)) == offer;
 
@@ -224,6 +239,11 @@ internal sealed class GossipPool(Func<ulong> neededFrom, TimeProvider time)
             _encodings.Remove(entry.Encoding);
             Remove(_positions, entry.Item.Key, entry);
             Remove(_slots, entry.Item.Key.Slot, entry);
+            if (entry.Item.Key is { Topic: GossipTopic.Skip } skip && skip.Slot == NewestSkipOf(skip))
+            {
+                _newestSkips.Remove((skip.Signer, skip.Index));
+            }
+
             if (IsNewest(entry.Item.Key))
             {
                 _newestOffers.Remove((entry.Item.Key.Producer, entry.Item.Key.Chunk));

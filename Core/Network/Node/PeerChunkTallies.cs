@@ -67,6 +67,10 @@ internal sealed class PeerChunkTallies(
                 : await pulls.PullFlashblocksAsync(slot, chunk, from);
     }
 
+    public async Task<Flashblock?> PullFlashblock(ulong slot, uint chunk, Hash256 block) =>
+        await inner.PullFlashblock(slot, chunk, block)
+        ?? (router.HasPeers ? await pulls.PullFlashblockAsync(slot, chunk, block) : null);
+
     public Task<ImmutableArray<byte[]>> PullBodies(ulong slot, uint chunk, ImmutableArray<Hash256> hashes)
     {
         return router.HasPeers ? AskAsync() : inner.PullBodies(slot, chunk, hashes);

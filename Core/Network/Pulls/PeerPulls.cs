@@ -89,6 +89,11 @@ internal sealed class PeerPulls(PullClient client, GossipRules rules, IBlobShelf
     internal Task<(LockCertificate? Found, bool IsAnswered)> PullLockAsync(ulong slot) =>
         PullOneAsync<LockCertificate>(new(RequestKind.Lock, slot), held => held.Checkpoint.Slot == slot);
 
+    internal async Task<Flashblock?> PullFlashblockAsync(ulong slot, uint chunk, Hash256 block) =>
+        (await PullOneAsync<Flashblock>(
+            new(RequestKind.Flashblocks, slot, chunk) { Hashes = [block] },
+            one => (one.Payload.Slot, one.Payload.Chunk, one.Payload.Diff.BlockHash) == (slot, chunk, block))).Found;
+
     internal async Task<ImmutableArray<Flashblock>> PullFlashblocksAsync(ulong slot, uint chunk, uint from)
     {
         ImmutableArray<Flashblock> found = [];

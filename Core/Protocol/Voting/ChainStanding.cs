@@ -38,11 +38,17 @@ internal sealed record ChainStanding
     /// <summary>The closed checkpoints that are not settled, from the newest locked one on.</summary>
     internal ImmutableArray<ClosedCheckpoint> Closed { get; init; } = [];
 
+    /// <summary>The checkpoints of the final chain above its locks, also those that L1 rules out.</summary>
+    internal ImmutableArray<CheckpointHeader> Final { get; init; } = [];
+
     /// <summary>The heads of certified chains of which L1 can take nothing above <see cref="Ground"/>.</summary>
     internal ImmutableArray<Hash256> RuledOut { get; init; } = [];
 
     /// <summary>The first slot of the certified chain above <see cref="Ground"/>; null if L1 can take none.</summary>
     internal ulong? Unposted { get; init; }
+
+    /// <summary>The slot of a checkpoint that consumes a deposit which L1 has lost. Only health reads it.</summary>
+    internal ulong? AwaitsDeposit { get; init; }
 
     /// <summary>Whether L1's tip has a wrong body, which a lock can replace.</summary>
     internal bool HasWrongBody { get; init; }

@@ -46,7 +46,7 @@ internal sealed class Proposal
 
     /// <summary>Whether its checkpoints fit its view and each other. No other one decodes.</summary>
     private bool IsWellFormed => !(Previous >= View) && View.Slot < long.MaxValue
-        && Checkpoints.Length <= (View.Index == 0 ? MaxAdopted + 1 : 1)
+        && Checkpoints.Count(header => header.Slot != View.Slot) <= (View.Index == 0 ? MaxAdopted : 0)
         && Checkpoints.Zip(Checkpoints.Skip(1))
             .All(static pair => pair.Second.Parent == pair.First.Hash && pair.Second.Slot > pair.First.Slot)
         && Checkpoints switch

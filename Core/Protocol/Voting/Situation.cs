@@ -42,7 +42,7 @@ internal sealed record Situation(ConsensusTimetable Timetable, ulong SlotsPerEpo
     /// <summary>A repair may have lost the certificates of the slots before this one; 0 without a repair.</summary>
     internal ulong RepairedBefore { get; init; }
 
-    /// <summary>Whether this installation has a key, so that the key posts no wrong body.</summary>
+    /// <summary>Whether this installation has a key, so that the key follows the rules.</summary>
     internal Func<Address, bool> IsOwnKey { get; init; } = static _ => false;
 
     /// <summary>The slot since which the node has seen the same ground, head and lapsed windows (rule 11).</summary>
@@ -50,6 +50,9 @@ internal sealed record Situation(ConsensusTimetable Timetable, ulong SlotsPerEpo
 
     /// <summary>The newest slot whose proposer is on this node and builds no more; null for none.</summary>
     internal ulong? Built { get; init; }
+
+    /// <summary>The newest slot whose proposer is on this node, and has waited to build its first chunk.</summary>
+    internal ulong? Waiting { get; init; }
 
     /// <summary>The newest certified proposal; null if the anchor is newer.</summary>
     internal Proposal? Tip => Chain.Views.Newest?.Proposal is { } newest && (newest.View.Slot >= Chain.Anchor.NextSlot
@@ -80,6 +83,9 @@ internal sealed record Situation(ConsensusTimetable Timetable, ulong SlotsPerEpo
 
     internal bool IsMember(Address key, ulong slot) => CommitteeOf(slot)?.IndexOf(key) >= 0;
 
+    internal bool HasProposerOf(ulong slot) =>
+        CommitteeOf(slot) is { } committee && IsOwnKey(committee.ProposerAt(slot));
+
     /// <summary>Whether a key has no seat now. An unknown committee, as after a jump of the clock, says no.</summary>
     internal bool HasLeft(Address key) => Committees.ContainsKey(Building / SlotsPerEpoch) && !IsMember(key, Building);
 
@@ -95,5 +101,6 @@ internal sealed record Situation(ConsensusTimetable Timetable, ulong SlotsPerEpo
     internal bool IsSameAs(Situation other) =>
         (Skips, Committees, Building, OverdueBefore, WindowsOpenFrom, Built)
         == (other.Skips, other.Committees, other.Building, other.OverdueBefore, other.WindowsOpenFrom, other.Built)
-        && IsSyncing == other.IsSyncing && Offers.SequenceEqual(other.Offers) && Chain.IsSameAs(other.Chain);
+        && (IsSyncing, Waiting) == (other.IsSyncing, other.Waiting)
+        && Offers.SequenceEqual(other.Offers) && Chain.IsSameAs(other.Chain);
 }

@@ -4,39 +4,59 @@ using Cloud.Protocol.Primitives;
 
 namespace Cloud.Protocol.Voting;
 
-/// <summary>
-/// Each member's newest skip and stand-in. Immutable, and two entries for a member whatever it signs.
-/// </summary>
+/// <summary>Each member's newest skips and stand-ins. Immutable, and a few entries whatever a member signs.</summary>
 /// <remarks>
 /// An honest member's newer range leaves out older views only if it has committed a later proposal, and then nobody
-/// needs to pass those views any more.
+/// needs to pass those views any more. A faulty one must not take back a skip on which a slot has begun.
 /// </remarks>
 internal sealed class SkipBook
 {
-    private readonly ImmutableDictionary<(Address Member, bool IsStandIn), SkipRange> _ranges;
+    /// <summary>A range counts until its member has signed one that ends so many slots later.</summary>
+    /// <remarks>The next slot is voted on for up to three frames, and a range can end two slots ahead.</remarks>
+    internal const ulong SlotsKept = 6;
 
-    private SkipBook(ImmutableDictionary<(Address, bool), SkipRange> ranges) => _ranges = ranges;
+    // No range of an entry covers another, so each has its own last slot.
+    private readonly ImmutableDictionary<(Address Member, bool IsStandIn), SkipRange[]> _ranges;
+
+    private SkipBook(ImmutableDictionary<(Address, bool), SkipRange[]> ranges) => _ranges = ranges;
 
     internal static SkipBook Empty { get; } = new([]);
 
+    /// <summary>A stand-in from here counts from genesis. One from genesis itself marks a restored key.</summary>
+    internal static ViewId FirstRemembered => new(0, 1);
+
     /// <summary>The newest slot that any member has skipped; null for none.</summary>
-    internal ulong? Newest =>
-        _ranges.Values.Where(static range => !range.IsStandIn).Max(static range => (ulong?)range.To);
+    internal ulong? Newest => All.Where(static range => !range.IsStandIn).Max(static range => (ulong?)range.To);
 
     /// <summary>The slots inside which a range begins, which it does only above a commit of its member.</summary>
-    internal IEnumerable<ulong> CommittedSlots => _ranges.Values.Where(static range => range.From.Index > 0)
-        .Select(static range => range.From.Slot).Order();
+    internal IEnumerable<ulong> CommittedSlots => _ranges.Values
+        .Select(static ranges => ranges.MaxBy(static range => range.To).From)
+        .Where(static from => from.Index > 0).Select(static from => from.Slot).Order();
 
-    internal SkipBook With(Address member, SkipRange range) =>
-        _ranges.TryGetValue((member, range.IsStandIn), out SkipRange known)
-        && (known.To > range.To || known.Covers(range.From, range.To))
+    private IEnumerable<SkipRange> All => _ranges.Values.SelectMany(static ranges => ranges);
+
+    internal SkipBook With(Address member, SkipRange range)
+    {
+        SkipRange[] known = Find(member, range.IsStandIn);
+        return known.Any(one => Replaces(one, range))
             ? this
-            : new(_ranges.SetItem((member, range.IsStandIn), range));
+            : new(_ranges.SetItem((member, range.IsStandIn), [.. known.Where(one => !Replaces(range, one)), range]));
+
+        static bool Replaces(SkipRange newer, SkipRange older) =>
+            newer.Covers(older.From, older.To) || (newer.To > older.To && newer.To - older.To >= SlotsKept);
+    }
 
     /// <summary>Forgets the ranges that end before a slot.</summary>
-    internal SkipBook From(ulong slot) => _ranges.Values.Any(range => range.To < slot)
-        ? new(_ranges.RemoveRange(_ranges.Where(entry => entry.Value.To < slot).Select(static entry => entry.Key)))
+    internal SkipBook From(ulong slot) => All.Any(range => range.To < slot)
+        ? new(_ranges.Where(entry => entry.Value.Any(range => range.To >= slot)).ToImmutableDictionary(
+            static entry => entry.Key, entry => Array.FindAll(entry.Value, range => range.To >= slot)))
         : this;
+
+    /// <summary>Whether the book has just this range of a member.</summary>
+    internal bool Has(Address member, SkipRange range) => Find(member, range.IsStandIn).Contains(range);
+
+    /// <summary>Whether a member's skips reach to the end of a slot.</summary>
+    internal bool HasSkipped(Address member, ulong slot) => Find(member, isStandIn: false).Any(one => one.To >= slot);
 
     /// <summary>Whether a quorum of their own committee has skipped some views, or stands in for them.</summary>
     internal bool AreSkipped(Committee committee, ViewId from, ulong to) =>
@@ -44,26 +64,28 @@ internal sealed class SkipBook
 
     /// <summary>Whether a quorum of a later committee stands in for some views.</summary>
     internal bool AreStoodIn(Committee committee, ViewId from, ulong to) =>
-        committee.Members.Count(member => Find(member, isStandIn: true)?.Covers(from, to) == true) >= committee.Quorum;
+        committee.Members.Count(member => StandsInTo(member, ViewId.Max(from, FirstRemembered)) >= to)
+        >= committee.Quorum;
 
     /// <summary>Whether so many of a decided slot's committee have forgotten it that the rest is no quorum.</summary>
-    /// <remarks>Only a restored key stands in from genesis. A member that is behind does from where it is.</remarks>
-    internal bool IsForgotten(Committee committee, ulong slot) => committee.Members.Count(
-        member => Find(member, isStandIn: true)?.Covers(default, slot) != true) < committee.Quorum;
+    internal bool IsForgotten(Committee committee, ulong slot) =>
+        committee.Members.Count(member => !(StandsInTo(member, default) >= slot)) < committee.Quorum;
 
-    public override string ToString() => string.Join(", ", _ranges.OrderBy(static entry => entry.Key).Select(
-        static entry => $"{entry.Key.Member} {(entry.Key.IsStandIn ? "stands in" : "skips")} "
-            + $"from {entry.Value.From} to slot {entry.Value.To}"));
+    public override string ToString() => string.Join(", ", _ranges.OrderBy(static entry => entry.Key).SelectMany(
+        static entry => entry.Value,
+        static (entry, range) =>
+            $"{entry.Key.Member} {(range.IsStandIn ? "stands in" : "skips")} from {range.From} to slot {range.To}"));
 
     private bool Covers(Address member, ViewId from, ulong to)
     {
         // A restored key stands in for the slots that it has forgotten, and skips those after them.
-        ViewId rest = Find(member, isStandIn: true) is { } standIn && standIn.Covers(from, from.Slot)
-            ? new ViewId(standIn.To + 1, 0)
-            : from;
-        return rest.Slot > to || Find(member, isStandIn: false)?.Covers(rest, to) == true;
+        ViewId rest = ViewId.Max(from, new ViewId(StandsInTo(member, ViewId.Max(from, FirstRemembered)) + 1 ?? 0, 0));
+        return rest.Slot > to || Find(member, isStandIn: false).Any(range => range.Covers(rest, to));
     }
 
-    private SkipRange? Find(Address member, bool isStandIn) =>
-        _ranges.TryGetValue((member, isStandIn), out SkipRange range) ? range : null;
+    /// <summary>The last slot of a member's stand-ins that begin at a view or before it.</summary>
+    private ulong? StandsInTo(Address member, ViewId from) =>
+        Find(member, isStandIn: true).Where(range => range.From <= from).Max(static range => (ulong?)range.To);
+
+    private SkipRange[] Find(Address member, bool isStandIn) => _ranges.GetValueOrDefault((member, isStandIn)) ?? [];
 }

@@ -32,8 +32,7 @@ internal sealed class VotingRules(Address self, VotingState stored, Situation no
         && Chain.LandsFrom + (ulong)now.Timetable.Timing.InclusionWindow + 2 < now.ListensSince;
 
     /// <summary>Whether any chunk is neither locked nor on L1, so that the chain must not rest (rule 8).</summary>
-    private bool IsUnfinished => now.Begun.Any()
-        || (now.Head != Chain.Ground.Hash && !Chain.RuledOut.Contains(now.Head));
+    private bool IsUnfinished => now.Begun.Any() || now.Head != Chain.Ground.Hash;
 
     /// <summary>Decides.</summary>
     /// <param name="valid">
@@ -90,7 +89,7 @@ internal sealed class VotingRules(Address self, VotingState stored, Situation no
     {
         ulong[] begun = [.. now.Begun];
         if (now.Undecided > new ViewId(slot, 0) || begun.Any(other => other >= slot)
-            || Chain.Top.Hash != FindBase() || MustPass(slot) || AwaitsL1)
+            || Chain.Top.Hash != FindBase() || MustPass() || AwaitsL1)
         {
             return false;
         }
@@ -99,8 +98,29 @@ internal sealed class VotingRules(Address self, VotingState stored, Situation no
         ulong awaited = Math.Max(begun is [.., var newest] ? newest + 1 : 0, Math.Min(State.UnknownBefore, slot));
         return (IsPassed(now.Undecided, awaited, slot) && !IsSealing(slot))
             || (begun is [var only] && only >= State.UnknownBefore
-                && (only == ended || now.Offers.Any(static offer => offer.IsLast)));
+                && (only == ended || now.Offers.Any(offer => offer.Head == now.Head)));
     }
+
+    /// <summary>Rule 2: whether another operator's proposer can no longer make another parent final.</summary>
+    /// <param name="slot">The slot that may begin.</param>
+    /// <param name="votedFrom">The first slot that can have votes of which the node has not heard.</param>
+    internal bool IsParentSure(ulong slot, ulong votedFrom)
+    {
+        ViewId from = ViewId.Max(now.Undecided, new ViewId(now.Begun.Append(votedFrom).Min(), 0));
+        bool areOwn = now.Begun.All(now.HasProposerOf);
+        for (ulong unseen = Math.Max(votedFrom, from.Slot); unseen < slot; unseen++)
+        {
+            areOwn &= now.HasProposerOf(unseen);
+        }
+
+        return areOwn || (IsPassed(from, slot) && !IsSealing(slot));
+    }
+
+    /// <summary>Rule 3: the first uncertified block, if a proposal cannot adopt so many slots.</summary>
+    internal Hash256? FindUnadoptable() =>
+        Chain.Chunks.DistinctBy(static chunk => chunk.Header.Slot).Count() > Proposal.MaxAdopted
+            ? Chain.Chunks.First(chunk => ViewOf(chunk) >= now.Undecided).BlockHash
+            : null;
 
     /// <summary>Rule 2: the proposals with chunks that the proposers of the running slots would make now.</summary>
     internal static IEnumerable<Proposal> Drafts(Situation now) =>
@@ -153,12 +173,20 @@ internal sealed class VotingRules(Address self, VotingState stored, Situation no
         bool isAnchorOld = now.IsSyncing && now.Building < now.ListensSince + Patience;
         ulong floor = Math.Max(Chain.Anchor.NextSlot, isAnchorOld ? now.ListensSince + 2 : 0);
         ViewId from = ViewId.Max(uncommitted, new ViewId(floor, 0));
-        ulong first = Math.Max(Math.Max(now.Undecided.Slot, from.Slot), now.ExpiredBefore);
-        for (ulong before = Math.Max(FindSkipsDue(), State.SkippedBefore); before > first;)
+        ulong before = Math.Max(FindSkipsDue(), State.SkippedBefore);
+        return FindLastSeat(Math.Max(now.Undecided.Slot, from.Slot), before) is { } to
+            ? new SkipRange(from, to, IsStandIn: false)
+            : null;
+    }
+
+    /// <summary>The newest slot of a range that has this member, and has not expired.</summary>
+    private ulong? FindLastSeat(ulong first, ulong before)
+    {
+        while (before > Math.Max(first, now.ExpiredBefore))
         {
             if (now.IsMember(self, before - 1))
             {
-                return new SkipRange(from, before - 1, IsStandIn: false);
+                return before - 1;
             }
 
             before = (before - 1) / now.SlotsPerEpoch * now.SlotsPerEpoch;
@@ -179,11 +207,24 @@ internal sealed class VotingRules(Address self, VotingState stored, Situation no
             return running;
         }
 
+        if (IsProposerWaiting())
+        {
+            return now.Building;
+        }
+
         // A chain at rest signs nothing. But nobody may wait for a member whose epoch is over.
         ulong known = Math.Max(now.Begun.Max(static slot => (ulong?)slot) + 1 ?? 0, now.Skips.Newest + 1 ?? 0);
         ulong left = now.HasLeft(self) ? now.OverdueBefore / now.SlotsPerEpoch * now.SlotsPerEpoch : 0;
         return Math.Min(Math.Max(known, left), now.OverdueBefore);
     }
+
+    /// <summary>Rule 6: the running slot's proposer asks for the skips of unseen slots by its own.</summary>
+    /// <remarks>Without a seat in the slot before, it can sign none, and is taken to wait.</remarks>
+    private bool IsProposerWaiting() => now.Waiting == now.Building
+        || (now.Building > 0 && now.CommitteeOf(now.Building)?.ProposerAt(now.Building) is { } proposer
+            && (now.IsMember(proposer, now.Building - 1)
+                ? now.Skips.HasSkipped(proposer, now.Building - 1)
+                : !now.IsOwnKey(proposer)));
 
     // Rule 12.
     private SkipRange? FindStandIn()
@@ -192,7 +233,7 @@ internal sealed class VotingRules(Address self, VotingState stored, Situation no
         ulong before = Chain.LapsedBefore >= State.UnknownBefore ? State.UnknownBefore : 0;
 
         // Only a key that has forgotten its past stands in for decided views too, which tells the others so.
-        ViewId from = before > now.Undecided.Slot ? default : now.Undecided;
+        ViewId from = before > now.Undecided.Slot ? default : ViewId.Max(now.Undecided, SkipBook.FirstRemembered);
 
         // A repair may have lost the certificate of its commit. It waits like a restored key, and is as faulty as one.
         if (State.Committed is { Duty: var own } && own.Slot < now.RepairedBefore
@@ -209,9 +250,10 @@ internal sealed class VotingRules(Address self, VotingState stored, Situation no
             before = Math.Max(before, (now.Building - Patience) / now.SlotsPerEpoch * now.SlotsPerEpoch);
         }
 
-        return before > now.Undecided.Slot && (now.IsMember(self, now.Building) || now.IsMember(self, before - 1))
-            ? new SkipRange(from, before - 1, IsStandIn: true)
-            : null;
+        // Nodes take it from a member of the running committee, of the unposted slot's, or of its last slot's.
+        bool isTaken = now.IsMember(self, now.Building) || (Chain.Unposted is { } first && now.IsMember(self, first));
+        ulong? last = isTaken && before > now.Undecided.Slot ? before - 1 : FindLastSeat(now.Undecided.Slot, before);
+        return last is { } to ? new SkipRange(from, to, IsStandIn: true) : null;
     }
 
     // Rule 4: the proposal extends a certified one, and passes only what cannot be final.
@@ -271,8 +313,7 @@ internal sealed class VotingRules(Address self, VotingState stored, Situation no
     /// <summary>Rule 9: whether a checkpoint's parent has a wrong body, or another operator can post one.</summary>
     /// <remarks>A lock replaces such a body only at L1's tip, so nobody must be able to post a child on top.</remarks>
     private bool AwaitsParent(ChainStanding.ClosedCheckpoint closed) => closed.UnpostedParent is { } parent
-        && (Chain.HasWrongBody || (parent >= now.WindowsOpenFrom
-            && !(now.CommitteeOf(parent) is { } committee && now.IsOwnKey(committee.ProposerAt(parent)))));
+        && (Chain.HasWrongBody || (parent >= now.WindowsOpenFrom && !now.HasProposerOf(parent)));
 
     // Rule 11.
     private bool MayGiveUp(Hash256 head) => Chain.RuledOut.Contains(head) || (head == now.Head && IsStalled());
@@ -291,12 +332,8 @@ internal sealed class VotingRules(Address self, VotingState stored, Situation no
     /// <summary>The checkpoint that a proposal at index 0 builds on.</summary>
     private Hash256 FindBase() => MayGiveUp(now.Head) ? Chain.Ground.Hash : now.Head;
 
-    /// <summary>
-    /// Rule 3: whether the node's uncertified chunks cannot be adopted, so that a proposal must end them.
-    /// </summary>
-    private bool MustPass(ulong slot) => IsStalled()
-        || Chain.Begun.Count(begun => begun < slot) > Proposal.MaxAdopted
-        || Chain.Begun.Any(begun => begun < State.UnknownBefore);
+    /// <summary>Rule 3: whether the node's chunks would get no sign-off, so that a proposal must end them.</summary>
+    private bool MustPass() => IsStalled() || Chain.Begun.Any(begun => begun < State.UnknownBefore);
 
     /// <summary>Whether the open chunk of an earlier slot has yet to be sealed for adoption.</summary>
     private bool IsSealing(ulong slot) => Chain.Open >= now.Undecided && Chain.Open?.Slot < slot;
@@ -313,7 +350,7 @@ internal sealed class VotingRules(Address self, VotingState stored, Situation no
 
         // Rule 8: a proposal without a chunk ends the slot, and closes all slots before it.
         Proposal empty = Proposal.Empty(view, now.Tip?.View, view.Index == 0 ? FindBase() : now.Head);
-        return view.Index == 0 && MustPass(slot) ? empty
+        return view.Index == 0 && MustPass() ? empty
             : now.Built == slot && IsUnfinished && !IsSealing(slot) ? draft ?? empty
             : null;
     }
@@ -341,15 +378,15 @@ internal sealed class VotingRules(Address self, VotingState stored, Situation no
             parent = headers[^1].Hash;
         }
 
-        return headers.Count > Proposal.MaxAdopted + 1
+        return headers.Count(header => header.Slot < slot) > Proposal.MaxAdopted
             ? null
             : Proposal.Of(view, now.Tip?.View, headers.ToImmutable(), isLast: !hasOwn || chunks[^1].Header.IsLast);
 
         static CandidateChunk AsInner(CandidateChunk chunk) =>
             chunk.Header.IsLast ? chunk with { Header = chunk.Header.WithLast(false) } : chunk;
-
-        static ViewId ViewOf(CandidateChunk chunk) => new(chunk.Header.Slot, chunk.Header.Index);
     }
+
+    private static ViewId ViewOf(CandidateChunk chunk) => new(chunk.Header.Slot, chunk.Header.Index);
 
     private bool IsProposer(ulong slot) => now.CommitteeOf(slot)?.ProposerAt(slot) == self;
 

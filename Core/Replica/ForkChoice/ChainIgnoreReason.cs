@@ -17,4 +17,7 @@ public enum ChainIgnoreReason
 
     /// <summary>Nothing is due.</summary>
     NothingDue,
+
+    /// <summary>It would take the parent from the running slot, and can be given again later.</summary>
+    Overtaken,
 }

@@ -19,5 +19,8 @@ internal sealed class ChainNode(BlockId block, ChainChunk? chunk, ChainNode? par
     /// <summary>Whether a checkpoint with it was on L1, so that a quorum stands behind it even where its own certificate never came here.</summary>
     internal bool WasOnL1 { get; set; }
 
+    /// <summary>Whether it came after votes had passed it. It stays beside the chain unless it is adopted.</summary>
+    internal bool IsPassed { get; set; }
+
     internal ulong? Slot => Chunk?.Slot;
 }

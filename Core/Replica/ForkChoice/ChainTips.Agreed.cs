@@ -23,7 +23,7 @@ public sealed partial class ChainTips
     private Landmark _top;
     private ulong _topNumber;
 
-    // No chunk of an earlier slot can join the chain any more.
+    // The certified chain has ended the slots before this one.
     private ulong _passedBefore;
 
     /// <summary>The certified proposals that are not below a locked or settled checkpoint.</summary>
@@ -121,6 +121,11 @@ public sealed partial class ChainTips
                     UnpostedParent = FindUnpostedParent(header),
                 }),
             ],
+            Final =
+            [
+                .. Lineage(Views.NewestCommit?.Proposal.Head ?? default)
+                    .TakeWhile(header => !Anchored.ContainsKey(header.Hash)),
+            ],
             RuledOut = [.. Views.All.Select(static one => one.Proposal.Head).Distinct().Where(IsWhollyRuledOut)],
             Unposted = head == _ground.Hash || IsWhollyRuledOut(head) || IsBehindL1
                 ? null
@@ -148,9 +153,15 @@ public sealed partial class ChainTips
             : Views.All.SelectMany(static known => known.Proposal.Checkpoints)
                 .LastOrDefault(header => header.BlockHash == block);
 
-    /// <summary>Whether no chunk of a slot can join the chain any more.</summary>
-    internal bool IsOver(ulong slot) => !IsAwaited(slot)
-        && (slot <= _checkpointedSlot || slot <= _parked?.Slot || slot < _passedBefore || IsClosed(slot));
+    /// <summary>Whether the certified chain has left a slot behind.</summary>
+    internal bool IsOver(ulong slot) => IsOver(slot, _passedBefore);
+
+    /// <summary>The same if no proposal can adopt its chunks either. Votes alone can still be skipped.</summary>
+    internal bool IsOverForGood(ulong slot) => IsOver(
+        slot, Math.Min(_passedBefore, Math.Max(_ground.NextSlot, Views.NewestCommit?.Proposal.Next.Slot ?? 0)));
+
+    private bool IsOver(ulong slot, ulong passedBefore) => !IsAwaited(slot)
+        && (slot <= _checkpointedSlot || slot <= _parked?.Slot || slot < passedBefore || IsClosed(slot));
 
     private CheckpointHeader? FindHeader(Hash256 checkpoint) =>
         Views.FindHeader(checkpoint) ?? Named.GetValueOrDefault(checkpoint);
@@ -240,6 +251,7 @@ public sealed partial class ChainTips
             foreach (ChainNode step in path)
             {
                 _held.Add(step.Block.Hash);
+                step.IsPassed = false;
                 step.Parent!.Children.Remove(step);
                 step.Parent.Children.Insert(0, step);
             }
@@ -261,7 +273,7 @@ public sealed partial class ChainTips
             (_passedBefore, _heldBy) = (newest.Next.Slot, null);
         }
 
-        top.Children.FindAll(child => child.Slot < _passedBefore).ForEach(Remove);
+        top.Children.FindAll(child => child.Slot < _passedBefore && !child.IsPassed).ForEach(Remove);
         return top;
     }
 

@@ -16,7 +16,7 @@ public sealed partial class ChainTips
         }
 
         bool isAwaited = IsAwaited(chunk.Slot);
-        if (chunk.Block.Number <= Math.Max(Tips.Checkpointed.Number, Ground.Number) || IsOver(chunk.Slot))
+        if (chunk.Block.Number <= Math.Max(Tips.Checkpointed.Number, Ground.Number) || IsOverForGood(chunk.Slot))
         {
             return new ChainOutcome.Ignored(ChainIgnoreReason.SlotOver);
         }
@@ -43,7 +43,7 @@ public sealed partial class ChainTips
             return new ChainOutcome.LimitReached(nameof(ChainOptions.MaxChunks));
         }
 
-        ChainNode node = new(chunk.Block, chunk, parent);
+        ChainNode node = new(chunk.Block, chunk, parent) { IsPassed = IsOver(chunk.Slot) };
         parent.Children.Add(node);
         _nodes.Add(chunk.Block.Hash, node);
         _byChunk.TryAdd(chunk.Header.Hash, node);
@@ -86,10 +86,9 @@ public sealed partial class ChainTips
         ChainNode held = Hold(top, checkpoints);
         List<ChainNode> chain = PathTo(held, _root);
         ulong checkpointed = top.Block.Number;
-        for (ChainNode node = held; node.Children.Count > 0;)
+        for (ChainNode node = held; node.Children.Find(static child => !child.IsPassed) is { } next; node = next)
         {
-            node = node.Children[0];
-            chain.Add(node);
+            chain.Add(next);
         }
 
         if (_parked is not null && !IsIn(chain, _parked))
@@ -174,7 +173,7 @@ public sealed partial class ChainTips
                 foreach (ChainNode step in PathTo(node, top))
                 {
                     RemoveChildrenBut(below, step);
-                    step.WasOnL1 = true;
+                    (step.WasOnL1, step.IsPassed) = (true, false);
                     below = step;
                 }
 

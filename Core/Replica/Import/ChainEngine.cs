@@ -186,6 +186,12 @@ internal sealed class ChainEngine
             Advance(known, now);
         }
 
+        // The feed forgets old blocks, and a proposer can pass all that stands on one.
+        if (_tree.Find(proposal.Message.Header.Block.ParentHash) is { } parent)
+        {
+            Follow(_feed.Known(parent.Slot ?? 0, parent.Hash), now);
+        }
+
         return Follow(_feed.Arrived(proposal, now), now);
     }
 

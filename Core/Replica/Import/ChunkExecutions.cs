@@ -19,6 +19,7 @@ namespace Cloud.Replica.Node;
 internal sealed class ChunkExecutions(
     BlockTree tree,
     PendingChunks pending,
+    RunningSlot running,
     L1Inbox inbox,
     TransactionPool pool,
     IChainStorage storage,
@@ -339,11 +340,8 @@ internal sealed class ChunkExecutions(
         return taken;
     }
 
-    /// <summary>Whether a chunk of a skipped view would, as the head, cost the next proposer its slot.</summary>
-    private bool IsOvertaken(ChunkWork work, DateTimeOffset now) => work is { IsAgreed: false, Header: var chunk }
-        && pending.FindOn(chunk.Block.ParentHash)?.Slot is { } shown && shown > chunk.Slot
-        && now <= timetable.SyncedDeadline(shown)
-        && (now > timetable.SyncedDeadline(chunk.Slot) || (chunk.Index == 0 && !pending.HasBegun(chunk.Slot)));
+    private bool IsOvertaken(ChunkWork work, DateTimeOffset now) =>
+        !work.IsAgreed && !journal.IsReplaying && running.Refuses(work.Header, work.BlockHash, now);
 
     private bool IsProven(ChunkWork work) => work.IsAgreed && tree.Tips.Landed.Any(landed =>
         landed is { Skipped: null, ProvenIn: not null }

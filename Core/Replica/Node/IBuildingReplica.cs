@@ -28,4 +28,7 @@ internal interface IBuildingReplica : IReplicaReader
     Task<AdoptOutcome> AdoptAsync(ChunkProposal proposal);
 
     Task<BatchRefusal?> StoreBatchAsync(Batch batch);
+
+    /// <summary>Takes back all chunks that no certified proposal has, if this block is still the first.</summary>
+    Task GiveUpAsync(Hash256 block);
 }

@@ -35,7 +35,7 @@ internal interface IVotingReplica : IReplicaReader
 
     Task<(bool IsOpen, bool Agrees)> CompareAsync(Hash256 own, Hash256 other);
 
-    /// <summary>Takes a certificate that was checked. It is durable when this completes.</summary>
+    /// <summary>Takes a certificate that was checked. If accepted, it is durable when this completes.</summary>
     Task<ChainOutcome> AgreedAsync(ViewCertificate certificate);
 
     /// <summary>Raises evidence as an event, which brings it to the slasher and to the gateway's list.</summary>
@@ -57,9 +57,6 @@ internal interface IVotingReplica : IReplicaReader
     /// <summary>The hashes of those proposals and closed checkpoints whose content a member may sign for now.</summary>
     Task<ImmutableArray<Hash256>> FindValidAsync(
         ImmutableArray<Proposal> proposals, ImmutableArray<CheckpointHeader> closed, ulong overdueBefore);
-
-    /// <summary>Whether a proposal that was found valid here would displace a slot, so that none attests it.</summary>
-    ValueTask<bool> IsContestedAsync(ulong slot);
 
     /// <summary>Why a member may not vote for a proposal's content now, for the log; null if it may.</summary>
     Task<string?> FindFaultAsync(Proposal proposal, ulong overdueBefore);

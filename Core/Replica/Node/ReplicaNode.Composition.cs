@@ -39,7 +39,7 @@ public sealed partial class ReplicaNode
     private readonly ChunkVerdicts _verdicts;
     private readonly SecondExecutions _second;
     private readonly CheckpointBook _checkpoints;
-    private readonly OvertakenProposals _overtaken;
+    private readonly RunningSlot _running;
     private readonly ChunkExecutions _chunks;
     private readonly FlashblockNews _news;
     private readonly ChainEngine _engine;
@@ -115,7 +115,7 @@ public sealed partial class ReplicaNode
         _verdicts = new ChunkVerdicts(_turns);
         _second = new SecondExecutions(_tree, pending, inbox, Rules, _verifier, _verdicts, _turns, _secondLane);
         _checkpoints = new CheckpointBook(_tree, consensus, Rules, _turns, _second);
-        _overtaken = new OvertakenProposals(_tree, pending, consensus);
+        _running = new RunningSlot(_tree, pending, consensus);
         _second.Progressed += _checkpoints.Answer;
 
         // Settling. Compaction keeps the flashblocks that this node may have signed.
@@ -130,7 +130,7 @@ public sealed partial class ReplicaNode
 
         _own = new OwnChunks(
             _tree, pending, inbox, _checkpoints, storage, Rules, _fees, timetable, options, genesis.Context, RunAhead,
-            _order);
+            _order, _running);
         _termFile = options.TermPath is { } termFile ? new TermFile(termFile) : null;
         _terms = new OwnTerms(_journal, _termFile);
         JournalCompaction compaction = new(
@@ -143,7 +143,8 @@ public sealed partial class ReplicaNode
 
         // Import.
         _pulls = new FeedPulls(_work, time, options.PullTimeout, _turns);
-        _chunks = new ChunkExecutions(_tree, pending, inbox, Pool, storage, Rules, consensus, options, _journal);
+        _chunks = new ChunkExecutions(
+            _tree, pending, _running, inbox, Pool, storage, Rules, consensus, options, _journal);
         _news = new FlashblockNews(_journal, _tree, _view, _proofs, _attested, statuses, poolFollower);
         _engine = new ChainEngine(
             genesis, consensus, options, _turns, _lane, _journal, _tree, pending, _view, poolFollower, statuses,

@@ -10,8 +10,16 @@ namespace Cloud.Replica.Node;
 // The node's part in the agreement: it stores certificates, says where its chain stands, and judges content.
 public sealed partial class ReplicaNode
 {
-    Task<ChainOutcome> IVotingReplica.AgreedAsync(ViewCertificate certificate) =>
-        _turns.AskAsync(now => _driver.HandleAgreed(certificate, now), OverloadedChain);
+    private static readonly ChainOutcome Overtaken = new ChainOutcome.Ignored(ChainIgnoreReason.Overtaken);
+
+    Task<ChainOutcome> IVotingReplica.AgreedAsync(ViewCertificate certificate) => _turns.AskAsync(
+        now => _running.Refuses(certificate, now) ? Overtaken : _driver.HandleAgreed(certificate, now),
+        OverloadedChain);
+
+    Task IBuildingReplica.GiveUpAsync(Hash256 block) => _turns.AskAsync(now =>
+        _tree.Tips.Uncertified is [var first, ..] && first.Block.Hash == block
+            ? _driver.GiveUp(new(now, [block]))
+            : null);
 
     Task IVotingReplica.ReportAsync(Evidence evidence) => _turns.AskAsync(now =>
     {
@@ -26,6 +34,7 @@ public sealed partial class ReplicaNode
         return _tree.Tips.FindStanding(_pending.Above(_tree.Head.Hash).Select(static block => block.Slot), recent) with
         {
             Open = maySeal && FindSealable() is { Header: var open } ? new ViewId(open.Slot, open.Index) : null,
+            AwaitsDeposit = _engine.NewestInbox is { } inbox ? _driver.FindAwaitingDeposit(inbox)?.Slot : null,
         };
     });
 
@@ -51,21 +60,14 @@ public sealed partial class ReplicaNode
 
     Task<ImmutableArray<Hash256>> IVotingReplica.FindValidAsync(
         ImmutableArray<Proposal> proposals, ImmutableArray<CheckpointHeader> closed, ulong overdueBefore) =>
-        _turns.AskAsync<ImmutableArray<Hash256>>(now =>
-        {
-            Proposal[] valid = [.. proposals.Where(proposal => FindFault(proposal, overdueBefore) is null)];
-            _overtaken.Approve(valid, now);
-            return
-            [
-                .. valid.Select(static proposal => proposal.Hash),
-                .. closed.Where(header => _tree.Tips.FindLastBlock(header.Parent) is { } below
-                        && _checkpoints.Check(header, below) is CheckpointCheck.Valid)
-                    .Select(static header => header.Hash),
-            ];
-        });
-
-    async ValueTask<bool> IVotingReplica.IsContestedAsync(ulong slot) =>
-        _overtaken.MayContest(slot) && await _turns.AskAsync(now => _overtaken.Contests(slot, now));
+        _turns.AskAsync<ImmutableArray<Hash256>>(_ =>
+        [
+            .. proposals.Where(proposal => FindFault(proposal, overdueBefore) is null)
+                .Select(static proposal => proposal.Hash),
+            .. closed.Where(header => _tree.Tips.FindLastBlock(header.Parent) is { } below
+                    && _checkpoints.Check(header, below) is CheckpointCheck.Valid)
+                .Select(static header => header.Hash),
+        ]);
 
     Task<string?> IVotingReplica.FindFaultAsync(Proposal proposal, ulong overdueBefore) =>
         _turns.AskAsync(_ => FindFault(proposal, overdueBefore));
@@ -95,9 +97,7 @@ public sealed partial class ReplicaNode
             below = header.BlockHash;
         }
 
-        return Conflicts(proposal, overdueBefore) ? "it leaves out a chunk or a flashblock that is shown here"
-            : _overtaken.Displaces(proposal) ? "a later slot has begun here on another block"
-            : null;
+        return Conflicts(proposal, overdueBefore) ? "it leaves out a chunk or a flashblock that is shown here" : null;
     }
 
     private string? FindFault(CheckpointHeader header, Hash256? below, CheckpointHeader? shorter) =>
@@ -105,7 +105,7 @@ public sealed partial class ReplicaNode
         {
             CheckpointCheck.Invalid invalid => $"its checkpoint is wrong ({invalid.Fault})",
             not CheckpointCheck.Valid => "its chunks, or the checkpoint below them, are not executed here",
-            _ when _tree.Tips.IsOver(header.Slot) => "it adds to a slot that is over",
+            _ when _tree.Tips.IsOverForGood(header.Slot) => "it adds to a slot that is over",
             _ when shorter is not null => _tree.Tips.IsAncestor(shorter.BlockHash, header.BlockHash)
                 ? null
                 : "it replaces a certified chunk",

@@ -215,7 +215,9 @@ public sealed partial class ReplicaNode : IBuildingReplica, IVotingReplica, IImp
     public Task<ChainOutcome> CertificateArrivedAsync(ChunkCertificate certificate)
     {
         ArgumentNullException.ThrowIfNull(certificate);
-        return _turns.AskAsync(now => _driver.HandleCertificate(certificate, now), OverloadedChain);
+        return _turns.AskAsync(
+            now => _running.Refuses(certificate, now) ? Overtaken : _driver.HandleCertificate(certificate, now),
+            OverloadedChain);
     }
 
     /// <summary>Takes a certificate of a chunk under construction that was checked.</summary>

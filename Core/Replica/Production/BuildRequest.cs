@@ -23,4 +23,8 @@ public sealed record BuildRequest(
     int MinTransactions,
     bool IsLast,
     bool IsResumed = false,
-    int ChunksLeft = 1);
+    int ChunksLeft = 1)
+{
+    /// <summary>Whether the window goes unused if the parent is no longer the head.</summary>
+    internal bool IsOnHeadOnly { get; init; }
+}

@@ -23,7 +23,8 @@ internal sealed class OwnChunks(
     ReplicaOptions options,
     SigningContext context,
     RunAheadGuard? runAhead,
-    AcceptedOrder? order)
+    AcceptedOrder? order,
+    RunningSlot running)
 {
     /// <summary>Final slots without a lock stay in memory, and are given up if they never get one.</summary>
     internal const int MaxUnlockedSlots = 8;
@@ -56,6 +57,12 @@ internal sealed class OwnChunks(
             return (new BuildOutcome.CannotResume(obstacle), null);
         }
 
+        // Its first flashblock would not be shown, and that position cannot be signed again.
+        if (request.IsOnHeadOnly && request.Parent != tree.Head.Hash)
+        {
+            return (BuildOutcome.TooFewTransactions.Instance, null);
+        }
+
         if (pending.FindParent(request.Parent) is not { } parent)
         {
             return (new BuildOutcome.ParentUnavailable(request.Parent), null);
@@ -70,6 +77,7 @@ internal sealed class OwnChunks(
             session = intended is null ? null : new PendingSession(new Flashblock(context, intended, default));
         }
 
+        running.Own = request.Index == 0 ? (request.Slot, parent.Hash) : running.Own;
         if (ChooseDeposits(request, parent, session, emitted?.Transactions ?? again) is not var (deposits, inHash))
         {
             return (null, null);
@@ -175,6 +183,7 @@ internal sealed class OwnChunks(
     /// <summary>Chooses the block that a slot is built on, where the chain is known well enough.</summary>
     internal ParentChoice ChooseParent(ulong slot, DateTimeOffset now)
     {
+        running.Own = running.Own?.Slot == slot ? null : running.Own;
         ParentChoice choice = FindParent(slot, now);
         return choice is ParentChoice.Chosen chosen
             && runAhead?.CheckOwn(slot, chosen.Slot, pending.FindParent(chosen.Block.Hash)?.InHash) is { } stop

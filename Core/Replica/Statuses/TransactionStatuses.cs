@@ -352,6 +352,14 @@ public sealed class TransactionStatuses
             _landings[chunk.Block.Hash] = proof!.Value;
         }
 
+        if (reached.Tip == Tip.Proposed && _open.TryGetValue((chunk.Slot, chunk.Index), out OpenChunk? reopened))
+        {
+            // From the first difference on, a transaction may have another result than the one that was attested.
+            int same = reopened.Promised.AsSpan().CommonPrefixLength(chunk.Transactions.AsSpan());
+            BreakReason moved = new BreakReason.FlashblockAbandoned(chunk.Slot, chunk.Index, null);
+            Break(reopened.Promised.Skip(same), (chunk.Slot, chunk.Index), moved, now);
+        }
+
         TransactionPlace place = PlaceOf(chunk);
         TransactionStatus status = StatusOf(reached.Tip, place, proof);
         TransactionStatus.Attested? placed = null;
@@ -409,7 +417,7 @@ public sealed class TransactionStatuses
             {
                 if (_entries.TryGetValue(transaction, out Entry entry)
                     && entry.Status.Level > TransactionStatus.Pending.Instance.Level
-                    && !(index < pruned.Resealed && chunk == pruned.Chunks[0] && Reopen(transaction, entry)))
+                    && !(index < pruned.Resealed && chunk == pruned.Chunks[0] && Reopen(chunk, transaction, entry)))
                 {
                     Set(transaction, TransactionStatus.Pending.Instance, pruned.Reason, now);
                 }
@@ -425,7 +433,7 @@ public sealed class TransactionStatuses
 
     /// <summary>An attested flashblock can outlive its chunk, if the committee ends that at another flashblock.</summary>
     /// <returns>Whether the promise is open again, until the chunk's other version decides it.</returns>
-    private bool Reopen(in Hash256 transaction, Entry entry)
+    private bool Reopen(ChainChunk chunk, in Hash256 transaction, Entry entry)
     {
         if (entry.Status is not TransactionStatus.Attested { Flashblock: not null, Place: var place } early)
         {
@@ -434,6 +442,7 @@ public sealed class TransactionStatuses
 
         _open.TryAdd((place.Slot, place.Chunk), new OpenChunk(place.Block.Number));
         _open[(place.Slot, place.Chunk)].Transactions.Add(transaction);
+        _open[(place.Slot, place.Chunk)].Promised = chunk.Transactions;
         _entries[transaction] = entry with { Status = early with { Place = place with { ChunkHash = default } } };
         return true;
     }
@@ -449,12 +458,15 @@ public sealed class TransactionStatuses
 
     private void Abandon((ulong Slot, uint Chunk) key, BreakReason reason, DateTimeOffset now)
     {
-        if (!_open.Remove(key, out OpenChunk? open))
+        if (_open.Remove(key, out OpenChunk? open))
         {
-            return;
+            Break(open.Transactions, key, reason, now);
         }
+    }
 
-        foreach (Hash256 transaction in open.Transactions)
+    private void Break(IEnumerable<Hash256> promised, (ulong, uint) key, BreakReason reason, DateTimeOffset now)
+    {
+        foreach (Hash256 transaction in promised)
         {
             if (_entries.TryGetValue(transaction, out Entry entry) && PlaceOf(entry.Status) == key)
             {
@@ -526,5 +538,8 @@ public sealed class TransactionStatuses
         internal ulong BlockNumber => blockNumber;
 
         internal List<Hash256> Transactions { get; } = [];
+
+        /// <summary>The order of the sealed version that was taken back; empty if there was none.</summary>
+        internal ImmutableArray<Hash256> Promised { get; set; } = [];
     }
 }

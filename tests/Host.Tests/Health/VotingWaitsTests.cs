@@ -73,6 +73,21 @@ public sealed class VotingWaitsTests
         VotingWaits.Describe(Quiet with { Committees = Quiet.Committees.Remove(1) }, 0));
 
     [Fact]
+    public void A_skipped_epoch_is_named_only_if_nothing_else_is_in_the_way()
+    {
+        Situation skipped = Quiet with { Committees = Quiet.Committees.SetItem(1, null) };
+        Assert.Equal("L1 has drawn no committee for epoch 1, so it is skipped.", VotingWaits.Describe(skipped, 0));
+        Assert.StartsWith(
+            "Slot 5 has", VotingWaits.Describe(skipped with { Chain = Begun.Chain }, 0), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_lost_deposit_is_named_in_place_of_the_missing_lock() => Assert.StartsWith(
+        "Slot 4 consumes a deposit",
+        VotingWaits.Describe(Quiet with { Chain = Chain with { Unposted = 4, AwaitsDeposit = 4 } }, 0),
+        StringComparison.Ordinal);
+
+    [Fact]
     public void A_sign_off_that_waits_for_a_wrong_body_is_named()
     {
         CheckpointHeader header = new(5, Tip.Hash, 1, 1, default, default, default, default, default, 0, default, 0);

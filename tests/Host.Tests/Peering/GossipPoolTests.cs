@@ -24,8 +24,20 @@ public sealed class GossipPoolTests
     public void A_member_cannot_fill_the_pool_with_ever_wider_skips() =>
         Assert.Equal(8, Enumerable.Range(0, 100).Count(step => Add(_pool, (ulong)(100 - step))));
 
-    private static GossipItem SkipFrom(ulong slot) => GossipItem.Of(
-        new Skip(new SigningContext(1, default), new SkipRange(new ViewId(slot, 0), 100, IsStandIn: false), default));
+    [Fact]
+    public void Of_a_skip_for_each_slot_of_a_long_rest_only_the_newest_are_offered()
+    {
+        foreach (GossipItem skip in Enumerable.Range(1, 1000).Select(static to => SkipFrom(0, (ulong)to)))
+        {
+            Assert.True(_pool.TryAdd(skip, skip.Subject, DateTimeOffset.MaxValue));
+        }
+
+        Assert.Equal((int)SkipBook.SlotsKept, _pool.Inventory().Count);
+        Assert.False(_pool.Wants(SkipFrom(0, to: 0)));
+    }
+
+    private static GossipItem SkipFrom(ulong slot, ulong to = 100) => GossipItem.Of(
+        new Skip(new SigningContext(1, default), new SkipRange(new ViewId(slot, 0), to, IsStandIn: false), default));
 
     private static bool Add(GossipPool pool, ulong from) =>
         pool.TryAdd(SkipFrom(from), SkipFrom(from).Subject, DateTimeOffset.MaxValue);

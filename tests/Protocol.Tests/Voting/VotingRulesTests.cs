@@ -168,4 +168,83 @@ public sealed class VotingRulesTests
 
         Assert.Equal(standsIn, _rollup.Decide(VotingState.New with { Committed = commit }, now).StandIn?.To == 1);
     }
+
+    [Theory]
+    [InlineData(49, true)]
+    [InlineData(50, false)]
+    public void A_slot_without_a_lock_is_given_up_after_50_final_proposals_without_a_chunk(int count, bool signsOff)
+    {
+        CertifiedViews views = Enumerable.Range(2, count).Aggregate(_closed.Chain.Views, (known, slot) => known.With(
+            SmallRollup.Certify(Proposal.Empty(new((ulong)slot, 0), known.Newest!.View, _first.Head), isCommit: true)));
+        Situation now = _closed with { Chain = _closed.Chain with { Views = views, LapsedBefore = 5 } };
+        Assert.Equal(signsOff, !_rollup.Decide(VotingState.New, now).SignOffs.IsEmpty);
+    }
+
+    [Fact]
+    public void A_later_committee_stands_in_50_slots_after_the_first_epoch_and_is_not_taken_for_restored()
+    {
+        Situation now = _rollup.Start with
+        {
+            Chain = new ChainStanding { Begun = [1] },
+            Committees = _rollup.Start.Committees.Add(2, _rollup.Committee),
+        };
+        Assert.Null(StandInAt(81));
+        SkipBook book = _rollup.Committee.Members
+            .Aggregate(SkipBook.Empty, (known, member) => known.With(member, StandInAt(82)!.Value));
+        Assert.True(book.AreStoodIn(_rollup.Committee, default, 31));
+        Assert.False(book.IsForgotten(_rollup.Committee, 1));
+
+        SkipRange? StandInAt(ulong slot) =>
+            _rollup.Decide(VotingState.New, now with { Building = slot, OverdueBefore = slot }).StandIn;
+    }
+
+    [Fact]
+    public void A_key_that_is_restored_after_its_last_epoch_stands_in_for_that_epoch()
+    {
+        Situation now = _rollup.Start with { Building = 70, OverdueBefore = 70, Chain = new() { LapsedBefore = 66 } };
+        Assert.Equal(
+            new SkipRange(default, 31, IsStandIn: true),
+            _rollup.Decide(VotingState.New with { UnknownBefore = 66 }, now).StandIn);
+    }
+
+    [Fact]
+    public void A_chain_does_not_rest_on_a_head_that_L1_rules_out()
+    {
+        Situation now = _closed with
+        {
+            Built = 9,
+            Skips = _rollup.SkipsOf(3),
+            Chain = _closed.Chain with { RuledOut = [_first.Head], Unposted = null },
+        };
+        Assert.Equal(now.Chain.Ground.Hash, _rollup.Decide(VotingState.New, now, isProposer: true).Vote?.Head);
+    }
+
+    [Fact]
+    public void A_member_cannot_take_its_skip_back_by_a_later_one()
+    {
+        SkipBook book = _rollup.SkipsOf(3).With(_rollup.Committee.Members[^1], new(new ViewId(11, 0), 11, false));
+        Assert.True(book.AreSkipped(_rollup.Committee, default, 9));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Only_the_running_proposer_makes_members_skip_an_unseen_slot_before_its_deadline(bool isProposer)
+    {
+        Address asking = _rollup.Committee.Members.First(key => key == _rollup.Committee.ProposerAt(9) == isProposer);
+        Situation now = _closed with { OverdueBefore = 8, Skips = SkipBook.Empty.With(asking, new(default, 8, false)) };
+        Assert.Equal(isProposer ? 8UL : 7UL, _rollup.Decide(VotingState.New, now).Skip?.To);
+    }
+
+    [Theory]
+    [InlineData(true, 8UL, 0, true)]
+    [InlineData(false, 9UL, 0, true)]
+    [InlineData(false, 8UL, 2, false)]
+    [InlineData(false, 8UL, 3, true)]
+    public void A_proposer_needs_skips_only_for_the_slot_of_another_operator_that_can_still_get_votes(
+        bool isOwn, ulong votedFrom, int skips, bool isSure)
+    {
+        Situation now = _closed with { IsOwnKey = _ => isOwn, Skips = _rollup.SkipsOf(skips) };
+        Assert.Equal(isSure, _rollup.RulesOf(VotingState.New, now, isProposer: true).IsParentSure(9, votedFrom));
+    }
 }

@@ -87,7 +87,12 @@ public sealed class AgreedChainTests
         ChainEffect.Pruned pruned = Assert.Single(_d.Pruned);
         Assert.Equal(_one.Skip(1), pruned.Chunks);
         Assert.IsType<BreakReason.CheckpointMissing>(pruned.Reason);
-        Assert.Equal(new ChainOutcome.Ignored(ChainIgnoreReason.SlotOver), _d.Apply(tips => tips.Executed(_one[1])));
+
+        // Until that is final, a chunk is taken beside the chain, for a proposal that adopts it.
+        Assert.IsType<ChainOutcome.Accepted>(_d.Apply(tips => tips.Executed(_one[1])));
+        Assert.Equal(_one[0].Block, _d.Tips.Tips.Proposed);
+        _d.Agree(Proposal.Empty(new ViewId(2, 0), Own(1).View, First(1).Hash), isCommit: true);
+        Assert.Equal(new ChainOutcome.Ignored(ChainIgnoreReason.SlotOver), _d.Apply(tips => tips.Executed(_one[2])));
     }
 
     [Fact]

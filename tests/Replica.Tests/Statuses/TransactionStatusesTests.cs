@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Cloud.Protocol.Crypto;
+using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Tests.Support;
@@ -112,6 +113,31 @@ public sealed class TransactionStatusesTests
         Assert.IsType<TransactionStatus.Proposed>(Follow(Keccak256.Hash(kept)));
         Assert.IsType<TransactionStatus.Pending>(Status(Keccak256.Hash(lost)));
         Assert.Equal(new BreakReason.FlashblockAbandoned(1, 0, null), Assert.Single(_changes, change => change.Broken is not null).Broken);
+    }
+
+    [Theory]
+    [InlineData(new byte[] { 1, 2, 3, 4 }, 0)]
+    [InlineData(new byte[] { 1, 3, 2 }, 2)]
+    public void Another_version_of_a_chunk_breaks_its_attested_promises_from_the_first_difference(
+        byte[] order, int broken)
+    {
+        TestFlashblocks flashblocks = new(_d.Rollup, 1, 0, 1);
+        ImmutableArray<Flashblock> shown = [.. ((byte[][])[[1], [2], [3]]).Select(body => flashblocks.Next(body))];
+        Assert.All(shown, one => Assert.NotEmpty(_statuses.Preconfirmed(one.Payload, Now)));
+        _statuses.Attested(new(default, 1, default, 0, 2, default, SignerSet.Of([])), shown, Now);
+        _statuses.Apply(new ChainEffect.Reached(Tip.Proposed, [ChunkOf([1, 2, 3])], []), Now);
+
+        // The other version is certified before it is here.
+        BreakReason reason = new BreakReason.CheckpointMissing(1, Now);
+        Assert.Empty(_statuses.Apply(new ChainEffect.Pruned(1, [ChunkOf([1, 2, 3])], reason) { Resealed = 3 }, Now));
+        Assert.Equal(
+            broken,
+            _statuses.Apply(new ChainEffect.Reached(Tip.Proposed, [ChunkOf(order)], []), Now)
+                .Count(static change => change.Broken is not null));
+
+        ChainChunk ChunkOf(byte[] bodies) => ChainChunk.Of(new ChunkHeader(
+            1, default, 0, false, default, _d.Rollup.Header(1, 0).Block,
+            [.. bodies.Select(static body => Keccak256.Hash([body]))]));
     }
 
     [Fact]

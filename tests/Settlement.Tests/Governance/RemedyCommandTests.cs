@@ -116,11 +116,23 @@ public sealed class RemedyCommandTests(Anvil anvil) : IClassFixture<Anvil>
         // The last slot of the last committee that was drawn with it.
         await _rollup.GoToSlotAsync(11);
         Assert.Equal(before, await ReadAsync(null));
-        await _rollup.GoToSlotAsync(15);
+        await anvil.GoToAsync((ulong)before.Validator.WithdrawableAt!.Value.ToUnixTimeSeconds());
         Assert.Equal((false, false), ((await ReadAsync(null)).MustSign, (await ReadAsync(before)).MustSign));
+    }
 
-        async Task<ValidatorDuties> ReadAsync(ValidatorDuties? earlier) =>
-            (await ValidatorDuties.ReadAsync(anvil.Client, _rollup.Address, Validator, earlier, Cancel)).Require();
+    [Fact]
+    public async Task A_validator_must_sign_after_its_last_seat_until_L1_has_a_later_checkpoint()
+    {
+        await StartAsync(Council);
+        await _rollup.RegisterAsync(TestRollup.Key("the successor"));
+        await _rollup.SendAsync(RollupCalls.RequestExit(Validator));
+        await _rollup.SetUpAtAsync(4);
+        ValidatorDuties before = await ReadAsync(null);
+
+        await _rollup.GoToSlotAsync(15);
+        Assert.Equal((true, true), ((await ReadAsync(null)).MustSign, (await ReadAsync(before)).MustSign));
+        await _rollup.ProposeAsync(_rollup.Header(15), Sidecars.One);
+        Assert.Equal((false, false), ((await ReadAsync(null)).MustSign, (await ReadAsync(before)).MustSign));
     }
 
     private async Task StartAsync(Address council)
@@ -138,4 +150,7 @@ public sealed class RemedyCommandTests(Anvil anvil) : IClassFixture<Anvil>
         _governing = await Governing.OfAsync(_rollup);
         await _governing.FundAsync(OwnerKey);
     }
+
+    private async Task<ValidatorDuties> ReadAsync(ValidatorDuties? earlier) =>
+        (await ValidatorDuties.ReadAsync(anvil.Client, _rollup.Address, Validator, earlier, Cancel)).Require();
 }

@@ -73,6 +73,7 @@ public sealed class PeerBatchScenarios
         int[] others =
             [.. Members.Except([home, p.HomeOf(ProducerOf(p, 0))]).OrderBy(one => (one == next) != proposesNext)];
         Assert.Equal(proposesNext, others[0] == next);
+        await p.Until(() => p.Replica(home).View.Views.Newest is not null, Soon);
         p.Kill(others[0]);
         p.RefuseToSign = static (_, duty) => duty.Attestation == AttestationKind.Vote || duty.Kind == MessageKind.Skip;
         Hash256 hash = (await p.Submit(0, home))!.Value;

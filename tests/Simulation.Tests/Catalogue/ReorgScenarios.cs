@@ -216,6 +216,27 @@ public sealed class ReorgScenarios
         new PipelineSetup { L1 = Setup.L1 }.On(transport));
 
     [Fact]
+    public void A_slot_gets_its_late_lock_although_its_child_was_signed_off_and_is_ruled_out() => PipelineTest.Run(
+        static async pipeline =>
+        {
+            Address to = pipeline.Depositor;
+            pipeline.RefuseToSign = static (_, duty) => duty.Slot >= 2
+                && (duty.Attestation == AttestationKind.Locked || duty.Kind == MessageKind.CheckpointPublication);
+            pipeline.Load(4);
+            await pipeline.UntilSlot(2);
+            pipeline.Chain.Deposit(to, 1);
+            await pipeline.Until(() => pipeline.Chain.Tip?.Slot == 1);
+            pipeline.Chain.IsCongested = true;
+            await pipeline.UntilSlot(4, TimeSpan.FromSeconds(1));
+            pipeline.L1.Displace(pipeline.Chain.DepositDepth, new InboxMessage(0, to, to, 2, 100_000, default));
+            await pipeline.Until(() => Broken(pipeline).Any(static one => one is BreakReason.DepositsReorged));
+
+            await pipeline.SettleAsync();
+            Assert.Contains(pipeline.Landed(), static landed => landed.Header.Slot == 2);
+        },
+        new PipelineSetup { L1 = Setup.L1 });
+
+    [Fact]
     public void On_version_2_a_deposit_that_is_mined_again_costs_no_promise() =>
         PipelineTest.Run(MineDepositAgainAsync, Version2);
 

@@ -1,5 +1,4 @@
 using Cloud.Network.Gossiping;
-using Cloud.Network.Links;
 using Cloud.Simulation.Peering;
 using Cloud.Simulation.Pipeline;
 using Cloud.Simulation.Tests.Support;
@@ -42,7 +41,7 @@ public sealed class ReturnScenarios
         {
             DateTimeOffset heard = p.Timetable.FrameStart(4) + TimeSpan.FromSeconds(heardAt);
             await p.UntilSlot(4, TimeSpan.FromSeconds(-1));
-            Lose(p, (from, _, topic) => from == returning && topic == GossipTopic.Ballot && p.Now < heard);
+            p.LoseGossip((from, _, topic) => from == returning && topic == GossipTopic.Ballot && p.Now < heard);
             await p.Restart(returning);
         });
 
@@ -55,7 +54,7 @@ public sealed class ReturnScenarios
             // The next proposer does not hear of the proposal, and the others' votes are late.
             DateTimeOffset heard = p.Timetable.FrameStart(4) + TimeSpan.FromSeconds(1);
             await p.UntilSlot(4, TimeSpan.FromSeconds(-1));
-            Lose(p, (from, to, topic) => p.Now < heard && (to == next || from != returning)
+            p.LoseGossip((from, to, topic) => p.Now < heard && (to == next || from != returning)
                 && topic is GossipTopic.Ballot or GossipTopic.ViewCertificate);
             await p.Restart(returning);
         });
@@ -71,7 +70,7 @@ public sealed class ReturnScenarios
                 UnsuitableSeedException.ThrowUnless(
                     p.ProposerHome(2) == home && p.ProposerHome(3) == home && next != home);
                 DateTimeOffset loss = p.Timetable.FrameStart(1) + TimeSpan.FromSeconds(lossAt);
-                Lose(p, (from, _, topic) =>
+                p.LoseGossip((from, _, topic) =>
                     from == home && p.Now > loss && topic is GossipTopic.Flashblock or GossipTopic.Chunk);
                 await p.UntilSlot(1);
                 await SendUntil(p, home, p.Timetable.FrameStart(1) + TimeSpan.FromSeconds(4.5));
@@ -96,9 +95,4 @@ public sealed class ReturnScenarios
             await pipeline.Delay(Pace);
         }
     }
-
-    private static void Lose(SimulatedPipeline pipeline, Func<int, int, GossipTopic, bool> isLost) =>
-        pipeline.Links.Change = (from, to, bytes) => PeerFrame.Decode(bytes) is { Kind: FrameKind.Gossip } frame
-            ? (frame with { Items = frame.Items.RemoveAll(item => isLost(from, to, (GossipTopic)item[0])) }).Encode()
-            : bytes;
 }

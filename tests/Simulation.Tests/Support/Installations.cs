@@ -1,3 +1,5 @@
+using Cloud.Network.Gossiping;
+using Cloud.Network.Links;
 using Cloud.Network.Node;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Events;
@@ -25,6 +27,12 @@ internal static class Installations
     internal static Alarm? FindAlarm(this SimulatedPipeline pipeline, int silo, string name) =>
         pipeline.Context.Silos[silo].Services.GetRequiredService<AlarmRegistry>().Active
             .FirstOrDefault(alarm => alarm.Kind.Name == name);
+
+    /// <summary>Drops gossip by its sender, its receiver and its topic.</summary>
+    internal static void LoseGossip(this SimulatedPipeline pipeline, Func<int, int, GossipTopic, bool> isLost) =>
+        pipeline.Links.Change = (from, to, bytes) => PeerFrame.Decode(bytes) is { Kind: FrameKind.Gossip } frame
+            ? (frame with { Items = frame.Items.RemoveAll(item => isLost(from, to, (GossipTopic)item[0])) }).Encode()
+            : bytes;
 
     /// <summary>The installation that proposes a slot.</summary>
     internal static int ProposerHome(this SimulatedPipeline pipeline, ulong slot) =>

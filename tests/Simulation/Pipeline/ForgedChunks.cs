@@ -3,6 +3,7 @@ using Cloud.Execution.Building;
 using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Checkpoints;
 using Cloud.Protocol.Crypto;
+using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Chains;
@@ -37,6 +38,23 @@ internal static class ForgedChunks
         BlockHeader header = change(execution.Close().Header);
         ChunkHeader chunk = new(slot, producer, index, isLast, inHash, header, []);
         return new ChunkProposal(pipeline.Genesis.Context, chunk, pipeline.Sign(signer ?? producer, chunk.Statement), []);
+    }
+
+    /// <summary>A slot's first flashblock without transactions, on the newest block of silo 0.</summary>
+    internal static Flashblock FirstFlashblock(SimulatedPipeline pipeline, ulong slot, Address feeRecipient)
+    {
+        ExecutedBlock parent = pipeline.Replica(0).View.Recent[^1];
+        ChunkContext context = new BlockRules(pipeline.Genesis, pipeline.Timetable)
+            .ContextOf(parent.Header, parent.Hash, slot, 0, in feeRecipient, null);
+        using ChunkExecution execution = new(parent.State, context);
+        BlockHeader block = execution.Close().Header;
+        FlashblockDiff diff = new(
+            block.StateRoot, block.ReceiptsRoot, block.LogsBloom, 0, block.ComputeHash(), [], [],
+            block.WithdrawalsRoot, block.BlobGasUsed);
+        FlashblockPayload payload = new(
+            slot, pipeline.ProposerOf(slot), 0, 0, FlashblockPayload.PayloadIdOf(slot, 0), block.Number, default,
+            isLast: false, (ulong)pipeline.Now.ToUnixTimeMilliseconds(), context.ToBase(), diff);
+        return new(pipeline.Genesis.Context, payload, pipeline.Sign(payload.Producer, payload.Statement));
     }
 
     /// <summary>A whole slot of one empty chunk, which leaves out every message from L1 that waits.</summary>
