@@ -178,6 +178,7 @@ public sealed partial class ChainTips
     /// <summary>Takes back the expiries and roll-backs of the L1 blocks above one.</summary>
     private void RewindExpiries(ulong l1Block)
     {
+        _lockedFrom = _settledL1.Head?.LockedFrom ?? 0;
         foreach ((LockCertificate expired, _) in _expired.Where(one => one.L1Block > l1Block))
         {
             _locks.TryAdd(expired.Checkpoint.Slot, expired);

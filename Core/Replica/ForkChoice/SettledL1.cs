@@ -12,6 +12,9 @@ internal sealed class SettledL1(ChainOptions options)
     /// <summary>The newest settled block; null while none is known.</summary>
     internal State? Newest { get; private set; }
 
+    /// <summary>The newest block, settled or not; null while none is known.</summary>
+    internal State? Head => _unsettled.LastOrDefault() ?? Newest;
+
     /// <summary>Adds L1's new head.</summary>
     internal void Add(State head)
     {

@@ -130,6 +130,23 @@ public sealed class AgreedChainTests
     }
 
     [Fact]
+    public void A_reorganisation_to_before_an_expiry_keeps_the_locked_chunks_that_it_takes_off_L1()
+    {
+        CheckpointHeader first = _d.Close(_one.AsSpan());
+        _d.Lock(first);
+        _d.L1(6 * SlotSeconds);
+        _d.L1(7 * SlotSeconds, ChainDriver.Landed(1, first), new RollupChange.EpochProven(1));
+        _d.L1(8 * SlotSeconds);
+        ImmutableArray<ChainChunk> later = _d.Slot(8, 1, _one[2]);
+        _d.Execute(later.AsSpan());
+        _d.Lock(_d.Close(later.AsSpan(), first.Hash));
+
+        _d.Reorg(2);
+        Assert.Empty(_d.Pruned);
+        Assert.Equal(later[0].Block, _d.Tips.Tips.Locked);
+    }
+
+    [Fact]
     public void An_expired_chain_is_ruled_out_and_a_restart_builds_on_L1()
     {
         CheckpointHeader expired = _d.Close(_one.AsSpan());
