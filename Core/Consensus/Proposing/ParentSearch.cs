@@ -58,7 +58,7 @@ internal sealed partial class ParentSearch(
                     break;
                 case ParentChoice.Chosen chosen when pulse.Now is { } now
                     && MayBegin(key, now, chosen, isPatient: time.GetUtcNow() < patience):
-                    if (!buildsNow || await MayBuildAsync(new VotingRules(self, key.Voting, now), chosen))
+                    if (!buildsNow || await MayBuildAsync(key, now, chosen))
                     {
                         return chosen;
                     }
@@ -99,7 +99,7 @@ internal sealed partial class ParentSearch(
     }
 
     /// <summary>Whether the slot keeps its parent whatever others do. If not, this brings that about.</summary>
-    private async ValueTask<bool> MayBuildAsync(VotingRules rules, ParentChoice.Chosen parent)
+    private async ValueTask<bool> MayBuildAsync(ISigningLedger key, Situation now, ParentChoice.Chosen parent)
     {
         // A slot's last votes have a chunk's time to arrive.
         ulong votedFrom = slot;
@@ -108,6 +108,7 @@ internal sealed partial class ParentSearch(
             votedFrom--;
         }
 
+        VotingRules rules = new(self, key.Voting, now);
         if (!rules.IsParentSure(slot, votedFrom))
         {
             pulse.OnWaiting(slot);
@@ -118,6 +119,14 @@ internal sealed partial class ParentSearch(
         {
             await replica.Node.GiveUpAsync(first);
             pulse.Wake();
+            return false;
+        }
+
+        // The node is about to take back what another operator has built out of order.
+        if (rollup.Batches is not null && !now.Begun.All(now.HasProposerOf) && parent.Slot is { } adopted
+            && now.Begun.Contains(adopted)
+            && await replica.Node.CheckOrderAsync(adopted, parent.Block.Hash) is not OrderVerdict.Follows)
+        {
             return false;
         }
 

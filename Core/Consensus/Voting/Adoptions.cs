@@ -68,10 +68,20 @@ internal sealed class Adoptions(
             }
         }
 
+        // Votes that are skipped after all can have taken back the certified chunks below a proposal.
+        Proposal[] offers = [.. now.Offers.Where(offer => VotingRules.AreSkippedBefore(now, offer.View.Slot))];
+        foreach (Proposal offer in offers.Where(one => one.Previous < now.Tip?.View && !valid.Contains(one.Hash)))
+        {
+            if ((_repeated.Add(offer.Base) || isBeat) && _running.Add(offer.Base))
+            {
+                scope.Runner.Start(DutyKind.Import, offer.View.Slot, () => FetchBelowAsync(now.Chain, offer.Base));
+            }
+        }
+
         // A process with a quorum of keys has the certificate before it has looked at the proposal.
         Proposal[] adopting =
         [
-            .. now.Offers.Concat(now.Chain.Views.All.Select(static known => known.Proposal))
+            .. offers.Concat(now.Chain.Views.All.Select(static known => known.Proposal))
                 .Where(static one => one.Checkpoints.Any(header => header.Slot < one.View.Slot)),
         ];
         _begun.IntersectWith(adopting.Select(static one => one.Hash));
@@ -156,6 +166,25 @@ internal sealed class Adoptions(
         }
     }
 
+    private async Task FetchBelowAsync(ChainStanding chain, Hash256 head)
+    {
+        try
+        {
+            // Each waits in the replica for its parent.
+            for (CheckpointHeader? header = chain.Views.FindHeader(head);
+                header?.Slot >= chain.Ground.NextSlot && replica.Node.View.FindRecent(header.BlockHash) is null;
+                header = chain.Views.FindHeader(header.Parent))
+            {
+                await replica.Node.ImportAsync(await source.ReadCheckpointAsync(null, header, scope.Stopped)
+                    .Within(options.CallTimeout * (header.Chunks + 1), scope) ?? []);
+            }
+        }
+        finally
+        {
+            _running.Remove(head);
+        }
+    }
+
     /// <summary>No quorum vouches for the header yet, so the slot's proposer must have signed each new block.</summary>
     private async Task FetchAsync(CheckpointHeader header, Committee? committee)
     {
@@ -190,8 +219,15 @@ internal sealed class Adoptions(
             return replica.Node.View.FindRecent(block) is not null;
         }
 
-        return replica.Node.FindFlashblocks(header.Slot, header.Index).Any(EndsThere)
-            || (await chunkTallies.PullFlashblock(header.Slot, header.Index, block) is { } pulled && EndsThere(pulled));
+        if ((replica.Node.FindFlashblock(header.Slot, header.Index, block)
+            ?? await chunkTallies.PullFlashblock(header.Slot, header.Index, block)) is not { } end || !EndsThere(end))
+        {
+            return false;
+        }
+
+        // If this node proposes next, its voters ask for the same.
+        replica.Node.KeepSeal(end);
+        return true;
 
         bool EndsThere(Flashblock shown) => shown.Payload.Diff.BlockHash == block
             && (shown.Payload.Slot, shown.Payload.Chunk) == (header.Slot, header.Index)

@@ -50,7 +50,12 @@ internal sealed partial class Agreement(
             bool isBeat = beatAt == 0 || scope.Time.GetElapsedTime(beatAt) >= options.Heartbeat;
             beatAt = isBeat ? scope.Time.GetTimestamp() : beatAt;
             await StepAsync(isBeat);
-            await pulse.WaitAsync(woken, options.Heartbeat - scope.Time.GetElapsedTime(beatAt), cancellationToken);
+
+            // The skip of a slot that has begun is due at its deadline, and the next proposer waits for it.
+            TimeSpan beat = options.Heartbeat - scope.Time.GetElapsedTime(beatAt);
+            Situation now = pulse.Now!;
+            TimeSpan due = now.Begun.Any() ? Timetable.SyncedDeadline(now.OverdueBefore) - scope.Now : beat;
+            await pulse.WaitAsync(woken, due < beat ? due + TimeSpan.FromTicks(1) : beat, cancellationToken);
         }
     }
 

@@ -30,6 +30,9 @@ internal sealed class GossipPool(Func<ulong> neededFrom, TimeProvider time)
     /// <summary>Pulsed for each new note.</summary>
     internal Signal Notes { get; } = new(time);
 
+    /// <summary>The views from which a proposal can need a slot's skips. A range that gains one finds room.</summary>
+    internal Func<ulong, IEnumerable<ViewId>> PassedFrom { get; init; } = static _ => [];
+
     internal int Count
     {
         get
@@ -57,7 +60,8 @@ internal sealed class GossipPool(Func<ulong> neededFrom, TimeProvider time)
         {
             return !IsReplacedSkip(item.Key) && (!_positions.TryGetValue(item.Key, out List<Entry>? known)
                 || (!known.Exists(entry => entry.Item.Covers(item))
-                    && (known.Count < item.Key.Capacity || FindCertified(item.Key) == item.Subject)));
+                    && (known.Count < item.Key.Capacity || FindCertified(item.Key) == item.Subject
+                        || CoversMore(item, known[^1].Item))));
         }
     }
 
@@ -157,7 +161,7 @@ internal sealed class GossipPool(Func<ulong> neededFrom, TimeProvider time)
             foreach (Entry entry in Offered())
             {
                 List<Entry> known = _positions[entry.Item.Key];
-                bool isFull = known.Count >= entry.Item.Key.Capacity
+                bool isFull = known.Count >= entry.Item.Key.Capacity && entry.Item.Key.Topic != GossipTopic.Skip
                     && (FindCertified(entry.Item.Key) is not { } certified
                         || known.Exists(other => other.Item.Subject == certified));
                 ids.Add(isFull ? entry.PositionId : entry.Id);
@@ -219,6 +223,10 @@ internal sealed class GossipPool(Func<ulong> neededFrom, TimeProvider time)
             }
         }
     }
+
+    private bool CoversMore(GossipItem item, GossipItem widest) =>
+        (item.Message, widest.Message) is (Skip one, Skip old)
+        && PassedFrom(item.Key.Slot).Any(view => one.Range.From <= view && view < old.Range.From);
 
     private ulong NewestSkipOf(GossipKey key) => _newestSkips.GetValueOrDefault((key.Signer, key.Index));
 

@@ -62,7 +62,15 @@ internal sealed class PeerNetwork : IFrameHandler
         PeerMetrics metrics = new(meter);
         Handshake handshake = new(rollup, options, keys, committees, scope);
         Router = new PeerRouter(handshake, options, metrics, scope);
-        Pool = new GossipPool(() => replica.Node.View.NeededFrom, time);
+        Pool = new GossipPool(() => replica.Node.View.NeededFrom, time)
+        {
+            PassedFrom = slot => replica.Node.View.Views.All.Select(static known => known.Proposal.Next).Concat(
+            [
+                default,
+                new(slot - (slot % (ulong)rollup.Committees.SlotsPerEpoch), 0),
+                new(Math.Max(replica.Node.View.NeededFrom, replica.Node.View.CheckpointedSlot ?? 0) + 1, 0),
+            ]),
+        };
         metrics.Observe(Router, () => Pool.Count);
 
         NoteRules noteRules = new(rollup, committees);

@@ -74,8 +74,8 @@ internal sealed class PullServer(
             { Kind: RequestKind.ChunkHashes } => FindHashes(view, slot, chunk).Select(static hash => hash.ToArray()),
             { Kind: RequestKind.Block, Hashes: [var block] } =>
                 Encode(Outlines([FindBlock(view, block)]).Where(static found => found.Signature != default)),
-            { Kind: RequestKind.Flashblocks, Hashes: [var block] } => Encode(
-                replica.Node.FindFlashblocks(slot, chunk).Where(one => one.Payload.Diff.BlockHash == block).Take(1)),
+            { Kind: RequestKind.Flashblocks, Hashes: [var block] } =>
+                Encode([replica.Node.FindFlashblock(slot, chunk, block)]),
             { Kind: RequestKind.Flashblocks } => Encode(replica.Node.FindFlashblocks(slot, chunk).Skip((int)from)),
             { Kind: RequestKind.Bodies } => FindBodies(view, request).Select(static body => body.ToArray()),
             { Kind: RequestKind.Lock } => Encode([await replica.Node.FindLockAsync(slot)]),

@@ -106,7 +106,9 @@ internal sealed class VotingRules(Address self, VotingState stored, Situation no
     /// <param name="votedFrom">The first slot that can have votes of which the node has not heard.</param>
     internal bool IsParentSure(ulong slot, ulong votedFrom)
     {
-        ViewId from = ViewId.Max(now.Undecided, new ViewId(now.Begun.Append(votedFrom).Min(), 0));
+        // An epoch's views are passed together. Earlier epochs can need stand-ins, which wait for a slot to begin.
+        ulong epoch = now.Begun.Append(votedFrom).Min() / now.SlotsPerEpoch;
+        ViewId from = ViewId.Max(now.Undecided, new ViewId(epoch * now.SlotsPerEpoch, 0));
         bool areOwn = now.Begun.All(now.HasProposerOf);
         for (ulong unseen = Math.Max(votedFrom, from.Slot); unseen < slot; unseen++)
         {
@@ -214,17 +216,18 @@ internal sealed class VotingRules(Address self, VotingState stored, Situation no
 
         // A chain at rest signs nothing. But nobody may wait for a member whose epoch is over.
         ulong known = Math.Max(now.Begun.Max(static slot => (ulong?)slot) + 1 ?? 0, now.Skips.Newest + 1 ?? 0);
+        known = Math.Max(known, State.Voted?.Duty.Slot + 1 ?? 0);
         ulong left = now.HasLeft(self) ? now.OverdueBefore / now.SlotsPerEpoch * now.SlotsPerEpoch : 0;
         return Math.Min(Math.Max(known, left), now.OverdueBefore);
     }
 
     /// <summary>Rule 6: the running slot's proposer asks for the skips of unseen slots by its own.</summary>
-    /// <remarks>Without a seat in the slot before, it can sign none, and is taken to wait.</remarks>
+    /// <remarks>Without a seat in the slot before, it can sign none, and between operators is taken to wait.</remarks>
     private bool IsProposerWaiting() => now.Waiting == now.Building
         || (now.Building > 0 && now.CommitteeOf(now.Building)?.ProposerAt(now.Building) is { } proposer
             && (now.IsMember(proposer, now.Building - 1)
                 ? now.Skips.HasSkipped(proposer, now.Building - 1)
-                : !now.IsOwnKey(proposer)));
+                : now.CommitteeOf(now.Building - 1)?.Members.Append(proposer).All(now.IsOwnKey) == false));
 
     // Rule 12.
     private SkipRange? FindStandIn()

@@ -19,6 +19,11 @@ internal sealed class RunningSlot(BlockTree tree, PendingChunks pending, Consens
     internal bool Refuses(ChunkHeader chunk, Hash256 block, DateTimeOffset now) =>
         HasOvertaken(chunk.Slot, now) && !IsBuiltOn(block, chunk.Slot);
 
+    /// <summary>Whether a block would replace the open chunk of an earlier slot that still has time for it.</summary>
+    internal bool IsEarly(ulong slot, ulong number, DateTimeOffset now) => pending.Above(tree.Head.Hash).Any(
+        open => open.Slot < slot && open.Number >= number && now <= timetable.ReceiveDeadline(open.Slot)
+            && !tree.Tips.IsOver(open.Slot));
+
     /// <summary>Whether attestations would turn the chain to a rival of an earlier slot's chunk.</summary>
     internal bool Refuses(ChunkCertificate attested, DateTimeOffset now) => HasOvertaken(attested.Slot, now)
         && tree.Blocks.Except(tree.Chain).Any(block => block.Proposal?.Header.Hash == attested.ChunkHash);

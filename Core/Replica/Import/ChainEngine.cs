@@ -35,6 +35,7 @@ internal sealed class ChainEngine
     private readonly NodeJournal _journal;
     private readonly BlockTree _tree;
     private readonly PendingChunks _pending;
+    private readonly RunningSlot _running;
     private readonly CurrentView _view;
     private readonly PoolFollower _poolFollower;
     private readonly TransactionStatuses _statuses;
@@ -67,6 +68,7 @@ internal sealed class ChainEngine
         NodeJournal journal,
         BlockTree tree,
         PendingChunks pending,
+        RunningSlot running,
         CurrentView view,
         PoolFollower poolFollower,
         TransactionStatuses statuses,
@@ -89,6 +91,7 @@ internal sealed class ChainEngine
         _journal = journal;
         _tree = tree;
         _pending = pending;
+        _running = running;
         _view = view;
         _poolFollower = poolFollower;
         _statuses = statuses;
@@ -168,7 +171,11 @@ internal sealed class ChainEngine
         _fetches.Tick(now);
     }
 
-    internal FeedOutcome HandleFlashblock(Validated<Flashblock> flashblock, DateTimeOffset now) => Follow(_flashblocks.Arrived(flashblock, now), now);
+    internal FeedOutcome HandleFlashblock(Validated<Flashblock> flashblock, DateTimeOffset now) =>
+        flashblock.Message.Payload is { Index: 0 } first && !_journal.IsReplaying
+        && _running.IsEarly(first.Slot, first.BlockNumber, now)
+            ? new FeedOutcome.Decided(new FlashblockDecision.Refuse(FlashblockFault.WrongParent))
+            : Follow(_flashblocks.Arrived(flashblock, now), now);
 
     internal FeedOutcome HandleAnnouncement(ulong slot, uint index, in Hash256 blockHash, DateTimeOffset now) =>
         _tree.Find(in blockHash) is not null || _chunks.Of(blockHash).Any()

@@ -155,6 +155,12 @@ internal sealed class ChunkExecutions(
             return Overtaken;
         }
 
+        if (!work.IsAgreed && !journal.IsReplaying && running.IsEarly(header.Slot, header.Block.Number, now))
+        {
+            work.FlashblocksUntil = now + ConsensusTimetable.ClockTolerance;
+            return Wait(work, ChunkWorkState.LateFlashblocks);
+        }
+
         DepositOutcome outcome = journal.IsReplaying ? L1Inbox.Nothing : inbox.Expect(tree.InHashOf(parent), header.Index, header.InHash);
 
         // The inbox forgets what proven checkpoints have consumed. Their proof vouches for their deposits.

@@ -31,4 +31,6 @@ internal interface IBuildingReplica : IReplicaReader
 
     /// <summary>Takes back all chunks that no certified proposal has, if this block is still the first.</summary>
     Task GiveUpAsync(Hash256 block);
+
+    Task<OrderVerdict> CheckOrderAsync(ulong slot, Hash256 block);
 }

@@ -28,6 +28,9 @@ internal interface IReplicaReader
 
     ImmutableArray<Flashblock> FindFlashblocks(ulong slot, uint chunk);
 
+    /// <summary>The flashblock of a chunk that gives a block; null if it is not here.</summary>
+    Flashblock? FindFlashblock(ulong slot, uint chunk, Hash256 block);
+
     ImmutableArray<Bytes> FindTransactions(ReadOnlySpan<Hash256> hashes);
 
     Task<LockCertificate?> FindLockAsync(ulong slot);

@@ -51,6 +51,9 @@ internal interface IVotingReplica : IReplicaReader
     /// <param name="skipped">The last slot that a quorum has skipped. A chain that goes beyond it stays.</param>
     Task GiveUpOutOfOrderAsync(ulong skipped);
 
+    /// <summary>Keeps the checked flashblock that vouches for an unsigned chunk, for peers that ask.</summary>
+    void KeepSeal(Flashblock flashblock);
+
     /// <summary>Executes chunks that a proposal adopts, whatever their age.</summary>
     Task ImportAsync(ImmutableArray<ChunkProposal> chunks);
 

@@ -147,8 +147,9 @@ public sealed partial class ReplicaNode
             _tree, pending, _running, inbox, Pool, storage, Rules, consensus, options, _journal);
         _news = new FlashblockNews(_journal, _tree, _view, _proofs, _attested, statuses, poolFollower);
         _engine = new ChainEngine(
-            genesis, consensus, options, _turns, _lane, _journal, _tree, pending, _view, poolFollower, statuses,
-            _proofs, _pulls, _chunks, _verifier, _verdicts, _second, _checkpoints, _news, settled, services.Alarms);
+            genesis, consensus, options, _turns, _lane, _journal, _tree, pending, _running, _view, poolFollower,
+            statuses, _proofs, _pulls, _chunks, _verifier, _verdicts, _second, _checkpoints, _news, settled,
+            services.Alarms);
 
         // Production.
         _production = new ProductionHandler(_own, _terms, _engine, _tree, _second, _journal);

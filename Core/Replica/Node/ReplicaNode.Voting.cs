@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Voting;
@@ -47,6 +48,11 @@ public sealed partial class ReplicaNode
 
         return true;
     });
+
+    void IVotingReplica.KeepSeal(Flashblock flashblock) => _proofs.AddSeal(flashblock);
+
+    Flashblock? IReplicaReader.FindFlashblock(ulong slot, uint chunk, Hash256 block) =>
+        _proofs.FindGiving(slot, chunk, block);
 
     Task IVotingReplica.ImportAsync(ImmutableArray<ChunkProposal> chunks) => _turns.AskAsync(now =>
     {

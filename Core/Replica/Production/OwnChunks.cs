@@ -241,9 +241,10 @@ internal sealed class OwnChunks(
     /// <returns>The chunk, which nobody has signed; null for none.</returns>
     internal ChunkProposal? FindOpen()
     {
-        // Nobody would vote for other deposits than those that L1 shows and demands now.
+        // Nobody would vote for a chunk after a slot's last, or for other deposits than L1 shows and demands now.
         ExecutedBlock head = tree.Head;
         if (FindShown() is not { } open || pending.Find(open.Slot, open.Chunk) is not { } session
+            || (open.Chunk > 0 && head.Proposal is { Header.IsLast: true })
             || pending.InHashOf(session) is not { } inHash
             || !inbox.Allows(head.Slot ?? tree.Tips.Restart.Slot, tree.InHashOf(head), open.Chunk, inHash))
         {

@@ -17,6 +17,7 @@ internal sealed class ProofBook
     private readonly ConcurrentDictionary<(ulong Slot, uint Chunk), ImmutableArray<Flashblock>> _chunks = new();
     private readonly Dictionary<(ulong Slot, uint Chunk), ImmutableArray<Flashblock>> _unshown = [];
     private readonly ConcurrentDictionary<Hash256, ChunkCertificate> _certificates = new();
+    private readonly ConcurrentDictionary<Hash256, Flashblock> _seals = new();
     private readonly ConcurrentDictionary<Hash256, L1Proof> _landed = new();
 
     private readonly ConcurrentDictionary<ulong, (CheckpointHeader Header, Signature? Signature)> _checkpoints = new();
@@ -98,8 +99,19 @@ internal sealed class ProofBook
 
     internal ImmutableArray<Flashblock> ShownOf(ulong slot, uint chunk) => _chunks.GetValueOrDefault((slot, chunk), []);
 
+    /// <summary>Keeps the flashblock at which an unsigned chunk ends, although it was never shown here.</summary>
+    internal void AddSeal(Flashblock flashblock) => _seals[flashblock.Payload.Hash] = flashblock;
+
+    internal Flashblock? FindGiving(ulong slot, uint chunk, Hash256 block) => ShownOf(slot, chunk).Concat(_seals.Values)
+        .FirstOrDefault(one => one.Payload is var it && (it.Slot, it.Chunk, it.Diff.BlockHash) == (slot, chunk, block));
+
     internal void ForgetThrough(ulong number, ulong slot)
     {
+        foreach ((Hash256 hash, _) in _seals.Where(seal => seal.Value.Payload.Slot < slot))
+        {
+            _seals.TryRemove(hash, out _);
+        }
+
         foreach (((ulong, uint) chunk, ImmutableArray<Flashblock> shown) in _chunks.Concat(_unshown))
         {
             if (shown[0].Payload.BlockNumber <= number)

@@ -25,6 +25,16 @@ public sealed class GossipPoolTests
         Assert.Equal(8, Enumerable.Range(0, 100).Count(step => Add(_pool, (ulong)(100 - step))));
 
     [Fact]
+    public void A_full_position_still_takes_and_asks_for_the_first_skip_that_a_proposal_can_use()
+    {
+        GossipPool full = new(static () => 0, TimeProvider.System) { PassedFrom = static _ => [new ViewId(50, 0)] };
+        Assert.Equal(8, Enumerable.Range(0, 40).Count(step => Add(full, (ulong)(100 - step))));
+        Assert.True(Add(_pool, from: 50));
+        Assert.Equal([SkipFrom(50)], _pool.FindMissing(full.Inventory(), DateTimeOffset.MaxValue));
+        Assert.Equal((true, false), (Add(full, from: 50), Add(full, from: 49)));
+    }
+
+    [Fact]
     public void Of_a_skip_for_each_slot_of_a_long_rest_only_the_newest_are_offered()
     {
         foreach (GossipItem skip in Enumerable.Range(1, 1000).Select(static to => SkipFrom(0, (ulong)to)))

@@ -1,3 +1,4 @@
+using Cloud.Protocol.Committees;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Voting;
@@ -246,5 +247,33 @@ public sealed class VotingRulesTests
     {
         Situation now = _closed with { IsOwnKey = _ => isOwn, Skips = _rollup.SkipsOf(skips) };
         Assert.Equal(isSure, _rollup.RulesOf(VotingState.New, now, isProposer: true).IsParentSure(9, votedFrom));
+    }
+
+    [Fact]
+    public void A_member_skips_an_overdue_slot_in_which_it_has_voted_although_its_node_has_forgotten_the_proposal()
+    {
+        Statement vote = Proposal.Empty(new ViewId(8, 0), _first.View, _first.Head)
+            .StatementOf(AttestationKind.Vote, _rollup.Committee.ProposerAt(8));
+        Assert.Null(_rollup.Decide(VotingState.New, _closed).Skip);
+        Assert.Equal(8UL, _rollup.Decide(VotingState.New with { Voted = vote }, _closed).Skip?.To);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Between_operators_a_proposer_without_a_seat_in_the_slot_before_gets_its_skips_unasked(bool isAlone)
+    {
+        Address joined = new([.. Enumerable.Repeat((byte)9, Address.Length)]);
+        Address member = _rollup.Committee.Members[0];
+        Committee next = ((CommitteeResult.Formed)Committee.Of(1, [joined], Hash256.Zero)).Committee;
+        Situation now = _closed with
+        {
+            Building = 32,
+            OverdueBefore = 31,
+            Committees = _closed.Committees.Add(1, next),
+            IsOwnKey = key => isAlone || key == joined || key == member,
+        };
+        VotingDecision decided = new VotingRules(member, VotingState.New, now).Decide(new HashSet<Hash256>(), 0);
+        Assert.Equal(isAlone ? null : 31UL, decided.Skip?.To);
     }
 }

@@ -1,9 +1,9 @@
 using Cloud.Network.Gossiping;
+using Cloud.Protocol.Checkpoints;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Voting;
-using Cloud.Replica.Node;
 using Cloud.Replica.Views;
 using Cloud.Simulation.Peering;
 using Cloud.Simulation.Pipeline;
@@ -88,6 +88,57 @@ public sealed class SuccessorScenarios
     });
 
     [Fact]
+    public void By_showing_the_successor_a_flashblock_after_its_last_chunk() => Run(static async bad =>
+    {
+        await bad.At(-1.9);
+        bad.HideFromSuccessor(until: 0);
+        bad.Send(bad.Rival());
+        await bad.At(-1.5);
+        bad.Successor.Gossip(bad.Chunk);
+        await bad.At(0);
+        bad.Successor.Gossip(bad.OpenSecond());
+        await bad.At(1);
+    });
+
+    [Fact]
+    public void By_revealing_a_certificate_that_passes_the_certified_parent() => Run(
+        static async bad =>
+        {
+            bad.Send(bad.Certify(bad.Earlier()));
+            await bad.At(Grace + 1.1);
+            bad.HideFromSuccessor(until: Grace + 2.9);
+            await bad.At(Grace + 1.2);
+            bad.Send(bad.Skip());
+            await bad.At(Grace + 2.1);
+            bad.Send(bad.Certify(bad.Empty));
+            await bad.At(Grace + 2.5);
+        },
+        first: Faulty - 1);
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Nor_does_the_proposer_after_it_end_its_open_chunk_by_beginning_early(bool isSealed) => PipelineTest.Run(
+        async p =>
+        {
+            (int home, Address bad) = (p.ProposerHome(1), p.Withhold(2));
+            UnsuitableSeedException.ThrowUnless(p.HomeOf(bad) != home);
+            await p.UntilSlot(2, TimeSpan.FromSeconds(-1.5));
+            Hash256 hash = (await p.Submit(user: 0, home))!.Value;
+            ScriptedPeer peer = await ScriptedPeer.ConnectAsync(p, home, bad);
+            await p.UntilSlot(2, TimeSpan.FromSeconds(-0.45));
+            peer.Gossip(isSealed
+                ? ForgedChunks.OnHead(p, 2, static header => header)
+                : ForgedChunks.FirstFlashblock(p, home, 2, bad));
+
+            await p.UntilSlot(2, TimeSpan.FromSeconds(Grace));
+            Assert.All(p.Replicas.Keys, silo =>
+                Assert.Contains(hash, Assert.Single(p.Chunks(silo, 1)).Proposal!.Header.Transactions));
+            Assert.Equal(0, p.Invariants.Broken);
+        },
+        Four);
+
+    [Fact]
     public void By_leaving_chunks_in_more_slots_than_a_proposal_adopts() => Run(
         static async bad =>
         {
@@ -170,7 +221,30 @@ public sealed class SuccessorScenarios
             Assert.NotNull(await _pipeline.Submit(user: 0, _pipeline.ProposerHome(Honest)));
 
         internal Flashblock Open(int feesTo) =>
-            ForgedChunks.FirstFlashblock(_pipeline, Faulty, SimulatedPipeline.AddressOf(feesTo));
+            ForgedChunks.FirstFlashblock(_pipeline, 0, Faulty, SimulatedPipeline.AddressOf(feesTo));
+
+        /// <summary>A flashblock on top of <see cref="Chunk"/>, once the successor has that.</summary>
+        internal Flashblock OpenSecond() => ForgedChunks.FirstFlashblock(
+            _pipeline, _pipeline.ProposerHome(Honest), Faulty, _pipeline.ProposerOf(Faulty), chunk: 1);
+
+        /// <summary>Another first chunk than <see cref="Chunk"/>, which nobody can execute.</summary>
+        internal ChunkProposal Rival() =>
+            ForgedChunks.OnHead(_pipeline, Faulty, static header => header with { StateRoot = default });
+
+        /// <summary>The proposal of the chunk that the slot before has left.</summary>
+        internal Proposal Earlier()
+        {
+            CandidateChunk chunk = _pipeline.Node(0).Duties.Pulse.Now!.Chain.Chunks[0];
+            CheckpointHeader header = CheckpointAssembly.HeaderOf(_pipeline.Timetable, Empty.Base, [chunk], default);
+            return Proposal.Of(new ViewId(Faulty - 1, 0), Empty.Previous, [header], isLast: false);
+        }
+
+        internal Skip Skip()
+        {
+            (SigningContext context, SkipRange range) = (_pipeline.Genesis.Context, new(Empty.View, Faulty, false));
+            Hash256 digest = range.MessageOf(context).Digest;
+            return new(context, range, SimulatedSignatures.Sign(_pipeline.ProposerOf(Faulty), digest));
+        }
 
         internal Ballot Vote(Proposal proposal) => _pipeline.BallotOf(_pipeline.ProposerOf(Faulty), proposal);
 

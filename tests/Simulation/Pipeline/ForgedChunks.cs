@@ -40,19 +40,20 @@ internal static class ForgedChunks
         return new ChunkProposal(pipeline.Genesis.Context, chunk, pipeline.Sign(signer ?? producer, chunk.Statement), []);
     }
 
-    /// <summary>A slot's first flashblock without transactions, on the newest block of silo 0.</summary>
-    internal static Flashblock FirstFlashblock(SimulatedPipeline pipeline, ulong slot, Address feeRecipient)
+    /// <summary>A chunk's first flashblock without transactions, on the newest block of a silo.</summary>
+    internal static Flashblock FirstFlashblock(
+        SimulatedPipeline pipeline, int silo, ulong slot, Address feeRecipient, uint chunk = 0)
     {
-        ExecutedBlock parent = pipeline.Replica(0).View.Recent[^1];
+        ExecutedBlock parent = pipeline.Replica(silo).View.Recent[^1];
         ChunkContext context = new BlockRules(pipeline.Genesis, pipeline.Timetable)
-            .ContextOf(parent.Header, parent.Hash, slot, 0, in feeRecipient, null);
+            .ContextOf(parent.Header, parent.Hash, slot, chunk, in feeRecipient, null);
         using ChunkExecution execution = new(parent.State, context);
         BlockHeader block = execution.Close().Header;
         FlashblockDiff diff = new(
             block.StateRoot, block.ReceiptsRoot, block.LogsBloom, 0, block.ComputeHash(), [], [],
             block.WithdrawalsRoot, block.BlobGasUsed);
         FlashblockPayload payload = new(
-            slot, pipeline.ProposerOf(slot), 0, 0, FlashblockPayload.PayloadIdOf(slot, 0), block.Number, default,
+            slot, pipeline.ProposerOf(slot), chunk, 0, FlashblockPayload.PayloadIdOf(slot, chunk), block.Number, default,
             isLast: false, (ulong)pipeline.Now.ToUnixTimeMilliseconds(), context.ToBase(), diff);
         return new(pipeline.Genesis.Context, payload, pipeline.Sign(payload.Producer, payload.Statement));
     }
