@@ -20,9 +20,9 @@ internal sealed class RunningSlot(BlockTree tree, PendingChunks pending, Consens
         HasOvertaken(chunk.Slot, now) && !IsBuiltOn(block, chunk.Slot);
 
     /// <summary>Whether a block would replace the open chunk of an earlier slot that still has time for it.</summary>
-    internal bool IsEarly(ulong slot, ulong number, DateTimeOffset now) => pending.Above(tree.Head.Hash).Any(
+    internal bool IsEarly(ulong slot, ulong number, DateTimeOffset now) => pending.ToArray().Any(
         open => open.Slot < slot && open.Number >= number && now <= timetable.ReceiveDeadline(open.Slot)
-            && !tree.Tips.IsOver(open.Slot));
+            && !open.IsBroken && !tree.Tips.IsOver(open.Slot) && !(tree.Tips.Views.Newest?.View.Slot > open.Slot));
 
     /// <summary>Whether attestations would turn the chain to a rival of an earlier slot's chunk.</summary>
     internal bool Refuses(ChunkCertificate attested, DateTimeOffset now) => HasOvertaken(attested.Slot, now)

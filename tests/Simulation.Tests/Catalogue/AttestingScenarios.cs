@@ -235,16 +235,18 @@ public sealed class AttestingScenarios
             // A later proposer adopts a chunk that gets no votes, under its right header.
             await pipeline.Until(() => Landed(pipeline, 3) is not null, what: "slot 3 on L1");
             Assert.Equal(good, Landed(pipeline, 3));
-            Assert.Equal(
-                what == "nothing" ? 3 : 0,
-                pipeline.Signed.Count(static one => one.Duty is { Slot: 3, Attestation: AttestationKind.Vote }));
+
+            // Two complete the quorum, and the third does not vote if it has the certificate first.
+            Assert.Contains(
+                pipeline.Signed.Count(static one => one.Duty is { Slot: 3, Attestation: AttestationKind.Vote }),
+                (int[])(what == "nothing" ? [2, 3] : [0]));
             await pipeline.SettleAsync(slots: 12);
         });
 
     [Theory]
     [InlineData("in hash")]
     [InlineData("fee recipient")]
-    public void A_chunk_that_no_checkpoint_can_have_costs_the_next_slot_at_most(string what) => PipelineTest.Run(
+    public void A_chunk_that_no_checkpoint_can_have_costs_only_its_own_slot(string what) => PipelineTest.Run(
         async pipeline =>
         {
             pipeline.Withhold(3);
@@ -267,7 +269,7 @@ public sealed class AttestingScenarios
                 inHash: index > 0 ? default : new Hash256(Enumerable.Repeat((byte)5, 32).ToArray()));
             Assert.Equal(MessageOutcome.Accepted, (await pipeline.Grains.Chunk(3, index).Propose(chunk)).Outcome);
             await pipeline.UntilSlot(8);
-            Assert.NotNull(Landed(pipeline, 5));
+            Assert.NotNull(Landed(pipeline, 4));
             await pipeline.SettleAsync();
         });
 
