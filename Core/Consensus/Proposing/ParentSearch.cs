@@ -124,7 +124,7 @@ internal sealed partial class ParentSearch(
 
         // The node is about to take back what another operator has built out of order.
         if (rollup.Batches is not null && !now.Begun.All(now.HasProposerOf) && parent.Slot is { } adopted
-            && now.Chain.Chunks.Any(chunk => chunk.BlockHash == parent.Block.Hash)
+            && now.Begun.Contains(adopted) && now.Chain.Views.FindHeader(now.Head)?.BlockHash != parent.Block.Hash
             && await replica.Node.CheckOrderAsync(adopted, parent.Block.Hash) is not OrderVerdict.Follows)
         {
             return false;
