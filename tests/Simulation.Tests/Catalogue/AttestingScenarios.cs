@@ -270,6 +270,7 @@ public sealed class AttestingScenarios
             Assert.Equal(MessageOutcome.Accepted, (await pipeline.Grains.Chunk(3, index).Propose(chunk)).Outcome);
             await pipeline.UntilSlot(8);
             Assert.NotNull(Landed(pipeline, 4));
+            Assert.NotNull(Landed(pipeline, 5));
             await pipeline.SettleAsync();
         });
 

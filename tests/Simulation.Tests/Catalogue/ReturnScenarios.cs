@@ -46,7 +46,7 @@ public sealed class ReturnScenarios
         });
 
     [Fact]
-    public void Members_that_have_voted_for_it_attest_nothing_that_it_displaces() => Run(
+    public void Late_votes_for_it_break_no_attested_promise() => Run(
         hasBatches: false,
         lossAt: 3,
         async (p, returning, next) =>
