@@ -301,6 +301,11 @@ public sealed class RollupHost : IAsyncDisposable
         bool hasPeers = silo.IsClustered || !_peering.Clients.IsEmpty;
         TimeSpan peerTimeout = hasPeers && lacksPromises ? Deployment.Genesis.Timing.Slot : TimeSpan.Zero;
         services.AddSingleton<RedrawnCommittees>();
+        if (!silo.IsClustered && silo.GrainStorage != GrainStorageKind.Memory)
+        {
+            ForgottenSignatures.AddTo(services, repair);
+        }
+
         services.AddDuties(all => ActivatorUtilities.CreateInstance<NodeSync>(all, repair, peerTimeout));
         services.AddLoops(all =>
             [DutyLoop.Once("show-rebuild", token => RebuildProgress.ShowAsync(all.GetRequiredService<RollupL1>(), Replica, say, token))]);

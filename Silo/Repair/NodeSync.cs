@@ -17,6 +17,7 @@ namespace Cloud.Silo.Repair;
 /// <param name="redrawn">Finds the certificates of a former committee.</param>
 /// <param name="time">The clock.</param>
 /// <param name="logger">The log.</param>
+/// <param name="forgotten">Null if the slashing-protection database is not in the folder.</param>
 internal sealed partial class NodeSync(
     NodeRepair repair,
     TimeSpan peerTimeout,
@@ -24,7 +25,8 @@ internal sealed partial class NodeSync(
     RollupL1 l1,
     RedrawnCommittees redrawn,
     TimeProvider time,
-    ILogger<NodeSync> logger) : IDutyService
+    ILogger<NodeSync> logger,
+    ForgottenSignatures? forgotten = null) : IDutyService
 {
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan StableAfter = TimeSpan.FromMinutes(10);
@@ -33,6 +35,7 @@ internal sealed partial class NodeSync(
     public IEnumerable<DutyLoop> Loops() =>
     [
         DutyLoop.Once("sync", SyncAsync),
+        DutyLoop.Once("watch-signatures", CheckSignaturesAsync),
         DutyLoop.Once("watch-contradiction", token => WatchAsync(replica.Contradicted, token)),
         DutyLoop.Once("watch-divergence", token => WatchAsync(replica.Diverged, token)),
         DutyLoop.Every("watch-draws", replica.Genesis.Timing.Slot, time, CheckDrawAsync),
@@ -48,6 +51,17 @@ internal sealed partial class NodeSync(
         }
     }
 
+    /// <summary>A node that starts during an outage of L1 has synced with the view that its folder had.</summary>
+    private async Task CheckSignaturesAsync(CancellationToken token)
+    {
+        while (!l1.HasReadL1 || l1.View is null)
+        {
+            await Task.Delay(replica.Genesis.Timing.L1Slot, time, token).ConfigureAwait(false);
+        }
+
+        await (forgotten?.CheckAsync(l1.View.State, token) ?? Task.CompletedTask).ConfigureAwait(false);
+    }
+
     private async Task WatchAsync(Task<Contradiction> found, CancellationToken stoppingToken) =>
         repair.OnContradiction(await found.WaitAsync(stoppingToken).ConfigureAwait(false));
 
@@ -58,6 +72,13 @@ internal sealed partial class NodeSync(
             while (l1.View is null)
             {
                 await Task.Delay(Poll, time, stoppingToken).ConfigureAwait(false);
+            }
+
+            // Until the sync ends, the validators build nothing, and skip no slot from before the start.
+            if (forgotten is not null
+                && !await forgotten.CheckAsync(l1.View.State, stoppingToken).ConfigureAwait(false))
+            {
+                return;
             }
 
             await RecallInboxAsync(l1.View).ConfigureAwait(false);

@@ -78,6 +78,38 @@ public sealed class RepairTests(StoppedChain chain, ITestOutputHelper output)
         Assert.Equal(0, (await CloudAsync(folder, "doctor", "--verify", "--data", folder)).Code);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task An_old_copy_of_the_folder_or_a_deleted_database_is_noticed_and_the_validators_sit_out(bool isCopy)
+    {
+        string folder = chain.Copy($"forgetful-{isCopy}");
+        if (isCopy)
+        {
+            await MoveOnlyL1OnAsync(folder);
+        }
+        else
+        {
+            Directory.Delete(Path.Combine(folder, "grains"), recursive: true);
+        }
+
+        DateTimeOffset stopped =
+            new(BitConverter.ToInt64(File.ReadAllBytes(Path.Combine(folder, "clock"))), TimeSpan.Zero);
+
+        List<string> said = await StoppedChain.RunAsync(folder, async host =>
+        {
+            Hash256 probe =
+                await StoppedChain.ProbeAsync(host, static status => status is TransactionStatus.Checkpointed);
+            ConsensusTimetable timetable = host.Replica.Timetable.Consensus;
+            Assert.InRange(
+                host.Replica.View.FindTransaction(probe)!.Block.Header.Timestamp,
+                timetable.ChunkTimestamp(timetable.FirstUnsignedSlotAt(stopped) + 1, 0),
+                ulong.MaxValue);
+        });
+
+        Assert.Single(said, line => line.StartsWith("repair: The slashing-protection", StringComparison.Ordinal));
+    }
+
     [Fact]
     [Trait("Category", "Long")]
     public async Task Each_seeded_damage_ends_in_right_answers_or_in_a_repair()
@@ -233,6 +265,26 @@ public sealed class RepairTests(StoppedChain chain, ITestOutputHelper output)
                 File.WriteAllBytes(target, bytes);
                 return $"{name} flipped at {at}";
         }
+    }
+
+    /// <summary>Runs another copy until L1 has a new slot, and gives that L1 to the folder.</summary>
+    private async Task MoveOnlyL1OnAsync(string folder)
+    {
+        string newer = chain.Copy("newer");
+        List<string> said = await StoppedChain.RunAsync(newer, static host =>
+        {
+            ulong slot = host.Replica.Timetable.Consensus.FirstUnsignedSlotAt(host.Clock.GetUtcNow());
+            return StoppedChain.UntilAsync(() => host.Replica.View.CheckpointedSlot > slot, host);
+        });
+        Assert.DoesNotContain(said, line => line.StartsWith("repair:", StringComparison.Ordinal));
+
+        foreach (string name in (string[])["l1", "blobs"])
+        {
+            Directory.Delete(Path.Combine(folder, name), recursive: true);
+            Directory.Move(Path.Combine(newer, name), Path.Combine(folder, name));
+        }
+
+        File.Copy(Path.Combine(newer, "clock"), Path.Combine(folder, "clock"), overwrite: true);
     }
 
     private async Task<string> SurviveAsync(string folder)
