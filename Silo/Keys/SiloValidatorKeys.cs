@@ -38,6 +38,9 @@ internal sealed class SiloValidatorKeys(
     /// <inheritdoc/>
     public bool IsInCluster(Address validator) => Find(validator) is not null || Cluster?.IsHeld(validator) == true;
 
+    bool IValidatorKeys.IsOwn(Address validator) =>
+        Find(validator) is not null || Cluster?.Known.Contains(validator) == true;
+
     /// <summary>Adds a key; nothing where it is there already.</summary>
     /// <param name="key">The key.</param>
     public void Add(IL1Signer key) => ImmutableInterlocked.Update(

@@ -18,6 +18,7 @@
  * A restored member forgets its commits and stands in for them. That covers an emptied database, and a member that
  * stands in for its own commit after a repair. A sign-off that waits for its parent (rule 9) is a delay like any other.
  * Rule 2 asks for no skips of an unseen, overdue slot. Its voters have signed theirs, and the model assumes them.
+ * Rule 12 refuses chunks that need a replaced committee. Phase 1 may refuse any proposal, and phase 2 adopts nothing.
  * A certificate that waits because a later slot has overtaken it (rule 5) is one that phase 1 stores late.
  *
  * It leaves out a change of committee (rules 1 and 12), two adoptions of one view and an empty proposal above index 0

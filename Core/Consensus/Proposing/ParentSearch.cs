@@ -26,6 +26,7 @@ internal sealed partial class ParentSearch(
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(20);
 
     private DateTimeOffset? _missesSince;
+    private DateTimeOffset? _warnAt;
 
     private ConsensusTimetable Times => rollup.Timetable.Consensus;
 
@@ -102,16 +103,17 @@ internal sealed partial class ParentSearch(
     private async ValueTask<bool> MayBuildAsync(ISigningLedger key, Situation now, ParentChoice.Chosen parent)
     {
         // A slot's last votes have a chunk's time to arrive.
-        ulong votedFrom = slot;
-        while (votedFrom > 0 && time.GetUtcNow() <= Times.SyncedDeadline(votedFrom - 1) + Times.Timing.Chunk)
-        {
-            votedFrom--;
-        }
-
+        ulong votedFrom = Math.Min(slot, now.FindOverdueBefore(time.GetUtcNow() - Times.Timing.Chunk));
         VotingRules rules = new(self, key.Voting, now);
         if (!rules.IsParentSure(slot, votedFrom))
         {
             pulse.OnWaiting(slot);
+            if (time.GetUtcNow() > (_warnAt ??= time.GetUtcNow() + (Times.Timing.Chunk / 2)))
+            {
+                _warnAt = DateTimeOffset.MaxValue;
+                LogUndecided(logger, slot, now.Undecided.Slot);
+            }
+
             return false;
         }
 
@@ -119,14 +121,6 @@ internal sealed partial class ParentSearch(
         {
             await replica.Node.GiveUpAsync(first);
             pulse.Wake();
-            return false;
-        }
-
-        // The node is about to take back what another operator has built out of order.
-        if (rollup.Batches is not null && !now.Begun.All(now.HasProposerOf) && parent.Slot is { } adopted
-            && now.Begun.Contains(adopted) && now.Chain.Views.FindHeader(now.Head)?.BlockHash != parent.Block.Hash
-            && await replica.Node.CheckOrderAsync(adopted, parent.Block.Hash) is not OrderVerdict.Follows)
-        {
             return false;
         }
 
@@ -145,4 +139,7 @@ internal sealed partial class ParentSearch(
 
     [LoggerMessage(4, LogLevel.Warning, "Slot {Slot} waits for L1. {Cause}")]
     private static partial void LogWaitsForL1(ILogger logger, ulong slot, string cause);
+
+    [LoggerMessage(5, LogLevel.Warning, "Slot {Slot} waits for a quorum to decide or skip the slots from {Undecided}")]
+    private static partial void LogUndecided(ILogger logger, ulong slot, ulong undecided);
 }

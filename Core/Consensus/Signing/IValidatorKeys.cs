@@ -16,4 +16,7 @@ public interface IValidatorKeys
 
     /// <summary>Whether this process, or a running silo of its cluster, has a validator's key.</summary>
     bool IsInCluster(Address validator) => Find(validator) is not null;
+
+    /// <summary>The same, also if the silo with the key has stopped since.</summary>
+    internal bool IsOwn(Address validator) => IsInCluster(validator);
 }

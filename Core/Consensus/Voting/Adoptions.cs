@@ -226,7 +226,7 @@ internal sealed class Adoptions(
         }
 
         // If this node proposes next, its voters ask for the same.
-        replica.Node.KeepSeal(end);
+        await replica.Node.KeepSealAsync(end);
         return true;
 
         bool EndsThere(Flashblock shown) => shown.Payload.Diff.BlockHash == block

@@ -54,7 +54,7 @@ internal sealed partial class Agreement(
             // The skip of a slot that has begun is due at its deadline, and the next proposer waits for it.
             TimeSpan beat = options.Heartbeat - scope.Time.GetElapsedTime(beatAt);
             Situation now = pulse.Now!;
-            TimeSpan due = now.Begun.Any() ? Timetable.SyncedDeadline(now.OverdueBefore) - scope.Now : beat;
+            TimeSpan due = now.Begun.Any() ? now.DeadlineOf(now.OverdueBefore) - scope.Now : beat;
             await pulse.WaitAsync(woken, due < beat ? due + TimeSpan.FromTicks(1) : beat, cancellationToken);
         }
     }
@@ -97,22 +97,12 @@ internal sealed partial class Agreement(
         ChainStanding chain = await replica.Node.FindStandingAsync(rollup.LocksNameBlobs);
         DateTimeOffset time = scope.Now;
         ulong building = Timetable.BuildingSlotAt(time + ConsensusTimetable.ClockTolerance) ?? 0;
-        ulong overdueBefore = building + 1;
-        while (overdueBefore > 0 && time <= Timetable.SyncedDeadline(overdueBefore - 1))
-        {
-            overdueBefore--;
-        }
-
-        inbox.Forget(chain, overdueBefore);
         ulong window = (ulong)Timetable.Timing.InclusionWindow;
         ulong begunOnL1 = Timetable.SlotAt(time) + 1 ?? 0;
         Situation now = new(Timetable, (ulong)rollup.Committees.SlotsPerEpoch)
         {
             Chain = chain,
-            Skips = inbox.Skips,
-            Offers = inbox.Offers,
             Building = building,
-            OverdueBefore = overdueBefore,
             WindowsOpenFrom = begunOnL1 - Math.Min(begunOnL1, window),
             ExpiredBefore = replica.Node.Options.Chain.Late?.FirstOpen(building)
                 ?? building - Math.Min(building, window + ConsensusTimetable.LateSlots),
@@ -121,17 +111,22 @@ internal sealed partial class Agreement(
 
             // Until then the journal that was set aside may still bring the certificates back.
             RepairedBefore = isSyncing ? 0 : options.RepairedBefore,
-            IsOwnKey = keys.IsInCluster,
+            IsOwnKey = keys.IsOwn,
             Built = pulse.Built,
             Waiting = pulse.Waiting,
         };
         (Hash256, Hash256, bool) seen = (chain.Ground.Hash, now.Head, chain.LapsedBefore > chain.Unposted);
         _unchanged = _unchanged?.Chain == seen ? _unchanged : (seen, building);
         ulong first = chain.Closed.Select(static closed => closed.Header.Slot).Append(chain.NeededFrom).Min();
+        now = now with { Committees = await epochs.FindAsync(Math.Max(first, now.ExpiredBefore), building, isBeat) };
+        ulong overdueBefore = now.FindOverdueBefore(time);
+        inbox.Forget(chain, overdueBefore);
         return now with
         {
+            Skips = inbox.Skips,
+            Offers = inbox.Offers,
+            OverdueBefore = overdueBefore,
             UnchangedSince = _unchanged!.Value.Since,
-            Committees = await epochs.FindAsync(Math.Max(first, now.ExpiredBefore), building, isBeat),
         };
     }
 

@@ -26,7 +26,7 @@ internal sealed class GossipRules(
 {
     private const ulong EvidenceSlots = 64;
 
-    private ConsensusTimetable Timetable => rollup.Timetable.Consensus;
+    private ConsensusTimetable Timetable => rollup.Timetable.Consensus.BetweenOperators;
 
     /// <summary>Whether two signatures are all the proof. Each node finds other faults in its own chain.</summary>
     internal static bool Travels(Evidence evidence) =>

@@ -50,8 +50,8 @@ internal sealed class GossipDelivery(
         }
     }
 
-    private bool IsTimely(ulong slot) =>
-        scope.Now <= rollup.Timetable.Consensus.ReceiveDeadline(slot) + ConsensusTimetable.ClockTolerance;
+    private bool IsTimely(ulong slot) => scope.Now
+        <= rollup.Timetable.Consensus.BetweenOperators.ReceiveDeadline(slot) + ConsensusTimetable.ClockTolerance;
 
     private void ToProcess(GossipItem item, PeerSession? source)
     {

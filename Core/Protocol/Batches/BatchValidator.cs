@@ -69,7 +69,7 @@ public sealed class BatchValidator(SigningDomains domains, ConsensusTimetable ti
     /// <summary>No chunk that executes it could arrive in time.</summary>
     private BatchRefusal? RefuseLateList(BatchHeader header, DateTimeOffset now) =>
         header.Listing is not null
-        && now > timetable.ReceiveDeadline(header.Round.Slot) + ConsensusTimetable.ClockTolerance
+        && now > timetable.BetweenOperators.ReceiveDeadline(header.Round.Slot) + ConsensusTimetable.ClockTolerance
             ? new BatchRefusal(BatchFault.Expired, $"the receive deadline of slot {header.Round.Slot} has passed")
             : null;
 

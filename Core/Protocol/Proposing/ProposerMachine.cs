@@ -76,9 +76,9 @@ public sealed class ProposerMachine
                 Resume(resumed, now);
                 break;
             case ProposerInput.ChunkBuilt built when State == ProposerState.Building:
-                // Other nodes take no chunk after the deadline. They seal its flashblocks without the flag, and the
-                // same block would have two chunk hashes.
-                _built = now > _timetable.Consensus.ReceiveDeadline(Slot)
+                // After the deadline other nodes may seal its flashblocks without the flag, and the same block would
+                // have two chunk hashes.
+                _built = now > _timetable.Consensus.BetweenOperators.ReceiveDeadline(Slot)
                     ? built with { Header = built.Header.WithLast(false) }
                     : built;
                 _hasTurnedLast = false;

@@ -57,10 +57,17 @@ public sealed class ConsensusTimetable
                 PlannedL1SendOffset = (2 * d) - lead;
                 break;
         }
+
+        TimeSpan most = TimeSpan.FromTicks(Math.Max(s / 2, 2 * d));
+        BetweenOperators = timing.Grace > most ? new(timing with { Grace = most }) : this;
     }
 
     /// <summary>The values that this timetable follows.</summary>
     public ConsensusTiming Timing { get; }
+
+    /// <summary>The deadlines for another operator's proposer: the grace ends after half of the next frame.</summary>
+    /// <remarks>A faulty one would use a longer grace to take that frame. It is never below two chunks.</remarks>
+    internal ConsensusTimetable BetweenOperators { get; }
 
     // Ticks from the slot's start on L1, so that a proposer's plan shares the formulas.
     internal long FrameOffset { get; }

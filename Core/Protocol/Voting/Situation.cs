@@ -79,6 +79,34 @@ internal sealed record Situation(ConsensusTimetable Timetable, ulong SlotsPerEpo
             : Chain.Missed.Where(one => new ViewId(one.Slot, one.Index) >= Undecided && one.Slot < OverdueBefore)
                 .OrderBy(static one => (one.Slot, one.Index));
 
+    /// <summary>Whether the node has read L1 up to about the time of its start.</summary>
+    internal bool HasReadL1 => Chain.LandsFrom + (ulong)Timetable.Timing.InclusionWindow + 2 >= ListensSince;
+
+    /// <summary>A slot's sync deadline on this node. Only an own proposer gets all the time for a restart.</summary>
+    internal DateTimeOffset DeadlineOf(ulong slot) =>
+        (HasProposerOf(slot) ? Timetable : Timetable.BetweenOperators).SyncedDeadline(slot);
+
+    /// <summary>The slot before which all are overdue at a time.</summary>
+    internal ulong FindOverdueBefore(DateTimeOffset time)
+    {
+        ulong before = Building + 1;
+        while (before > 0 && time <= DeadlineOf(before - 1))
+        {
+            before--;
+        }
+
+        return before;
+    }
+
+    /// <summary>Whether a later committee has ended a slot's epoch by stand-ins, and its own has not.</summary>
+    internal bool IsReplaced(ulong slot)
+    {
+        ulong epoch = slot / SlotsPerEpoch;
+        ViewId end = new(((epoch + 1) * SlotsPerEpoch) - 1, uint.MaxValue);
+        return end.Slot < Building && CommitteeOf(slot) is { } own && !Skips.AreSkipped(own, end, end.Slot)
+            && Committees.Any(one => one.Key > epoch && one.Value is { } its && Skips.AreStoodIn(its, end, end.Slot));
+    }
+
     internal Committee? CommitteeOf(ulong slot) => Committees.GetValueOrDefault(slot / SlotsPerEpoch);
 
     internal bool IsMember(Address key, ulong slot) => CommitteeOf(slot)?.IndexOf(key) >= 0;

@@ -28,8 +28,10 @@ internal sealed class VotingRules(Address self, VotingState stored, Situation no
     private ChainStanding Chain => now.Chain;
 
     /// <summary>Whether the state is empty, and the node has yet to read from L1 whether the chain is older.</summary>
-    private bool AwaitsL1 => State.IsEmpty && Chain.Anchor.NextSlot == 0
-        && Chain.LandsFrom + (ulong)now.Timetable.Timing.InclusionWindow + 2 < now.ListensSince;
+    private bool AwaitsL1 => State.IsEmpty && Chain.Anchor.NextSlot == 0 && !now.HasReadL1;
+
+    /// <summary>Whether L1 may yet show that the key has signed more than it has stored.</summary>
+    private bool MayBeOldCopy => now.IsSyncing && (now.Building < now.ListensSince + Patience || !now.HasReadL1);
 
     /// <summary>Whether any chunk is neither locked nor on L1, so that the chain must not rest (rule 8).</summary>
     private bool IsUnfinished => now.Begun.Any() || now.Head != Chain.Ground.Hash;
@@ -162,7 +164,7 @@ internal sealed class VotingRules(Address self, VotingState stored, Situation no
 
     // Rule 5: the node has stored the certificate. Committing the newest one commits all that it extends.
     private Proposal? FindCommit() => Chain.Views.Newest is { IsCommit: false, Proposal: var certified }
-        && now.IsMember(self, certified.View.Slot)
+        && now.IsMember(self, certified.View.Slot) && !(MayBeOldCopy && certified.View.Slot < now.OverdueBefore)
         && ((certified.View >= State.Uncommitted && certified.View.Slot >= State.SkippedBefore)
             || StatementOf(certified, AttestationKind.Commit) == State.Committed)
         ? certified
@@ -172,8 +174,7 @@ internal sealed class VotingRules(Address self, VotingState stored, Situation no
     private SkipRange? FindSkip(ViewId uncommitted)
     {
         // An old copy of a database lacks commits, and a skip of one costs stake. Below the anchor none is needed.
-        bool isAnchorOld = now.IsSyncing && now.Building < now.ListensSince + Patience;
-        ulong floor = Math.Max(Chain.Anchor.NextSlot, isAnchorOld ? now.ListensSince + 2 : 0);
+        ulong floor = Math.Max(Chain.Anchor.NextSlot, MayBeOldCopy ? now.ListensSince + 2 : 0);
         ViewId from = ViewId.Max(uncommitted, new ViewId(floor, 0));
         ulong before = Math.Max(FindSkipsDue(), State.SkippedBefore);
         return FindLastSeat(Math.Max(now.Undecided.Slot, from.Slot), before) is { } to
@@ -282,6 +283,11 @@ internal sealed class VotingRules(Address self, VotingState stored, Situation no
             return false;
         }
 
+        if (!offer.Checkpoints.IsEmpty && NeedsSilentCommittee(offer.Checkpoints.Select(static one => one.Slot)))
+        {
+            return false;
+        }
+
         // Rule 3: new chunks are of the proposal's own view, or of views that it passes.
         if (offer.Checkpoints is [var first, ..] && new ViewId(first.Slot, 0) < next)
         {
@@ -336,7 +342,12 @@ internal sealed class VotingRules(Address self, VotingState stored, Situation no
     private Hash256 FindBase() => MayGiveUp(now.Head) ? Chain.Ground.Hash : now.Head;
 
     /// <summary>Rule 3: whether the node's chunks would get no sign-off, so that a proposal must end them.</summary>
-    private bool MustPass() => IsStalled() || Chain.Begun.Any(begun => begun < State.UnknownBefore);
+    private bool MustPass() =>
+        IsStalled() || NeedsSilentCommittee(Chain.Begun) || Chain.Begun.Any(begun => begun < State.UnknownBefore);
+
+    /// <summary>Rule 12: whether chunks of some slots would wait for the sign-off of a replaced committee.</summary>
+    private bool NeedsSilentCommittee(IEnumerable<ulong> slots) =>
+        slots.Any(now.IsReplaced) || (Chain.Unposted is { } first && now.IsReplaced(first));
 
     /// <summary>Whether the open chunk of an earlier slot has yet to be sealed for adoption.</summary>
     private bool IsSealing(ulong slot) => Chain.Open >= now.Undecided && Chain.Open?.Slot < slot;

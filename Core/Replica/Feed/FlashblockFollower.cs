@@ -46,6 +46,9 @@ public sealed class FlashblockFollower
     /// <summary>Whether flashblocks are missing that cannot be had: the newest sealed block is the pending one for readers.</summary>
     public bool IsDegraded { get; private set; }
 
+    /// <summary>Whether an open chunk stays although a later slot begins at its height or below.</summary>
+    internal Func<PendingChunk, ulong, DateTimeOffset, bool> IsKept { get; init; } = static (_, _, _) => false;
+
     /// <summary>When <see cref="Tick"/> has something to do at the earliest.</summary>
     /// <returns>Null where nothing is missing.</returns>
     public DateTimeOffset? NextDeadline() => _wants.Count == 0 ? null : _wants.Values.Min(want => want.NextAt < want.Deadline ? want.NextAt : want.Deadline);
@@ -179,6 +182,9 @@ public sealed class FlashblockFollower
                 _open.Add(new OpenChunk(flashblock));
                 Show(flashblock, now);
                 break;
+            case FlashblockDecision.Replace when Pending.Any(open =>
+                open.Slot < payload.Slot && open.BlockNumber >= payload.BlockNumber && IsKept(open, payload.Slot, now)):
+                return new FeedOutcome.Decided(new FlashblockDecision.Refuse(FlashblockFault.WrongParent));
             case FlashblockDecision.Replace replace:
                 Withdraw(_open.FindIndex(open => open.Pending.BlockNumber >= replace.BlockNumber));
                 _open.Add(new OpenChunk(flashblock));

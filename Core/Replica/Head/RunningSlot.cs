@@ -21,8 +21,12 @@ internal sealed class RunningSlot(BlockTree tree, PendingChunks pending, Consens
 
     /// <summary>Whether a block would replace the open chunk of an earlier slot that still has time for it.</summary>
     internal bool IsEarly(ulong slot, ulong number, DateTimeOffset now) => pending.ToArray().Any(
-        open => open.Slot < slot && open.Number >= number && now <= timetable.ReceiveDeadline(open.Slot)
-            && !open.IsBroken && !tree.Tips.IsOver(open.Slot) && !(tree.Tips.Views.Newest?.View.Slot > open.Slot));
+        open => open.Slot < slot && open.Number >= number && HasTime(open.Slot, open.Chunk, now));
+
+    /// <summary>Whether an open chunk can still be completed, so that no later slot may replace it.</summary>
+    internal bool HasTime(ulong slot, uint chunk, DateTimeOffset now) =>
+        now <= timetable.BetweenOperators.ReceiveDeadline(slot) && pending.Find(slot, chunk)?.IsBroken != true
+        && !tree.Tips.IsOver(slot) && !(tree.Tips.Views.Newest?.View.Slot > slot);
 
     /// <summary>Whether attestations would turn the chain to a rival of an earlier slot's chunk.</summary>
     internal bool Refuses(ChunkCertificate attested, DateTimeOffset now) => HasOvertaken(attested.Slot, now)
@@ -55,10 +59,10 @@ internal sealed class RunningSlot(BlockTree tree, PendingChunks pending, Consens
 
         // A slot that was seen keeps its time, or a faulty successor could end it by beginning early.
         return IsRunning(pending.Above(tree.Head.Hash).LastOrDefault()?.Slot ?? tree.Head.Slot ?? 0)
-            && (now > timetable.SyncedDeadline(slot)
+            && (now > timetable.BetweenOperators.SyncedDeadline(slot)
                 || !(pending.HasBegun(slot) || tree.Chain.Any(block => block.Slot == slot)));
 
-        bool IsRunning(ulong later) => later > slot && now <= timetable.SyncedDeadline(later)
+        bool IsRunning(ulong later) => later > slot && now <= timetable.BetweenOperators.SyncedDeadline(later)
             && !(tree.Tips.Views.Newest?.View.Slot >= later);
     }
 

@@ -172,10 +172,7 @@ internal sealed class ChainEngine
     }
 
     internal FeedOutcome HandleFlashblock(Validated<Flashblock> flashblock, DateTimeOffset now) =>
-        flashblock.Message.Payload is { Index: 0 } first && !_journal.IsReplaying
-        && _running.IsEarly(first.Slot, first.BlockNumber, now)
-            ? new FeedOutcome.Decided(new FlashblockDecision.Refuse(FlashblockFault.WrongParent))
-            : Follow(_flashblocks.Arrived(flashblock, now), now);
+        Follow(_flashblocks.Arrived(flashblock, now), now);
 
     internal FeedOutcome HandleAnnouncement(ulong slot, uint index, in Hash256 blockHash, DateTimeOffset now) =>
         _tree.Find(in blockHash) is not null || _chunks.Of(blockHash).Any()
@@ -439,7 +436,11 @@ internal sealed class ChainEngine
 
     /// <summary>Orders flashblocks on top of where the chain starts.</summary>
     private FlashblockFollower FollowFlashblocks() =>
-        new(_timetable, _tree.Tips.Restart.Block.Number, _tree.Tips.Restart.Block.Hash, _options.Feed);
+        new(_timetable, _tree.Tips.Restart.Block.Number, _tree.Tips.Restart.Block.Hash, _options.Feed)
+        {
+            IsKept = (open, later, now) => !_journal.IsReplaying && later != _running.Own?.Slot
+                && _running.HasTime(open.Slot, open.Chunk, now),
+        };
 
     private void MoveHead(List<ExecutedBlock> removed, List<ExecutedBlock> added, DateTimeOffset now)
     {

@@ -44,6 +44,19 @@ internal sealed class FlashblockNews(
         }
     }
 
+    /// <summary>Keeps the flashblock at which an unsigned chunk ends, for the voters on its adoption.</summary>
+    /// <returns>Whether it is new here.</returns>
+    internal bool KeepSeal(Flashblock flashblock, DateTimeOffset now)
+    {
+        bool isNew = proofs.TryAddSeal(flashblock);
+        if (isNew)
+        {
+            journal.Record(new NodeRecord.Seal(now, flashblock));
+        }
+
+        return isNew;
+    }
+
     /// <summary>A quorum has signed a chunk under construction up to a flashblock.</summary>
     /// <returns>Whether that says anything new here.</returns>
     internal bool Certify(FlashblockCertificate certificate, DateTimeOffset now)

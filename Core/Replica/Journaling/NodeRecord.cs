@@ -42,6 +42,9 @@ internal abstract record NodeRecord(DateTimeOffset At)
 
     internal sealed record Shown(DateTimeOffset At, Flashblock Flashblock) : NodeRecord(At);
 
+    /// <summary>The flashblock that vouches for an unsigned chunk. It was never shown here.</summary>
+    internal sealed record Seal(DateTimeOffset At, Flashblock Flashblock) : NodeRecord(At);
+
     internal sealed record Executed(DateTimeOffset At, ChunkProposal Proposal) : NodeRecord(At);
 
     /// <summary>Takes the place of <see cref="Executed"/> for a chunk whose transactions the storage has.</summary>

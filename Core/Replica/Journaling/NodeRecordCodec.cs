@@ -106,6 +106,9 @@ internal static class NodeRecordCodec
             case Locked locked:
                 writer.Write(locked.Certificate.Encode());
                 break;
+            case Seal seal:
+                writer.Write(seal.Flashblock.Encode());
+                break;
             case Voided voided:
                 writer.Write(voided.Checkpoint.Encode());
                 break;
@@ -226,6 +229,7 @@ internal static class NodeRecordCodec
                 && CheckpointHeader.Decode(header) is Decoded<CheckpointHeader>.Ok voided
                 ? new Voided(at, voided.Value)
                 : null,
+            42 => Message<Flashblock>(ref fields) is { } end ? new Seal(at, end) : null,
             _ => null,
         };
     }
@@ -279,6 +283,7 @@ internal static class NodeRecordCodec
         Term => 30,
         Agreed => 40,
         Voided => 41,
+        Seal => 42,
         _ => throw new ArgumentOutOfRangeException(nameof(record)),
     };
 

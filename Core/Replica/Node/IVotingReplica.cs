@@ -52,7 +52,7 @@ internal interface IVotingReplica : IReplicaReader
     Task GiveUpOutOfOrderAsync(ulong skipped);
 
     /// <summary>Keeps the checked flashblock that vouches for an unsigned chunk, for peers that ask.</summary>
-    void KeepSeal(Flashblock flashblock);
+    Task KeepSealAsync(Flashblock flashblock);
 
     /// <summary>Executes chunks that a proposal adopts, whatever their age.</summary>
     Task ImportAsync(ImmutableArray<ChunkProposal> chunks);

@@ -114,6 +114,9 @@ internal sealed class JournalReplay(
                 }
 
                 break;
+            case NodeRecord.Seal seal:
+                news.KeepSeal(seal.Flashblock, at);
+                break;
             case NodeRecord.Executed executed:
                 Handle(executed.Proposal, at);
                 break;

@@ -34,14 +34,14 @@ public sealed partial class ReplicaNode
         ulong recent = building - Math.Min(building, (ulong)Timetable.Consensus.Timing.InclusionWindow);
         return _tree.Tips.FindStanding(_pending.Above(_tree.Head.Hash).Select(static block => block.Slot), recent) with
         {
-            Open = maySeal && FindSealable() is { Header: var open } ? new ViewId(open.Slot, open.Index) : null,
+            Open = maySeal && _production.FindSealable() is { Header: var open } ? new(open.Slot, open.Index) : null,
             AwaitsDeposit = _engine.NewestInbox is { } inbox ? _driver.FindAwaitingDeposit(inbox)?.Slot : null,
         };
     });
 
     Task IVotingReplica.SealAsync(ViewId view) => _turns.AskAsync(now =>
     {
-        if (FindSealable() is { } chunk && new ViewId(chunk.Header.Slot, chunk.Header.Index) == view)
+        if (_production.FindSealable() is { } chunk && new ViewId(chunk.Header.Slot, chunk.Header.Index) == view)
         {
             _engine.Begin(chunk, ChunkOrigin.Adoption, now);
         }
@@ -49,7 +49,7 @@ public sealed partial class ReplicaNode
         return true;
     });
 
-    void IVotingReplica.KeepSeal(Flashblock flashblock) => _proofs.AddSeal(flashblock);
+    Task IVotingReplica.KeepSealAsync(Flashblock flashblock) => _turns.AskAsync(now => _news.KeepSeal(flashblock, now));
 
     Flashblock? IReplicaReader.FindFlashblock(ulong slot, uint chunk, Hash256 block) =>
         _proofs.FindGiving(slot, chunk, block);
@@ -77,9 +77,6 @@ public sealed partial class ReplicaNode
 
     Task<string?> IVotingReplica.FindFaultAsync(Proposal proposal, ulong overdueBefore) =>
         _turns.AskAsync(_ => FindFault(proposal, overdueBefore));
-
-    private ChunkProposal? FindSealable() =>
-        _own.FindOpen() is { } chunk && !_engine.HasFailed(chunk.Header) ? chunk : null;
 
     // Rule 3: each chunk leaves its slot a valid checkpoint. Deposits and the backlog are checked with the first.
     private string? FindFault(Proposal proposal, ulong overdueBefore)

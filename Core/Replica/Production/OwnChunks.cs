@@ -181,17 +181,17 @@ internal sealed class OwnChunks(
     }
 
     /// <summary>Chooses the block that a slot is built on, where the chain is known well enough.</summary>
-    internal ParentChoice ChooseParent(ulong slot, DateTimeOffset now)
+    internal ParentChoice ChooseParent(ulong slot, bool isSealable, DateTimeOffset now)
     {
         running.Own = running.Own?.Slot == slot ? null : running.Own;
-        ParentChoice choice = FindParent(slot, now);
+        ParentChoice choice = FindParent(slot, isSealable, now);
         return choice is ParentChoice.Chosen chosen
             && runAhead?.CheckOwn(slot, chosen.Slot, pending.FindParent(chosen.Block.Hash)?.InHash) is { } stop
                 ? new ParentChoice.WaitsForL1(stop)
                 : choice;
     }
 
-    private ParentChoice FindParent(ulong slot, DateTimeOffset now)
+    private ParentChoice FindParent(ulong slot, bool isSealable, DateTimeOffset now)
     {
         ExecutedBlock head = tree.Head;
         ulong? headSlot = head.Slot ?? tree.Tips.Restart.Slot;
@@ -218,9 +218,11 @@ internal sealed class OwnChunks(
         }
 
         // Flashblocks are no parent, since their proposer may never sign the chunk. Nothing is built beside them either,
-        // until the nodes have had the time to seal it.
+        // until the nodes have had the time to seal it. Only a faulty proposer's chunk cannot be sealed.
         PendingBlock? open = FindShown();
-        if (open is not null && open.Slot < slot && now <= timetable.Deadlines(open.Slot).Orphaned)
+        ConsensusTimetable times = isSealable ? timetable.Consensus : timetable.Consensus.BetweenOperators;
+        if (open is not null && open.Slot < slot
+            && now - timetable.Budgets.OrphanTolerance <= times.ReceiveDeadline(open.Slot))
         {
             return new ParentChoice.ChunkOpen(open.Slot, open.Chunk);
         }

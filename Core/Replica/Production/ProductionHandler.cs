@@ -29,7 +29,11 @@ internal sealed class ProductionHandler(
         : !IsSynced ? new ParentChoice.NotSynced("the node has not caught up with L1 since its start")
         : tree.Tips.IsBehindL1 ? new ParentChoice.NotSynced("this node lacks the chunks of a checkpoint on L1")
         : tree.Tips.IsBehindLocks ? new ParentChoice.NotSynced("this node lacks the chunks of a locked checkpoint")
-        : own.ChooseParent(slot, now);
+        : own.ChooseParent(slot, isSealable: FindSealable() is not null, now);
+
+    /// <summary>The open chunk as it ends at its newest flashblock; null for none, or if that is invalid.</summary>
+    internal ChunkProposal? FindSealable() =>
+        own.FindOpen() is { } chunk && !engine.HasFailed(chunk.Header) ? chunk : null;
 
     /// <summary>Journals a flashblock. It must not be signed before the turn is durable.</summary>
     /// <returns>False if another one may be signed at its position.</returns>

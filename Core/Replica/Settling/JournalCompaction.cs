@@ -93,6 +93,7 @@ internal sealed class JournalCompaction(
                 && attested.Add((newest.Slot, newest.Chunk)),
             NodeRecord.Executed { Proposal.Header.Block: var block } => IsNewestInTree(block),
             NodeRecord.Outlined { Outline.Header.Block: var block } => IsNewestInTree(block),
+            NodeRecord.Seal seal => !tree.Tips.IsOverForGood(seal.Flashblock.Payload.Slot),
             NodeRecord.Parked parked => !(parked.Slot <= start.Slot),
             NodeRecord.Abandoned or NodeRecord.Term => renewed.Contains(record),
             NodeRecord.Certified certified => !(certified.Certificate.Slot <= start.Slot),

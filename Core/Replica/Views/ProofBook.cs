@@ -100,7 +100,7 @@ internal sealed class ProofBook
     internal ImmutableArray<Flashblock> ShownOf(ulong slot, uint chunk) => _chunks.GetValueOrDefault((slot, chunk), []);
 
     /// <summary>Keeps the flashblock at which an unsigned chunk ends, although it was never shown here.</summary>
-    internal void AddSeal(Flashblock flashblock) => _seals[flashblock.Payload.Hash] = flashblock;
+    internal bool TryAddSeal(Flashblock flashblock) => _seals.TryAdd(flashblock.Payload.Hash, flashblock);
 
     internal Flashblock? FindGiving(ulong slot, uint chunk, Hash256 block) => ShownOf(slot, chunk).Concat(_seals.Values)
         .FirstOrDefault(one => one.Payload is var it && (it.Slot, it.Chunk, it.Diff.BlockHash) == (slot, chunk, block));

@@ -144,6 +144,23 @@ public sealed class VotingRulesTests
         Assert.Equal(new ViewId(2, 0), _rollup.Decide(old, synced).Skip?.From);
     }
 
+    [Theory]
+    [InlineData(false, 9UL, true)]
+    [InlineData(true, 1UL, true)]
+    [InlineData(true, 9UL, false)]
+    public void A_database_that_may_be_an_old_copy_commits_nothing_that_it_may_have_skipped(
+        bool isSyncing, ulong running, bool commits)
+    {
+        Situation now = _rollup.Start with
+        {
+            Chain = new() { Views = CertifiedViews.None.With(SmallRollup.Certify(_first, isCommit: false)) },
+            Building = running,
+            OverdueBefore = running,
+            IsSyncing = isSyncing,
+        };
+        Assert.Equal(commits, _rollup.Decide(VotingState.New.AsUsed(), now).Commit is not null);
+    }
+
     [Fact]
     public void A_key_that_has_waited_for_its_first_seat_is_not_taken_for_restored_after_a_restart()
     {

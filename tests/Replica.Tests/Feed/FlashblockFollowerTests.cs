@@ -297,6 +297,19 @@ public sealed class FlashblockFollowerTests
     }
 
     [Fact]
+    public void A_later_slot_that_has_waited_for_its_parent_replaces_no_chunk_that_is_kept()
+    {
+        _follower = new(_rollup.Timetable.Consensus, 10, Head) { IsKept = static (_, _, _) => true };
+        TestFlashblocks below = new(_rollup, 1, 0, 11, Head);
+        Flashblock late = below.Next(isLast: true);
+        Assert.IsType<FeedOutcome.Held>(Arrive(new TestFlashblocks(_rollup, 1, 1, 12, below.BlockHash).Next()));
+        Assert.IsType<FeedOutcome.Held>(Arrive(new TestFlashblocks(_rollup, 2, 0, 12, below.BlockHash).Next()));
+
+        Arrive(late);
+        Assert.Equal([(1UL, 0U), (1UL, 1U)], _follower.Pending.Select(static open => (open.Slot, open.Chunk)));
+    }
+
+    [Fact]
     public void S10_S28_Bounds_hold_and_far_slots_are_refused()
     {
         FlashblockFollower follower = new(_rollup.Timetable.Consensus, 10, Head, new FeedOptions { MaxHeldFlashblocks = 2, MaxPendingChunks = 1 });

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
@@ -56,6 +57,19 @@ public sealed class VotingReplicaTests
             Assert.False(await IsValidAsync(node, passing, overdueBefore: 1));
             Assert.True(await IsValidAsync(node, passing, overdueBefore: 2));
             Assert.True(await IsValidAsync(node, Proposal.Of(passing.View, null, [node.Checkpoint(1)], true), 1));
+        });
+
+    [Fact]
+    public void The_flashblock_that_vouches_for_an_unsigned_chunk_survives_a_restart() =>
+        VirtualRun.Run(_time, async () =>
+        {
+            (TestNode proposer, TestNode voter) = (await OpenAsync(), await OpenAsync());
+            await proposer.BuildAsync(1, 0);
+            Flashblock end = proposer.Emitted[^1];
+            await voter.Voting.KeepSealAsync(end);
+
+            TestNode restarted = await voter.RestartAsync(Options);
+            Assert.Equal(end.Encode(), restarted.Voting.FindFlashblock(1, 0, end.Payload.Diff.BlockHash)?.Encode());
         });
 
     [Fact]

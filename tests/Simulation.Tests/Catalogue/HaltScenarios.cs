@@ -359,17 +359,27 @@ public sealed class HaltScenarios
         },
         Setup);
 
-    [Fact]
-    public void Half_of_a_committee_is_gone_for_good_and_a_later_committee_goes_on() => PipelineTest.Run(
-        static async pipeline =>
-        {
-            pipeline.Load(1);
-            await pipeline.UntilSlot(Slot, pipeline.Setup.Slot / 2);
-            pipeline.RefuseToSign = (key, _) => pipeline.Validators.IndexOf(key) >= 2;
-            pipeline.Registry.Change(Slot, pipeline.Validators[..2]);
-            await AssertBuildsAsync(pipeline, 3 * Hour);
-        },
-        One);
+    /// <summary>A certified chunk waits for its lock as well (rule 11). An uncertified one is only passed.</summary>
+    [Theory]
+    [InlineData(1.0, 1)]
+    [InlineData(3.0, 2)]
+    public void Half_of_a_committee_is_gone_for_good_and_a_later_committee_goes_on(double seconds, ulong hours) =>
+        PipelineTest.Run(
+            async pipeline =>
+            {
+                pipeline.Load(4);
+                await pipeline.UntilSlot(Slot, TimeSpan.FromSeconds(seconds));
+                pipeline.RefuseToSign = (key, _) => pipeline.Validators.IndexOf(key) >= 2;
+                pipeline.Registry.Change(Slot, pipeline.Validators[..2]);
+
+                // The old committee has this epoch and the two that are drawn already.
+                await AssertBuildsAsync(pipeline, (hours * Hour) + (3 * (ulong)pipeline.Setup.EpochSlots) + 3);
+                ulong resumed = pipeline.Landed().First(static landed => landed.Header.Slot > Slot).Header.Slot;
+                Assert.DoesNotContain(
+                    pipeline.Events(0).OfType<ReplicaEvent.FlashblockShown>(),
+                    shown => shown.Flashblock.Payload.Slot is > Hour and var slot && slot < resumed);
+            },
+            One);
 
     [Fact]
     public void A_final_slot_without_a_lock_outlasts_the_stand_ins_of_a_long_outage() => PipelineTest.Run(

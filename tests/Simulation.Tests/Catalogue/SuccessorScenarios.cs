@@ -19,13 +19,15 @@ public sealed class SuccessorScenarios
     private const ulong Honest = Faulty + 1;
 
     // In seconds. The faulty slot is overdue so long after the honest one's frame has begun.
-    private const double Grace = 4;
+    private const double Grace = 6;
 
     private static readonly PipelineSetup Four =
         Installations.Of(new PeerLayout { Latency = TimeSpan.FromMilliseconds(40) }) with
         {
             Slot = TimeSpan.FromSeconds(12),
-            Grace = TimeSpan.FromSeconds(Grace),
+
+            // As on a local L1, where the time for a restart is longer than a slot.
+            Grace = TimeSpan.FromSeconds(14),
         };
 
     [Fact]
@@ -98,6 +100,18 @@ public sealed class SuccessorScenarios
         await bad.At(0);
         bad.Successor.Gossip(bad.OpenSecond());
         await bad.At(1);
+    });
+
+    [Fact]
+    public void By_sending_the_others_a_chunk_of_its_skipped_slot() => Run(static async bad =>
+    {
+        await bad.At(-1);
+        bad.Send(bad.Vote(bad.Whole));
+        await bad.At(Grace + 1.1);
+        bad.HideFromSuccessor(until: Grace + 2.9);
+        bad.Send(bad.Chunk);
+        await bad.At(Grace + 2);
+        Assert.False(bad.HasChunkInAnyChain);
     });
 
     [Fact]
@@ -211,6 +225,8 @@ public sealed class SuccessorScenarios
 
         /// <summary>The proposal without it.</summary>
         internal Proposal Empty { get; }
+
+        internal bool HasChunkInAnyChain => _pipeline.Replicas.Keys.Any(silo => _pipeline.Chunks(silo, Faulty).Any());
 
         /// <summary>Waits for a second of the honest slot.</summary>
         internal Task At(double second) => _pipeline.UntilSlot(Honest, TimeSpan.FromSeconds(second));
