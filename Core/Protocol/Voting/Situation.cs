@@ -82,9 +82,11 @@ internal sealed record Situation(ConsensusTimetable Timetable, ulong SlotsPerEpo
     /// <summary>Whether the node has read L1 up to about the time of its start.</summary>
     internal bool HasReadL1 => Chain.LandsFrom + (ulong)Timetable.Timing.InclusionWindow + 2 >= ListensSince;
 
-    /// <summary>A slot's sync deadline on this node. Only an own proposer gets all the time for a restart.</summary>
+    /// <summary>A slot's sync deadline here. It allows for a restart if the slot needs no other operator.</summary>
     internal DateTimeOffset DeadlineOf(ulong slot) =>
-        (HasProposerOf(slot) ? Timetable : Timetable.BetweenOperators).SyncedDeadline(slot);
+        HasProposerOf(slot) && CommitteeOf(slot) is { } its && its.Members.Count(IsOwnKey) >= its.Quorum
+            ? Timetable.SyncedDeadline(slot)
+            : Timetable.BetweenOperators.SyncedDeadline(slot);
 
     /// <summary>The slot before which all are overdue at a time.</summary>
     internal ulong FindOverdueBefore(DateTimeOffset time)

@@ -218,7 +218,7 @@ internal sealed class OwnChunks(
         }
 
         // Flashblocks are no parent, since their proposer may never sign the chunk. Nothing is built beside them either,
-        // until the nodes have had the time to seal it. Only a faulty proposer's chunk cannot be sealed.
+        // until the nodes have had the time to seal it. The seal ends that wait once the slot is skipped.
         PendingBlock? open = FindShown();
         ConsensusTimetable times = isSealable ? timetable.Consensus : timetable.Consensus.BetweenOperators;
         if (open is not null && open.Slot < slot

@@ -1,6 +1,7 @@
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Time;
 using Cloud.Protocol.Voting;
 
 namespace Cloud.Protocol.Tests.Voting;
@@ -159,6 +160,26 @@ public sealed class VotingRulesTests
             IsSyncing = isSyncing,
         };
         Assert.Equal(commits, _rollup.Decide(VotingState.New.AsUsed(), now).Commit is not null);
+    }
+
+    [Theory]
+    [InlineData(true, 2, true)]
+    [InlineData(true, 1, false)]
+    [InlineData(false, 3, false)]
+    public void Only_an_installation_with_the_proposer_and_a_quorum_waits_for_a_restart_through_the_next_frame(
+        bool hasProposer, int others, bool waits)
+    {
+        ConsensusTiming local = Timetable.Local(DateTimeOffset.UnixEpoch).Consensus.Timing;
+        ConsensusTimetable times =
+            ConsensusTimetable.Create(local with { InclusionWindow = 2, Grace = TimeSpan.FromSeconds(14) }).OrThrow();
+        Address proposer = _rollup.Committee.ProposerAt(3);
+        Address[] own = [.. _rollup.Committee.Members.Except([proposer]).Take(others)];
+        Situation now = _rollup.Start with
+        {
+            Timetable = times,
+            IsOwnKey = key => key == proposer ? hasProposer : own.Contains(key),
+        };
+        Assert.Equal(times.FrameStart(4).AddSeconds(waits ? 14 : 6), now.DeadlineOf(3));
     }
 
     [Fact]
