@@ -149,6 +149,7 @@ internal static class Node
         Blobs = options.Blobs,
         FlashblockInterval = options.Flashblock ?? TimeSpan.FromMilliseconds(200),
         Progress = Say,
+        Configure = static host => host.Services.AddSingleton<IFatalErrorHandler, FatalExit>(),
     };
 
     private static void Greet(RollupHost host, TestAccount? account, RunOptions options)
