@@ -127,10 +127,10 @@ lint_width() {
   if LC_ALL=C.UTF-8 grep -Hn '.\{121\}' /dev/null "${files[@]}"; then return 1; fi
 }
 
-# Three seeds of the chaos drill, without the item that costs the most CPU.
+# Three seeds of the chaos drill, without the two items that cost the most CPU.
 run_chaos() {
   [ ${#compiled[@]} = 0 ] || export PROGRAMS=$precompiled
-  tests/driven/run.sh dotnet "$(program Load)" chaos --seeds 6,11,18 --without large-calldata
+  tests/driven/run.sh dotnet "$(program Load)" chaos --seeds 6,11,18 --without large-calldata standing-veto
 }
 
 # run_check NAME: a linter, a type checker, the contracts' invariants, a model, or the tests of a TypeScript folder.

@@ -42,7 +42,12 @@ internal static class ClaimCommand
         Option<bool> json = CommonOptions.Json();
         Command command = new(
             "claim",
-            $"Pays out an account's balance on L1 after the chain has ended, refunds deposits that never reached the L2, and pays its withdrawals in flight. Ends the chain first if no proof has arrived, or a veto has stood, for the deployment's close delay. The last state is rebuilt from L1 and blobs; the data folder needs only the two files of cloud fetch. The account's key comes from --keystore or {L1Options.PayerVariable}. Exit code 1: the chain goes on; 2: nothing could be done.")
+            "Pays out an account's balance on L1 after the chain has ended, refunds deposits that never reached the "
+                + "L2, and pays its withdrawals in flight. Ends the chain first if no proof has arrived for the "
+                + "deployment's close delay, or if it has not gone on after a veto. The last state is rebuilt from L1 "
+                + "and blobs; the data folder needs only the two files of cloud fetch. The account's key comes from "
+                + $"--keystore or {L1Options.PayerVariable}. Exit code 1: the chain goes on; 2: nothing could be "
+                + "done.")
         {
             payer.L1, beacon, archive, data, snapshot, to, token, redirect, wait, payer.Keystore, payer.Password, json,
         };

@@ -19,8 +19,8 @@ internal static class VetoCommand
         Argument<ulong> number = new("checkpoint") { Description = "Number of a checkpoint that the proof covers" };
         Command command = new(
             "veto",
-            "Stops the payouts under a proof and all later ones. If the veto stands for the close delay, anyone can "
-                + "close the chain at the proof before it.")
+            "Stops the payouts under a proof and all later ones. If the veto stands for the close delay, the chain "
+                + "goes back to the proof before it.")
         {
             number,
         };

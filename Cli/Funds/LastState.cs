@@ -59,9 +59,13 @@ internal sealed class LastState(ulong number, Hash256 hash, IBlobSource blobs) :
         _follower.Executed += seen.Add;
         while (!IsReached)
         {
+            ulong read = _follower.Progress.L1Block;
             ImmutableArray<FollowerEvent> events = await _follower.StepAsync(cancellationToken).ConfigureAwait(false);
             ulong reached = _follower.Tip.Posted.Number;
-            if (!IsReached && events.OfType<FollowerEvent.Waiting>().FirstOrDefault() is { } waiting)
+
+            // A later event may remove the checkpoint, so its blobs count only once L1 gives no more.
+            bool readsOn = _follower.View is null && _follower.Progress.L1Block > read;
+            if (!IsReached && !readsOn && events.OfType<FollowerEvent.Waiting>().FirstOrDefault() is { } waiting)
             {
                 return new Refusal(
                     $"checkpoint {reached + 1} of {number} cannot be read: {waiting.Message}",

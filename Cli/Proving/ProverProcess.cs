@@ -151,6 +151,7 @@ internal static class ProverProcess
         Prover prover = new(follower, key, shares, sender, options, account);
         ProverReport report = new(terminal, key.Address, deployed.Verifier);
         ForkWarnings forks = new(terminal, new GovernanceWatch(client, rollup, genesis.Chain), genesis.Timing.L1Slot);
+        VetoHorizon? horizon = account is null ? null : new(follower, account.Reader);
         Standstill standstill = Standstill.OfChain(time, deployed.Clock);
         (int? code, bool rests) = (ExitCode.Right, false);
         await LoneRunner.Of(time, (line, _) => terminal.Warn(line)).RepeatUntilAsync(
@@ -178,9 +179,14 @@ internal static class ProverProcess
             {
                 await forks.StepAsync(token).ConfigureAwait(false);
                 ProverStep step = await prover.StepAsync(token).ConfigureAwait(false);
+                if (horizon is not null && await horizon.AdvanceAsync(token).ConfigureAwait(false) is { } failure)
+                {
+                    terminal.Warn($"old states are kept for longer: {failure}");
+                }
+
                 bool hasAllBlobs = settings.Blobs is not null
                     || time.GetUtcNow() < genesis.Timing.Genesis + PublicPeriods.BlobRetention;
-                if (follower is { IsTipExecuted: false, Halt.Cause: HaltCause.Obstructed }
+                if (follower is { IsRevoked: true } or { IsTipExecuted: false, Halt.Cause: HaltCause.Obstructed }
                     && state.TryGoBack(follower, hasAllBlobs, token))
                 {
                     code = null;
@@ -188,7 +194,7 @@ internal static class ProverProcess
                 }
 
                 report.Write(prover, step);
-                rests = step.Events.IsEmpty || step.Problem is not null || Waits(step);
+                rests = step.Events.IsEmpty || follower.IsRevoked || step.Problem is not null || Waits(step);
                 int? end = FindEnd(settings.Until, follower, step, terminal);
                 code = end ?? code;
                 return end is not null;

@@ -1,6 +1,7 @@
 using Cloud.Execution.State;
 using Cloud.Replica.Chains;
 using Cloud.Replica.Genesis;
+using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Following;
 using Cloud.Storage;
 
@@ -49,7 +50,7 @@ internal sealed class ProverState(string data, Terminal terminal)
             // Two states are all that the disk needs room for.
             Delete(_dropped);
             Delete(_next);
-            if (TryCopy(follower, token) || hasAllBlobs)
+            if (TryCopy(follower, hasAllBlobs, token) || hasAllBlobs)
             {
                 Move(Directory.CreateDirectory(_draft).FullName, _next);
                 return true;
@@ -62,7 +63,9 @@ internal sealed class ProverState(string data, Terminal terminal)
 
         _retryAt = terminal.Time.GetUtcNow() + RetryPause;
         terminal.Warn($"L1 has dropped checkpoints whose state is on disk, and {obstacle}. Until that is mended, "
-            + "this prover vetoes the later proofs, which it cannot check");
+            + (follower.IsRevoked
+                ? "this prover neither endorses nor vetoes"
+                : "this prover vetoes the later proofs, which it cannot check"));
         Delete(_draft);
         return false;
     }
@@ -75,11 +78,13 @@ internal sealed class ProverState(string data, Terminal terminal)
         }
     }
 
-    private bool TryCopy(Follower follower, CancellationToken token)
+    private bool TryCopy(Follower follower, bool hasAllBlobs, CancellationToken token)
     {
+        // Reading them again may take a day.
+        long blobsSince = (terminal.Time.GetUtcNow().AddDays(1) - PublicPeriods.BlobRetention).ToUnixTimeSeconds();
         try
         {
-            return follower.TryCopyProvenState(_draft, token);
+            return follower.TryCopyProvenState(_draft, hasAllBlobs ? 0 : (ulong)blobsSince, token);
         }
         catch (Exception damage) when (damage is InvalidDataException or StateCorruptException)
         {

@@ -51,11 +51,23 @@ internal sealed class BookingRounds
             return null;
         }
 
-        // The books of an older rollup begin with what is not proven yet.
         (ulong final, ulong proven) = (FinalIn(view), view.State.Proven.Number);
+        if (!(await _checkpoints.FindRevokedAsync(books.Checkpoints.FirstOrDefault(), proven, token))
+            .TryGet(out UnbookIncome? revoked, out L1Failure? failure))
+        {
+            return failure;
+        }
+
+        if (revoked is not null)
+        {
+            await _store.ExecuteAsync(revoked, token);
+            return null;
+        }
+
+        // The books of an older rollup begin with what is not proven yet.
         ulong next = books.OpenedAt is null ? proven + 1 : books.NextCheckpoint;
         if (!(await _payments.ReadAsync(books.Unbooked, final, token))
-                .TryGet(out ImmutableArray<FinalPayment> payments, out L1Failure? failure)
+                .TryGet(out ImmutableArray<FinalPayment> payments, out failure)
             || !(await _checkpoints.ReadAsync(next, proven, final, token))
                 .TryGet(out FinalCheckpoints.Page? page, out failure))
         {

@@ -57,6 +57,33 @@ internal sealed class FinalCheckpoints(ReplicaNode replica, StoredWatcher watche
         return new L1Result<Page>.Ok(new Page([.. found], next));
     }
 
+    /// <summary>What takes a booked checkpoint back; null unless L1 has revoked its proof.</summary>
+    public async Task<L1Result<UnbookIncome?>> FindRevokedAsync(
+        BookedCheckpoint? booked, ulong proven, CancellationToken token) =>
+        booked is null || (booked.Number <= proven && (FindSlot(booked.Number) ?? booked.Slot) == booked.Slot)
+            ? new L1Result<UnbookIncome?>.Ok(null)
+            : (await Revocations.ReadAsync(watcher.Client, replica.Genesis.Rollup, token)).Map(
+                revoked => new L1Result<UnbookIncome?>.Ok(
+                    revoked.FindKeptBelow(booked.Number, booked.At) is { } kept ? Unbook(booked, kept) : null));
+
+    /// <exception cref="IOException">The watcher has yet to read that day's checkpoints.</exception>
+    private UnbookIncome Unbook(BookedCheckpoint revoked, ulong kept)
+    {
+        (DateOnly day, ulong first) = (DayOf(kept), kept + 1);
+        while (first > 1 && DayOf(first - 1) == day)
+        {
+            first--;
+        }
+
+        return new(revoked, day, first);
+
+        DateOnly DayOf(ulong number) => number == 0 ? DateOnly.MinValue : DateOnly.FromDateTime(
+            BookedValues.TimeOf(replica.Timetable.Consensus.ChunkTimestamp(
+                FindSlot(number) ?? throw new IOException($"Checkpoint {number} is not read yet."), 0)).UtcDateTime);
+    }
+
+    private ulong? FindSlot(ulong number) => watcher.FindCheckpoint(number)?.Posted.Record.Slot;
+
     /// <summary>Checkpoints, oldest first, and the number at which the next reading begins.</summary>
     internal sealed record Page(ImmutableArray<BookedCheckpoint> Checkpoints, ulong Next);
 }

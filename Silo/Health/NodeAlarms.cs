@@ -68,7 +68,7 @@ internal static class NodeAlarms
         "proof-vetoed",
         AlarmSeverity.Degraded,
         "Ask the prover's operator why, and check the checkpoint with cloud prove. If the veto is a mistake, they end "
-        + "it with cloud prove lift. If it stands for the close delay, anyone can close the chain.");
+        + "it with cloud prove lift. If it stands for the close delay, the transactions since are lost.");
 
     public static AlarmKind ProofUnverified { get; } = new(
         "proof-unverified",

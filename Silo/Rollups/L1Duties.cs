@@ -2,6 +2,7 @@ using Cloud.Duties;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Node;
 using Cloud.Settlement.Alarms;
+using Cloud.Settlement.Contracts;
 using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Following;
 using Cloud.Settlement.Keeping;
@@ -72,6 +73,9 @@ public sealed partial class L1Duties : HostedDuties
     /// <summary>Whether this installation now sends what others could send too, see <see cref="UpkeepTurn"/>.</summary>
     internal Func<WatcherView, bool> HasUpkeepTurn { get; init; } = static _ => true;
 
+    /// <summary>Knows whether a veto stands; null where the contract has none.</summary>
+    internal ProvingMonitor? Monitor { get; init; }
+
     /// <inheritdoc/>
     /// <remarks>Each duty has a loop of its own, so a prover that waits for blobs holds up no committee.</remarks>
     private protected override IEnumerable<DutyLoop> Loops() =>
@@ -140,6 +144,13 @@ public sealed partial class L1Duties : HostedDuties
             actions.Add(deposit);
         }
 
+        if (Monitor?.Present is { Terms.Rules.HasRemedies: true, Vetoes: [var lowest, ..] }
+            && await _keeper.RevokeAsync(FindRecord(lowest.From - 1), view, cancellationToken).ConfigureAwait(false)
+                is { } revocation)
+        {
+            actions.Add(revocation);
+        }
+
         foreach (KeeperAction action in actions)
         {
             if (action.Outcome is SenderOutcome.Mined)
@@ -152,6 +163,10 @@ public sealed partial class L1Duties : HostedDuties
             }
         }
     }
+
+    private CheckpointRecord FindRecord(ulong number) =>
+        (number == 0 ? _l1.Watcher.Genesis : _l1.Watcher.FindCheckpoint(number)?.Posted)?.Record
+        ?? throw new IOException($"The node has not read the event of checkpoint {number}, the last below a veto.");
 
     private async Task PostOutputAsync(WatcherView view, CancellationToken cancellationToken)
     {

@@ -11,6 +11,7 @@ using Cloud.Settlement.Keeping;
 using Cloud.Settlement.Keys;
 using Cloud.Settlement.L1;
 using Cloud.Settlement.LatePublishing;
+using Cloud.Settlement.Proving;
 using Cloud.Settlement.Rewards;
 using Cloud.Settlement.Rollups;
 using Cloud.Settlement.Slashing;
@@ -139,6 +140,7 @@ internal sealed class NodeDuties(NodeParts node, SiloOptions silo, IL1Signer kee
         {
             ProvesAlways = node.Proving.StandsBy,
             HasUpkeepTurn = hasTurn,
+            Monitor = services.GetService<ProvingMonitor>(),
         };
     }
 

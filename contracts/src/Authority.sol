@@ -29,6 +29,8 @@ abstract contract Authority is Challenges {
     /// False under a veto and on a stalled chain, and afterwards until a forced withdrawal and a pause could be over.
     function _usersCanLeave() internal view returns (bool) {
         if (_isInTrouble()) return false;
+        // A revocation erases the withdrawals with which users have reacted, so they get the whole delay again.
+        if (_revocations.length != 0 && block.timestamp <= _revokedAt() + _governanceDelay) return false;
         return _exitsResumedAt == 0 || block.timestamp > _exitsResumedAt + _exitTime() + _maxPause;
     }
 

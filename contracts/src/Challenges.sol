@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 pragma solidity 0.8.37;
 
+import {Math} from "@openzeppelin/contracts/utils/math/Math.sol";
 import {CheckpointChain} from "./CheckpointChain.sol";
 import {Term} from "./Term.sol";
 
-/// Which proofs may pay. A veto takes no checkpoint back, since one key could then undo final transactions. It stops
-/// the payouts under its proof and under all later ones, which build on it.
+/// Which proofs may pay. A veto takes no checkpoint back at once, since one key could then undo final transactions.
+/// It stops the payouts under its proof and under all later ones, which build on it.
 abstract contract Challenges is CheckpointChain {
     error NotProven(uint256 number);
     error NoVeto(address verifier);
@@ -53,7 +54,17 @@ abstract contract Challenges is CheckpointChain {
         uint256 since = _genesisTime + ((tips_ >> 160) + 1) * _slotDuration;
         if (since < _caughtUpAt) since = _caughtUpAt;
         uint256 delay = _terms[Term.StandbyDelay];
-        return block.timestamp >= since + (_waitAfter((_proven >> 40) & FIELD_MASK) < delay ? delay : _provingTime);
+        return block.timestamp >= since + (_provableFor((_proven >> 40) & FIELD_MASK) < delay ? delay : _provingTime);
+    }
+
+    /// Seconds for which the message after so many could have been proven. A revocation returns weeks of messages.
+    function _provableFor(uint256 consumed) internal view returns (uint256) {
+        return Math.min(_waitAfter(consumed), block.timestamp - _revokedAt());
+    }
+
+    /// The time of the last revocation, in seconds since 1970; zero for none.
+    function _revokedAt() internal view returns (uint256) {
+        return _revocations.length == 0 ? 0 : _revocations[_revocations.length - 1].time;
     }
 
     function _mayVeto(address account) internal view returns (bool) {

@@ -43,6 +43,15 @@ abstract contract CheckpointChain is CommitteeChecks, InboxChecks, Attestations 
             ((tips_ >> 120) << 120);
     }
 
+    /// Frees the numbers of checkpoints that are removed, from the first of them to the tip.
+    function _forgetBatches(uint256 first, uint256 tip) internal {
+        uint256 staying = (1 << (first & 255)) - 1;
+        for (uint256 word = first >> 8; word <= tip >> 8; ++word) {
+            _insideBatch[word] &= staying;
+            staying = 0;
+        }
+    }
+
     /// Refuses what no quorum has locked in these blobs, and what cannot be proven any more.
     function _checkLock(Header memory h, bytes32 blobsHash, bytes calldata tail, Lock calldata lock) internal view {
         _checkLate(h, tail, lock);
@@ -211,15 +220,6 @@ abstract contract CheckpointChain is CommitteeChecks, InboxChecks, Attestations 
     function _revertWith(bytes memory reason) internal pure {
         assembly ("memory-safe") {
             revert(add(reason, 32), mload(reason))
-        }
-    }
-
-    /// Frees the numbers of checkpoints that are removed, from the first of them to the tip.
-    function _forgetBatches(uint256 first, uint256 tip) private {
-        uint256 staying = (1 << (first & 255)) - 1;
-        for (uint256 word = first >> 8; word <= tip >> 8; ++word) {
-            _insideBatch[word] &= staying;
-            staying = 0;
         }
     }
 }

@@ -241,10 +241,10 @@ contract EvidenceModule is Module, Stakes, Challenges, Faults {
         (bool isProven, bytes memory answer) = _faultJudge.staticcall(evidence);
         if (!isProven) _revertWith(answer);
         Verdict memory v = abi.decode(answer, (Verdict));
-        if (v.kind == SKIPPED_COMMIT && v.slot < _skipsFreeBefore) revert RolledBackSince(v.slot);
+        bool isClaim = v.kind == FALSE_ENTRY || v.kind == SKIPPED_COMMIT;
+        if (isClaim && v.slot < _skipsFreeBefore) revert RolledBackSince(v.slot);
         emit EquivocationProven(v.validator, v.kind, v.slot, v.first, v.second);
         // One false claim denies many votes or commits, and its key repeats it in every slot.
-        bool isClaim = v.kind == FALSE_ENTRY || v.kind == SKIPPED_COMMIT;
         if (isClaim && !_punish(v.validator, FALSE_CLAIM_FAULT, uint256(v.second)))
             revert AlreadyPunished(v.validator, v.slot);
         _charge(v.validator, v.kind, v.slot, _terms[Term.EquivocationPenalty]);

@@ -85,7 +85,7 @@ contract GovernanceModule is Module, Authority {
     /// @param packed The file, compressed with Brotli; empty for one that fits in no transaction.
     function publishGenesis(bytes32 fileHash, bytes calldata packed) external onlyThroughRollup {
         if (msg.sender != _deployer) revert OnlyDeployer(msg.sender);
-        if (_publishedIn != 0 || _proofs.length != 0) revert GenesisIsFixed();
+        if (_publishedIn != 0 || _proven != 0) revert GenesisIsFixed();
         (_genesisFileHash, _publishedIn) = (fileHash, uint64(block.number));
         emit GenesisPublished(fileHash, packed);
     }
@@ -200,6 +200,8 @@ contract GovernanceModule is Module, Authority {
         _portal.upgradeTo(code, firstCall);
         if (address(_portal.rollup()) != _rollup || _portal.FINALIZATION_PERIOD_SECONDS() != _withdrawalDelay)
             revert WrongCode(code);
+        // Version 3's portal would pay revoked withdrawals. It lacks this function, whose effect anyone can undo.
+        if (_revocations.length != 0) _portal.deleteVetoedOutputs();
     }
 
     /// Lifts a prover's veto, if it has one, and takes its right to another. It is the remedy for one bad key, so the

@@ -2,6 +2,7 @@
 pragma solidity 0.8.37;
 
 import {Payout} from "./Payout.sol";
+import {Revocation} from "./Revocation.sol";
 
 /// What the contracts beside it ask of the rollup.
 interface IRollup {
@@ -25,6 +26,9 @@ interface IRollup {
 
     /// What the payouts under a checkpoint wait for. For the number zero: whether any veto or pause stands.
     function payoutOf(uint256 number) external view returns (Payout memory);
+
+    /// Whenever proofs were taken back, oldest first.
+    function revocations() external view returns (Revocation[] memory);
 
     function slotDuration() external view returns (uint256);
 

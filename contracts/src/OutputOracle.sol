@@ -55,12 +55,11 @@ abstract contract OutputOracle is ProvenStates {
         _checkProven(number, checkpoint);
         if (number > _lastPaying()) revert OutputVetoed(number);
         (bytes32 stateRoot, bytes32 blockHash, uint256 l2BlockNumber) = _read(checkpoint, header);
-        uint256 index = nextOutputIndex();
+        uint256 index = _deleteVetoedOutputs();
         (uint256 newestNumber, uint256 newest) = _before(index);
         if (number <= newestNumber || uint128(l2BlockNumber) <= newest) revert OutputNotNewer(l2BlockNumber, newest);
         bytes32 storageRoot = StateProof.account(stateRoot, MESSAGE_PASSER, accountProof).storageRoot;
         bytes32 outputRoot = keccak256(abi.encode(bytes32(0), stateRoot, storageRoot, blockHash));
-        if (index != _stored) emit OutputsDeleted(_stored, index);
         _outputs[index] = StoredOutput(outputRoot, uint64(block.timestamp), uint64(number), uint128(l2BlockNumber));
         _stored = index + 1;
         emit OutputProposed(outputRoot, index, l2BlockNumber, block.timestamp);
@@ -126,6 +125,13 @@ abstract contract OutputOracle is ProvenStates {
             if (_outputs[middle].checkpoint <= last) low = middle + 1;
             else high = middle;
         }
+    }
+
+    /// @return count The outputs that stay.
+    function _deleteVetoedOutputs() internal returns (uint256 count) {
+        count = nextOutputIndex();
+        if (count != _stored) emit OutputsDeleted(_stored, count);
+        _stored = count;
     }
 
     /// The newest proven checkpoint below every veto.

@@ -10,6 +10,7 @@ import {OutputOracle} from "./OutputOracle.sol";
 import {Payout} from "./Payout.sol";
 import {ProvenStates} from "./ProvenStates.sol";
 import {Refusals} from "./Refusals.sol";
+import {Revocation} from "./Revocation.sol";
 import {StateProof} from "./StateProof.sol";
 
 /// Takes deposits, holds them, and pays them out against proofs of the proven L2 state. Functions, structs and events
@@ -136,6 +137,12 @@ contract Portal is OutputOracle {
     ) external payable {
         _checkRollup();
         emit TransactionDeposited(from, to, 0, abi.encodePacked(minted, value, gasLimit, false, data));
+    }
+
+    /// The rollup revokes the proofs under a veto, and other checkpoints will get their numbers.
+    function deleteVetoedOutputs() external {
+        _checkRollup();
+        _deleteVetoedOutputs();
     }
 
     /// Replaces the code behind the portal's proxy. The rollup does so for its governance.
@@ -274,10 +281,11 @@ contract Portal is OutputOracle {
 
     function waitsOf(bytes32 withdrawalHash) public view returns (Waits memory waits) {
         ProvenWithdrawal storage proven = _proven[withdrawalHash];
-        Payout memory payout = rollup.payoutOf(proven.checkpoint);
+        bool isProven = _isProven(proven);
+        Payout memory payout = rollup.payoutOf(isProven ? proven.checkpoint : 0);
         waits.pausedUntil = payout.pausedUntil;
         waits.isVetoed = payout.isVetoed;
-        if (proven.timestamp == 0) return waits;
+        if (!isProven) return waits;
         waits.delayedUntil = proven.timestamp + FINALIZATION_PERIOD_SECONDS;
         uint256 surelyAt = Math.max(payout.challengedUntil, payout.longChallengeUntil);
         bool isAboveShare = _shareWholeAfter(proven.amount) > block.timestamp + 1 days;
@@ -297,7 +305,7 @@ contract Portal is OutputOracle {
         if (l2Sender != address(0)) revert Reentered();
         id = hashOf(withdrawal);
         ProvenWithdrawal storage proven = _proven[id];
-        if (proven.timestamp == 0) revert WithdrawalNotProven(id);
+        if (!_isProven(proven)) revert WithdrawalNotProven(id);
         uint256 readyAt = proven.timestamp + FINALIZATION_PERIOD_SECONDS;
         if (block.timestamp < readyAt) revert NotReady(id, readyAt);
         if (finalizedWithdrawals[id]) revert AlreadyPaid(id);
@@ -358,10 +366,22 @@ contract Portal is OutputOracle {
         revert CallFailed(target, reason);
     }
 
+    /// Whether a withdrawal has a proof against a state that has not been revoked since.
+    function _isProven(ProvenWithdrawal storage proven) private view returns (bool) {
+        if (proven.timestamp == 0) return false;
+        uint256 provenAt = Math.max(proven.timestamp, proven.hastenedAt);
+        Revocation[] memory all = rollup.revocations();
+        for (uint256 i; i < all.length; ++i) {
+            if (provenAt <= all[i].time && proven.checkpoint > all[i].kept) return false;
+        }
+
+        return true;
+    }
+
     /// When a withdrawal pays if no pause stands: with room in the daily share, and without. Never under a veto, or
     /// before its proof.
     function _dueBetween(ProvenWithdrawal storage proven) private view returns (uint256 earliest, uint256 latest) {
-        if (proven.timestamp == 0) return (NEVER, NEVER);
+        if (!_isProven(proven)) return (NEVER, NEVER);
         Payout memory payout = rollup.payoutOf(proven.checkpoint);
         if (payout.isVetoed) return (NEVER, NEVER);
         earliest = Math.max(proven.timestamp + FINALIZATION_PERIOD_SECONDS, payout.challengedUntil);

@@ -8,6 +8,7 @@ import {Links} from "./Links.sol";
 import {Module} from "./Module.sol";
 import {Parameters} from "./Parameters.sol";
 import {Payout} from "./Payout.sol";
+import {Revocation} from "./Revocation.sol";
 import {Term} from "./Term.sol";
 
 /// Proofs of epochs, their challenge, what happens without them, and the state of the chain as others read it.
@@ -21,6 +22,8 @@ contract ProofModule is Module, Challenges {
     }
 
     error ChainAlive(uint256 provenAt, uint256 closable);
+    error NothingToRevoke();
+    error JustRevoked();
     error NothingToPrune();
     error ProofWindowClosed(uint256 epoch);
     error ProofRefused(bytes32 statement);
@@ -71,11 +74,11 @@ contract ProofModule is Module, Challenges {
         _checkCommittee(_epochOf(last.slot), certificate.seed, certificate.committee);
         _attestationJudge.checkCertificate(certificate, last.slot, last.payloadHash);
         // Otherwise a quorum could keep the chain open, and a forced withdrawal waiting, with a proof every few days.
-        if (_waitAfter(last.depositCount) > _closeDelay + _provingTime) revert MessageOverdue(last.depositCount + 1);
+        if (_provableFor(last.depositCount) > _closeDelay + _provingTime) revert MessageOverdue(last.depositCount + 1);
         if (_isStalled()) _exitsResumedAt = uint64(block.timestamp);
         _recordProof(to, proof);
         _tips = (tips_ & ((1 << 120) - 1)) | (to << 120) | (oldest << 160);
-        _proven = uint256(last.slot) | (uint256(last.depositCount) << 40) | (block.timestamp << 80);
+        _setProven(last);
         emit EpochProven(proven + 1, to, last.payloadHash);
     }
 
@@ -136,18 +139,44 @@ contract ProofModule is Module, Challenges {
         if (index >= _proofsPaid) _proofsPaid = index + 1;
     }
 
-    /// Ends the chain for ever, by anyone, when no proof has come for long or a veto has stood for as long. Its last
-    /// state is that of the last proof below every veto, and its users get their money from the portal.
+    /// Lets the chain go on from the last proof below every veto, by anyone, once a veto has stood for the close delay.
+    /// That delay outlasts the proof window, so the checkpoint after that proof has expired, and none can come back.
+    /// @param last The last checkpoint of that proof.
+    function revokeProofs(Checkpoint calldata last) external onlyThroughRollup {
+        _checkOpen();
+        if (!_isRevocable()) revert NothingToRevoke();
+        _checkOver(_closeDelay);
+        (uint256 number, bytes32 hash) = _lastPaying();
+        if (keccak256(abi.encode(last)) != hash) revert CheckpointMismatch(number);
+        // A forced withdrawal is put off by one revocation at most.
+        if (last.depositCount < _queuedAtRevocation) revert MessageOverdue(last.depositCount + 1);
+
+        _portal.deleteVetoedOutputs();
+        (uint256 count, ) = _unvetoed();
+        // Thousands of proofs may go, so their words stay until they are overwritten.
+        assembly ("memory-safe") {
+            sstore(_proofs.slot, count)
+        }
+
+        while (_vetoes.length != 0) _liftVeto(_vetoes[0].verifier);
+        _revocations.push(Revocation(uint40(number), uint64(block.number), uint64(block.timestamp)));
+        // Validators sign one slot ahead.
+        (_queuedAtRevocation, _skipsFreeBefore) = (_depositCount, _currentSlot() + 2);
+        emit ChainPruned(number, _tips & FIELD_MASK);
+        _forgetBatches(number + 1, _tips & FIELD_MASK);
+        (_ring[number & (_ringSize - 1)], _keptFrom) = (hash, number);
+        _setProven(last);
+        _tips = _backTo(number);
+    }
+
+    /// Ends the chain for ever, by anyone, when no proof has come for long, or a veto has stood for as long. If the
+    /// vetoed proof can be revoked, that gets as long again. The last state is that of the last proof below every
+    /// veto, and users get their money from the portal.
     function close() external onlyThroughRollup {
+        _checkOpen();
+        _checkOver(_isRevocable() ? 2 * _closeDelay : _closeDelay);
         uint256 tips_ = _tips;
         uint256 proven = (tips_ >> 120) & FIELD_MASK;
-        if (tips_ >= CLOSED) revert ChainClosed(proven);
-        uint256 provenAt = _proven >> 80;
-        if (provenAt == 0) provenAt = _genesisTime;
-        (, uint256 vetoedAt) = _unvetoed();
-        if (vetoedAt != 0) provenAt = vetoedAt;
-        uint256 closable = provenAt + _closeDelay < _reopenedUntil ? _reopenedUntil : provenAt + _closeDelay;
-        if (block.timestamp < closable) revert ChainAlive(provenAt, closable);
         if (tips_ & FIELD_MASK != proven) emit ChainPruned(proven, tips_ & FIELD_MASK);
         _tips = _backTo(proven) | CLOSED;
         (uint256 number, ) = _lastPaying();
@@ -273,6 +302,11 @@ contract ProofModule is Module, Challenges {
         }
     }
 
+    /// Whenever proofs were taken back, oldest first.
+    function revocations() external view returns (Revocation[] memory) {
+        return _revocations;
+    }
+
     /// Who signed the blobs of a checkpoint that was posted with its lock, by the hash in the ring; zero for others.
     function latePublishers(bytes32 hash) external view returns (address) {
         return _latePublishers[hash];
@@ -338,6 +372,7 @@ contract ProofModule is Module, Challenges {
 
     /// Asks the verifier, and begins the challenge period.
     function _recordProof(uint256 to, bytes calldata proof) private {
+        if (_revokedAt() == block.timestamp) revert JustRevoked();
         bytes32 statement = proofStatement(to);
         if (!_verifier.verify(statement, proof)) _takeOver(statement, proof);
         bool isUnanimous = _isUnanimous(statement, proof);
@@ -347,7 +382,11 @@ contract ProofModule is Module, Challenges {
         known.payableAt = uint64(block.timestamp + period);
         known.longChallengeUntil = uint64(block.timestamp + _terms[Term.ChallengePeriod]);
         known.checkpoint = _ring[to & (_ringSize - 1)];
-        if (!isUnanimous) known.statement = statement;
+        known.statement = isUnanimous ? bytes32(0) : statement;
+    }
+
+    function _setProven(Checkpoint calldata last) private {
+        _proven = uint256(last.slot) | (uint256(last.depositCount) << 40) | (block.timestamp << 80);
     }
 
     /// Lets verifier and standby change places, if the standby is due and has made the proof.
@@ -357,6 +396,22 @@ contract ProofModule is Module, Challenges {
         // No scheduled change may take the former provers' veto away while this proof can be challenged.
         _exitsResumedAt = uint64(block.timestamp);
         emit VerifierChanged(address(_verifier));
+    }
+
+    /// A delay counts from the veto of the lowest proof, or else from the newest proof or revocation.
+    function _checkOver(uint256 delay) private view {
+        (, uint256 since) = _unvetoed();
+        if (since == 0) since = _proven >> 80;
+        if (since == 0) since = _genesisTime;
+        uint256 closable = since + delay < _reopenedUntil ? _reopenedUntil : since + delay;
+        if (block.timestamp < closable) revert ChainAlive(since, closable);
+    }
+
+    /// The chain goes back to a proof only once. False proofs could otherwise keep the users in for ever.
+    function _isRevocable() private view returns (bool) {
+        (uint256 number, ) = _lastPaying();
+        uint256 revoked = _revocations.length;
+        return _vetoes.length != 0 && (revoked == 0 || _revocations[revoked - 1].kept < number);
     }
 
     /// After a take-over it never holds: the former provers may have had a reason to stop, and need time to veto.

@@ -23,7 +23,8 @@ contract PublicationFund {
     /// Part of it for late publication, in basis points.
     uint256 public immutable lateShare;
 
-    mapping(uint256 => bool) private _rewarded;
+    /// By the hash in the ring, because a revocation gives numbers to other checkpoints.
+    mapping(bytes32 => bool) private _rewarded;
 
     constructor(IRollup rollup_, uint256 reward_, uint256 lateShare_) {
         if (reward_ == 0 || lateShare_ > BASIS_POINTS) revert BadReward(reward_, lateShare_);
@@ -41,8 +42,8 @@ contract PublicationFund {
     function claim(uint256 number, Checkpoint calldata checkpoint, bytes32 seed, address[] calldata committee) external {
         bytes32 kept = keccak256(abi.encode(checkpoint));
         if (rollup.provenHash(number) != kept) revert NotProven(number);
-        if (_rewarded[number]) revert AlreadyRewarded(number);
-        _rewarded[number] = true;
+        if (_rewarded[kept]) revert AlreadyRewarded(number);
+        _rewarded[kept] = true;
         uint256 amount = reward;
         address publisher = rollup.latePublishers(kept);
         if (publisher == address(0)) publisher = rollup.proposerOf(checkpoint.slot, seed, committee);

@@ -2,6 +2,7 @@
 pragma solidity 0.8.37;
 
 import {IProofVerifier} from "./IProofVerifier.sol";
+import {Revocation} from "./Revocation.sol";
 import {Term} from "./Term.sol";
 
 /// All storage of a rollup. The core and its modules run on the proxy's storage, so no other contract among them may
@@ -165,7 +166,7 @@ abstract contract RollupStorage {
     mapping(address => uint256) internal _seats;
     /// Keys whose stake was withdrawn. Their registration is public, so a stranger could send it again.
     mapping(address => bool) internal _retired;
-    /// The ring has no checkpoint below this number, because it has grown since.
+    /// The ring has no checkpoint below this number, because it has grown since, or has held revoked ones.
     uint256 internal _keptFrom;
     /// The size of the ring for which its places are filled; zero where version 3 has filled them.
     uint256 internal _placesInUse;
@@ -180,9 +181,13 @@ abstract contract RollupStorage {
     mapping(bytes32 => uint256) internal _rollBackVotes;
     /// The slots at which a roll-back began. Their locks are void, and so no descendant finds its parent.
     mapping(uint256 => bool) internal _rolledBack;
-    /// A skip of a commit below this slot costs no stake. A roll-back has removed the locks above which honest skips
-    /// begin, so a key from an old copy of a disk could not avoid such a skip.
+    /// A skip or an entry below this slot costs no stake. A roll-back or a revocation has removed the locks above which
+    /// honest skips begin, so a key from an old copy of a disk could not avoid such a skip.
     uint256 internal _skipsFreeBefore;
+    /// Oldest first. Each has kept more checkpoints than the one before.
+    Revocation[] internal _revocations;
+    /// Messages that had been queued at the last revocation.
+    uint256 internal _queuedAtRevocation;
     /// Whether this transaction has mended a checkpoint.
     bool internal transient _hasMended;
     /// The size that the ring had before this transaction has moved it; zero in all others.

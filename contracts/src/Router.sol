@@ -100,6 +100,8 @@ abstract contract Router is IRouter, RollupConfig {
             selector == ProofModule.proofOf.selector ||
             selector == ProofModule.payoutOf.selector ||
             selector == ProofModule.vetoes.selector ||
+            selector == ProofModule.revokeProofs.selector ||
+            selector == ProofModule.revocations.selector ||
             selector == ProofModule.close.selector ||
             selector == ProofModule.prune.selector ||
             selector == ProofModule.warmRing.selector ||

@@ -6,6 +6,7 @@ import {Checkpoint} from "../src/Checkpoint.sol";
 import {EvidenceModule} from "../src/EvidenceModule.sol";
 import {InboxModule} from "../src/InboxModule.sol";
 import {ProofModule} from "../src/ProofModule.sol";
+import {Revocation} from "../src/Revocation.sol";
 import {Rollup} from "../src/Rollup.sol";
 import {Consensus} from "./Consensus.sol";
 import {IVm, VM} from "./IVm.sol";
@@ -33,6 +34,7 @@ abstract contract ChainActions is Consensus {
     uint256 internal _pending;
     uint256 internal _proven;
     PassedBy[] internal _passedBy;
+    Revocation[] internal _revocations;
     /// The first slot whose proposer has not had its turn.
     uint256 internal _nextSlot;
     /// Whether the honest parties are at work, who leave no step out.
@@ -204,6 +206,8 @@ abstract contract ChainActions is Consensus {
     function _checkChain() internal view {
         (uint256 pending, , , uint256 proven, ) = ProofModule(_rollup).tips();
         _check(pending == _pending && proven == _proven, "the tips moved without a cause");
+        bytes memory listed = abi.encode(ProofModule(_rollup).revocations());
+        _check(keccak256(listed) == keccak256(abi.encode(_revocations)), "the revocations are not the model's");
         for (uint256 number = proven; number <= pending; ++number) {
             bytes32 kept = _chain[number].isInside ? bytes32(0) : keccak256(abi.encode(_checkpoint(number)));
             _check(ProofModule(_rollup).checkpointHash(number) == kept, "the ring has lost a checkpoint");
@@ -225,12 +229,18 @@ abstract contract ChainActions is Consensus {
         return number <= _pending && _chain[number].id == id;
     }
 
+    /// Whether the last revocation went back to a checkpoint.
+    function _wentBackTo(uint256 number) internal view returns (bool) {
+        return _revocations.length != 0 && _revocations[_revocations.length - 1].kept == number;
+    }
+
     function _proposeHonestly(uint256 v) private {
         if (_has(_offline, v) || _slot() < _protections[v].proposesFrom) return;
         // It mostly waits for a locked checkpoint, and always for a called one whose data it has signed for.
         if (_isAwaited(_called) && _has(_proposals[_called].voters, v)) return;
         if (_isAwaited(_locked) && !_oneIn(4)) return;
-        uint256 id = _build(1, _oneIn(150));
+        // A faulty execution often outlasts a revocation.
+        uint256 id = _build(1, _oneIn(_wentBackTo(_tip()) ? 4 : 150));
         _attest(id, _oneIn(6) ? 1 << DISHONEST : 0);
         _vote(id);
         if (_popCount(_proposals[id].attesters) < QUORUM) return;

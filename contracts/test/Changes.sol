@@ -6,11 +6,11 @@ import {IProofVerifier} from "../src/IProofVerifier.sol";
 import {Term} from "../src/Term.sol";
 import {Treasury} from "../src/Treasury.sol";
 import {ValidatorModule} from "../src/ValidatorModule.sol";
-import {FundActions} from "./FundActions.sol";
+import {RevocationActions} from "./RevocationActions.sol";
 
 /// The changes of a rollup and its treasury: their calls, and what they do to the model. Owner and council leave the
 /// honest prover alone: one that overrules it, with enough provers, can take the money. There is always a council.
-abstract contract Changes is FundActions {
+abstract contract Changes is RevocationActions {
     /// Up to Eject they wait for no exit window. Up to UpgradePortal the council can make them. From SetPayee on they
     /// are the treasury's.
     enum Kind {

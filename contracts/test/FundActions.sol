@@ -57,8 +57,8 @@ abstract contract FundActions is RepaymentActions {
         (bool done, ) = _collect(STRANGER, _fund, _rewardCall(number));
         if (!done) return;
         _check(number <= _proven, "a checkpoint was rewarded that is not proven");
-        _check(!_rewarded[number], "a checkpoint was rewarded twice");
-        _rewarded[number] = true;
+        _check(!_rewarded[_chain[number].id], "a checkpoint was rewarded twice");
+        _rewarded[_chain[number].id] = true;
         bool isLate = _cameLate[_chain[number].id] && _chain[number].blobs == Blobs.Locked;
         _check(before - _fund.balance == (isLate ? REWARD / 2 : REWARD), "a publisher got a wrong reward");
         _count("rewards");

@@ -46,12 +46,15 @@ abstract contract GovernanceActions is Changes {
         }
     }
 
-    /// Late in a run, a veto stands until the chain could end. Its overrule then races with the end.
+    /// Late in a run, a veto stands until the chain could end. Its overrule then races with the end, and with
+    /// a revocation under another veto.
     function overruleLate(bytes32 seed) external action(seed) {
         Change memory change = _changeOf(Kind.Overrule);
         if (_slot() <= 75 || _vetoes[change.value] == 0) return;
         _warp(block.timestamp + CLOSE_DELAY);
-        if (_changeAsCouncil(change, _council) && !_close()) _count("closes after overrule rejected");
+        if (!_changeAsCouncil(change, _council)) return;
+        if (!_close()) _count("closes after overrule rejected");
+        _revoke(_lastPaying());
     }
 
     function bypassGovernor(bytes32 seed) external action(seed) {
@@ -65,7 +68,7 @@ abstract contract GovernanceActions is Changes {
 
     /// Calls a function that only another contract may call, or nobody.
     function intrude(bytes32 seed) external action(seed) {
-        (address to, bytes memory data) = _intrusion(_roll(11));
+        (address to, bytes memory data) = _intrusion(_roll(12));
         _check(!_tryAs(_oneIn(2) ? STRANGER : GUARDIAN, to, 0, data), "a function of the contracts' own was called");
     }
 
@@ -147,6 +150,7 @@ abstract contract GovernanceActions is Changes {
     }
 
     function _canUsersLeave() private view returns (bool) {
+        if (block.timestamp <= _revokedAt() + GOVERNANCE_DELAY) return false;
         return !_isVetoed() && !_isStalled() && block.timestamp > _exitsResumedAt + _timeToLeave();
     }
 
@@ -167,6 +171,7 @@ abstract contract GovernanceActions is Changes {
         if (choice == 7) return (_governor, abi.encodeCall(IAccessControl.revokeRole, (role, OWNER)));
         if (choice == 8) return (_governor, abi.encodeCall(IAccessControl.renounceRole, (role, OWNER)));
         if (choice == 9) return (_rollup, abi.encodeCall(GovernanceModule.publishGenesis, (role, "")));
+        if (choice == 10) return (_portal, abi.encodeCall(Portal.deleteVetoedOutputs, ()));
         return (
             _governor,
             abi.encodeCall(Governor.executeBatch, (new address[](0), new uint256[](0), new bytes[](0), 0, 0))

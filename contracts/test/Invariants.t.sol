@@ -70,6 +70,8 @@ contract Invariants {
         _add(h.slashSkippedCommit.selector, 1);
         _add(h.proverOutage.selector, 1);
         _add(h.overruleLate.selector, 1);
+        _add(h.revokeProofs.selector, 1);
+        _add(h.outlastVeto.selector, 1);
         _add(h.warmRing.selector, 1);
         _add(h.donate.selector, 1);
         _add(h.distribute.selector, 1);

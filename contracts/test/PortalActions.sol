@@ -20,8 +20,12 @@ abstract contract PortalActions is ProofActions {
     bool internal _hasShare = true;
     /// When a tenth of the portal can leave again before the long challenge period is over.
     uint256 private _shareWholeAt;
-    /// The checkpoint of each index that an output ever had.
+    /// The proposal of each index that an output ever had.
     uint256[] private _outputs;
+    /// The index of the output that came last. Those above it are deleted.
+    uint256 private _newestOutput;
+    /// Bitmap of the withdrawals whose last proof is against a revoked state.
+    uint256 internal _revoked;
     ProvenWithdrawal[WITHDRAWALS] private _provenWithdrawals;
     /// Bitmaps of withdrawals, and of users.
     uint256 private _everProven;
@@ -38,18 +42,16 @@ abstract contract PortalActions is ProofActions {
 
     /// Mostly proves a withdrawal that waits for it. Others are proven already, or are not in the output's state.
     function proveWithdrawal(bytes32 seed) external action(seed) {
-        if (_outputs.length == 0) return;
-        uint256 output = _recent(_outputs.length, 2);
-        uint256 recorded = _proposalAt(_outputs[output]).state.withdrawals;
-        if (_prove(_pick(recorded & ~_everProven, recorded), output)) _count("withdrawals proven");
+        if (_outputs.length != 0) _proveAny(_recent(_oneIn(4) ? _outputs.length : _newestOutput + 1, 2));
     }
 
     function finalizeWithdrawal(bytes32 seed) external action(seed) {
-        uint256 index = _pick(_everProven & ~_everPaid, _everProven);
+        uint256 index = _pick(_revoked != 0 && _oneIn(2) ? _revoked : _everProven & ~_everPaid, _everProven);
         uint256 number = _provenWithdrawals[index].number;
         if (_finalize(index)) _count("withdrawals paid");
         else if (_has(_everPaid, index)) _count("second payments rejected");
         else if (index == MINTING && number != 0) _count("calls of the rollup rejected");
+        else if (_has(_revoked, index)) _countRevokedPayment(number);
         else if (number > _lastPaying()) _count("vetoed payments rejected");
         else if (number != 0 && block.timestamp < _pausedUntil) _count("paused payments rejected");
     }
@@ -88,10 +90,9 @@ abstract contract PortalActions is ProofActions {
     }
 
     /// Ends the chain and asks for everything that its last state owes. All of it must be paid, and nothing be left.
-    function withdrawEverything() external {
-        _warp(block.timestamp + CLOSE_DELAY);
-        _warp(block.timestamp + CLOSE_DELAY);
-        _check(_isClosed || _close(), "the chain could not be ended");
+    function _withdrawEverything() internal {
+        _waitAndClose();
+        _finalizeRevoked();
         uint256 last = _lastPaying();
         State memory state = _proposalAt(last).state;
         for (uint256 i = state.deposits; i < _deposits.length; ++i) {
@@ -118,23 +119,46 @@ abstract contract PortalActions is ProofActions {
         _check(_deposited + _donated == _paidOut + held, "the portal's ether in is not ether out plus ether held");
         (bool isEnded, uint256 last) = ProofModule(_rollup).ended();
         _check(isEnded == _isClosed && last == _lastPaying(), "the chain would end at a wrong checkpoint");
+        _checkOutputs();
     }
 
-    /// New code must know what the old code has proven and paid.
+    /// New code must know what the old code has proven and paid. A proof against a revoked state is none.
     function _checkPayments() internal view {
         Portal portal = Portal(payable(_portal));
         for (uint256 i; _everProven >> i != 0; ++i) {
             if (!_has(_everProven, i)) continue;
             bytes32 id = portal.hashOf(_transactionOf(i));
+            bool isRevoked = _has(_revoked, i);
+            _check(!isRevoked || _isDelayedUntil(id, 0), "the portal keeps a proof against a revoked state");
             _check(
                 portal.finalizedWithdrawals(id) == _has(_everPaid, i) &&
-                    portal.waitsOf(id).delayedUntil == _provenWithdrawals[i].time + WITHDRAWAL_DELAY,
+                    (isRevoked || _isDelayedUntil(id, _provenWithdrawals[i].time + WITHDRAWAL_DELAY)),
                 "the portal forgot a proof or a payment"
             );
         }
     }
 
+    function _revokeWithdrawalsAbove(uint256 kept) internal {
+        for (uint256 i; _everProven >> i != 0; ++i) {
+            if (_provenWithdrawals[i].number > kept) _revoked |= 1 << i;
+        }
+    }
+
+    /// Asks for every withdrawal whose proof is revoked. A payment is a violation.
+    function _finalizeRevoked() internal {
+        for (uint256 i; _revoked >> i != 0; ++i) {
+            if (_has(_revoked, i)) _finalize(i);
+        }
+    }
+
+    /// Proves a withdrawal against the proven tip, if it can.
+    function _proveAtTip() internal {
+        _proposeOutput(_proven);
+        if (_outputs.length != 0) _proveAny(_newestOutput);
+    }
+
     function _proposeOutput(uint256 number) internal returns (bool) {
+        _checkOutputs();
         bytes[] memory proof = _accountProof(_proposalAt(number).state, PASSER);
         Portal portal = Portal(payable(_portal));
         bytes memory header = _header(_chain[number].id);
@@ -143,30 +167,33 @@ abstract contract PortalActions is ProofActions {
         _check(number <= _proven, "an output of a checkpoint that is not proven");
         uint256 index = portal.nextOutputIndex() - 1;
         if (index == _outputs.length) _outputs.push();
-        _outputs[index] = number;
+        (_outputs[index], _newestOutput) = (_chain[number].id, index);
         return true;
     }
 
     function _prove(uint256 index, uint256 output) internal returns (bool) {
-        uint256 number = _outputs[output];
-        Proposal storage p = _proposalAt(number);
+        uint256 id = _outputs[output];
+        Proposal storage p = _proposals[id];
         uint256 recorded = p.state.withdrawals;
         bytes memory data = abi.encodeCall(
             Portal.proveWithdrawalTransaction,
             (
                 _transactionOf(index),
                 output,
-                Portal.OutputRootProof(0, p.stateRoot, _storageRoot(recorded), _blockHash(_chain[number].id)),
+                Portal.OutputRootProof(0, p.stateRoot, _storageRoot(recorded), _blockHash(id)),
                 Tries.proof(_storageNode(recorded), Tries.flagLeaf(_withdrawals[index].key))
             )
         );
         if (!_try(_portal, data)) return false;
         _check(_has(recorded, index), "a withdrawal was proven that is not in the state");
+        _check(_isOnChain(id), "a withdrawal was proven against a revoked output");
         ProvenWithdrawal memory first = _provenWithdrawals[index];
-        bool keepsDelay = _hasShare && first.number != 0 && first.number <= _lastPaying();
+        bool keepsDelay = _hasShare && first.number != 0 && !_has(_revoked, index) && first.number <= _lastPaying();
         uint64 time = keepsDelay ? first.time : uint64(block.timestamp);
-        _provenWithdrawals[index] = ProvenWithdrawal(uint64(number), time, _hasShare);
+        _provenWithdrawals[index] = ProvenWithdrawal(p.number, time, _hasShare);
         _everProven |= 1 << index;
+        if (_has(_revoked, index)) _count("revoked withdrawals proven again");
+        _revoked &= ~(1 << index);
         return true;
     }
 
@@ -177,14 +204,42 @@ abstract contract PortalActions is ProofActions {
         return done;
     }
 
+    function _proveAny(uint256 output) private {
+        uint256 recorded = _proposals[_outputs[output]].state.withdrawals;
+        if (_prove(_pick(recorded & (~_everProven | _revoked), recorded), output)) _count("withdrawals proven");
+    }
+
+    /// A refusal counts only where the new chain's checkpoint of that number would pay.
+    function _countRevokedPayment(uint256 number) private {
+        if (number > _lastPaying() || block.timestamp < _pausedUntil) return;
+        if (block.timestamp >= _proofs[_proofOf(number)].longChallengeUntil) _count("revoked payments rejected");
+    }
+
+    /// No output comes back when the new chain reaches its number.
+    function _checkOutputs() private view {
+        if (_revocations.length == 0) return;
+        uint256 count = Portal(payable(_portal)).nextOutputIndex();
+        _check(count == 0 || _isOnChain(_outputs[count - 1]), "the portal offers a revoked output");
+    }
+
+    function _isDelayedUntil(bytes32 id, uint256 time) private view returns (bool) {
+        try Portal(payable(_portal)).waitsOf(id) returns (Portal.Waits memory waits) {
+            return waits.delayedUntil == time;
+        } catch {
+            return false;
+        }
+    }
+
     function _recordWithdrawal(uint256 index, uint256 amount) private {
         ProvenWithdrawal storage proven = _provenWithdrawals[index];
         _check(index != MINTING, "a withdrawal called the rollup");
         _check(proven.number != 0, "a withdrawal was paid without a proof");
+        _check(!_has(_revoked, index), "a withdrawal was paid with a proof against a revoked state");
         _check(block.timestamp >= proven.time + WITHDRAWAL_DELAY, "a withdrawal was paid before its delay");
         _check(!_has(_everPaid, index), "a withdrawal was paid twice");
         _everPaid |= 1 << index;
         _recordPayment(proven.number, amount, _withdrawals[index].value);
+        if (_revocations.length != 0 && proven.number > _revocations[0].kept) _count("withdrawals of a new chain paid");
         if (!_hasShare || !proven.isCounted || block.timestamp >= _proofs[_proofOf(proven.number)].longChallengeUntil)
             return;
         if (_shareWholeAt < block.timestamp) _shareWholeAt = block.timestamp;

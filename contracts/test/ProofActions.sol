@@ -5,6 +5,7 @@ import {Attestations} from "../src/Attestations.sol";
 import {AttestedVerifier} from "../src/AttestedVerifier.sol";
 import {GovernanceModule} from "../src/GovernanceModule.sol";
 import {ProofModule} from "../src/ProofModule.sol";
+import {Revocation} from "../src/Revocation.sol";
 import {Term} from "../src/Term.sol";
 import {ChainActions} from "./ChainActions.sol";
 import {ProofModel} from "./ProofModel.sol";
@@ -15,6 +16,7 @@ import {ProofModel} from "./ProofModel.sol";
 abstract contract ProofActions is ProofModel {
     /// The number of the first false checkpoint that is proven.
     uint256 internal _firstFalse;
+    /// The time of the newest proof or revocation.
     uint256 private _provenAt = GENESIS;
     /// Whether the last pause is the council's.
     bool private _isHeld;
@@ -146,8 +148,7 @@ abstract contract ProofActions is ProofModel {
     }
 
     function close(bytes32 seed) external action(seed) {
-        if (!_close()) return;
-        _count(_paying() == _proofs.length ? bytes32("closes without a veto") : bytes32("closes under a veto"));
+        _close();
     }
 
     function _close() internal returns (bool) {
@@ -155,9 +156,32 @@ abstract contract ProofActions is ProofModel {
         _check(!_isClosed, "the chain ended twice");
         _check(block.timestamp >= _reopenedUntil, "the chain ended while an overruled proof could be challenged");
         _check(_isVetoed() || block.timestamp >= _provenAt + CLOSE_DELAY, "a chain ended that had proofs");
+        _check(!_isVetoed() || block.timestamp >= _vetoClosesAt(), "a chain ended under a young veto");
+        if (_isRevocable()) _count("closes in place of a revocation");
         _isClosed = true;
         _pending = _proven;
+        _count(_isVetoed() ? bytes32("closes under a veto") : bytes32("closes without a veto"));
         return true;
+    }
+
+    function _waitAndClose() internal {
+        _warp(block.timestamp + CLOSE_DELAY);
+        if (_isVetoed() && block.timestamp < _vetoClosesAt()) _warp(_vetoClosesAt());
+        _check(_isClosed || _close(), "the chain could not be ended");
+    }
+
+    /// Takes back all vetoes, and the proofs and checkpoints under them.
+    function _forgetVetoedProofs() internal {
+        (uint256 count, uint256 kept) = (_paying(), _lastPaying());
+        _check(count >= _proofsPaid, "a proof was revoked after it had paid");
+        _check(!_proposalAt(kept).state.isFalse, "a revocation kept a false root");
+        while (_proofs.length > count) _proofs.pop();
+        delete _vetoes;
+        _revocations.push(Revocation(uint40(kept), uint64(block.number), uint64(block.timestamp)));
+        _pending = _proven = kept;
+        _queuedAtRevocation = _deposits.length;
+        _provenAt = _exitsResumedAt = block.timestamp;
+        (_firstFalse, _falsePayableAt) = (0, type(uint256).max);
     }
 
     /// @inheritdoc ChainActions
@@ -227,6 +251,11 @@ abstract contract ProofActions is ProofModel {
             _count("stalls ended");
         }
 
+        if (_wentBackTo(_proven)) {
+            _check(block.timestamp > _provenAt, "a proof came in the second of a revocation");
+            _count("revoked numbers proven again");
+        }
+
         (_proven, _provenAt) = (to, block.timestamp);
         _count("proofs");
         if (!_proposalAt(to).state.isFalse) return;
@@ -249,7 +278,7 @@ abstract contract ProofActions is ProofModel {
         if (done) _payUnder(number);
     }
 
-    function _veto(uint256 prover, uint256 number) private returns (bool) {
+    function _veto(uint256 prover, uint256 number) internal returns (bool) {
         uint256 index = _proofOf(number);
         if (!_tryAs(_provers[prover], _rollup, 0, abi.encodeCall(ProofModule.veto, (number)))) {
             bool isOpen = !_isClosed && index >= _proofsPaid && block.timestamp < _proofs[index].payableAt;
@@ -263,7 +292,7 @@ abstract contract ProofActions is ProofModel {
         _check(!_has(_overruled, prover) && !_isClosed, "a veto by an overruled prover, or after the end");
         _check(index >= _proofsPaid, "a root was vetoed after it had paid");
         _check(_vetoes[prover] == 0 || index + 1 < _vetoes[prover], "a veto was moved to a later proof");
-        _vetoes[prover] = index + 1;
+        (_vetoes[prover], _vetoedAt[prover]) = (index + 1, block.timestamp);
         _count("vetoes");
         return true;
     }

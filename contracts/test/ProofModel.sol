@@ -29,6 +29,8 @@ abstract contract ProofModel is BatchActions {
     address internal _council = COUNCIL;
     /// For each prover, one more than the index of the proof that it has vetoed; zero for none.
     uint256[6] internal _vetoes;
+    /// When each of them was cast.
+    uint256[6] internal _vetoedAt;
     /// Bitmap of provers.
     uint256 internal _overruled;
     uint256 internal _pausedUntil;
@@ -36,6 +38,8 @@ abstract contract ProofModel is BatchActions {
     uint256 internal _reopenedUntil;
     /// When a veto or a stall last ended.
     uint256 internal _exitsResumedAt;
+    /// Messages that had been queued at the last revocation.
+    uint256 internal _queuedAtRevocation;
 
     function _mayVeto(uint256 prover) internal view returns (bool) {
         return _isProverOf(_verifier, prover) || (_isTakenOver && _isProverOf(_standby, prover));
@@ -43,6 +47,31 @@ abstract contract ProofModel is BatchActions {
 
     function _isVetoed() internal view returns (bool) {
         return _paying() != _proofs.length;
+    }
+
+    /// The chain goes back to each proof only once, and puts each message off only once.
+    function _isRevocable() internal view returns (bool) {
+        if (_isClosed || !_isVetoed() || _wentBackTo(_lastPaying())) return false;
+        return _proposalAt(_lastPaying()).state.deposits >= _queuedAtRevocation;
+    }
+
+    /// The time of the last revocation; zero for none.
+    function _revokedAt() internal view returns (uint256) {
+        return _revocations.length == 0 ? 0 : _revocations[_revocations.length - 1].time;
+    }
+
+    /// When a veto that stands can end the chain. A first revocation to the proof below it gets a close delay.
+    function _vetoClosesAt() internal view returns (uint256) {
+        return _vetoFinalAt() + (_wentBackTo(_lastPaying()) ? 0 : CLOSE_DELAY);
+    }
+
+    /// When a veto of the lowest vetoed proof has stood for the close delay; never without a veto.
+    function _vetoFinalAt() internal view returns (uint256 time) {
+        time = type(uint256).max;
+        uint256 lowest = _paying() + 1;
+        for (uint256 i; i < _vetoes.length; ++i) {
+            if (_vetoes[i] == lowest && _vetoedAt[i] + CLOSE_DELAY < time) time = _vetoedAt[i] + CLOSE_DELAY;
+        }
     }
 
     /// Whether a message has waited for its proof for half the time that the governance delay has to spare.
@@ -56,7 +85,8 @@ abstract contract ProofModel is BatchActions {
         uint256 since = GENESIS + (_proposalAt(_proven + 1).slot + 1) * SLOT;
         if (since < _caughtUpAt) since = _caughtUpAt;
         uint256 delay = _terms[Term.StandbyDelay];
-        return block.timestamp >= since + (block.timestamp < _waitingSince() + delay ? delay : PROVING_TIME);
+        bool hasWaited = block.timestamp >= _waitingSince() + delay && block.timestamp >= _revokedAt() + delay;
+        return block.timestamp >= since + (hasWaited ? PROVING_TIME : delay);
     }
 
     /// Seconds that a forced withdrawal and a pause take.

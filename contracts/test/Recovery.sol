@@ -10,8 +10,9 @@ import {VM} from "./IVm.sol";
 /// The rule of liveness: from every state of an open chain, the honest parties get a new withdrawal paid without
 /// `close`. They are the honest validators, a threshold of the provers or of the standby, the owner and the council.
 /// All others do nothing more, and lift no veto.
-/// The rule has one exception. After a false proof, whose veto is rightful, the chain can only be closed or get new
-/// code from the council. There the rule demands only that the council may act.
+/// After a false proof they revoke it. The rule has one exception: a false proof after a revocation, before a good
+/// proof has come that has all messages queued until then. There the rule demands that the council may act, and that
+/// the chain can be closed.
 abstract contract Recovery is GovernanceActions {
     /// Takes a recovery back, and says how it went.
     error Recovered(bytes32 outcome);
@@ -45,23 +46,11 @@ abstract contract Recovery is GovernanceActions {
     function recover() external {
         _isRecovering = true;
         _warp(block.timestamp + 1);
-        if (_firstFalse != 0) {
-            _warp(block.timestamp + CLOSE_DELAY);
-            (, bool mayAct) = GovernanceModule(_rollup).council();
-            _check(mayAct, "no recovery: the council cannot act after a false proof");
-            revert Recovered("no recovery from a false proof");
-        }
-
-        bytes32 outcome = _liftVetoes();
+        bytes32 outcome = _firstFalse == 0 ? _liftVetoes(_proofs.length) : _revokeFalseProof();
         // The provers may be lost for good.
         bool byStandby = _standby != NO_VERIFIER && _oneIn(6);
         bool isUnanimous = !byStandby && _oneIn(3);
-        _check(_deposit(USER, 1 ether), "no recovery: a deposit is refused");
-        for (uint256 slots; !_hasWithdrawal(_proven); ++slots) {
-            _check(slots < MOST_SLOTS, "no recovery: no new checkpoint gets proven");
-            _advance(byStandby, isUnanimous ? ALL_PROVERS : ALL_PROVERS - 1);
-        }
-
+        _proveNewState(byStandby, isUnanimous ? ALL_PROVERS : ALL_PROVERS - 1);
         _check(_proposeOutput(_proven), "no recovery: the new state gets no output");
         _check(_prove(FRESH, Portal(payable(_portal)).nextOutputIndex() - 1), "no recovery: no withdrawal is proven");
         if (isUnanimous) {
@@ -70,14 +59,72 @@ abstract contract Recovery is GovernanceActions {
         }
 
         _warp(block.timestamp + _terms[Term.ChallengePeriod] + MAX_PAUSE);
+        _finalizeRevoked();
         _check(_finalize(FRESH), "no recovery: the new withdrawal is not paid");
         revert Recovered(byStandby ? bytes32("recoveries by the standby") : outcome);
     }
 
+    /// Ends a run. A veto that stands sometimes leads to a revocation first, and then mostly to a second veto.
+    function withdrawEverything() external {
+        _isRecovering = true;
+        _warp(block.timestamp + CLOSE_DELAY);
+        if (_isRevocable() && _oneIn(2)) {
+            _waitAndRevoke();
+            if (!_oneIn(3)) {
+                _proveNewState(false, ALL_PROVERS - 1);
+                _proveAtTip();
+                _veto(HONEST_PROVER, _proven);
+            }
+        }
+
+        _withdrawEverything();
+    }
+
+    function _revokeFalseProof() private returns (bytes32) {
+        _warp(block.timestamp + CLOSE_DELAY);
+        (, bool mayAct) = GovernanceModule(_rollup).council();
+        _check(mayAct, "no recovery: the council cannot act after a false proof");
+        // A veto without a cause may hide a good proof that the chain can go back to.
+        if (!_isRevocable()) _liftVetoes(_proofOf(_firstFalse));
+        if (!_isRevocable()) {
+            _warp(block.timestamp + CLOSE_DELAY);
+            _revoke(_lastPaying());
+            _waitAndClose();
+            revert Recovered("no second revocation");
+        }
+
+        _waitAndRevoke();
+        return "recoveries by a revocation";
+    }
+
+    /// Version 3's portal cannot delete its outputs, so the council replaces it first.
+    function _waitAndRevoke() private {
+        if (!_hasShare) {
+            Change memory change;
+            change.kind = Kind.UpgradePortal;
+            _check(_changeAsCouncil(change, _council), "no recovery: the old portal stays");
+        }
+
+        if (block.timestamp < _vetoFinalAt()) _warp(_vetoFinalAt());
+        if (block.timestamp < _reopenedUntil) _warp(_reopenedUntil);
+        _check(_revoke(_lastPaying()), "no recovery: a vetoed proof is not revoked");
+    }
+
+    /// Gets a state with the new withdrawal proven.
+    /// @param signers Bitmap of the provers' places.
+    function _proveNewState(bool byStandby, uint256 signers) private {
+        _check(_deposit(USER, 1 ether), "no recovery: a deposit is refused");
+        for (uint256 slots; !_hasWithdrawal(_proven); ++slots) {
+            _check(slots < MOST_SLOTS, "no recovery: no new checkpoint gets proven");
+            _advance(byStandby, signers);
+        }
+    }
+
     /// The owner can overrule one prover of a verifier, and the council any.
-    function _liftVetoes() private returns (bytes32 outcome) {
+    /// @param good The number of proofs that must pay afterwards.
+    function _liftVetoes(uint256 good) private returns (bytes32 outcome) {
         outcome = "recoveries";
-        while (_isVetoed()) {
+        while (_paying() < good) {
             Change memory change = _changeOf(Kind.Overrule);
             bool byOwner = _overruled == 0 && _mayVeto(change.value) && _oneIn(2);
             _check(

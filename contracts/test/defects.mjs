@@ -118,7 +118,7 @@ const defects = [
   {
     name: 'The chain can end while an overruled proof can be challenged',
     contract: 'ProofModule',
-    text: 'provenAt + _closeDelay < _reopenedUntil ? _reopenedUntil : ',
+    text: 'since + delay < _reopenedUntil ? _reopenedUntil : ',
     replacement: '',
     rule: /ended while an overruled proof/,
   },
@@ -222,6 +222,20 @@ const defects = [
     text: '(uint256(slot) << 32) | index < from',
     replacement: 'slot < skip.slot',
     rule: /honest validator was slashed|no skip covers/,
+  },
+  {
+    name: 'The portal ignores revocations',
+    contract: 'Portal',
+    text: 'if (provenAt <= all[i].time && proven.checkpoint > all[i].kept) return false;',
+    replacement: '',
+    rule: /proof against a revoked state/,
+  },
+  {
+    name: 'A revocation leaves the vetoed outputs',
+    contract: 'ProofModule',
+    text: '_portal.deleteVetoedOutputs();',
+    replacement: '',
+    rule: /revoked output/,
   },
 ];
 // The campaign of ./test.sh.

@@ -18,6 +18,8 @@ const required = [
   'proofs', 'proofs without quorum rejected', 'proofs of few provers rejected', 'approvals', 'confirmations',
   'vetoes', 'vetoes lifted', 'vetoes overruled', 'vetoes after payment rejected', 'false roots vetoed', 'pauses',
   'closes under a veto', 'closes without a veto',
+  'true proofs revoked', 'false proofs revoked', 'revoked numbers proven again', 'revoked payments rejected',
+  'revoked withdrawals proven again', 'withdrawals of a new chain paid', 'closes in place of a revocation',
   'deposits', 'outputs', 'withdrawals proven', 'withdrawals paid', 'withdrawals redirected',
   'balances paid', 'deposits refunded', 're-entered payments',
   'second payments rejected', 'vetoed payments rejected', 'paused payments rejected',
@@ -31,7 +33,7 @@ const required = [
   'bridge deposits', 'bridge deposits returned', 'bridge withdrawals', 'bridge claims collected',
   'bridge deposits refunded',
   'recoveries', 'recoveries by the standby', 'recoveries by the owner', 'recoveries by the council',
-  'recoveries in the short period', 'no recovery from a false proof',
+  'recoveries in the short period', 'recoveries by a revocation', 'no second revocation',
 ];
 
 function readOptions() {

@@ -17,7 +17,7 @@ namespace Cloud.Cli.Tests;
 [Trait("Time", "Driven")]
 public sealed class VetoedClaimTests : IDisposable
 {
-    private const int Days = 15 * 86_400;
+    private const int Days = 29 * 86_400;
     private const string Proven = "0x00000000000000000000000000000000000000c1";
     private const string Unproven = "0x00000000000000000000000000000000000000c2";
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(15);

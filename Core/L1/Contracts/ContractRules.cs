@@ -43,6 +43,6 @@ public readonly record struct ContractRules(ulong Version)
     /// <summary>Whether a deployment can put its genesis file on L1. An upgraded rollup has none there.</summary>
     internal bool PublishesGenesis => Version >= 4;
 
-    /// <summary>Whether the rollup can have standby provers, a council and seats, and can eject a validator.</summary>
+    /// <summary>Whether the rollup can have standby provers, a council and seats, and can eject and revoke.</summary>
     public bool HasRemedies => Version >= 4;
 }

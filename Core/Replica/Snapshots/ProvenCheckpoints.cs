@@ -5,6 +5,7 @@ using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Contracts;
 using Cloud.Settlement.Following;
 using Cloud.Settlement.L1;
+using Cloud.Settlement.Proving;
 using Cloud.Settlement.Watching;
 using Cloud.Silo.Rollups;
 
@@ -12,8 +13,8 @@ namespace Cloud.Replica.Snapshots;
 
 /// <summary>Finds on L1 the checkpoints at which a snapshot can be taken.</summary>
 /// <remarks>
-/// Such a checkpoint ends a proof in a final L1 block, so nothing can remove it. It is also the last one that was
-/// posted in its L1 block, because a node follows L1 from the next block on.
+/// Such a checkpoint ends a proof in a final L1 block, so only a veto can remove it. It is also the last one that
+/// was posted in its L1 block, because a node follows L1 from the next block on.
 /// </remarks>
 internal sealed class ProvenCheckpoints(IL1Client client, RollupDeployment deployment)
 {
@@ -87,6 +88,33 @@ internal sealed class ProvenCheckpoints(IL1Client client, RollupDeployment deplo
                 : null;
     }
 
+    /// <summary>The snapshots that a chain needs if a veto takes it back.</summary>
+    /// <param name="all">Newest first.</param>
+    /// <param name="token">Ends it.</param>
+    /// <returns>The newest that no veto can reach, and the one after it, which is the next to be so.</returns>
+    /// <exception cref="IOException">L1 does not answer.</exception>
+    internal async Task<List<SnapshotManifest>> FindFallbacksAsync(SnapshotManifest[] all, CancellationToken token)
+    {
+        Revocations revoked = Require(await Revocations.ReadAsync(client, Rollup, token).ConfigureAwait(false));
+        ulong? now = Require(await client.GetBlockAsync(BlockTag.Latest, token).ConfigureAwait(false))?.Timestamp;
+        ProofReader reader = new(client, Rollup);
+        ulong period = (await reader.ReadTermsAsync(token).ConfigureAwait(false)).ChallengePeriod;
+        List<SnapshotManifest> found = [];
+        foreach (SnapshotManifest one in all.Where(one => revoked.FindKeptBelow(one.Checkpoint, one.ProvenIn) is null))
+        {
+            // An earlier proof can be vetoed for the whole period, even if this one pays already.
+            if (await reader.FindProofAsync(one.Checkpoint, token).ConfigureAwait(false) is { IsVetoed: false } proof
+                && Math.Max(proof.PayableAt, (ulong)one.CreatedAt.ToUnixTimeSeconds() + period) <= now)
+            {
+                return [.. found, one];
+            }
+
+            found = [one];
+        }
+
+        return found;
+    }
+
     private static T Require<T>(L1Result<T> result) =>
         result.TryGet(out T? value, out L1Failure? failure) ? value : throw Unreadable(failure.Message);
 
@@ -100,7 +128,7 @@ internal sealed class ProvenCheckpoints(IL1Client client, RollupDeployment deplo
         Require(await client.GetBlockAsync(BlockTag.Finalized, token).ConfigureAwait(false))?.Number ?? 0;
 
     private async Task<ImmutableArray<L1Log>> ReadLogsAsync(ulong from, ulong to, CancellationToken token) =>
-        Require(await client.GetLogsAsync(new LogFilter(Rollup, from, to), token).ConfigureAwait(false));
+        Require(await Revocations.GetLogsAsync(client, new LogFilter(Rollup, from, to), token).ConfigureAwait(false));
 
     /// <summary>A call through another contract can hide the header, so calldata is only its second source.</summary>
     private async Task<Proven?> DescribeAsync(

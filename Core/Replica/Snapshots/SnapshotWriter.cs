@@ -9,7 +9,7 @@ using Cloud.Silo.Rollups;
 
 namespace Cloud.Replica.Snapshots;
 
-/// <summary>Writes the state at the newest proven checkpoint to a store, which keeps the newest two.</summary>
+/// <summary>Writes the state at the newest proven checkpoint to a store, and deletes needless older ones.</summary>
 /// <remarks>It reads state, blocks and L1's events, so a store has no keys and no slashing protection.</remarks>
 /// <param name="store">The store.</param>
 /// <param name="deployment">The rollup.</param>
@@ -133,9 +133,13 @@ public sealed class SnapshotWriter(
                 Header = Hex.Encode(proven.Header.Encode()),
             };
             SnapshotManifest[] all = [manifest, .. older.Where(other => other.Checkpoint != checkpoint)];
+            List<SnapshotManifest> fallbacks = deployment.Rules.HasVetoes && all.Length > Kept
+                ? await new ProvenCheckpoints(client, deployment).FindFallbacksAsync(all, token).ConfigureAwait(false)
+                : [];
+            SnapshotManifest[] kept = [.. all.Take(Kept).Union(fallbacks)];
             isListed = true;
-            await store.WriteIndexAsync([.. all.Take(Kept)], token).ConfigureAwait(false);
-            foreach (SnapshotManifest old in all.Skip(Kept))
+            await store.WriteIndexAsync([.. kept], token).ConfigureAwait(false);
+            foreach (SnapshotManifest old in all.Except(kept))
             {
                 await store.DeletePartsAsync(old.Checkpoint, old.Parts.Length).ConfigureAwait(false);
             }

@@ -140,7 +140,13 @@ public sealed class Follower
     internal bool IsTipExecuted => _world.IsNew || Tip.LastBlock.Number >= _world.Flattened.BlockNumber;
 
     /// <summary>L1 as it was seen last; null while history is read.</summary>
-    public WatcherView? View => _watcher.View;
+    public WatcherView? View => IsRevoked ? null : _watcher.View;
+
+    /// <summary>It can go back to this checkpoint and to later ones, although they are proven.</summary>
+    internal ulong KeepsFrom { get; set; } = ulong.MaxValue;
+
+    /// <summary>Whether L1 has revoked its oldest state. It then follows and judges nothing more.</summary>
+    internal bool IsRevoked { get; private set; }
 
     /// <summary>How far it is.</summary>
     public FollowerProgress Progress => new(
@@ -182,13 +188,19 @@ public sealed class Follower
     {
         List<FollowerEvent> events = [];
         _hasReachedDisk |= IsTipExecuted;
-        if (!HasBacklog && (await _watcher.PollAsync(cancellationToken).ConfigureAwait(false))
+        if (!IsRevoked && !HasBacklog && (await _watcher.PollAsync(cancellationToken).ConfigureAwait(false))
             .TryGet(out ImmutableArray<WatchStep> steps, out _))
         {
             foreach (WatchStep step in steps)
             {
                 Take(step, events);
             }
+        }
+
+        if (IsRevoked)
+        {
+            const string Revoked = "L1 has revoked the proof of the state on disk";
+            return [new FollowerEvent.Diverged(Tip.Posted.Number, 0, Revoked) { Cause = HaltCause.LocalFault }];
         }
 
         if (_watcher.Problem is { } problem)
@@ -241,18 +253,26 @@ public sealed class Follower
         return [.. events];
     }
 
-    /// <summary>Writes the proven state into a new folder, with which a follower on this watcher resumes.</summary>
+    /// <summary>Writes a proven state into a new folder, with which a follower on this watcher resumes.</summary>
+    /// <param name="folder">The new folder.</param>
+    /// <param name="blobsSince">The blobs that were posted before this Unix time cannot be read again.</param>
+    /// <param name="cancellationToken">Ends it.</param>
     /// <returns>False for a state of an earlier release, which has not kept enough of its history.</returns>
-    internal bool TryCopyProvenState(string folder, CancellationToken cancellationToken)
+    internal bool TryCopyProvenState(string folder, ulong blobsSince, CancellationToken cancellationToken)
     {
-        BlockHeader proven = _chain[0].LastBlock;
-        if (_bookmarks is null || proven.Number < _world.OldestBlock || !_hashes.Serves(proven.Number))
+        // It begins as far back as a veto can reach, unless the blobs from there on are gone.
+        ulong newest = Math.Max(_provenForGood, View?.SettledState(depth: uint.MaxValue).Proven.Number ?? 0);
+        ulong unreadable = _chain.FindLast(one => one.Posted.Timestamp < blobsSince)?.Posted.Number ?? 0;
+        ulong number = Math.Min(newest, Math.Max(KeepsFrom, unreadable));
+        FollowedCheckpoint last = _chain.FindLast(one => one.Posted.Number <= number) ?? _chain[0];
+        BlockHeader proven = last.LastBlock;
+        if (_bookmarks is null || IsRevoked || proven.Number < _world.OldestBlock || !_hashes.Serves(proven.Number))
         {
             return false;
         }
 
         StateImport.Copy(_world, proven, folder, cancellationToken);
-        _bookmarks.Add([_chain[0]], _hashes.EndingWith(proven.Number));
+        _bookmarks.Add([last], _hashes.EndingWith(proven.Number));
         return true;
     }
 
@@ -361,6 +381,9 @@ public sealed class Follower
                     break;
                 case RollupEvent.ChainPruned pruned:
                     Remove(other => other.Number > pruned.ProvenNumber, events);
+                    _proofs.RemoveAll(proof => proof.To > pruned.ProvenNumber);
+                    _provenForGood = Math.Min(_provenForGood, pruned.ProvenNumber);
+                    IsRevoked |= Tip.Posted.Number > pruned.ProvenNumber;
                     break;
                 case RollupEvent.CheckpointMended mend when Halt?.Checkpoint.Number == mend.Number:
                     _queue.InsertRange(0, _passed);
@@ -429,7 +452,7 @@ public sealed class Follower
         }
 
         // Provers need the checkpoints from the proven one on; below it and below the final one nothing is asked for again.
-        int keep = _chain.FindLastIndex(final, followed => followed.Posted.Number <= _provenForGood);
+        int keep = _chain.FindLastIndex(final, one => one.Posted.Number <= Math.Min(_provenForGood, KeepsFrom));
         if (keep > 0)
         {
             _chain.RemoveRange(0, keep);

@@ -4,6 +4,8 @@ using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Contracts;
 using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Following;
+using Cloud.Settlement.L1;
+using Cloud.Settlement.Proving;
 using Cloud.Settlement.Publishing;
 using Cloud.Settlement.Rollups;
 using Cloud.Settlement.Watching;
@@ -24,6 +26,7 @@ public sealed class Keeper
     private ulong? _setUp;
     private Hash256? _refusedAt;
     private Displacement? _displaced;
+    private L1Block? _revocationTriedAt;
 
     /// <summary>Makes a keeper.</summary>
     /// <param name="sender">Who pays.</param>
@@ -151,6 +154,24 @@ public sealed class Keeper
         }
 
         return new KeeperAction($"deposit in the place of message {messages + 1}", outcome);
+    }
+
+    /// <summary>Lets the chain go on from the last good proof, if a veto has stood for the close delay.</summary>
+    /// <param name="last">The last checkpoint below every veto.</param>
+    /// <param name="view">L1.</param>
+    /// <param name="token">Ends it.</param>
+    /// <returns>Null if the contract does not allow it now.</returns>
+    internal async Task<KeeperAction?> RevokeAsync(CheckpointRecord last, WatcherView view, CancellationToken token)
+    {
+        if (!SlowPoll.IsDue(_revocationTriedAt, view.Head))
+        {
+            return null;
+        }
+
+        _revocationTriedAt = view.Head;
+        SenderOutcome outcome = await _sender.SendAsync(new L1Request(_rollup, ProofCalls.Revoke(last)), token)
+            .ConfigureAwait(false);
+        return outcome is SenderOutcome.NotSent { RevertData: not null } ? null : new("revokeProofs", outcome);
     }
 
     private sealed record Displacement(Hash256 Checkpoint, ulong Messages, ulong MinedIn);

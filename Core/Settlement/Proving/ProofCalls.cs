@@ -27,6 +27,10 @@ public static class ProofCalls
     /// <returns>Calldata.</returns>
     public static Bytes LiftVeto() => RollupCalls.Query("liftVeto");
 
+    /// <summary>Takes back the proofs under a veto, given the last checkpoint below them.</summary>
+    internal static Bytes Revoke(CheckpointRecord last) =>
+        new AbiTuple().Add(last.Encode()).EncodeCall(ContractArtifact.Rollup.Selector("revokeProofs").Span);
+
     internal static Bytes OfVerifier(string function, AbiTuple? arguments = null) =>
         (arguments ?? new AbiTuple()).EncodeCall(ContractArtifact.AttestedVerifier.Selector(function).Span);
 }

@@ -23,6 +23,9 @@ public sealed class RewardCollector(PublicationFund funds, IL1Client client, Rew
     {
         ArgumentNullException.ThrowIfNull(view);
         ulong proven = view.State.Proven.Number;
+
+        // A revocation gives the numbers to other checkpoints.
+        _collected = Math.Min(_collected, proven);
         if (proven <= _collected || !_retries.IsDue)
         {
             return null;

@@ -29,7 +29,7 @@ public sealed partial class RollupL1
         bool IsGone(WatchLog log) => log.FindAncestor(posted.Block) is null
             && log.Place is { Finalized.Number: var final, Position.Number: var newest }
             && final >= posted.Block.Number
-            && log.Restore(Math.Min(final, newest)).State is var state
+            && log.RestoreFinal(Math.Min(final, newest)) is var state
             && (posted.Number < state.Proven.Number || state.At(posted.Number) != posted);
     }
 

@@ -70,9 +70,13 @@ public sealed partial class CheckpointReader
                     MendedIn = log.BlockNumber,
                 };
             }
-            else if (_unfit.TryAdd(key, true) && _unfit.Count > MaxUnfit)
+            else if (_unfit.TryAdd(key, true) && _unfit.Count % MaxUnfit == 0)
             {
-                _unfit.Clear();
+                // This checkpoint's stay, or a flood would be decoded again and again. Each has cost a blob.
+                foreach (var old in _unfit.Keys.Where(one => one.Checkpoint != posted.Record.PayloadHash))
+                {
+                    _unfit.TryRemove(old, out _);
+                }
             }
         }
 

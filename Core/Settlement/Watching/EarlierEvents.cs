@@ -78,6 +78,14 @@ internal sealed class EarlierEvents(IL1Client l1, StoredWatcher watcher, LogArch
             return Refuse($"cannot be read: {unreadable.Message.TrimEnd('.')}");
         }
 
+        // A part may have been written before the revocation.
+        if (!(await Revocations.ReadAsync(l1, watcher.Options.Rollup, token).ConfigureAwait(false))
+            .TryGet(out Revocations? revoked, out failure))
+        {
+            return new L1Result<bool>.Failed(failure);
+        }
+
+        part = part with { Blocks = [.. part.Blocks.Select(one => one with { Logs = revoked.RemoveFrom(one.Logs) })] };
         (List<PostedCheckpoint> stayed, ulong? missing) = FindStayed(part, gap);
         if (missing is not null)
         {
@@ -179,7 +187,7 @@ internal sealed class EarlierEvents(IL1Client l1, StoredWatcher watcher, LogArch
         // An endpoint may answer with no events for blocks that it has deleted.
         L1Result<L1Block?> first = await l1.GetKeptBlockAsync(range.From, token).ConfigureAwait(false);
         if (!Require(first, range.From).TryGet(out _, out L1Failure? failure)
-            || !(await l1.GetLogsAsync(range, token).ConfigureAwait(false))
+            || !(await Revocations.GetLogsAsync(l1, range, token).ConfigureAwait(false))
                 .TryGet(out ImmutableArray<L1Log> logs, out failure))
         {
             return new L1Result<List<LoggedBlock>>.Failed(failure);

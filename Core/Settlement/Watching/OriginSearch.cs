@@ -59,8 +59,8 @@ internal sealed class OriginSearch(IL1Client client, WatcherOptions options)
         for (ulong end = Last + 1; end > options.DeploymentBlock && !HasAll;)
         {
             ulong from = Math.Max(options.DeploymentBlock, end - Math.Min(end, range));
-            if (!(await client.GetLogsAsync(new LogFilter(options.Rollup, from, end - 1), token).ConfigureAwait(false))
-                .TryGet(out ImmutableArray<L1Log> logs, out failure))
+            if (!(await Revocations.GetLogsAsync(client, new(options.Rollup, from, end - 1), token)
+                .ConfigureAwait(false)).TryGet(out ImmutableArray<L1Log> logs, out failure))
             {
                 // L1 may still have the upper part of the range, and that may be enough.
                 range = (end - from) / 2;

@@ -139,9 +139,11 @@ public sealed record RollupState
             RollupEvent.CheckpointInvalidated invalidated => At(invalidated.Number) is null || invalidated.Number == Proven.Number
                 ? (this, $"checkpoint {invalidated.Number} is invalidated, which is not pending")
                 : (this with { Checkpoints = Below(invalidated.Number), IsReserved = false }, null),
-            RollupEvent.ChainPruned pruned => pruned.ProvenNumber != Proven.Number
+
+            // It names a later checkpoint as proven if that proof has been revoked since.
+            RollupEvent.ChainPruned pruned => At(pruned.ProvenNumber) is null
                 ? (this, $"the chain is pruned to checkpoint {pruned.ProvenNumber}, but checkpoint {Proven.Number} is proven")
-                : (this with { Checkpoints = Below(Proven.Number + 1), IsReserved = false }, null),
+                : (this with { Checkpoints = Below(pruned.ProvenNumber + 1), IsReserved = false }, null),
             RollupEvent.EpochProven proven => At(proven.To) is null
                 ? (this, $"checkpoint {proven.To} is proven, which is not pending")
                 : (this with

@@ -83,6 +83,12 @@ public sealed class RollupWatcher : IWatchSteps
     /// <summary>Where it began to read, if that is after the deployment; null else, and after a restart.</summary>
     internal LogPoint? Origin { get; private set; }
 
+    /// <summary>Removes the proofs above a checkpoint from the owner's log, which saves reading L1 again.</summary>
+    internal Func<Revocations, ulong, bool> TryRevokeStored { get; init; } = static (_, _) => false;
+
+    /// <summary>Whether that has happened. The owner drops this watcher with its steps, and resumes anew.</summary>
+    internal bool IsOutdated { get; private set; }
+
     /// <summary>Reads what is new. While history is read each call takes one range of blocks.</summary>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <returns>The steps since the last call, in order, none where nothing is new; or why L1 gave no answer, with nothing changed.</returns>
@@ -179,6 +185,12 @@ public sealed class RollupWatcher : IWatchSteps
             return failure;
         }
 
+        if (!(await LeaveOutRevokedAsync(read.Logs, cancellationToken).ConfigureAwait(false))
+            .TryGet(out ImmutableArray<L1Log> logs, out failure))
+        {
+            return failure;
+        }
+
         ulong to = read.To;
         L1Result<L1Block?> last = await _client.GetBlockAsync(BlockTag.Of(to), cancellationToken).ConfigureAwait(false);
         if (!last.TryGet(out L1Block? end, out failure) || end is null)
@@ -189,7 +201,7 @@ public sealed class RollupWatcher : IWatchSteps
         _isUncertain = true;
         RollupState state = _base;
         List<WatchedBlock> added = [];
-        foreach (IGrouping<ulong, L1Log> inBlock in read.Logs.GroupBy(log => log.BlockNumber))
+        foreach (IGrouping<ulong, L1Log> inBlock in logs.GroupBy(log => log.BlockNumber))
         {
             L1Result<L1Block?> block = await _client.GetBlockAsync(BlockTag.Of(inBlock.Key), cancellationToken).ConfigureAwait(false);
             if (!block.TryGet(out L1Block? header, out failure) || header is null)
@@ -228,6 +240,27 @@ public sealed class RollupWatcher : IWatchSteps
         _next = to + 1;
         Behind = head.Number - to;
         return null;
+    }
+
+    /// <summary>Fails if a proof that was taken before is revoked too, because the state rests on that one.</summary>
+    private async Task<L1Result<ImmutableArray<L1Log>>> LeaveOutRevokedAsync(
+        ImmutableArray<L1Log> logs, CancellationToken token)
+    {
+        if (!(await Revocations.ReadForAsync(logs, _client, _options.Rollup, token).ConfigureAwait(false))
+            .TryGet(out Revocations? revoked, out L1Failure? failure))
+        {
+            return new L1Result<ImmutableArray<L1Log>>.Failed(failure);
+        }
+
+        if (revoked.FindKeptBelow(State.Proven.Number, Position?.Number ?? 0) is not { } kept)
+        {
+            return new L1Result<ImmutableArray<L1Log>>.Ok(revoked.RemoveFrom(logs));
+        }
+
+        IsOutdated = TryRevokeStored(revoked, kept);
+        _mustStartAgain = !IsOutdated;
+        return new L1Result<ImmutableArray<L1Log>>.Failed(
+            new L1Failure.Unavailable($"L1 has revoked the proofs above checkpoint {kept}; going back."));
     }
 
     private async Task<L1Failure?> StartTrackingAsync(ulong at, CancellationToken cancellationToken)
@@ -390,6 +423,12 @@ public sealed class RollupWatcher : IWatchSteps
             if (logs is not { } own)
             {
                 return LeftTheChain(number);
+            }
+
+            if (!(await LeaveOutRevokedAsync(own, cancellationToken).ConfigureAwait(false))
+                .TryGet(out own, out failure))
+            {
+                return failure;
             }
 
             (WatchedBlock watched, string? fault) = WatchedBlock.Of(header, own, added.LastOrDefault()?.After ?? State);

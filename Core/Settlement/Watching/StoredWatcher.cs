@@ -201,8 +201,8 @@ public sealed class StoredWatcher : IDisposable
                 _watcher = watcher;
             }
 
-            Problem = damage ?? (_watcher is null ? new L1Failure.Unavailable(_damage!.Message) : _watcher.Problem)
-                ?? gap;
+            bool isDamaged = _watcher is null && watcher is not { IsOutdated: true };
+            Problem = damage ?? (isDamaged ? new L1Failure.Unavailable(_damage!.Message) : watcher!.Problem) ?? gap;
         }
         finally
         {
@@ -270,12 +270,15 @@ public sealed class StoredWatcher : IDisposable
     {
         if (log.Place is not { } place)
         {
-            return new RollupWatcher(_l1, Options);
+            return new RollupWatcher(_l1, Options) { TryRevokeStored = TryRevoke };
         }
 
         (RollupState state, List<WatchedBlock> blocks) = log.RestoreNewest(place);
-        return new RollupWatcher(_l1, Options, place, state, blocks);
+        return new RollupWatcher(_l1, Options, place, state, blocks) { TryRevokeStored = TryRevoke };
     }
+
+    private bool TryRevoke(Revocations revoked, ulong kept) =>
+        Find(log => log.TryRevoke(revoked, kept) ? log : null) is not null;
 
     /// <summary>Empties a damaged log, but only if L1 can fill it again. Readers keep their places and wait.</summary>
     private async Task<L1Failure?> RepairAsync(CancellationToken cancellationToken)
@@ -328,6 +331,12 @@ public sealed class StoredWatcher : IDisposable
     {
         ImmutableArray<WatchStep> steps = (await watcher.PollAsync(cancellationToken).ConfigureAwait(false))
             is L1Result<ImmutableArray<WatchStep>>.Ok read ? read.Value : [];
+        if (watcher.IsOutdated)
+        {
+            View = null;
+            return false;
+        }
+
         WatcherView? view = watcher.View;
 
         // L1 may expire these blocks before a reader has asked for their transactions.

@@ -38,6 +38,7 @@ internal sealed class WatchLog(RecordStore store, WatcherOptions options)
     private static readonly byte[] GapKey = RecordKey.Of(Heads, 2);
 
     private ulong _ordinal;
+    private ((L1BlockRef?, ulong, int) Of, RollupState State)? _final;
 
     /// <summary>How far L1 was read; null while nothing is stored.</summary>
     public WatchPlace? Place { get; private set; }
@@ -51,6 +52,9 @@ internal sealed class WatchLog(RecordStore store, WatcherOptions options)
     /// <summary>What is still to be read below <see cref="Origin"/>; null for nothing.</summary>
     /// <remarks>The blocks below the origin have no ordinals and no snapshots, so no reader can start there.</remarks>
     public LogGap? Gap { get; private set; }
+
+    /// <summary>Grows when stored blocks change in place, so that readers must restore their points.</summary>
+    public int Revision { get; private set; }
 
     /// <summary>The point before the first block.</summary>
     public LogPoint Start => Origin ?? Genesis;
@@ -90,7 +94,7 @@ internal sealed class WatchLog(RecordStore store, WatcherOptions options)
     public void Clear()
     {
         store.Write([], clearsFirst: true);
-        (Place, Origin, Gap, _ordinal) = (null, null, null, 0);
+        (Place, Origin, Gap, _ordinal, _final) = (null, null, null, 0, null);
     }
 
     /// <summary>Lets an empty log begin after the deployment. It counts once steps are appended.</summary>
@@ -173,6 +177,32 @@ internal sealed class WatchLog(RecordStore store, WatcherOptions options)
             steps is [WatchStep.Reorged reorged, ..] && block.Header.Number > reorged.Ancestor.Number;
     }
 
+    /// <summary>Removes the events of the revoked proofs above a checkpoint, in one commit.</summary>
+    /// <returns>False if the log begins after the first of them.</returns>
+    public bool TryRevoke(Revocations revoked, ulong kept)
+    {
+        if (Start.State.Proven.Number > kept || Place is not { } place || FindProof(kept + 1) is not { } first)
+        {
+            return false;
+        }
+
+        Changes changes = [];
+        ulong emptied = 0;
+        foreach ((L1Block header, ImmutableArray<L1Log> all, ulong ordinal) in ReadBlocks(first.Number, ulong.MaxValue))
+        {
+            ImmutableArray<L1Log> logs = revoked.RemoveFrom(all);
+            emptied += logs.IsEmpty && !all.IsEmpty ? 1UL : 0;
+            LoggedBlock block = new(header, logs, ordinal - emptied);
+            changes.Add((RecordKey.Of(Blocks, header.Number), WatchCodec.Encode(block)));
+            changes.Add((RecordKey.Of(Snapshots, header.Number), null));
+        }
+
+        changes.Add((RecordKey.Of(Heads, 0), EncodeHead(place, _ordinal - emptied)));
+        store.Write(changes);
+        (_ordinal, Revision) = (_ordinal - emptied, Revision + 1);
+        return true;
+    }
+
     /// <summary>Restores the contract's state after a block that is not above the stored place.</summary>
     public LogPoint Restore(ulong height)
     {
@@ -185,6 +215,15 @@ internal sealed class WatchLog(RecordStore store, WatcherOptions options)
         }
 
         return point;
+    }
+
+    /// <summary>The same for a final block, of which a rebuild asks once for each removed checkpoint.</summary>
+    public RollupState RestoreFinal(ulong height)
+    {
+        _final = _final is { } known && known.Of == (Place?.Finalized, height, Revision)
+            ? known
+            : ((Place?.Finalized, height, Revision), Restore(height).State);
+        return _final.Value.State;
     }
 
     /// <summary>Applies the next blocks, one page at most, up to a height that is not above the stored place.</summary>

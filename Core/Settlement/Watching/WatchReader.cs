@@ -13,6 +13,7 @@ internal sealed class WatchReader(StoredWatcher watcher, L1BlockRef? after) : IW
     private int _generation = watcher.Generation;
     private LogPoint? _point;
     private LogPoint? _start;
+    private int _revision;
     private L1BlockRef? _finalized;
 
     public PostedCheckpoint Genesis => watcher.Genesis;
@@ -58,7 +59,7 @@ internal sealed class WatchReader(StoredWatcher watcher, L1BlockRef? after) : IW
         (L1BlockRef? position, LogPoint? point, L1BlockRef? finalized) = (Position, _point, _finalized);
 
         // A repaired log can begin at another block, and then counts its blocks differently.
-        point = ReferenceEquals(_start, log.Start) ? point : null;
+        point = ReferenceEquals(_start, log.Start) && _revision == log.Revision ? point : null;
         if (_generation != watcher.Generation)
         {
             (position, point, finalized) = (null, null, null);
@@ -93,7 +94,7 @@ internal sealed class WatchReader(StoredWatcher watcher, L1BlockRef? after) : IW
         }
 
         (Position, _point, _finalized, _generation) = (position, point, finalized, watcher.Generation);
-        _start = log.Start;
+        (_start, _revision) = (log.Start, log.Revision);
         Behind = watcher.Behind + unread;
         View = watcher.View is { } view && view.Head.Hash == position?.Hash ? view : null;
         return steps;

@@ -68,4 +68,5 @@ internal enum Item
     OutsiderCopies,
     TwinMember,
     WrongBody,
+    StandingVeto,
 }

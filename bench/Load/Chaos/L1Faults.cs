@@ -1,5 +1,6 @@
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Contracts;
+using Cloud.Settlement.Proving;
 using Cloud.Testing;
 using Cloud.Testing.L1;
 
@@ -22,6 +23,7 @@ internal sealed class L1Faults(Run run, PublicL1 l1, Site site, Mishaps mishaps)
             "the providers fail one request in five",
             random,
             isOn => Array.ForEach(l1.Providers, provider => provider.IsHealthy = !isOn)),
+        Item.StandingVeto => VetoAsync(),
         Item.UnknownFork => l1.ForkAsync(),
         _ => Task.CompletedTask,
     };
@@ -59,5 +61,28 @@ internal sealed class L1Faults(Run run, PublicL1 l1, Site site, Mishaps mishaps)
                 await sender.SendAsync(site.Rollup, deposit, L1Account.Ether * 2);
             }
         }
+    }
+
+    /// <summary>A prover vetoes a good proof, and nobody overrules it. The fault ends with the revocation.</summary>
+    private async Task VetoAsync()
+    {
+        await l1.FundAsync(Site.IdleProver.Address);
+        (Address rollup, ulong next) = (site.Deployment.Genesis.Rollup, 1);
+        ProofReader reader = new(l1.Client, rollup);
+        await run.RequireAsync(Check.Errands, 2 * Verdict.ProofSlots, "a proof is vetoed", async () =>
+        {
+            if (await reader.FindProofAsync(next, run.Token) is not { } proof)
+            {
+                return false;
+            }
+
+            // The first proof stays, so that the chain goes back to a state that is not genesis.
+            next = proof.To + 1;
+            return proof.From > 1 && await new L1Account(l1, Site.IdleProver)
+                .TransactAsync(run, rollup, ProofCalls.Veto(proof.From)) is { Succeeded: true };
+        });
+        await run.RequireAsync(
+            Check.Liveness, 2 * Site.CloseSlots, "a keeper has revoked the vetoed proofs",
+            async () => (await reader.ReadVetoesAsync(run.Token)).IsEmpty);
     }
 }

@@ -61,6 +61,10 @@ internal sealed record Scenario(int Seed, ImmutableSortedSet<Item> Items)
         // The founder has to list a slot of it, and a restore loses the list.
         (HostedValidator, 0.5, static it => it.Has(Item.Operators) && !it.Has(Restore)),
         (HostedFollower, 0.15, static it => !it.Has(HostedValidator)),
+
+        // It erases a withdrawal, and puts the owner's changes off for longer than a seed waits.
+        (StandingVeto, 0.8, static it => it.Has(TwoOfThreeProvers) && !it.Has(ProverAwayPastWindow)
+            && !it.Has(Withdrawals) && !it.Has(Governance)),
     ];
 
     /// <summary>The bugs to plant after the faults, one at a time.</summary>

@@ -20,9 +20,15 @@ internal sealed class Site(Run run, PublicL1 l1, CloudCommand cloud) : IAsyncDis
     /// <summary>The proof window in epochs where a prover is to miss it. The default is two days.</summary>
     internal const int ShortProofWindow = 8;
 
+    /// <summary>The least close delay that this proof window allows.</summary>
+    internal const int CloseSlots = (ShortProofWindow + 1) * EpochSlots;
+
     private const int CommitteeSize = 4;
 
     private static readonly string BuilderSecret = new('7', 64);
+    /// <summary>The third prover, which runs no process.</summary>
+    internal static readonly TestAccount IdleProver = TestAccount.Of(31);
+
     private static readonly TestAccount OutsideProver = TestAccount.Of(30);
     private static readonly TestAccount SecondKey = TestAccount.Of(33);
 
@@ -82,7 +88,7 @@ internal sealed class Site(Run run, PublicL1 l1, CloudCommand cloud) : IAsyncDis
         Keys = RollupKeys.LoadOrCreate(KeyFileIn(Directory.CreateDirectory(Origin).FullName), CommitteeSize);
         Item profile = run.Scenario.Items.Single(static item => item is >= Item.Continuous and <= Item.Sequential);
         Address[] provers = run.Has(Item.TwoOfThreeProvers)
-            ? [Keys.Prover.Address, OutsideProver.Address, TestAccount.Of(31).Address]
+            ? [Keys.Prover.Address, OutsideProver.Address, IdleProver.Address]
             : [];
         string[] words =
         [
@@ -99,6 +105,9 @@ internal sealed class Site(Run run, PublicL1 l1, CloudCommand cloud) : IAsyncDis
             .. run.Has(Item.Resting) ? (string[])["--longest-rest", "1h"] : [],
             .. provers.SelectMany(static prover => (string[])["--prover", $"{prover}"]),
             .. run.Has(Item.ProverAwayPastWindow) ? (string[])["--proof-window", $"{ShortProofWindow}"] : [],
+            .. run.Has(Item.StandingVeto)
+                ? (string[])["--proof-window", $"{ShortProofWindow}", "--close-delay", $"{Run.Slot * CloseSlots}"]
+                : [],
         ];
         Deployment = await cloud.TryAsync(CloudCommand.Owner, words)
             ? RollupDeployment.Load(Origin)!

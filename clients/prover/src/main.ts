@@ -4,6 +4,7 @@ import { describe, Fatal } from './base/errors.js';
 import { info, printable, warn } from './base/log.js';
 import { Loops } from './base/loops.js';
 import { Endpoints } from './l1/endpoints.js';
+import { Sender } from './l1/sender.js';
 import { serve } from './monitor.js';
 import { Prover } from './prover.js';
 import { establish, type Identity } from './start/identity.js';
@@ -31,18 +32,25 @@ export async function main(options: Options): Promise<never> {
   info(`${implementation} serves /health and /metrics at ${await serve(options.listen, loops, () => prover)}`);
   const store = openStore(options.data);
   const l1 = new Endpoints(options.l1, store.get<Identity>('identity')?.l1ChainId);
-  while (!prover) {
+  // It outlasts a new start, because it knows what waits in the mempool.
+  let sender: Sender | undefined;
+  for (;;) {
     try {
-      prover = new Prover(options, await establish(options, l1, store), l1, store, wallet, loops);
+      const identity = await establish(options, l1, store);
+      sender ??= wallet && new Sender(l1, wallet, identity.l1ChainId, options.feeCeiling);
+      prover = new Prover(options, identity, l1, store, wallet, sender, loops);
     } catch (error) {
       if (error instanceof Fatal) throw error;
       const problem = printable(describe(error));
       if (problem !== loops.problems.get('start')) warn(`start: ${problem}`);
       loops.problems.set('start', problem);
       await setTimeout(retryMs);
+      continue;
     }
+    loops.problems.delete('start');
+    info(`following the rollup ${options.rollup}${wallet ? '' : ' without a key'}`);
+    await prover.run();
+    prover = undefined;
+    store.clear();
   }
-  loops.problems.delete('start');
-  info(`following the rollup ${options.rollup}${wallet ? '' : ' without a key'}`);
-  return prover.run();
 }

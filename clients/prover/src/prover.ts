@@ -1,5 +1,7 @@
 import type { Wallet } from 'ethers/wallet';
+import { describe } from './base/errors.js';
 import { Server } from './base/http.js';
+import { warn } from './base/log.js';
 import type { Loops } from './base/loops.js';
 import { BlockStore } from './chain/block-store.js';
 import { Verifier } from './chain/verifier.js';
@@ -12,7 +14,8 @@ import { Reporter } from './gateway/reporter.js';
 import { beaconNode, blobArchive } from './l1/blob-sources.js';
 import { Blobs } from './l1/blobs.js';
 import type { Endpoints } from './l1/endpoints.js';
-import { Sender } from './l1/sender.js';
+import { BaseRevoked } from './l1/revocations.js';
+import type { Sender } from './l1/sender.js';
 import { Watcher, type View } from './l1/watcher.js';
 import type { Genesis } from './rules/genesis.js';
 import { genesisOf, type Identity } from './start/identity.js';
@@ -35,10 +38,11 @@ export class Prover {
   /** By a name without the URL's key. */
   readonly followers = new Map<string, Follower>();
   private readonly genesis: Genesis;
+  private readonly blobs: Blobs;
 
   constructor(
     options: Options, identity: Identity, private readonly l1: Endpoints, readonly store: Store,
-    private readonly wallet: Wallet | undefined, private readonly loops: Loops,
+    private readonly wallet: Wallet | undefined, sender: Sender | undefined, private readonly loops: Loops,
   ) {
     const genesis = this.genesis = genesisOf(identity.genesisFile);
     const blocks = new BlockStore(store);
@@ -46,8 +50,8 @@ export class Prover {
     if (options.blobs !== undefined) sources.push(blobArchive(options.blobs));
     this.watcher = new Watcher(l1, store, identity.createdIn);
     this.verifier = new Verifier(genesis, blocks, options.workers);
-    this.derivation = new Derivation(genesis, blocks, new Judge(new Blobs(l1, genesis, sources), this.verifier));
-    const sender = wallet && new Sender(l1, wallet, identity.l1ChainId, options.feeCeiling);
+    this.blobs = new Blobs(l1, genesis, sources);
+    this.derivation = new Derivation(genesis, blocks, new Judge(this.blobs, this.verifier));
     this.duties = sender && new Duties(l1, genesis, sender, identity.firstCheckpoint, store);
     for (const [index, server] of options.gateways.map((url) => new Server(url)).entries()) {
       const name = this.followers.has(server.name) ? `${server.name}#${index + 1}` : server.name;
@@ -56,8 +60,8 @@ export class Prover {
     }
   }
 
-  /** Ends only with a fatal error. */
-  run(): Promise<never> {
+  /** Throws a fatal error, or returns with all work ended once L1 has revoked the stored state. */
+  async run(): Promise<void> {
     const { loops, duties, wallet, genesis } = this;
     const atHead = (step: (view: View) => Promise<boolean | void>) => async () =>
       this.watcher.view?.isCurrent && await step(this.watcher.view);
@@ -77,7 +81,21 @@ export class Prover {
         if (duties?.role === 'prover') await reporter.step(head.number);
       })));
     }
-    return Promise.race(running);
+    await Promise.race(running).catch((error: unknown) => {
+      if (!(error instanceof BaseRevoked)) throw error;
+      warn(`${error.message}, so the prover starts anew`);
+    });
+    await loops.stop(running);
+    await Promise.all([this.cancelVeto(), this.verifier.pool.close(), this.blobs.hasher.close()]);
+  }
+
+  /** No duty runs until L1 is read again, and by then a veto that waits could have hit the new chain. */
+  private async cancelVeto(): Promise<void> {
+    try {
+      await this.duties?.sender.rest(await this.l1.block('latest'));
+    } catch (error) {
+      warn(`if a veto of the key waits in L1's mempool, replace it by hand: ${describe(error)}`);
+    }
   }
 
   private async watch(): Promise<boolean> {

@@ -160,3 +160,33 @@ test('a lift needs a deep mend, a current view and a trusted snapshot', async (t
   restart();
   assert.deepEqual([l1.waiting, await act()], [undefined, 'liftVetoAt']);
 });
+
+const provenAgain = () => [proposed(first), event('EpochProven', 1n, 1n, first.payloadHash)];
+
+test('a hold that a revocation has lifted is forgotten, and the new proof of its number gets no veto', async (t) => {
+  const { l1, hold, isMarkedAfter } = open(t);
+  await hold();
+  l1.mine();
+  l1.revoke();
+  l1.events.push(...provenAgain());
+  assert.equal(await isMarkedAfter(100), false);
+});
+
+test('a verdict from before a revocation gives no veto, even with an old view', async (t) => {
+  const { l1, act, fail } = open(t);
+  await fail(/unreadable/);
+  const old = l1.view;
+  l1.revoke();
+  for (const next of provenAgain()) {
+    l1.events.push(next);
+    assert.deepEqual([await act(old), await act()], [undefined, undefined]);
+  }
+});
+
+test('a veto that still waits at a revocation is cancelled', async (t) => {
+  const { l1, act, fail } = open(t);
+  await fail(/unreadable/);
+  assert.equal(await act(), 'veto');
+  l1.revoke();
+  assert.equal(await act(), 'cancel');
+});

@@ -5,7 +5,7 @@ import { Endpoints } from '../dist/l1/endpoints.js';
 import { entryAt } from '../dist/l1/ledger.js';
 import type { View } from '../dist/l1/watcher.js';
 import { entryOf } from '../dist/rules/statements.js';
-import { genesis, viewOf } from './fixtures.js';
+import { event, genesis, viewOf } from './fixtures.js';
 
 type Request = { data: string; fromBlock: string };
 
@@ -16,6 +16,7 @@ export class VetoModel extends Endpoints {
   pending: Transaction | undefined;
   /** The block at which the challenge period ends, by checkpoint. */
   readonly ends = [0, 160, 400];
+  private readonly revocations: number[][] = [];
 
   constructor(private readonly prover: string, readonly events: Event[]) {
     super([]);
@@ -41,6 +42,13 @@ export class VetoModel extends Endpoints {
 
   veto(from: number, hash = toHex(word(1))): void {
     this.include({ from, block: this.number + 1, hash });
+  }
+
+  /** Takes all proofs back. */
+  revoke(): void {
+    this.revocations.push([0, ++this.number, 0]);
+    this.events.push(event('ChainPruned', 0n));
+    this.mined = { nonce: this.mined.nonce };
   }
 
   override block(id: number | string) {
@@ -75,6 +83,7 @@ export class VetoModel extends Endpoints {
     const timeOf = (block: number): number => viewOf([], block).head.time;
     const answers: Record<string, () => unknown[]> = {
       allProvers: () => [[this.prover]],
+      revocations: () => [this.revocations],
       approvals: () => [1],
       isUnanimous: () => [false],
       vetoes: () => veto ? [[this.prover], [veto.from], [timeOf(veto.block)]] : [[], [], []],

@@ -31,6 +31,21 @@ public sealed class BooksTests
     }
 
     [Fact]
+    public void Revoked_income_leaves_the_books_once_and_its_costs_stay()
+    {
+        Book(0, cost: 1, income: 10);
+        Book(1, cost: 2, income: 20);
+        Book(2, cost: 3, income: 40);
+        UnbookIncome revoked = new(_books.Checkpoints[0], new DateOnly(2026, 1, 2), _books.Checkpoints[1].Number);
+        Apply(revoked);
+        Book(1, cost: 2, income: 20);
+        Apply(revoked);
+
+        Assert.Equal((30, 6), (_books.Total.Income, _books.Total.Cost()));
+        Assert.Equal([0, 20, 10], _books.Days.Select(static day => day.Sums.Income));
+    }
+
+    [Fact]
     public void After_five_years_the_books_are_small_and_the_total_has_everything()
     {
         for (ulong day = 0; day < 1_826; day++)

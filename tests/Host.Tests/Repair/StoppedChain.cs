@@ -110,13 +110,19 @@ public sealed class StoppedChain : IAsyncLifetime
         string folder,
         Func<RollupHost, Task> check,
         Dictionary<string, string?>? settings = null,
-        Func<Uri, CancellationToken, Task<Uri>>? l1Route = null)
+        Func<Uri, CancellationToken, Task<Uri>>? l1Route = null,
+        RollupPlan? plan = null)
     {
         List<string> said = [];
         while (true)
         {
-            RollupHostOptions options =
-                OptionsOf(folder) with { Progress = said.Add, Overrides = settings, L1Route = l1Route };
+            RollupHostOptions options = OptionsOf(folder) with
+            {
+                Plan = plan ?? Plan,
+                Progress = said.Add,
+                Overrides = settings,
+                L1Route = l1Route,
+            };
             try
             {
                 await using RollupHost host = await RollupHost.StartAsync(options);

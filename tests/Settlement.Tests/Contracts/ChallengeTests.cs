@@ -134,7 +134,7 @@ public sealed class ChallengeTests(Anvil anvil) : IClassFixture<Anvil>
     }
 
     [Fact]
-    public async Task A_veto_that_stands_for_the_close_delay_ends_the_chain_at_the_proof_before_it()
+    public async Task A_veto_whose_proof_nobody_revokes_ends_the_chain_at_the_proof_before_it()
     {
         await StartAsync(proofs: 2);
         await SendAsync(ProofCalls.Veto(2), prover: 2);
@@ -142,11 +142,11 @@ public sealed class ChallengeTests(Anvil anvil) : IClassFixture<Anvil>
 
         // Further proofs do not put the end off.
         await ProveAsync(3);
-        await anvil.GoToAsync(castAt + CloseDelay - 1);
-        Assert.Equal(
-            $"ChainAlive(provenAt: {castAt}, closable: {castAt + CloseDelay})", await ErrorAsync(RollupCalls.Close()));
+        ulong closable = castAt + (2 * CloseDelay);
+        await anvil.GoToAsync(closable - 1);
+        Assert.Equal($"ChainAlive(provenAt: {castAt}, closable: {closable})", await ErrorAsync(RollupCalls.Close()));
         Assert.Null(await Reader.FindEndAsync(Cancel));
-        await anvil.GoToAsync(castAt + CloseDelay);
+        await anvil.GoToAsync(closable);
         await _rollup.SendAsync(RollupCalls.Close());
 
         Assert.Equal(1UL, await Reader.FindEndAsync(Cancel));
@@ -164,7 +164,7 @@ public sealed class ChallengeTests(Anvil anvil) : IClassFixture<Anvil>
     {
         await StartAsync(proofs: 1);
         await SendAsync(ProofCalls.Veto(1), prover: 0);
-        await WaitAsync(CloseDelay);
+        await WaitAsync(2 * CloseDelay);
         await _rollup.SendAsync(RollupCalls.Close());
         Assert.Equal(0UL, await Reader.FindEndAsync(Cancel));
         Assert.Equal(_rollup.Records[0].Hash(), new Hash256((await _rollup.QueryAsync("provenHash", 0)).Span));

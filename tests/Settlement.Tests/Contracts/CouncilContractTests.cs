@@ -79,7 +79,7 @@ public sealed class CouncilContractTests(Anvil anvil)
         }
 
         await ExpectAsync(mayAct: true);
-        await anvil.WaitAsync(_rollup.Parameters.CloseDelay);
+        await anvil.WaitAsync((isVetoed ? 2UL : 1) * _rollup.Parameters.CloseDelay);
         await _rollup.SendAsync(RollupCalls.Close());
         await ExpectAsync(mayAct: false);
 

@@ -104,7 +104,7 @@ public sealed class PortalChallengeTests(Anvil anvil)
         TestPortal.State bad = await portal.ProveStateAsync(ulong.MaxValue - 1, inFlight);
         await portal.SendAsync(bad.Propose());
         await portal.AsVerifierAsync(RollupCalls.Query("veto", bad.Number));
-        await portal.WaitAsync(TestPortal.CloseDelay);
+        await portal.WaitAsync(2 * TestPortal.CloseDelay);
         await portal.Rollup.SendAsync(RollupCalls.Close());
 
         await portal.SendAsync(good.Propose());

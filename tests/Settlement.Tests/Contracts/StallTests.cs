@@ -56,7 +56,7 @@ public sealed class StallTests(Anvil anvil)
         await rollup.ProposeInAsync(0);
         await rollup.ProveTipAsync();
         await rollup.VetoAsync(2, 1);
-        await anvil.WaitAsync(rollup.Parameters.CloseDelay);
+        await anvil.WaitAsync(2 * rollup.Parameters.CloseDelay);
         Assert.Null(await rollup.ErrorOfAsync(RollupCalls.Close()));
 
         await rollup.GovernAsync(RollupCalls.Query("overrule", Anvil.AddressOf(rollup.ProverKeys[2])));

@@ -1,7 +1,6 @@
 using Cloud.Cli;
 using Cloud.Cli.Commands;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.BlobStores;
 using Cloud.Settlement.Tests.Support;
 using Spectre.Console;
 using static Cloud.Settlement.Tests.Proving.ProvingScene;
@@ -59,6 +58,62 @@ public sealed class ProverProcessTests(Anvil anvil) : IClassFixture<Anvil>
         Assert.Contains($"state {scene.Chain.Head.StateRoot}", text, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_process_follows_the_chain_that_goes_on_after_a_revocation_and_vetoes_nothing(bool hasFollowed)
+    {
+        using ProvingScene scene = await StartAsync(anvil);
+        await scene.PostAsync(scene.Build(0));
+        await scene.ProveBlindlyAsync();
+        var good = scene.Chain.Mark();
+        await scene.PostAsync(scene.Build(1));
+        await scene.ProveBlindlyAsync();
+        await scene.Rollup.VetoAsync(1, 2);
+        await anvil.AskAsync("anvil_mine", 70);
+        if (hasFollowed)
+        {
+            await StepAsync(scene.Open(2));
+            scene.HandToProcess(2);
+        }
+
+        await scene.WaitAsync(CloseDelay);
+        scene.Chain.Reset(good);
+        ulong slot = await scene.Rollup.RevokeAsync(kept: 1);
+        await scene.PostAsync(scene.Build(slot));
+        await scene.PostAsync(scene.Build(slot + 1));
+        await scene.ProveBlindlyAsync();
+
+        (int code, string text) = await RunAsync(2, scene.ArgumentsOf(2, until: 3));
+        Assert.True(code == 0, text);
+        Assert.Equal(hasFollowed, text.Contains("going back to a proven state", StringComparison.Ordinal));
+        Assert.Contains($"state {scene.Chain.Head.StateRoot}", text, StringComparison.Ordinal);
+        Assert.Empty(await scene.Reader.ReadVetoesAsync(TestContext.Current.CancellationToken));
+    }
+
+    [Fact]
+    public async Task A_process_keeps_the_state_below_a_veto_and_needs_no_earlier_blob_after_the_revocation()
+    {
+        using ProvingScene scene = await StartAsync(anvil);
+        await scene.PostAsync(scene.Build(0));
+        await scene.ProveBlindlyAsync();
+        var good = scene.Chain.Mark();
+        await scene.PostAsync(scene.Build(1));
+        await scene.ProveBlindlyAsync();
+        await scene.Rollup.VetoAsync(1, 2);
+        await scene.WaitAsync(CloseDelay);
+        await anvil.AskAsync("anvil_mine", 70);
+        Assert.Equal(0, (await RunAsync(2, scene.ArgumentsOf(2, until: 2))).Code);
+
+        scene.Chain.Reset(good);
+        await scene.PostAsync(scene.Build(await scene.Rollup.RevokeAsync(kept: 1)));
+        await scene.ProveBlindlyAsync();
+        (int code, string text) = await RunAsync(2, await scene.ArgumentsWithLastBlobsOfAsync(2, until: 2));
+        Assert.True(code == 0, text);
+        Assert.Contains("going back to a proven state", text, StringComparison.Ordinal);
+        Assert.Contains($"state {scene.Chain.Head.StateRoot}", text, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task A_process_goes_back_to_its_proven_state_without_any_earlier_blob()
     {
@@ -76,19 +131,16 @@ public sealed class ProverProcessTests(Anvil anvil) : IClassFixture<Anvil>
         scene.Chain.Reset(proven);
         await scene.PostAsync(scene.Build(3 * EpochSlots));
         await scene.ProveBlindlyAsync();
-        await new BlobArchive(new FileBlobStore(scene.PathOf("blobs")), null)
-            .KeepAsync(scene.LastBlobs!.VersionedHashes, scene.LastBlobs.Blobs, TestContext.Current.CancellationToken);
-        List<string> arguments = [.. scene.ArgumentsOf(2, until: 2), "--blobs", scene.PathOf("blobs")];
-        arguments.RemoveRange(arguments.IndexOf("--beacon"), 3);
+        string[] arguments = await scene.ArgumentsWithLastBlobsOfAsync(2, until: 2);
 
         // A file in the copy's place fails it like a full disk, and the old state must outlive that.
         string blocked = Path.Combine(scene.PathOf("process 2"), "state.next");
         await File.WriteAllTextAsync(blocked, "", TestContext.Current.CancellationToken);
-        (int code, string text) = await RunAsync(2, [.. arguments]);
+        (int code, string text) = await RunAsync(2, arguments);
         Assert.True(code == 1 && text.Contains("cannot be copied", StringComparison.Ordinal), text);
 
         File.Delete(blocked);
-        (code, text) = await RunAsync(2, [.. arguments]);
+        (code, text) = await RunAsync(2, arguments);
         Assert.True(code == 0, text);
         Assert.Contains("going back to a proven state", text, StringComparison.Ordinal);
         Assert.Contains($"state {scene.Chain.Head.StateRoot}", text, StringComparison.Ordinal);

@@ -181,6 +181,16 @@ internal sealed class ProvingScene : IDisposable
         ];
     }
 
+    /// <summary>The same for a prover that can get no blobs but <see cref="LastBlobs"/>.</summary>
+    public async Task<string[]> ArgumentsWithLastBlobsOfAsync(int prover, ulong until)
+    {
+        await new BlobArchive(new FileBlobStore(PathOf("blobs")), null)
+            .KeepAsync(LastBlobs!.VersionedHashes, LastBlobs.Blobs, Cancel);
+        List<string> arguments = [.. ArgumentsOf(prover, until), "--blobs", PathOf("blobs")];
+        arguments.RemoveRange(arguments.IndexOf("--beacon"), 3);
+        return [.. arguments];
+    }
+
     /// <summary>Writes the rollup's files, and returns their folder.</summary>
     public string SaveDeployment()
     {

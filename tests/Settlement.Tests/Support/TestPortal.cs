@@ -80,6 +80,8 @@ internal sealed class TestPortal(TestRollup rollup, Address address)
     /// <summary>Lets so many slots pass without a checkpoint.</summary>
     public void Skip(ulong slots) => _slot += slots;
 
+    public async Task RevokeAsync(ulong kept) => _slot = await rollup.RevokeAsync(kept) + 1;
+
     /// <summary>Proves withdrawals against a new state, and lets their delay and its challenge period pass.</summary>
     public async Task MatureAsync(params Withdrawal[] withdrawals)
     {

@@ -327,6 +327,16 @@ public sealed class TestRollup
         return receipt;
     }
 
+    /// <summary>Revokes the proofs above a checkpoint, and goes to the next slot, which it returns.</summary>
+    public async Task<ulong> RevokeAsync(ulong kept)
+    {
+        Records.RemoveRange((int)kept + 1, (int)(TipNumber - kept));
+        await SendAsync(Settlement.Proving.ProofCalls.Revoke(Tip));
+        ulong slot = (await NumberAsync("currentSlot")).U0 + 1;
+        await SetUpAtAsync(slot);
+        return slot;
+    }
+
     public void Remember(CheckpointHeader header, BlobSidecar sidecar, ulong deposits = 0) =>
         Records.Add(new CheckpointRecord(header.Hash, CheckpointRecord.HashOfBlobs(sidecar.VersionedHashes.AsSpan()), header.Slot, deposits));
 

@@ -92,7 +92,9 @@ public sealed class HiddenHeaderTests
 
         public Task<L1Result<JsonElement>> CallAsync(
             string method, JsonArray parameters, CancellationToken cancellationToken = default) =>
-            Task.FromResult<L1Result<JsonElement>>(method == "eth_getTransactionByHash"
+            Task.FromResult<L1Result<JsonElement>>(method == "eth_call"
+                ? new L1Result<JsonElement>.Ok(JsonSerializer.SerializeToElement("0x"))
+                : method == "eth_getTransactionByHash"
                 ? new L1Result<JsonElement>.Ok(JsonSerializer.SerializeToElement(new JsonObject
                 {
                     ["hash"] = $"{transaction}",

@@ -4,7 +4,7 @@ export class Malformed extends Error {}
 /** Data that no source has now. Another prover may have it, so this is never a verdict. */
 export class Unavailable extends Error {}
 
-/** A fault that no retry mends. It ends the process. */
+/** A fault that no retry mends. It ends the loops and, unless `main` has a remedy, the process. */
 export class Fatal extends Error {}
 
 export function demand(condition: boolean, otherwise: string): asserts condition {

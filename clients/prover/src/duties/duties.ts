@@ -5,6 +5,7 @@ import { isVerdict, type Progress, type Stop } from '../derivation/derivation.js
 import { abi, Contract } from '../l1/contracts.js';
 import { isRevert, type Endpoints } from '../l1/endpoints.js';
 import { entriesOf, entryAt, postingOf } from '../l1/ledger.js';
+import { revocationsOf } from '../l1/revocations.js';
 import type { Call, Sender } from '../l1/sender.js';
 import type { View } from '../l1/watcher.js';
 import type { Genesis } from '../rules/genesis.js';
@@ -89,13 +90,19 @@ export class Duties {
       const data = abi.encodeFunctionData('veto', [Math.max(from, stop.entry.number)]);
       calls.unshift({ kind: 'veto', subject: `checkpoints ${from} to ${to}`, to: rollup.address, data });
     }
-    if (calls.length === 0) return;
+    if (calls.length === 0 || await this.missesRevocation(view)) return;
     // A key has one veto. If this one moves another, a lift would end both.
     const isHold = !isVerdict(stop) && (standing === Infinity || await this.hold.stands(view.head).catch((error) => {
       info(`its next veto must be lifted by hand: ${describe(error)}`);
       return false;
     }));
     yield* calls.map((call) => ({ ...call, onSigned: isHold ? this.hold.markVeto : undefined }));
+  }
+
+  /** A veto names only a number. From a view before a revocation it would hit the new chain, and could close it. */
+  private async missesRevocation({ head }: View): Promise<boolean> {
+    const latest = new Contract(this.l1, this.genesis.rollup, (await this.l1.block('latest')).number);
+    return (await revocationsOf(latest)).some(({ block }) => block > head.number);
   }
 
   private async *endOfHold(view: View, endorsable: number): AsyncGenerator<Call> {

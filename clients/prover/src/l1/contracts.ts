@@ -30,6 +30,7 @@ export const abi = new Interface([
   'function standby() view returns (address, bool, bool)',
   'function proofOf(uint256) view returns (uint256, (uint40, uint64, bytes32, bytes32), bool)',
   'function vetoes() view returns (address[], uint256[], uint256[])',
+  'function revocations() view returns ((uint40, uint64, uint64)[])',
   'function veto(uint256)',
   'function liftVetoAt(bytes32)',
   'function confirmProof(uint256, bytes)',
@@ -57,6 +58,7 @@ interface Views {
   standby: [provers: Hex, isDue: boolean, isTakenOver: boolean];
   proofOf: [from: bigint, proof: [to: bigint, payableAt: bigint, entry: Hex, statement: Hex], isVetoed: boolean];
   vetoes: [provers: Hex[], numbers: bigint[], times: bigint[]];
+  revocations: [[kept: bigint, block: bigint, time: bigint][]];
   allProvers: [Hex[]];
   approvals: [bigint];
   isUnanimous: [boolean];

@@ -3,6 +3,7 @@ import type { Hex } from '../base/bytes.js';
 import { inHashAfter, type Message } from '../rules/deposits.js';
 import { isInsideBatch, proofStatements, type Domain, type Posted } from '../rules/statements.js';
 import type { Event, Origin } from './contracts.js';
+import { BaseRevoked } from './revocations.js';
 
 export interface Mend {
   origin: Origin;
@@ -95,6 +96,13 @@ function expect(condition: boolean, what: string): void {
   if (!condition) throw new Incomplete(`the endpoint's events lack ${what}`);
 }
 
+/** Only a revocation prunes proven checkpoints. */
+function revokeAbove(ledger: Ledger, kept: number): void {
+  if (kept < baseOf(ledger).number) throw new BaseRevoked(baseOf(ledger).number);
+  ledger.proofs = ledger.proofs.filter(({ to }) => to <= kept);
+  ledger.proven = kept;
+}
+
 function applyToChain(ledger: Ledger, event: Event): void {
   const base = baseOf(ledger).number;
   if (event.name === 'CheckpointProposed' && event.args[0] > base) {
@@ -104,6 +112,7 @@ function applyToChain(ledger: Ledger, event: Event): void {
     expect(isInsideBatch(entry) || !!committeeOf(ledger, entry.slot), `the committee of slot ${entry.slot}`);
     ledger.checkpoints.push(entry);
   } else if (event.name === 'CheckpointInvalidated' || event.name === 'ChainPruned') {
+    if (event.name === 'ChainPruned' && event.args[0] < ledger.proven) revokeAbove(ledger, Number(event.args[0]));
     const firstRemoved = Number(event.args[0]) + (event.name === 'ChainPruned' ? 1 : 0);
     ledger.checkpoints.splice(Math.max(firstRemoved - base, 1));
   } else if (event.name === 'CheckpointMended' && event.args[0] > base) {

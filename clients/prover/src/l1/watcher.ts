@@ -6,6 +6,7 @@ import type { Store } from '../state/store.js';
 import { challengePeriodTerm, Contract, eventsOf, topicOf } from './contracts.js';
 import { widestRange, type Endpoints, type L1Block } from './endpoints.js';
 import { baseOf, Incomplete, ledgerAt, messageCount, tipOf, withBase, withEvents, type Ledger } from './ledger.js';
+import { BaseRevoked, isRevoked, revocationsOf } from './revocations.js';
 
 /** What governance can change. Durations are in seconds. */
 export interface Terms {
@@ -70,6 +71,7 @@ export class Watcher {
       return true;
     } catch (error) {
       if (error instanceof Incomplete) this.distrust();
+      if (error instanceof BaseRevoked) this.view = undefined;
       throw error;
     }
   }
@@ -118,16 +120,20 @@ export class Watcher {
     }
     if (isDue()) {
       const block = await this.l1.block(Math.min(target, number + widestRange));
-      this.save({ ledger: await this.ledgerUpTo(block), block });
+      this.save({ ledger: await this.ledgerUpTo(rollup, block), block });
     }
     const common = { head, finalized, terms: await termsOf(rollup) };
     if (isDue()) return { ...common, ledger: this.settled.ledger, isCurrent: false };
-    return this.checked(rollup, { ...common, ledger: await this.ledgerUpTo(head), isCurrent: true });
+    return this.checked(rollup, { ...common, ledger: await this.ledgerUpTo(rollup, head), isCurrent: true });
   }
 
-  private async ledgerUpTo({ number }: L1Block): Promise<Ledger> {
+  /** It leaves revoked proofs out, so that none becomes the base before its revocation is read. */
+  private async ledgerUpTo(rollup: Contract, { number }: L1Block): Promise<Ledger> {
     const { ledger, block } = this.settled;
-    return withEvents(ledger, eventsOf(await this.l1.logs(this.filter, block!.number + 1, number)));
+    const revocations = await revocationsOf(rollup);
+    const events = eventsOf(await this.l1.logs(this.filter, block!.number + 1, number));
+    return withEvents(ledger, events.filter(({ name, args, origin }) =>
+      name !== 'EpochProven' || !isRevoked(revocations, Number(args[1]), origin.block)));
   }
 
   private async checked(rollup: Contract, view: View): Promise<View | undefined> {
@@ -150,6 +156,7 @@ export class Watcher {
     const [, , , proven] = await rollup.read('tips');
     const isProven = proven >= base.number && (await rollup.read('proofOf', base.number))[1][2] === entryOf(base);
     if (!isProven) {
+      if (isRevoked(await revocationsOf(rollup), base.number, base.origin.block)) throw new BaseRevoked(base.number);
       throw new Error(`L1 lacks the proof of checkpoint ${base.number}, which was final; `
         + 'check --l1, or start with an empty --data');
     }

@@ -3,6 +3,7 @@ import { brotliDecompressSync } from 'node:zlib';
 import { fromHex, zeroHash, type Hex } from '../base/bytes.js';
 import { hashOf } from '../base/crypto.js';
 import { Fatal } from '../base/errors.js';
+import { warn } from '../base/log.js';
 import { tipName } from '../derivation/derivation.js';
 import { Contract, eventsOf, topicOf } from '../l1/contracts.js';
 import { isRevert, type Endpoints } from '../l1/endpoints.js';
@@ -71,7 +72,7 @@ async function publishedFile(l1: Endpoints, address: Hex, block: number): Promis
     () => brotliDecompressSync(fromHex(event.args[1]), { maxOutputLength: 256 * 2 ** 20 }));
 }
 
-/** Checks the options and the data folder against L1, and fills an empty folder. */
+/** Checks the options and the data folder against L1, and fills a folder that is empty or cleared. */
 export async function establish(options: Options, l1: Endpoints, store: Store): Promise<Identity> {
   const { rollup, data, genesis: path, snapshot, deploymentBlock } = options;
   const stored = store.get<Identity>('identity');
@@ -87,20 +88,30 @@ export async function establish(options: Options, l1: Endpoints, store: Store): 
   const isSame = !stored || (stored.genesisHash === genesisHash && hashOf(stored.genesisFile) === hashOf(genesisFile));
   insist(isSame, `${data} began with another genesis file. Give another --data.`);
   insist([zeroHash, hashOf(genesisFile)].includes(fileHash), `The genesis file lacks L1's hash of it, ${fileHash}.`);
-  if (stored) return { ...stored, createdIn: deploymentBlock ?? stored.createdIn };
+  if (stored && store.get('settled')) return { ...stored, createdIn: deploymentBlock ?? stored.createdIn };
 
   const genesis = genesisOf(genesisFile);
   const { header, changes } = blockZero(genesis);
   insist(genesis.rollup === rollup && header.hash === genesisHash, "The genesis file does not give L1's block 0.");
   const domain = { l1ChainId: BigInt(await l1.call<string>('eth_chainId')), rollup };
   // A rollup that began with version 3 does not know its first block. After a snapshot that is only a bound.
-  const createdIn = deploymentBlock ?? (created > 0n || snapshot !== undefined
+  const createdIn = deploymentBlock ?? (stored?.createdIn || (created > 0n || snapshot !== undefined
     ? Number(created)
-    : await l1.firstBlockAt(genesis.timing.genesis / 1000 - weekSeconds, head.number));
+    : await l1.firstBlockAt(genesis.timing.genesis / 1000 - weekSeconds, head.number)));
   store.clear();
-  const { entry, inHash, tip }: Beginning = snapshot === undefined
-    ? { entry: checkpointZero, inHash: zeroHash, tip: tipAt([header]) }
-    : await restoreSnapshot(l1, rollup, store, snapshot);
+  const zero: Beginning = { entry: checkpointZero, inHash: zeroHash, tip: tipAt([header]) };
+  const { entry, inHash, tip } = snapshot === undefined
+    ? zero
+    : await restoreSnapshot(l1, rollup, store, snapshot).catch((error: unknown) => {
+      // After a revocation nobody is there to change the options.
+      if (!stored || !(error instanceof Fatal)) throw error;
+      store.clear();
+      return zero;
+    });
+  if (stored && entry.number === 0) {
+    warn('without a usable snapshot it starts from block 0; if L1 has pruned old blobs, give --blobs, '
+      + 'or an empty --data and a --snapshot whose proof stands');
+  }
   const identity = { ...domain, format, genesisFile, genesisHash, createdIn, firstCheckpoint: entry.number };
   store.write(() => {
     if (entry.number === 0) store.retain(changes.added);

@@ -7,6 +7,7 @@ import { info, warn } from '../base/log.js';
 import { Contract, eventsOf } from '../l1/contracts.js';
 import type { Endpoints } from '../l1/endpoints.js';
 import { entryOfEvent, type Entry } from '../l1/ledger.js';
+import { isRevoked, revocationsOf } from '../l1/revocations.js';
 import { decodeCheckpointHeader } from '../rules/body.js';
 import { tipAt, type Tip } from '../rules/plan.js';
 import { entryOf } from '../rules/statements.js';
@@ -42,6 +43,7 @@ async function provenEntry(l1: Endpoints, rollup: Hex, { checkpoint, postedIn, p
     .some((event) => event.name === 'EpochProven' && Number(event.args[1]) === checkpoint);
   demand(isProven, `L1's block ${provenIn} has no proof that ends with it`);
   const contract = new Contract(l1, rollup, (await l1.block('latest')).number);
+  demand(!isRevoked(await revocationsOf(contract), checkpoint, provenIn), 'L1 has revoked its proof');
   const [, [, , proven]] = await contract.read('proofOf', checkpoint);
   const entry = (await eventsIn(postedIn))
     .flatMap((event) => event.name === 'CheckpointProposed' ? [entryOfEvent(event)] : [])

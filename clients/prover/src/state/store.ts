@@ -99,10 +99,12 @@ export class Store {
     return (this.database.getStats() as { entryCount: number }).entryCount;
   }
 
+  /** Removes the chain's state. What L1 cannot give again stays. */
   clear(): void {
     this.write(() => {
+      const kept = ['owner', 'identity', 'hold'].map((name) => [name, this.get(name)] as const);
       this.database.clearSync();
-      this.put('owner', this.owner);
+      for (const [name, value] of kept) if (value !== undefined) this.put(name, value);
     });
   }
 

@@ -1,0 +1,70 @@
+using System.Collections.Immutable;
+using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Contracts;
+using Cloud.Settlement.Governance;
+using Cloud.Settlement.L1;
+
+namespace Cloud.Settlement.Watching;
+
+/// <summary>The proofs that the contract has taken back. Without their events, a revocation is a prune.</summary>
+/// <remarks>See "Revoked proofs" in docs/internals/derivation.md.</remarks>
+/// <param name="all">Of each revocation the last checkpoint that stayed, its L1 block and its Unix time.</param>
+internal sealed class Revocations(ImmutableArray<(ulong Kept, ulong Block, ulong Time)> all)
+{
+    private static readonly L1Result<Revocations> None = new L1Result<Revocations>.Ok(new([]));
+
+    /// <summary>Asks the contract at L1's newest block. One that is older than version 4 reverts.</summary>
+    internal static async Task<L1Result<Revocations>> ReadAsync(
+        IL1Client client, Address rollup, CancellationToken token)
+    {
+        PinnedViews views = new(client, rollup, BlockTag.Latest, token);
+        L1Call call = new(rollup, RollupCalls.Query("revocations"));
+        return views.Result(await views.TryCallAsync(call).ConfigureAwait(false))
+            .Map(answer => answer.IsEmpty ? None : Decode(answer, client.Endpoint));
+    }
+
+    /// <summary>The same, but L1 is asked only if some logs have a proof or a prune.</summary>
+    internal static Task<L1Result<Revocations>> ReadForAsync(
+        IEnumerable<L1Log> logs, IL1Client client, Address rollup, CancellationToken token) =>
+        logs.Any(static log => RollupEvent.Read(log) is RollupEvent.EpochProven or RollupEvent.ChainPruned)
+            ? ReadAsync(client, rollup, token)
+            : Task.FromResult(None);
+
+    /// <summary>Reads a range of the rollup's logs, without those of revoked proofs.</summary>
+    internal static async Task<L1Result<ImmutableArray<L1Log>>> GetLogsAsync(
+        IL1Client client, LogFilter range, CancellationToken token) =>
+        (await client.GetLogsAsync(range, token).ConfigureAwait(false))
+            .TryGet(out ImmutableArray<L1Log> logs, out L1Failure? failure)
+        && (await ReadForAsync(logs, client, range.Contract, token).ConfigureAwait(false))
+            .TryGet(out Revocations? revoked, out failure)
+            ? new L1Result<ImmutableArray<L1Log>>.Ok(revoked.RemoveFrom(logs))
+            : new L1Result<ImmutableArray<L1Log>>.Failed(failure);
+
+    /// <summary>The checkpoint that stayed, if one that was proven before an L1 block's end did not.</summary>
+    internal ulong? FindKeptBelow(ulong proven, ulong block) =>
+        all.Where(one => one.Kept < proven && one.Block >= block).Min(static one => (ulong?)one.Kept);
+
+    /// <summary>The same for a checkpoint of which only the time of its blocks is known.</summary>
+    internal ulong? FindKeptBelow(ulong number, DateTimeOffset builtAt) =>
+        all.Where(one => one.Kept < number && (long)one.Time > builtAt.ToUnixTimeSeconds())
+            .Min(static one => (ulong?)one.Kept);
+
+    internal ImmutableArray<L1Log> RemoveFrom(ImmutableArray<L1Log> logs) => all.IsEmpty ? logs : logs.RemoveAll(
+        log => RollupEvent.Read(log) is RollupEvent.EpochProven proof
+            && FindKeptBelow(proof.To, log.BlockNumber) is not null);
+
+    private static L1Result<Revocations> Decode(Bytes answer, string endpoint)
+    {
+        // The array's offset and length come first.
+        AbiReader reader = new(answer.Span);
+        List<(ulong, ulong, ulong)> entries = [];
+        for ((_, ulong left) = (reader.UInt64(), reader.UInt64()); left > 0 && !reader.Failed; left--)
+        {
+            entries.Add((reader.UInt64(), reader.UInt64(), reader.UInt64()));
+        }
+
+        return reader.Failed
+            ? new L1Result<Revocations>.Failed(new L1Failure.Lie(endpoint, "its list of revocations is malformed"))
+            : new L1Result<Revocations>.Ok(new([.. entries]));
+    }
+}

@@ -1,0 +1,179 @@
+// How the prover reads an L1 that takes proofs back.
+import assert from 'node:assert/strict';
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test, type TestContext } from 'node:test';
+import { toHex, word, zeroAddress, zeroHash } from '../dist/base/bytes.js';
+import * as rlp from '../dist/base/rlp.js';
+import { abi } from '../dist/l1/contracts.js';
+import { Endpoints, type Log } from '../dist/l1/endpoints.js';
+import { baseOf } from '../dist/l1/ledger.js';
+import { BaseRevoked } from '../dist/l1/revocations.js';
+import { Watcher } from '../dist/l1/watcher.js';
+import type { Health } from '../dist/monitor.js';
+import { blockZero } from '../dist/rules/block-zero.js';
+import { readFrame } from '../dist/rules/frame.js';
+import { entryOf, type Posted } from '../dist/rules/statements.js';
+import { checkpointZero, establish } from '../dist/start/identity.js';
+import { parseOptions } from '../dist/start/options.js';
+import { Store } from '../dist/state/store.js';
+import {
+  accepted, checkpoints, committee, deriveAll, event, genesis, openChain, padded, proposed, temporaryFolder, viewOf,
+} from './fixtures.js';
+import { launch, root, serve, until } from './processes.js';
+
+type Request = { method: string; params: [string & { data: string; blockHash?: string } & Record<string, string>] };
+
+/** An L1 without blobs, on which each checkpoint comes with its proof. */
+class Model {
+  number = 1;
+  private readonly chain: Posted[] = [checkpointZero];
+  private readonly logs: Log[] = [];
+  private readonly revocations: number[][] = [];
+
+  constructor() {
+    this.emit('CommitteeDrawn', 0, zeroHash, zeroHash, committee);
+  }
+
+  prove(): void {
+    const [number, hash] = [this.chain.length, toHex(word(BigInt(++this.number) << 200n))];
+    this.chain.push({ number, payloadHash: hash, blobsHash: hash, slot: 1, depositCount: 0 });
+    this.emit('CheckpointProposed', number, hash, hash, 1, 0);
+    this.emit('EpochProven', number, number, hash);
+  }
+
+  revoke(kept: number): void {
+    this.revocations.push([kept, ++this.number, 0]);
+    this.emit('ChainPruned', kept, this.chain.length - 1);
+    this.chain.splice(kept + 1);
+  }
+
+  answer({ method, params: [first] }: Request): object {
+    if (method === 'eth_call') return this.read(first.data);
+    const answers: Record<string, () => unknown> = {
+      eth_chainId: () => '0x1',
+      eth_getCode: () => '0x01',
+      eth_getTransactionByHash: () => null,
+      eth_getBlockByNumber: () => {
+        const number = first.startsWith('0x') ? Number(first) : this.number;
+        return { number, hash: toHex(word(number)), parentHash: toHex(word(number - 1)), timestamp: 12 * number };
+      },
+      eth_getLogs: () => this.logs.filter(({ blockNumber, blockHash }) => blockHash === first.blockHash
+        || (Number(blockNumber) >= Number(first.fromBlock) && Number(blockNumber) <= Number(first.toBlock))),
+    };
+    return { result: answers[method]!() };
+  }
+
+  private emit(name: string, ...args: unknown[]): void {
+    const block = { blockNumber: String(this.number), blockHash: toHex(word(this.number)), transactionHash: zeroHash };
+    this.logs.push({ ...abi.encodeEventLog(name, args), ...block, logIndex: String(this.logs.length) });
+  }
+
+  private read(data: string): object {
+    const { name, args } = abi.parseTransaction({ data })!;
+    const [tip, asked] = [this.chain.length - 1, this.chain[Number(args.toArray()[0])]];
+    const answers: Record<string, unknown[] | undefined> = {
+      VERSION: [4], genesisFile: [zeroHash, 0, 1], genesisHash: [blockZero(genesis).header.hash], forks: [[]],
+      exitTime: [3600], term: [3600], verifier: [zeroAddress], standby: [zeroAddress, false, false],
+      tips: [tip, 0, 0, tip, false], depositCount: [0], checkpointHash: [asked ? entryOf(asked) : zeroHash],
+      proofOf: asked && [asked.number, [asked.number, 0, entryOf(asked), zeroHash], false],
+      // Until the first one it reverts, as older contracts do.
+      revocations: this.revocations.length > 0 ? [this.revocations] : undefined,
+    };
+    const answer = answers[name];
+    return answer ? { result: abi.encodeFunctionResult(name, answer) } : { error: { message: 'execution reverted' } };
+  }
+}
+
+/** A new data folder, and two final proofs from L1's blocks 2 and 3. */
+async function open(t: TestContext) {
+  const model = new Model();
+  model.prove();
+  model.prove();
+  model.number = 100;
+  const url = await serve(t, (body) => model.answer(JSON.parse(body) as Request));
+  const [l1, store] = [new Endpoints([url]), new Store(temporaryFolder(t)).claim()];
+  const args = ['--l1', url, '--rollup', genesis.rollup, '--data', store.folder];
+  await establish(parseOptions([...args, '--genesis', join(root, 'tests/vectors/derivation/genesis.json')]), l1, store);
+  const restart = () => new Watcher(l1, store, 1);
+  return { model, store, args, restart, watcher: restart() };
+}
+
+async function proofsOf(watcher: Watcher): Promise<number[]> {
+  await watcher.poll();
+  return watcher.view!.ledger.proofs.map(({ to }) => to);
+}
+
+test('a contract that reverts on revocations has none', async (t) => {
+  assert.deepEqual(await proofsOf((await open(t)).watcher), [1, 2]);
+});
+
+test('a fresh start leaves a revoked proof out before it has read the revocation', async (t) => {
+  const { model, watcher } = await open(t);
+  model.number = 15_000;
+  model.revoke(1);
+  model.prove();
+  assert.deepEqual([await proofsOf(watcher), watcher.view!.isCurrent], [[1], false]);
+  assert.deepEqual([await proofsOf(watcher), watcher.view!.isCurrent], [[1, 2], true]);
+});
+
+test('a running and a restarted prover take back a proof above their oldest state', async (t) => {
+  const { model, watcher, restart } = await open(t);
+  await watcher.poll();
+  watcher.rebase(1, () => undefined);
+  model.revoke(1);
+  assert.deepEqual([await proofsOf(watcher), await proofsOf(restart())], [[1], [1]]);
+  model.prove();
+  assert.deepEqual([await proofsOf(watcher), await proofsOf(restart())], [[1, 2], [1, 2]]);
+});
+
+test('a stored proof that is revoked frees no state, although its numbers are proven again', async (t) => {
+  const { derivation, store } = openChain(t);
+  const proof = () => [proposed(checkpoints[0]!), event('EpochProven', 1n, 1n, checkpoints[0]!.payloadHash)];
+  const old = proof();
+  const view = viewOf([...old, event('ChainPruned', 0n), ...proof()]);
+  store.write(() => store.put('settled', { ledger: viewOf(old).ledger }));
+  const watcher = Object.assign(new Watcher(new Endpoints([]), store, 0), { view });
+  for (const followed of [viewOf(old), view]) {
+    await deriveAll(derivation, followed);
+    assert.deepEqual([derivation.progress(followed).followed, derivation.prune(watcher)], [1, false]);
+  }
+});
+
+test('a revoked state gives no view to act on, also after a restart or straight from a snapshot', async (t) => {
+  const { model, watcher, restart } = await open(t);
+  await watcher.poll();
+  watcher.rebase(2, () => undefined);
+  model.revoke(1);
+  model.prove();
+  const restored = Object.assign(restart(), { settled: { ledger: watcher.settled.ledger } });
+  for (const stale of [watcher, restart(), restored]) {
+    await assert.rejects(stale.poll(), BaseRevoked);
+    assert.equal(stale.view, undefined);
+  }
+});
+
+test('a prover whose state is revoked skips a revoked snapshot, and starts anew', { timeout: 120_000 }, async (t) => {
+  const { model, watcher, store, args, restart } = await open(t);
+  await watcher.poll();
+  watcher.rebase(2, () => store.put('hold', { prover: zeroAddress }));
+  const place = temporaryFolder(t);
+  const frame = accepted.map(({ blob }) => readFrame([padded(blob)])).find(({ format }) => format === 0)!;
+  const header = toHex(rlp.readList(frame.stored, 3)[1]!);
+  const snapshots = [{ rollup: genesis.rollup, checkpoint: 2, postedIn: 3, provenIn: 3, header, parts: [] }];
+  mkdirSync(join(place, genesis.rollup));
+  writeFileSync(join(place, genesis.rollup, 'index.json'), JSON.stringify({ format: 1, snapshots }));
+  const prover = launch(t, process.execPath, join(root, 'clients/prover/dist/cli.js'), ...args, '--snapshot', place);
+  const url = await prover.says(/metrics at (\S+)\n/);
+  const isHealthyAt = (proven: number) => until(prover.output, async () => {
+    const health = await (await fetch(`${url}/health`)).json() as Health;
+    return health.status === 'healthy' && health.checkpoints?.proven === proven;
+  });
+  await isHealthyAt(2);
+  model.revoke(0);
+  await isHealthyAt(0);
+  await prover.kill();
+  assert.match(prover.output(), /proof of checkpoint 2.*starts anew.*rejected: L1 has revoked its proof.*block 0/s);
+  store.refresh();
+  assert.deepEqual([baseOf(restart().settled.ledger).number, store.get('hold')], [0, { prover: zeroAddress }]);
+});

@@ -1,0 +1,112 @@
+using System.Text.Json;
+using Cloud.Protocol.Primitives;
+using Cloud.Replica.Statuses;
+using Cloud.Settlement.Deployment;
+using Cloud.Settlement.Keys;
+using Cloud.Settlement.Proving;
+using Cloud.Settlement.Publishing;
+using Cloud.Settlement.Rollups;
+using Cloud.Settlement.Watching;
+using Cloud.Silo.Hosting;
+using Cloud.Silo.Rollups;
+using Cloud.Testing;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Cloud.Host.Tests.Repair;
+
+/// <summary>A veto stands for the close delay, while the committee goes on and its later epochs are proven.</summary>
+[Trait("Category", "EndToEnd")]
+[Trait("Time", "Driven")]
+public sealed class StandingVetoTests : IDisposable
+{
+    // The close delay is the least that a proof window of ten epochs allows: 132 s.
+    private static readonly RollupPlan Plan = FundedAccounts.AddTo(
+        PreconfCloudOptions.Quick with
+        {
+            CommitteeSize = 1,
+            Slot = TimeSpan.FromSeconds(6),
+            ProofWindow = 10,
+            CloseDelay = TimeSpan.Zero,
+            WithdrawalDelay = TimeSpan.FromSeconds(60),
+        },
+        3,
+        throughInbox: false);
+
+    private readonly string _folder = Directory.CreateTempSubdirectory("veto-").FullName;
+
+    private static CancellationToken Cancel => TestContext.Current.CancellationToken;
+
+    public void Dispose() => Directory.Delete(_folder, recursive: true);
+
+    [Fact]
+    [Trait("Category", "Long")]
+    public async Task The_node_goes_back_to_a_snapshot_reports_what_was_final_and_has_it_proven_again()
+    {
+        Hash256 lost = default;
+        Dictionary<string, string?> settings = new()
+        {
+            ["Silo:Snapshots"] = Path.Combine(_folder, "snapshots"),
+            ["Silo:SnapshotInterval"] = "20s",
+        };
+        List<string> said = await StoppedChain.RunAsync(
+            _folder,
+            async host =>
+            {
+                if (lost.IsZero)
+                {
+                    await StoppedChain.UntilAsync(() => host.Replica.View.Tips.Finalized.Number > 4, host);
+                    await VetoNewestProofAsync(host);
+                    lost = await StoppedChain.ProbeAsync(host, static status => status is TransactionStatus.Finalized);
+                    await StoppedChain.UntilAsync(static () => false, host);
+                }
+
+                await StoppedChain.UntilAsync(
+                    () => host.Replica.FindReport(lost)?.History.Any(static step => step.Broken is not null) == true,
+                    host);
+                await StoppedChain.ProbeAsync(host, static status => status is TransactionStatus.Proven);
+                ProofReader reader = new(host.L1Client, host.Deployment.Genesis.Rollup);
+                Assert.Empty(await reader.ReadVetoesAsync(Cancel));
+                Assert.Null(await reader.FindEndAsync(Cancel));
+                await UntilBookedAsync(host, host.Replica.View.CheckpointedSlot!.Value);
+            },
+            settings,
+            plan: Plan);
+
+        Assert.Contains(said, line => line.StartsWith("starting from the snapshot", StringComparison.Ordinal));
+        Assert.DoesNotContain(said, line => line.Contains("from block 0", StringComparison.Ordinal));
+    }
+
+    /// <summary>The books would otherwise wait until the new chain has passed the revoked numbers.</summary>
+    private static async Task UntilBookedAsync(RollupHost host, ulong slot)
+    {
+        using HttpClient http = new() { BaseAddress = host.Address };
+        using PeriodicTimer timer = new(TimeSpan.FromSeconds(1));
+        JsonElement[] booked = [];
+        while (!booked.Any(one => one.GetProperty("slot").GetUInt64() >= slot))
+        {
+            await timer.WaitForNextTickAsync(Cancel);
+            JsonElement page = JsonElement.Parse(await http.GetStringAsync("/api/v1/books/checkpoints", Cancel));
+            booked = [.. page.GetProperty("items").EnumerateArray()];
+        }
+
+        StoredWatcher watcher = host.Services.GetRequiredService<RollupL1>().Watcher;
+        Assert.All(booked, one => Assert.Equal(
+            watcher.FindCheckpoint(one.GetProperty("number").GetUInt64())?.Posted.Record.Slot,
+            one.GetProperty("slot").GetUInt64()));
+    }
+
+    private async Task VetoNewestProofAsync(RollupHost host)
+    {
+        IL1Signer prover = RollupKeys.LoadOrCreate(Path.Combine(_folder, RollupKeys.FileName), 0).Prover;
+        L1Sender sender = new(
+            host.L1Client, prover, host.Deployment.L1ChainId, TimeSpan.FromMinutes(1), TimeSpan.FromMilliseconds(50),
+            TimeProvider.System);
+
+        // Right after a proof the node does not use that key.
+        RollupL1 l1 = host.Services.GetRequiredService<RollupL1>();
+        ulong good = l1.View!.State.Proven.Number;
+        await StoppedChain.UntilAsync(() => l1.View.State.Proven.Number > good, host);
+        L1Request veto = new(host.Deployment.Genesis.Rollup, ProofCalls.Veto(good + 1));
+        Assert.IsType<SenderOutcome.Mined>(await sender.SendAsync(veto, Cancel));
+    }
+}

@@ -1,0 +1,122 @@
+using Cloud.Protocol.Messages;
+using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Contracts;
+using Cloud.Settlement.Proving;
+using Cloud.Settlement.Tests.Support;
+using Cloud.Settlement.Withdrawals;
+
+namespace Cloud.Settlement.Tests.Contracts;
+
+/// <summary>After a veto that stands, the chain goes on from the last good proof.</summary>
+[Collection(AnvilCollection.Name)]
+[Trait("Category", "EndToEnd")]
+public sealed class RevocationTests(Anvil anvil)
+{
+    [Fact]
+    public async Task A_forged_withdrawal_is_never_paid_although_a_good_checkpoint_gets_its_number()
+    {
+        TestPortal portal = await TestPortal.StartAsync(anvil);
+        Withdrawal early = TestPortal.Of(0, await portal.AccountAsync("receiver"), 10);
+        Withdrawal forged = TestPortal.Of(1, await portal.AccountAsync("thief"), 900);
+        Withdrawal late = TestPortal.Of(1, early.Target, 20);
+        TestPortal.State good = await portal.ProveStateAsync(10, early);
+        TestPortal.State bad = await portal.ProveStateAsync(20, early, forged, late);
+        Bytes[] proofs =
+            [good.Propose(), good.Prove(early, 0), bad.Propose(), bad.Prove(forged, 1), bad.Prove(late, 1)];
+        foreach (Bytes call in proofs)
+        {
+            await portal.SendAsync(call);
+        }
+
+        await VetoAsync(portal, bad);
+        await portal.RevokeAsync(good.Number);
+        TestPortal.State next = await portal.ProveStateAsync(11, early, late);
+        await portal.WaitAsync(TestPortal.Challenge);
+
+        Assert.Equal(bad.Number, next.Number);
+        Assert.Equal("WithdrawalNotProven", (await portal.ErrorAsync(PortalCalls.Deliver(forged))).Name);
+        Assert.Equal("OutputMismatch", (await portal.ErrorAsync(bad.Prove(forged, 1))).Name);
+        Assert.Equal("CheckpointNotProven", (await portal.ErrorAsync(bad.Propose())).Name);
+        await portal.SendAsync(PortalCalls.Deliver(early));
+        await portal.SendAsync(next.Propose());
+        Assert.Equal(new WithdrawalStage.Provable(1), await portal.StageAsync(late, 11));
+        await portal.SendAsync(next.Prove(late, 1));
+        await portal.WaitAsync(TestPortal.Delay);
+        await portal.SendAsync(PortalCalls.Deliver(late));
+        Assert.Equal(970UL, await portal.BalanceAsync(portal.Address));
+    }
+
+    [Fact]
+    public async Task It_needs_a_veto_as_old_as_the_close_delay_and_comes_before_the_close()
+    {
+        TestPortal portal = await TestPortal.StartAsync(anvil);
+        (TestPortal.State good, TestRollup rollup) = (await portal.ProveStateAsync(10), portal.Rollup);
+        TestPortal.State bad = await portal.ProveStateAsync(20);
+        Bytes revoke = ProofCalls.Revoke(good.Record);
+        Assert.Equal("NothingToRevoke", await rollup.ErrorOfAsync(revoke));
+        await portal.AsVerifierAsync(ProofCalls.Veto(bad.Number));
+        await portal.WaitAsync(TestPortal.CloseDelay - 1);
+        Assert.Equal("ChainAlive", await rollup.ErrorOfAsync(revoke));
+
+        await portal.WaitAsync(1);
+        Assert.Equal("ChainAlive", await rollup.ErrorOfAsync(RollupCalls.Close()));
+        Assert.Equal("CheckpointMismatch", await rollup.ErrorOfAsync(ProofCalls.Revoke(bad.Record)));
+        Assert.Equal("OnlyRollup", (await portal.ErrorAsync(PortalCalls.Query("deleteVetoedOutputs"))).Name);
+        Assert.Null(await rollup.ErrorOfAsync(revoke));
+    }
+
+    [Theory]
+    [InlineData(false, "NothingToRevoke", 0U)]
+    [InlineData(true, "MessageOverdue", TestPortal.CloseDelay)]
+    public async Task False_proofs_cannot_put_a_forced_withdrawal_off_twice(bool provesOne, string error, uint wait)
+    {
+        TestPortal portal = await TestPortal.StartAsync(anvil);
+        TestPortal.State good = await portal.ProveStateAsync(10);
+        await VetoAsync(portal, await portal.ProveStateAsync(20));
+        await portal.Rollup.SendAsync(RollupCalls.Deposit(Anvil.Rich, 30_000, []));
+        await portal.RevokeAsync(good.Number);
+        good = provesOne ? await portal.ProveStateAsync(11) : good;
+        await VetoAsync(portal, await portal.ProveStateAsync(30));
+
+        Assert.Equal(error, await portal.Rollup.ErrorOfAsync(ProofCalls.Revoke(good.Record)));
+        await portal.WaitAsync(wait + 1);
+        await portal.Rollup.SendAsync(RollupCalls.Close());
+        await portal.SendAsync(good.Claim(await portal.AccountAsync("receiver")));
+    }
+
+    [Fact]
+    public async Task No_proof_shares_its_time_by_which_the_portal_tells_old_withdrawals_from_new_ones()
+    {
+        TestPortal portal = await TestPortal.StartAsync(anvil);
+        TestRollup rollup = portal.Rollup;
+        await VetoAsync(portal, await portal.ProveStateAsync(10));
+        ulong slot = (await rollup.NumberAsync("currentSlot")).U0 + 1;
+        await rollup.SetUpAtAsync(slot);
+        rollup.Records.RemoveAt(1);
+        CheckpointHeader header = rollup.Header(slot);
+        Bytes[] calls = [ProofCalls.Revoke(rollup.Tip), rollup.ProposeData(header, Sidecars.One)];
+        rollup.Remember(header, Sidecars.One);
+
+        Bytes all = RollupCalls.Multicall([.. calls, rollup.SubmitProof(1, rollup.Tip, null, [])]);
+        Assert.Equal("JustRevoked", (await rollup.RevertAsync(all, sidecar: Sidecars.One)).Name);
+    }
+
+    [Fact]
+    public async Task Users_get_the_whole_governance_delay_again()
+    {
+        TestPortal portal = await TestPortal.StartAsync(anvil);
+        TestPortal.State good = await portal.ProveStateAsync(10);
+        await VetoAsync(portal, await portal.ProveStateAsync(20));
+        await portal.Rollup.SendAsync(ProofCalls.Revoke(good.Record));
+        await portal.WaitAsync(portal.Rollup.Parameters.GovernanceDelay);
+        Assert.False(await portal.Rollup.IsAsync("usersCanLeave"));
+        await portal.WaitAsync(1);
+        Assert.True(await portal.Rollup.IsAsync("usersCanLeave"));
+    }
+
+    private static async Task VetoAsync(TestPortal portal, TestPortal.State state)
+    {
+        await portal.AsVerifierAsync(ProofCalls.Veto(state.Number));
+        await portal.WaitAsync(TestPortal.CloseDelay);
+    }
+}
