@@ -47,7 +47,7 @@ internal sealed class PublisherGrain(
     {
         if (IsOwn)
         {
-            presence.Set(true);
+            presence.Join();
             if (former.State.Pending.Count > 0)
             {
                 FormerPublications publications = new(
@@ -63,7 +63,7 @@ internal sealed class PublisherGrain(
     {
         if (IsOwn)
         {
-            presence.Set(false);
+            presence.Leave();
         }
 
         await _stopped.CancelAsync();

@@ -85,15 +85,13 @@ internal sealed partial class ValidatorGrain(
                 transport.Signing, logger);
             _member = node.NewMember(_self, _ledger);
             _voter = options.Mode == AttestationMode.Fisherman ? null : node.NewVoter(_self, _ledger);
-            if (keys.Find(_self) is { } key)
+            if (keys.Find(_self) is { } key && node.Batches is { } batches && options.Mode != AttestationMode.Fisherman)
             {
-                node.Residents.Join(_self, validators.Find(_self));
-                if (node.Batches is { } batches && options.Mode != AttestationMode.Fisherman)
-                {
-                    _batchSigner = node.NewBatchSigner(batches, _ledger, key);
-                    batches.Join(_self, _batchProducer = node.NewBatchProducer(batches, _ledger, _self));
-                }
+                _batchSigner = node.NewBatchSigner(batches, _ledger, key);
+                _batchProducer = node.NewBatchProducer(batches, _ledger, _self);
             }
+
+            JoinSilo();
         }
 
         return Task.CompletedTask;
@@ -125,6 +123,12 @@ internal sealed partial class ValidatorGrain(
 
     public async Task<ValidatorView> Wake(ulong slot)
     {
+        // A duplicate activation that ends in this silo takes the key off its list. The heartbeat then wakes the key.
+        if (!node.Residents.Validators.ContainsKey(_self))
+        {
+            JoinSilo();
+        }
+
         bool canSign = _hasKey;
         if (!canSign && _isValidator && keys.Find(_self) is not null)
         {
@@ -311,6 +315,20 @@ internal sealed partial class ValidatorGrain(
 
     private static BatchSignature ToReply(BatchAnswer answer) =>
         answer.Refusal is { } refusal ? BatchSignature.Of(refusal) : new(answer.Signature, answer.Share);
+
+    /// <summary>Has the silo ask this validator for votes, attestations and batches, if it can sign.</summary>
+    private void JoinSilo()
+    {
+        if (_hasKey)
+        {
+            node.Residents.Join(_self, validators.Find(_self));
+        }
+
+        if (_batchProducer is not null)
+        {
+            node.Batches!.Join(_self, _batchProducer);
+        }
+    }
 
     /// <summary>The reply of a grain whose key names no validator of this rollup.</summary>
     private Task<AttestReply<T>> Stranger<T>(ulong slot, uint chunk)

@@ -111,6 +111,9 @@ public sealed class SimulationContext
         return activation is not null;
     }
 
+    /// <summary>The activation of a grain that the directory knows; null if there is none.</summary>
+    internal IGrainContext? FindActivation(IAddressable grain) => _run.FindActivation(grain.GetGrainId());
+
     /// <summary>Lets a silo die.</summary>
     /// <param name="silo">The silo.</param>
     public void Kill(SimulatedSilo silo) => _run.KillSilo(silo);

@@ -4,6 +4,7 @@ using Cloud.Grains.Interfaces.Chunks;
 using Cloud.Grains.Interfaces.Feed;
 using Cloud.Grains.Interfaces.Publishing;
 using Cloud.Grains.Interfaces.Validators;
+using Cloud.Grains.Publishing;
 using Cloud.Grains.State;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
@@ -270,6 +271,44 @@ public sealed class TransportScenarios
             await pipeline.Until(() => (Hosted(0), Hosted(1), Hosted(2)) == (3, 3, 3), TimeSpan.FromMinutes(2));
         },
         Clustered with { Validators = 9 });
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void The_chain_goes_on_when_a_duplicate_activation_ends_in_the_same_silo(bool ofPublisher) =>
+        PipelineTest.Run(
+            async pipeline =>
+            {
+                pipeline.Load(12);
+                await pipeline.UntilSlot(1);
+                if (ofPublisher)
+                {
+                    await Replace(pipeline.Grains.Publisher(), pipeline.Grains.Publisher().Wake);
+                }
+                else
+                {
+                    foreach (Address key in pipeline.Validators)
+                    {
+                        IValidatorGrain validator = pipeline.Grains.Validator(key);
+                        await Replace(validator, () => validator.Wake(1));
+                    }
+                }
+
+                await pipeline.UntilSlot(2);
+                Assert.Equal(pipeline.Validators.Order(), pipeline.Node(0).Validators);
+                Assert.True(pipeline.Context.Silos[0].Services.GetRequiredService<PublisherPresence>().IsHere);
+                await pipeline.SettleAsync();
+
+                async Task Replace(IAddressable grain, Func<Task> wake)
+                {
+                    IGrainContext first = pipeline.Context.FindActivation(grain)!;
+                    pipeline.Context.Split(grain);
+                    await wake();
+                    Assert.NotNull(pipeline.Context.FindActivation(grain));
+                    first.Deactivate(new DeactivationReason(DeactivationReasonCode.DuplicateActivation, "replaced"));
+                }
+            },
+            Local);
 
     /// <summary>Waits until slot 3 is being built, by when the silos have known each other for over 30 s.</summary>
     private static async Task<SimulatedSilo> BuilderOfSlot3(SimulatedPipeline pipeline)
