@@ -23,6 +23,7 @@ internal sealed class GossipDelivery(
     IHandover handover,
     PeerBatchVotes batchVotes,
     OfferAnswers offers,
+    GossipPool pool,
     RollupSettings rollup,
     ILocal<IImportingReplica> replica,
     IChunkTallies chunkTallies,
@@ -95,6 +96,12 @@ internal sealed class GossipDelivery(
         {
             case ChunkProposal proposal when IsTimely(slot):
                 return chunkTallies.Propose(slot, chunk, handover.ForTally(proposal));
+            case ChunkProposal when pool.At<ChunkProposal>(items[0].Key) is [var first, var second, ..]:
+                // No tally takes a late chunk, but beside another one it still proves the fault.
+                slasher.Report(new Evidence.Equivocation(
+                    rollup.Context, first.Header.Statement.Duty,
+                    first.Header.Hash, first.Signature, second.Header.Hash, second.Signature));
+                return Task.CompletedTask;
             case FlashblockVote { BlockHash: var block }:
                 return chunkTallies.Attest(
                     slot, chunk, index, block, [.. messages.Cast<FlashblockVote>().Select(static vote => vote.Signed)]);

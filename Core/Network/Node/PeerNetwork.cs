@@ -102,7 +102,7 @@ internal sealed class PeerNetwork : IFrameHandler
         _newDelivery = (receiver, handover) => new GossipDelivery(
             receiver, handover, BatchVotes,
             new OfferAnswers(receiver, residents, keys, committees, Gossip, Pool, requests, scope),
-            rollup, replica, own.ChunkTallies, own.SlotTallies, own.Slasher, scope);
+            Pool, rollup, replica, own.ChunkTallies, own.SlotTallies, own.Slasher, scope);
     }
 
     internal PeerRouter Router { get; }

@@ -142,10 +142,18 @@ public sealed class FollowerTests : IAsyncLifetime
         // From here on the operator sends nothing to L1.
         await using RollupHost tower = await RollupHost.StartAsync(options, Token);
         _founder.L1Faults!.IsUnavailable = true;
-        Hash256 hash = await SendAsync(tower);
         using StrangerLink stranger = new(Token);
         await stranger.OpenAsync(tower.Address);
-        ChunkProposal chunk = await stranger.ReceiveChunkAsync();
+        Hash256 hash = await SendAsync(tower);
+
+        // A tower that has just started also relays chunks that gossip is about to forget.
+        ChunkProposal chunk;
+        do
+        {
+            chunk = await stranger.ReceiveChunkAsync();
+        }
+        while (!chunk.Header.Transactions.Contains(hash));
+
         ChunkHeader twin = chunk.Header.WithLast(!chunk.Header.IsLast);
         await tower.Replica.WaitForAsync<TransactionStatus.Attested>(hash, Token);
         RollupKeys keys = RollupKeys.LoadOrCreate(Path.Combine(_founder.DataFolder, RollupKeys.FileName), 0);

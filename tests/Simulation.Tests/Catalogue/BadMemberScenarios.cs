@@ -1,7 +1,9 @@
+using Cloud.Grains.Interfaces.Faults;
 using Cloud.Grains.Interfaces.Feed;
 using Cloud.Grains.Interfaces.Slots;
 using Cloud.Network.Gossiping;
 using Cloud.Protocol.Crypto;
+using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Voting;
 using Cloud.Simulation.Peering;
@@ -37,6 +39,27 @@ public sealed class BadMemberScenarios
     [Fact]
     public void Votes_in_the_running_slot_fill_two_places_in_each_view() =>
         Run(room: 16, static (pipeline, bad) => BallotsIn(pipeline, bad, Slot));
+
+    [Fact]
+    public void A_second_chunk_that_comes_after_its_slot_is_evidence_all_the_same() => PipelineTest.Run(
+        static async pipeline =>
+        {
+            Address bad = pipeline.ProposerOf(Slot);
+            pipeline.Invariants.Misbehaving.Add(bad);
+            pipeline.Load(2);
+            await pipeline.UntilSlot(Slot);
+            ChunkProposal twin = ForgedChunks.OnHead(pipeline, Slot, static one => one with { StateRoot = default });
+            await pipeline.UntilSlot(Slot + 3);
+            int witness = (pipeline.HomeOf(bad) + 1) % pipeline.Setup.Silos;
+            (await ScriptedPeer.ConnectAsync(pipeline, witness, bad)).Gossip(twin);
+            await pipeline.UntilSlot(Slot + 4);
+
+            FaultView[] faults = [];
+            await pipeline.Context.Start(
+                "a reader", witness, async () => faults = [.. await pipeline.Grains.Slasher().Faults()]);
+            Assert.Equal([(bad, Slot)], faults.Select(static fault => (fault.Offender, fault.Slot)));
+        },
+        Installations.Of(new PeerLayout()));
 
     /// <summary>Stand-ins can tell that a chain is to be given up, and a quorum has to agree on that.</summary>
     [Fact]
