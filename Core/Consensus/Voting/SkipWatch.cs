@@ -25,7 +25,7 @@ internal sealed class SkipWatch(ILocal<IVotingReplica> replica, ICommittees comm
     internal async Task TakeAsync(Address member, Skip skip)
     {
         List<Skip> known = _skips.GetValueOrDefault(member) ?? [];
-        if (skip.Range.IsStandIn || known.Exists(one => one.Range.Covers(skip.Range.From, skip.Range.To)))
+        if (!skip.Range.IsSlashable || known.Exists(one => one.Range.Covers(skip.Range.From, skip.Range.To)))
         {
             return;
         }

@@ -8,7 +8,7 @@ namespace Cloud.Protocol.Messages;
 /// <param name="Slot">Slot of the first view.</param>
 /// <param name="Index">Index of the first view.</param>
 /// <param name="ToSlot">The last slot.</param>
-/// <param name="Signature">Its signature. That of a stand-in recovers to another key.</param>
+/// <param name="Signature">Its signature. That of a stand-in or an unbonded skip recovers to another key.</param>
 internal sealed record SignedSkip(ulong Slot, uint Index, ulong ToSlot, Signature Signature)
 {
     private const int Word = Hash256.Length;
@@ -17,12 +17,16 @@ internal sealed record SignedSkip(ulong Slot, uint Index, ulong ToSlot, Signatur
 
     private static readonly Hash256 StandInType = Keccak256.Hash("StandIn(uint64 slot,uint32 index,uint64 toSlot)"u8);
 
-    /// <summary>What a member signs for a skip, or for a stand-in.</summary>
-    internal static TypedMessage MessageOf(SigningContext context, ulong slot, uint index, ulong toSlot, bool isStandIn)
+    private static readonly Hash256 UnbondedType =
+        Keccak256.Hash("UnbondedSkip(uint64 slot,uint32 index,uint64 toSlot)"u8);
+
+    /// <summary>What a member signs for a skip, or for a stand-in. The contract knows only the bonded skip.</summary>
+    internal static TypedMessage MessageOf(
+        SigningContext context, ulong slot, uint index, ulong toSlot, bool isStandIn, bool isUnbonded = false)
     {
         Span<byte> encoded = stackalloc byte[4 * Word];
         encoded.Clear();
-        (isStandIn ? StandInType : SkipType).CopyTo(encoded);
+        (isStandIn ? StandInType : isUnbonded ? UnbondedType : SkipType).CopyTo(encoded);
         BinaryPrimitives.WriteUInt64BigEndian(encoded[((2 * Word) - sizeof(ulong))..], slot);
         BinaryPrimitives.WriteUInt64BigEndian(encoded[((3 * Word) - sizeof(ulong))..], index);
         BinaryPrimitives.WriteUInt64BigEndian(encoded[((4 * Word) - sizeof(ulong))..], toSlot);

@@ -36,6 +36,9 @@ internal sealed record Situation(ConsensusTimetable Timetable, ulong SlotsPerEpo
     /// <summary>The slot that was being built when the node began to listen.</summary>
     internal ulong ListensSince { get; init; }
 
+    /// <summary>The first slot in which no earlier process can have signed, since keys sign one slot ahead.</summary>
+    internal ulong FirstAfterStart => ListensSince + 2;
+
     /// <summary>Whether the node has yet to catch up with L1 since its start, so that its anchor may be old.</summary>
     internal bool IsSyncing { get; init; }
 

@@ -19,7 +19,7 @@ internal sealed record Skip(SigningContext Context, SkipRange Range, Signature S
     {
         FieldReader fields = outer.Message(Kind, out SigningContext context);
         ViewId from = new(fields.UInt64("slot"), fields.UInt32("index"));
-        SkipRange range = new(from, fields.UInt64("toSlot"), fields.Boolean("standIn"));
+        SkipRange range = new(from, fields.UInt64("toSlot"), fields.Boolean("standIn"), fields.Boolean("unbonded"));
         Signature signature = fields.Signature("signature");
         fields.End("message");
         return fields.Failed ? null : new Skip(context, range, signature);
@@ -32,6 +32,7 @@ internal sealed record Skip(SigningContext Context, SkipRange Range, Signature S
         writer.Write((ulong)Range.From.Index);
         writer.Write(Range.To);
         writer.Write(Range.IsStandIn ? 1UL : 0UL);
+        writer.Write(Range.IsUnbonded ? 1UL : 0UL);
         writer.Write(Signature);
         writer.EndList(message);
     }

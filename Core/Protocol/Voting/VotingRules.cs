@@ -23,7 +23,7 @@ internal sealed class VotingRules(Address self, VotingState stored, Situation no
     /// <remarks>A database that was deleted looks like a new key's. A new key has no seat that soon.</remarks>
     private VotingState State { get; } = !stored.IsEmpty || now.Chain.Anchor.NextSlot == 0 ? stored
         : now.Chain.Anchor.NextSlot > now.ListensSince ? stored.AsUsed()
-        : stored.AsUsed() with { UnknownBefore = Math.Max(stored.UnknownBefore, now.ListensSince + 2) };
+        : stored.AsUsed() with { UnknownBefore = Math.Max(stored.UnknownBefore, now.FirstAfterStart) };
 
     private ChainStanding Chain => now.Chain;
 
@@ -162,10 +162,12 @@ internal sealed class VotingRules(Address self, VotingState stored, Situation no
             && IsJustified(offer))
         .MaxBy(static offer => offer.View);
 
-    // Rule 5: the node has stored the certificate. Committing the newest one commits all that it extends.
+    // Rule 5: the node has stored the certificate. Committing the newest one commits all that it extends. An overdue
+    // slot is left to a later commit, because an old copy of the database would not know of the key's skip.
     private Proposal? FindCommit() => Chain.Views.Newest is { IsCommit: false, Proposal: var certified }
-        && now.IsMember(self, certified.View.Slot) && !(MayBeOldCopy && certified.View.Slot < now.OverdueBefore)
-        && ((certified.View >= State.Uncommitted && certified.View.Slot >= State.SkippedBefore)
+        && now.IsMember(self, certified.View.Slot)
+        && ((certified.View >= State.Uncommitted && certified.View.Slot >= State.SkippedBefore
+                && certified.View.Slot >= now.OverdueBefore)
             || StatementOf(certified, AttestationKind.Commit) == State.Committed)
         ? certified
         : null;
@@ -173,12 +175,12 @@ internal sealed class VotingRules(Address self, VotingState stored, Situation no
     // Rule 6: one range above the member's commits, up to the newest slot that is due and has this member.
     private SkipRange? FindSkip(ViewId uncommitted)
     {
-        // An old copy of a database lacks commits, and a skip of one costs stake. Below the anchor none is needed.
-        ulong floor = Math.Max(Chain.Anchor.NextSlot, MayBeOldCopy ? now.ListensSince + 2 : 0);
+        // An old copy of a database lacks commits, and no process can rule out that it has started on one.
+        ulong floor = Math.Max(Chain.Anchor.NextSlot, MayBeOldCopy ? now.FirstAfterStart : 0);
         ViewId from = ViewId.Max(uncommitted, new ViewId(floor, 0));
         ulong before = Math.Max(FindSkipsDue(), State.SkippedBefore);
         return FindLastSeat(Math.Max(now.Undecided.Slot, from.Slot), before) is { } to
-            ? new SkipRange(from, to, IsStandIn: false)
+            ? new SkipRange(from, to, IsStandIn: false, IsUnbonded: from.Slot < now.FirstAfterStart)
             : null;
     }
 

@@ -5,7 +5,7 @@ namespace Cloud.Protocol.Tests.Voting;
 /// <summary>Visits all that one honest member signs while the other three sign everything.</summary>
 /// <remarks>
 /// Each of four views has two rival proposals. In a step the member is shown any certificate, any proposal and any
-/// time, or its key is restored.
+/// time. Or its key is restored, or it starts on an old copy of its database once all that it has signed is overdue.
 /// </remarks>
 internal sealed class MemberSearch
 {
@@ -15,7 +15,7 @@ internal sealed class MemberSearch
     private readonly SmallRollup _rollup = new();
     private readonly List<Proposal> _proposals = [];
     private readonly List<Situation> _situations = [];
-    private readonly Dictionary<VotingState, Signed[]> _decisions = [];
+    private readonly Dictionary<(VotingState, ulong), Signed[]> _decisions = [];
 
     private MemberSearch()
     {
@@ -69,11 +69,16 @@ internal sealed class MemberSearch
             // A restored key knows only a slot above all that it has signed.
             int all = past.Votes | past.Commits | past.Skips;
             IEnumerable<Signed> restores = Enumerable.Range(1, Slots).Where(slot => all >> (2 * Chunks * slot) == 0)
-                .Select(static slot => new Signed(VotingState.New with { UnknownBefore = (ulong)slot }, 0, 0, 0));
-            foreach (Signed step in DecisionsOf(past.State).Concat(restores))
+                .SelectMany(static slot => (Signed[])
+                [
+                    new(VotingState.New with { UnknownBefore = (ulong)slot }, 0, 0, 0),
+                    new(VotingState.New, 0, 0, 0, CopiedAt: (ulong)slot),
+                ]);
+            foreach (Signed step in DecisionsOf((past.State, past.CopiedAt)).Concat(restores))
             {
                 Signed next = new(
-                    step.State, past.Votes | step.Votes, past.Commits | step.Commits, past.Skips | step.Skips);
+                    step.State, past.Votes | step.Votes, past.Commits | step.Commits, past.Skips | step.Skips,
+                    step.CopiedAt);
                 if (seen.Add(next))
                 {
                     open.Enqueue(next);
@@ -84,16 +89,21 @@ internal sealed class MemberSearch
         return null;
     }
 
-    private Signed[] DecisionsOf(VotingState state) => _decisions.GetValueOrDefault(state) ?? (_decisions[state] =
-    [
-        .. _situations.Select(now => _rollup.Decide(state, now))
-            .Select(decision => new Signed(
-                decision.Store,
-                SetOf(proposal => proposal == decision.Vote),
-                SetOf(proposal => proposal == decision.Commit),
-                SetOf(proposal => decision.Skip?.Covers(proposal.View, proposal.View.Slot) == true)))
-            .Distinct(),
-    ]);
+    /// <summary>An unbonded skip counts too, unless the member has started on a copy.</summary>
+    private Signed[] DecisionsOf((VotingState State, ulong CopiedAt) member) =>
+        _decisions.GetValueOrDefault(member) ?? (_decisions[member] =
+        [
+            .. _situations.Where(now => now.OverdueBefore >= member.CopiedAt)
+                .Select(now => _rollup.Decide(member.State, now with { ListensSince = member.CopiedAt }))
+                .Select(decision => new Signed(
+                    decision.Store,
+                    SetOf(proposal => proposal == decision.Vote),
+                    SetOf(proposal => proposal == decision.Commit),
+                    SetOf(proposal => decision.Skip is { } skip && (skip.IsSlashable || member.CopiedAt == 0)
+                        && skip.Covers(proposal.View, proposal.View.Slot)),
+                    member.CopiedAt))
+                .Distinct(),
+        ]);
 
     private int SetOf(Func<Proposal, bool> isIn) => _proposals.Select((one, i) => isIn(one) ? 1 << i : 0).Sum();
 
@@ -101,5 +111,5 @@ internal sealed class MemberSearch
         string.Join(", ", _proposals.Where((_, i) => (set >> i) % 2 == 1).Select(_rollup.Describe));
 
     /// <summary>What a member has stored, and the proposals that its signatures cover, with a bit for each.</summary>
-    private readonly record struct Signed(VotingState State, int Votes, int Commits, int Skips);
+    private readonly record struct Signed(VotingState State, int Votes, int Commits, int Skips, ulong CopiedAt = 0);
 }

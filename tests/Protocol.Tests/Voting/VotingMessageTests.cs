@@ -65,11 +65,12 @@ public sealed class VotingMessageTests
     }
 
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void A_skip_survives_its_encoding(bool isStandIn)
+    [InlineData(false, false)]
+    [InlineData(false, true)]
+    [InlineData(true, false)]
+    public void A_skip_survives_its_encoding(bool isStandIn, bool isUnbonded)
     {
-        Skip skip = new(Context, new SkipRange(new ViewId(5, 2), 9, isStandIn), Signed);
+        Skip skip = new(Context, new SkipRange(new ViewId(5, 2), 9, isStandIn, isUnbonded), Signed);
         Assert.Equal(skip, Assert.IsType<Decoded<Skip>.Ok>(Skip.Decode(skip.Encode())).Value);
     }
 
@@ -80,7 +81,7 @@ public sealed class VotingMessageTests
         SkipRange[] ranges =
         [
             range, range with { From = new ViewId(2, 5) }, range with { From = new ViewId(5, 3) },
-            range with { To = 10 }, range with { IsStandIn = true },
+            range with { To = 10 }, range with { IsStandIn = true }, range with { IsUnbonded = true },
         ];
         Assert.Distinct(ranges.Select(static one => one.MessageOf(Context).Digest));
     }
@@ -144,6 +145,6 @@ public sealed class VotingMessageTests
         Assert.InRange(new Skip(Context, range, Signed).Encode().Length, 0, 128);
         Assert.True(book.AreSkipped(committee, new ViewId(7, 1), Billion));
         Assert.False(book.AreSkipped(committee, new ViewId(7, 1), Billion + 1));
-        Assert.Equal(range with { To = 2 }, decision.Skip);
+        Assert.Equal(range with { To = 2, IsUnbonded = true }, decision.Skip);
     }
 }

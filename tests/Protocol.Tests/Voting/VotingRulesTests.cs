@@ -129,7 +129,9 @@ public sealed class VotingRulesTests
             Skips = SkipBook.Empty.With(_rollup.Committee.Members[^1], new SkipRange(default, 3, IsStandIn: false)),
         };
 
-        Assert.Equal(new SkipRange(new ViewId(2, 0), 3, IsStandIn: false), _rollup.Decide(VotingState.New, now).Skip);
+        Assert.Equal(
+            new SkipRange(new ViewId(2, 0), 3, IsStandIn: false, IsUnbonded: true),
+            _rollup.Decide(VotingState.New, now).Skip);
     }
 
     [Fact]
@@ -146,7 +148,23 @@ public sealed class VotingRulesTests
     }
 
     [Theory]
-    [InlineData(false, 9UL, true)]
+    [InlineData(0UL, true)]
+    [InlineData(1UL, false)]
+    public void A_skip_can_cost_stake_only_if_no_earlier_process_can_have_signed_in_its_range(ulong start, bool costs)
+    {
+        Situation now = _rollup.Start with
+        {
+            Chain = new ChainStanding { Anchor = _rollup.LandmarkOf("1a") },
+            Building = 9,
+            OverdueBefore = 9,
+            Skips = _rollup.SkipsOf(1),
+            ListensSince = start,
+        };
+        Assert.Equal(costs, _rollup.Decide(VotingState.New.AsUsed(), now).Skip?.IsSlashable);
+    }
+
+    [Theory]
+    [InlineData(false, 9UL, false)]
     [InlineData(true, 1UL, true)]
     [InlineData(true, 9UL, false)]
     public void A_database_that_may_be_an_old_copy_commits_nothing_that_it_may_have_skipped(

@@ -49,6 +49,7 @@ public sealed class SkippedCommitContractTests(Anvil anvil)
         Assert.Null(await rollup.ErrorOfAsync(Slash(rollup, 7, uint.MaxValue)));
         Bytes[] others =
         [
+            Slash(rollup, 6, 0, isUnbonded: true),
             Slash(rollup, 6, 0, isStandIn: true), Slash(rollup, 6, 0, kind: AttestationKind.Vote),
             Slash(rollup, 6, 0, committer: rollup.ValidatorKeys[1]),
         ];
@@ -73,7 +74,7 @@ public sealed class SkippedCommitContractTests(Anvil anvil)
     }
 
     private static Bytes Slash(
-        TestRollup rollup, ulong slot, uint index, uint from = 2, bool isStandIn = false,
+        TestRollup rollup, ulong slot, uint index, uint from = 2, bool isStandIn = false, bool isUnbonded = false,
         AttestationKind kind = AttestationKind.Commit, byte[]? committer = null)
     {
         Hash256 chunk = Keccak256.Hash([1]);
@@ -81,7 +82,7 @@ public sealed class SkippedCommitContractTests(Anvil anvil)
         CompactSignature committed =
             CompactSignature.From(Secp256k1.Sign(committer ?? Member, rollup.Domains.Digest(commit)));
         CompactSignature skipped = CompactSignature.From(
-            Secp256k1.Sign(Member, SignedSkip.MessageOf(rollup.Context, 5, from, 7, isStandIn).Digest));
+            Secp256k1.Sign(Member, SignedSkip.MessageOf(rollup.Context, 5, from, 7, isStandIn, isUnbonded).Digest));
         Bytes evidence = new AbiTuple()
             .Add(slot).Add(index).Add(Anvil.Rich).Add(RollupCalls.Encode(new EquivocatingMessage(chunk, committed)))
             .Add(new AbiTuple().Add(5UL).Add(from).Add(7UL).Add(skipped.R).Add(skipped.Vs))

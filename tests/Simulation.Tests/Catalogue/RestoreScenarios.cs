@@ -3,6 +3,7 @@ using Cloud.Grains.Interfaces.Validators;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Signing;
+using Cloud.Simulation.Peering;
 using Cloud.Simulation.Pipeline;
 using Cloud.Simulation.Tests.Support;
 
@@ -82,6 +83,39 @@ public sealed class RestoreScenarios
             Assert.Contains(pipeline.Landed(), static landed => landed.Header.Slot >= 8);
         },
         Setup);
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_member_that_starts_on_an_old_copy_loses_no_stake_for_skipping_its_forgotten_commit(bool isL1Away) =>
+        PipelineTest.Run(
+            async pipeline =>
+            {
+                const ulong Open = 6;
+                int proposer = pipeline.ProposerHome(Open);
+                Address key = pipeline.Validators.First(one => pipeline.HomeOf(one) != proposer);
+                pipeline.Load(2);
+                await pipeline.UntilSlot(Open - 1);
+                pipeline.Restores.Backup();
+
+                // The slot stays open, and the chain needs this member's skip.
+                await pipeline.Until(() => pipeline.Replicas.Values.All(
+                    static replica => replica.View.Views.NewestCommit?.View.Slot == Open));
+                Assert.Contains(pipeline.Signed, one =>
+                    one.Validator == key && one.Duty is { Slot: Open, Attestation: AttestationKind.Commit });
+                pipeline.Kill(proposer);
+                pipeline.Kill(pipeline.HomeOf(key));
+                pipeline.Restores.CopyBack(key, backup: 1);
+                await pipeline.UntilSlot(Open + 3);
+                pipeline.L1.IsUnreachable = isL1Away;
+                await pipeline.Restart(pipeline.HomeOf(key));
+                await pipeline.UntilSlot(Open + 6);
+                pipeline.L1.IsUnreachable = false;
+
+                await pipeline.Until(() => pipeline.Landed().Any(static landed => landed.Header.Slot > Open + 3));
+                Assert.Contains(pipeline.Landed(), static landed => landed.Header.Slot == Open);
+            },
+            Installations.Of(new PeerLayout()));
 
     [Fact]
     public void After_an_import_a_key_sits_out_the_slots_that_it_may_have_signed_since_the_export() => PipelineTest.Run(

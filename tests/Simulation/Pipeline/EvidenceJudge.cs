@@ -15,7 +15,7 @@ namespace Cloud.Simulation.Pipeline;
 internal sealed class EvidenceJudge(SigningDomains domains, int chunks)
 {
     private readonly Dictionary<Address, Key> _keys = [];
-    private readonly Dictionary<Hash256, ViewId> _skipsFrom = [];
+    private readonly Dictionary<Hash256, SkipRange> _ranges = [];
     private readonly Dictionary<Hash256, CheckpointHeader> _headers = [];
 
     // A signer shows only digests: these are those of attestations and lock votes.
@@ -31,6 +31,9 @@ internal sealed class EvidenceJudge(SigningDomains domains, int chunks)
     /// Whether a commit and a skip of its view count. Off only to see the next effect of a planted defect.
     /// </summary>
     internal bool JudgesSkips { get; set; } = true;
+
+    /// <summary>Keys that have started on an old copy. Any other must keep its unbonded skips too.</summary>
+    internal HashSet<Address> OldCopies { get; } = [];
 
     internal void Learn(CheckpointHeader header)
     {
@@ -103,16 +106,19 @@ internal sealed class EvidenceJudge(SigningDomains domains, int chunks)
         }
 
         Pairs++;
-        if (!_skipsFrom.TryGetValue(skip.Digest, out ViewId from))
+        if (!_ranges.TryGetValue(skip.Digest, out SkipRange range))
         {
             // The commit below it may have been stored and never signed. A view that is not found counts as genesis.
-            from = _skipsFrom[skip.Digest] = Enumerable.Range(0, ((int)skip.To + 1) * (chunks + 1)).Reverse()
+            range = _ranges[skip.Digest] = Enumerable.Range(0, ((int)skip.To + 1) * (chunks + 1)).Reverse()
                 .Select(view => new ViewId((ulong)(view / (chunks + 1)), (uint)(view % (chunks + 1))))
-                .FirstOrDefault(one =>
-                    new SkipRange(one, skip.To, IsStandIn: false).MessageOf(domains.Context).Digest == skip.Digest);
+                .Select(from => new SkipRange(from, skip.To, IsStandIn: false))
+                .SelectMany(static one => (SkipRange[])[one, one with { IsUnbonded = true }])
+                .FirstOrDefault(one => one.MessageOf(domains.Context).Digest == skip.Digest);
         }
 
-        return from <= commit ? $"8: {validator} commits {commit}, and skips from {from} to slot {skip.To}" : null;
+        return range.From <= commit && !(range.IsUnbonded && OldCopies.Contains(validator))
+            ? $"8: {validator} commits {commit}, and skips from {range.From} to slot {skip.To}"
+            : null;
     }
 
     /// <summary>slashBrokenLock of version 2.</summary>

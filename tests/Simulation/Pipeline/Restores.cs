@@ -55,6 +55,13 @@ internal sealed class Restores(SimulatedPipeline pipeline)
         Put(key, OrleansServices.Serializer.SerializeToArray(state));
     }
 
+    /// <summary>Puts a key's old record back and tells nobody, as a start from a snapshot of the disk does.</summary>
+    internal void CopyBack(Address key, int backup)
+    {
+        pipeline.Invariants.Judge.OldCopies.Add(key);
+        Put(key, _backups[backup][key]);
+    }
+
     /// <summary>Whether a key that was restored alone signs nothing for a slot.</summary>
     internal bool SitsOut(Address key, ulong slot) => slot < _sitsOutBefore.GetValueOrDefault(key);
 
