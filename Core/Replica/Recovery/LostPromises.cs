@@ -67,45 +67,8 @@ internal sealed class LostPromises(
     internal async Task<int> ReportAsync(List<NodeRecord> salvaged, IEnumerable<Block> reverted)
     {
         Dictionary<Hash256, ulong> missing = await turns.AskAsync(_ => new Dictionary<Hash256, ulong>(_missing));
-        List<Promise> promises = [];
-        Dictionary<Hash256, InclusionTerms> terms = [];
-        foreach (NodeRecord.Submitted submitted in salvaged.OfType<NodeRecord.Submitted>())
-        {
-            terms[submitted.Hash] = submitted.Terms;
-        }
-
-        foreach (Block block in reverted)
-        {
-            foreach (Transaction transaction in block.Transactions)
-            {
-                missing.Remove(transaction.Hash);
-                InclusionTerms its = terms.GetValueOrDefault(transaction.Hash);
-                promises.Add(new(transaction.Hash, block.Header.Number, transaction.Raw, its, block.Header.Timestamp));
-            }
-        }
-
-        Dictionary<(Hash256 Transaction, ulong Block), ulong?> times = [];
-        foreach (ChunkHeader chunk in salvaged.OfType<NodeRecord.Executed>().Select(static one => one.Proposal.Header))
-        {
-            foreach (Hash256 hash in chunk.Transactions)
-            {
-                times[(hash, chunk.Block.Number)] = chunk.Block.Timestamp;
-            }
-        }
-
-        foreach (NodeRecord.Submitted submitted in salvaged.OfType<NodeRecord.Submitted>())
-        {
-            if (missing.Remove(submitted.Hash, out ulong block))
-            {
-                ulong? time = times.GetValueOrDefault((submitted.Hash, block));
-                promises.Add(new(submitted.Hash, block, submitted.Raw, submitted.Terms, time));
-            }
-        }
-
-        promises.AddRange(missing.Select(left => new Promise(
-            left.Key, left.Value, default, default, times.GetValueOrDefault((left.Key, left.Value)))));
         int broken = 0;
-        foreach (Promise[] some in promises.Chunk(TurnSize))
+        foreach (Promise[] some in ListPromises(salvaged, reverted, missing).Chunk(TurnSize))
         {
             broken += await turns.AskAsync(now => some.Count(promise => Report(promise, now)));
         }
@@ -154,6 +117,50 @@ internal sealed class LostPromises(
                 ? [new StatusChange(hash, settled.Status, reason, now)]
                 : statuses.Lost(in hash, reason, now),
             now);
+    }
+
+    /// <summary>Lazily, so that only one turn's transactions are in memory.</summary>
+    private static IEnumerable<Promise> ListPromises(
+        List<NodeRecord> salvaged, IEnumerable<Block> reverted, Dictionary<Hash256, ulong> missing)
+    {
+        Dictionary<Hash256, InclusionTerms> terms = [];
+        foreach (NodeRecord.Submitted submitted in salvaged.OfType<NodeRecord.Submitted>())
+        {
+            terms[submitted.Hash] = submitted.Terms;
+        }
+
+        foreach (Block block in reverted)
+        {
+            foreach (Transaction transaction in block.Transactions)
+            {
+                missing.Remove(transaction.Hash);
+                InclusionTerms its = terms.GetValueOrDefault(transaction.Hash);
+                yield return new(transaction.Hash, block.Header.Number, transaction.Raw, its, block.Header.Timestamp);
+            }
+        }
+
+        Dictionary<(Hash256 Transaction, ulong Block), ulong?> times = [];
+        foreach (ChunkHeader chunk in salvaged.OfType<NodeRecord.Executed>().Select(static one => one.Proposal.Header))
+        {
+            foreach (Hash256 hash in chunk.Transactions)
+            {
+                times[(hash, chunk.Block.Number)] = chunk.Block.Timestamp;
+            }
+        }
+
+        foreach (NodeRecord.Submitted submitted in salvaged.OfType<NodeRecord.Submitted>())
+        {
+            if (missing.Remove(submitted.Hash, out ulong block))
+            {
+                ulong? time = times.GetValueOrDefault((submitted.Hash, block));
+                yield return new(submitted.Hash, block, submitted.Raw, submitted.Terms, time);
+            }
+        }
+
+        foreach ((Hash256 hash, ulong block) in missing)
+        {
+            yield return new(hash, block, default, default, times.GetValueOrDefault((hash, block)));
+        }
     }
 
     private bool Report(Promise promise, DateTimeOffset now)

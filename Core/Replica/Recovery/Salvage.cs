@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Cloud.Execution.Blocks;
 using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Primitives;
@@ -39,10 +38,26 @@ internal static class Salvage
     }
 
     /// <summary>The settled blocks that the rebuilt chain does not have, oldest first.</summary>
-    internal static ImmutableArray<Block> ReadRevertedBlocks(string folder, ReplicaView view)
+    /// <remarks>They are read one at a time, because a revocation takes weeks of blocks back.</remarks>
+    internal static IEnumerable<Block> ReadRevertedBlocks(string folder, ReplicaView view)
     {
-        Stack<Block> reverted = [];
         string blocks = ReplicaFolder.BlocksOf(folder);
+        if (FindReverted(blocks, view) is not { } first)
+        {
+            yield break;
+        }
+
+        using BlockStore store = BlockStore.OpenReadOnly(blocks);
+        for (ulong number = first; store.TryGetBlock(number) is { } block; number++)
+        {
+            yield return block;
+        }
+    }
+
+    /// <summary>The number from which all blocks of a store are intact and reverted; null for none.</summary>
+    private static ulong? FindReverted(string blocks, ReplicaView view)
+    {
+        ulong? first = null;
         try
         {
             if (LmdbEnvironment.Exists(blocks))
@@ -54,16 +69,16 @@ internal static class Salvage
                         && view.FindHeader(number)?.ComputeHash() != block.Hash;
                     number--)
                 {
-                    reverted.Push(block);
+                    first = number;
                 }
             }
         }
         catch (StorageException damage) when (damage.Fault is StorageFault.CorruptFile or StorageFault.VersionMismatch)
         {
             // This store is why the folder was set aside. Its blocks were on L1, which has given them back.
-            return [.. reverted];
+            return first;
         }
 
-        return [.. reverted];
+        return first;
     }
 }

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Cloud.Execution.Blocks;
 using Cloud.Execution.State;
 using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Checkpoints;
@@ -9,6 +10,7 @@ using Cloud.Replica.Chain;
 using Cloud.Replica.Chains;
 using Cloud.Replica.Journaling;
 using Cloud.Replica.Node;
+using Cloud.Replica.Recovery;
 using Cloud.Replica.Statuses;
 using Cloud.Settlement.L1Events;
 using Cloud.Storage;
@@ -80,6 +82,29 @@ public sealed class RecoveryTests : IDisposable
 
         static int Breaks(TestNode node, Hash256 hash) =>
             node.HistoryOf(hash).Count(static step => step.Broken is BreakReason.DataLost);
+    });
+
+    [Fact]
+    public void Reverted_blocks_come_oldest_first_and_are_not_kept_in_memory() => VirtualRun.Run(_time, async () =>
+    {
+        await using ReplicaNode node = (await OpenAsync()).Node;
+        using (BlockStore store = BlockStore.Open(ReplicaFolder.BlocksOf(_folder.Path), LmdbSyncMode.None))
+        {
+            for (BlockHeader header = node.View.FindHeader(0)!; header.Number <= 3;)
+            {
+                store.Append(new Block(header, []), []);
+                header = header with { Number = header.Number + 1, ParentHash = header.ComputeHash() };
+            }
+        }
+
+        IEnumerable<Block> reverted = Salvage.ReadRevertedBlocks(_folder.Path, node.View);
+        Assert.Equal([1UL, 2, 3], reverted.Select(static block => block.Header.Number));
+        using IEnumerator<WeakReference> read = reverted.Select(static one => new WeakReference(one)).GetEnumerator();
+        Assert.True(read.MoveNext());
+        WeakReference first = read.Current;
+        Assert.True(read.MoveNext());
+        GC.Collect();
+        Assert.False(first.IsAlive);
     });
 
     [Fact]
