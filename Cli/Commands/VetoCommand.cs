@@ -14,6 +14,8 @@ namespace Cloud.Cli.Commands;
 /// <summary><c>cloud prove veto</c> and <c>cloud prove lift</c>: a prover's veto, by hand.</summary>
 internal static class VetoCommand
 {
+    private delegate Task<Bytes> Draft(ProofReader reader, ContractRules rules, CancellationToken token);
+
     public static Command CreateVeto(Terminal terminal)
     {
         Argument<ulong> number = new("checkpoint") { Description = "Number of a checkpoint that the proof covers" };
@@ -28,17 +30,22 @@ internal static class VetoCommand
             terminal,
             command,
             arguments => (
-                ProofCalls.Veto(arguments.GetValue(number)),
+                (reader, rules, token) => DraftVetoAsync(reader, rules, arguments.GetValue(number), token),
                 $"vetoed the proof of checkpoint {arguments.GetValue(number)}"));
     }
 
     public static Command CreateLift(Terminal terminal) => WithAction(
         terminal,
         new Command("lift", "Takes this prover's veto back. If it runs and still refutes the proof, it vetoes again."),
-        _ => (ProofCalls.LiftVeto(), "lifted its veto"));
+        _ => ((_, _, _) => Task.FromResult(ProofCalls.LiftVeto()), "lifted its veto"));
+
+    /// <summary>Where there is no such proof, the contract says so.</summary>
+    private static async Task<Bytes> DraftVetoAsync(
+        ProofReader reader, ContractRules rules, ulong number, CancellationToken token) => ProofCalls.VetoAt(
+        number, (await reader.FindProofAsync(number, token).ConfigureAwait(false))?.Checkpoint ?? default, rules);
 
     private static Command WithAction(
-        Terminal terminal, Command command, Func<ParseResult, (Bytes Call, string Done)> request)
+        Terminal terminal, Command command, Func<ParseResult, (Draft Draft, string Done)> request)
     {
         Option<IReadOnlyList<Uri>?> l1 = L1Options.L1();
         Option<Address?> rollup = RollupOptions.Rollup();
@@ -69,7 +76,7 @@ internal static class VetoCommand
         L1Client client,
         IL1Signer key,
         Address rollup,
-        (Bytes Call, string Done) request,
+        (Draft Draft, string Done) request,
         CancellationToken cancellationToken)
     {
         if (!(await DeployedRollup.ReadAsync(client, rollup, cancellationToken).ConfigureAwait(false))
@@ -91,9 +98,19 @@ internal static class VetoCommand
             return ExitCode.Unusable;
         }
 
+        Bytes call;
+        try
+        {
+            call = await request.Draft(new(client, rollup), deployed.Rules, cancellationToken).ConfigureAwait(false);
+        }
+        catch (IOException unread)
+        {
+            return L1Options.Fail(terminal, new L1Failure.Unavailable(unread.Message));
+        }
+
         // The sender simulates the call first, so a call that the contract rejects costs nothing.
         SenderOutcome outcome =
-            await sender.SendAsync(new L1Request(rollup, request.Call), cancellationToken).ConfigureAwait(false);
+            await sender.SendAsync(new L1Request(rollup, call), cancellationToken).ConfigureAwait(false);
         if (outcome is SenderOutcome.NotSent { RevertData: { } reason }
             && ContractArtifact.Rollup.Explain(reason) is { } error)
         {
@@ -114,6 +131,7 @@ internal static class VetoCommand
     {
         "ChallengePeriodOver" => "the proof's challenge period is over",
         "NotProven" => "no proof on L1 covers the checkpoint",
+        "CheckpointMismatch" => "another proof covers the checkpoint by now",
         "NotAVerifier" => "the key is not a prover's, or governance has overruled it",
         "AlreadyVetoed" => "this prover's veto already stops that proof",
         "NoVeto" => "this prover has no veto to lift",

@@ -10,7 +10,8 @@ namespace Cloud.Cli.Governance;
 internal static class GovernRefusals
 {
     /// <summary>Whether the failure is one of the chain's present state, which can be over after the delay.</summary>
-    public static bool MayPass(Simulation failed) => ErrorOf(failed)?.Name is "UsersCannotLeave";
+    public static bool MayPass(Simulation failed) =>
+        ErrorOf(failed)?.Name is "UsersCannotLeave" or "ScheduledBeforeMend";
 
     /// <summary>Explains a simulation that failed.</summary>
     /// <param name="purpose">What was simulated, such as <c>the pause</c>.</param>
@@ -23,6 +24,9 @@ internal static class GovernRefusals
             "UsersCannotLeave" => (
                 "users cannot leave at present: a veto stands or the chain is stalled, or one of these ended recently",
                 "execute the change once an exit and a pause have had their time after that"),
+            "ScheduledBeforeMend" => (
+                $"the change {Value(0)} was scheduled before the council replaced code or provers",
+                "cancel it, and schedule it again if it is still wanted"),
             "AlreadyOverruled" => (
                 $"the prover {Value(0)} is overruled already, and only one can be", "replace the provers first"),
             "OtherChangesScheduled" => (

@@ -19,7 +19,7 @@ internal sealed class VetoHorizon
         follower.KeepsFrom = follower.Chain[0].Posted.Number;
     }
 
-    /// <summary>Passes the proofs that pay, in order: a later one can pay while an earlier one can be vetoed.</summary>
+    /// <summary>Passes the proofs that no veto can take back.</summary>
     /// <returns>Why L1 could not be read; null if it could.</returns>
     internal async Task<string?> AdvanceAsync(CancellationToken token)
     {
@@ -43,9 +43,9 @@ internal sealed class VetoHorizon
     private async Task PassAsync(WatcherView view, CancellationToken token)
     {
         while (_follower.KeepsFrom < Math.Min(_follower.Tip.Posted.Number, view.State.Proven.Number)
-            && await _reader.FindProofAsync(_follower.KeepsFrom + 1, token).ConfigureAwait(false)
-                is { IsVetoed: false } next
-            && next.PayableAt <= view.Head.Timestamp && next.To > _follower.KeepsFrom)
+            && await _reader
+                .FindBeyondVetoAsync(_follower.KeepsFrom + 1, _follower.KeepsFrom, view.Head.Timestamp, token)
+                .ConfigureAwait(false) is { } next)
         {
             _follower.KeepsFrom = next.To;
         }

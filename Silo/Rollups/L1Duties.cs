@@ -159,7 +159,7 @@ public sealed partial class L1Duties : HostedDuties
             }
             else
             {
-                LogDutyFailed(action.Duty, action.Outcome.ToString());
+                LogDutyFailed(action.Duty, action.Outcome.Describe());
             }
         }
     }

@@ -2,11 +2,13 @@
 pragma solidity 0.8.37;
 
 import {Challenges} from "./Challenges.sol";
+import {ISchedule} from "./ISchedule.sol";
 
 /// Who may change a rollup, and when: the governor while users can leave, and the council while they cannot.
 abstract contract Authority is Challenges {
     error OnlyGovernor(address caller);
     error UsersCannotLeave();
+    error ScheduledBeforeMend(bytes32 id);
 
     modifier governed() {
         _checkGoverned();
@@ -15,7 +17,8 @@ abstract contract Authority is Challenges {
 
     /// The same, or by the council while the chain is in trouble.
     modifier mends() {
-        if (!_isCouncil()) _checkGoverned();
+        if (_isCouncil()) _mendedAt = block.timestamp;
+        else _checkGovernedMend();
         _;
     }
 
@@ -51,6 +54,18 @@ abstract contract Authority is Challenges {
     function _checkGoverned() private view {
         _checkGovernor();
         if (!_usersCanLeave()) revert UsersCannotLeave();
+    }
+
+    /// Anyone can execute a change, so one from before the council's mend could bring back what that has replaced.
+    /// The governor does not say which change it executes, so none of those may be left.
+    function _checkGovernedMend() private view {
+        _checkGoverned();
+        if (_mendedAt == 0) return;
+        bytes32[] memory ids = ISchedule(_governor).scheduled();
+        for (uint256 i; i < ids.length; ++i) {
+            if (ISchedule(_governor).getTimestamp(ids[i]) <= _mendedAt + _governanceDelay)
+                revert ScheduledBeforeMend(ids[i]);
+        }
     }
 
     function _isInTrouble() private view returns (bool) {

@@ -23,6 +23,7 @@ contract ProofModule is Module, Challenges {
 
     error ChainAlive(uint256 provenAt, uint256 closable);
     error NothingToRevoke();
+    error NoSecondRevocation();
     error JustRevoked();
     error NothingToPrune();
     error ProofWindowClosed(uint256 epoch);
@@ -76,7 +77,7 @@ contract ProofModule is Module, Challenges {
         // Otherwise a quorum could keep the chain open, and a forced withdrawal waiting, with a proof every few days.
         if (_provableFor(last.depositCount) > _closeDelay + _provingTime) revert MessageOverdue(last.depositCount + 1);
         if (_isStalled()) _exitsResumedAt = uint64(block.timestamp);
-        _recordProof(to, proof);
+        _recordProof(to, last.depositCount, proof);
         _tips = (tips_ & ((1 << 120) - 1)) | (to << 120) | (oldest << 160);
         _setProven(last);
         emit EpochProven(proven + 1, to, last.payloadHash);
@@ -98,7 +99,7 @@ contract ProofModule is Module, Challenges {
     /// Stops the payouts under a proof and all later ones, by a verifier, in the proof's challenge period. A verifier
     /// has one veto, which it can move to an earlier proof.
     /// @param number Of a checkpoint that the proof covers.
-    function veto(uint256 number) external onlyThroughRollup {
+    function veto(uint256 number) public onlyThroughRollup {
         _checkOpen();
         if (msg.sender == _overruled || !_mayVeto(msg.sender)) revert NotAVerifier(msg.sender);
         uint256 index = _proofOf(number);
@@ -109,6 +110,14 @@ contract ProofModule is Module, Challenges {
         else if (_vetoes[place].proof <= index) revert AlreadyVetoed(number);
         _vetoes[place] = Veto(msg.sender, uint40(index), uint40(block.timestamp));
         emit ProofVetoed(msg.sender, _firstOf(index));
+    }
+
+    /// The same, for one proof only. A veto that waited in a mempool would otherwise hit the proof that has got its
+    /// number after a revocation.
+    /// @param checkpoint The hash of the proof's last checkpoint, as `proofOf` gives it.
+    function vetoAt(uint256 number, bytes32 checkpoint) external onlyThroughRollup {
+        if (_proofs[_proofOf(number)].checkpoint != checkpoint) revert CheckpointMismatch(number);
+        veto(number);
     }
 
     /// Takes the caller's own veto back.
@@ -144,12 +153,11 @@ contract ProofModule is Module, Challenges {
     /// @param last The last checkpoint of that proof.
     function revokeProofs(Checkpoint calldata last) external onlyThroughRollup {
         _checkOpen();
-        if (!_isRevocable()) revert NothingToRevoke();
+        if (_vetoes.length == 0) revert NothingToRevoke();
+        if (!_isRevocable()) revert NoSecondRevocation();
         _checkOver(_closeDelay);
         (uint256 number, bytes32 hash) = _lastPaying();
         if (keccak256(abi.encode(last)) != hash) revert CheckpointMismatch(number);
-        // A forced withdrawal is put off by one revocation at most.
-        if (last.depositCount < _queuedAtRevocation) revert MessageOverdue(last.depositCount + 1);
 
         _portal.deleteVetoedOutputs();
         (uint256 count, ) = _unvetoed();
@@ -371,13 +379,14 @@ contract ProofModule is Module, Challenges {
     }
 
     /// Asks the verifier, and begins the challenge period.
-    function _recordProof(uint256 to, bytes calldata proof) private {
+    function _recordProof(uint256 to, uint256 consumed, bytes calldata proof) private {
         if (_revokedAt() == block.timestamp) revert JustRevoked();
         bytes32 statement = proofStatement(to);
         if (!_verifier.verify(statement, proof)) _takeOver(statement, proof);
         bool isUnanimous = _isUnanimous(statement, proof);
         Proof storage known = _proofs.push();
         known.to = uint40(to);
+        known.depositCount = uint40(consumed);
         uint256 period = _terms[isUnanimous ? Term.ShortChallengePeriod : Term.ChallengePeriod];
         known.payableAt = uint64(block.timestamp + period);
         known.longChallengeUntil = uint64(block.timestamp + _terms[Term.ChallengePeriod]);
@@ -407,11 +416,15 @@ contract ProofModule is Module, Challenges {
         if (block.timestamp < closable) revert ChainAlive(since, closable);
     }
 
-    /// The chain goes back to a proof only once. False proofs could otherwise keep the users in for ever.
+    /// The chain goes back to a proof only once, and puts a message off only once. False proofs could otherwise keep
+    /// the users in for ever.
     function _isRevocable() private view returns (bool) {
-        (uint256 number, ) = _lastPaying();
-        uint256 revoked = _revocations.length;
-        return _vetoes.length != 0 && (revoked == 0 || _revocations[revoked - 1].kept < number);
+        if (_vetoes.length == 0) return false;
+        if (_revocations.length == 0) return true;
+        (uint256 count, ) = _unvetoed();
+        if (count == 0) return false;
+        Proof storage good = _proofs[count - 1];
+        return good.to > _revocations[_revocations.length - 1].kept && good.depositCount >= _queuedAtRevocation;
     }
 
     /// After a take-over it never holds: the former provers may have had a reason to stop, and need time to veto.

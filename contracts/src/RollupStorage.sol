@@ -60,6 +60,8 @@ abstract contract RollupStorage {
         uint64 payableAt;
         /// The end of the long period, also where all verifiers have shortened it; zero for a proof of version 3.
         uint64 longChallengeUntil;
+        /// Messages that the chain has consumed up to its last checkpoint; zero for a proof of version 3.
+        uint40 depositCount;
         /// The ring's hash of its last checkpoint. A chain can end there long after the ring has forgotten it.
         bytes32 checkpoint;
         /// What the provers signed; zero once all of them have.
@@ -188,6 +190,8 @@ abstract contract RollupStorage {
     Revocation[] internal _revocations;
     /// Messages that had been queued at the last revocation.
     uint256 internal _queuedAtRevocation;
+    /// When the council last replaced code or provers, in seconds since 1970; zero for never.
+    uint256 internal _mendedAt;
     /// Whether this transaction has mended a checkpoint.
     bool internal transient _hasMended;
     /// The size that the ring had before this transaction has moved it; zero in all others.

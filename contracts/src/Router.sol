@@ -94,6 +94,7 @@ abstract contract Router is IRouter, RollupConfig {
             selector == ProofModule.submitProof.selector ||
             selector == ProofModule.confirmProof.selector ||
             selector == ProofModule.veto.selector ||
+            selector == ProofModule.vetoAt.selector ||
             selector == ProofModule.liftVeto.selector ||
             selector == ProofModule.liftVetoAt.selector ||
             selector == ProofModule.releasePayouts.selector ||

@@ -17,6 +17,8 @@ import {Changes} from "./Changes.sol";
 abstract contract GovernanceActions is Changes {
     /// The index of a change is its salt.
     Change[] private _changes;
+    /// When the council last replaced code or provers.
+    uint256 private _mendedAt;
 
     function schedule(bytes32 seed) external action(seed) {
         Kind kind = _oneIn(3) ? (_oneIn(2) ? Kind.SetTerm : Kind.Overrule) : _anyKind();
@@ -88,6 +90,7 @@ abstract contract GovernanceActions is Changes {
         _check(sender == _council, "a council acted that was replaced");
         _check(_mayCouncilAct(), "the council acted on a chain without trouble");
         _check(change.kind <= Kind.UpgradePortal, "the council made a change that mends nothing");
+        if (_replaces(change.kind)) _mendedAt = block.timestamp;
         _apply(change);
         _count("changes of the council");
         return true;
@@ -133,6 +136,7 @@ abstract contract GovernanceActions is Changes {
         _check(!_isClosed || change.kind >= Kind.SetPayee, "a change took effect after the end of the chain");
         _check(change.kind != Kind.Overrule || _overruled == 0, "two provers of one verifier were overruled");
         if (change.kind > Kind.Eject && change.kind < Kind.SetPayee) _checkExitWindow(change.scheduledAt);
+        _check(!_replaces(change.kind) || change.scheduledAt > _mendedAt, "an older change undid a mend");
         _changes[index].isOpen = false;
         _apply(change);
         _count("changes executed");
@@ -152,6 +156,10 @@ abstract contract GovernanceActions is Changes {
     function _canUsersLeave() private view returns (bool) {
         if (block.timestamp <= _revokedAt() + GOVERNANCE_DELAY) return false;
         return !_isVetoed() && !_isStalled() && block.timestamp > _exitsResumedAt + _timeToLeave();
+    }
+
+    function _replaces(Kind kind) private pure returns (bool) {
+        return kind > Kind.Eject && kind <= Kind.UpgradePortal;
     }
 
     function _checkTerm(Term term) private view {

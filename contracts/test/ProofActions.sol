@@ -280,7 +280,12 @@ abstract contract ProofActions is ProofModel {
 
     function _veto(uint256 prover, uint256 number) internal returns (bool) {
         uint256 index = _proofOf(number);
-        if (!_tryAs(_provers[prover], _rollup, 0, abi.encodeCall(ProofModule.veto, (number)))) {
+        bytes32 named = keccak256(abi.encode(_checkpoint(_proofs[index].to)));
+        bytes memory data = abi.encodeCall(ProofModule.vetoAt, (number, ~named));
+        _check(!_tryAs(_provers[prover], _rollup, 0, data), "a veto hit a proof that it did not name");
+        data = abi.encodeCall(ProofModule.vetoAt, (number, named));
+        if (number % 2 == 0) data = abi.encodeCall(ProofModule.veto, (number));
+        if (!_tryAs(_provers[prover], _rollup, 0, data)) {
             bool isOpen = !_isClosed && index >= _proofsPaid && block.timestamp < _proofs[index].payableAt;
             bool isEntitled = _mayVeto(prover) && !_has(_overruled, prover) && _vetoes[prover] == 0;
             _check(!isOpen || !isEntitled, "a prover could not veto in the challenge period");

@@ -60,9 +60,9 @@ abstract contract ProofModel is BatchActions {
         return _revocations.length == 0 ? 0 : _revocations[_revocations.length - 1].time;
     }
 
-    /// When a veto that stands can end the chain. A first revocation to the proof below it gets a close delay.
+    /// When a veto that stands can end the chain. A revocation that is possible gets a close delay first.
     function _vetoClosesAt() internal view returns (uint256) {
-        return _vetoFinalAt() + (_wentBackTo(_lastPaying()) ? 0 : CLOSE_DELAY);
+        return _vetoFinalAt() + (_isRevocable() ? CLOSE_DELAY : 0);
     }
 
     /// When a veto of the lowest vetoed proof has stood for the close delay; never without a veto.

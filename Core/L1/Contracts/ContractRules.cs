@@ -37,6 +37,9 @@ public readonly record struct ContractRules(ulong Version)
     /// <summary>Whether a proof can need two implementations, and what they dispute can be rolled back.</summary>
     internal bool HasProverGroups => Version >= 4;
 
+    /// <summary>Whether a veto can name its proof by a hash.</summary>
+    internal bool HasNamedVetoes => Version >= 4;
+
     /// <summary>Whether a commit and a skip of one view cost stake.</summary>
     public bool JudgesSkips => Version >= 4;
 

@@ -96,15 +96,12 @@ internal sealed class ProvenCheckpoints(IL1Client client, RollupDeployment deplo
     internal async Task<List<SnapshotManifest>> FindFallbacksAsync(SnapshotManifest[] all, CancellationToken token)
     {
         Revocations revoked = Require(await Revocations.ReadAsync(client, Rollup, token).ConfigureAwait(false));
-        ulong? now = Require(await client.GetBlockAsync(BlockTag.Latest, token).ConfigureAwait(false))?.Timestamp;
+        ulong now = Require(await client.GetBlockAsync(BlockTag.Latest, token).ConfigureAwait(false))?.Timestamp ?? 0;
         ProofReader reader = new(client, Rollup);
-        ulong period = (await reader.ReadTermsAsync(token).ConfigureAwait(false)).ChallengePeriod;
         List<SnapshotManifest> found = [];
         foreach (SnapshotManifest one in all.Where(one => revoked.FindKeptBelow(one.Checkpoint, one.ProvenIn) is null))
         {
-            // An earlier proof can be vetoed for the whole period, even if this one pays already.
-            if (await reader.FindProofAsync(one.Checkpoint, token).ConfigureAwait(false) is { IsVetoed: false } proof
-                && Math.Max(proof.PayableAt, (ulong)one.CreatedAt.ToUnixTimeSeconds() + period) <= now)
+            if (await reader.FindBeyondVetoAsync(one.Checkpoint, 0, now, token).ConfigureAwait(false) is not null)
             {
                 return [.. found, one];
             }

@@ -160,7 +160,7 @@ public sealed class Keeper
     /// <param name="last">The last checkpoint below every veto.</param>
     /// <param name="view">L1.</param>
     /// <param name="token">Ends it.</param>
-    /// <returns>Null if the contract does not allow it now.</returns>
+    /// <returns>Null if none is due: it is too early, the veto is gone, or the chain has ended.</returns>
     internal async Task<KeeperAction?> RevokeAsync(CheckpointRecord last, WatcherView view, CancellationToken token)
     {
         if (!SlowPoll.IsDue(_revocationTriedAt, view.Head))
@@ -171,7 +171,10 @@ public sealed class Keeper
         _revocationTriedAt = view.Head;
         SenderOutcome outcome = await _sender.SendAsync(new L1Request(_rollup, ProofCalls.Revoke(last)), token)
             .ConfigureAwait(false);
-        return outcome is SenderOutcome.NotSent { RevertData: not null } ? null : new("revokeProofs", outcome);
+        return outcome is SenderOutcome.NotSent { RevertData: { } data }
+            && ContractArtifact.Rollup.Explain(data)?.Name is "ChainAlive" or "NothingToRevoke" or "ChainClosed"
+            ? null
+            : new("revokeProofs", outcome);
     }
 
     private sealed record Displacement(Hash256 Checkpoint, ulong Messages, ulong MinedIn);

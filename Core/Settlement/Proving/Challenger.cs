@@ -1,6 +1,7 @@
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Following;
+using Cloud.Settlement.L1;
 using Cloud.Settlement.Publishing;
 using Cloud.Settlement.Watching;
 using static System.FormattableString;
@@ -69,7 +70,8 @@ internal sealed class Challenger(ProverAccount account, Address rollup)
         ulong now = view.Head.Timestamp;
         StandingVeto? own = (await account.Reader.ReadVetoesAsync(cancellationToken).ConfigureAwait(false))
             .FirstOrDefault(veto => veto.Prover == account.Sender.Address);
-        AcceptedProof proof = await ReadProofAsync(halt.Checkpoint.Number, cancellationToken).ConfigureAwait(false);
+        AcceptedProof proof =
+            await ReadProofAsync(halt.Checkpoint.Number, view, cancellationToken).ConfigureAwait(false);
 
         // All later states build on a false one. Missing data of an old checkpoint is only this prover's trouble.
         if (proof.PayableAt <= now && halt.Cause is HaltCause.Refuted or HaltCause.Obstructed)
@@ -90,8 +92,8 @@ internal sealed class Challenger(ProverAccount account, Address rollup)
                     : $"It does not veto; the challenge period ends at {Text(proof.PayableAt)}.";
         }
 
-        SenderOutcome outcome = await account.Sender
-            .SendAsync(new L1Request(rollup, ProofCalls.Veto(proof.From)), cancellationToken).ConfigureAwait(false);
+        L1Request request = new(rollup, ProofCalls.VetoAt(proof.From, proof.Checkpoint, terms.Rules));
+        SenderOutcome outcome = await account.Sender.SendAsync(request, cancellationToken).ConfigureAwait(false);
         sent.Add(new ProverTransaction(ProverAction.Veto, proof.To, outcome));
         return sent[^1].IsMined
             ? Invariant($"Its veto stops payouts from checkpoint {proof.From} on.")
@@ -106,7 +108,7 @@ internal sealed class Challenger(ProverAccount account, Address rollup)
         for ((ulong low, ulong high) = (over.To + 1, view.State.Proven.Number); low <= high;)
         {
             ulong middle = low + ((high - low) / 2);
-            AcceptedProof proof = await ReadProofAsync(middle, cancellationToken).ConfigureAwait(false);
+            AcceptedProof proof = await ReadProofAsync(middle, view, cancellationToken).ConfigureAwait(false);
             if (proof.PayableAt > view.Head.Timestamp)
             {
                 (open, high) = (proof, proof.From - 1);
@@ -120,8 +122,10 @@ internal sealed class Challenger(ProverAccount account, Address rollup)
         return open;
     }
 
-    private async Task<AcceptedProof> ReadProofAsync(ulong number, CancellationToken cancellationToken) =>
-        await account.Reader.FindProofAsync(number, cancellationToken).ConfigureAwait(false) is { } proof
+    /// <summary>As of the view, because a newer block can have another chain's proof of that number.</summary>
+    private async Task<AcceptedProof> ReadProofAsync(ulong number, WatcherView view, CancellationToken token) =>
+        await account.Reader.FindProofAtAsync(number, BlockTag.Of(view.Head.Number), token).ConfigureAwait(false)
+            is { } proof
         && proof.From <= number && number <= proof.To
             ? proof
             : throw new IOException(

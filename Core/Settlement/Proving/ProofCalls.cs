@@ -27,6 +27,11 @@ public static class ProofCalls
     /// <returns>Calldata.</returns>
     public static Bytes LiftVeto() => RollupCalls.Query("liftVeto");
 
+    /// <summary>A veto that hits no other proof of that number, where the contract can tell them apart.</summary>
+    internal static Bytes VetoAt(ulong number, in Hash256 checkpoint, ContractRules rules) => rules.HasNamedVetoes
+        ? new AbiTuple().Add(number).Add(checkpoint).EncodeCall(ContractArtifact.Rollup.Selector("vetoAt").Span)
+        : Veto(number);
+
     /// <summary>Takes back the proofs under a veto, given the last checkpoint below them.</summary>
     internal static Bytes Revoke(CheckpointRecord last) =>
         new AbiTuple().Add(last.Encode()).EncodeCall(ContractArtifact.Rollup.Selector("revokeProofs").Span);

@@ -63,14 +63,8 @@ public sealed class ProofReader(IL1Client client, Address rollup)
     /// <param name="number">The checkpoint's number.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <returns>The proof; null if the checkpoint is not proven.</returns>
-    public async Task<AcceptedProof?> FindProofAsync(ulong number, CancellationToken cancellationToken = default) =>
-        await CallAsync(rollup, RollupCalls.Query("proofOf", number), cancellationToken).ConfigureAwait(false)
-            is not { } answer ? null : Decode(answer, static (ref reader) =>
-            {
-                (ulong from, ulong to, ulong payableAt) = (reader.UInt64(), reader.UInt64(), reader.UInt64());
-                _ = reader.Hash();
-                return new AcceptedProof(from, to, payableAt, reader.Hash(), reader.Boolean());
-            });
+    public Task<AcceptedProof?> FindProofAsync(ulong number, CancellationToken cancellationToken = default) =>
+        FindProofAtAsync(number, BlockTag.Latest, cancellationToken);
 
     /// <summary>Reads the vetoes that stand.</summary>
     /// <param name="cancellationToken">Ends the wait.</param>
@@ -98,6 +92,43 @@ public sealed class ProofReader(IL1Client client, Address rollup)
         await CallAsync(rollup, RollupCalls.Query("ended"), cancellationToken).ConfigureAwait(false),
         static (ref reader) => reader.Boolean() ? reader.UInt64() : null);
 
+    /// <summary>The proof that covered a checkpoint at an L1 block; null for none.</summary>
+    internal async Task<AcceptedProof?> FindProofAtAsync(ulong number, BlockTag block, CancellationToken token) =>
+        await CallAsync(rollup, RollupCalls.Query("proofOf", number), block, token).ConfigureAwait(false)
+            is not { } answer ? null : Decode(answer, static (ref reader) =>
+            {
+                (ulong from, ulong to, ulong payableAt) = (reader.UInt64(), reader.UInt64(), reader.UInt64());
+                Hash256 last = reader.Hash();
+                return new AcceptedProof(from, to, payableAt, reader.Hash(), reader.Boolean()) { Checkpoint = last };
+            });
+
+    /// <summary>The proof of a checkpoint, if no veto can take it back: it pays, and so do all earlier ones.</summary>
+    /// <param name="number">The checkpoint.</param>
+    /// <param name="known">A checkpoint of which that is known, or 0.</param>
+    /// <param name="now">L1's time, in Unix seconds.</param>
+    /// <param name="token">Ends the wait.</param>
+    internal async Task<AcceptedProof?> FindBeyondVetoAsync(
+        ulong number, ulong known, ulong now, CancellationToken token)
+    {
+        AcceptedProof? found = null;
+        while (await FindProofAsync(number, token).ConfigureAwait(false) is { IsVetoed: false } proof
+            && proof.PayableAt <= now && proof.From <= number && number <= proof.To)
+        {
+            // An earlier proof can be open while this one pays, but for no longer than a challenge period.
+            found ??= proof;
+            if (proof.From <= known + 1
+                || now - proof.PayableAt
+                    >= (_known ?? await ReadTermsAsync(token).ConfigureAwait(false)).ChallengePeriod)
+            {
+                return found;
+            }
+
+            number = proof.From - 1;
+        }
+
+        return null;
+    }
+
     /// <summary>The places of the provers that have approved a statement on L1.</summary>
     internal async Task<ImmutableHashSet<int>> ReadApprovalsAsync(
         ProvingTerms terms, Hash256 statement, CancellationToken cancellationToken)
@@ -117,11 +148,14 @@ public sealed class ProofReader(IL1Client client, Address rollup)
         return reader.Failed ? throw new IOException(Malformed) : value;
     }
 
+    private Task<Bytes?> CallAsync(Address contract, Bytes data, CancellationToken token) =>
+        CallAsync(contract, data, BlockTag.Latest, token);
+
     /// <summary>Returns null if the call reverts.</summary>
-    private async Task<Bytes?> CallAsync(Address contract, Bytes data, CancellationToken cancellationToken)
+    private async Task<Bytes?> CallAsync(Address contract, Bytes data, BlockTag block, CancellationToken token)
     {
         L1Result<CallOutcome> result = await client
-            .CallAsync(new L1Call(contract, data), BlockTag.Latest, cancellationToken).ConfigureAwait(false);
+            .CallAsync(new L1Call(contract, data), block, token).ConfigureAwait(false);
         return result.TryGet(out CallOutcome? outcome, out L1Failure? failure)
             ? (outcome as CallOutcome.Returned)?.Data
             : throw new IOException(failure.Message);

@@ -13,14 +13,16 @@ internal sealed class Revocations(ImmutableArray<(ulong Kept, ulong Block, ulong
 {
     private static readonly L1Result<Revocations> None = new L1Result<Revocations>.Ok(new([]));
 
-    /// <summary>Asks the contract at L1's newest block. One that is older than version 4 reverts.</summary>
+    /// <summary>Asks the contract at L1's newest block. Only one before version 4 may give no list.</summary>
     internal static async Task<L1Result<Revocations>> ReadAsync(
         IL1Client client, Address rollup, CancellationToken token)
     {
         PinnedViews views = new(client, rollup, BlockTag.Latest, token);
         L1Call call = new(rollup, RollupCalls.Query("revocations"));
-        return views.Result(await views.TryCallAsync(call).ConfigureAwait(false))
-            .Map(answer => answer.IsEmpty ? None : Decode(answer, client.Endpoint));
+        Bytes answer = await views.TryCallAsync(call).ConfigureAwait(false);
+        bool isOlder = answer.IsEmpty
+            && !new ContractRules(await views.NumberAsync("VERSION").ConfigureAwait(false)).HasRemedies;
+        return views.Result(answer).Map(list => isOlder ? None : Decode(list, client.Endpoint));
     }
 
     /// <summary>The same, but L1 is asked only if some logs have a proof or a prune.</summary>
@@ -39,6 +41,17 @@ internal sealed class Revocations(ImmutableArray<(ulong Kept, ulong Block, ulong
             .TryGet(out Revocations? revoked, out failure)
             ? new L1Result<ImmutableArray<L1Log>>.Ok(revoked.RemoveFrom(logs))
             : new L1Result<ImmutableArray<L1Log>>.Failed(failure);
+
+    /// <summary>Null if the L1 block of the revocation that has kept a checkpoint has its event.</summary>
+    internal async Task<L1Failure?> ConfirmAsync(ulong kept, IL1Client client, Address rollup, CancellationToken token)
+    {
+        ulong block = all.Last(one => one.Kept == kept).Block;
+        return (await client.GetLogsAsync(new LogFilter(rollup, block, block), token).ConfigureAwait(false))
+            .TryGet(out ImmutableArray<L1Log> logs, out L1Failure? failure)
+            && !logs.Any(log => RollupEvent.Read(log) is RollupEvent.ChainPruned pruned && pruned.ProvenNumber == kept)
+            ? new L1Failure.Lie(client.Endpoint, $"it lists a revocation in block {block}, which has no such event")
+            : failure;
+    }
 
     /// <summary>The checkpoint that stayed, if one that was proven before an L1 block's end did not.</summary>
     internal ulong? FindKeptBelow(ulong proven, ulong block) =>
@@ -64,7 +77,7 @@ internal sealed class Revocations(ImmutableArray<(ulong Kept, ulong Block, ulong
         }
 
         return reader.Failed
-            ? new L1Result<Revocations>.Failed(new L1Failure.Lie(endpoint, "its list of revocations is malformed"))
+            ? new L1Result<Revocations>.Failed(new L1Failure.Lie(endpoint, "it gives no valid list of revocations"))
             : new L1Result<Revocations>.Ok(new([.. entries]));
     }
 }

@@ -257,6 +257,12 @@ public sealed class RollupWatcher : IWatchSteps
             return new L1Result<ImmutableArray<L1Log>>.Ok(revoked.RemoveFrom(logs));
         }
 
+        // Only reading all of L1 again brings removed proofs back.
+        if (await revoked.ConfirmAsync(kept, _client, _options.Rollup, token).ConfigureAwait(false) is { } doubt)
+        {
+            return new L1Result<ImmutableArray<L1Log>>.Failed(doubt);
+        }
+
         IsOutdated = TryRevokeStored(revoked, kept);
         _mustStartAgain = !IsOutdated;
         return new L1Result<ImmutableArray<L1Log>>.Failed(

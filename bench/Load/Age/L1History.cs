@@ -70,7 +70,9 @@ internal sealed class L1History : IJsonRpc
             "eth_getLogs" => LogsOf(NumberOf(first["fromBlock"])!.Value, NumberOf(first["toBlock"])!.Value),
 
             // It has no contract, so a watcher has nothing to compare its events with.
-            "eth_call" => JsonValue.Create("0x"),
+
+            // The empty list of revocations.
+            "eth_call" => JsonValue.Create($"0x{32:x64}{0:x64}"),
             _ => throw new NotSupportedException($"The made history has no {method}."),
         };
         return Task.FromResult<L1Result<JsonElement>>(

@@ -41,7 +41,7 @@ function open(t: TestContext) {
     for (const block of [100, 110, 120, 130, 140, 150]) {
       l1.number = block;
       await fail(/unmended/);
-      assert.equal(await act(), block === 150 ? 'veto' : undefined);
+      assert.equal(await act(), block === 150 ? 'vetoAt' : undefined);
     }
   };
   const refuteSecond = (): Promise<void> => {
@@ -115,7 +115,7 @@ test("a verdict's veto stays, even if it follows a hold that was never mined", a
   await follow();
   l1.events.push(...secondProof);
   await refuteSecond();
-  assert.equal(await act(), 'veto');
+  assert.equal(await act(), 'vetoAt');
   l1.mine();
   l1.events.push(event('CheckpointMended', 2n, '0x01', '0x'));
   await follow();
@@ -126,7 +126,7 @@ test('a hold that a restart finds unmined is cancelled and forgotten', async (t)
   const { l1, restart, act, follow, hold, isMarkedAfter } = open(t);
   await hold();
   restart();
-  assert.equal(await act(), 'veto', 'the proof is still unchecked');
+  assert.equal(await act(), 'vetoAt', 'the proof is still unchecked');
   await follow(6);
   assert.equal(await act(), 'cancel');
   l1.mine();
@@ -179,14 +179,25 @@ test('a verdict from before a revocation gives no veto, even with an old view', 
   l1.revoke();
   for (const next of provenAgain()) {
     l1.events.push(next);
-    assert.deepEqual([await act(old), await act()], [undefined, undefined]);
+    await assert.rejects(act(old), /L1 rejects the veto/);
+    assert.deepEqual([l1.waiting, await act()], [undefined, undefined]);
   }
 });
 
 test('a veto that still waits at a revocation is cancelled', async (t) => {
   const { l1, act, fail } = open(t);
   await fail(/unreadable/);
-  assert.equal(await act(), 'veto');
+  assert.equal(await act(), 'vetoAt');
   l1.revoke();
   assert.equal(await act(), 'cancel');
+});
+
+test('a veto that is mined after a revocation misses the new proof of its number', async (t) => {
+  const { l1, act, fail } = open(t);
+  await fail(/unreadable/);
+  assert.equal(await act(), 'vetoAt');
+  l1.revoke();
+  l1.events.push(...provenAgain());
+  l1.mine();
+  assert.equal(l1.mined.veto, undefined);
 });

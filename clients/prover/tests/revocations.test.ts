@@ -29,6 +29,8 @@ class Model {
   number = 1;
   private readonly chain: Posted[] = [checkpointZero];
   private readonly logs: Log[] = [];
+  version = 4;
+  hasRevocations = true;
   private readonly revocations: number[][] = [];
 
   constructor() {
@@ -73,12 +75,11 @@ class Model {
     const { name, args } = abi.parseTransaction({ data })!;
     const [tip, asked] = [this.chain.length - 1, this.chain[Number(args.toArray()[0])]];
     const answers: Record<string, unknown[] | undefined> = {
-      VERSION: [4], genesisFile: [zeroHash, 0, 1], genesisHash: [blockZero(genesis).header.hash], forks: [[]],
+      genesisFile: [zeroHash, 0, 1], genesisHash: [blockZero(genesis).header.hash], forks: [[]],
       exitTime: [3600], term: [3600], verifier: [zeroAddress], standby: [zeroAddress, false, false],
       tips: [tip, 0, 0, tip, false], depositCount: [0], checkpointHash: [asked ? entryOf(asked) : zeroHash],
       proofOf: asked && [asked.number, [asked.number, 0, entryOf(asked), zeroHash], false],
-      // Until the first one it reverts, as older contracts do.
-      revocations: this.revocations.length > 0 ? [this.revocations] : undefined,
+      VERSION: [this.version], revocations: this.hasRevocations ? [this.revocations] : undefined,
     };
     const answer = answers[name];
     return answer ? { result: abi.encodeFunctionResult(name, answer) } : { error: { message: 'execution reverted' } };
@@ -104,8 +105,12 @@ async function proofsOf(watcher: Watcher): Promise<number[]> {
   return watcher.view!.ledger.proofs.map(({ to }) => to);
 }
 
-test('a contract that reverts on revocations has none', async (t) => {
-  assert.deepEqual(await proofsOf((await open(t)).watcher), [1, 2]);
+test('a revert of revocations is a failure, except on an older contract', async (t) => {
+  const { model, watcher } = await open(t);
+  model.hasRevocations = false;
+  await assert.rejects(watcher.poll(), /reverted/);
+  model.version = 3;
+  assert.deepEqual(await proofsOf(watcher), [1, 2]);
 });
 
 test('a fresh start leaves a revoked proof out before it has read the revocation', async (t) => {

@@ -1,5 +1,6 @@
 import { Transaction } from 'ethers/transaction';
 import { toHex, word } from '../dist/base/bytes.js';
+import { Refused } from '../dist/base/http.js';
 import { abi, type Event } from '../dist/l1/contracts.js';
 import { Endpoints } from '../dist/l1/endpoints.js';
 import { entryAt } from '../dist/l1/ledger.js';
@@ -16,7 +17,7 @@ export class VetoModel extends Endpoints {
   pending: Transaction | undefined;
   /** The block at which the challenge period ends, by checkpoint. */
   readonly ends = [0, 160, 400];
-  private readonly revocations: number[][] = [];
+  private readonly revokedIn: number[] = [];
 
   constructor(private readonly prover: string, readonly events: Event[]) {
     super([]);
@@ -34,7 +35,9 @@ export class VetoModel extends Endpoints {
 
   mine(): void {
     const { pending, waiting } = this;
-    if (waiting === 'veto') return this.veto(Number(abi.parseTransaction(pending!)!.args[0]), pending!.hash!);
+    if (waiting === 'vetoAt' && !this.missesProof(pending!)) {
+      return this.veto(Number(abi.parseTransaction(pending!)!.args[0]), pending!.hash!);
+    }
     const { ledger } = this.view;
     const lift = abi.encodeFunctionData('liftVetoAt', [entryOf(entryAt(ledger, ledger.proven)!)]);
     this.include(pending!.data === lift ? undefined : this.mined.veto);
@@ -46,7 +49,7 @@ export class VetoModel extends Endpoints {
 
   /** Takes all proofs back. */
   revoke(): void {
-    this.revocations.push([0, ++this.number, 0]);
+    this.revokedIn.push(++this.number);
     this.events.push(event('ChainPruned', 0n));
     this.mined = { nonce: this.mined.nonce };
   }
@@ -55,20 +58,30 @@ export class VetoModel extends Endpoints {
     return Promise.resolve(viewOf([], typeof id === 'number' ? id : this.number).head);
   }
 
-  override call<T>(method: string, first?: unknown): Promise<T> {
+  override call<T>(method: string, first?: unknown, second?: unknown): Promise<T> {
     const { nonce, veto } = this.mined;
     const answers: Record<string, () => unknown> = {
       eth_getBalance: () => 10n ** 19n,
-      eth_estimateGas: () => 50_000,
+      eth_estimateGas: () => this.missesProof(first as Request) ? Promise.reject(new Refused('reverted', 200)) : 50_000,
       eth_maxPriorityFeePerGas: () => 1,
       eth_getTransactionCount: () => nonce,
       eth_sendRawTransaction: () => (this.pending = Transaction.from(first as string)).hash,
-      eth_call: () => this.read(first as Request),
+      eth_call: () => this.read(first as Request, Number(second)),
       eth_getLogs: () => veto && veto.block >= Number((first as Request).fromBlock)
         ? [{ topics: [], blockNumber: veto.block, blockHash: toHex(word(veto.block)), transactionHash: veto.hash }]
         : [],
     };
     return Promise.resolve(answers[method]!() as T);
+  }
+
+  /** What `proofOf` gives as the hash of a proof's last checkpoint. */
+  private provenEntryAt(block: number): string {
+    return toHex(word(2 + this.revokedIn.filter((revoked) => revoked <= block).length));
+  }
+
+  private missesProof({ data }: { data: string }): boolean {
+    const call = data === '0x' ? null : abi.parseTransaction({ data });
+    return call?.name === 'vetoAt' && call.args[1] !== this.provenEntryAt(this.number);
   }
 
   private include(veto: VetoModel['mined']['veto']): void {
@@ -77,17 +90,16 @@ export class VetoModel extends Endpoints {
     this.number++;
   }
 
-  private read({ data }: Request): string {
+  private read({ data }: Request, block: number): string {
     const { name, args } = abi.parseTransaction({ data })!;
-    const [{ veto }, number, hash] = [this.mined, Number(args.toArray()[0]), word(1)];
+    const [{ veto }, number, entry] = [this.mined, Number(args.toArray()[0]), this.provenEntryAt(block)];
     const timeOf = (block: number): number => viewOf([], block).head.time;
     const answers: Record<string, () => unknown[]> = {
       allProvers: () => [[this.prover]],
-      revocations: () => [this.revocations],
       approvals: () => [1],
       isUnanimous: () => [false],
       vetoes: () => veto ? [[this.prover], [veto.from], [timeOf(veto.block)]] : [[], [], []],
-      proofOf: () => [number, [number, timeOf(this.ends[number]!), hash, hash], !!veto && veto.from <= number],
+      proofOf: () => [number, [number, timeOf(this.ends[number]!), entry, word(1)], !!veto && veto.from <= number],
     };
     return abi.encodeFunctionResult(name, answers[name]!());
   }

@@ -50,7 +50,7 @@ public sealed partial class ArtifactTests
                 "register", "releasePayouts", "removeAbsent", "requestExit", "revokeProofs", "rollBack", "rollCall",
                 "setAdmitted", "setCouncil", "setFork", "setGuardian", "setSeats", "setStandby", "setTerm", "setUpEpoch",
                 "setVerifier", "slash", "slashEquivocation", "slashWithholding", "submitProof", "unpause",
-                "upgradeCore", "upgradePortal", "veto", "warmRing", "withdrawStake",
+                "upgradeCore", "upgradePortal", "veto", "vetoAt", "warmRing", "withdrawStake",
             ],
             writing);
     }

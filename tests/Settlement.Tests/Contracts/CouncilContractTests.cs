@@ -1,5 +1,6 @@
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Contracts;
+using Cloud.Settlement.Governance;
 using Cloud.Settlement.L1;
 using Cloud.Settlement.Tests.Support;
 
@@ -150,6 +151,26 @@ public sealed class CouncilContractTests(Anvil anvil)
 
         async Task SetVerifierAsync(string name) => await _rollup.SendAsync(
             RollupCalls.Query("setVerifier", (await TestProvers.DeployAsync(anvil, name)).Verifier), key: CouncilKey);
+    }
+
+    [Fact]
+    public async Task A_change_from_before_its_mend_does_not_undo_it_unless_the_owner_schedules_it_again()
+    {
+        await StartAsync();
+        Governing owner = await Governing.OfAsync(_rollup);
+        GovernedChange back = new GovernedChange.SetVerifier(_rollup.Parameters.Verifier);
+        ScheduledChange old = await owner.ScheduleAsync(back);
+        await _rollup.VetoAsync(0, 1);
+        Address mended = (await TestProvers.DeployAsync(anvil, "other prover")).Verifier;
+        await _rollup.SendAsync(RollupCalls.Query("setVerifier", mended), key: CouncilKey);
+        await _rollup.SendAsync(Overrule(0), key: CouncilKey);
+        await anvil.WaitAsync(1);
+        L1Call again = await owner.PrepareAsync(back);
+
+        Assert.Equal("ScheduledBeforeMend", await owner.ErrorAsync(owner.Execution(old)));
+        await owner.SendAsync(owner.Calls.Cancel(old.Id));
+        await owner.SendAsync(again);
+        Assert.Equal(_rollup.Parameters.Verifier, await _rollup.AddressAsync("verifier"));
     }
 
     [Fact]

@@ -1,8 +1,12 @@
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Contracts;
+using Cloud.Settlement.Deployment;
+using Cloud.Settlement.Keeping;
 using Cloud.Settlement.Proving;
+using Cloud.Settlement.Rollups;
 using Cloud.Settlement.Tests.Support;
+using Cloud.Settlement.Watching;
 using Cloud.Settlement.Withdrawals;
 
 namespace Cloud.Settlement.Tests.Contracts;
@@ -66,9 +70,9 @@ public sealed class RevocationTests(Anvil anvil)
     }
 
     [Theory]
-    [InlineData(false, "NothingToRevoke", 0U)]
-    [InlineData(true, "MessageOverdue", TestPortal.CloseDelay)]
-    public async Task False_proofs_cannot_put_a_forced_withdrawal_off_twice(bool provesOne, string error, uint wait)
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task False_proofs_cannot_put_a_forced_withdrawal_off_twice(bool provesOne)
     {
         TestPortal portal = await TestPortal.StartAsync(anvil);
         TestPortal.State good = await portal.ProveStateAsync(10);
@@ -78,10 +82,53 @@ public sealed class RevocationTests(Anvil anvil)
         good = provesOne ? await portal.ProveStateAsync(11) : good;
         await VetoAsync(portal, await portal.ProveStateAsync(30));
 
-        Assert.Equal(error, await portal.Rollup.ErrorOfAsync(ProofCalls.Revoke(good.Record)));
-        await portal.WaitAsync(wait + 1);
+        Assert.Null(await portal.Rollup.ErrorOfAsync(RollupCalls.Close()));
+        Assert.Equal("NoSecondRevocation", await portal.Rollup.ErrorOfAsync(ProofCalls.Revoke(good.Record)));
+        await portal.WaitAsync(1);
         await portal.Rollup.SendAsync(RollupCalls.Close());
         await portal.SendAsync(good.Claim(await portal.AccountAsync("receiver")));
+    }
+
+    [Fact]
+    public async Task A_good_proof_with_all_queued_messages_allows_a_second_one()
+    {
+        TestPortal portal = await TestPortal.StartAsync(anvil);
+        await VetoAsync(portal, await portal.ProveStateAsync(10));
+        await portal.RevokeAsync(0);
+        TestPortal.State good = await portal.ProveStateAsync(11);
+        await VetoAsync(portal, await portal.ProveStateAsync(20));
+
+        Assert.Equal("ChainAlive", await portal.Rollup.ErrorOfAsync(RollupCalls.Close()));
+        Assert.Null(await portal.Rollup.ErrorOfAsync(ProofCalls.Revoke(good.Record)));
+    }
+
+    [Fact]
+    public async Task A_keeper_is_silent_while_none_is_due_and_gives_the_cause_of_a_refusal()
+    {
+        TestPortal portal = await TestPortal.StartAsync(anvil);
+        TestPortal.State good = await portal.ProveStateAsync(10);
+        TestPortal.State bad = await portal.ProveStateAsync(20);
+        L1Sender sender = new(
+            anvil.Client, TestKeys.Signer("keeper"), Anvil.ChainId, TimeSpan.FromSeconds(30),
+            TimeSpan.FromMilliseconds(2), TimeProvider.System);
+        await anvil.AskAsync("anvil_setBalance", $"{sender.Address}", "0x56bc75e2d63100000");
+        Assert.Null(await TryAsync(good));
+        await portal.AsVerifierAsync(ProofCalls.Veto(bad.Number));
+        Assert.Null(await TryAsync(good));
+
+        await portal.WaitAsync(TestPortal.CloseDelay);
+        Assert.Contains("CheckpointMismatch", await TryAsync(bad), StringComparison.Ordinal);
+        await portal.RevokeAsync(good.Number);
+        await VetoAsync(portal, await portal.ProveStateAsync(30));
+        Assert.Contains("NoSecondRevocation", await TryAsync(good), StringComparison.Ordinal);
+
+        async Task<string?> TryAsync(TestPortal.State last)
+        {
+            Keeper keeper = new(sender, portal.Rollup.Address, RollupClock.Of(portal.Rollup.Parameters));
+            WatcherView view = new(RollupState.Genesis(default), [await anvil.HeadAsync()], 0);
+            return (await keeper.RevokeAsync(last.Record, view, TestContext.Current.CancellationToken))
+                ?.Outcome.Describe();
+        }
     }
 
     [Fact]

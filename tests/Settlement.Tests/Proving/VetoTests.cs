@@ -1,4 +1,5 @@
 using Cloud.Protocol.Crypto;
+using Cloud.Protocol.Primitives;
 using Cloud.Replica.Chains;
 using Cloud.Replica.Genesis;
 using Cloud.Settlement.Blobs;
@@ -143,6 +144,28 @@ public sealed class VetoTests(Anvil anvil) : IClassFixture<Anvil>
         (code, output) = await RunAsync(2, ["veto", "1", .. rollup]);
         Assert.Equal((1, nonce), (code, await scene.NonceAsync(2)));
         Assert.Contains("challenge period is over: ChallengePeriodOver(number: 1)", output, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_veto_that_is_mined_after_a_revocation_misses_the_new_proof_of_its_number(bool isByHand)
+    {
+        using ProvingScene scene = await StartAsync(anvil);
+        await scene.PostAsync(WithRoot(scene.Build(0), Keccak256.Hash([1])));
+        await scene.ProveBlindlyAsync();
+        await (isByHand
+            ? RunAsync(2, ["veto", "1", "--l1", $"{anvil.Address}", "--rollup", $"{scene.Rollup.Address}"])
+            : (Task)StepAsync(scene.Open(2)));
+        await AssertVetoAsync(scene, from: 1);
+        string sent = (await anvil.AskAsync("eth_getBlockByNumber", "latest", true))
+            .GetProperty("transactions")[0].GetProperty("input").GetString()!;
+
+        await scene.WaitAsync(CloseDelay);
+        await scene.Rollup.ProposeInAsync(await scene.Rollup.RevokeAsync(kept: 0) + 1);
+        await scene.ProveBlindlyAsync();
+        Bytes late = Bytes.CopyOf(Convert.FromHexString(sent[2..]));
+        Assert.Equal("CheckpointMismatch", await scene.Rollup.ErrorOfAsync(late, AddressOf(2)));
     }
 
     private static GenesisConfig WithOtherAccounts(ProvingScene scene) =>

@@ -93,7 +93,7 @@ public sealed class HiddenHeaderTests
         public Task<L1Result<JsonElement>> CallAsync(
             string method, JsonArray parameters, CancellationToken cancellationToken = default) =>
             Task.FromResult<L1Result<JsonElement>>(method == "eth_call"
-                ? new L1Result<JsonElement>.Ok(JsonSerializer.SerializeToElement("0x"))
+                ? new L1Result<JsonElement>.Ok(JsonSerializer.SerializeToElement($"0x{32:x64}{0:x64}"))
                 : method == "eth_getTransactionByHash"
                 ? new L1Result<JsonElement>.Ok(JsonSerializer.SerializeToElement(new JsonObject
                 {

@@ -296,7 +296,7 @@ public sealed class LogArchiveTests : IDisposable
         public Task<L1Result<JsonElement>> CallAsync(
             string method, JsonArray parameters, CancellationToken cancellationToken = default) =>
             Task.FromResult<L1Result<JsonElement>>(method == "eth_call"
-                ? new L1Result<JsonElement>.Ok(JsonSerializer.SerializeToElement("0x"))
+                ? new L1Result<JsonElement>.Ok(JsonSerializer.SerializeToElement($"0x{32:x64}{0:x64}"))
                 : new L1Result<JsonElement>.Failed(new L1Failure.Refused(Endpoint, method, Code, "no", default)));
     }
 }

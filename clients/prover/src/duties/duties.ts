@@ -5,7 +5,6 @@ import { isVerdict, type Progress, type Stop } from '../derivation/derivation.js
 import { abi, Contract } from '../l1/contracts.js';
 import { isRevert, type Endpoints } from '../l1/endpoints.js';
 import { entriesOf, entryAt, postingOf } from '../l1/ledger.js';
-import { revocationsOf } from '../l1/revocations.js';
 import type { Call, Sender } from '../l1/sender.js';
 import type { View } from '../l1/watcher.js';
 import type { Genesis } from '../rules/genesis.js';
@@ -87,22 +86,16 @@ export class Duties {
       const proof = await this.accepted(view, to);
       if (proof.isLongOver) break;
       if (!vetoes(stop, proof, clock)) continue;
-      const data = abi.encodeFunctionData('veto', [Math.max(from, stop.entry.number)]);
+      const data = abi.encodeFunctionData('vetoAt', [Math.max(from, stop.entry.number), proof.entry]);
       calls.unshift({ kind: 'veto', subject: `checkpoints ${from} to ${to}`, to: rollup.address, data });
     }
-    if (calls.length === 0 || await this.missesRevocation(view)) return;
+    if (calls.length === 0) return;
     // A key has one veto. If this one moves another, a lift would end both.
     const isHold = !isVerdict(stop) && (standing === Infinity || await this.hold.stands(view.head).catch((error) => {
       info(`its next veto must be lifted by hand: ${describe(error)}`);
       return false;
     }));
     yield* calls.map((call) => ({ ...call, onSigned: isHold ? this.hold.markVeto : undefined }));
-  }
-
-  /** A veto names only a number. From a view before a revocation it would hit the new chain, and could close it. */
-  private async missesRevocation({ head }: View): Promise<boolean> {
-    const latest = new Contract(this.l1, this.genesis.rollup, (await this.l1.block('latest')).number);
-    return (await revocationsOf(latest)).some(({ block }) => block > head.number);
   }
 
   private async *endOfHold(view: View, endorsable: number): AsyncGenerator<Call> {
@@ -170,11 +163,11 @@ export class Duties {
   }
 
   private async accepted(view: View, number: number) {
-    const [from, [, end, , statement], isVetoed] = await this.rollupAt(view).read('proofOf', number);
+    const [from, [, end, entry, statement], isVetoed] = await this.rollupAt(view).read('proofOf', number);
     const payableAt = Number(end);
     // Then the periods of all earlier proofs are over too.
     const isLongOver = view.head.time >= payableAt + view.terms.challengePeriod;
-    return { from: Number(from), payableAt, isUnanimous: statement === zeroHash, isVetoed, isLongOver };
+    return { from: Number(from), entry, payableAt, isUnanimous: statement === zeroHash, isVetoed, isLongOver };
   }
 
   private async seatIn(verifier: Hex, { head }: View): Promise<Seat | undefined> {

@@ -31,7 +31,7 @@ export const abi = new Interface([
   'function proofOf(uint256) view returns (uint256, (uint40, uint64, bytes32, bytes32), bool)',
   'function vetoes() view returns (address[], uint256[], uint256[])',
   'function revocations() view returns ((uint40, uint64, uint64)[])',
-  'function veto(uint256)',
+  'function vetoAt(uint256, bytes32)',
   'function liftVetoAt(bytes32)',
   'function confirmProof(uint256, bytes)',
   'function proposeWith(bytes32, bytes32, bytes32, bytes, bytes[],'

@@ -21,7 +21,7 @@ export async function revocationsOf(rollup: Contract): Promise<Revocation[]> {
     return all.map(([kept, block]) => ({ kept: Number(kept), block: Number(block) }));
   } catch (error) {
     // Older contracts lack the function.
-    if (isRevert(error)) return [];
+    if (isRevert(error) && (await rollup.read('VERSION'))[0] < 4n) return [];
     throw error;
   }
 }

@@ -1,0 +1,79 @@
+using Cloud.Replica.Snapshots;
+using Cloud.Settlement.L1;
+using Cloud.Settlement.Tests.Proving;
+using Cloud.Settlement.Tests.Support;
+using Cloud.Settlement.Watching;
+using Cloud.Silo.Rollups;
+
+namespace Cloud.Settlement.Tests.Watching;
+
+/// <summary>What readers of L1 believe about proofs that are revoked, or can still be.</summary>
+[Collection(OwnAnvilCollection.Name)]
+[Trait("Category", "EndToEnd")]
+public sealed class RevocationReadingTests(Anvil anvil) : IClassFixture<Anvil>
+{
+    private static readonly string EmptyList = $"0x{32:x64}{0:x64}";
+
+    private static CancellationToken Cancel => TestContext.Current.CancellationToken;
+
+    [Theory]
+    [InlineData(3, true)]
+    [InlineData(4, false)]
+    public async Task Only_an_older_contract_may_give_no_list(int version, bool isRead)
+    {
+        TestRollup rollup = await TestRollup.StartAsync(anvil, committee: 1, version: version);
+        LyingRpc liar = new(anvil.Rpc) { Lie = (_, answer) => $"{answer}" == EmptyList ? "0x" : null };
+        L1Result<Revocations> read = await Revocations.ReadAsync(new L1Client(liar), rollup.Address, Cancel);
+        Assert.Equal(isRead, read.TryGet(out _, out _));
+    }
+
+    [Fact]
+    public async Task A_revocation_without_its_event_leaves_the_log_as_it_is()
+    {
+        ulong before = (await anvil.HeadAsync()).Number;
+        TestPortal portal = await TestPortal.StartAsync(anvil);
+        await portal.ProveStateAsync(10);
+        (LyingRpc liar, int rewrites) = (new(anvil.Rpc), 0);
+        WatcherOptions options = new()
+        {
+            Rollup = portal.Rollup.Address,
+            GenesisHash = portal.Rollup.Parameters.GenesisHash,
+            DeploymentBlock = before,
+        };
+        RollupWatcher watcher = new(new L1Client(liar), options) { TryRevokeStored = (_, _) => ++rewrites > 0 };
+        (await watcher.PollAsync(Cancel)).Require();
+        await portal.ProveStateAsync(20);
+        L1Block head = await anvil.HeadAsync();
+        string invented = $"0x{32:x64}{1:x64}{0:x64}{head.Number:x64}{head.Timestamp:x64}";
+
+        liar.Lie = (_, answer) => $"{answer}" == EmptyList ? invented : null;
+        await watcher.PollAsync(Cancel);
+        Assert.Equal((0, 1UL), (rewrites, watcher.State.Proven.Number));
+        Assert.IsType<L1Failure.Lie>(watcher.Problem);
+
+        liar.Lie = null;
+        (await watcher.PollAsync(Cancel)).Require();
+        Assert.Equal(2UL, watcher.State.Proven.Number);
+    }
+
+    [Fact]
+    public async Task A_snapshot_is_beyond_a_veto_once_all_proofs_up_to_it_pay_whatever_the_clock_of_its_writer()
+    {
+        using ProvingScene scene = await ProvingScene.StartAsync(anvil);
+        TestRollup rollup = scene.Rollup;
+        SnapshotManifest[] all = [];
+        for (ulong number = 1; number <= 3; number++)
+        {
+            await rollup.ProposeInAsync(number);
+            await rollup.SendAsync(
+                rollup.SubmitProof(number, rollup.Tip, null, await rollup.ProofAsync(number, number == 2 ? 2 : 3)));
+            all = [new($"{rollup.Address}", number, 0, 0, 0, DateTimeOffset.UnixEpoch, []), .. all];
+        }
+
+        ProvenCheckpoints proven = new(anvil.Client, RollupDeployment.Load(scene.SaveDeployment())!);
+        await scene.WaitAsync(ProvingScene.ShortPeriod);
+        Assert.Equal(all[1..], await proven.FindFallbacksAsync(all, Cancel));
+        await scene.WaitAsync(ProvingScene.Period);
+        Assert.Equal(all[..1], await proven.FindFallbacksAsync(all, Cancel));
+    }
+}
