@@ -9,12 +9,21 @@ namespace Cloud.Bench.Execution;
 internal static class AnvilCalls
 {
     /// <summary>More than any workload needs.</summary>
-    private const ulong CallGas = 100_000_000_000;
+    public const ulong CallGas = 100_000_000_000;
 
-    /// <summary>Starts anvil with the workloads' fork; null if it is not installed.</summary>
-    public static async Task<AnvilProcess?> StartAsync(CancellationToken token) => AnvilProcess.Find() is null
-        ? null
-        : await AnvilProcess.StartAsync(["--hardfork", "cancun", "--gas-limit", "1000000000000", "--no-mining"], token);
+    /// <summary>Starts anvil with a fork; null if it is not installed.</summary>
+    public static async Task<AnvilProcess?> StartAsync(string fork, CancellationToken token)
+    {
+        if (AnvilProcess.Find() is null)
+        {
+            Console.Error.WriteLine(
+                "anvil is not installed: no peer. Name it in ANVIL, or install the npm package @foundry-rs/anvil.");
+            return null;
+        }
+
+        return await AnvilProcess.StartAsync(
+            ["--hardfork", fork, "--gas-limit", "1000000000000", "--no-mining"], token);
+    }
 
     public static Task SetCodeAsync(this AnvilProcess anvil, Address address, byte[] code, CancellationToken token) =>
         anvil.AskAsync("anvil_setCode", [$"{address}", Hex.Encode(code)], token);
