@@ -23,4 +23,8 @@ if [ "${1:-}" = operators ] && [[ " $* " == *" --driven "* ]]; then
   DRIVEN_SLACK_MS=10 exec "$root/tests/driven/run.sh" dotnet "$(program Load)" "$@"
 fi
 
+if [ "${1:-}" = pipeline ] && [[ " $* " == *" --driven "* ]]; then
+  DRIVEN_SLACK_MS=1 exec "$root/tests/driven/run.sh" dotnet "$(program Load)" "$@"
+fi
+
 exec dotnet "$(program Load)" "$@"

@@ -45,14 +45,14 @@ internal static class LoadRun
         recorder.Start();
         MemoryMeter memory = new();
         TimeSpan processor = Process.GetCurrentProcess().TotalProcessorTime;
-        long written = WrittenBytes();
+        DiskCounters before = DiskCounters.Read(folder);
         long begin = Stopwatch.GetTimestamp();
         Task sending = transfers.RunAsync(options.Tps, TimeSpan.FromSeconds(options.Seconds), Transfers.Next, cancellationToken);
         await memory.WatchAsync(sending, cancellationToken);
         await sending;
         TimeSpan used = Process.GetCurrentProcess().TotalProcessorTime - processor;
         double busy = used / Stopwatch.GetElapsedTime(begin);
-        written = WrittenBytes() - written;
+        DiskCounters after = DiskCounters.Read(folder);
         recorder.Stop();
         ulong last = cloud.Replica.View.Tips.Proposed.Number;
 
@@ -77,7 +77,8 @@ internal static class LoadRun
             IsAllOnL1 = cloud.Replica.View.Tips.Checkpointed.Number >= last,
             RefusedMs = Percentiles.Of(transfers.Refused),
             ProcessorUsEach = Math.Round(used.TotalMicroseconds / Math.Max(1, figures.Submitted), 1),
-            WrittenBytesEach = written / Math.Max(1, figures.Submitted),
+            WrittenBytesEach = (after.Process - before.Process) / Math.Max(1, figures.Submitted),
+            DeviceBytesEach = (after.Device - before.Device) / Math.Max(1, figures.Submitted),
             RssMiB = [.. memory.Samples.Select(sample => sample.ResidentMiB)],
             AnonymousMiB = [.. memory.Samples.Select(sample => sample.AnonymousMiB)],
             HeapMiB = [.. memory.Samples.Select(sample => sample.HeapMiB)],
@@ -108,15 +109,6 @@ internal static class LoadRun
         return isWell ? 0 : 1;
     }
 
-    /// <summary>What this process has given the disk so far, of which files that are deleted early never get there; 0 where the system does not tell.</summary>
-    private static long WrittenBytes()
-    {
-        const string Field = "write_bytes: ";
-        const string Counters = "/proc/self/io";
-        string? line = File.Exists(Counters) ? File.ReadLines(Counters).FirstOrDefault(static line => line.StartsWith(Field, StringComparison.Ordinal)) : null;
-        return line is null ? 0 : long.Parse(line.AsSpan(Field.Length), CultureInfo.InvariantCulture);
-    }
-
     internal sealed record Figures(
         int Submitted, int Lost, int Broken, Percentiles PreconfirmedMs, Percentiles AttestedMs, Percentiles SealToQuorumMs, int Chunks, int Slots, double MaxSlotGapMs, double MaxFlashblockGapMs)
     {
@@ -132,8 +124,11 @@ internal static class LoadRun
         /// <summary>Processor time for a transaction, the load's own included.</summary>
         public double ProcessorUsEach { get; init; }
 
-        /// <summary>Bytes written to disk for a transaction.</summary>
+        /// <summary><see cref="DiskCounters.Process"/> for a transaction.</summary>
         public long WrittenBytesEach { get; init; }
+
+        /// <summary><see cref="DiskCounters.Device"/> for a transaction.</summary>
+        public long? DeviceBytesEach { get; init; }
 
         public double[] RssMiB { get; init; } = [];
 

@@ -24,6 +24,11 @@ Option<FileInfo?> trace = new("--trace") { Description = "File for a timeline of
 Option<bool> goals = new("--goals") { Description = "Fail and report each missed goal: latencies, the gap between slots, memory that grows (from 540 seconds on)" };
 Option<bool> log = new("--log") { Description = "Log what the grains do" };
 Command load = new("pipeline", "A committee in one process, on a real L1, under load in real time") { validators, tps, seconds, warmUp, chunk, slot, l1Block, maxData, flashblock, json, trace, goals, log };
+load.Add(new Option<bool>("--driven")
+{
+    Description = "Run in driven time, where a slow machine writes as much to disk as a fast one",
+    Arity = ArgumentArity.Zero,
+});
 load.SetAction((arguments, cancellation) => LoadRun.RunAsync(
     new LoadOptions(
         arguments.GetValue(validators), arguments.GetValue(tps), arguments.GetValue(seconds), arguments.GetValue(slot), arguments.GetValue(chunk), arguments.GetValue(flashblock)) { Logs = arguments.GetValue(log), WarmUp = arguments.GetValue(warmUp), L1Block = arguments.GetValue(l1Block), MaxData = arguments.GetValue(maxData) },

@@ -163,7 +163,8 @@ public sealed class SlashingProtection(SigningDomains domains, int inclusionWind
                 return new ProtectionOutcome.Refused(
                     conflict.Message, IsOvertaken: duty.Kind != MessageKind.Flashblock && IsPassed(duty));
             case SigningDecision.BelowWatermark below:
-                return new ProtectionOutcome.Refused(below.Message);
+                return new ProtectionOutcome.Refused(
+                    below.Message, IsOvertaken: AttestsExecution(duty) && duty.Slot < LockedBefore);
             default:
                 throw new InvalidOperationException("A decision of an unknown kind.");
         }
@@ -226,8 +227,7 @@ public sealed class SlashingProtection(SigningDomains domains, int inclusionWind
     {
         MessageKind.Flashblock => Duty.Flashblock(duty.Slot, duty.Chunk, index),
         MessageKind.FlashblockAttestation => Duty.FlashblockAttestation(duty.Slot, duty.Producer, duty.Chunk, index),
-        MessageKind.ChunkAttestation
-            when duty.Attestation is AttestationKind.Stored or AttestationKind.Ordered or AttestationKind.Listed =>
+        MessageKind.ChunkAttestation when IsOfBatches(duty) =>
             Duty.ChunkAttestation(duty.Slot, duty.Producer, index, duty.Attestation),
         MessageKind.CheckpointAttestation when duty.Attestation.IsPrefix() =>
             Duty.CheckpointAttestation(duty.Slot, PrefixKinds.EndingWith(index)),
@@ -242,6 +242,12 @@ public sealed class SlashingProtection(SigningDomains domains, int inclusionWind
     };
 
     private static bool IsOfView(in Duty duty) => duty.Attestation is AttestationKind.Vote or AttestationKind.Commit;
+
+    private static bool IsOfBatches(Duty duty) =>
+        duty.Attestation is AttestationKind.Stored or AttestationKind.Ordered or AttestationKind.Listed;
+
+    private static bool AttestsExecution(Duty duty) => duty is { Kind: MessageKind.FlashblockAttestation }
+        or { Kind: MessageKind.ChunkAttestation, Attestation: AttestationKind.Executed };
 
     private void SitOut(ulong signFrom)
     {
@@ -264,6 +270,33 @@ public sealed class SlashingProtection(SigningDomains domains, int inclusionWind
         }
 
         ForgetBefore(duty.Slot);
+        ForgetAttestationsBefore(duty);
+    }
+
+    /// <summary>Replaces the attestations of locked slots by a watermark, once the key attests a later slot.</summary>
+    /// <remarks>
+    /// They would be most of the records, and all records are stored again several times a second. A running member
+    /// attests no older slot anyway, and a locked slot needs no attestation repeated after a restart.
+    /// </remarks>
+    private void ForgetAttestationsBefore(Duty newest)
+    {
+        ulong slot = Math.Min(newest.Slot, LockedBefore);
+        if (!AttestsExecution(newest) || slot <= Watermarks.Of(newest.Kind))
+        {
+            return;
+        }
+
+        if (newest.Kind == MessageKind.FlashblockAttestation)
+        {
+            Watermarks = Watermarks with { FlashblockAttestations = slot };
+        }
+        else if (!_signed.Keys.Any(IsOfBatches))
+        {
+            // Batches share this watermark, and outlive their slot.
+            Watermarks = Watermarks with { ChunkAttestations = slot };
+        }
+
+        RemoveBelowWatermarks();
     }
 
     /// <summary>A later duty of an old slot is then refused, which costs an attestation and never a stake.</summary>

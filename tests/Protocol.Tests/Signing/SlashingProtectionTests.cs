@@ -89,6 +89,43 @@ public sealed class SlashingProtectionTests
     }
 
     [Fact]
+    public void Attestations_of_a_locked_slot_give_way_to_a_watermark_when_a_later_slot_is_attested()
+    {
+        Duty[] Attestations(ulong slot, uint chunk) =>
+        [
+            Duty.FlashblockAttestation(slot, Key, chunk, 0),
+            Duty.ChunkAttestation(slot, Key, chunk, AttestationKind.Executed),
+        ];
+        void Expect<T>(ulong slot, uint chunk) =>
+            Assert.All(Attestations(slot, chunk), duty => Assert.IsType<T>(_key.Decide(duty, One)));
+
+        Expect<ProtectionOutcome.Recorded>(1, 0);
+        _key.Decide(Vote(1), One);
+        Expect<ProtectionOutcome.Recorded>(1, 1);
+        Expect<ProtectionOutcome.Recorded>(2, 0);
+        Expect<ProtectionOutcome.Recorded>(3, 0);
+
+        _key.Load(_key.Watermarks, Stored(), 0);
+        Assert.Equal(Vote(1), Assert.Single(_key.Records.Keys, static duty => duty.Slot == 1));
+        Assert.All(
+            Attestations(1, 0),
+            duty => Assert.True(Assert.IsType<ProtectionOutcome.Refused>(_key.Decide(duty, Two)).IsOvertaken));
+
+        // That slot has no lock.
+        Expect<ProtectionOutcome.Repeated>(2, 0);
+    }
+
+    [Fact]
+    public void A_key_that_signs_batches_still_signs_those_of_a_locked_slot()
+    {
+        _key.Decide(Duty.ChunkAttestation(1, Key, 0, AttestationKind.Stored), One);
+        _key.Decide(Vote(1), One);
+        _key.Decide(Duty.ChunkAttestation(2, Key, 0, AttestationKind.Executed), One);
+        Assert.IsType<ProtectionOutcome.Recorded>(
+            _key.Decide(Duty.ChunkAttestation(1, Key, 1, AttestationKind.Stored), Two));
+    }
+
+    [Fact]
     public void A_new_key_has_no_unknown_past_and_a_restart_keeps_its_votes()
     {
         _key.Load(default, [], 0);
