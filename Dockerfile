@@ -21,6 +21,9 @@ COPY --from=dashboard /source/dashboard/dist dashboard/dist
 RUN dotnet publish Host -c Release -o /program && dotnet publish Cli -c Release -o /program
 
 FROM mcr.microsoft.com/dotnet/aspnet:10.0 AS program
+RUN apt-get update \
+    && apt-get install -y --no-install-recommends libgmp10 \
+    && rm -rf /var/lib/apt/lists/*
 RUN install -d -o app -g app /data
 WORKDIR /program
 COPY --from=build /program .

@@ -55,6 +55,7 @@ internal static class Node
         {
             Secp256k1.EnsureLoaded();
             Kzg.EnsureLoaded();
+            NativeLibraries.LoadForPrecompiles();
             if (Preflight.ReadPassword(options, out string? password) is { } unreadable)
             {
                 return Fail(unreadable.What, unreadable.Remedy);

@@ -78,6 +78,7 @@ internal sealed class BuilderCommand(Terminal terminal)
         {
             try
             {
+                NativeLibraries.LoadForPrecompiles();
                 return await RunAsync(arguments, cancellationToken).ConfigureAwait(false);
             }
             catch (RollupStartException exception)

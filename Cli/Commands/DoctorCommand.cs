@@ -43,7 +43,13 @@ internal static class DoctorCommand
 
     private static async Task<int> RunAsync(Terminal terminal, string url, DirectoryInfo data, bool isJson, CancellationToken cancellationToken)
     {
-        List<Finding> findings = [Library("secp256k1", Secp256k1.EnsureLoaded), Library("kzg", Kzg.EnsureLoaded), Disk(data)];
+        List<Finding> findings =
+        [
+            Library("secp256k1", Secp256k1.EnsureLoaded),
+            Library("kzg", Kzg.EnsureLoaded),
+            Library("precompiles", NativeLibraries.LoadForPrecompiles),
+            Disk(data),
+        ];
         if (await DatabaseAsync(cancellationToken).ConfigureAwait(false) is { } database)
         {
             findings.Add(database);

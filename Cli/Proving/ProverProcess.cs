@@ -35,6 +35,7 @@ internal static class ProverProcess
         try
         {
             Kzg.EnsureLoaded();
+            NativeLibraries.LoadForPrecompiles();
             while (true)
             {
                 if (await ProveAsync(settings, key, terminal, cancellationToken).ConfigureAwait(false) is { } code)

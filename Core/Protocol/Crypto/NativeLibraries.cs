@@ -11,6 +11,12 @@ internal static class NativeLibraries
     /// <summary>Name in the declarations of <see cref="Kzg"/> and <see cref="Blst"/>.</summary>
     public const string KzgName = "preconf_kzg";
 
+    /// <summary>Name in the declarations of <see cref="Gmp"/>.</summary>
+    public const string GmpName = "gmp";
+
+    /// <summary>Name in the declarations of <see cref="OpenSsl"/>.</summary>
+    public const string OpenSslName = "crypto";
+
     private const string BuildRemedy =
         "Run native/build.sh and build the solution again (./run.sh and ./test.sh do both), or name the folder that holds it in " + NativeLibraryFile.FolderVariable + ".";
 
@@ -36,6 +42,30 @@ internal static class NativeLibraries
     /// <summary>The points of the KZG ceremony as text, from the same package as the library.</summary>
     public static NativeLibraryFile TrustedSetupFile { get; } = new("trusted_setup.txt", ["trusted_setup.txt"], FromSystem: false, [], BuildRemedy);
 
+    /// <summary>GMP, which is part of Debian's base system.</summary>
+    public static NativeLibraryFile GmpFile { get; } = new(
+        "libgmp.so.10",
+        ["libgmp.so.10"],
+        FromSystem: true,
+        ["__gmpz_powm", "__gmpz_roinit_n"],
+        "Install GMP 6 (Debian: libgmp10).");
+
+    /// <summary>OpenSSL, which .NET needs too.</summary>
+    public static NativeLibraryFile OpenSslFile { get; } = new(
+        "libcrypto.so.3",
+        ["libcrypto.so.3", "libcrypto.so.1.1"],
+        FromSystem: true,
+        ["SHA256_Init", "EC_KEY_oct2key", "ECDSA_do_verify"],
+        "Install OpenSSL 3 (Debian: libssl3).");
+
+    /// <summary>Loads what only precompiles use, so that a lack shows at the start and not in some block.</summary>
+    /// <exception cref="NativeLibraryMissingException">One is missing.</exception>
+    public static void LoadForPrecompiles()
+    {
+        _ = GmpFile.Load();
+        _ = OpenSslFile.Load();
+    }
+
     /// <summary>Makes the declarations resolvable; the first call does the work. To be called before the first native call.</summary>
     public static void Register()
     {
@@ -47,6 +77,8 @@ internal static class NativeLibraries
                 {
                     Secp256k1Name => Secp256k1File.Load(),
                     KzgName => KzgFile.Load(),
+                    GmpName => GmpFile.Load(),
+                    OpenSslName => OpenSslFile.Load(),
                     _ => 0,
                 });
                 s_registered = true;

@@ -1,10 +1,8 @@
-using System.Security.Cryptography;
 using Cloud.Protocol.Primitives;
 
 namespace Cloud.Protocol.Crypto;
 
-/// <summary>ECDSA verification over secp256r1 (P-256), as the precompile of EIP-7951 does it, through the framework. Thread-safe.</summary>
-/// <remarks>The framework's key objects make this the one operation here that allocates: about 2 KiB a call.</remarks>
+/// <summary>ECDSA verification over secp256r1 (P-256), as the precompile of EIP-7951 does it, through OpenSSL. Thread-safe.</summary>
 public static class Secp256r1
 {
     /// <summary>Length of the precompile's input in bytes: digest || r || s || x || y.</summary>
@@ -38,20 +36,6 @@ public static class Secp256r1
             return false;
         }
 
-        ECParameters parameters = new()
-        {
-            Curve = ECCurve.NamedCurves.nistP256,
-            Q = new ECPoint { X = input.Slice(96, 32).ToArray(), Y = input.Slice(128, 32).ToArray() },
-        };
-        try
-        {
-            using ECDsa key = ECDsa.Create(parameters);
-            return key.VerifyHash(input[..32], input.Slice(32, 64), DSASignatureFormat.IeeeP1363FixedFieldConcatenation);
-        }
-        catch (CryptographicException)
-        {
-            // The framework's way to say that the point is not on the curve.
-            return false;
-        }
+        return OpenSsl.VerifyP256(input[..32], input[32..96], input[96..]);
     }
 }

@@ -69,16 +69,10 @@ public sealed class AnvilProcess : IAsyncDisposable
     /// <summary>The same as an L1.</summary>
     public L1Client Client { get; }
 
-    /// <summary>The CPU time that anvil has used. It is the first child of the shell that guards it.</summary>
-    internal TimeSpan ProcessorTime
-    {
-        get
-        {
-            string first = File.ReadAllText($"/proc/{_process.Id}/task/{_process.Id}/children").Split(' ')[0];
-            using Process anvil = Process.GetProcessById(int.Parse(first, CultureInfo.InvariantCulture));
-            return anvil.TotalProcessorTime;
-        }
-    }
+    /// <summary>The id of anvil's process. It is the first child of the shell that guards it.</summary>
+    internal int ProcessId => int.Parse(
+        File.ReadAllText($"/proc/{_process.Id}/task/{_process.Id}/children").Split(' ')[0],
+        CultureInfo.InvariantCulture);
 
     /// <summary>Finds the program: what <see cref="ProgramVariable"/> names, else what a package of the product brought, else what npm ci has installed in contracts/ of the repository that the program runs in.</summary>
     /// <returns>Its path; null where it is not installed.</returns>

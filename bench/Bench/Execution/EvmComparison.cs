@@ -1,4 +1,4 @@
-using System.Diagnostics;
+using System.Runtime;
 using Cloud.Execution.Evm;
 using Cloud.Execution.Processing;
 using Cloud.Execution.State;
@@ -23,7 +23,8 @@ internal sealed class EvmComparison(
     private static readonly Address Contract = Address.Parse("0x0000000000000000000000000000000000c0de00");
     private static readonly Address Nobody = Address.Parse("0x000000000000000000000000000000000000dead");
 
-    private TimeSpan? _emptyCall;
+    // Longer than the runtime waits before it counts the calls of new methods.
+    private static readonly TimeSpan WarmUp = TimeSpan.FromMilliseconds(300);
 
     internal static BlockContext Block { get; } = new()
     {
@@ -60,52 +61,49 @@ internal sealed class EvmComparison(
         }
 
         byte[] output = end.Output.ToArray();
-        TimeSpan ours = await MeasureAsync(() => Task.FromResult(Run()), static () => Environment.CpuUsage.TotalTime);
-        TimeSpan? peer = null;
-        if (anvil is not null)
+        Task<byte[]> CallAsync() => anvil!.CallContractAsync(Caller, to, input, token);
+        if (anvil is not null && await CallAsync() is var expected && !expected.AsSpan().SequenceEqual(output))
         {
-            Task<byte[]> CallAsync() => anvil.CallContractAsync(Caller, to, input, token);
-            byte[] expected = await CallAsync();
-            if (!expected.AsSpan().SequenceEqual(output))
-            {
-                throw new InvalidOperationException(
-                    $"{name}: ours returns {Hex.Encode(output)}, anvil {Hex.Encode(expected)}.");
-            }
-
-            _emptyCall ??= await MeasureAsync(
-                () => anvil.CallContractAsync(Caller, Nobody, [], token), () => anvil.ProcessorTime);
-            peer = await MeasureAsync(CallAsync, () => anvil.ProcessorTime) - _emptyCall;
+            throw new InvalidOperationException(
+                $"{name}: ours returns {Hex.Encode(output)}, anvil {Hex.Encode(expected)}.");
         }
 
-        bench.AddHigherIsBetter(name, "Mgas/s", gas / ours.TotalMicroseconds, gas / peer?.TotalMicroseconds);
-    }
-
-    // The kernel counts another process's time in ticks of 10 ms, so a sample needs many of them.
-    private async Task<TimeSpan> MeasureAsync(Func<Task> operation, Func<TimeSpan> clock)
-    {
-        // For the just-in-time compiler.
-        long start = Stopwatch.GetTimestamp();
-        while (Stopwatch.GetElapsedTime(start) < 3 * sample)
+        // Until the just-in-time compiler has nothing left to do.
+        for (long compiled = -1, round = 0; compiled != JitInfo.GetCompiledMethodCount() && round < 10; round++)
         {
-            await operation();
+            compiled = JitInfo.GetCompiledMethodCount();
+            await SampleAsync(() => Task.FromResult(Run()), Environment.ProcessId, WarmUp);
         }
 
-        TimeSpan best = TimeSpan.MaxValue;
+        // In turns, so that a machine whose speed changes treats both alike.
+        (List<double> ours, List<double> peer, List<double> empty) = ([], [], []);
         for (int i = 0; i < Samples; i++)
         {
-            TimeSpan begin = clock();
-            int count = 0;
-            TimeSpan taken;
-            do
+            ours.Add(await SampleAsync(() => Task.FromResult(Run()), Environment.ProcessId, sample));
+            if (anvil is not null)
             {
-                await operation();
-                count++;
-                taken = clock() - begin;
+                peer.Add(await SampleAsync(CallAsync, anvil.ProcessId, sample));
+                empty.Add(await SampleAsync(
+                    () => anvil.CallContractAsync(Caller, Nobody, [], token), anvil.ProcessId, sample / 10));
             }
-            while (taken < sample);
-            best = taken / count < best ? taken / count : best;
         }
 
-        return best;
+        double? peerSpeed = anvil is null ? null : gas / (peer.Min() - empty.Min());
+        bench.AddHigherIsBetter(name, "Mgas/s", gas / ours.Min(), peerSpeed);
+    }
+
+    /// <returns>Microseconds of the process's CPU time for one operation.</returns>
+    private static async Task<double> SampleAsync(Func<Task> operation, int process, TimeSpan duration)
+    {
+        TimeSpan begin = CpuClock.Read(process);
+        for (int count = 1; ; count++)
+        {
+            await operation();
+            TimeSpan taken = CpuClock.Read(process) - begin;
+            if (taken >= duration)
+            {
+                return taken.TotalMicroseconds / count;
+            }
+        }
     }
 }

@@ -25,11 +25,25 @@ public sealed class ArithmeticTests
     {
         (BigInteger value, BigInteger exponent, BigInteger modulus) = numbers;
         modulus <<= twos;
-        if (modulus > BigInteger.One)
-        {
-            Assert.Equal(BigInteger.ModPow(value, exponent, modulus), ModularPower.Compute(value, exponent, modulus));
-        }
+        byte[][] parts = [.. new[] { value, exponent, modulus }.Select(number => number.ToByteArray(true, true))];
+        string lengths = string.Concat(parts.Select(part => $"{part.Length:x64}"));
+        byte[] output = Hex.Decode(Run(5, [.. Hex.Decode(lengths), .. parts.SelectMany(part => part)]));
+        Assert.Equal(
+            modulus.IsZero ? 0 : BigInteger.ModPow(value, exponent, modulus), new BigInteger(output, true, true));
     }).Check(Config.QuickThrowOnFailure.WithMaxTest(2000));
+
+    [Theory]
+    [InlineData(0, 0, "0007", "0x0001")]
+    [InlineData(0, 0, "0001", "0x0000")]
+    [InlineData(0, 1, "030007", "0x0000")]
+    [InlineData(1, 1, "03060000", "0x0000")]
+    [InlineData(1, 1, "030601", "0x00d9")]
+    [InlineData(1, 1, "03060100ff", "0x00d9")]
+    [InlineData(1, 1, "0306", "0x0000")]
+    [InlineData(1, 9, "03", "0x0000")]
+    public void MODEXP_takes_empty_operands_and_missing_bytes_as_zero(
+        int baseLength, int exponentLength, string operands, string result) =>
+        Assert.Equal(result, Run(5, Hex.Decode($"{baseLength:x64}{exponentLength:x64}{2:x64}{operands}")));
 
     [Fact]
     public void The_field_of_bn254_is_that_of_big_integers() => Prop.ForAll(FieldElements.Two().ToArbitrary(), pair =>

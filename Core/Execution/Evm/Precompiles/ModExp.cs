@@ -1,4 +1,4 @@
-using System.Numerics;
+using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 
 namespace Cloud.Execution.Evm.Precompiles;
@@ -56,14 +56,18 @@ internal sealed class ModExp(bool isBounded) : Precompile
         int baseLength = (int)Header(input, 0).U0;
         int exponentLength = (int)Header(input, 1).U0;
         ReadOnlySpan<byte> operands = input.Length > HeaderLength ? input[HeaderLength..] : default;
-        BigInteger value = Operand(operands, 0, baseLength);
-        BigInteger exponent = Operand(operands, baseLength, exponentLength);
-        BigInteger modulus = Operand(operands, (long)baseLength + exponentLength, length);
-        BigInteger result = modulus <= BigInteger.One ? BigInteger.Zero : ModularPower.Compute(value, exponent, modulus);
-        output = output[..length];
-        output.Clear();
-        int bytes = result.GetByteCount(isUnsigned: true);
-        result.TryWriteBytes(output[(length - Math.Min(bytes, length))..], out _, isUnsigned: true, isBigEndian: true);
+        if (operands.Length <= (long)baseLength + exponentLength)
+        {
+            // The modulus is all padding, and so zero.
+            output[..length].Clear();
+            return true;
+        }
+
+        // The input may end within the modulus.
+        ReadOnlySpan<byte> rest = operands[(baseLength + exponentLength)..];
+        byte[] modulus = new byte[length];
+        rest[..Math.Min(rest.Length, length)].CopyTo(modulus);
+        Gmp.Power(operands[..baseLength], operands.Slice(baseLength, exponentLength), modulus, output[..length]);
         return true;
     }
 
@@ -74,14 +78,6 @@ internal sealed class ModExp(bool isBounded) : Precompile
         int start = Math.Min(index * UInt256.Length, input.Length);
         input[start..Math.Min(start + UInt256.Length, input.Length)].CopyTo(padded);
         return UInt256.FromBigEndian(padded);
-    }
-
-    private static BigInteger Operand(ReadOnlySpan<byte> operands, long offset, int length)
-    {
-        int start = (int)Math.Min(offset, operands.Length);
-        int present = Math.Min(length, operands.Length - start);
-        BigInteger read = new(operands.Slice(start, present), isUnsigned: true, isBigEndian: true);
-        return read.IsZero ? read : read << (8 * (length - present));
     }
 
     private UInt128 Iterations(ReadOnlySpan<byte> input, in UInt256 baseLength, ulong exponentLength)

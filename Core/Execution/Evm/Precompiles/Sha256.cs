@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using Cloud.Protocol.Crypto;
 
 namespace Cloud.Execution.Evm.Precompiles;
 
@@ -13,7 +14,8 @@ internal sealed class Sha256 : Precompile
 
     public override bool TryRun(ReadOnlySpan<byte> input, Span<byte> output, out int written)
     {
-        written = SHA256.HashData(input, output);
+        OpenSsl.Sha256(input, output);
+        written = SHA256.HashSizeInBytes;
         return true;
     }
 }
