@@ -58,7 +58,7 @@ abstract contract Authority is Challenges {
 
     /// Anyone can execute a change, so one from before the council's mend could bring back what that has replaced.
     /// The governor does not say which change it executes, so none of those may be left.
-    function _checkGovernedMend() private view {
+    function _checkGovernedMend() internal view {
         _checkGoverned();
         if (_mendedAt == 0) return;
         bytes32[] memory ids = ISchedule(_governor).scheduled();

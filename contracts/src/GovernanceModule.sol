@@ -128,7 +128,8 @@ contract GovernanceModule is Module, Authority {
     }
 
     /// Names the provers that take over when proofs stop; zero for none.
-    function setStandby(IProofVerifier standby) external onlyThroughRollup governed {
+    function setStandby(IProofVerifier standby) external onlyThroughRollup {
+        _checkGovernedMend();
         // It would remove the former provers and their veto, and leave those that the owner meant to remove.
         if (_isTakenOver) revert StandbyHasTakenOver();
         if (address(standby) != address(0) && address(standby).code.length == 0) revert BadParameter("standby");

@@ -160,6 +160,7 @@ public sealed class CouncilContractTests(Anvil anvil)
         Governing owner = await Governing.OfAsync(_rollup);
         GovernedChange back = new GovernedChange.SetVerifier(_rollup.Parameters.Verifier);
         ScheduledChange old = await owner.ScheduleAsync(back);
+        ScheduledChange standby = await owner.ScheduleAsync(new GovernedChange.SetStandby(_rollup.Parameters.Verifier));
         await _rollup.VetoAsync(0, 1);
         Address mended = (await TestProvers.DeployAsync(anvil, "other prover")).Verifier;
         await _rollup.SendAsync(RollupCalls.Query("setVerifier", mended), key: CouncilKey);
@@ -169,6 +170,8 @@ public sealed class CouncilContractTests(Anvil anvil)
 
         Assert.Equal("ScheduledBeforeMend", await owner.ErrorAsync(owner.Execution(old)));
         await owner.SendAsync(owner.Calls.Cancel(old.Id));
+        Assert.Equal("ScheduledBeforeMend", await owner.ErrorAsync(owner.Execution(standby)));
+        await owner.SendAsync(owner.Calls.Cancel(standby.Id));
         await owner.SendAsync(again);
         Assert.Equal(_rollup.Parameters.Verifier, await _rollup.AddressAsync("verifier"));
     }

@@ -77,7 +77,7 @@ export class Sender {
     }
   }
 
-  /** Nothing is to do. A veto that still waits names only a number, so it could hit another proof. */
+  /** Nothing is to do. A veto that still waits is no longer wanted, so it is cancelled. */
   async rest(head: L1Block): Promise<void> {
     if (this.pending) await this.nonceAt(head);
     if (this.pending?.call.kind === 'veto' || this.pending?.call.kind === 'cancel') {
