@@ -46,7 +46,10 @@ internal sealed partial class SigningLedger(
     private string? _fault;
 
     private SlashingProtection Protection => field ??= new SlashingProtection(
-        _domains, rollup.Timetable.Consensus.Timing.InclusionWindow, _flashblocks.FindRoot);
+        _domains, rollup.Timetable.Consensus.Timing.InclusionWindow, _flashblocks.FindRoot)
+    {
+        SignsBatches = rollup.Batches is not null,
+    };
 
     public VotingState Voting
     {

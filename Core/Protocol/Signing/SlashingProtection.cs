@@ -36,6 +36,9 @@ public sealed class SlashingProtection(SigningDomains domains, int inclusionWind
     /// <summary>The slots below which the key signs nothing.</summary>
     public SigningWatermarks Watermarks { get; private set; }
 
+    /// <summary>Whether the rollup has certified batches.</summary>
+    internal bool SignsBatches { get; init; }
+
     /// <summary>The slots in which a log decides about the key's flashblocks.</summary>
     public IReadOnlySet<ulong> Terms => _terms;
 
@@ -227,7 +230,8 @@ public sealed class SlashingProtection(SigningDomains domains, int inclusionWind
     {
         MessageKind.Flashblock => Duty.Flashblock(duty.Slot, duty.Chunk, index),
         MessageKind.FlashblockAttestation => Duty.FlashblockAttestation(duty.Slot, duty.Producer, duty.Chunk, index),
-        MessageKind.ChunkAttestation when IsOfBatches(duty) =>
+        MessageKind.ChunkAttestation
+            when duty.Attestation is AttestationKind.Stored or AttestationKind.Ordered or AttestationKind.Listed =>
             Duty.ChunkAttestation(duty.Slot, duty.Producer, index, duty.Attestation),
         MessageKind.CheckpointAttestation when duty.Attestation.IsPrefix() =>
             Duty.CheckpointAttestation(duty.Slot, PrefixKinds.EndingWith(index)),
@@ -242,9 +246,6 @@ public sealed class SlashingProtection(SigningDomains domains, int inclusionWind
     };
 
     private static bool IsOfView(in Duty duty) => duty.Attestation is AttestationKind.Vote or AttestationKind.Commit;
-
-    private static bool IsOfBatches(Duty duty) =>
-        duty.Attestation is AttestationKind.Stored or AttestationKind.Ordered or AttestationKind.Listed;
 
     private static bool AttestsExecution(Duty duty) => duty is { Kind: MessageKind.FlashblockAttestation }
         or { Kind: MessageKind.ChunkAttestation, Attestation: AttestationKind.Executed };
@@ -290,7 +291,7 @@ public sealed class SlashingProtection(SigningDomains domains, int inclusionWind
         {
             Watermarks = Watermarks with { FlashblockAttestations = slot };
         }
-        else if (!_signed.Keys.Any(IsOfBatches))
+        else if (!SignsBatches)
         {
             // Batches share this watermark, and outlive their slot.
             Watermarks = Watermarks with { ChunkAttestations = slot };

@@ -118,11 +118,11 @@ public sealed class SlashingProtectionTests
     [Fact]
     public void A_key_that_signs_batches_still_signs_those_of_a_locked_slot()
     {
-        _key.Decide(Duty.ChunkAttestation(1, Key, 0, AttestationKind.Stored), One);
-        _key.Decide(Vote(1), One);
-        _key.Decide(Duty.ChunkAttestation(2, Key, 0, AttestationKind.Executed), One);
+        SlashingProtection key = Open(signsBatches: true);
+        key.Decide(Vote(1), One);
+        key.Decide(Duty.ChunkAttestation(2, Key, 0, AttestationKind.Executed), One);
         Assert.IsType<ProtectionOutcome.Recorded>(
-            _key.Decide(Duty.ChunkAttestation(1, Key, 1, AttestationKind.Stored), Two));
+            key.Decide(Duty.ChunkAttestation(1, Key, 1, AttestationKind.Stored), Two));
     }
 
     [Fact]
@@ -255,8 +255,11 @@ public sealed class SlashingProtectionTests
 
     private static Duty Vote(ulong slot) => Duty.CheckpointAttestation(slot, AttestationKind.Locked);
 
-    private static SlashingProtection Open(Hash256? kept = null) =>
-        new(Domains, inclusionWindow: 2, _ => kept);
+    private static SlashingProtection Open(Hash256? kept = null, bool signsBatches = false) =>
+        new(Domains, inclusionWindow: 2, _ => kept)
+        {
+            SignsBatches = signsBatches,
+        };
 
     private SignedDuty[] Stored() => [.. _key.Records.Select(static pair => new SignedDuty(pair.Key, pair.Value))];
 }
