@@ -96,7 +96,8 @@ internal sealed class GossipDelivery(
         {
             case ChunkProposal proposal when IsTimely(slot):
                 return chunkTallies.Propose(slot, chunk, handover.ForTally(proposal));
-            case ChunkProposal when pool.At<ChunkProposal>(items[0].Key) is [var first, var second, ..]:
+            case ChunkProposal when pool.At<ChunkProposal>(items[0].Key) is [var first, var second, ..]
+                && first.Header.Producer == second.Header.Producer:
                 // No tally takes a late chunk, but beside another one it still proves the fault.
                 slasher.Report(new Evidence.Equivocation(
                     rollup.Context, first.Header.Statement.Duty,

@@ -33,8 +33,9 @@ internal sealed class VotingRules(Address self, VotingState stored, Situation no
     /// <summary>Whether L1 may yet show that the key has signed more than it has stored.</summary>
     private bool MayBeOldCopy => now.IsSyncing && (now.Building < now.ListensSince + Patience || !now.HasReadL1);
 
-    /// <summary>Whether any chunk is neither locked nor on L1, so that the chain must not rest (rule 8).</summary>
-    private bool IsUnfinished => now.Begun.Any() || now.Head != Chain.Ground.Hash;
+    /// <summary>Rule 8: no rest while a chunk is neither locked nor on L1, or a proposal is not final.</summary>
+    private bool IsUnfinished => now.Begun.Any() || now.Head != Chain.Ground.Hash
+        || (Chain.Views.Newest is { IsCommit: false } votes && votes.View.Slot >= Chain.Anchor.NextSlot);
 
     /// <summary>Decides.</summary>
     /// <param name="valid">
@@ -163,11 +164,11 @@ internal sealed class VotingRules(Address self, VotingState stored, Situation no
         .MaxBy(static offer => offer.View);
 
     // Rule 5: the node has stored the certificate. Committing the newest one commits all that it extends. An overdue
-    // slot is left to a later commit, because an old copy of the database would not know of the key's skip.
+    // slot from before the start is left to a later commit, because an old copy would not know of the key's skip.
     private Proposal? FindCommit() => Chain.Views.Newest is { IsCommit: false, Proposal: var certified }
         && now.IsMember(self, certified.View.Slot)
         && ((certified.View >= State.Uncommitted && certified.View.Slot >= State.SkippedBefore
-                && certified.View.Slot >= now.OverdueBefore)
+                && certified.View.Slot >= Math.Min(now.OverdueBefore, now.FirstAfterStart))
             || StatementOf(certified, AttestationKind.Commit) == State.Committed)
         ? certified
         : null;

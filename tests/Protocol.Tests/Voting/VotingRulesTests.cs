@@ -43,6 +43,39 @@ public sealed class VotingRulesTests
         Assert.Equal(areRestored, _rollup.Decide(VotingState.New, now).SignOffs.IsEmpty);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void The_chain_rests_on_a_proposal_without_a_chunk_only_once_that_is_final(bool isFinal)
+    {
+        Proposal empty = Proposal.Empty(new ViewId(8, 0), null, _rollup.Start.Head);
+        Situation now = _rollup.Start with
+        {
+            Chain = new() { Views = CertifiedViews.None.With(SmallRollup.Certify(empty, isFinal)) },
+            Building = 9,
+            OverdueBefore = 9,
+            Built = 9,
+        };
+        VotingRules proposer = new(_rollup.Committee.ProposerAt(9), VotingState.New, now);
+        Assert.Equal(isFinal, proposer.Decide(new HashSet<Hash256>(), lockedBefore: 0).Vote is null);
+    }
+
+    [Theory]
+    [InlineData(6UL, true)]
+    [InlineData(7UL, false)]
+    public void An_overdue_slot_is_committed_only_if_no_earlier_process_can_have_skipped_it(ulong start, bool commits)
+    {
+        Proposal empty = Proposal.Empty(new ViewId(8, 0), null, _rollup.Start.Head);
+        Situation now = _rollup.Start with
+        {
+            Chain = new() { Views = CertifiedViews.None.With(SmallRollup.Certify(empty)) },
+            Building = 9,
+            OverdueBefore = 9,
+            ListensSince = start,
+        };
+        Assert.Equal(commits, _rollup.Decide(VotingState.New.AsUsed(), now).Commit is not null);
+    }
+
     [Fact]
     public void A_forgotten_slot_is_given_up_once_L1_has_settled_its_window()
     {
