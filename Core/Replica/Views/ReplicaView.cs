@@ -376,7 +376,7 @@ public sealed class ReplicaView
 
     /// <summary>Finds the block that a transaction or call was made against.</summary>
     /// <param name="anchor">Hash of a block or root of a state.</param>
-    /// <returns>The newest such block in memory; null where there is none.</returns>
+    /// <returns>The newest such block; null where there is none. A state root is found only in memory.</returns>
     public BlockId? FindAnchor(in Hash256 anchor)
     {
         for (int i = _chain.Length - 1; i >= 0; i--)
@@ -387,7 +387,9 @@ public sealed class ReplicaView
             }
         }
 
-        return null;
+        return _storage.TryFindBlock(in anchor, out ulong number) && number <= _chain[0].Number
+            ? new BlockId(number, anchor)
+            : null;
     }
 
     /// <summary>The highest view of the chain that holds a block.</summary>

@@ -294,6 +294,10 @@ public sealed class ReplicaNodeTests
         TransactionView found = node.Node.View.FindTransaction(in hash)!;
         Assert.Equal((1UL, 0), (found.Block.Number, found.Index));
         Assert.True(found.Receipt.Succeeded);
+
+        // Genesis has left memory, and is in the chain all the same.
+        Assert.IsType<SubmitOutcome.Accepted>(await node.Node.SubmitAsync(
+            _rollup.Send(_rollup.Accounts[1], 0).Raw.Memory, anchor: found.Block.Header.ParentHash));
     });
 
     [Fact]
