@@ -34,10 +34,11 @@ internal sealed record Situation(ConsensusTimetable Timetable, ulong SlotsPerEpo
     internal ulong ExpiredBefore { get; init; }
 
     /// <summary>The slot that was being built when the node began to listen.</summary>
-    internal ulong ListensSince { get; init; }
+    internal ulong ListensSince { get; init => (field, FirstAfterStart) = (value, value + 2); }
 
     /// <summary>The first slot in which no earlier process can have signed, since keys sign one slot ahead.</summary>
-    internal ulong FirstAfterStart => ListensSince + 2;
+    /// <remarks>0 if no start is given, as for a process that has always run.</remarks>
+    internal ulong FirstAfterStart { get; private init; }
 
     /// <summary>Whether the node has yet to catch up with L1 since its start, so that its anchor may be old.</summary>
     internal bool IsSyncing { get; init; }

@@ -89,17 +89,17 @@ internal sealed class MemberSearch
         return null;
     }
 
-    /// <summary>An unbonded skip counts too, unless the member has started on a copy.</summary>
     private Signed[] DecisionsOf((VotingState State, ulong CopiedAt) member) =>
         _decisions.GetValueOrDefault(member) ?? (_decisions[member] =
         [
             .. _situations.Where(now => now.OverdueBefore >= member.CopiedAt)
-                .Select(now => _rollup.Decide(member.State, now with { ListensSince = member.CopiedAt }))
+                .Select(now => member.CopiedAt == 0 ? now : now with { ListensSince = member.CopiedAt })
+                .Select(now => _rollup.Decide(member.State, now))
                 .Select(decision => new Signed(
                     decision.Store,
                     SetOf(proposal => proposal == decision.Vote),
                     SetOf(proposal => proposal == decision.Commit),
-                    SetOf(proposal => decision.Skip is { } skip && (skip.IsSlashable || member.CopiedAt == 0)
+                    SetOf(proposal => decision.Skip is { IsSlashable: true } skip
                         && skip.Covers(proposal.View, proposal.View.Slot)),
                     member.CopiedAt))
                 .Distinct(),

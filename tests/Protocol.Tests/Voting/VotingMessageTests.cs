@@ -145,6 +145,6 @@ public sealed class VotingMessageTests
         Assert.InRange(new Skip(Context, range, Signed).Encode().Length, 0, 128);
         Assert.True(book.AreSkipped(committee, new ViewId(7, 1), Billion));
         Assert.False(book.AreSkipped(committee, new ViewId(7, 1), Billion + 1));
-        Assert.Equal(range with { To = 2, IsUnbonded = true }, decision.Skip);
+        Assert.Equal(range with { To = 2 }, decision.Skip);
     }
 }

@@ -208,6 +208,7 @@ public sealed class VotingRulesTests
             Chain = new() { Views = CertifiedViews.None.With(SmallRollup.Certify(_first, isCommit: false)) },
             Building = running,
             OverdueBefore = running,
+            ListensSince = 1,
             IsSyncing = isSyncing,
         };
         Assert.Equal(commits, _rollup.Decide(VotingState.New.AsUsed(), now).Commit is not null);
