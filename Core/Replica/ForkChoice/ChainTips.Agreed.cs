@@ -129,7 +129,7 @@ public sealed partial class ChainTips
             RuledOut = [.. Views.All.Select(static one => one.Proposal.Head).Distinct().Where(IsWhollyRuledOut)],
             Unposted = head == _ground.Hash || IsWhollyRuledOut(head) || IsBehindL1
                 ? null
-                : FindFirstAboveGround(head)?.Slot ?? _ground.NextSlot,
+                : FindFirstAbove(_ground, head)?.Slot ?? _ground.NextSlot,
             LapsedBefore = IsBehindL1 ? 0 : _options.Late is null ? LandsFrom : _settledL1.Newest?.LandsFrom ?? 0,
             HasWrongBody = _landed.All is [.., { Skipped: SkipReason.UnreadableData }],
             LandsFrom = LandsFrom,
@@ -177,12 +177,16 @@ public sealed partial class ChainTips
         }
     }
 
-    private CheckpointHeader? FindFirstAboveGround(Hash256 head) =>
-        Lineage(head).TakeWhile(header => header.Slot >= _ground.NextSlot).LastOrDefault();
+    private CheckpointHeader? FindFirstAbove(Landmark below, Hash256 head) =>
+        Lineage(head).TakeWhile(header => header.Slot >= below.NextSlot).LastOrDefault();
 
     /// <summary>Whether a restart would lose nothing of a chain that L1 can still take (rule 11).</summary>
-    private bool IsWhollyRuledOut(Hash256 head) =>
-        IsRuledOut(head) && IsRuledOut(FindFirstAboveGround(head)?.Hash ?? head);
+    private bool IsWhollyRuledOut(Hash256 head) => IsRuledOutAbove(_ground, head);
+
+    /// <summary>Whether L1 rules out all that is known of a chain above a checkpoint.</summary>
+    /// <remarks>Its head alone does not tell: a compacted journal lacks the certificates below a later lock.</remarks>
+    private bool IsRuledOutAbove(Landmark below, Hash256 head) =>
+        IsRuledOut(head) && IsRuledOut(FindFirstAbove(below, head)?.Hash ?? head);
 
     private bool IsInChain(CheckpointHeader checkpoint) =>
         _nodes.TryGetValue(checkpoint.BlockHash, out ChainNode? last) && IsIn(_chain, last);
@@ -268,7 +272,7 @@ public sealed partial class ChainTips
         // A slot is over with its lock, and with a certified proposal that ends it or is of a later slot.
         _passedBefore = _ground.NextSlot;
         if (newest is not null && newest.Next.Slot > _passedBefore
-            && (newest.Head == _top.Hash || IsRuledOut(newest.Head)))
+            && (newest.Head == _top.Hash || IsRuledOutAbove(_top, newest.Head)))
         {
             (_passedBefore, _heldBy) = (newest.Next.Slot, null);
         }

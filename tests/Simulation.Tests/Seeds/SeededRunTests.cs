@@ -86,6 +86,7 @@ public sealed class SeededRunTests
     [InlineData(SimulatedTransport.Clustered, 345)]
     [InlineData(SimulatedTransport.Clustered, 3215)]
     [InlineData(SimulatedTransport.Peers, 203)]
+    [InlineData(SimulatedTransport.Peers, 31303)]
     public void No_invariant_breaks_with_long_outages(SimulatedTransport transport, ulong seed) => Assert.Empty(
         Failures(seed, seed, PipelineSetup.ForSeeds().On(transport).WithAllFaults().WithLongOutages(), 1, 50));
 
