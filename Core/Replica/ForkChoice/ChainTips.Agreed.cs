@@ -184,7 +184,7 @@ public sealed partial class ChainTips
     private bool IsWhollyRuledOut(Hash256 head) => IsRuledOutAbove(_ground, head);
 
     /// <summary>Whether L1 rules out all that is known of a chain above a checkpoint.</summary>
-    /// <remarks>Its head alone does not tell: a compacted journal lacks the certificates below a later lock.</remarks>
+    /// <remarks>Its head alone does not tell: a node that was away can lack the certificates of sound slots.</remarks>
     private bool IsRuledOutAbove(Landmark below, Hash256 head) =>
         IsRuledOut(head) && IsRuledOut(FindFirstAbove(below, head)?.Hash ?? head);
 

@@ -1,8 +1,10 @@
 using Cloud.Protocol.Attesting;
 using Cloud.Protocol.Deposits;
+using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
+using Cloud.Protocol.Voting;
 using Cloud.Replica.Chain;
 using Cloud.Replica.Feed;
 using Cloud.Replica.Node;
@@ -337,6 +339,47 @@ public sealed class DepositTests
         ChunkProposal next = await restarted.BuildAsync(13, 0);
         Assert.Equal(inbox.InHash, next.Header.InHash);
     });
+
+    [Theory]
+    [InlineData(3)]
+    [InlineData(4)]
+    public void A_compacted_journal_keeps_the_slots_that_were_locked_after_a_later_one_was_displaced(int locked) =>
+        VirtualRun.Run(_time, async () =>
+        {
+            ChainOptions chain = new() { SettleDepth = 2, Late = new LateInclusion(32, 30) };
+            ReplicaOptions options = new() { Chain = chain, CompactAfter = 64 };
+            TestNode node = await TestNode.OpenAsync(_rollup, _time, options: options);
+            List<CheckpointHeader> closed = [];
+            await ShowAsync(node, 100, Inbox.Empty);
+            for (ulong slot = 1; slot <= 4; slot++)
+            {
+                await (slot == 4 ? BuryAsync(node, 101, With(Inbox.Empty, 5)) : Task.CompletedTask);
+                await node.BuildAsync(slot, 0, isLast: true);
+                closed.Add(node.Checkpoint(slot, closed.LastOrDefault()?.Hash ?? default));
+                await node.AgreeAsync(Proposal.Of(new ViewId(slot, 0), null, [closed[^1]], true), isCommit: true);
+            }
+
+            Inbox other = With(Inbox.Empty, 7);
+            await node.Node.L1MovedAsync(new L1Update.Reorged(Block(100, Inbox.Empty).Id));
+            await BuryAsync(node, 101, other);
+            Assert.Equal(closed[2].BlockHash, node.Node.View.Latest.Hash);
+            SignerSet signers = _rollup.Certify(node.Node.View.Latest.Proposal!.Header).Signers;
+            foreach (CheckpointHeader header in closed.Take(locked))
+            {
+                await node.Node.LockArrivedAsync(new LockCertificate(_rollup.Genesis.Context, header, signers));
+            }
+
+            // The first slot settles, which compacts a long journal.
+            RollupChange.CheckpointLanded landed = new(1, closed[0], AttestationVerdict.Valid);
+            for (ulong number = 104; number <= 170; number++)
+            {
+                await node.Node.L1MovedAsync(number == 168 ? Block(number, other, landed) : Block(number, other));
+            }
+
+            Assert.NotEqual(0, node.Journal.FirstSequence);
+            TestNode restarted = await node.RestartAsync(options);
+            Assert.Equal(closed[2].BlockHash, restarted.Node.View.Tips.Locked.Hash);
+        });
 
     [Fact]
     public void A_checkpoint_whose_messages_are_forgotten_is_executed_once_it_is_proven() =>
