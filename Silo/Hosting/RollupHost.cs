@@ -112,6 +112,7 @@ public sealed class RollupHost : IAsyncDisposable
             throw new ArgumentException("A member or a follower needs a peer and a named L1.", nameof(options));
         }
 
+        NativeLibraries.LoadForPrecompiles();
         RollupHost host = new(options);
         try
         {
