@@ -282,21 +282,17 @@ public sealed class SlashingProtection(SigningDomains domains, int inclusionWind
     private void ForgetAttestationsBefore(Duty newest)
     {
         ulong slot = Math.Min(newest.Slot, LockedBefore);
-        if (!AttestsExecution(newest) || slot <= Watermarks.Of(newest.Kind))
+        bool isOfFlashblock = newest.Kind == MessageKind.FlashblockAttestation;
+
+        // Batches share the watermark of chunks, and outlive their slot.
+        if (!AttestsExecution(newest) || slot <= Watermarks.Of(newest.Kind) || (SignsBatches && !isOfFlashblock))
         {
             return;
         }
 
-        if (newest.Kind == MessageKind.FlashblockAttestation)
-        {
-            Watermarks = Watermarks with { FlashblockAttestations = slot };
-        }
-        else if (!SignsBatches)
-        {
-            // Batches share this watermark, and outlive their slot.
-            Watermarks = Watermarks with { ChunkAttestations = slot };
-        }
-
+        Watermarks = isOfFlashblock
+            ? Watermarks with { FlashblockAttestations = slot }
+            : Watermarks with { ChunkAttestations = slot };
         RemoveBelowWatermarks();
     }
 
