@@ -33,7 +33,12 @@ internal sealed class Healing(SmallRollup rollup, VotingState[] members, ulong f
 
         /// <summary>L1 can take none of the old checkpoints, and a new one is due.</summary>
         RuledOut,
+
+        /// <summary>As <see cref="Idle"/>, and all nodes have just started, so they commit nothing overdue.</summary>
+        Restarted,
     }
+
+    private bool IsIdle => kind is Kind.Idle or Kind.Restarted;
 
     private Hash256 Head => (rollup.Start with { Chain = new() { Views = _views, Anchor = _locked } }).Head;
 
@@ -43,17 +48,23 @@ internal sealed class Healing(SmallRollup rollup, VotingState[] members, ulong f
     internal bool Succeeds(CertifiedViews views, bool isLocked)
     {
         _views = views;
+        for (int i = 0; i < members.Length && kind == Kind.Restarted; i++)
+        {
+            // After a start, an empty state would count as restored.
+            members[i] = members[i].AsUsed();
+        }
+
         _signedOff.UnionWith(isLocked ? FindClosed().Select(static closed => closed.Header.Hash) : []);
         for (int proposer = 0; proposer < Proposers; proposer++)
         {
             ulong slot = firstSlot + (ulong)proposer;
-            bool mayBuild = kind != Kind.Idle;
+            bool mayBuild = !IsIdle;
             foreach (bool hasBuilt in (bool[])[false, true])
             {
                 do
                 {
                     Lock();
-                    if (kind == Kind.Idle ? _locked.Hash == Head : _locked.NextSlot > firstSlot)
+                    if (IsIdle ? _locked.Hash == Head : _locked.NextSlot > firstSlot)
                     {
                         return true;
                     }
@@ -136,7 +147,8 @@ internal sealed class Healing(SmallRollup rollup, VotingState[] members, ulong f
         Hash256 head = Head;
         string chain = rollup.TextOf(head);
         int posted = rollup.TextOf(_locked.Hash).Length;
-        return rollup.Start with
+        Situation start = kind == Kind.Restarted ? rollup.Start with { ListensSince = firstSlot } : rollup.Start;
+        return start with
         {
             Building = slot,
             OverdueBefore = slot,
