@@ -14,7 +14,7 @@ namespace Cloud.Network.Links;
 internal sealed class Handshake(
     RollupSettings rollup, PeerOptions options, IValidatorKeys keys, ICommittees committees, DutyScope scope)
 {
-    internal const ulong Version = 3;
+    internal const ulong Version = 4;
     internal const int NonceLength = 32;
 
     // Anybody can connect, and a remote signer charges for each signature.

@@ -99,9 +99,7 @@ internal sealed class GossipDelivery(
             case ChunkProposal when pool.At<ChunkProposal>(items[0].Key) is [var first, var second, ..]
                 && first.Header.Producer == second.Header.Producer:
                 // No tally takes a late chunk, but beside another one it still proves the fault.
-                slasher.Report(new Evidence.Equivocation(
-                    rollup.Context, first.Header.Statement.Duty,
-                    first.Header.Hash, first.Signature, second.Header.Hash, second.Signature));
+                slasher.Report(Evidence.Equivocation.Of(rollup.Context, first, second));
                 return Task.CompletedTask;
             case FlashblockVote { BlockHash: var block }:
                 return chunkTallies.Attest(

@@ -162,6 +162,11 @@ public abstract record Evidence : IMessage<Evidence>
 
         private protected override int Case => 1;
 
+        /// <summary>The evidence of two chunks that one proposer has signed for one position.</summary>
+        internal static Equivocation Of(SigningContext context, ChunkProposal first, ChunkProposal second) => new(
+            context, first.Header.Statement.Duty,
+            first.Header.Hash, first.Signature, second.Header.Hash, second.Signature);
+
         internal static Equivocation? ReadFields(ref FieldReader fields, SigningContext context)
         {
             FieldReader position = fields.List("duty");
@@ -520,7 +525,7 @@ public abstract record Evidence : IMessage<Evidence>
                 return new EvidenceVerdict.NotProven("The skip does not cover the view.");
             }
 
-            Hash256 skip = SignedSkip.MessageOf(Context, Skip.Slot, Skip.Index, Skip.ToSlot, isStandIn: false).Digest;
+            Hash256 skip = SignedSkip.MessageOf(Context, Skip.Slot, Skip.Index, Skip.ToSlot, SkipKind.Bonded).Digest;
             return !domains.TryRecover(new Statement(Position, ProposalHash), Commit, out Address committer)
                     ? Unrecoverable("commit")
                 : !domains.TryRecover(skip, Skip.Signature, out Address skipper) ? Unrecoverable("skip")

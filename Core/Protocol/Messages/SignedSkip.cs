@@ -21,12 +21,12 @@ internal sealed record SignedSkip(ulong Slot, uint Index, ulong ToSlot, Signatur
         Keccak256.Hash("UnbondedSkip(uint64 slot,uint32 index,uint64 toSlot)"u8);
 
     /// <summary>What a member signs for a skip, or for a stand-in. The contract knows only the bonded skip.</summary>
-    internal static TypedMessage MessageOf(
-        SigningContext context, ulong slot, uint index, ulong toSlot, bool isStandIn, bool isUnbonded = false)
+    internal static TypedMessage MessageOf(SigningContext context, ulong slot, uint index, ulong toSlot, SkipKind kind)
     {
+        bool isStandIn = kind == SkipKind.StandIn;
         Span<byte> encoded = stackalloc byte[4 * Word];
         encoded.Clear();
-        (isStandIn ? StandInType : isUnbonded ? UnbondedType : SkipType).CopyTo(encoded);
+        (isStandIn ? StandInType : kind == SkipKind.Unbonded ? UnbondedType : SkipType).CopyTo(encoded);
         BinaryPrimitives.WriteUInt64BigEndian(encoded[((2 * Word) - sizeof(ulong))..], slot);
         BinaryPrimitives.WriteUInt64BigEndian(encoded[((3 * Word) - sizeof(ulong))..], index);
         BinaryPrimitives.WriteUInt64BigEndian(encoded[((4 * Word) - sizeof(ulong))..], toSlot);

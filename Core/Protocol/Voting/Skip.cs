@@ -19,10 +19,15 @@ internal sealed record Skip(SigningContext Context, SkipRange Range, Signature S
     {
         FieldReader fields = outer.Message(Kind, out SigningContext context);
         ViewId from = new(fields.UInt64("slot"), fields.UInt32("index"));
-        SkipRange range = new(from, fields.UInt64("toSlot"), fields.Boolean("standIn"), fields.Boolean("unbonded"));
+        (ulong to, ulong kind) = (fields.UInt64("toSlot"), fields.UInt64("skipKind"));
+        if (kind > (ulong)SkipKind.StandIn)
+        {
+            fields.Refuse(new DecodeRefusal.OutOfRange("skipKind", kind));
+        }
+
         Signature signature = fields.Signature("signature");
         fields.End("message");
-        return fields.Failed ? null : new Skip(context, range, signature);
+        return fields.Failed ? null : new Skip(context, new SkipRange(from, to, (SkipKind)kind), signature);
     }
 
     private void Write(RlpWriter writer)
@@ -31,8 +36,7 @@ internal sealed record Skip(SigningContext Context, SkipRange Range, Signature S
         writer.Write(Range.From.Slot);
         writer.Write((ulong)Range.From.Index);
         writer.Write(Range.To);
-        writer.Write(Range.IsStandIn ? 1UL : 0UL);
-        writer.Write(Range.IsUnbonded ? 1UL : 0UL);
+        writer.Write((ulong)Range.Kind);
         writer.Write(Signature);
         writer.EndList(message);
     }

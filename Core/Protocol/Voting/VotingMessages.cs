@@ -78,8 +78,7 @@ internal static class VotingMessages
     internal static Validity? Validate(
         Skip skip, SigningDomains domains, Committee? own, IEnumerable<Committee?> others)
     {
-        if (skip.Context != domains.Context || skip.Range.From.Slot > skip.Range.To
-            || skip.Range is { IsStandIn: true, IsUnbonded: true })
+        if (skip.Context != domains.Context || skip.Range.From.Slot > skip.Range.To)
         {
             return Malformed;
         }

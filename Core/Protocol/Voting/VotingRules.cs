@@ -181,7 +181,7 @@ internal sealed class VotingRules(Address self, VotingState stored, Situation no
         ViewId from = ViewId.Max(uncommitted, new ViewId(floor, 0));
         ulong before = Math.Max(FindSkipsDue(), State.SkippedBefore);
         return FindLastSeat(Math.Max(now.Undecided.Slot, from.Slot), before) is { } to
-            ? new SkipRange(from, to, IsStandIn: false, IsUnbonded: from.Slot < now.FirstAfterStart)
+            ? new SkipRange(from, to, from.Slot < now.FirstAfterStart ? SkipKind.Unbonded : SkipKind.Bonded)
             : null;
     }
 
@@ -260,7 +260,7 @@ internal sealed class VotingRules(Address self, VotingState stored, Situation no
         // Nodes take it from a member of the running committee, of the unposted slot's, or of its last slot's.
         bool isTaken = now.IsMember(self, now.Building) || (Chain.Unposted is { } first && now.IsMember(self, first));
         ulong? last = isTaken && before > now.Undecided.Slot ? before - 1 : FindLastSeat(now.Undecided.Slot, before);
-        return last is { } to ? new SkipRange(from, to, IsStandIn: true) : null;
+        return last is { } to ? new SkipRange(from, to, SkipKind.StandIn) : null;
     }
 
     // Rule 4: the proposal extends a certified one, and passes only what cannot be final.

@@ -312,8 +312,7 @@ public sealed class FeedFollower
         if (!position.IsReported)
         {
             position.IsReported = true;
-            _effects.Add(new FeedEffect.Report(new Evidence.Equivocation(
-                _context, first.Header.Statement.Duty, first.Header.Hash, first.Signature, candidate.Hash, candidate.Proposal.Signature)));
+            _effects.Add(new FeedEffect.Report(Evidence.Equivocation.Of(_context, first, candidate.Proposal)));
         }
 
         return new FeedOutcome.Equivocation();

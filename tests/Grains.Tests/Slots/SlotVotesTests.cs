@@ -121,7 +121,7 @@ public sealed class SlotVotesTests(SlotVotesTests.OldChain chain) : IClassFixtur
             [good, AllVote(Empty)[1], _rollup.Vote(_rollup.Outsider, Empty)],
             [(ballot with { Signature = TestRollup.Unrecoverable }).Encode()],
             [new ViewCertificate(ballot.Context, true, Empty, one).Encode()],
-            [new Skip(ballot.Context, new SkipRange(Empty.View, _slot, false), ballot.Signature).Encode()],
+            [new Skip(ballot.Context, new SkipRange(Empty.View, _slot, SkipKind.Bonded), ballot.Signature).Encode()],
             AllVote(Proposal.Empty(new ViewId(_slot, uint.MaxValue), null, default)),
             AllVote(Proposal.Empty(new ViewId(0, 0), null, default)),
         ];

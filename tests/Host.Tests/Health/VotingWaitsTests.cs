@@ -121,5 +121,5 @@ public sealed class VotingWaitsTests
 
     /// <summary>So many members have skipped slot 5.</summary>
     private static SkipBook SkipsOf(int members) => CommitteeOf(0).Members.Take(members).Aggregate(
-        SkipBook.Empty, static (book, member) => book.With(member, new SkipRange(default, 5, IsStandIn: false)));
+        SkipBook.Empty, static (book, member) => book.With(member, new SkipRange(default, 5, SkipKind.Bonded)));
 }

@@ -47,7 +47,7 @@ public sealed class GossipPoolTests
     }
 
     private static GossipItem SkipFrom(ulong slot, ulong to = 100) => GossipItem.Of(
-        new Skip(new SigningContext(1, default), new SkipRange(new ViewId(slot, 0), to, IsStandIn: false), default));
+        new Skip(new SigningContext(1, default), new SkipRange(new ViewId(slot, 0), to, SkipKind.Bonded), default));
 
     private static bool Add(GossipPool pool, ulong from) =>
         pool.TryAdd(SkipFrom(from), SkipFrom(from).Subject, DateTimeOffset.MaxValue);

@@ -36,7 +36,8 @@ public sealed class SkippedCommitTests
     private static Evidence.SkippedCommit Of(
         ulong slot, uint index, Address by, AttestationKind kind = AttestationKind.Commit, bool isStandIn = false)
     {
-        Hash256 skip = new SkipRange(new ViewId(5, 2), 7, isStandIn).MessageOf(Context).Digest;
+        SkipKind worth = isStandIn ? SkipKind.StandIn : SkipKind.Bonded;
+        Hash256 skip = new SkipRange(new ViewId(5, 2), 7, worth).MessageOf(Context).Digest;
         Statement commit = new(Duty.ChunkAttestation(slot, Proposer, index, kind), Seed);
         return new(Context, slot, index, Proposer, Seed, Sign(by, commit), new(5, 2, 7, Sign(OtherMember, skip)));
     }

@@ -46,7 +46,8 @@ internal sealed class SmallRollup
 
     /// <summary>The skips of the last members, who sign everything.</summary>
     internal SkipBook SkipsOf(int faulty) => Committee.Members.TakeLast(faulty)
-        .Aggregate(SkipBook.Empty, static (book, member) => book.With(member, new SkipRange(default, 9, false)));
+        .Aggregate(
+            SkipBook.Empty, static (book, member) => book.With(member, new SkipRange(default, 9, SkipKind.Bonded)));
 
     /// <summary>The running slot's proposer, or another member. The rules know no other difference.</summary>
     internal VotingRules RulesOf(VotingState state, Situation now, bool isProposer = false)

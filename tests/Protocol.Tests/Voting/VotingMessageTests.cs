@@ -64,24 +64,25 @@ public sealed class VotingMessageTests
         }
     }
 
-    [Theory]
-    [InlineData(false, false)]
-    [InlineData(false, true)]
-    [InlineData(true, false)]
-    public void A_skip_survives_its_encoding(bool isStandIn, bool isUnbonded)
+    [Fact]
+    public void A_skip_survives_its_encoding() => Assert.All(Enum.GetValues<SkipKind>(), static kind =>
     {
-        Skip skip = new(Context, new SkipRange(new ViewId(5, 2), 9, isStandIn, isUnbonded), Signed);
+        Skip skip = new(Context, new SkipRange(new ViewId(5, 2), 9, kind), Signed);
         Assert.Equal(skip, Assert.IsType<Decoded<Skip>.Ok>(Skip.Decode(skip.Encode())).Value);
-    }
+    });
+
+    [Fact]
+    public void A_skip_of_an_unknown_kind_is_refused() => Assert.IsType<Decoded<Skip>.Refused>(
+        Skip.Decode(new Skip(Context, new SkipRange(default, 9, SkipKind.StandIn + 1), Signed).Encode()));
 
     [Fact]
     public void Each_field_of_a_skip_is_signed()
     {
-        SkipRange range = new(new ViewId(5, 2), 9, false);
+        SkipRange range = new(new ViewId(5, 2), 9, SkipKind.Bonded);
         SkipRange[] ranges =
         [
             range, range with { From = new ViewId(2, 5) }, range with { From = new ViewId(5, 3) },
-            range with { To = 10 }, range with { IsStandIn = true }, range with { IsUnbonded = true },
+            range with { To = 10 }, range with { Kind = SkipKind.StandIn }, range with { Kind = SkipKind.Unbonded },
         ];
         Assert.Distinct(ranges.Select(static one => one.MessageOf(Context).Digest));
     }
@@ -121,7 +122,7 @@ public sealed class VotingMessageTests
     {
         Proposal proposal = _rollup.Propose(new ViewId(1, 0), null, "", "0x1a", true);
         byte[] ballot = new Ballot(Context, false, proposal, Signed).Encode();
-        byte[] skip = new Skip(Context, new SkipRange(default, 1, false), Signed).Encode();
+        byte[] skip = new Skip(Context, new SkipRange(default, 1, SkipKind.Bonded), Signed).Encode();
         Assert.All(
             Enumerable.Range(0, ballot.Length),
             length => Assert.IsType<Decoded<Ballot>.Refused>(Ballot.Decode(ballot.AsSpan(0, length))));
@@ -134,7 +135,7 @@ public sealed class VotingMessageTests
     public void A_skip_range_of_a_billion_slots_costs_nothing()
     {
         Committee committee = _rollup.Committee;
-        SkipRange range = new(default, Billion, false);
+        SkipRange range = new(default, Billion, SkipKind.Bonded);
         long before = GC.GetAllocatedBytesForCurrentThread();
 
         SkipBook book = committee.Members.Aggregate(SkipBook.Empty, (known, member) => known.With(member, range));

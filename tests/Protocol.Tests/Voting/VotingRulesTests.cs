@@ -32,7 +32,7 @@ public sealed class VotingRulesTests
     [InlineData(true)]
     public void A_final_slot_is_given_up_at_once_only_for_keys_that_have_forgotten_it(bool areRestored)
     {
-        SkipRange standIn = new(areRestored ? default : new ViewId(1, 0), 8, IsStandIn: true);
+        SkipRange standIn = new(areRestored ? default : new ViewId(1, 0), 8, SkipKind.StandIn);
         Situation now = _closed with
         {
             Chain = _closed.Chain with { LapsedBefore = 5 },
@@ -83,7 +83,8 @@ public sealed class VotingRulesTests
         {
             Chain = _closed.Chain with { LapsedBefore = 1 },
             Skips = _rollup.Committee.Members.TakeLast(2).Aggregate(
-                SkipBook.Empty, static (book, member) => book.With(member, new SkipRange(default, 8, IsStandIn: true))),
+                SkipBook.Empty,
+                static (book, member) => book.With(member, new SkipRange(default, 8, SkipKind.StandIn))),
         };
 
         Assert.NotEmpty(_rollup.Decide(VotingState.New, now).SignOffs);
@@ -159,11 +160,11 @@ public sealed class VotingRulesTests
             Building = 4,
             OverdueBefore = 4,
             ListensSince = 1,
-            Skips = SkipBook.Empty.With(_rollup.Committee.Members[^1], new SkipRange(default, 3, IsStandIn: false)),
+            Skips = SkipBook.Empty.With(_rollup.Committee.Members[^1], new SkipRange(default, 3, SkipKind.Bonded)),
         };
 
         Assert.Equal(
-            new SkipRange(new ViewId(2, 0), 3, IsStandIn: false, IsUnbonded: true),
+            new SkipRange(new ViewId(2, 0), 3, SkipKind.Unbonded),
             _rollup.Decide(VotingState.New, now).Skip);
     }
 
@@ -294,7 +295,7 @@ public sealed class VotingRulesTests
     {
         Situation now = _rollup.Start with { Building = 70, OverdueBefore = 70, Chain = new() { LapsedBefore = 66 } };
         Assert.Equal(
-            new SkipRange(default, 31, IsStandIn: true),
+            new SkipRange(default, 31, SkipKind.StandIn),
             _rollup.Decide(VotingState.New with { UnknownBefore = 66 }, now).StandIn);
     }
 
@@ -313,7 +314,8 @@ public sealed class VotingRulesTests
     [Fact]
     public void A_member_cannot_take_its_skip_back_by_a_later_one()
     {
-        SkipBook book = _rollup.SkipsOf(3).With(_rollup.Committee.Members[^1], new(new ViewId(11, 0), 11, false));
+        SkipRange later = new(new ViewId(11, 0), 11, SkipKind.Bonded);
+        SkipBook book = _rollup.SkipsOf(3).With(_rollup.Committee.Members[^1], later);
         Assert.True(book.AreSkipped(_rollup.Committee, default, 9));
     }
 
@@ -323,7 +325,8 @@ public sealed class VotingRulesTests
     public void Only_the_running_proposer_makes_members_skip_an_unseen_slot_before_its_deadline(bool isProposer)
     {
         Address asking = _rollup.Committee.Members.First(key => key == _rollup.Committee.ProposerAt(9) == isProposer);
-        Situation now = _closed with { OverdueBefore = 8, Skips = SkipBook.Empty.With(asking, new(default, 8, false)) };
+        SkipBook skips = SkipBook.Empty.With(asking, new SkipRange(default, 8, SkipKind.Bonded));
+        Situation now = _closed with { OverdueBefore = 8, Skips = skips };
         Assert.Equal(isProposer ? 8UL : 7UL, _rollup.Decide(VotingState.New, now).Skip?.To);
     }
 

@@ -162,7 +162,7 @@ public sealed class PromiseChallengeTests : IAsyncLifetime
         Assert.Equal(Committee.Members[1..3], twice.Select(static step => step.Validator));
 
         ((Duty duty, Hash256 proposal), Signature commit) = SignedStatement.In(promise.Proof).First();
-        Hash256 skip = new SkipRange(default, 2, IsStandIn: false).MessageOf(_rollup.Context).Digest;
+        Hash256 skip = new SkipRange(default, 2, SkipKind.Bonded).MessageOf(_rollup.Context).Digest;
         SignedSkip signed = new(0, 0, 2, Secp256k1.Sign(_rollup.KeyOf(Committee.Members[0]), skip));
         Evidence listed = new Evidence.SkippedCommit(_rollup.Context, 2, 0, duty.Producer, proposal, commit, signed);
         ChallengeStep step =

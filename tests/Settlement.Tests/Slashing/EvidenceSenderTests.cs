@@ -257,7 +257,8 @@ public sealed class EvidenceSenderTests : IAsyncLifetime
 
     private Evidence.SkippedCommit SkippedCommit(ulong slot, bool isStandIn = false)
     {
-        Hash256 skip = new SkipRange(new ViewId(6, 3), 9, isStandIn).MessageOf(_rollup.Context).Digest;
+        SkipKind kind = isStandIn ? SkipKind.StandIn : SkipKind.Bonded;
+        Hash256 skip = new SkipRange(new ViewId(6, 3), 9, kind).MessageOf(_rollup.Context).Digest;
         Statement commit = new(Duty.ChunkAttestation(slot, Anvil.Rich, 2, AttestationKind.Commit), One);
         SignedSkip signed = new(6, 3, 9, Secp256k1.Sign(_rollup.ValidatorKeys[0], skip));
         return new(_rollup.Context, slot, 2, Anvil.Rich, One, Sign(commit), signed);

@@ -98,14 +98,14 @@ public sealed class BadMemberScenarios
         static (pipeline, bad) =>
             from to in (ulong[])[0, Slot - 1, Slot, Slot + 1, Slot + 100, Billion, ulong.MaxValue]
             from index in (uint[])[0, 1, 2, uint.MaxValue]
-            from isStandIn in (bool[])[false, true]
-            let range = new SkipRange(new ViewId(0, index), to, isStandIn)
+            from kind in Enum.GetValues<SkipKind>()
+            let range = new SkipRange(new ViewId(0, index), to, kind)
             let digest = range.MessageOf(pipeline.Genesis.Context).Digest
             select new Skip(pipeline.Genesis.Context, range, SimulatedSignatures.Sign(bad, digest)));
 
     private static Skip StandInOf(SimulatedPipeline pipeline, Address member, ulong from)
     {
-        SkipRange range = new(new ViewId(from, 0), Slot, IsStandIn: true);
+        SkipRange range = new(new ViewId(from, 0), Slot, SkipKind.StandIn);
         Hash256 digest = range.MessageOf(pipeline.Genesis.Context).Digest;
         return new Skip(pipeline.Genesis.Context, range, SimulatedSignatures.Sign(member, digest));
     }

@@ -36,7 +36,8 @@ public sealed class SkippedCommitScenarios
             await pipeline.Until(() => skipsFirst || pipeline.Replica(0).View.Views.NewestCommit?.View.Slot == Slot);
             Assert.Equal(!skipsFirst, pipeline.Replica(0).View.Views.NewestCommit?.View.Slot == Slot);
 
-            SkipRange range = new(new ViewId(Slot, 0), Slot, isStandIn);
+            SkipKind kind = isStandIn ? SkipKind.StandIn : SkipKind.Bonded;
+            SkipRange range = new(new ViewId(Slot, 0), Slot, kind);
             Hash256 digest = range.MessageOf(pipeline.Genesis.Context).Digest;
             peer.Gossip(new Skip(pipeline.Genesis.Context, range, SimulatedSignatures.Sign(bad, digest)));
             if (!skipsFirst)

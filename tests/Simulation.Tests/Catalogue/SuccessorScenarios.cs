@@ -257,7 +257,8 @@ public sealed class SuccessorScenarios
 
         internal Skip Skip()
         {
-            (SigningContext context, SkipRange range) = (_pipeline.Genesis.Context, new(Empty.View, Faulty, false));
+            SigningContext context = _pipeline.Genesis.Context;
+            SkipRange range = new(Empty.View, Faulty, SkipKind.Bonded);
             Hash256 digest = range.MessageOf(context).Digest;
             return new(context, range, SimulatedSignatures.Sign(_pipeline.ProposerOf(Faulty), digest));
         }

@@ -111,12 +111,12 @@ internal sealed class EvidenceJudge(SigningDomains domains, int chunks)
             // The commit below it may have been stored and never signed. A view that is not found counts as genesis.
             range = _ranges[skip.Digest] = Enumerable.Range(0, ((int)skip.To + 1) * (chunks + 1)).Reverse()
                 .Select(view => new ViewId((ulong)(view / (chunks + 1)), (uint)(view % (chunks + 1))))
-                .Select(from => new SkipRange(from, skip.To, IsStandIn: false))
-                .SelectMany(static one => (SkipRange[])[one, one with { IsUnbonded = true }])
+                .Select(from => new SkipRange(from, skip.To, SkipKind.Bonded))
+                .SelectMany(static one => (SkipRange[])[one, one with { Kind = SkipKind.Unbonded }])
                 .FirstOrDefault(one => one.MessageOf(domains.Context).Digest == skip.Digest);
         }
 
-        return range.From <= commit && !(range.IsUnbonded && OldCopies.Contains(validator))
+        return range.From <= commit && !(range.Kind == SkipKind.Unbonded && OldCopies.Contains(validator))
             ? $"8: {validator} commits {commit}, and skips from {range.From} to slot {skip.To}"
             : null;
     }

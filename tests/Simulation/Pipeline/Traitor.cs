@@ -101,7 +101,8 @@ internal sealed class Traitor(SimulatedPipeline pipeline, Address self, Action<o
 
     private async Task SkipAll(ulong building)
     {
-        SkipRange range = new(default, building + (ulong)Random.Next(2), IsStandIn: Random.Next(2) == 0);
+        SkipRange range = new(
+            default, building + (ulong)Random.Next(2), Random.Next(2) == 0 ? SkipKind.StandIn : SkipKind.Bonded);
         Skip skip = new(Context, range, SimulatedSignatures.Sign(self, range.MessageOf(Context).Digest));
         spread?.Invoke(skip);
         if (await pipeline.Ask(pipeline.Grains.Slot(building).View()) is { Silos: [_, ..] silos })
