@@ -29,7 +29,7 @@ public sealed class BadPeerScenarios
     public void A_hello_of_another_version_rollup_or_time_is_refused_by_name() => Run(async pipeline =>
     {
         await Refuse(PeerFault.OtherVersion, "version 1", static hello => new(FrameKind.Hello, [1], []));
-        await Refuse(PeerFault.OtherVersion, "version 4", static hello => new(FrameKind.Hello, [4], []));
+        await Refuse(PeerFault.OtherVersion, "version 99", static hello => new(FrameKind.Hello, [99], []));
         await Refuse(PeerFault.OtherRollup, "chain 5", static hello => WithNumber(hello, 1, 5));
         await Refuse(PeerFault.OtherRollup, $"{Stranger}", static hello =>
             hello with { Items = hello.Items.SetItem(0, Address.AsSpan(Stranger).ToArray()) });
