@@ -50,10 +50,10 @@ elif [ $# -gt 0 ]; then
 else
   optimise=-O1 check holds ADOPTION EXPIRY
   optimise=-O1 check holds F=0 RESTORED=1
-  check holds STALL SLOTS=3 CHUNKS=1
-  check holds ADOPTION
+  optimise=-O1 check holds EMPTY STALL SLOTS=3 CHUNKS=1
+  check holds EMPTY ADOPTION
   check holds ADOPTION IDLE
-  check holds ADOPTION SLOTS=3 CHUNKS=1
+  check holds EMPTY ADOPTION SLOTS=3 CHUNKS=1
   check holds SLOTS=1 CHUNKS=3
   check holds F=2 BLAME
   check noFork F=2 SAFETY_ONLY

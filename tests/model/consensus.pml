@@ -13,7 +13,7 @@
  * The model allows more than the rules in three places, so what holds here holds for them:
  *   - A member may vote below its newest vote, and commit a view although it knows a newer certificate.
  *   - Every closed checkpoint counts as locked, and can be extended like a proposal that ends its slot.
- *   - In phase 1 a skip counts for ever, although nodes keep only each member's newest, and it covers what L1 has.
+ *   - In phase 1 a skip counts for ever, although nodes keep only a member's recent ones, and it covers what L1 has.
  *
  * A restored member forgets its commits and stands in for them. That covers an emptied database, and a member that
  * stands in for its own commit after a repair. A sign-off that waits for its parent (rule 9) is a delay like any other.
@@ -29,6 +29,7 @@
  *
  * ADOPTION lets index 0 adopt any chunks of up to two slots. EXPIRY lets L1 rule out any slot's checkpoint for good.
  * STALL lets any checkpoint go without its lock or data, and rule 11 counts one final empty proposal instead of 50.
+ * EMPTY lets phase 1 propose without a chunk of its own at index 0, and so reach that count too.
  * IDLE gives phase 2 no transactions, and asks that every committed chunk reaches L1. BLAME allows forks, and asks that
  * each leaves evidence. SAFETY_ONLY drops phase 2. Each other name that an #if tests weakens one rule.
  */
@@ -110,6 +111,9 @@ bit healed;
 
 /* Rule 5: above the member's newest commit, and above all slots that it has skipped. */
 #define MAY_COMMIT(m, p) (spent[m] < BIT(VIEW(p)) && skipped[m] <= BEFORE(SLOT(p)))
+
+/* Rule 11: an honest proposer offers to give up a stuck checkpoint only right after a certified slot. */
+#define MAY_OFFER(x, y) (!healed || SLOT(y) + 1 == SLOT(x))
 
 /* z can be the newest chunk that x adopts in a slot, on top of y. */
 #define MAY_ADOPT(x, y, z) (INDEX(x) == 0 && (z) % 2 == 1 && SLOT(z) > 0 && VIEW(z) > VIEW(y) \
@@ -232,7 +236,7 @@ inline certify(x, y, z1, z2, isLast, isEmpty) {
         findBacklog();
 #if (defined(EXPIRY) || defined(STALL)) && !defined(NO_RESTART)
         if                       /* rule 11: back to the newest checkpoint that is locked or on L1 */
-        :: lost != 0 && (ruledOut[SLOT(lost)] == EXPIRED || (bare[y] && COMMITTED(y))) ->
+        :: lost != 0 && (ruledOut[SLOT(lost)] == EXPIRED || (bare[y] && COMMITTED(y) && MAY_OFFER(x, y))) ->
             isClosed(parent[lost]);
             c = (ok || parent[lost] == tip -> parent[lost] : c);
             findBacklog()
@@ -429,6 +433,9 @@ active proctype Committee() {
                 if
                 :: d_step { certify(p, q, r, t, 0, 0) }
                 :: INDEX(p) < CHUNKS - 1 -> d_step { certify(p, q, r, t, 1, 0) }
+#ifdef EMPTY
+                :: INDEX(p) == 0 -> d_step { certify(p, q, r, t, 1, 1) }
+#endif
                 fi
             :: else
             fi

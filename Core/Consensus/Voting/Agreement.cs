@@ -37,7 +37,6 @@ internal sealed partial class Agreement(
 {
     private ImmutableHashSet<Hash256> _valid = [];
     private Dictionary<Hash256, DateTimeOffset> _refusedUntil = [];
-    private ulong? _listensSince;
     private ((Hash256 Ground, Hash256 Head, bool HasLapsed) Chain, ulong Since)? _unchanged;
 
     private ConsensusTimetable Timetable => rollup.Timetable.Consensus;
@@ -106,7 +105,8 @@ internal sealed partial class Agreement(
             WindowsOpenFrom = begunOnL1 - Math.Min(begunOnL1, window),
             ExpiredBefore = replica.Node.Options.Chain.Late?.FirstOpen(building)
                 ?? building - Math.Min(building, window + ConsensusTimetable.LateSlots),
-            ListensSince = _listensSince ??= building,
+            ListensSince = pulse.Now?.ListensSince ?? building,
+            FirstAfterStart = Situation.FindFirstAfterStart(pulse.Now, building),
             IsSyncing = isSyncing,
 
             // Until then the journal that was set aside may still bring the certificates back.

@@ -54,7 +54,7 @@ internal sealed class Proposal
             [] => IsLast,
             [var first, ..] when first.Parent != Base => false,
             [.., var own] when own.Slot == View.Slot => own.Chunks == View.Index + 1,
-            [.., var adopted] => adopted.Slot < View.Slot && View.Index == 0 && IsLast,
+            [.., var adopted] => adopted.Slot < View.Slot && IsLast,
         };
 
     /// <summary>A proposal that adds chunks.</summary>

@@ -34,11 +34,10 @@ internal sealed record Situation(ConsensusTimetable Timetable, ulong SlotsPerEpo
     internal ulong ExpiredBefore { get; init; }
 
     /// <summary>The slot that was being built when the node began to listen.</summary>
-    internal ulong ListensSince { get; init => (field, FirstAfterStart) = (value, value + 2); }
+    internal ulong ListensSince { get; init; }
 
     /// <summary>The first slot in which no earlier process can have signed, since keys sign one slot ahead.</summary>
-    /// <remarks>0 if no start is given, as for a process that has always run.</remarks>
-    internal ulong FirstAfterStart { get; private init; }
+    internal ulong FirstAfterStart { get; init; }
 
     /// <summary>Whether the node has yet to catch up with L1 since its start, so that its anchor may be old.</summary>
     internal bool IsSyncing { get; init; }
@@ -85,6 +84,13 @@ internal sealed record Situation(ConsensusTimetable Timetable, ulong SlotsPerEpo
 
     /// <summary>Whether the node has read L1 up to about the time of its start.</summary>
     internal bool HasReadL1 => Chain.LandsFrom + (ulong)Timetable.Timing.InclusionWindow + 2 >= ListensSince;
+
+    /// <summary>Finds <see cref="FirstAfterStart"/>. It only rises, and a missed slot counts as a new start.</summary>
+    /// <remarks>The process has then stood still or had a wrong clock, so another may have signed meanwhile.</remarks>
+    /// <param name="before">The process's previous situation; null at its start.</param>
+    /// <param name="building">The slot whose frame is running.</param>
+    internal static ulong FindFirstAfterStart(Situation? before, ulong building) =>
+        Math.Max(before?.FirstAfterStart ?? 0, building <= before?.Building + 1 ? 0 : building + 2);
 
     /// <summary>A slot's sync deadline here. It allows for a restart if the slot needs no other operator.</summary>
     internal DateTimeOffset DeadlineOf(ulong slot) =>

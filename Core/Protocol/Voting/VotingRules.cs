@@ -249,9 +249,8 @@ internal sealed class VotingRules(Address self, VotingState stored, Situation no
             before = Math.Max(before, own.Slot + 1);
         }
 
-        // The committee of an earlier epoch has had its time to answer this node.
-        IEnumerable<ulong> awaited = Chain.Unposted is null ? now.Begun : [now.Undecided.Slot];
-        if (awaited.Any(slot => Math.Max(slot, now.ListensSince) + Patience <= now.Building)
+        // The committee of an earlier epoch has had its time to answer this node. A chain at rest signs nothing.
+        if ((Chain.Unposted is not null || now.Begun.Any()) && now.ListensSince + Patience <= now.Building
             && now.IsMember(self, now.Building))
         {
             before = Math.Max(before, (now.Building - Patience) / now.SlotsPerEpoch * now.SlotsPerEpoch);
@@ -331,15 +330,14 @@ internal sealed class VotingRules(Address self, VotingState stored, Situation no
     private bool MayGiveUp(Hash256 head) => Chain.RuledOut.Contains(head) || (head == now.Head && IsStalled());
 
     /// <summary>Rule 11, second case: a checkpoint gets neither a lock nor its data, so no later one lands.</summary>
-    /// <remarks>
-    /// The time counts in final proposals without a chunk, so it stands still while the quorum is away. Nobody waits if
-    /// too many keys have forgotten the checkpoint's slot for a quorum to sign it off.
-    /// </remarks>
+    /// <remarks>Nobody waits if too many keys have forgotten its slot for a quorum to sign it off.</remarks>
     private bool IsStalled() => Chain.Unposted is { } first && Chain.LapsedBefore > first
         && ((Chain.Anchor == Chain.Ground && now.CommitteeOf(first) is { } own && now.Skips.IsForgotten(own, first))
-            || (ulong)Chain.Views.All.Count(known =>
-                known is { IsCommit: true, Proposal.Checkpoints: [] } && known.View.Slot > now.UnchangedSince)
-            >= Patience);
+            || HasWaited());
+
+    /// <summary>The time counts in final empty proposals, so it stands still while the quorum is away.</summary>
+    private bool HasWaited() => Patience <= (ulong)Chain.Views.All.Count(
+        known => known is { IsCommit: true, Proposal.Checkpoints: [] } && known.View.Slot > now.UnchangedSince);
 
     /// <summary>The checkpoint that a proposal at index 0 builds on.</summary>
     private Hash256 FindBase() => MayGiveUp(now.Head) ? Chain.Ground.Hash : now.Head;
@@ -365,8 +363,11 @@ internal sealed class VotingRules(Address self, VotingState stored, Situation no
             return draft;
         }
 
+        // Rule 11: a skipped slot may be a restart that others still wait for, and they count only final proposals.
+        bool mayRestart = view.Index == 0 && (view == now.Undecided || !HasWaited());
+
         // Rule 8: a proposal without a chunk ends the slot, and closes all slots before it.
-        Proposal empty = Proposal.Empty(view, now.Tip?.View, view.Index == 0 ? FindBase() : now.Head);
+        Proposal empty = Proposal.Empty(view, now.Tip?.View, mayRestart ? FindBase() : now.Head);
         return view.Index == 0 && MustPass() ? empty
             : now.Built == slot && IsUnfinished && !IsSealing(slot) ? draft ?? empty
             : null;

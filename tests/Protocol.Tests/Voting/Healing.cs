@@ -48,12 +48,6 @@ internal sealed class Healing(SmallRollup rollup, VotingState[] members, ulong f
     internal bool Succeeds(CertifiedViews views, bool isLocked)
     {
         _views = views;
-        for (int i = 0; i < members.Length && kind == Kind.Restarted; i++)
-        {
-            // After a start, an empty state would count as restored.
-            members[i] = members[i].AsUsed();
-        }
-
         _signedOff.UnionWith(isLocked ? FindClosed().Select(static closed => closed.Header.Hash) : []);
         for (int proposer = 0; proposer < Proposers; proposer++)
         {
@@ -147,9 +141,9 @@ internal sealed class Healing(SmallRollup rollup, VotingState[] members, ulong f
         Hash256 head = Head;
         string chain = rollup.TextOf(head);
         int posted = rollup.TextOf(_locked.Hash).Length;
-        Situation start = kind == Kind.Restarted ? rollup.Start with { ListensSince = firstSlot } : rollup.Start;
-        return start with
+        return rollup.Start with
         {
+            FirstAfterStart = kind == Kind.Restarted ? Situation.FindFirstAfterStart(null, firstSlot) : 0,
             Building = slot,
             OverdueBefore = slot,
             Skips = _skips,

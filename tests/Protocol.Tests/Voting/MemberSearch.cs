@@ -93,7 +93,11 @@ internal sealed class MemberSearch
         _decisions.GetValueOrDefault(member) ?? (_decisions[member] =
         [
             .. _situations.Where(now => now.OverdueBefore >= member.CopiedAt)
-                .Select(now => member.CopiedAt == 0 ? now : now with { ListensSince = member.CopiedAt })
+                .Select(now => member.CopiedAt == 0 ? now : now with
+                {
+                    ListensSince = member.CopiedAt,
+                    FirstAfterStart = Situation.FindFirstAfterStart(null, member.CopiedAt),
+                })
                 .Select(now => _rollup.Decide(member.State, now))
                 .Select(decision => new Signed(
                     decision.Store,

@@ -72,8 +72,25 @@ public sealed class VotingRulesTests
             Building = 9,
             OverdueBefore = 9,
             ListensSince = start,
+            FirstAfterStart = start + 2,
         };
         Assert.Equal(commits, _rollup.Decide(VotingState.New.AsUsed(), now).Commit is not null);
+    }
+
+    [Theory]
+    [InlineData(2UL, 0UL, 0UL)]
+    [InlineData(2UL, 0UL, 1UL, 2UL)]
+    [InlineData(4UL, 0UL, 2UL)]
+    [InlineData(22UL, 20UL, 5UL, 9UL)]
+    public void A_jump_over_a_slot_counts_as_a_start_and_none_takes_a_start_back(ulong first, params ulong[] seen)
+    {
+        Situation? now = null;
+        foreach (ulong slot in seen)
+        {
+            now = _rollup.Start with { Building = slot, FirstAfterStart = Situation.FindFirstAfterStart(now, slot) };
+        }
+
+        Assert.Equal(first, now?.FirstAfterStart);
     }
 
     [Fact]
@@ -136,6 +153,7 @@ public sealed class VotingRulesTests
             Building = 20,
             OverdueBefore = 20,
             ListensSince = 20,
+            FirstAfterStart = 22,
             Skips = _rollup.SkipsOf(1),
         };
         VotingDecision early = _rollup.Decide(VotingState.New, unread);
@@ -160,6 +178,7 @@ public sealed class VotingRulesTests
             Building = 4,
             OverdueBefore = 4,
             ListensSince = 1,
+            FirstAfterStart = 3,
             Skips = SkipBook.Empty.With(_rollup.Committee.Members[^1], new SkipRange(default, 3, SkipKind.Bonded)),
         };
 
@@ -173,9 +192,9 @@ public sealed class VotingRulesTests
     {
         VotingState old = VotingState.New.AsUsed();
         Situation behind = _rollup.Start with { Building = 9, OverdueBefore = 9, Skips = _rollup.SkipsOf(1) };
-        Assert.Null(_rollup.Decide(old, behind with { IsSyncing = true, ListensSince = 9 }).Skip);
+        Assert.Null(_rollup.Decide(old, behind with { IsSyncing = true, FirstAfterStart = 11 }).Skip);
         Assert.Equal(
-            new ViewId(5, 0), _rollup.Decide(old, behind with { IsSyncing = true, ListensSince = 3 }).Skip?.From);
+            new ViewId(5, 0), _rollup.Decide(old, behind with { IsSyncing = true, FirstAfterStart = 5 }).Skip?.From);
 
         Situation synced = behind with { Chain = new ChainStanding { Anchor = _rollup.LandmarkOf("1a") } };
         Assert.Equal(new ViewId(2, 0), _rollup.Decide(old, synced).Skip?.From);
@@ -193,6 +212,7 @@ public sealed class VotingRulesTests
             OverdueBefore = 9,
             Skips = _rollup.SkipsOf(1),
             ListensSince = start,
+            FirstAfterStart = start + 2,
         };
         Assert.Equal(costs, _rollup.Decide(VotingState.New.AsUsed(), now).Skip?.IsSlashable);
     }
@@ -210,6 +230,7 @@ public sealed class VotingRulesTests
             Building = running,
             OverdueBefore = running,
             ListensSince = 1,
+            FirstAfterStart = 3,
             IsSyncing = isSyncing,
         };
         Assert.Equal(commits, _rollup.Decide(VotingState.New.AsUsed(), now).Commit is not null);
@@ -241,7 +262,8 @@ public sealed class VotingRulesTests
         Situation first = _rollup.Start with { Chain = new ChainStanding { Anchor = _rollup.LandmarkOf("1a") } };
         VotingState stored = _rollup.Decide(VotingState.New, first).Store;
 
-        Assert.Equal(0UL, _rollup.Decide(stored, first with { ListensSince = 20 }).Store.UnknownBefore);
+        Situation restarted = first with { ListensSince = 20, FirstAfterStart = 22 };
+        Assert.Equal(0UL, _rollup.Decide(stored, restarted).Store.UnknownBefore);
     }
 
     [Theory]

@@ -382,6 +382,40 @@ public sealed class HaltScenarios
             One);
 
     [Fact]
+    public void A_resting_chain_whose_committee_left_long_ago_takes_the_first_transaction() => PipelineTest.Run(
+        static async pipeline =>
+        {
+            await pipeline.UntilSlot(1);
+            await pipeline.Submit(0);
+            await pipeline.UntilSlot(Slot + 3);
+            pipeline.RefuseToSign = (key, _) => pipeline.Validators.IndexOf(key) >= 2;
+            pipeline.Registry.Change(Slot + 3, pipeline.Validators[..2]);
+            await pipeline.UntilSlot(2 * Hour);
+            Assert.Equal(1UL, pipeline.Chain.Tip?.Slot);
+
+            await pipeline.Submit(0);
+            await pipeline.Until(() => pipeline.Chain.Tip?.Slot > 1, pipeline.Setup.Slot * 3, "a new checkpoint");
+        },
+        One with { Options = One.Options with { LongestRest = TimeSpan.FromHours(1) } });
+
+    [Fact]
+    public void A_member_that_counts_anew_for_a_stuck_slot_counts_in_the_slots_of_the_others_too() => PipelineTest.Run(
+        static async pipeline =>
+        {
+            await pipeline.UntilSlot(Slot);
+            int silent = (pipeline.ProposerHome(Slot) + 1) % 4;
+            pipeline.RefuseToSign = (key, duty) => duty == SignOff || pipeline.HomeOf(key) == silent;
+            await pipeline.UntilSlot(Hour + 15);
+            Assert.Equal(Slot - 1, pipeline.Chain.Tip?.Slot);
+            pipeline.Kill(pipeline.ProposerHome(Slot));
+            await pipeline.Restart(pipeline.ProposerHome(Slot));
+
+            // In its own slots alone, it would count for four hours.
+            await AssertBuildsAsync(pipeline, slots: 5 * Hour / 2);
+        },
+        Four);
+
+    [Fact]
     public void A_final_slot_without_a_lock_outlasts_the_stand_ins_of_a_long_outage() => PipelineTest.Run(
         static async pipeline =>
         {
