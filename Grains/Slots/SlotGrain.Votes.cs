@@ -6,6 +6,7 @@ using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Tallies;
+using Cloud.Protocol.Time;
 using Cloud.Protocol.Validation;
 using Cloud.Protocol.Voting;
 
@@ -79,7 +80,7 @@ internal sealed partial class SlotGrain
     public Task<MessageReply> Propose(CheckpointProposal proposal) => Task.FromResult(
         new MessageReply(MessageOutcome.Rejected, "No checkpoint is proposed. It follows from the final chunks."));
 
-    public async Task<LockCertificate?> FindLock() => (await Tally())?.Lock;
+    public async Task<LockCertificate?> FindLock() => await Tally() is null ? null : _stored!.Lock;
 
     private async Task<ImmutableArray<MessageReply>> CountAsync(
         SlotTally tally, object[] messages, CheckpointHeader? closed)
@@ -106,8 +107,7 @@ internal sealed partial class SlotGrain
     /// <summary>Members and peers repeat certificates, and checking one recovers a quorum's signatures.</summary>
     private static bool IsNeeded(SlotTally tally, object message) => message switch
     {
-        ViewCertificate certificate => !tally.Views.Any(
-            known => known.View == certificate.View && (known.IsCommit || !certificate.IsCommit)),
+        ViewCertificate certificate => !tally.Views.Any(known => known.Implies(certificate)),
         CheckpointCertificate certificate =>
             tally.SignOff is null || certificate.Attestation != AttestationKind.Executed,
         LockCertificate => tally.Lock is null,
@@ -173,11 +173,10 @@ internal sealed partial class SlotGrain
 
     private void TellNews(SlotTally tally)
     {
-        // The proposer names the blobs during the slot after its own. In each later one the next member does.
-        ulong building = rollup.Timetable.Consensus.BuildingSlotAt(Now) ?? 0;
-        _lock ??= tally.Lock;
-        object?[] ofCheckpoint =
-            [_stored!.SignOff, _lock, _lock is null ? tally.FindNamed(building - Math.Min(building, _slot + 1)) : null];
+        ConsensusTimetable timetable = rollup.Timetable.Consensus;
+        double waited = (Now - timetable.FrameStart(_slot + 1)) / timetable.Timing.Slot;
+        _lock ??= _stored!.Lock;
+        object?[] ofCheckpoint = [_stored!.SignOff, _lock, _lock is null ? tally.FindNamed(waited) : null];
         object[] known = [.. tally.Offers, .. _stored.Views, .. ofCheckpoint.OfType<object>()];
         foreach (object old in _told.Keys.Except(known, ReferenceEqualityComparer.Instance).OfType<object>().ToArray())
         {

@@ -159,7 +159,7 @@ internal sealed partial class SlotGrain(
             members.Length - missing.Length,
             missing)
         {
-            Lock = tally.Lock ?? FindInBacklog(),
+            Lock = _lock ?? FindInBacklog(),
             Votes = [.. _told.Where(static told => told.Key is Ballot or ViewCertificate).Select(told => told.Value)],
             Silos =
             [
@@ -241,7 +241,7 @@ internal sealed partial class SlotGrain(
     [LoggerMessage(3, LogLevel.Information, "What is stored of slot {Slot} could not be removed")]
     private static partial void LogNotCleared(ILogger logger, Exception exception, ulong slot);
 
-    /// <summary>The lock that this silo has heard of. A failed write may have kept it from the store.</summary>
+    /// <summary>The lock that this silo has heard of. A restored database may lack it.</summary>
     private LockCertificate? FindInBacklog() =>
         ServiceProvider.GetService<LocalReplica>()?.Started is { Options.Chain.BacklogSlots: > 0 } replica
             ? replica.View.Locks.LastOrDefault(held => held.Checkpoint.Slot == _slot)

@@ -1,5 +1,6 @@
 using Cloud.Grains.State;
 using Cloud.Grains.Tallies;
+using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Tallies;
 using Cloud.Protocol.Voting;
@@ -20,6 +21,9 @@ internal sealed partial class StoredSlot(
     /// The sign-off's certificate that every later activation will have too; null until it is stored.
     /// </summary>
     internal CheckpointCertificate? SignOff { get; private set; }
+
+    /// <summary>Null until it is stored: a member that has the lock stops voting, so it cannot form again.</summary>
+    internal LockCertificate? Lock => _rest.IsLocked && _rest.Checkpoint == tally.Checkpoint ? tally.Lock : null;
 
     /// <summary>The certificates that a member may commit on (rule 5), and those of commits.</summary>
     internal IEnumerable<ViewCertificate> Views =>

@@ -183,7 +183,7 @@ internal sealed class SlotHeartbeat(
         ImmutableArray<object> lacking =
         [
             .. replica.Node.View.Views.All.Where(known => known.View.Slot == slot
-                && !tally.Votes.OfType<ViewCertificate>().Any(its => its.View == known.View)),
+                && !tally.Votes.OfType<ViewCertificate>().Any(its => its.Implies(known))),
         ];
         return lacking.IsEmpty
             ? Task.CompletedTask

@@ -21,6 +21,9 @@ internal sealed class SlotTally(
     // An honest member names its own blobs, and those of each round while the slot has no lock.
     private const int BlobsPerMember = 32;
 
+    // All members get a round in this time. A faulty third thus wastes four slots, and building stops after eight.
+    private const double RotationSlots = 12;
+
     private readonly Dictionary<Duty, AttestationTally> _tallies = [];
     private readonly SortedDictionary<uint, ViewCertificate> _views = [];
     private readonly List<Ballot> _offers = [];
@@ -54,11 +57,13 @@ internal sealed class SlotTally(
         TallyOf(Duty.CheckpointAttestation(slot, AttestationKind.Executed))
             .Attendance(SignOff?.CheckpointHash ?? Checkpoint?.Hash);
 
-    /// <summary>The lock vote whose blobs all members sign in a round (rule 10); null for none yet.</summary>
-    /// <param name="round">In round 0 it is the proposer's. Each later round begins one member further on.</param>
-    internal CheckpointAttestation? FindNamed(ulong round)
+    /// <summary>The lock vote whose blobs all members sign now (rule 10); null for none yet.</summary>
+    /// <remarks>For a slot's time it is the proposer's. Each later round begins one member further on.</remarks>
+    /// <param name="slots">The time since the end of the slot's frame, in slots.</param>
+    internal CheckpointAttestation? FindNamed(double slots)
     {
         int size = committee.Size;
+        ulong round = slots < 1 ? 0 : 1 + (ulong)((slots - 1) * Math.Ceiling(size / RotationSlots));
         int first = (committee.IndexOf(Proposer) + (int)(round % (ulong)size)) % size;
         return _named.Where(named => round > 0 || named.Member == first)
             .OrderBy(named => (named.Member - first + size) % size)
@@ -123,7 +128,7 @@ internal sealed class SlotTally(
     /// <summary>Keeps a certificate of this slot, unless one says as much.</summary>
     internal void Add(ViewCertificate certificate)
     {
-        if (_views.GetValueOrDefault(certificate.View.Index) is not { } known || (certificate.IsCommit && !known.IsCommit))
+        if (_views.GetValueOrDefault(certificate.View.Index)?.Implies(certificate) != true)
         {
             _views[certificate.View.Index] = certificate;
         }

@@ -36,8 +36,7 @@ internal sealed class CertifiedViews
     internal CheckpointHeader? FindHeader(Hash256 checkpoint) => Headers.GetValueOrDefault(checkpoint);
 
     /// <summary>Whether a certificate says more than is known.</summary>
-    internal bool Lacks(ViewCertificate certificate) =>
-        Find(certificate.View) is not { } known || (certificate.IsCommit && !known.IsCommit);
+    internal bool Lacks(ViewCertificate certificate) => Find(certificate.View)?.Implies(certificate) != true;
 
     internal CertifiedViews With(ViewCertificate certificate) =>
         Lacks(certificate) ? new(_views.SetItem(certificate.View, certificate)) : this;

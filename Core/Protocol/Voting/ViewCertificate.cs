@@ -31,6 +31,9 @@ internal sealed record ViewCertificate(SigningContext Context, bool IsCommit, Pr
             : Signers.Check(domains, Proposal.StatementOf(kind, committee.ProposerAt(View.Slot)), committee);
     }
 
+    /// <summary>Whether it is of the same view as another, and says at least as much.</summary>
+    internal bool Implies(ViewCertificate other) => View == other.View && (IsCommit || !other.IsCommit);
+
     private static ViewCertificate? Read(ref FieldReader outer)
     {
         FieldReader fields = outer.Message(Kind, out SigningContext context);

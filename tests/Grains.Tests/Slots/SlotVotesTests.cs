@@ -69,6 +69,27 @@ public sealed class SlotVotesTests(SlotVotesTests.OldChain chain) : IClassFixtur
     }
 
     [Fact]
+    public async Task A_lock_is_withheld_until_it_is_stored_because_members_stop_voting_for_it()
+    {
+        CheckpointProposal closed =
+            _rollup.ProposeCheckpoint([_rollup.Propose(0, slot: _slot, isLast: true)], holdsLast: true);
+        ImmutableArray<byte[]> votes =
+        [
+            .. _rollup.Committee.Members.Select(
+                member => _rollup.Attest(member, closed.Header, AttestationKind.Locked).Encode()),
+        ];
+        _cluster.BeforeWrite = static () => Task.FromException(new IOException("The store is away."));
+        ImmutableArray<byte[]> answer = await Grain.Count(votes, closed);
+        SlotView? early = await Grain.View();
+        _cluster.BeforeWrite = static () => Task.CompletedTask;
+
+        Assert.Empty(answer);
+        Assert.Null(early!.Lock);
+        await ChunkGrainTests.Until(async () => (await Grain.View())!.Lock is not null);
+        Assert.Single(ReadStored().Certificates);
+    }
+
+    [Fact]
     public async Task The_commits_that_end_a_slot_are_stored_and_a_new_activation_shows_them()
     {
         await Grain.Count(AllVote(Empty), null);

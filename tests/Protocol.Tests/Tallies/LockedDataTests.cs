@@ -57,6 +57,22 @@ public sealed class LockedDataTests
     }
 
     [Fact]
+    public void Adjacent_faulty_members_of_a_large_committee_name_blobs_for_at_most_five_slots()
+    {
+        TestRollup large = new(members: 48);
+        SlotTally tally = new(large.Domains.Context, Slot, large.Committee, TestRollup.Genesis, locksNameBlobs: true);
+        int proposer = large.Committee.IndexOf(large.ProposerOf(Slot));
+        for (int place = 0; place < 24; place++)
+        {
+            // The tally takes signatures as checked.
+            CheckpointAttestation vote = Vote(0, place < 15 ? Others : Blobs);
+            tally.Add(vote, large.Committee.Members[(proposer + place) % 48], TestRollup.Genesis);
+        }
+
+        Assert.Equal((Others, Blobs), (tally.FindNamed(1)?.Data?.Blobs, tally.FindNamed(5)?.Data?.Blobs));
+    }
+
+    [Fact]
     public void A_member_that_names_ever_new_blobs_displaces_nobody_and_counts_for_its_newest()
     {
         SlotTally tally = NewTally();

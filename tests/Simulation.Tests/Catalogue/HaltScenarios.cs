@@ -359,6 +359,24 @@ public sealed class HaltScenarios
         },
         Setup);
 
+    [Fact]
+    public void A_tally_that_has_lost_a_commit_certificate_gets_it_back() => PipelineTest.Run(
+        static async pipeline =>
+        {
+            pipeline.Load(6);
+            await pipeline.Until(() => pipeline.Replica(0).View.Views.NewestCommit?.View == new ViewId(Slot, 0));
+            pipeline.RefuseToSign = static (_, _) => true;
+            await pipeline.Delay(TimeSpan.FromSeconds(0.5));
+            pipeline.Kill(0);
+            await pipeline.Restart(0);
+            await pipeline.Delay(pipeline.Setup.Slot);
+
+            SlotView? tally = await pipeline.Grains.Slot(Slot).View();
+            Assert.Contains(
+                tally!.Votes, static known => VotingMessages.Decode(known) is ViewCertificate { IsCommit: true });
+        },
+        One);
+
     /// <summary>A certified chunk waits for its lock as well (rule 11). An uncertified one is only passed.</summary>
     [Theory]
     [InlineData(1.0, 1)]
