@@ -22,12 +22,13 @@ internal sealed class GrainSlotTallies(RollupGrains grains, RollupSettings rollu
 
     public Task<SlotSnapshot?> View(ulong slot) => grains.Slot(slot).View().Map(ToSnapshot);
 
+    // A call without messages still names the closed checkpoint.
     public Task<IReadOnlyList<object>> Count(ulong slot, ImmutableArray<object> messages, CheckpointHeader? closed) =>
-        grains.Slot(slot)
-            .Count(
-                [.. messages.Select(VotingMessages.Encode)],
-                closed is null ? null : new CheckpointProposal(rollup.Context, closed, default))
-            .Map(static IReadOnlyList<object> (known) => GrainCalls.ToMessages(known));
+        Task.WhenAll(messages.Chunk(FeedLimits.MaxAttestations).DefaultIfEmpty([]).Select(
+            some => grains.Slot(slot).Count(
+                [.. some.Select(VotingMessages.Encode)],
+                closed is null ? null : new CheckpointProposal(rollup.Context, closed, default))))
+        .Map(static IReadOnlyList<object> (answers) => [.. answers.SelectMany(known => GrainCalls.ToMessages(known))]);
 
     public Task<CheckpointCertificate?> Keep(ulong slot, CheckpointCertificate certificate) =>
         grains.Slot(slot).Keep(certificate);

@@ -1,6 +1,7 @@
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Tallies;
 
 namespace Cloud.Network.Gossiping;
 
@@ -26,9 +27,9 @@ internal readonly record struct GossipKey(
     /// <summary>Whether it is sent once, and not offered again. A later message or a pull makes up for it.</summary>
     internal bool IsTransient => Topic is GossipTopic.Flashblock or GossipTopic.FlashblockVote;
 
-    /// <summary>How many are kept. Two prove equivocation, and a lock vote may name new blobs in each slot.</summary>
+    /// <summary>How many are kept. Two prove equivocation, and a lock vote may name each member's blobs.</summary>
     /// <remarks>A skip widens when its member's node has caught up, or L1 has taken a checkpoint back.</remarks>
-    internal int Capacity => IsLockVote ? 32
+    internal int Capacity => IsLockVote ? SlotTally.BlobsPerMember
         : Topic == GossipTopic.Skip ? 8
         : Topic is <= GossipTopic.CheckpointVote or GossipTopic.Ballot or GossipTopic.BatchOffer ? 2 : 1;
 

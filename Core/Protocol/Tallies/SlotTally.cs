@@ -18,8 +18,8 @@ namespace Cloud.Protocol.Tallies;
 internal sealed class SlotTally(
     SigningContext context, ulong slot, Committee committee, DateTimeOffset deadline, bool locksNameBlobs)
 {
-    // An honest member names its own blobs, and those of each round while the slot has no lock.
-    private const int BlobsPerMember = 32;
+    /// <summary>An honest member can come to name the blobs of every member, and the contract seats 128.</summary>
+    internal const int BlobsPerMember = 128;
 
     // All members get a round in this time. A faulty third thus wastes four slots, and building stops after eight.
     private const double RotationSlots = 12;

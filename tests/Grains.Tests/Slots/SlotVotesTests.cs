@@ -7,6 +7,7 @@ using Cloud.Grains.Tests.Chunks;
 using Cloud.Grains.Tests.Support;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Voting;
+using Cloud.Silo.Adapters;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Serialization;
 
@@ -87,6 +88,16 @@ public sealed class SlotVotesTests(SlotVotesTests.OldChain chain) : IClassFixtur
         Assert.Null(early!.Lock);
         await ChunkGrainTests.Until(async () => (await Grain.View())!.Lock is not null);
         Assert.Single(ReadStored().Certificates);
+    }
+
+    [Fact]
+    public async Task More_votes_than_one_call_takes_are_all_counted()
+    {
+        object[] votes = [.. AllVote(Empty).Select(static vote => VotingMessages.Decode(vote)!)];
+        GrainSlotTallies tallies = new(_cluster.Grains, _rollup.Settings, silo: null!);
+        Assert.Contains(
+            await tallies.Count(_slot, [.. Enumerable.Repeat(votes[0], FeedLimits.MaxAttestations), .. votes], null),
+            static known => known is ViewCertificate);
     }
 
     [Fact]

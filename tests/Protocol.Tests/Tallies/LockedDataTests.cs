@@ -73,11 +73,20 @@ public sealed class LockedDataTests
     }
 
     [Fact]
+    public void A_member_counts_for_the_blobs_of_each_member_of_the_largest_committee()
+    {
+        SlotTally tally = NewTally();
+        LockedBlobs[] named = [.. Enumerable.Range(0, 128).Select(i => new LockedBlobs([TestRollup.Digest($"{i}")]))];
+        Add(tally, [.. named.Select(blobs => Vote(0, blobs))]);
+        Assert.Equal(named[^2], Add(tally, Vote(1, named[^2]), Vote(2, named[^2]))?.Data?.Blobs);
+    }
+
+    [Fact]
     public void A_member_that_names_ever_new_blobs_displaces_nobody_and_counts_for_its_newest()
     {
         SlotTally tally = NewTally();
         Add(tally, Vote(0, Blobs), Vote(1, Blobs));
-        Add(tally, [.. Enumerable.Range(0, 40).Select(i => Vote(2, new LockedBlobs([TestRollup.Digest($"{i}")])))]);
+        Add(tally, [.. Enumerable.Range(0, 200).Select(i => Vote(2, new LockedBlobs([TestRollup.Digest($"{i}")])))]);
         Assert.Equal(Blobs, Add(tally, Vote(2, Blobs))!.Data!.Blobs);
     }
 

@@ -49,8 +49,8 @@ public sealed class SkippedCommitContractTests(Anvil anvil)
         Assert.Null(await rollup.ErrorOfAsync(Slash(rollup, 7, uint.MaxValue)));
         Bytes[] others =
         [
-            Slash(rollup, 6, 0, isUnbonded: true),
-            Slash(rollup, 6, 0, isStandIn: true), Slash(rollup, 6, 0, kind: AttestationKind.Vote),
+            Slash(rollup, 6, 0, skip: SkipKind.Unbonded),
+            Slash(rollup, 6, 0, skip: SkipKind.StandIn), Slash(rollup, 6, 0, kind: AttestationKind.Vote),
             Slash(rollup, 6, 0, committer: rollup.ValidatorKeys[1]),
         ];
         foreach (Bytes evidence in others)
@@ -74,7 +74,7 @@ public sealed class SkippedCommitContractTests(Anvil anvil)
     }
 
     private static Bytes Slash(
-        TestRollup rollup, ulong slot, uint index, uint from = 2, bool isStandIn = false, bool isUnbonded = false,
+        TestRollup rollup, ulong slot, uint index, uint from = 2, SkipKind skip = SkipKind.Bonded,
         AttestationKind kind = AttestationKind.Commit, byte[]? committer = null)
     {
         Hash256 chunk = Keccak256.Hash([1]);
@@ -82,7 +82,7 @@ public sealed class SkippedCommitContractTests(Anvil anvil)
         CompactSignature committed =
             CompactSignature.From(Secp256k1.Sign(committer ?? Member, rollup.Domains.Digest(commit)));
         CompactSignature skipped = CompactSignature.From(
-            Secp256k1.Sign(Member, SignedSkip.MessageOf(rollup.Context, 5, from, 7, isStandIn, isUnbonded).Digest));
+            Secp256k1.Sign(Member, SignedSkip.MessageOf(rollup.Context, 5, from, 7, skip).Digest));
         Bytes evidence = new AbiTuple()
             .Add(slot).Add(index).Add(Anvil.Rich).Add(RollupCalls.Encode(new EquivocatingMessage(chunk, committed)))
             .Add(new AbiTuple().Add(5UL).Add(from).Add(7UL).Add(skipped.R).Add(skipped.Vs))
