@@ -7,7 +7,10 @@ using Cloud.Settlement.L1;
 namespace Cloud.Settlement.Watching;
 
 /// <summary>The proofs that the contract has taken back. Without their events, a revocation is a prune.</summary>
-/// <remarks>See "Revoked proofs" in docs/internals/derivation.md.</remarks>
+/// <remarks>
+/// See "Revoked proofs" in docs/internals/derivation.md. L1 can change between two reads, so a list that a later answer
+/// contradicts is a lie only if the endpoint then gives it again.
+/// </remarks>
 /// <param name="all">Of each revocation the last checkpoint that stayed, its L1 block and its Unix time.</param>
 internal sealed class Revocations(ImmutableArray<(ulong Kept, ulong Block, ulong Time)> all)
 {
@@ -22,6 +25,11 @@ internal sealed class Revocations(ImmutableArray<(ulong Kept, ulong Block, ulong
         Bytes answer = await views.TryCallAsync(call).ConfigureAwait(false);
         bool isOlder = answer.IsEmpty
             && !new ContractRules(await views.NumberAsync("VERSION").ConfigureAwait(false)).HasRemedies;
+        if (answer.IsEmpty && !isOlder)
+        {
+            answer = await views.TryCallAsync(call).ConfigureAwait(false);
+        }
+
         return views.Result(answer).Map(list => isOlder ? None : Decode(list, client.Endpoint));
     }
 
@@ -46,11 +54,18 @@ internal sealed class Revocations(ImmutableArray<(ulong Kept, ulong Block, ulong
     internal async Task<L1Failure?> ConfirmAsync(ulong kept, IL1Client client, Address rollup, CancellationToken token)
     {
         ulong block = all.Last(one => one.Kept == kept).Block;
-        return (await client.GetLogsAsync(new LogFilter(rollup, block, block), token).ConfigureAwait(false))
-            .TryGet(out ImmutableArray<L1Log> logs, out L1Failure? failure)
-            && !logs.Any(log => RollupEvent.Read(log) is RollupEvent.ChainPruned pruned && pruned.ProvenNumber == kept)
+        if (!(await client.GetLogsAsync(new LogFilter(rollup, block, block), token).ConfigureAwait(false))
+                .TryGet(out ImmutableArray<L1Log> logs, out L1Failure? failure)
+            || logs.Any(log => RollupEvent.Read(log) is RollupEvent.ChainPruned pruned && pruned.ProvenNumber == kept)
+            || !(await ReadAsync(client, rollup, token).ConfigureAwait(false))
+                .TryGet(out Revocations? again, out failure))
+        {
+            return failure;
+        }
+
+        return again.Has(kept, block)
             ? new L1Failure.Lie(client.Endpoint, $"it lists a revocation in block {block}, which has no such event")
-            : failure;
+            : new L1Failure.Unavailable($"L1 has replaced block {block}, which had a revocation; reading it again.");
     }
 
     /// <summary>The checkpoint that stayed, if one that was proven before an L1 block's end did not.</summary>
@@ -80,4 +95,6 @@ internal sealed class Revocations(ImmutableArray<(ulong Kept, ulong Block, ulong
             ? new L1Result<Revocations>.Failed(new L1Failure.Lie(endpoint, "it gives no valid list of revocations"))
             : new L1Result<Revocations>.Ok(new([.. entries]));
     }
+
+    private bool Has(ulong kept, ulong block) => all.Any(one => one.Kept == kept && one.Block == block);
 }

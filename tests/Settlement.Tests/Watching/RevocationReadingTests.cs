@@ -28,6 +28,29 @@ public sealed class RevocationReadingTests(Anvil anvil) : IClassFixture<Anvil>
     }
 
     [Fact]
+    public async Task An_upgrade_between_the_list_and_the_version_is_no_lie()
+    {
+        TestRollup rollup = await TestRollup.StartAsync(anvil, committee: 1);
+        int calls = 0;
+        LyingRpc node = new(anvil.Rpc) { Lie = (_, answer) => $"{answer}" == EmptyList && calls++ == 0 ? "0x" : null };
+        (await Revocations.ReadAsync(new L1Client(node), rollup.Address, Cancel)).Require();
+    }
+
+    [Fact]
+    public async Task A_reorganisation_between_the_list_and_the_event_is_no_lie()
+    {
+        TestRollup rollup = await TestRollup.StartAsync(anvil, committee: 1);
+        L1Block head = await anvil.HeadAsync();
+        string former = $"0x{32:x64}{1:x64}{0:x64}{head.Number:x64}{head.Timestamp:x64}";
+        LyingRpc endpoint = new(anvil.Rpc) { Lie = (_, answer) => $"{answer}" == EmptyList ? former : null };
+        L1Client client = new(endpoint);
+        Revocations read = (await Revocations.ReadAsync(client, rollup.Address, Cancel)).Require();
+
+        endpoint.Lie = null;
+        Assert.IsType<L1Failure.Unavailable>(await read.ConfirmAsync(0, client, rollup.Address, Cancel));
+    }
+
+    [Fact]
     public async Task A_revocation_without_its_event_leaves_the_log_as_it_is()
     {
         ulong before = (await anvil.HeadAsync()).Number;
