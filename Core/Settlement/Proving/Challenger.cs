@@ -1,7 +1,6 @@
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Following;
-using Cloud.Settlement.L1;
 using Cloud.Settlement.Publishing;
 using Cloud.Settlement.Watching;
 using static System.FormattableString;
@@ -70,8 +69,7 @@ internal sealed class Challenger(ProverAccount account, Address rollup)
         ulong now = view.Head.Timestamp;
         StandingVeto? own = (await account.Reader.ReadVetoesAsync(cancellationToken).ConfigureAwait(false))
             .FirstOrDefault(veto => veto.Prover == account.Sender.Address);
-        AcceptedProof proof =
-            await ReadProofAsync(halt.Checkpoint.Number, view, cancellationToken).ConfigureAwait(false);
+        AcceptedProof proof = await ReadProofAsync(halt.Checkpoint.Number, cancellationToken).ConfigureAwait(false);
 
         // All later states build on a false one. Missing data of an old checkpoint is only this prover's trouble.
         if (proof.PayableAt <= now && halt.Cause is HaltCause.Refuted or HaltCause.Obstructed)
@@ -92,7 +90,8 @@ internal sealed class Challenger(ProverAccount account, Address rollup)
                     : $"It does not veto; the challenge period ends at {Text(proof.PayableAt)}.";
         }
 
-        L1Request request = new(rollup, ProofCalls.VetoAt(proof.From, proof.Checkpoint, terms.Rules));
+        Hash256 name = await ReadNameAsync(proof, view, cancellationToken).ConfigureAwait(false);
+        L1Request request = new(rollup, ProofCalls.VetoAt(proof.From, name, terms.Rules));
         SenderOutcome outcome = await account.Sender.SendAsync(request, cancellationToken).ConfigureAwait(false);
         sent.Add(new ProverTransaction(ProverAction.Veto, proof.To, outcome));
         return sent[^1].IsMined
@@ -108,7 +107,7 @@ internal sealed class Challenger(ProverAccount account, Address rollup)
         for ((ulong low, ulong high) = (over.To + 1, view.State.Proven.Number); low <= high;)
         {
             ulong middle = low + ((high - low) / 2);
-            AcceptedProof proof = await ReadProofAsync(middle, view, cancellationToken).ConfigureAwait(false);
+            AcceptedProof proof = await ReadProofAsync(middle, cancellationToken).ConfigureAwait(false);
             if (proof.PayableAt > view.Head.Timestamp)
             {
                 (open, high) = (proof, proof.From - 1);
@@ -122,12 +121,24 @@ internal sealed class Challenger(ProverAccount account, Address rollup)
         return open;
     }
 
-    /// <summary>As of the view, because a newer block can have another chain's proof of that number.</summary>
-    private async Task<AcceptedProof> ReadProofAsync(ulong number, WatcherView view, CancellationToken token) =>
-        await account.Reader.FindProofAtAsync(number, BlockTag.Of(view.Head.Number), token).ConfigureAwait(false)
-            is { } proof
+    /// <summary>As of L1's newest block, because an endpoint may have the state of no other.</summary>
+    private async Task<AcceptedProof> ReadProofAsync(ulong number, CancellationToken token) =>
+        await account.Reader.FindProofAsync(number, token).ConfigureAwait(false) is { } proof
         && proof.From <= number && number <= proof.To
             ? proof
             : throw new IOException(
                 Invariant($"L1 has no proof of checkpoint {number}, though its events show one. Check the endpoint."));
+
+    /// <summary>The hash by which a veto names a proof. A newer block can have another chain's in its place.</summary>
+    private async Task<Hash256> ReadNameAsync(AcceptedProof proof, WatcherView view, CancellationToken token)
+    {
+        // The view may lack the proof's checkpoints, but its proven one commits to them. So that is compared last.
+        PostedCheckpoint proven = view.State.Proven;
+        return await account.Reader.FindProofEndAsync(proof.From, token).ConfigureAwait(false) is { } name
+            && await account.Reader.FindProofEndAsync(proven.Number, token).ConfigureAwait(false)
+                == proven.Record.Hash()
+                ? name
+                : throw new IOException(
+                    "L1 has other proofs than its events have shown. If that stays so, check the endpoint.");
+    }
 }

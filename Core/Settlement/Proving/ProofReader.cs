@@ -63,8 +63,14 @@ public sealed class ProofReader(IL1Client client, Address rollup)
     /// <param name="number">The checkpoint's number.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <returns>The proof; null if the checkpoint is not proven.</returns>
-    public Task<AcceptedProof?> FindProofAsync(ulong number, CancellationToken cancellationToken = default) =>
-        FindProofAtAsync(number, BlockTag.Latest, cancellationToken);
+    public async Task<AcceptedProof?> FindProofAsync(ulong number, CancellationToken cancellationToken = default) =>
+        await CallAsync(rollup, RollupCalls.Query("proofOf", number), cancellationToken).ConfigureAwait(false)
+            is not { } answer ? null : Decode(answer, static (ref reader) =>
+            {
+                (ulong from, ulong to, ulong payableAt) = (reader.UInt64(), reader.UInt64(), reader.UInt64());
+                Hash256 last = reader.Hash();
+                return new AcceptedProof(from, to, payableAt, reader.Hash(), reader.Boolean()) { Checkpoint = last };
+            });
 
     /// <summary>Reads the vetoes that stand.</summary>
     /// <param name="cancellationToken">Ends the wait.</param>
@@ -92,15 +98,11 @@ public sealed class ProofReader(IL1Client client, Address rollup)
         await CallAsync(rollup, RollupCalls.Query("ended"), cancellationToken).ConfigureAwait(false),
         static (ref reader) => reader.Boolean() ? reader.UInt64() : null);
 
-    /// <summary>The proof that covered a checkpoint at an L1 block; null for none.</summary>
-    internal async Task<AcceptedProof?> FindProofAtAsync(ulong number, BlockTag block, CancellationToken token) =>
-        await CallAsync(rollup, RollupCalls.Query("proofOf", number), block, token).ConfigureAwait(false)
-            is not { } answer ? null : Decode(answer, static (ref reader) =>
-            {
-                (ulong from, ulong to, ulong payableAt) = (reader.UInt64(), reader.UInt64(), reader.UInt64());
-                Hash256 last = reader.Hash();
-                return new AcceptedProof(from, to, payableAt, reader.Hash(), reader.Boolean()) { Checkpoint = last };
-            });
+    /// <summary>The hash of the last checkpoint of the proof that covers a checkpoint; null for none.</summary>
+    internal async Task<Hash256?> FindProofEndAsync(ulong number, CancellationToken token) =>
+        await CallAsync(rollup, RollupCalls.Query("proofOf", number), token).ConfigureAwait(false) is { } answer
+            ? Decode(answer, static (ref reader) => reader.Hash(), 3 * Word)
+            : null;
 
     /// <summary>The proof of a checkpoint, if no veto can take it back: it pays, and so do all earlier ones.</summary>
     /// <param name="number">The checkpoint.</param>
@@ -148,14 +150,11 @@ public sealed class ProofReader(IL1Client client, Address rollup)
         return reader.Failed ? throw new IOException(Malformed) : value;
     }
 
-    private Task<Bytes?> CallAsync(Address contract, Bytes data, CancellationToken token) =>
-        CallAsync(contract, data, BlockTag.Latest, token);
-
     /// <summary>Returns null if the call reverts.</summary>
-    private async Task<Bytes?> CallAsync(Address contract, Bytes data, BlockTag block, CancellationToken token)
+    private async Task<Bytes?> CallAsync(Address contract, Bytes data, CancellationToken token)
     {
         L1Result<CallOutcome> result = await client
-            .CallAsync(new L1Call(contract, data), block, token).ConfigureAwait(false);
+            .CallAsync(new L1Call(contract, data), BlockTag.Latest, token).ConfigureAwait(false);
         return result.TryGet(out CallOutcome? outcome, out L1Failure? failure)
             ? (outcome as CallOutcome.Returned)?.Data
             : throw new IOException(failure.Message);

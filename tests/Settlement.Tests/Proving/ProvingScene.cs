@@ -212,7 +212,12 @@ internal sealed class ProvingScene : IDisposable
     }
 
     /// <summary>Starts a prover, or restarts it on its folder.</summary>
-    public Prover Open(int prover, bool sharesFolder = false, ulong maxUnprovenBlocks = 4096, bool isStandby = false)
+    public Prover Open(
+        int prover,
+        bool sharesFolder = false,
+        ulong maxUnprovenBlocks = 4096,
+        bool isStandby = false,
+        ProofReader? reader = null)
     {
         string name = $"prover {prover}";
         Stop(name);
@@ -250,7 +255,7 @@ internal sealed class ProvingScene : IDisposable
             Threshold = 0,
             Clock = RollupClock.Of(Rollup.Parameters),
         };
-        ProverAccount account = new(new ProofReader(L1.Client, Rollup.Address), sender, L1BlockTime, _time)
+        ProverAccount account = new(reader ?? new ProofReader(L1.Client, Rollup.Address), sender, L1BlockTime, _time)
         {
             IsStandby = () => isStandby,
         };

@@ -4,6 +4,7 @@ using Cloud.Replica.Chains;
 using Cloud.Replica.Genesis;
 using Cloud.Settlement.Blobs;
 using Cloud.Settlement.Following;
+using Cloud.Settlement.L1;
 using Cloud.Settlement.Proving;
 using Cloud.Settlement.Tests.Support;
 using static Cloud.Settlement.Tests.Proving.ProvingScene;
@@ -45,6 +46,33 @@ public sealed class VetoTests(Anvil anvil) : IClassFixture<Anvil>
         ProverStep restarted = await StepAsync(scene.Open(2));
         Assert.Empty(restarted.Sent);
         Assert.Contains("Its veto stops payouts from checkpoint 1", restarted.Warning, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_veto_needs_no_old_state_and_spares_the_proof_of_another_chain()
+    {
+        using ProvingScene scene = await StartAsync(anvil);
+        await scene.PostAsync(WithRoot(scene.Build(0), Keccak256.Hash([1])));
+        await scene.ProveBlindlyAsync();
+        string own = $"{scene.Rollup.Tip.Hash()}"[2..];
+        LyingRpc endpoint = new(anvil.Rpc)
+        {
+            LacksOldState = true,
+            Lie = (_, answer) => $"{answer}".Replace(own, $"{1:x64}", StringComparison.Ordinal),
+        };
+        Prover prover = scene.Open(2, reader: new ProofReader(new L1Client(endpoint), scene.Rollup.Address));
+        ProverStep step = await prover.StepAsync(Cancel);
+        while (prover.Follower.Halt is null)
+        {
+            step = await prover.StepAsync(Cancel);
+        }
+
+        Assert.Empty(step.Sent);
+        Assert.NotNull(step.Problem);
+
+        endpoint.Lie = null;
+        Assert.Equal([ProverAction.Veto], Mined(await prover.StepAsync(Cancel)));
+        await AssertVetoAsync(scene, from: 1);
     }
 
     [Fact]

@@ -16,9 +16,12 @@ internal sealed class LyingRpc(IJsonRpc inner) : IJsonRpc
     /// <summary>A method that it does not pass on.</summary>
     public string? Refused { get; init; }
 
+    /// <summary>Whether it has the state of no block but the newest.</summary>
+    public bool LacksOldState { get; init; }
+
     public async Task<L1Result<JsonElement>> CallAsync(string method, JsonArray parameters, CancellationToken cancellationToken = default)
     {
-        if (method == Refused)
+        if (method == Refused || (LacksOldState && method == "eth_call" && $"{parameters[1]}" != "latest"))
         {
             return new L1Result<JsonElement>.Failed(new L1Failure.Refused(Endpoint, method, -32000, "closed", default));
         }
