@@ -42,7 +42,7 @@ internal static class VetoCommand
     /// <summary>Where there is no such proof, the contract says so.</summary>
     private static async Task<Bytes> DraftVetoAsync(
         ProofReader reader, ContractRules rules, ulong number, CancellationToken token) => ProofCalls.VetoAt(
-        number, (await reader.FindProofAsync(number, token).ConfigureAwait(false))?.Checkpoint ?? default, rules);
+        number, await reader.FindProofEndAsync(number, token).ConfigureAwait(false) ?? default, rules);
 
     private static Command WithAction(
         Terminal terminal, Command command, Func<ParseResult, (Draft Draft, string Done)> request)

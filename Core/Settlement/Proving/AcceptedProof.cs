@@ -12,7 +12,4 @@ public sealed record AcceptedProof(ulong From, ulong To, ulong PayableAt, Hash25
 {
     /// <summary>Whether all provers have endorsed it, so that the short challenge period applies.</summary>
     public bool IsUnanimous => Statement.IsZero;
-
-    /// <summary>The hash that the contract keeps for its last checkpoint.</summary>
-    internal Hash256 Checkpoint { get; init; }
 }

@@ -68,8 +68,8 @@ public sealed class ProofReader(IL1Client client, Address rollup)
             is not { } answer ? null : Decode(answer, static (ref reader) =>
             {
                 (ulong from, ulong to, ulong payableAt) = (reader.UInt64(), reader.UInt64(), reader.UInt64());
-                Hash256 last = reader.Hash();
-                return new AcceptedProof(from, to, payableAt, reader.Hash(), reader.Boolean()) { Checkpoint = last };
+                _ = reader.Hash();
+                return new AcceptedProof(from, to, payableAt, reader.Hash(), reader.Boolean());
             });
 
     /// <summary>Reads the vetoes that stand.</summary>

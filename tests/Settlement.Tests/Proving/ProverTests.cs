@@ -31,6 +31,7 @@ public sealed class ProverTests(Anvil anvil) : IClassFixture<Anvil>
         await scene.PostEpochAsync(1);
         await scene.ProveBlindlyAsync();
         AcceptedProof slow = await scene.ProofOfAsync(1);
+        Assert.Equal(new AcceptedProof(slow.From, slow.To, slow.PayableAt, slow.Statement, slow.IsVetoed), slow);
         Assert.False(slow.IsUnanimous);
 
         // The late one finds the statement on its disk: its follower has forgotten what is proven and final.
