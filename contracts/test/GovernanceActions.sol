@@ -85,6 +85,22 @@ abstract contract GovernanceActions is Changes {
         return _executeChange(_changes.length - 1);
     }
 
+    /// The owner schedules other code or provers, and then the council mends the chain.
+    function _mendAfterSchedule() internal {
+        Kind kind = [Kind.SetVerifier, Kind.SetStandby, Kind.UpgradeCore, Kind.UpgradePortal][_roll(4)];
+        Change memory upgrade;
+        upgrade.kind = Kind.UpgradePortal;
+        if (_schedule(_changeOf(kind), OWNER, GOVERNANCE_DELAY)) _changeAsCouncil(upgrade, _council);
+    }
+
+    /// Anybody tries the changes from before the council's mend, once users have had the time to leave.
+    function _tryUndoingMend() internal {
+        _warp(block.timestamp + GOVERNANCE_DELAY);
+        for (uint256 i; i < _changes.length; ++i) {
+            if (_replaces(_changes[i].kind) && _changes[i].scheduledAt <= _mendedAt) _executeChange(i);
+        }
+    }
+
     function _changeAsCouncil(Change memory change, address sender) internal returns (bool) {
         if (!_tryChange(sender, _targetOf(change), _callOf(change))) return false;
         _check(sender == _council, "a council acted that was replaced");
@@ -159,7 +175,7 @@ abstract contract GovernanceActions is Changes {
     }
 
     function _replaces(Kind kind) private pure returns (bool) {
-        return kind > Kind.Eject && kind <= Kind.UpgradePortal;
+        return (kind > Kind.Eject && kind <= Kind.UpgradePortal) || kind == Kind.SetStandby;
     }
 
     function _checkTerm(Term term) private view {

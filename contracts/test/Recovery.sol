@@ -46,6 +46,7 @@ abstract contract Recovery is GovernanceActions {
     function recover() external {
         _isRecovering = true;
         _warp(block.timestamp + 1);
+        if (_mayCouncilAct() && _oneIn(2)) _mendAfterSchedule();
         bytes32 outcome = _firstFalse == 0 ? _liftVetoes(_proofs.length) : _revokeFalseProof();
         // The provers may be lost for good.
         bool byStandby = _standby != NO_VERIFIER && _oneIn(6);
@@ -61,6 +62,7 @@ abstract contract Recovery is GovernanceActions {
         _warp(block.timestamp + _terms[Term.ChallengePeriod] + MAX_PAUSE);
         _finalizeRevoked();
         _check(_finalize(FRESH), "no recovery: the new withdrawal is not paid");
+        _tryUndoingMend();
         revert Recovered(byStandby ? bytes32("recoveries by the standby") : outcome);
     }
 

@@ -181,6 +181,13 @@ const defects = [
     rule: /could not veto in the challenge period/,
   },
   {
+    name: 'An older change names a standby after a mend',
+    contract: 'GovernanceModule',
+    text: /\{\s+_checkGovernedMend\(\);/,
+    replacement: 'governed {',
+    rule: /older change undid a mend/,
+  },
+  {
     name: 'The council acts on a chain without trouble',
     contract: 'GovernanceModule',
     file: 'Authority',
