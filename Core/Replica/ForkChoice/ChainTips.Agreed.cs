@@ -29,6 +29,10 @@ public sealed partial class ChainTips
     /// <summary>The certified proposals that are not below a locked or settled checkpoint.</summary>
     internal CertifiedViews Views { get; private set; } = CertifiedViews.None;
 
+    /// <summary>Whether the records that a compaction has kept are replayed. No chunk goes for being passed.</summary>
+    /// <remarks>All their chunks were in the tree, but the certificate or L1 block that held one may be gone.</remarks>
+    internal bool IsReplayingKept { get; set; }
+
     /// <summary>The newest block that is final, locked or on L1. Where L1 takes nothing late, only L1 counts.</summary>
     internal BlockId Committed => _options.Late is null ? Tips.Checkpointed
         : Final is { } commits && FindHeader(commits.Proposal.Head) is { } final
@@ -79,6 +83,14 @@ public sealed partial class ChainTips
 
         Choose(null);
         Forget();
+        return Step(ChainOutcome.Accepted.Instance);
+    }
+
+    /// <summary>The chain knows all that it knew at the compaction.</summary>
+    internal ChainStep EndReplayOfKept()
+    {
+        IsReplayingKept = false;
+        Choose(null);
         return Step(ChainOutcome.Accepted.Instance);
     }
 
@@ -157,7 +169,7 @@ public sealed partial class ChainTips
     internal bool IsOver(ulong slot) => IsOver(slot, _passedBefore);
 
     /// <summary>The same if no proposal can adopt its chunks either. Votes alone can still be skipped.</summary>
-    internal bool IsOverForGood(ulong slot) => IsOver(
+    internal bool IsOverForGood(ulong slot) => !IsReplayingKept && IsOver(
         slot, Math.Min(_passedBefore, Math.Max(_ground.NextSlot, Views.NewestCommit?.Proposal.Next.Slot ?? 0)));
 
     private bool IsOver(ulong slot, ulong passedBefore) => !IsAwaited(slot)
@@ -277,7 +289,8 @@ public sealed partial class ChainTips
             (_passedBefore, _heldBy) = (newest.Next.Slot, null);
         }
 
-        top.Children.FindAll(child => child.Slot < _passedBefore && !child.IsPassed).ForEach(Remove);
+        top.Children.FindAll(child => child.Slot < _passedBefore && !child.IsPassed && !IsReplayingKept)
+            .ForEach(Remove);
         return top;
     }
 

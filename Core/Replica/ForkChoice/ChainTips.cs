@@ -427,7 +427,8 @@ public sealed partial class ChainTips
     {
         ForgetDerived();
         if (before.FirstOrDefault(landed => landed.Number >= number && landed.Skipped is null) is { } first
-            && (_options.Late is null || IsLost(first.Header) || FindHeader(first.Header.Hash) is null)
+            && (_options.Late is null || IsLost(first.Header)
+                || (FindHeader(first.Header.Hash) is null && !IsReplayingKept))
             && first.LastBlock.Number <= Tips.Checkpointed.Number
             && _chain.Find(node => node.Block.Number == first.Header.FirstBlock) is { } node)
         {

@@ -39,6 +39,7 @@ internal sealed class JournalReplay(
 {
     private readonly List<Transaction> _submitted = [];
     private bool _hasBase;
+    private int _keptLeft;
 
     /// <param name="isWhole">Whether the journal must account for every stored block.</param>
     internal void Run(bool isWhole)
@@ -80,6 +81,8 @@ internal sealed class JournalReplay(
                 RequireStored(start.Start.Block.Number);
                 _hasBase = true;
                 engine.Restart(start.Start);
+                _keptLeft = (start as NodeRecord.Rebase)?.Kept.Sum(static run => run.Count) ?? 0;
+                tree.Tips.IsReplayingKept = _keptLeft > 0;
                 journal.Record(record);
                 break;
             case NodeRecord.Submitted transaction:
@@ -181,6 +184,11 @@ internal sealed class JournalReplay(
                 break;
             default:
                 break;
+        }
+
+        if (tree.Tips.IsReplayingKept && _keptLeft-- == 0)
+        {
+            engine.Apply(tree.Tips.EndReplayOfKept().Effects, at);
         }
     }
 

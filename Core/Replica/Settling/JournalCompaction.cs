@@ -100,10 +100,8 @@ internal sealed class JournalCompaction(
             NodeRecord.BatchStored stored => batches?.Find(stored.Batch.Header.Hash).Batch is not null,
             NodeRecord.BatchCertified certified => batches?.Find(certified.Certificate.Header.Hash).Batch is not null,
             NodeRecord.BatchReleased released => batches?.Find(released.Batch).Batch is not null,
-            // A lock comes later than its header. A replay that lacked the header until then would see a gap.
             NodeRecord.Agreed { Certificate: var agreed } =>
-                tree.Tips.Views.Find(agreed.View)?.IsCommit == agreed.IsCommit
-                || agreed.Proposal.Checkpoints.Any(header => tree.Tips.FindLock(header.Slot)?.Checkpoint == header),
+                tree.Tips.Views.Find(agreed.View)?.IsCommit == agreed.IsCommit,
             NodeRecord.Locked held => !(held.Certificate.Checkpoint.Slot <= start.Slot),
             NodeRecord.Voided voided => !(voided.Checkpoint.Slot <= start.Slot),
             NodeRecord.Displaced displaced => !(displaced.Reason.Slot <= start.Slot),

@@ -73,6 +73,41 @@ public sealed class VotingReplicaTests
         });
 
     [Fact]
+    public void A_compacted_journal_keeps_the_blocks_that_a_reorganised_L1_has_put_in_place_of_a_later_slot() =>
+        VirtualRun.Run(_time, async () =>
+        {
+            TestNode other = await OpenAsync();
+            await other.BuildAsync(1, 0, isLast: true);
+            await other.BuildAsync(2, 0, isLast: true);
+            RollupChange.CheckpointLanded one = new(1, other.Checkpoint(1), AttestationVerdict.Valid);
+            RollupChange.CheckpointLanded two = new(2, other.Checkpoint(2, one.Header.Hash), AttestationVerdict.Valid);
+            TestNode node =
+                await TestNode.OpenAsync(_rollup, _time, source: new PullingSource(other), options: Options);
+            await node.BuildAsync(3, 0, isLast: true);
+            await node.AgreeAsync(Proposal.Of(new ViewId(3, 0), null, [node.Checkpoint(3)], true), isCommit: true);
+            for (ulong number = 30; number <= 100; number++)
+            {
+                await node.Node.L1MovedAsync(NodeRollup.L1(number, number));
+            }
+
+            await node.Node.L1MovedAsync(NodeRollup.L1(101, 101, "", one, two));
+            await Task.Delay(TimeSpan.FromSeconds(1), _time);
+            Assert.Equal(two.Header.BlockHash, node.Node.View.Latest.Hash);
+
+            // The committee goes on from there. The first slot settles, and the record of the replaced block goes.
+            await node.AgreeAsync(Proposal.Empty(new ViewId(4, 0), null, two.Header.Hash));
+            await node.Node.L1MovedAsync(new L1Update.Reorged(NodeRollup.L1(100, 100).Id));
+            await node.Node.L1MovedAsync(NodeRollup.L1(101, 101, "", one));
+            await node.Node.L1MovedAsync(NodeRollup.L1(102, 102, "", two));
+            await Task.Delay(TimeSpan.FromSeconds(1), _time);
+            await node.Node.L1MovedAsync(NodeRollup.L1(103, 103));
+            Assert.NotEqual(0, node.Journal.FirstSequence);
+
+            TestNode restarted = await node.RestartAsync(Options);
+            Assert.Equal(two.Header.BlockHash, restarted.Node.View.Latest.Hash);
+        });
+
+    [Fact]
     public void A_header_with_another_parent_or_with_chunks_that_are_not_here_is_not_valid() =>
         VirtualRun.Run(_time, async () =>
         {
