@@ -87,6 +87,8 @@ public sealed class SeededRunTests
     [InlineData(SimulatedTransport.Clustered, 3215)]
     [InlineData(SimulatedTransport.Peers, 203)]
     [InlineData(SimulatedTransport.Peers, 31303)]
+    [InlineData(SimulatedTransport.Peers, 42119)]
+    [InlineData(SimulatedTransport.Peers, 42412)]
     public void No_invariant_breaks_with_long_outages(SimulatedTransport transport, ulong seed) => Assert.Empty(
         Failures(seed, seed, PipelineSetup.ForSeeds().On(transport).WithAllFaults().WithLongOutages(), 1, 50));
 

@@ -44,6 +44,10 @@ internal sealed class SimulatedLinks(SimulationContext context, PeerLayout layou
     internal void Darken(TimeSpan time, params int[] silos) =>
         Cut(time, _all.Where(link => silos.Contains(link.Dialer) && silos.Contains(link.Dialed)), isReset: false);
 
+    /// <summary>Whether cuts leave a silo at most half of its links, which is too few for a quorum.</summary>
+    internal bool IsCutOff(int silo) =>
+        _all.Where(link => link.Dialer == silo || link.Dialed == silo).Sum(link => Now < link.CutUntil ? 1 : -1) >= 0;
+
     /// <summary>Ends all cuts.</summary>
     internal void Heal()
     {

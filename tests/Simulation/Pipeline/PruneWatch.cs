@@ -1,3 +1,5 @@
+using Cloud.Protocol.Primitives;
+
 namespace Cloud.Simulation.Pipeline;
 
 /// <summary>The invariant that the chain builds within two slots after a prune.</summary>
@@ -48,8 +50,10 @@ internal sealed class PruneWatch(SimulatedPipeline pipeline)
     private bool IsDisturbed()
     {
         ulong slot = pipeline.Timetable.BuildingSlotAt(pipeline.Now) ?? 0;
+        Address proposer = pipeline.ProposerOf(slot);
         return pipeline.L1.IsUnreachable || pipeline.Chain.IsHalted || slot < pipeline.Mishaps.FeltUntil
-            || pipeline.Invariants.Misbehaving.Contains(pipeline.ProposerOf(slot))
+            || pipeline.Invariants.Misbehaving.Contains(proposer)
+            || (pipeline.Setup.Peers is not null && pipeline.Links.IsCutOff(pipeline.HomeOf(proposer)))
             || pipeline.Context.Silos.Any(static silo => silo is not { IsAlive: true, Runtime.IsPaused: false });
     }
 }
