@@ -12,12 +12,21 @@
 #include <string.h>
 #include <sys/epoll.h>
 #include <sys/mman.h>
+#include <sys/prctl.h>
 #include <sys/syscall.h>
 #include <sys/time.h>
 #include <unistd.h>
 
 // Each reading moves the clock, so that no duration is zero and a loop that spins on the clock ends.
 #define READING 100
+
+// .NET's finalizer thread times the CPU's pause instruction for up to 4 microseconds, and scales all spins by the
+// result. With shorter readings than that it finds the instruction free, and each spin lasts hundreds of times longer.
+#define CALIBRATING_THREAD ".NET Finalizer"
+#define CALIBRATING_READING 8000
+
+// A thread names itself within so many readings.
+#define UNNAMED_READINGS 16
 
 // Runtimes back off from a lock with shorter waits than this. They take real time, since the lock's holder is busy.
 #define BACKOFF (3 * MILLISECOND)
@@ -45,9 +54,19 @@ __attribute__((constructor)) static void attach(void) {
     shared = memory;
 }
 
+static bool is_calibrating(void) {
+    static _Thread_local __attribute__((tls_model("initial-exec"))) int readings, answer;
+    if (readings < UNNAMED_READINGS) {
+        char name[16] = "";
+        readings++;
+        answer = prctl(PR_GET_NAME, name) == 0 && strcmp(name, CALIBRATING_THREAD) == 0;
+    }
+    return answer;
+}
+
 static int64_t monotonic(void) {
     attach();
-    return atomic_fetch_add(&shared->now, READING);
+    return atomic_fetch_add(&shared->now, is_calibrating() ? CALIBRATING_READING : READING);
 }
 
 static int64_t wall(void) {

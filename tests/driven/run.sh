@@ -20,4 +20,7 @@ mkdir -p "$output"
 compile driven-time driver.c
 compile driven-clock.so clock.c -fPIC -shared
 compile disk-faults.so disk.c -fPIC -shared
+
+# A thread that spins before it sleeps holds the clock. Mapping each compiled method twice slows every start.
+export DOTNET_ThreadPool_UnfairSemaphoreSpinLimit=0 DOTNET_EnableWriteXorExecute=0
 exec "$output/driven-time" "$@"
