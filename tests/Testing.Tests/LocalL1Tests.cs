@@ -34,6 +34,26 @@ public sealed class LocalL1Tests : IDisposable
     }
 
     [Fact]
+    public async Task A_block_that_is_mined_while_a_stopped_chain_starts_has_the_time_of_its_clock()
+    {
+        Assert.SkipWhen(AnvilProcess.Find() is null, "anvil is not installed: run ./test.sh once");
+        CancellationToken token = TestContext.Current.CancellationToken;
+        await using (DevNetL1 first = new())
+        {
+            await first.OpenAsync(_folder, isNew: true, token);
+            await first.Chain.MineAsync(token);
+        }
+
+        DateTimeOffset later = TimeProvider.System.GetUtcNow().AddDays(1);
+        await File.WriteAllBytesAsync(Path.Combine(_folder, "clock"), BitConverter.GetBytes(later.UtcTicks), token);
+        await using DevNetL1 second = new();
+        await second.OpenAsync(_folder, isNew: false, token);
+        await second.Chain.MineAsync(token);
+
+        Assert.InRange(await second.Chain.HeadTimeAsync(token), later.AddSeconds(-1), later.AddHours(1));
+    }
+
+    [Fact]
     public async Task A_start_waits_for_the_chain_that_the_one_before_it_has_not_written_yet()
     {
         Assert.SkipWhen(AnvilProcess.Find() is null, "anvil is not installed: run ./test.sh once");

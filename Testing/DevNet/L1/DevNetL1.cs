@@ -86,6 +86,12 @@ public sealed class DevNetL1(Action<string>? progress = null) : IOwnL1
 
         DateTimeOffset head = await _chain.HeadTimeAsync(cancellationToken).ConfigureAwait(false);
         _clock = new ChainClock(head > begin ? head : begin);
+        if (!isNew && begin > head)
+        {
+            // Until RunAsync, anvil mines each transaction at once, and the node's duties start before that.
+            await _chain.SetTimeAsync(begin, cancellationToken).ConfigureAwait(false);
+        }
+
         if (isNew)
         {
             await _chain.PrepareForToolsAsync(cancellationToken).ConfigureAwait(false);
