@@ -127,11 +127,14 @@ internal sealed class IncidentStore
         return broken;
     }
 
+    /// <summary>Whether a proven fault is kept.</summary>
+    public bool HasEvidence(string id) => _evidence.Exists(known => known.Id == id) || FindEvidence(id) is not null;
+
     /// <summary>Keeps a proven fault.</summary>
     /// <returns>False where it was known.</returns>
     public bool TryAdd(EvidenceDocument evidence)
     {
-        if (_evidence.Exists(known => known.Id == evidence.Id) || FindEvidence(evidence.Id) is not null)
+        if (HasEvidence(evidence.Id))
         {
             return false;
         }

@@ -125,6 +125,15 @@ internal sealed partial class StatusBook
         return page with { Items = [.. page.Items.Select(_members.WithPunishment)] };
     }
 
+    /// <summary>Whether a proven fault is listed.</summary>
+    public bool HasEvidence(string id)
+    {
+        lock (_gate)
+        {
+            return _incidents.HasEvidence(id);
+        }
+    }
+
     /// <summary>The parts of an overview that the book has.</summary>
     public OverviewDocument Overview(NetworkDocument network, string position, HealthDocument health, ImmutableArray<PublisherDocument> publishers)
     {

@@ -132,7 +132,7 @@ internal static class StatusDocuments
         Duty position = evidence.Position;
         bool hasChunk = position.Kind is MessageKind.Flashblock or MessageKind.ChunkProposal or MessageKind.ChunkAttestation;
         return new EvidenceDocument(
-            Keccak256.Hash(encoded).ToString()[..ShortId],
+            IdOfEvidence(encoded),
             at,
             offence,
             offender,
@@ -141,6 +141,9 @@ internal static class StatusDocuments
             position.Kind == MessageKind.Flashblock ? position.Index : null,
             encoded) { Fault = ContractFault.Of(evidence) };
     }
+
+    /// <summary>The id under which encoded evidence is listed.</summary>
+    public static string IdOfEvidence(byte[] encoded) => Keccak256.Hash(encoded).ToString()[..ShortId];
 
     /// <summary>An alarm of a publisher.</summary>
     public static AlarmDocument? Of(LaneAlarm alarm) => alarm switch

@@ -2,6 +2,7 @@ using Cloud.Duties;
 using Cloud.Gateway.Events;
 using Cloud.Gateway.Http;
 using Cloud.Gateway.Status.Documents;
+using Cloud.Protocol.Messages;
 using Cloud.Replica.Events;
 using Cloud.Replica.Node;
 using Cloud.Settlement.Work;
@@ -21,6 +22,8 @@ internal sealed partial class StatusPump(
     private const ulong NewestReports = 16;
 
     private readonly IAttendanceSource? _attendance = services.GetService<IAttendanceSource>();
+    private readonly IFaultSource? _faults = services.GetService<IFaultSource>();
+    private readonly HashSet<string> _seenFaults = [];
     private readonly IndexGate _index = services.GetRequiredService<IndexGate>();
     private CancellationTokenRegistration _closing;
     private long _beats;
@@ -28,13 +31,14 @@ internal sealed partial class StatusPump(
     private bool _hasChecked;
 
     /// <inheritdoc/>
-    /// <remarks>Health and attendance have loops of their own, because L1 or a silo may not answer.</remarks>
+    /// <remarks>Health, attendance and faults have loops of their own, because L1 or a silo may not answer.</remarks>
     public IEnumerable<DutyLoop> Loops()
     {
         _closing = drain.Token.UnsafeRegister(static state => ((StatusBook)state!).Log.Close("shutdown"), book);
         PollTimes beats = new(TimeSpan.FromSeconds(1) / _pace.BeatsPerSecond, time);
         PollTimes polls = new(TimeSpan.FromSeconds(_pace.Seconds), time);
         PollTimes checks = new(TimeSpan.FromSeconds(_pace.Seconds), time);
+        PollTimes blocks = new(node.Genesis.Timing.L1Slot, time);
         TimeSpan first = TimeSpan.FromSeconds(1) / _pace.BeatsPerSecond;
         Task NextCheckAsync(CancellationToken token) =>
             _hasChecked ? checks.NextAsync(token) : Task.Delay(first, time, token);
@@ -44,6 +48,7 @@ internal sealed partial class StatusPump(
             new(new DutyKind("status-beat"), BeatAsync, beats.NextAsync) { WaitsFirst = true },
             new(new DutyKind("check-health"), CheckHealthAsync, NextCheckAsync) { WaitsFirst = true },
             new(new DutyKind("read-attendance"), ReadAttendanceAsync, polls.NextAsync) { WaitsFirst = true },
+            new(new DutyKind("read-faults"), ReadFaultsAsync, blocks.NextAsync) { WaitsFirst = true },
         ];
     }
 
@@ -114,6 +119,23 @@ internal sealed partial class StatusPump(
             ulong newest = book.BuildingSlot(time.GetUtcNow()) ?? 0;
             book.Note(await _attendance.ReadAsync(_hasRead && newest > NewestReports ? newest - NewestReports : 0, newest, stoppingToken).ConfigureAwait(false));
             _hasRead = true;
+        }
+    }
+
+    /// <remarks>A fault goes through the node's events, because their order decides the ids of incidents.</remarks>
+    private async Task ReadFaultsAsync(CancellationToken stoppingToken)
+    {
+        foreach (byte[] encoded in
+            _faults is null ? [] : await _faults.ReadFaultsAsync(stoppingToken).ConfigureAwait(false))
+        {
+            string id = StatusDocuments.IdOfEvidence(encoded);
+            if (!_seenFaults.Contains(id) && !book.HasEvidence(id)
+                && Evidence.Decode(encoded) is Decoded<Evidence>.Ok { Value: { } evidence })
+            {
+                await ((IVotingReplica)node).ReportAsync(evidence).ConfigureAwait(false);
+            }
+
+            _seenFaults.Add(id);
         }
     }
 

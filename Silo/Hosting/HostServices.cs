@@ -62,8 +62,8 @@ internal sealed class HostServices(RollupHostOptions options, SiloOptions silo, 
         AddOperating(services);
         services.AddSingleton(
             new ChecklistCache(options.ChecklistOn(Parts.Client), Genesis.Rollup, OwnValidators, Parts.Time));
-        services.AddSingleton<IAttendanceSource>(
-            static all => new GrainAttendance(all.GetRequiredService<RollupGrains>()));
+        services.AddSingleton<IAttendanceSource, SlasherRecords>();
+        services.AddSingleton<IFaultSource, SlasherRecords>();
         builder.Configuration["Gateway:Status:DashboardFolder"] ??= FindDashboard();
         builder.Configuration["Gateway:Status:L1ChainId"] ??=
             Parts.Deployment.L1ChainId.ToString(CultureInfo.InvariantCulture);

@@ -85,7 +85,7 @@ public sealed class FollowerTests : IAsyncLifetime
         }
 
         Assert.Equal(await StatusAsync(_founder, hash), await StatusAsync(second, hash));
-        Assert.Empty((await GetAsync(second, "evidence"))["items"]!.AsArray());
+        Assert.Empty((await GetAsync(second.Address, "evidence"))["items"]!.AsArray());
         Assert.False(File.Exists(Path.Combine(_folder, "second", RollupKeys.FileName)));
     }
 
@@ -142,36 +142,60 @@ public sealed class FollowerTests : IAsyncLifetime
         // From here on the operator sends nothing to L1.
         await using RollupHost tower = await RollupHost.StartAsync(options, Token);
         _founder.L1Faults!.IsUnavailable = true;
+        Hash256 hash = await SendAsync(tower);
+        await tower.Replica.WaitForAsync<TransactionStatus.Attested>(hash, Token);
+
+        // Not from a link: a tower that has just started may fetch the chunk, and then only announces it.
+        ChunkProposal? chunk;
+        while ((chunk = tower.Replica.View.Recent.Select(static block => block.Proposal)
+            .FirstOrDefault(one => one?.Header.Transactions.Contains(hash) == true)) is null)
+        {
+            await Task.Delay(Poll, Token);
+        }
+
         using StrangerLink stranger = new(Token);
         await stranger.OpenAsync(tower.Address);
-        Hash256 hash = await SendAsync(tower);
+        await stranger.GossipAsync(TwinOf(chunk));
 
-        // A tower that has just started also relays chunks that gossip is about to forget.
-        ChunkProposal chunk;
-        do
-        {
-            chunk = await stranger.ReceiveChunkAsync();
-        }
-        while (!chunk.Header.Transactions.Contains(hash));
+        await tower.Replica.WaitForAsync<TransactionStatus.Checkpointed>(hash, Token);
+        JsonNode slashed = await WaitForPunishedAsync(tower.Address);
+        Assert.Equal($"{chunk.Header.Producer}", (string?)slashed["offender"]);
+        Assert.Equal($"{key}", (string?)slashed["punishment"]!["reporter"]);
+    }
 
+    [Fact]
+    public async Task A_node_lists_a_fault_that_a_peer_has_found()
+    {
+        using StrangerLink stranger = new(Token);
+        await stranger.OpenAsync(_founder.Address);
+        ChunkProposal chunk = await stranger.ReceiveChunkAsync();
+
+        await stranger.GossipAsync(Evidence.Equivocation.Of(chunk.Context, chunk, TwinOf(chunk)));
+
+        Assert.Equal($"{chunk.Header.Producer}", (string?)(await WaitForPunishedAsync(_founder.Address))["offender"]);
+    }
+
+    /// <summary>Another chunk for the same position, signed by the same proposer.</summary>
+    private ChunkProposal TwinOf(ChunkProposal chunk)
+    {
         ChunkHeader twin = chunk.Header.WithLast(!chunk.Header.IsLast);
-        await tower.Replica.WaitForAsync<TransactionStatus.Attested>(hash, Token);
         RollupKeys keys = RollupKeys.LoadOrCreate(Path.Combine(_founder.DataFolder, RollupKeys.FileName), 0);
         byte[] proposer =
             keys.Validators[keys.Signers.Select(static one => one.Address).ToList().IndexOf(twin.Producer)];
         Signature signature = Secp256k1.Sign(proposer, new SigningDomains(chunk.Context).Digest(twin.Statement));
-        await stranger.GossipAsync(new ChunkProposal(chunk.Context, twin, signature, chunk.Bodies));
+        return new ChunkProposal(chunk.Context, twin, signature, chunk.Bodies);
+    }
 
-        await tower.Replica.WaitForAsync<TransactionStatus.Checkpointed>(hash, Token);
-        JsonNode? slashed;
-        while ((slashed = (await GetAsync(tower, "evidence"))["items"]!.AsArray()
+    private async Task<JsonNode> WaitForPunishedAsync(Uri node)
+    {
+        JsonNode? punished;
+        while ((punished = (await GetAsync(node, "evidence"))["items"]!.AsArray()
             .FirstOrDefault(static evidence => evidence!["punishment"] is not null)) is null)
         {
             await Task.Delay(Poll, Token);
         }
 
-        Assert.Equal($"{twin.Producer}", (string?)slashed["offender"]);
-        Assert.Equal($"{key}", (string?)slashed["punishment"]!["reporter"]);
+        return punished;
     }
 
     private RollupHostOptions Following(Uri peer, string name) => new()
@@ -190,7 +214,7 @@ public sealed class FollowerTests : IAsyncLifetime
     {
         while (true)
         {
-            JsonNode status = await GetAsync(node, $"transactions/{hash}");
+            JsonNode status = await GetAsync(node.Address, $"transactions/{hash}");
             if (status["rungs"]!.AsArray().FirstOrDefault(static one => (string?)one!["rung"] == "checkpointed")
                 ?["detail"] is { } posted && posted["l1Transaction"] is not null && posted["blobs"] is not null)
             {
@@ -202,8 +226,8 @@ public sealed class FollowerTests : IAsyncLifetime
         }
     }
 
-    private async Task<JsonNode> GetAsync(RollupHost node, string resource) =>
-        (await _http.GetFromJsonAsync<JsonNode>($"{node.Address}api/v1/{resource}", Token))!;
+    private async Task<JsonNode> GetAsync(Uri node, string resource) =>
+        (await _http.GetFromJsonAsync<JsonNode>($"{node}api/v1/{resource}", Token))!;
 
     private async Task<JsonNode> CallAsync(RollupHost node, string method, params object[] parameters)
     {

@@ -57,8 +57,8 @@ internal sealed class StrangerLink(CancellationToken token) : IDisposable
         }
     }
 
-    internal Task GossipAsync(ChunkProposal chunk, int times = 1) =>
-        SendAsync(new PeerFrame(FrameKind.Gossip, [], [.. Enumerable.Repeat(GossipItem.Of(chunk).Encode(), times)]));
+    internal Task GossipAsync(object item, int times = 1) =>
+        SendAsync(new PeerFrame(FrameKind.Gossip, [], [.. Enumerable.Repeat(GossipItem.Of(item).Encode(), times)]));
 
     private Task SendAsync(PeerFrame frame) =>
         _socket.SendAsync(frame.Encode(), WebSocketMessageType.Binary, endOfMessage: true, token);
