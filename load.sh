@@ -7,10 +7,16 @@ install_all
 build "the load program" "$root/bench/Load"
 
 # These drills start many nodes on one machine, and start them precompiled, as ./run.sh and the image do.
-if [[ ${1:-} =~ ^(chaos|operators)$ ]] && "$root/scripts/precompile.sh"; then export PROGRAMS=$precompiled; fi
+if [[ ${1:-} =~ ^(chaos|chaos-stops|operators)$ ]] && "$root/scripts/precompile.sh"; then
+  export PROGRAMS=$precompiled
+fi
+
+[[ ${1:-} != chaos* ]] || [ -d /usr/lib/postgresql ] || install_debian postgresql
+if [ "${1:-}" = chaos-stops ]; then
+  exec node "$root/tests/bugs/stops.mjs" "$(program Load)" "${PROGRAMS:-$(dirname "$(program Load)")}" "${@:2}"
+fi
 
 if [ "${1:-}" = chaos ]; then
-  [ -d /usr/lib/postgresql ] || install_debian postgresql
   if [[ " $* " == *" --plant "* ]]; then
     say "building the programs with bugs"
     node "$root/tests/bugs/plant.mjs" "${PROGRAMS:-$(dirname "$(program Load)")}" >&2
