@@ -27,6 +27,7 @@ internal sealed unsafe class CodeCompiler
     private const int MaxWords = GasSchedule.MaxStackHeight + 1;
 
     // One byte of bytecode makes at most a header, a trace instruction, an instruction with operands, and the next header.
+    // Folding stays below that: it needs two bytes, PUSH0 and NOT, for a whole word.
     private const int LongestTranslation = (2 * Instruction.BlockLength) + Instruction.TraceLength + 1;
 
     private const int LongestPush = Instruction.BlockLength + Instruction.TraceLength + 1 + UInt256.Length;
@@ -74,7 +75,7 @@ internal sealed unsafe class CodeCompiler
         byte* code = compiled.Code;
         int length = compiled.Length;
         int* map = compiled.JumpMap;
-        Reserve(length, stepwise);
+        Reserve(length);
         _jumpOperands.Clear();
 
         OpenBlock();
@@ -193,10 +194,10 @@ internal sealed unsafe class CodeCompiler
         compiled.Complete(new ReadOnlySpan<byte>(_start, Offset));
     }
 
-    private void Reserve(int length, bool stepwise)
+    private void Reserve(int length)
     {
         // A PUSH is cheaper per byte than the longest single byte, save for the last one, which the code may cut short.
-        long capacity = ((long)length * (stepwise ? LongestTranslation : Instruction.BlockLength + 1)) + (4 * LongestPush);
+        long capacity = ((long)length * LongestTranslation) + (4 * LongestPush);
         if (_buffer.LongLength < capacity)
         {
             _buffer = GC.AllocateUninitializedArray<byte>(checked((int)Math.Max(capacity, 2L * _buffer.Length)), pinned: true);
