@@ -48,32 +48,42 @@ public sealed class CodeCache
                 _byUse.AddFirst(found);
                 return found.Value.Code;
             }
-        }
 
-        CompiledCode compiled = CodeCompiler.Compile(code, opcodes, stepwise);
+            return Add(key, code);
+        }
+    }
+
+    private CompiledCode Add(Key key, ReadOnlySpan<byte> code)
+    {
+        CompiledCode compiled = new(code, key.Opcodes, key.Stepwise) { Grown = () => Count(key) };
+        _entries.Add(key, _byUse.AddFirst(new Entry(key, compiled, 0)));
+        Count(key);
+        return compiled;
+    }
+
+    /// <summary>Takes an entry's present size, and makes room for it.</summary>
+    private void Count(Key key)
+    {
         lock (_gate)
         {
-            if (_entries.TryGetValue(key, out LinkedListNode<Entry>? other))
+            if (_entries.TryGetValue(key, out LinkedListNode<Entry>? node))
             {
-                compiled.Dispose();
-                return other.Value.Code;
+                _bytes -= node.Value.Size;
+                node.Value = node.Value with { Size = node.Value.Code.Size };
+                _bytes += node.Value.Size;
             }
 
-            _entries.Add(key, _byUse.AddFirst(new Entry(key, compiled)));
-            _bytes += compiled.Size;
             while (_bytes > _maxBytes && _byUse.Last is { } oldest && oldest != _byUse.First)
             {
                 // Somebody may be running it: its memory goes when nobody refers to it any more.
                 _byUse.RemoveLast();
                 _entries.Remove(oldest.Value.Key);
-                _bytes -= oldest.Value.Code.Size;
+                _bytes -= oldest.Value.Size;
             }
         }
-
-        return compiled;
     }
 
     private readonly record struct Key(Hash256 CodeHash, OpcodeTable Opcodes, bool Stepwise);
 
-    private sealed record Entry(Key Key, CompiledCode Code);
+    private sealed record Entry(Key Key, CompiledCode Code, long Size);
 }

@@ -5,7 +5,7 @@ using Cloud.Protocol.Primitives;
 
 namespace Cloud.Execution.Evm;
 
-/// <summary>Translates bytecode, once for each code hash, into the stream of instructions that the interpreter runs.</summary>
+/// <summary>Translates bytecode into the stream of instructions that the interpreter runs.</summary>
 /// <remarks>
 /// <para>
 /// Code is cut into blocks: straight-line runs that start at a JUMPDEST, behind a JUMPI, or behind an instruction that sees the exact gas left. A block's static gas
@@ -23,8 +23,11 @@ internal sealed unsafe class CodeCompiler
     /// <summary>Offset of the first block in the stream.</summary>
     public const int Entry = Instruction.BlockLength + 1;
 
-    // A block that needs or adds more than the whole stack is refused whatever the numbers are; cut there, they fit 16 bits.
-    private const int MaxWords = GasSchedule.MaxStackHeight + 1;
+    /// <summary>Most bytes of a piece. It has fewer instructions than two full blocks, and its own end.</summary>
+    public const int MaxPieceLength = 2 * MaxInstructions * LongestPush;
+
+    // Of a block, which is translated before its gas is checked. Its stack bounds in bytes then fit 16 bits too.
+    private const int MaxInstructions = 64;
 
     // One byte of bytecode makes at most a header, a trace instruction, an instruction with operands, and the next header.
     // Folding stays below that: it needs two bytes, PUSH0 and NOT, for a whole word.
@@ -47,100 +50,125 @@ internal sealed unsafe class CodeCompiler
     private int _height;
     private int _required;
     private int _growth;
+    private int _instructions;
 
     private CodeCompiler()
     {
     }
 
+    private enum Form
+    {
+        Whole,
+        Stepwise,
+        Piece,
+    }
+
+    /// <summary>The calling thread's own.</summary>
+    public static CodeCompiler OfThread => s_instance ??= new CodeCompiler();
+
     private int Offset => (int)(_end - _start);
 
-    // A JUMPDEST leaves no instruction, only its gas.
-    private bool IsBlockEmpty => _end == _header + Instruction.BlockLength && _gas == 0;
-
-    /// <summary>Translates bytecode.</summary>
+    /// <summary>Translates all of the bytecode.</summary>
     /// <param name="code">Bytecode of any length.</param>
     /// <param name="opcodes">The opcodes of the fork.</param>
     /// <param name="stepwise">Whether each instruction is reported to a tracer.</param>
-    /// <returns>The compiled code.</returns>
-    public static CompiledCode Compile(ReadOnlySpan<byte> code, OpcodeTable opcodes, bool stepwise)
+    /// <param name="map">A zero for each byte of the code. Those of a JUMPDEST get the offset of its block.</param>
+    /// <returns>The stream, valid until the next translation.</returns>
+    public ReadOnlySpan<byte> TranslateWhole(ReadOnlySpan<byte> code, OpcodeTable opcodes, bool stepwise, Span<int> map)
     {
-        CodeCompiler compiler = s_instance ??= new CodeCompiler();
-        CompiledCode compiled = new(code);
-        compiler.Translate(compiled, opcodes.Infos, stepwise);
-        return compiled;
-    }
-
-    private void Translate(CompiledCode compiled, ReadOnlySpan<OpcodeInfo> infos, bool stepwise)
-    {
-        byte* code = compiled.Code;
-        int length = compiled.Length;
-        int* map = compiled.JumpMap;
-        Reserve(length);
+        Reserve(code.Length);
         _jumpOperands.Clear();
-
         OpenBlock();
         Emit(Instruction.BadJump);
         CloseBlock();
-        OpenBlock();
+        Form form = stepwise ? Form.Stepwise : Form.Whole;
         bool reachable = true;
-        int pc = 0;
-        while (pc < length)
+        for (int pc = 0; reachable || pc < code.Length;)
         {
-            Opcode opcode = (Opcode)code[pc];
-            int immediate = opcode is >= Opcode.Push1 and <= Opcode.Push32 ? opcode - Opcode.Push0 : 0;
-            if (opcode == Opcode.JumpDest)
+            if (OpcodeAt(code, pc) == Opcode.JumpDest)
             {
-                // An empty block in front is entered only by falling into it, and then runs on into this one.
-                if (!reachable || !IsBlockEmpty)
-                {
-                    if (reachable)
-                    {
-                        CloseBlock();
-                    }
-
-                    OpenBlock();
-                }
-
+                map[pc] = Offset;
                 reachable = true;
-                map[pc] = (int)(_header - _start);
             }
 
-            if (!reachable)
+            if (reachable)
             {
-                pc += 1 + immediate;
-                continue;
+                reachable = TranslateBlock(code, ref pc, opcodes.Infos, form) != OpcodeFlow.Ends;
             }
-
-            if (stepwise)
+            else
             {
-                if (!IsBlockEmpty)
-                {
-                    CloseBlock();
-                    OpenBlock();
-                }
-
-                EmitTrace(pc, opcode);
+                pc += OpcodeTable.LengthOf((Opcode)code[pc]);
             }
+        }
 
+        foreach (int operand in _jumpOperands)
+        {
+            int* target = (int*)(_start + operand);
+            *target = *target < 0 ? 0 : map[*target];
+        }
+
+        return new ReadOnlySpan<byte>(_start, Offset);
+    }
+
+    /// <summary>Translates the next few blocks, at most up to a jump. They are those of the whole code.</summary>
+    /// <param name="code">Bytecode of any length.</param>
+    /// <param name="opcodes">The opcodes of the fork.</param>
+    /// <param name="pc">Where a block starts.</param>
+    /// <param name="piece">Room for <see cref="MaxPieceLength"/> bytes.</param>
+    /// <returns>How many instructions it has translated.</returns>
+    public int TranslatePiece(ReadOnlySpan<byte> code, OpcodeTable opcodes, int pc, byte* piece)
+    {
+        _start = _end = piece;
+        _instructions = 0;
+        OpcodeFlow flow;
+        do
+        {
+            flow = TranslateBlock(code, ref pc, opcodes.Infos, Form.Piece);
+        }
+        while (flow is OpcodeFlow.Plain or OpcodeFlow.SeesGas && _instructions < MaxInstructions);
+
+        OpenBlock();
+        Emit(Instruction.NextPiece);
+        Unsafe.WriteUnaligned(_end, pc);
+        CloseBlock();
+        return _instructions;
+    }
+
+    private static Opcode OpcodeAt(ReadOnlySpan<byte> code, int pc) =>
+        (uint)pc < (uint)code.Length ? (Opcode)code[pc] : Opcode.Stop;
+
+    /// <returns>The flow of its last instruction.</returns>
+    private OpcodeFlow TranslateBlock(ReadOnlySpan<byte> code, ref int pc, ReadOnlySpan<OpcodeInfo> infos, Form form)
+    {
+        OpenBlock();
+        int left = MaxInstructions;
+        Opcode opcode = OpcodeAt(code, pc);
+        if (form == Form.Stepwise)
+        {
+            EmitTrace(Math.Min(pc, code.Length), opcode);
+            left = 1;
+        }
+
+        OpcodeFlow flow;
+        do
+        {
             ref readonly OpcodeInfo info = ref infos[(byte)opcode];
             Count(info);
-            OpcodeFlow flow = info.Flow;
+            flow = info.Flow;
+            int next = pc + OpcodeTable.LengthOf(opcode);
             if (!info.IsDefined)
             {
                 Emit(Instruction.Undefined);
             }
             else if (opcode is >= Opcode.Push0 and <= Opcode.Push32)
             {
-                int next = pc + 1 + immediate;
-                UInt256 operand = ReadOperand(code, length, pc + 1, immediate);
-                if (!stepwise && next < length && (Opcode)code[next] is Opcode.Jump or Opcode.JumpI)
+                UInt256 operand = ReadOperand(code[(pc + 1)..], opcode - Opcode.Push0);
+                if (form == Form.Whole && left > 1 && OpcodeAt(code, next) is Opcode.Jump or Opcode.JumpI)
                 {
-                    ref readonly OpcodeInfo jump = ref infos[code[next]];
+                    ref readonly OpcodeInfo jump = ref infos[code[next++]];
                     Count(jump);
                     flow = jump.Flow;
-                    EmitJump(flow == OpcodeFlow.Ends ? Instruction.JumpTo : Instruction.JumpToIf, operand, length);
-                    pc = next;
-                    immediate = 0;
+                    EmitJump(flow == OpcodeFlow.Ends ? Instruction.JumpTo : Instruction.JumpToIf, operand, code.Length);
                 }
                 else
                 {
@@ -156,42 +184,13 @@ internal sealed unsafe class CodeCompiler
                 Emit(Instruction.Of(opcode));
             }
 
-            pc += 1 + immediate;
-            if (flow != OpcodeFlow.Plain)
-            {
-                CloseBlock();
-                reachable = flow != OpcodeFlow.Ends;
-                if (reachable)
-                {
-                    OpenBlock();
-                }
-            }
+            pc = next;
+            opcode = OpcodeAt(code, next);
         }
+        while (flow == OpcodeFlow.Plain && --left > 0 && opcode != Opcode.JumpDest);
 
-        if (reachable)
-        {
-            if (stepwise)
-            {
-                if (!IsBlockEmpty)
-                {
-                    CloseBlock();
-                    OpenBlock();
-                }
-
-                EmitTrace(length, Opcode.Stop);
-            }
-
-            Emit((byte)Opcode.Stop);
-            CloseBlock();
-        }
-
-        foreach (int operand in _jumpOperands)
-        {
-            int* target = (int*)(_start + operand);
-            *target = *target < 0 ? 0 : map[*target];
-        }
-
-        compiled.Complete(new ReadOnlySpan<byte>(_start, Offset));
+        CloseBlock();
+        return flow;
     }
 
     private void Reserve(int length)
@@ -219,12 +218,13 @@ internal sealed unsafe class CodeCompiler
     {
         *_header = Instruction.Block;
         Unsafe.WriteUnaligned(_header + 1, _gas);
-        Unsafe.WriteUnaligned(_header + 5, (ushort)(Math.Min(_required, MaxWords) * UInt256.Length));
-        Unsafe.WriteUnaligned(_header + 7, (ushort)(Math.Min(_growth, MaxWords) * UInt256.Length));
+        Unsafe.WriteUnaligned(_header + 5, (ushort)(_required * UInt256.Length));
+        Unsafe.WriteUnaligned(_header + 7, (ushort)(_growth * UInt256.Length));
     }
 
     private void Count(in OpcodeInfo info)
     {
+        _instructions++;
         _gas += info.Gas;
         _required = Math.Max(_required, info.Pops - _height);
         _height += info.Pushes - info.Pops;
@@ -445,23 +445,22 @@ internal sealed unsafe class CodeCompiler
         return (byte)(negated ? plain + 1 : plain);
     }
 
-    private static UInt256 ReadOperand(byte* code, int length, int start, int count)
+    private static UInt256 ReadOperand(ReadOnlySpan<byte> rest, int count)
     {
         if (count == 0)
         {
             return default;
         }
 
-        if (count <= 8 && start + 8 <= length)
+        if (count <= 8 && rest.Length >= 8)
         {
-            return BinaryPrimitives.ReverseEndianness(Unsafe.ReadUnaligned<ulong>(code + start)) >> (64 - (8 * count));
+            return BinaryPrimitives.ReadUInt64BigEndian(rest) >> (64 - (8 * count));
         }
 
         // Code that ends inside an operand continues with zeros.
         Span<byte> bytes = stackalloc byte[UInt256.Length];
         bytes.Clear();
-        int present = Math.Min(count, length - start);
-        new ReadOnlySpan<byte>(code + start, present).CopyTo(bytes[(UInt256.Length - count)..]);
+        rest[..Math.Min(count, rest.Length)].CopyTo(bytes[(UInt256.Length - count)..]);
         return UInt256.FromBigEndian(bytes);
     }
 }

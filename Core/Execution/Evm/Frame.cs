@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using Cloud.Execution.Journal;
 using Cloud.Protocol.Primitives;
@@ -11,6 +12,7 @@ internal sealed unsafe class Frame : IDisposable
     private const ulong MaxKeptMemory = 1 << 20;
 
     private ulong _capacity;
+    private byte[]? _piece;
 
     // Registers, saved while a callee runs.
     public byte* Ip;
@@ -23,6 +25,9 @@ internal sealed unsafe class Frame : IDisposable
     public byte* Stream;
     public int* JumpMap;
     public ulong CodeLength;
+
+    /// <summary>Positions that <see cref="JumpMap"/> has: none while the code runs in pieces.</summary>
+    public ulong MapLength;
 
     /// <summary>Memory: <see cref="MemorySize"/> bytes, a multiple of 32. A word at an offset below <see cref="MemoryWords"/> lies inside.</summary>
     public byte* Memory;
@@ -63,6 +68,30 @@ internal sealed unsafe class Frame : IDisposable
     public ReadOnlySpan<byte> OutputSpan => new(Output, OutputLength);
 
     public bool IsCreation => Kind >= CallKind.Create;
+
+    /// <summary>The first block of <see cref="Code"/>.</summary>
+    public byte* Enter()
+    {
+        (CodeLength, MapLength) = ((ulong)Code.Length, 0);
+        return TryUseWhole() ? Stream + CodeCompiler.Entry : PieceAt(0);
+    }
+
+    /// <summary>The block at a destination that <see cref="JumpMap"/> lacks; null for an invalid jump.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    public byte* FindBlock(in UInt256 destination) =>
+        !Code.IsJumpDestination(destination) ? null
+        : TryUseWhole() ? Stream + JumpMap[destination.U0]
+        : PieceAt((int)destination.U0);
+
+    /// <summary>Replaces the frame's piece of code with the one at a position.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    public byte* PieceAt(int pc)
+    {
+        _piece ??= GC.AllocateUninitializedArray<byte>(CodeCompiler.MaxPieceLength, pinned: true);
+        byte* piece = (byte*)Unsafe.AsPointer(ref _piece[0]);
+        Code.TranslatePiece(pc, piece);
+        return piece;
+    }
 
     public void ClearMemory()
     {
@@ -119,5 +148,18 @@ internal sealed unsafe class Frame : IDisposable
         Memory = null;
         _capacity = 0;
         GC.SuppressFinalize(this);
+    }
+
+    private bool TryUseWhole()
+    {
+        if (!Code.TryTranslateWhole())
+        {
+            return false;
+        }
+
+        Stream = Code.Stream;
+        JumpMap = Code.JumpMap;
+        MapLength = CodeLength;
+        return true;
     }
 }

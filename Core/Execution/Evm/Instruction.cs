@@ -64,6 +64,9 @@ internal static class Instruction
     /// <inheritdoc cref="JumpIfLt"/>
     public const byte JumpIfEq = 0x7d, JumpUnlessEq = 0x7e;
 
+    /// <summary>Ends a piece of code that is not translated whole: i32 position in the bytecode to go on at.</summary>
+    public const byte NextPiece = 0x7f;
+
     /// <summary>PUSH and ADD: u64 operand.</summary>
     public const byte AddWord = 0x21;
 

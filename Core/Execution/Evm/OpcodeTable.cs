@@ -120,6 +120,10 @@ internal sealed class OpcodeTable
 
     public ref readonly OpcodeInfo this[Opcode opcode] => ref _infos[(byte)opcode];
 
+    /// <summary>Bytes of an instruction in the bytecode, with its operand.</summary>
+    public static int LengthOf(Opcode opcode) =>
+        opcode is >= Opcode.Push1 and <= Opcode.Push32 ? 1 + (opcode - Opcode.Push0) : 1;
+
     private void Define(Opcode opcode, int pops, int pushes, int gas, OpcodeFlow flow = OpcodeFlow.Plain) =>
         _infos[(byte)opcode] = new OpcodeInfo((byte)pops, (byte)pushes, (ushort)gas, flow, IsDefined: true);
 }

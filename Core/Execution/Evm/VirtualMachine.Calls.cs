@@ -261,11 +261,7 @@ public sealed unsafe partial class VirtualMachine
 
     private static void Start(Frame frame, UInt256* stack)
     {
-        CompiledCode code = frame.Code;
-        frame.Stream = code.Stream;
-        frame.JumpMap = code.JumpMap;
-        frame.CodeLength = (ulong)code.Length;
-        frame.Ip = code.Stream + CodeCompiler.Entry;
+        frame.Ip = frame.Enter();
         frame.StackBase = frame.Sp = stack;
         frame.ClearMemory();
     }
@@ -404,7 +400,7 @@ public sealed unsafe partial class VirtualMachine
         }
 
         // Init code runs once: it is not worth a place in the cache.
-        frame.Code = CodeCompiler.Compile(initCode, _rules.Opcodes, _stepwise);
+        frame.Code = new CompiledCode(initCode, _rules.Opcodes, _stepwise);
         frame.IsCodeOwned = true;
         Start(frame, stack);
         return null;

@@ -384,9 +384,10 @@ public sealed unsafe partial class VirtualMachine
                     break;
                 case (byte)Opcode.Jump:
                     sp--;
-                    if (!sp[0].IsUInt64 || sp[0].U0 >= frame.CodeLength)
+                    if (!sp[0].IsUInt64 || sp[0].U0 >= frame.MapLength)
                     {
-                        goto BadJump;
+                        ip = frame.FindBlock(sp[0]);
+                        goto EnterFound;
                     }
 
                     ip = frame.Stream + frame.JumpMap[sp[0].U0];
@@ -399,9 +400,10 @@ public sealed unsafe partial class VirtualMachine
                         goto EnterBlock;
                     }
 
-                    if (!sp[1].IsUInt64 || sp[1].U0 >= frame.CodeLength)
+                    if (!sp[1].IsUInt64 || sp[1].U0 >= frame.MapLength)
                     {
-                        goto BadJump;
+                        ip = frame.FindBlock(sp[1]);
+                        goto EnterFound;
                     }
 
                     ip = frame.Stream + frame.JumpMap[sp[1].U0];
@@ -861,6 +863,15 @@ public sealed unsafe partial class VirtualMachine
                 case Instruction.Trace:
                     TraceStep(frame, ip + 1, sp, gas + Unsafe.ReadUnaligned<uint>(ip + 1 - Instruction.BlockLength));
                     ip += Instruction.TraceLength;
+                    break;
+                case Instruction.NextPiece:
+                    ip = frame.PieceAt(Unsafe.ReadUnaligned<int>(ip + 1));
+                EnterFound:
+                    if (ip is null)
+                    {
+                        goto BadJump;
+                    }
+
                     break;
                 case Instruction.BadJump:
                     goto BadJump;

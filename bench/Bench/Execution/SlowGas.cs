@@ -58,7 +58,12 @@ internal static class SlowGas
         ];
         Opcode[] fill = Repeat<Opcode>(48, i => [CallDataSize, Push0, .. Push(i << 10), MCopy]);
         Opcode[] create = [Gas, .. Push(32), MStore, .. Push(48 << 10), Push0, Push0, Create, Pop];
-        yield return Of("CREATE of 48 KiB of JUMPDEST", creation, [.. fill, .. Repeat(16, _ => create)], copies: 1);
+        Opcode[] creations = [.. fill, .. Repeat(16, _ => create)];
+        yield return Of("CREATE of 48 KiB of JUMPDEST", creation, creations, copies: 1);
+
+        // Each byte runs once, for one gas. The word that differs is the operand of the PUSH32.
+        byte[] straight = [.. Enumerable.Range(0, 1024).Select(static i => (byte)(i == 31 ? Push32 : JumpDest))];
+        yield return Of("CREATE that runs 48 KiB of JUMPDEST", straight, creations, copies: 1);
     }
 
     private static IEnumerable<GasLoop> Hashes()

@@ -38,14 +38,18 @@ public sealed class StepwiseTests : IDisposable
     public void Random_programs_end_alike_in_blocks_and_step_by_step() => Prop.ForAll(
         Instruction.NonEmptyListOf().Select(parts => parts.SelectMany(part => part).ToArray()).ToArbitrary(),
         Gen.Choose(0, 60_000).ToArbitrary(),
-        (code, gas) =>
+        Gen.Choose(-60, 60).ToArbitrary(),
+        (program, gas, inPieces) =>
         {
+            // Half of them are so long that they begin in pieces, and go on whole after some instructions.
+            byte[] code = program;
+            Array.Resize(ref code, Math.Max(code.Length, inPieces > 0 ? CompiledCode.PrepaidLength + inPieces : 0));
             (ExecutionResult blocks, string changesOfBlocks) = Run(code, gas, tracer: null);
             (ExecutionResult steps, string changesOfSteps) = Run(code, gas, new StructLogTracer(new StructLogOptions { WithStack = false, WithStorage = false }));
             // Where a block stops for more than one reason, which of them is told differs; that it stops does not.
             Assert.Equal(blocks is ExecutionResult.Halted ? null : blocks, steps is ExecutionResult.Halted ? null : steps);
             Assert.Equal(changesOfSteps, changesOfBlocks);
-        }).Check(Config.QuickThrowOnFailure.WithMaxTest(20_000));
+        }).Check(Config.QuickThrowOnFailure.WithMaxTest(40_000));
 
     private (ExecutionResult Result, string Changes) Run(byte[] code, long gas, Tracer? tracer)
     {

@@ -13,9 +13,9 @@ internal sealed class TestMachine : IDisposable
 
     private readonly VirtualMachine _machine;
 
-    public TestMachine(ForkRules? rules = null)
+    public TestMachine(ForkRules? rules = null, CodeCache? cache = null)
     {
-        _machine = new VirtualMachine(rules ?? ForkRules.Osaka);
+        _machine = new VirtualMachine(rules ?? ForkRules.Osaka, cache);
         State.Set(Caller, 0, (UInt256)1_000_000_000);
     }
 

@@ -1,10 +1,14 @@
 using Cloud.Execution.Evm;
+using Cloud.Protocol.Primitives;
 
 namespace Cloud.Execution.Tests.Evm;
 
 public sealed class TranslationTests : IDisposable
 {
-    private readonly TestMachine _machine = new();
+    private readonly CodeCache _cache = new();
+    private readonly TestMachine _machine;
+
+    public TranslationTests() => _machine = new TestMachine(cache: _cache);
 
     public void Dispose() => _machine.Dispose();
 
@@ -20,4 +24,76 @@ public sealed class TranslationTests : IDisposable
 
         Assert.Equal(new ExecutionResult.Halted(HaltReason.OutOfGas), _machine.Call(null, 1_000_000, code));
     }
+
+    [Fact]
+    public void Long_code_is_translated_whole_only_after_much_of_it_has_run()
+    {
+        byte[] code = Lengthen(Countdown());
+        long one = Assert.IsType<ExecutionResult.Succeeded>(_machine.Run(code, input: new byte[1])).GasLeft;
+        long two = _machine.Run(code, input: new byte[2]).GasLeft;
+        Assert.InRange(_cache.Bytes, code.Length, 2 * code.Length);
+
+        Assert.Equal(one - (9_999 * (one - two)), _machine.Run(code, input: new byte[10_000]).GasLeft);
+        Assert.InRange(_cache.Bytes, 10 * code.Length, 20 * code.Length);
+    }
+
+    [Fact]
+    public void The_cache_keeps_its_bound_when_threads_translate_its_code()
+    {
+        CodeCache small = new(20 * GasSchedule.MaxCodeSize);
+        Parallel.For(0, 4, _ =>
+        {
+            using TestMachine machine = new(cache: small);
+            for (ulong salt = 0; salt < 8; salt++)
+            {
+                Assert.IsType<ExecutionResult.Succeeded>(
+                    machine.Run(Lengthen(Countdown().Push(salt)), input: new byte[10_000]));
+            }
+        });
+        Assert.InRange(small.Bytes, 1, 20 * GasSchedule.MaxCodeSize);
+    }
+
+    [Fact]
+    public void Code_in_pieces_jumps_to_the_same_places_as_whole_code()
+    {
+        Code code = new Code().Op(Opcode.CallDataSize, Opcode.Jump);
+        HashSet<int> valid = [];
+        for (int length = 0; length <= UInt256.Length; length++)
+        {
+            code.Op(Opcode.Push0 + (byte)length).Op([.. Enumerable.Repeat(Opcode.JumpDest, length)]);
+            code.Op(Opcode.Push1, Opcode.Push32);
+            valid.Add(code.Length);
+            code.Op(Opcode.JumpDest, Opcode.Stop);
+        }
+
+        foreach (byte[] form in new[] { code.Bytes, Lengthen(code) })
+        {
+            _machine.State.Set(TestMachine.Contract, 1, default, form);
+            Assert.Equal(valid.Order(), Enumerable.Range(0, code.Length).Where(Reaches));
+        }
+
+        Assert.True(Reaches(GasSchedule.MaxCodeSize - 2));
+        Assert.False(Reaches(GasSchedule.MaxCodeSize - 1));
+
+        bool Reaches(int place) =>
+            _machine.Call(TestMachine.Contract, input: new byte[place]) is ExecutionResult.Succeeded;
+    }
+
+    [Fact]
+    public void A_jump_after_straight_code_of_any_length_ends_alike_in_pieces_and_whole()
+    {
+        for (int count = 0; count < 200; count++)
+        {
+            Code code = new Code().Op([.. Enumerable.Repeat(Opcode.Pc, count)]).Push((ulong)count + 5, 2)
+                .Op(Opcode.Jump, Opcode.Invalid, Opcode.JumpDest, Opcode.Gas).ReturnTop();
+            Assert.Equal(Assert.IsType<ExecutionResult.Succeeded>(_machine.Run(code)), _machine.Run(Lengthen(code)));
+        }
+    }
+
+    /// <summary>A round for each byte of the input.</summary>
+    private static Code Countdown() => new Code().Op(Opcode.CallDataSize, Opcode.JumpDest).Push(1UL)
+        .Op(Opcode.Swap1, Opcode.Sub, Opcode.Dup1).Push(1UL).Op(Opcode.JumpI, Opcode.Stop);
+
+    private static byte[] Lengthen(byte[] code) =>
+        [.. code, .. Enumerable.Repeat((byte)Opcode.JumpDest, GasSchedule.MaxCodeSize - 1 - code.Length)];
 }
