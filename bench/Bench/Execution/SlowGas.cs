@@ -24,6 +24,13 @@ internal static class SlowGas
 
     internal static IEnumerable<GasLoop> All() => [.. Opcodes(), .. Hashes(), .. Powers(), .. Curves(), .. Bls()];
 
+    /// <summary>Code that stops after one jump, for which it must be analysed.</summary>
+    internal static byte[] JumpingCode(int length, int seed) =>
+    [
+        (byte)Push1, 3, (byte)Jump, (byte)JumpDest, (byte)Stop,
+        .. Noise(length - 5, seed).Select(static noise => (byte)(noise < 64 ? Push1 : JumpDest)),
+    ];
+
     private static IEnumerable<GasLoop> Opcodes()
     {
         // A divisor of three limbs leaves a division both long steps and several of them.
@@ -50,16 +57,11 @@ internal static class SlowGas
             yield return Of(name, operands, body);
         }
 
-        // The code jumps, so it must be analysed, and differs each time, so no cache helps.
-        byte[] creation =
-        [
-            (byte)Push1, 3, (byte)Jump, (byte)JumpDest, (byte)Stop,
-            .. Noise(1019).Select(static noise => (byte)(noise < 64 ? Push1 : JumpDest)),
-        ];
+        // The code differs each time, so no cache helps.
         Opcode[] fill = Repeat<Opcode>(48, i => [CallDataSize, Push0, .. Push(i << 10), MCopy]);
         Opcode[] create = [Gas, .. Push(32), MStore, .. Push(48 << 10), Push0, Push0, Create, Pop];
         Opcode[] creations = [.. fill, .. Repeat(16, _ => create)];
-        yield return Of("CREATE of 48 KiB of JUMPDEST", creation, creations, copies: 1);
+        yield return Of("CREATE of 48 KiB of JUMPDEST", JumpingCode(1024, 0), creations, copies: 1);
 
         // Each byte runs once, for one gas. The word that differs is the operand of the PUSH32.
         byte[] straight = [.. Enumerable.Range(0, 1024).Select(static i => (byte)(i == 31 ? Push32 : JumpDest))];

@@ -13,9 +13,10 @@ internal sealed class WorstSubject : ISubject
 
     public async Task RunAsync(BenchRun bench, CancellationToken cancellation)
     {
-        GasLoop[] loops =
-            [.. SlowGas.All().Where(loop => loop.Name.Contains(bench.Cell, StringComparison.OrdinalIgnoreCase))];
-        if (loops.Length == 0)
+        bool IsWanted(GasLoop loop) => loop.Name.Contains(bench.Cell, StringComparison.OrdinalIgnoreCase);
+        GasLoop[] loops = [.. SlowGas.All().Where(IsWanted)];
+        GasLoop[] reads = [.. ColdReads.All().Where(IsWanted)];
+        if (loops.Length + reads.Length == 0)
         {
             throw new GoalMissedException($"No row has '{bench.Cell}' in its name. Leave out --cell to see all.");
         }
@@ -26,6 +27,11 @@ internal sealed class WorstSubject : ISubject
         foreach (GasLoop loop in loops)
         {
             await comparison.CompareAsync(loop.Name, loop.Code, loop.Input, cancellation);
+        }
+
+        foreach (GasLoop read in reads)
+        {
+            await ColdReads.MeasureAsync(bench, read, cancellation);
         }
 
         IReadOnlyList<Measurement> rows = bench.Measurements;
