@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
+using Cloud.Execution.Evm;
 using Cloud.Execution.Pool;
 using Cloud.Gateway.JsonRpc;
 using Cloud.Protocol.Primitives;
@@ -53,7 +54,8 @@ internal sealed class FeeMethods(ChainReader chain, RpcOptions options)
     internal static UInt256 SuggestTip(ReplicaView view, ulong dataTarget)
     {
         ExecutedBlock newest = view.Latest;
-        if (newest.Header.GasUsed < newest.Header.GasLimit / 2 && (ulong)newest.Used.Data < dataTarget)
+        if (newest.Header.GasUsed < newest.Header.GasLimit / 2 && (ulong)newest.Used.Data < dataTarget
+            && newest.Used.SlowGas < SlowGasWeights.LimitFor(newest.Header.GasLimit) / 2)
         {
             return LeastTip;
         }

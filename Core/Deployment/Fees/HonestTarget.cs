@@ -1,4 +1,5 @@
 using Cloud.Execution.Building;
+using Cloud.Execution.Evm;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Genesis;
 
@@ -48,10 +49,19 @@ public sealed class HonestTarget(GenesisConfig genesis, int chunksPerSlot)
     /// <param name="baseFee">Base fee of the block that declares the target, in wei.</param>
     /// <param name="parentData">Bytes of its parent, as they land in blobs. Its own are not known yet.</param>
     /// <returns>Wei.</returns>
-    public ulong For(ulong floor, in UInt256 baseFee, long parentData)
+    public ulong For(ulong floor, in UInt256 baseFee, long parentData) =>
+        Math.Max(floor, Follow(baseFee, (ulong)parentData, DataTarget, 1));
+
+    /// <summary>The same, and at least EIP-1559 applied to the parent's slow gas.</summary>
+    internal ulong For(ulong floor, in UInt256 baseFee, in ChunkLimits parent)
     {
-        UInt256 byData = BaseFee.Next(
-            UInt256.Min(baseFee, ulong.MaxValue), (ulong)parentData, DataTarget, 1, genesis.Fees.Denominator);
-        return Math.Max(floor, (ulong)UInt256.Min(byData, ulong.MaxValue));
+        ulong limit = SlowGasWeights.LimitFor(genesis.GasLimit);
+        return Math.Max(
+            For(floor, baseFee, parent.Data),
+            Follow(baseFee, Math.Min(parent.SlowGas, limit), limit, genesis.Fees.Elasticity));
     }
+
+    private ulong Follow(in UInt256 baseFee, ulong used, ulong limit, ulong elasticity) => (ulong)UInt256.Min(
+        BaseFee.Next(UInt256.Min(baseFee, ulong.MaxValue), used, limit, elasticity, genesis.Fees.Denominator),
+        ulong.MaxValue);
 }

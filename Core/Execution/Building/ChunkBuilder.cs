@@ -1,3 +1,4 @@
+using Cloud.Execution.Evm;
 using Cloud.Execution.Pool;
 using Cloud.Execution.Processing;
 using Cloud.Execution.State;
@@ -270,7 +271,12 @@ public sealed partial class ChunkBuilder : IDisposable
                 return FillOutcome.Idle;
             }
 
-            if (_selection.IsConditional)
+            if (MustWaitForSlowGas(transaction, in budget, in used))
+            {
+                // No misfit, or enough slow senders would end the round before a transfer is offered.
+                _selection.SkipSender();
+            }
+            else if (_selection.IsConditional)
             {
                 TakeConditional(transaction, in budget, in used);
             }
@@ -327,6 +333,11 @@ public sealed partial class ChunkBuilder : IDisposable
         ChunkLimits left = limits.Minus(in used);
         return left.Gas >= SmallestGas && left.Transactions > 0 && left.Data >= SmallestData;
     }
+
+    /// <summary>Nobody knows a transaction's slow gas before it runs, so all wait that have gas for any code.</summary>
+    private bool MustWaitForSlowGas(Transaction transaction, in ChunkLimits budget, in ChunkLimits used) =>
+        _plan.BoundsSlowGas && used.SlowGas >= SlowGasWeights.LimitFor(budget.Gas) && !_selection.IsFixed
+        && (transaction.GasLimit > SmallestGas || _selection.IsConditional);
 
     private void RequireOpen()
     {

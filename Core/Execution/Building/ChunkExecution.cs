@@ -65,7 +65,7 @@ internal sealed partial class ChunkExecution : IDisposable
     public IReadOnlyList<Receipt> Receipts => _receipts;
 
     /// <summary>What the block uses.</summary>
-    public ChunkLimits Used => new(_runner.GasUsed, _transactions.Count, _data);
+    public ChunkLimits Used => new(_runner.GasUsed, _transactions.Count, _data) { SlowGas = _runner.SlowGas };
 
     /// <summary>What deposits use: no budget holds them.</summary>
     public ChunkLimits UsedByDeposits => _depositsUsed;
@@ -76,7 +76,7 @@ internal sealed partial class ChunkExecution : IDisposable
     {
         ChunkLimits used = Used.Minus(in _depositsUsed);
         long scaled = (long)((Int128)_signedBytes * plan.Limits.Data / Math.Max(1, plan.MaxRawData));
-        return used with { Data = Math.Max(used.Data, scaled) };
+        return used with { Data = Math.Max(used.Data, scaled), SlowGas = _runner.SlowGas - _depositsUsed.SlowGas };
     }
 
     /// <summary>Runs a transaction, and keeps it where it can be part of the block.</summary>

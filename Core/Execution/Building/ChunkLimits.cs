@@ -6,6 +6,9 @@ namespace Cloud.Execution.Building;
 /// <param name="Data">Bytes of transactions, with deposits: as they land in blobs, or as long as they are on older rollups (<see cref="ChunkContext.CountsPackedData"/>).</param>
 public readonly record struct ChunkLimits(ulong Gas, int Transactions, long Data)
 {
+    /// <summary>Only of what a chunk has used; see <see cref="Evm.SlowGasWeights"/>.</summary>
+    internal ulong SlowGas { get; init; }
+
     /// <summary>The smaller of each.</summary>
     /// <param name="left">One.</param>
     /// <param name="right">The other.</param>

@@ -277,6 +277,7 @@ public sealed unsafe partial class VirtualMachine
         }
 
         frame.Gas -= price;
+        SlowGas += price * precompile.SlowGasWeight;
         int room = precompile.OutputRoom(input);
         byte* output = Scratch(room);
         if (!precompile.TryRun(input, new Span<byte>(output, room), out int written))
@@ -402,6 +403,7 @@ public sealed unsafe partial class VirtualMachine
         // Init code runs once: it is not worth a place in the cache.
         frame.Code = new CompiledCode(initCode, _rules.Opcodes, _stepwise);
         frame.IsCodeOwned = true;
+        SlowGas += SlowGasWeights.Slow * SlowGasWeights.OfCode(initCode.Length);
         Start(frame, stack);
         return null;
     }

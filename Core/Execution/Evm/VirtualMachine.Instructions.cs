@@ -136,6 +136,8 @@ public sealed unsafe partial class VirtualMachine
         gas = ChargeRange(frame, sp[-1], sp[-2], GasSchedule.KeccakWord, gas);
         if (gas >= 0)
         {
+            SlowGas += SlowGasWeights.Slow
+                * (GasSchedule.Keccak + (GasSchedule.KeccakWord * GasSchedule.Words((long)sp[-2].U0)));
             Hash256 hash = Keccak256.Hash(sp[-2].IsZero ? default : new ReadOnlySpan<byte>(frame.Memory + sp[-1].U0, (int)sp[-2].U0));
             sp[-2] = Words.Load((byte*)&hash);
         }

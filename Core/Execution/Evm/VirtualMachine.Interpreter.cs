@@ -44,31 +44,37 @@ public sealed unsafe partial class VirtualMachine
                 case (byte)Opcode.Div:
                     sp--;
                     Divide(sp);
+                    SlowGas += SlowGasWeights.Slow * GasSchedule.Low;
                     ip++;
                     break;
                 case (byte)Opcode.Sdiv:
                     sp--;
                     SignedDivide(sp);
+                    SlowGas += SlowGasWeights.Slow * GasSchedule.Low;
                     ip++;
                     break;
                 case (byte)Opcode.Mod:
                     sp--;
                     Remainder(sp);
+                    SlowGas += SlowGasWeights.Slow * GasSchedule.Low;
                     ip++;
                     break;
                 case (byte)Opcode.Smod:
                     sp--;
                     SignedRemainder(sp);
+                    SlowGas += SlowGasWeights.Slow * GasSchedule.Low;
                     ip++;
                     break;
                 case (byte)Opcode.AddMod:
                     sp -= 2;
                     AddMod(sp);
+                    SlowGas += SlowGasWeights.Slow * GasSchedule.Mid;
                     ip++;
                     break;
                 case (byte)Opcode.MulMod:
                     sp -= 2;
                     MulMod(sp);
+                    SlowGas += SlowGasWeights.Slow * GasSchedule.Mid;
                     ip++;
                     break;
                 case (byte)Opcode.Exp:

@@ -78,6 +78,9 @@ public sealed unsafe partial class VirtualMachine : IDisposable
     /// <summary>The rules that this machine runs by.</summary>
     public ForkRules Rules => _rules;
 
+    /// <summary>Of the transaction, with its frames that failed; see <see cref="SlowGasWeights"/>.</summary>
+    internal long SlowGas { get; private set; }
+
     /// <summary>Sets state and block for the calls that follow.</summary>
     /// <param name="state">The fork to run on.</param>
     /// <param name="block">The block to run in.</param>
@@ -96,6 +99,7 @@ public sealed unsafe partial class VirtualMachine : IDisposable
     {
         _transaction = transaction;
         _originWord = Words.Of(transaction.Origin);
+        SlowGas = 0;
         _tracer = tracer;
         _stepwise = tracer is { WantsSteps: true };
     }
@@ -305,7 +309,13 @@ public sealed unsafe partial class VirtualMachine : IDisposable
             return _cache.Get(account.CodeHash, _state.GetCode(account).Span, _rules.Opcodes, stepwise: true);
         }
 
-        return account.Compiled ??= _cache.Get(account.CodeHash, _state.GetCode(account).Span, _rules.Opcodes, stepwise: false);
+        if (account.Compiled is null)
+        {
+            account.Compiled = _cache.Get(account.CodeHash, _state.GetCode(account).Span, _rules.Opcodes, stepwise: false);
+            SlowGas += SlowGasWeights.OfCode(account.Compiled.Length);
+        }
+
+        return account.Compiled;
     }
 
     private byte* Scratch(int length)

@@ -35,6 +35,9 @@ public sealed class BlockExecution : IDisposable
     /// <summary>The rules in force.</summary>
     public ForkRules Rules => _rules;
 
+    /// <summary>Of all transactions that ran since <see cref="Open"/>; see <see cref="SlowGasWeights"/>.</summary>
+    internal ulong SlowGas { get; private set; }
+
     // The machine counts gas in signed numbers; no block has as much as that.
     private ulong AvailableGas => _block.GasLimit > GasUsed ? Math.Min(_block.GasLimit - GasUsed, long.MaxValue) : 0;
 
@@ -49,6 +52,7 @@ public sealed class BlockExecution : IDisposable
         _rules = rules;
         _block = block;
         GasUsed = gasUsed;
+        SlowGas = 0;
         if (!_machines.TryGetValue(rules.Fork, out VirtualMachine? machine))
         {
             machine = new VirtualMachine(rules, _cache);
@@ -339,7 +343,10 @@ public sealed class BlockExecution : IDisposable
         }
 
         _machine.SetTransaction(new TransactionContext(sender, price, blobHashes), tracer);
-        return _machine.Execute(new Message(sender, fields.To, fields.Value, fields.Data.Memory, (long)(fields.GasLimit - intrinsic.Standard), nonce));
+        ExecutionResult result = _machine.Execute(
+            new Message(sender, fields.To, fields.Value, fields.Data.Memory, (long)(fields.GasLimit - intrinsic.Standard), nonce));
+        SlowGas += (ulong)_machine.SlowGas;
+        return result;
     }
 
     private TransactionResult.Included Included(TransactionType type, ulong gasUsed, in UInt256 price, ExecutionResult? execution, ulong? depositNonce)

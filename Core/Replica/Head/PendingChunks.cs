@@ -92,7 +92,7 @@ internal sealed class PendingChunks(BlockTree tree, L1Inbox inbox, IChainStorage
             return new ParentState(
                 block.Header, block.Hash, block.State, block.Slot, block.UsedInSlot, tree.InHashOf(block))
             {
-                Data = block.Used.Data,
+                Used = block.Used,
             };
         }
 
@@ -108,7 +108,7 @@ internal sealed class PendingChunks(BlockTree tree, L1Inbox inbox, IChainStorage
                 new ChunkLimits(below.Gas + pending.Used.Gas, below.Transactions + pending.Used.Transactions, below.Data + pending.Used.Data),
                 InHashOf(open))
             {
-                Data = pending.Used.Data,
+                Used = pending.Used,
             };
         }
 

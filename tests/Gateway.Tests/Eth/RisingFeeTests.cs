@@ -34,6 +34,20 @@ public sealed class RisingFeeTests
         Assert.InRange((ulong)price, (ulong)chain.BaseFeeOf(4), (ulong)chain.BaseFeeOf(5));
     }
 
+    [Theory]
+    [InlineData(59, 1_000_000)]
+    [InlineData(60, 7_000_000)]
+    public async Task The_suggested_tip_follows_the_paid_ones_from_the_target_of_slow_gas_on(int calls, ulong suggested)
+    {
+        await using RisingFeeChain chain = await RisingFeeChain.StartAsync();
+        byte[] evaluations = Convert.FromHexString(string.Concat(Enumerable.Repeat("5f5f5f5f600a61c350fa", calls)));
+        TransactionFields slow = chain.Transfer(0, 0, gas: 4_000_000, data: evaluations, creates: true).Fields;
+        await chain.SendAsync((slow with { MaxPriorityFeePerGas = 7_000_000 }).Sign(chain.Users[0]));
+        await chain.SealAsync();
+
+        Assert.Equal((UInt256)suggested, Wei(await chain.ResultAsync("eth_maxPriorityFeePerGas")));
+    }
+
     [Fact]
     public async Task Traces_and_simulations_show_the_vaults_income_and_a_free_call_pays_none()
     {

@@ -17,6 +17,8 @@ public sealed class DeclaredTargetTests
 {
     private const ulong Initial = 16_000_000;
 
+    private static readonly Address SlowContract = Address.Parse("0x00000000000000000000000000000000000000cc");
+
     private readonly NodeRollup _rollup = RollupWith(Initial);
     private readonly ManualTime _time;
 
@@ -117,6 +119,41 @@ public sealed class DeclaredTargetTests
     });
 
     [Fact]
+    public void A_minute_of_the_slowest_gas_raises_the_base_fee_and_transfers_still_get_in() => Run(async () =>
+    {
+        NodeRollup rollup = RollupWithSlowContract(FeeRules.ForNewRollup(Initial));
+        TestNode[] nodes = [await TestNode.OpenAsync(rollup, _time), await TestNode.OpenAsync(rollup, _time)];
+        Array.ForEach(nodes, static node => node.Node.Fees.Terms = static () => new FeeTerms(200, 1_000, 1_000));
+        List<UInt256> fees = [];
+        for (uint index = 0; index < 30; index++)
+        {
+            // Each builds two blocks: one on a block that it has verified, and one on its own.
+            (TestNode proposer, TestNode follower) = index % 4 < 2 ? (nodes[0], nodes[1]) : (nodes[1], nodes[0]);
+            await SubmitSlowCallsAsync(proposer, firstNonce: 6 * index);
+            Transaction transfer = rollup.Send(rollup.Accounts[1], index, tip: 0);
+            await proposer.SubmitAsync(transfer);
+            proposer.Emitted.Clear();
+            ChunkProposal chunk = await proposer.BuildAsync(1, index);
+
+            Assert.Contains(transfer.Raw, proposer.Emitted[0].Payload.Diff.Transactions);
+            Assert.Equal(6 + 1, chunk.Header.Transactions.Length);
+            Assert.True(chunk.Header.Block.GasUsed < chunk.Header.Block.GasLimit / 8);
+            Assert.Equal(ChunkVerdict.Valid, await VerdictAsync(follower, proposer.Node.View.Complete(chunk)));
+            fees.Add(chunk.Header.Block.BaseFeePerGas);
+        }
+
+        Assert.Equal(fees[1..^1].Select(static fee => fee + (fee / 16UL)), fees[2..]);
+    });
+
+    [Fact]
+    public void A_rollup_without_targets_has_no_limit_on_slow_gas() => Run(async () =>
+    {
+        TestNode node = await TestNode.OpenAsync(RollupWithSlowContract(FeeRules.Default), _time);
+        await SubmitSlowCallsAsync(node, firstNonce: 0);
+        Assert.Equal(8, (await node.BuildAsync(1, 0)).Header.Transactions.Length);
+    });
+
+    [Fact]
     public void A_transaction_below_the_base_fee_waits_and_is_built_when_it_falls() => Run(async () =>
     {
         // The fee cap of the rollup's transfers is 10 gwei.
@@ -152,6 +189,27 @@ public sealed class DeclaredTargetTests
 
     private static NodeRollup RollupWith(ulong baseFee) =>
         new() { Genesis = new NodeRollup().Genesis with { Fees = FeeRules.ForNewRollup(baseFee) } };
+
+    /// <summary>Twenty point evaluations, a sixth of a block's slow gas. They refuse their input at once.</summary>
+    private static NodeRollup RollupWithSlowContract(FeeRules fees)
+    {
+        GenesisConfig genesis = new NodeRollup(slotSeconds: 72).Genesis;
+        byte[] code = Convert.FromHexString(string.Concat(Enumerable.Repeat("5f5f5f5f600a61c350fa", 20)));
+        return new(slotSeconds: 72)
+        {
+            Genesis = genesis with { Fees = fees, Accounts = genesis.Accounts.Add(new(SlowContract, 0, 1, code)) },
+        };
+    }
+
+    /// <summary>Eight, of which the node may know some already.</summary>
+    private static async Task SubmitSlowCallsAsync(TestNode node, ulong firstNonce)
+    {
+        for (ulong nonce = firstNonce; nonce < firstNonce + 8; nonce++)
+        {
+            Transaction call = node.Rollup.Send(node.Rollup.Accounts[0], nonce, SlowContract, gas: 1_100_000);
+            await node.Node.SubmitAsync(call.Raw.Memory);
+        }
+    }
 
     private static async Task<ulong?> TargetOfAsync(TestNode node, uint index) =>
         FeeTarget.Decode((await node.BuildAsync(1, index)).Header.Block.ExtraData);

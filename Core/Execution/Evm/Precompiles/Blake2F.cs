@@ -30,6 +30,8 @@ internal sealed class Blake2F : Precompile
 
     public override string Name => "BLAKE2F";
 
+    public override int SlowGasWeight => SlowGasWeights.Slow;
+
     public override long Gas(ReadOnlySpan<byte> input) => input.Length == InputLength ? BinaryPrimitives.ReadUInt32BigEndian(input) : 0;
 
     public override int OutputRoom(ReadOnlySpan<byte> input) => StateLength;

@@ -56,6 +56,8 @@ internal sealed class Bls12381Operation : Precompile
 
     public override string Name { get; }
 
+    public override int SlowGasWeight => SlowGasWeights.Slow;
+
     public override long Gas(ReadOnlySpan<byte> input) => _gas(input);
 
     public override int OutputRoom(ReadOnlySpan<byte> input) => _outputLength;

@@ -7,6 +7,8 @@ internal sealed class Bn254Add : Precompile
 {
     public override string Name => "BN254_ADD";
 
+    public override int SlowGasWeight => SlowGasWeights.Slowest;
+
     public override long Gas(ReadOnlySpan<byte> input) => 150;
 
     public override int OutputRoom(ReadOnlySpan<byte> input) => G1Point.Length;

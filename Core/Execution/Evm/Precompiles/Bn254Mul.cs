@@ -8,6 +8,8 @@ internal sealed class Bn254Mul : Precompile
 {
     public override string Name => "BN254_MUL";
 
+    public override int SlowGasWeight => SlowGasWeights.Slowest;
+
     public override long Gas(ReadOnlySpan<byte> input) => 6000;
 
     public override int OutputRoom(ReadOnlySpan<byte> input) => G1Point.Length;

@@ -10,6 +10,8 @@ internal sealed class Bn254Pairing : Precompile
 
     public override string Name => "BN254_PAIRING";
 
+    public override int SlowGasWeight => SlowGasWeights.Slowest;
+
     public override long Gas(ReadOnlySpan<byte> input) => 45_000 + (34_000L * (input.Length / PairLength));
 
     public override int OutputRoom(ReadOnlySpan<byte> input) => UInt256.Length;

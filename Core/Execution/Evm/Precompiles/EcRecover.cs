@@ -10,6 +10,8 @@ internal sealed class EcRecover : Precompile
 
     public override string Name => "ECREC";
 
+    public override int SlowGasWeight => SlowGasWeights.Slow;
+
     public override long Gas(ReadOnlySpan<byte> input) => 3000;
 
     public override int OutputRoom(ReadOnlySpan<byte> input) => UInt256.Length;

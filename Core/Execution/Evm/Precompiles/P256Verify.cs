@@ -8,6 +8,8 @@ internal sealed class P256Verify : Precompile
 {
     public override string Name => "P256VERIFY";
 
+    public override int SlowGasWeight => SlowGasWeights.Slow;
+
     public override long Gas(ReadOnlySpan<byte> input) => 6900;
 
     public override int OutputRoom(ReadOnlySpan<byte> input) => UInt256.Length;

@@ -10,6 +10,8 @@ internal sealed class PointEvaluation : Precompile
 
     public override string Name => "KZG_POINT_EVALUATION";
 
+    public override int SlowGasWeight => SlowGasWeights.Slowest;
+
     public override long Gas(ReadOnlySpan<byte> input) => 50_000;
 
     public override int OutputRoom(ReadOnlySpan<byte> input) => 2 * UInt256.Length;

@@ -6,6 +6,9 @@ internal abstract class Precompile
     /// <summary>Name for traces and errors, as the yellow paper or the EIP has it.</summary>
     public abstract string Name { get; }
 
+    /// <summary>One of <see cref="SlowGasWeights"/>; zero where the price covers the time.</summary>
+    public virtual int SlowGasWeight => 0;
+
     /// <summary>The price of a call.</summary>
     /// <param name="input">Any input.</param>
     /// <returns>Gas; never negative, and <see cref="long.MaxValue"/> where the price exceeds it.</returns>
