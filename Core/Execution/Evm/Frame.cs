@@ -49,7 +49,8 @@ internal sealed unsafe class Frame : IDisposable
     /// <summary>Gas at the beginning.</summary>
     public long GasGiven;
 
-    public bool IsCodeOwned;
+    /// <summary>The only code that the frame frees. After an exception it stays until the next call ends.</summary>
+    public CompiledCode? InitCode;
     public required int Depth { get; init; }
 
     public Snapshot Snapshot;
@@ -118,12 +119,8 @@ internal sealed unsafe class Frame : IDisposable
     /// <summary>Lets go of what only the finished call needed.</summary>
     public void Release()
     {
-        if (IsCodeOwned)
-        {
-            Code.Dispose();
-            IsCodeOwned = false;
-        }
-
+        InitCode?.Dispose();
+        InitCode = null;
         Code = null!;
         Account = null!;
     }

@@ -401,8 +401,7 @@ public sealed unsafe partial class VirtualMachine
         }
 
         // Init code runs once: it is not worth a place in the cache.
-        frame.Code = new CompiledCode(initCode, _rules.Opcodes, _stepwise);
-        frame.IsCodeOwned = true;
+        frame.Code = frame.InitCode = new CompiledCode(initCode, _rules.Opcodes, _stepwise);
         SlowGas += SlowGasWeights.Slow * SlowGasWeights.OfCode(initCode.Length);
         Start(frame, stack);
         return null;

@@ -26,6 +26,18 @@ public sealed class TranslationTests : IDisposable
     }
 
     [Fact]
+    public void A_call_after_an_exception_in_init_code_leaves_its_cached_code_intact()
+    {
+        _machine.Block = _machine.Block with { BlockHashes = new MissingHashes() };
+        Assert.Throws<IOException>(() => _machine.Call(null, input: new Code().Push(999).Op(Opcode.BlockHash)));
+        byte[] code = new Code().Op(Opcode.CodeSize, Opcode.Push0, Opcode.Push0, Opcode.CodeCopy)
+            .Op(Opcode.CodeSize, Opcode.Push0, Opcode.Return);
+
+        Assert.Equal(code, Assert.IsType<ExecutionResult.Succeeded>(_machine.Run(code)).Output.ToArray());
+        Assert.Equal(code, Assert.IsType<ExecutionResult.Succeeded>(_machine.Run(code)).Output.ToArray());
+    }
+
+    [Fact]
     public void Long_code_is_translated_whole_only_after_much_of_it_has_run()
     {
         byte[] code = Lengthen(Countdown());
@@ -96,4 +108,9 @@ public sealed class TranslationTests : IDisposable
 
     private static byte[] Lengthen(byte[] code) =>
         [.. code, .. Enumerable.Repeat((byte)Opcode.JumpDest, GasSchedule.MaxCodeSize - 1 - code.Length)];
+
+    private sealed class MissingHashes : IBlockHashes
+    {
+        public Hash256 GetBlockHash(ulong number) => throw new IOException();
+    }
 }

@@ -34,6 +34,7 @@ public sealed class ArithmeticTests
 
     [Theory]
     [InlineData(0, 0, "0007", "0x0001")]
+    [InlineData(0, 1L << 31, "0007", "0x0000")]
     [InlineData(0, 0, "0001", "0x0000")]
     [InlineData(0, 1, "030007", "0x0000")]
     [InlineData(1, 1, "03060000", "0x0000")]
@@ -42,7 +43,7 @@ public sealed class ArithmeticTests
     [InlineData(1, 1, "0306", "0x0000")]
     [InlineData(1, 9, "03", "0x0000")]
     public void MODEXP_takes_empty_operands_and_missing_bytes_as_zero(
-        int baseLength, int exponentLength, string operands, string result) =>
+        int baseLength, long exponentLength, string operands, string result) =>
         Assert.Equal(result, Run(5, Hex.Decode($"{baseLength:x64}{exponentLength:x64}{2:x64}{operands}")));
 
     [Fact]

@@ -53,8 +53,8 @@ internal sealed class ModExp(bool isBounded) : Precompile
         }
 
         // What was paid for bounds the lengths of base and modulus, and that of the exponent as long as the modulus is not empty.
-        int baseLength = (int)Header(input, 0).U0;
-        int exponentLength = (int)Header(input, 1).U0;
+        int baseLength = int.CreateSaturating(Header(input, 0).U0);
+        int exponentLength = int.CreateSaturating(Header(input, 1).U0);
         ReadOnlySpan<byte> operands = input.Length > HeaderLength ? input[HeaderLength..] : default;
         if (operands.Length <= (long)baseLength + exponentLength)
         {
