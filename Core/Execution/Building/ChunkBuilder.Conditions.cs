@@ -13,6 +13,9 @@ public sealed partial class ChunkBuilder
     // The gas of trials that failed. Nobody pays for it, so it may take only half of the chunk's gas.
     private ulong _wasted;
 
+    private static ulong GasLimitOf(Candidate candidate) =>
+        (ulong)candidate.Members.Sum(static member => (long)member.Transaction.GasLimit);
+
     private void TakeConditional(Transaction offered, in ChunkLimits budget, in ChunkLimits used)
     {
         if (_wasted >= _limits.Gas / 2 || _pool.FindCandidate(offered.Hash) is not { } candidate)
@@ -22,7 +25,7 @@ public sealed partial class ChunkBuilder
         }
 
         ChunkLimits needed = new(
-            (ulong)candidate.Members.Sum(static member => (long)member.Transaction.GasLimit),
+            GasLimitOf(candidate),
             candidate.Members.Length,
             candidate.Members.Sum(static member => (long)member.Transaction.Raw.Length));
         if (ChunkLimits.Min(in needed, in _limits) != needed || needed.Gas > _plan.MaxTransactionGas)

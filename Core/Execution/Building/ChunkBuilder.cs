@@ -1,4 +1,3 @@
-using Cloud.Execution.Evm;
 using Cloud.Execution.Pool;
 using Cloud.Execution.Processing;
 using Cloud.Execution.State;
@@ -271,14 +270,9 @@ public sealed partial class ChunkBuilder : IDisposable
                 return FillOutcome.Idle;
             }
 
-            if (MustWaitForSlowGas(transaction, in budget, in used))
+            if (IsSlowGasUsedUp(in budget, in used))
             {
-                // No misfit, or enough slow senders would end the round before a transfer is offered.
-                _selection.SkipSender();
-            }
-            else if (_selection.IsConditional)
-            {
-                TakeConditional(transaction, in budget, in used);
+                TakeFromReserve(transaction, in sender, in budget, in used);
             }
             else
             {
@@ -334,11 +328,6 @@ public sealed partial class ChunkBuilder : IDisposable
         return left.Gas >= SmallestGas && left.Transactions > 0 && left.Data >= SmallestData;
     }
 
-    /// <summary>Nobody knows a transaction's slow gas before it runs, so all wait that have gas for any code.</summary>
-    private bool MustWaitForSlowGas(Transaction transaction, in ChunkLimits budget, in ChunkLimits used) =>
-        _plan.BoundsSlowGas && used.SlowGas >= SlowGasWeights.LimitFor(budget.Gas) && !_selection.IsFixed
-        && (transaction.GasLimit > SmallestGas || _selection.IsConditional);
-
     private void RequireOpen()
     {
         if (IsSealed)
@@ -354,6 +343,12 @@ public sealed partial class ChunkBuilder : IDisposable
 
     private void Take(Transaction transaction, in Address sender, in ChunkLimits budget, in ChunkLimits used)
     {
+        if (_selection.IsConditional)
+        {
+            TakeConditional(transaction, in budget, in used);
+            return;
+        }
+
         int size = transaction.Raw.Length;
         if (transaction.GasLimit > _limits.Gas || transaction.GasLimit > _plan.MaxTransactionGas || size > _limits.Data)
         {
@@ -458,7 +453,12 @@ public sealed partial class ChunkBuilder : IDisposable
         Accept(flashblock.Prefix, flashblock.IsLast);
 
         // After an early one the same time is next, unless it has passed.
-        _trigger = TriggerAfter(_isEarly ? _trigger - 1 : _trigger);
+        int next = TriggerAfter(_isEarly ? _trigger - 1 : _trigger);
+        if (next != _trigger)
+        {
+            _trigger = next;
+            RenewSlowGas();
+        }
     }
 
     private void Accept(ChunkPrefix prefix, bool isLast)

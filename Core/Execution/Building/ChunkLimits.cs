@@ -21,4 +21,10 @@ public readonly record struct ChunkLimits(ulong Gas, int Transactions, long Data
     /// <returns>The rest.</returns>
     public ChunkLimits Minus(in ChunkLimits used) =>
         new(Gas > used.Gas ? Gas - used.Gas : 0, Math.Max(0, Transactions - used.Transactions), Math.Max(0, Data - used.Data));
+
+    /// <summary>Compares the public members only, since a program outside can neither see nor set another.</summary>
+    public bool Equals(ChunkLimits other) => (Gas, Transactions, Data) == (other.Gas, other.Transactions, other.Data);
+
+    /// <inheritdoc/>
+    public override int GetHashCode() => HashCode.Combine(Gas, Transactions, Data);
 }

@@ -34,7 +34,4 @@ public sealed record ChunkPlan
 
     /// <summary>Highest gas limit of a transaction that is taken: how late one transaction can make a flashblock. Larger ones stay in the pool.</summary>
     public ulong MaxTransactionGas { get; init; } = ulong.MaxValue;
-
-    /// <summary>Whether slow gas has a budget. Only where it raises the base fee, or using that up stays cheap.</summary>
-    internal bool BoundsSlowGas { get; init; }
 }

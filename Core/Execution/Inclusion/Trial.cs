@@ -17,7 +17,7 @@ internal sealed class Trial(ForkRules rules, BlockContext block) : IDisposable
 
     private BlockExecution? _runner;
 
-    /// <summary>The work of all trials so far: for each its gas, or its slow gas if that is more.</summary>
+    /// <summary>The work of all trials so far, in gas.</summary>
     public ulong Work { get; private set; }
 
     /// <summary>Tries a candidate on a state, in a block that has used some gas.</summary>
@@ -80,7 +80,7 @@ internal sealed class Trial(ForkRules rules, BlockContext block) : IDisposable
         {
             runner.Open(state, rules, block, gasUsed);
             string? failure = FindFailure(runner, candidate) ?? FindShortfall(candidate, state, runner.State);
-            Work += Math.Max(runner.GasUsed - gasUsed, runner.SlowGas);
+            Work += runner.GasUsed - gasUsed;
             _runner = runner;
             return failure;
         }

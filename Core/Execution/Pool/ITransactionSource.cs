@@ -14,6 +14,9 @@ public interface ITransactionSource : IDisposable
     /// <summary>Whether the order is decided already. Then what cannot be executed counts as taken.</summary>
     bool IsFixed => false;
 
+    /// <summary>Whether others chose the offered transaction's place, so holding it back lets nothing pass.</summary>
+    internal bool IsOrderedElsewhere => IsFixed;
+
     /// <summary>Offers the next transaction; false if there is none for now. The one before counts as taken.</summary>
     bool TryNext([NotNullWhen(true)] out Transaction? transaction, out Address sender);
 

@@ -126,6 +126,7 @@ internal sealed class ChunkProducer(
             }
         }
 
+        builder.BoundsSlowGas = genesis.Fees.HasTarget;
         builder.Faulted = (transaction, exception) => evmFaults.Report(request.Slot, transaction, exception);
         using (builder)
         {

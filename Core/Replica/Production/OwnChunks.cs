@@ -100,7 +100,6 @@ internal sealed class OwnChunks(
             Limits = order?.Widen(request.Slot, share, rules.In(request.Slot).LimitsAfter(in used), now) ?? share,
             Schedule = timetable.Flashblocks(begun > earliest ? begun : earliest, request.Deadline, request.Index == 0),
             MaxTransactionGas = options.MaxTransactionGas,
-            BoundsSlowGas = rules.Genesis.Fees.HasTarget,
             FlashblockSpacing = SpacingIn(timetable),
             MaxFlashblocks = MaxFlashblocks,
             MinTransactions = request.MinTransactions,

@@ -16,6 +16,7 @@ public sealed class SlowGasTests
     // Twenty point evaluations, which refuse their empty input at once.
     private const ulong SlowGasOfCall = 10_000_000;
     private static readonly byte[] Evaluations = [.. Enumerable.Range(0, 20).SelectMany(static _ => Calling(10).Bytes)];
+    private static readonly Address Recovery = Address.Parse("0x0000000000000000000000000000000000000001");
 
     [Theory]
     [InlineData(1, 5 * 3_000)]
@@ -62,7 +63,7 @@ public sealed class SlowGasTests
         // More senders than a round has misfits, and all with a higher tip than the transfers.
         (ChunkFixture fixture, Wallet[] wallets) = Open(Evaluations, senders: 1_100);
         fixture.Add([.. wallets[1..].Select(Call), wallets[0].Send(0)]);
-        using ChunkBuilder builder = fixture.Builder(fixture.Plan with { BoundsSlowGas = true });
+        using ChunkBuilder builder = Bounded(fixture, fixture.Plan);
 
         List<BuiltFlashblock> built = fixture.Build(builder, one => fixture.Add(wallets[0].Send((ulong)one.Index + 1)));
 
@@ -78,10 +79,9 @@ public sealed class SlowGasTests
     public void A_bundle_that_begins_with_a_transfer_waits_for_the_next_share()
     {
         (ChunkFixture fixture, Wallet[] wallets) = Open(Evaluations, senders: 6);
-        Transaction[] bundle = [wallets[0].Send(0), Call(wallets[1])];
-        fixture.Pool.AddAll(bundle, new() { Bundle = [new(bundle[0].Hash, false), new(bundle[1].Hash, false)] });
+        AddBundle(fixture, wallets[0].Send(0), Call(wallets[1]));
         fixture.Add([.. wallets[2..].Select(Call)]);
-        using ChunkBuilder builder = fixture.Builder(fixture.Plan with { BoundsSlowGas = true });
+        using ChunkBuilder builder = Bounded(fixture, fixture.Plan);
 
         Assert.Equal(
             [Share, Share + SlowGasOfCall],
@@ -89,15 +89,104 @@ public sealed class SlowGasTests
     }
 
     [Fact]
-    public void The_slow_gas_of_failed_trials_may_take_half_of_a_chunks_gas()
+    public void The_slow_gas_of_failed_trials_shuts_out_no_bundle()
     {
         (ChunkFixture fixture, Wallet[] wallets) = Open([.. Evaluations, (byte)Opcode.Invalid], senders: 22);
-        Transaction[] failing = [.. wallets.Select(Call)];
-        Array.ForEach(failing, one => fixture.Pool.AddAll([one], new Conditions { Bundle = [new(one.Hash, false)] }));
-        using ChunkBuilder builder = fixture.Builder();
+        Transaction[] failing = [.. wallets[1..].Select(Call)];
+        Array.ForEach(failing, one => AddBundle(fixture, one));
+        Transaction good = wallets[0].Send(0);
+        AddBundle(fixture, good);
+        using ChunkBuilder builder = Bounded(fixture, fixture.Plan);
         fixture.Build(builder);
 
-        Assert.Equal(20, failing.Count(one => fixture.Pool.Status(one.Hash) is PoolStatus.Dropped));
+        Assert.All(failing, one => Assert.IsType<PoolStatus.Dropped>(fixture.Pool.Status(one.Hash)));
+        Assert.Equal(good.Hash, Assert.Single(builder.Chunk!.Block.Transactions).Hash);
+    }
+
+    [Fact]
+    public void Senders_that_wait_take_no_time_from_early_flashblocks()
+    {
+        (ChunkFixture fixture, Wallet[] wallets) = Open(Evaluations, senders: 100);
+        fixture.Add([.. wallets[1..].Select(Call)]);
+        using ChunkBuilder builder =
+            Bounded(fixture, fixture.Plan with { FlashblockSpacing = TimeSpan.FromMilliseconds(2) });
+        for (int call = 0; call <= 4; call++)
+        {
+            CloseEarly(builder);
+        }
+
+        fixture.Add(wallets[0].Send(0), wallets[0].Send(1), wallets[0].Send(2));
+
+        // The builder reads the clock for each offer.
+        fixture.Time.AutoAdvanceAmount = TimeSpan.FromMicroseconds(100);
+        Assert.Equal(3, CloseEarly(builder).Length);
+    }
+
+    [Fact]
+    public void Ordinary_calls_and_bundles_get_in_after_one_transaction_has_used_up_a_blocks_slow_gas()
+    {
+        (ChunkFixture fixture, Wallet[] wallets) = OpenWithLeastLimit();
+        using ChunkBuilder builder = Bounded(fixture, fixture.Plan);
+        Assert.Single(CloseEarly(builder));
+
+        // Together they have more slow gas than the reserve, but each less than its gas.
+        fixture.Add([.. Enumerable.Range(0, 250).Select(i => wallets[1].Send((ulong)i, gas: 500_000, to: Recovery))]);
+        AddBundle(fixture, wallets[2].Send(0, gas: 250_000), wallets[2].Send(1, gas: 250_000));
+        fixture.Add(wallets[3].Send(0, gas: 500_001));
+
+        Assert.Equal(250 + 2, CloseEarly(builder).Length);
+    }
+
+    [Fact]
+    public void Small_slow_calls_use_up_the_reserve_and_a_higher_tip_is_first_in_the_next_one()
+    {
+        (ChunkFixture fixture, Wallet[] wallets) = OpenWithLeastLimit();
+        Transaction Slow(ulong nonce) => wallets[1].Send(nonce, gas: 500_000, to: TestMachine.Contract);
+        (Transaction call, Transaction transfer) = (wallets[2].Send(0, tip: 5, gas: 100_000), wallets[3].Send(0));
+        using ChunkBuilder builder = Bounded(fixture, fixture.Plan);
+        Assert.Single(CloseEarly(builder));
+
+        fixture.Add(Slow(0), Slow(1), Slow(2));
+        Assert.Equal([Slow(0).Hash], CloseEarly(builder));
+        fixture.Add(call, transfer);
+        Assert.Equal([transfer.Hash], CloseEarly(builder));
+        Assert.Equal([call.Hash, Slow(1).Hash], fixture.Build(builder)[1].Prefix.Transactions.Select(one => one.Hash));
+    }
+
+    [Fact]
+    public void What_a_chunk_has_used_is_equal_by_its_public_members()
+    {
+        ChunkLimits visible = new(1, 2, 3);
+        Assert.Single(new HashSet<ChunkLimits> { visible, visible with { SlowGas = 4 } });
+        Assert.DoesNotContain(visible, new ChunkLimits[] { new(0, 2, 3), new(1, 0, 3), new(1, 2, 0) });
+    }
+
+    private static ChunkBuilder Bounded(ChunkFixture fixture, ChunkPlan plan)
+    {
+        ChunkBuilder builder = fixture.Builder(plan);
+        builder.BoundsSlowGas = true;
+        return builder;
+    }
+
+    private static Hash256[] CloseEarly(ChunkBuilder builder)
+    {
+        builder.Fill(TestContext.Current.CancellationToken);
+        BuiltFlashblock built = builder.Close(FillOutcome.Early);
+        builder.Confirm();
+        return [.. built.Prefix.Transactions.Select(one => one.Hash)];
+    }
+
+    private static void AddBundle(ChunkFixture fixture, params Transaction[] members) =>
+        fixture.Pool.AddAll(members, new() { Bundle = [.. members.Select(one => new BundleMember(one.Hash, false))] });
+
+    /// <summary>A block of two flashblocks, and a transaction in the pool that takes all of its slow gas.</summary>
+    private static (ChunkFixture Fixture, Wallet[] Wallets) OpenWithLeastLimit()
+    {
+        (ChunkFixture fixture, Wallet[] wallets) = Open([.. Evaluations, .. Evaluations, .. Evaluations], senders: 4);
+        fixture.Limits = fixture.Limits with { Gas = 30_000_000 };
+        fixture.Schedule = new(fixture.Start, fixture.Start + (2 * ChunkFixture.Interval), ChunkFixture.Interval);
+        fixture.Add(wallets[0].Send(0, gas: 3_100_000, to: TestMachine.Contract));
+        return (fixture, wallets);
     }
 
     private static Code Calling(ulong precompile, ulong gas = 50_000) => new Code()

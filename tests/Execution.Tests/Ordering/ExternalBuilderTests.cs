@@ -20,10 +20,12 @@ public sealed class ExternalBuilderTests
     private static readonly Transaction Dear = Bob.Send(0, tip: 9);
     private static readonly Wallet Carol = new(3);
     private static readonly Address Reverts = Address.Parse("0x00000000000000000000000000000000000000fd");
+    private static readonly Address Slow = Address.Parse("0x00000000000000000000000000000000000000cc");
 
     private readonly ChunkFixture _chain = new(
         new MemoryLayer().With(Alice.Address, ChunkFixture.Rich).With(Bob.Address, ChunkFixture.Rich)
-            .With(Carol.Address, ChunkFixture.Rich).With(Reverts, 0, code: [0x5f, 0x5f, 0xfd]),
+            .With(Carol.Address, ChunkFixture.Rich).With(Reverts, 0, code: [0x5f, 0x5f, 0xfd])
+            .With(Slow, 0, code: Convert.FromHexString("5b5f5f5f5f600a61c350fa56")),
         new AlarmTime());
 
     private readonly ExternalBuilder _external;
@@ -218,6 +220,17 @@ public sealed class ExternalBuilderTests
         Assert.Equal([large.Hash, Dear.Hash], HashesOf(chunk));
     }
 
+    [Fact]
+    public void The_limit_on_slow_gas_binds_no_builder_but_the_mempool_after_it()
+    {
+        // Each loops over point evaluations, which is more slow gas than the block's limit.
+        static Transaction Call(ulong nonce) => Carol.Send(nonce, gas: 3_200_000, to: Slow);
+        _chain.Add(Call(0), Call(1), Call(2));
+        Pass();
+        BuiltChunk chunk = Build(i => i == 0 ? [Frame(0, Call(0), Call(1), Cheap)] : i < 5 ? [Frame(i)] : []);
+        Assert.Equal([Call(0).Hash, Call(1).Hash, Cheap.Hash, Dear.Hash], HashesOf(chunk));
+    }
+
     [Theory]
     [InlineData(BuilderMode.Enabled, true)]
     [InlineData(BuilderMode.DryRun, false)]
@@ -311,6 +324,7 @@ public sealed class ExternalBuilderTests
         using BuilderOrdering ordering = _external.Begin(1, 0);
         using FrameCheck check = Ask(ordering);
         using ChunkBuilder builder = _chain.Builder(_chain.Plan with { Ordering = ordering });
+        builder.BoundsSlowGas = true;
         Array.ForEach(framesBefore(0), check.Take);
         _chain.Build(builder, flashblock =>
         {
