@@ -202,7 +202,7 @@ public sealed class L1Sender
 
     private async Task<SenderOutcome> RunAsync(L1Request request, CancellationToken cancellationToken)
     {
-        PendingRequest pending = new(_client, _manager, _market, Journal, request, Bounds, OwnsKey);
+        PendingRequest pending = new(_client, _manager, _market, Journal, request, Bounds, OwnsKey, _time);
         DateTimeOffset deadline = _time.GetUtcNow() + _timeout;
         Journal.Unfinished = request;
         while (true)

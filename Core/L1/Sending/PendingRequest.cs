@@ -13,13 +13,15 @@ internal sealed class PendingRequest(
     SendJournal journal,
     L1Request request,
     PublishingPolicy policy,
-    bool ownsKey) : ILaneOwner
+    bool ownsKey,
+    TimeProvider time) : ILaneOwner
 {
     /// <summary>As <see cref="LaneItem.LostAt"/>: the loss of the nonce was reported to the caller.</summary>
     private const ulong Reported = 0;
 
     private readonly Hash256 _id = SendJournal.IdOf(request);
     private Hash256? _steppedAt;
+    private long _steppedSince;
     private ulong? _takenNonce;
 
     /// <summary>The newest transaction that was signed.</summary>
@@ -63,7 +65,10 @@ internal sealed class PendingRequest(
             return UnlessSigned(SendRefusals.Of(failure, manager.Address));
         }
 
-        if (head.Hash == _steppedAt)
+        // A resting L2 makes no blocks, so their time must do for the wait after which a used nonce counts as lost.
+        bool isResting = head.Hash == _steppedAt;
+        if (isResting && (Item?.LostAt is null
+            || time.GetElapsedTime(_steppedSince).TotalSeconds < policy.LostBlocks * policy.L1BlockTime))
         {
             return null;
         }
@@ -81,7 +86,9 @@ internal sealed class PendingRequest(
             return UnlessSigned(SendRefusals.Of(failure, manager.Address));
         }
 
-        LaneStep step = await manager.StepAsync(this, view, policy, cancellationToken).ConfigureAwait(false);
+        PublishingPolicy rules = isResting ? policy with { LostBlocks = 0 } : policy;
+        LaneStep step = await manager.StepAsync(this, view, rules, cancellationToken).ConfigureAwait(false);
+        _steppedSince = time.GetTimestamp();
         SenderOutcome.NotSent? alarmed =
             step.Alarms.Select(alarm => SendRefusals.Of(alarm, request, view, policy)).FirstOrDefault();
         Obstacle = step.Failure?.Message ?? alarmed?.Message;

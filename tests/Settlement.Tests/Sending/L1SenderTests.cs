@@ -191,6 +191,19 @@ public sealed class L1SenderTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_nonce_that_another_transaction_took_is_reported_although_the_chain_rests()
+    {
+        _l1.Spike(afterBlocks: 1, blocks: 100);
+        L1Sender sender = Sender(ceiling: 50 * Gwei);
+        Assert.IsType<SenderOutcome.NotMined>(await sender.SendAsync(Payment, Cancel));
+        Assert.IsType<SenderOutcome.Mined>(await Sender(ownsKey: true).SendAsync(Payment, Cancel));
+
+        _l1.Rests = true;
+
+        Assert.True(Assert.IsType<SenderOutcome.NotSent>(await sender.SendAsync(Payment, Cancel)).IsNonceTaken);
+    }
+
+    [Fact]
     public async Task A_named_step_whose_nonce_another_transaction_took_is_sent_when_it_is_repeated()
     {
         _l1.Spike(afterBlocks: 1, blocks: 100);
@@ -337,12 +350,15 @@ public sealed class L1SenderTests : IAsyncLifetime
         /// <summary>Whether the node's index of receipts lags.</summary>
         public bool HidesReceipts { get; set; }
 
+        /// <summary>Whether it mines nothing, like an L2 without transactions.</summary>
+        public bool Rests { get; set; }
+
         public void Spike(int afterBlocks, int blocks) => _spike = (afterBlocks, afterBlocks + blocks);
 
         public async Task<L1Result<JsonElement>> CallAsync(
             string method, JsonArray parameters, CancellationToken cancellationToken = default)
         {
-            if (method is "eth_getBlockByNumber" or "ots_getBlockDetails")
+            if (!Rests && method is "eth_getBlockByNumber" or "ots_getBlockDetails")
             {
                 UInt256 fee = (_blocks >= _spike.From && _blocks < _spike.To ? 100UL : 10UL) * Gwei;
                 _blocks++;
