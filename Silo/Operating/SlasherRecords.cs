@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Cloud.Gateway.Status;
 using Cloud.Grains.Interfaces;
 using Cloud.Grains.Interfaces.Faults;
+using Cloud.Protocol.Messages;
 using Cloud.Protocol.Tallies;
 
 namespace Cloud.Silo.Operating;
@@ -16,9 +17,11 @@ internal sealed class SlasherRecords(RollupGrains grains) : IAttendanceSource, I
         : [];
 
     /// <inheritdoc/>
+    /// <remarks>A list is for good, and the attesters of an invalid chunk are excused if a twin of it shows.</remarks>
     public async Task<IEnumerable<byte[]>> ReadFaultsAsync(CancellationToken cancellationToken) =>
         FindSlasher() is { } slasher
             ? (await slasher.Faults().WaitAsync(cancellationToken).ConfigureAwait(false))
+                .Where(static fault => fault.Offence != Offence.AttestedToInvalid)
                 .Select(static fault => fault.Evidence)
             : [];
 
