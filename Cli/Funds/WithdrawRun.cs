@@ -19,6 +19,9 @@ internal sealed class WithdrawRun(BridgeSession session, Address portal, bool wa
     // A mistyped hash never gets a receipt.
     private static readonly TimeSpan ReceiptLimit = TimeSpan.FromMinutes(30);
 
+    // Two blocks of Ethereum. An estimate of gas can see another's transaction before it is mined.
+    private static readonly TimeSpan RivalLimit = TimeSpan.FromSeconds(24);
+
     private readonly WithdrawalWait _wait = new(session);
     private string _printed = "";
 
@@ -188,9 +191,7 @@ internal sealed class WithdrawRun(BridgeSession session, Address portal, bool wa
 
         while (true)
         {
-            WithdrawalWay way =
-                session.L1.Require(await guide.FindWayAsync(withdrawal, block, cancellationToken)
-                    .ConfigureAwait(false));
+            WithdrawalWay way = await FindWayAsync().ConfigureAwait(false);
             WithdrawalPayment payment = new(session, portal, withdrawal) { RedirectTo = RedirectTo, Waits = waits };
             if (way.Reached is WithdrawalStep.Paid)
             {
@@ -214,18 +215,34 @@ internal sealed class WithdrawRun(BridgeSession session, Address portal, bool wa
                 return ExitCode.Wrong;
             }
 
-            if (way.Stage is not WithdrawalStage.Provable provable)
-            {
-                return await PayAsync(payment, withdrawal, transaction, cancellationToken).ConfigureAwait(false);
-            }
+            Refusal? refusal = way.Stage is WithdrawalStage.Provable provable
+                ? await ProveAsync(guide, withdrawal, provable.Output, cancellationToken).ConfigureAwait(false)
+                : await PayAsync(payment, withdrawal, transaction, cancellationToken).ConfigureAwait(false);
 
-            if (!(await ProveAsync(guide, withdrawal, provable.Output, cancellationToken).ConfigureAwait(false))
-                .TryGet(out _, out Refusal? refusal))
+            if (payment.IsMined || (refusal is not null && !await IsOvertakenAsync(way.Reached).ConfigureAwait(false)))
             {
-                // Exit code 1 stands for a step that is not due yet, which --wait would repeat.
-                return (refusal with { Code = ExitCode.Unusable }).Report(session.Terminal);
+                return refusal?.Report(session.Terminal) ?? ExitCode.Right;
             }
         }
+
+        // Anybody can prove or pay, so a step may have failed only because somebody else was quicker.
+        async Task<bool> IsOvertakenAsync(WithdrawalStep step)
+        {
+            long start = session.Terminal.Time.GetTimestamp();
+            while ((await FindWayAsync().ConfigureAwait(false)).Reached <= step)
+            {
+                if (session.Terminal.Time.GetElapsedTime(start) >= RivalLimit
+                    || !await WaitsAsync(cancellationToken).ConfigureAwait(false))
+                {
+                    return false;
+                }
+            }
+
+            return true;
+        }
+
+        async Task<WithdrawalWay> FindWayAsync() =>
+            session.L1.Require(await guide.FindWayAsync(withdrawal, block, cancellationToken).ConfigureAwait(false));
     }
 
     private async Task<Refusal?> CheckReceiverAsync(Withdrawal withdrawal, CancellationToken cancellationToken)
@@ -258,7 +275,7 @@ internal sealed class WithdrawRun(BridgeSession session, Address portal, bool wa
             : await Receivers.CheckExistsAsync(session.L2, session.L1, to, cancellationToken).ConfigureAwait(false);
     }
 
-    private async Task<Checked<L1Receipt>> ProveAsync(
+    private async Task<Refusal?> ProveAsync(
         WithdrawalGuide guide, Withdrawal withdrawal, ulong output, CancellationToken cancellationToken)
     {
         if (!(await guide.ProveAsync(withdrawal, output, cancellationToken).ConfigureAwait(false))
@@ -267,12 +284,15 @@ internal sealed class WithdrawRun(BridgeSession session, Address portal, bool wa
             throw session.Unanswered(failure);
         }
 
-        return await session.On(session.L1)
+        Checked<L1Receipt> sent = await session.On(session.L1)
             .SendAsync("the withdrawal's proof", new L1Call(portal, proof), "repeat the command", cancellationToken)
             .ConfigureAwait(false);
+
+        // Exit code 1 stands for a step that is not due yet, which --wait would repeat.
+        return sent.TryGet(out _, out Refusal? refusal) ? null : refusal with { Code = ExitCode.Unusable };
     }
 
-    private async Task<int> PayAsync(
+    private async Task<Refusal?> PayAsync(
         WithdrawalPayment payment, Withdrawal withdrawal, Hash256 transaction, CancellationToken cancellationToken)
     {
         string remedy = withdrawal.Value.IsZero
@@ -280,7 +300,7 @@ internal sealed class WithdrawRun(BridgeSession session, Address portal, bool wa
             : $"its sender gets the ether with: {Launcher.Cli} withdraw --transaction {transaction} --redirect ADDRESS";
         if (await payment.SendAsync(remedy, cancellationToken).ConfigureAwait(false) is { } refusal)
         {
-            return refusal.Report(session.Terminal);
+            return refusal;
         }
 
         BridgePayment paid = session.Rollup.Bridge.PaymentOf(withdrawal);
@@ -288,7 +308,7 @@ internal sealed class WithdrawRun(BridgeSession session, Address portal, bool wa
             : paid.Amount.IsZero ? $"the message to {withdrawal.Target} is delivered"
             : $"{EtherAmount.Text(paid.Amount)} are paid to {RedirectTo ?? paid.To}";
         Print("paid", transaction, done, isLast: true);
-        return ExitCode.Right;
+        return null;
     }
 
     private string NextCommand(Hash256 transaction) =>

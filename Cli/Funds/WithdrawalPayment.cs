@@ -22,6 +22,9 @@ internal sealed class WithdrawalPayment(BridgeSession session, Address portal, W
     /// <summary>Whether to wait for the time of a redirection however long it takes.</summary>
     public bool Waits { get; init; }
 
+    /// <summary>Whether this payment's own transaction has finalized the withdrawal.</summary>
+    public bool IsMined { get; private set; }
+
     /// <summary>Pays a withdrawal whose time has come.</summary>
     /// <param name="remedy">What the user can do where the target rejects it.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
@@ -50,6 +53,7 @@ internal sealed class WithdrawalPayment(BridgeSession session, Address portal, W
             return refusal with { Code = ExitCode.Unusable };
         }
 
+        IsMined = true;
         TokenBridge bridge = session.Rollup.Bridge;
         Hash256 deferred = ContractArtifact.L1StandardBridge.Topic("PaymentDeferred");
         return receipt.Logs.Any(log => log.Address == bridge.OnL1 && log.Topics.Contains(deferred))

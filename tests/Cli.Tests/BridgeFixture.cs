@@ -18,7 +18,7 @@ namespace Cloud.Cli.Tests;
 /// <summary>One rollup with a real L1 for all tests of a class, and the contracts of Samples.sol.</summary>
 public sealed class BridgeFixture : IAsyncLifetime
 {
-    private const int Accounts = 10;
+    private const int Accounts = 12;
 
     private PreconfCloud? _cloud;
     private HttpJsonRpc? _l1;

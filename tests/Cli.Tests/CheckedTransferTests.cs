@@ -17,6 +17,21 @@ public sealed class CheckedTransferTests(BridgeFixture bridge) : IClassFixture<B
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
     [Fact]
+    public async Task A_withdrawal_goes_on_when_somebody_else_takes_its_steps_first()
+    {
+        (User user, User stranger) = (await bridge.NewUserAsync(), await bridge.NewUserAsync());
+        Address receiver = Address.Parse("0x00000000000000000000000000000000000000b9");
+        await user.JsonAsync("deposit 1 --wait");
+        string hash = (await user.JsonAsync($"withdraw --amount 1 --to {receiver}")).Text("transaction")!;
+
+        string command = $"withdraw --transaction {hash} --wait";
+        Assert.All(
+            await Task.WhenAll(user.JsonAsync(command), stranger.JsonAsync(command)),
+            static result => Assert.Equal("paid", result.Text("stage")));
+        Assert.Equal(OneEther, await bridge.L1.BalanceAsync(receiver, Cancel));
+    }
+
+    [Fact]
     public async Task Nothing_is_sent_to_what_is_no_rollup_or_beside_the_gateway_of_another()
     {
         User user = await bridge.NewUserAsync();
