@@ -70,6 +70,7 @@ internal sealed class L1History : IJsonRpc
             "eth_getLogs" => LogsOf(NumberOf(first["fromBlock"])!.Value, NumberOf(first["toBlock"])!.Value),
 
             // It has no contract, so a watcher has nothing to compare its events with.
+            "eth_call" when $"{first["data"] ?? first["input"]}" == $"{RollupCalls.Query("epochSlots")}" => "0x",
 
             // The empty list of revocations.
             "eth_call" => JsonValue.Create($"0x{32:x64}{0:x64}"),
