@@ -12,13 +12,15 @@ fi
 show_help "$(program Bench)" "Runs one benchmark. docs/benchmarks.md lists them." "$@"
 install_all
 build "the benchmarks" "$root/bench/Bench"
-# Idle threads of the load generator would spin on the cores that it shares with the cluster.
-[ "$1" != cluster ] || export DOTNET_ThreadPool_UnfairSemaphoreSpinLimit=0
-if [ "$1" = cluster ] && [[ " $* " != *" --program"* ]]; then
-  # A cluster runs the published program, of which more is precompiled than of the one that ./run.sh starts.
-  say "publishing the node"
-  locked "the build" \
-    dotnet publish "$root/Host" -c "$configuration" -o "$root/artifacts/node" -v quiet --tl:off >&2
-  set -- "$@" --program "$root/artifacts/node/preconf-cloud.dll"
+if [ "$1" = cluster ] || [ "$1" = realistic ]; then
+  # Idle threads of the load generator would spin on the cores that it shares with the nodes.
+  export DOTNET_ThreadPool_UnfairSemaphoreSpinLimit=0
+  if [[ " $* " != *" --program"* ]]; then
+    # They run the published program, of which more is precompiled than of the one that ./run.sh starts.
+    say "publishing the node"
+    locked "the build" \
+      dotnet publish "$root/Host" -c "$configuration" -o "$root/artifacts/node" -v quiet --tl:off >&2
+    set -- "$@" --program "$root/artifacts/node/preconf-cloud.dll"
+  fi
 fi
 exec dotnet "$(program Bench)" "$@"

@@ -34,6 +34,8 @@ public sealed class BenchRun
     /// <summary>The node that a subject with processes starts.</summary>
     public string Node { get; init; } = BuiltNode;
 
+    internal RealisticOptions Realistic { get; init; } = new();
+
     /// <summary>The node as the build left it, which is not precompiled.</summary>
     internal static string BuiltNode => Path.Combine(AppContext.BaseDirectory, "preconf-cloud.dll");
 

@@ -41,14 +41,14 @@ internal static class Program
         Option<FileInfo?> json = new("--json") { Description = "Write the measurements to this file as an array of {name, ours, peer, ratio, unit}" };
         Option<double> seconds = new("--seconds") { Description = "Approximate duration of each measurement", DefaultValueFactory = _ => 0.5 };
         Option<bool> precise = new("--precise") { Description = "Run the subject's BenchmarkDotNet benchmarks instead; takes minutes" };
-        Option<string?> cell = new("--cell") { Description = "For economics and worst: only names with this text" };
+        Option<string?> cell = new("--cell") { Description = "For economics, realistic and worst: only names with this text" };
         Option<int> delay = new("--database-delay")
         {
             Description = "For cluster: compare it with itself, with this many ms on each round trip to the database",
         };
         Option<FileInfo> node = new("--program")
         {
-            Description = "For cluster: the preconf-cloud.dll to start; by default this checkout's, precompiled",
+            Description = "For cluster and realistic: the preconf-cloud.dll to start; by default this checkout's",
         };
         node.AcceptExistingOnly();
         delay.Validators.Add(result =>
@@ -89,6 +89,7 @@ internal static class Program
         command.Add(cell);
         command.Add(delay);
         command.Add(node);
+        Func<ParseResult, RealisticOptions> realistic = RealisticOptions.AddTo(command);
         command.SetAction((parsed, cancellation) =>
         {
             ISubject subject = subjects.Single(subject => subject.Name == parsed.GetValue(name));
@@ -102,6 +103,7 @@ internal static class Program
                         Cell = parsed.GetValue(cell) ?? "",
                         DatabaseDelayMs = parsed.GetValue(delay),
                         Node = parsed.GetValue(node)?.FullName ?? BenchRun.BuiltNode,
+                        Realistic = realistic(parsed),
                     },
                     parsed.GetValue(json),
                     cancellation);
@@ -111,6 +113,7 @@ internal static class Program
 
     private static async Task<int> RunAsync(ISubject subject, BenchRun run, FileInfo? json, CancellationToken cancellation)
     {
+        int code = 0;
         try
         {
             await subject.RunAsync(run, cancellation);
@@ -118,7 +121,7 @@ internal static class Program
         catch (Exception e) when (e is NativeLibraryMissingException or GoalMissedException)
         {
             await Console.Error.WriteLineAsync($"error: {e.Message}");
-            return 1;
+            code = 1;
         }
 
         if (json is not null)
@@ -126,7 +129,7 @@ internal static class Program
             await File.WriteAllTextAsync(json.FullName, JsonSerializer.Serialize(run.Measurements, JsonOptions) + "\n", cancellation);
         }
 
-        return 0;
+        return code;
     }
 
     private static int RunPrecisely(ISubject subject)

@@ -44,10 +44,12 @@ internal sealed class PostgreSqlServer : IAsyncDisposable
         $"Host=127.0.0.1:{Port},127.0.0.1:{other.Port};Username=preconf;Database=postgres";
 
     /// <summary>Starts a synchronous standby of this server. Once promoted, it commits alone.</summary>
-    internal async Task<PostgreSqlServer> StartStandbyAsync(int port)
+    /// <param name="port">The standby's port.</param>
+    /// <param name="through">The port of a link to this server; null for no link.</param>
+    internal async Task<PostgreSqlServer> StartStandbyAsync(int port, int? through = null)
     {
         PostgreSqlServer standby = await StartAsync(
-            _programs, port, "pg_basebackup", ["-h", "127.0.0.1", "-p", $"{Port}", "-R", "-c", "fast"]);
+            _programs, port, "pg_basebackup", ["-h", "127.0.0.1", "-p", $"{through ?? Port}", "-R", "-c", "fast"]);
         await UntilAsync("SELECT count(*) = 1 FROM pg_stat_replication WHERE state = 'streaming'");
         await SetAsync("synchronous_standby_names", "*");
         await UntilAsync("SELECT count(*) = 1 FROM pg_stat_replication WHERE sync_state = 'sync'");

@@ -3,6 +3,7 @@ using Cloud.Harness;
 using Cloud.Load;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.JsonRpc;
+using Cloud.Silo;
 using Cloud.Testing;
 using Cloud.Testing.L1;
 using Cloud.Traffic;
@@ -11,8 +12,8 @@ using Npgsql;
 namespace Cloud.Bench.Cluster;
 
 /// <summary>
-/// From <c>eth_sendRawTransactionSync</c> to its receipt: three silos and a gateway on PostgreSQL (ours) beside one
-/// process (the peer).
+/// From <c>eth_sendRawTransactionSync</c> to its receipt: three silos and a gateway on PostgreSQL with a
+/// synchronous standby (ours) beside one process (the peer).
 /// </summary>
 public sealed class ClusterSubject : ISubject
 {
@@ -21,6 +22,9 @@ public sealed class ClusterSubject : ISubject
     private const int Users = 100;
     private const int Port = 8500;
     private const int MeasuredSlots = 2;
+    private const int StandbyDelayMs = 2;
+    private const int MostAddedMs = 7;
+    private const int MostTailRatio = 5;
     private static readonly int[] Rates = [20, 200];
 
     // Transactions a second, for one slot each. Each silo has to propose before its code is compiled.
@@ -31,7 +35,7 @@ public sealed class ClusterSubject : ISubject
     public string Name => "cluster";
 
     /// <inheritdoc/>
-    public string Summary => "receipts of three silos on a PostgreSQL of its own beside one process; about 5 minutes";
+    public string Summary => "receipts of three silos on PostgreSQL with a standby, beside one process; 5 minutes";
 
     /// <inheritdoc/>
     public async Task RunAsync(BenchRun bench, CancellationToken cancellation)
@@ -43,6 +47,8 @@ public sealed class ClusterSubject : ISubject
             throw new InvalidOperationException($"The database cannot be used: {fault}");
         }
 
+        using SlowLink way = new("127.0.0.1", server.Port) { DelayMs = StandbyDelayMs };
+        await using PostgreSqlServer standby = await server.StartStandbyAsync(SiloPorts.FindFree(), way.Port);
         SiloRunOptions alone =
             new(bench.Node, "", 0, Validators, 0, 0, default, default, Slot, TimeSpan.FromSeconds(2), Port, false);
         SiloRunOptions cluster = alone with
@@ -66,6 +72,13 @@ public sealed class ClusterSubject : ISubject
             Add(bench, ours, peer);
             bench.AddLowerIsBetter($"{ours.Rate}/s: database log", "KiB a slot", ours.LogKiB);
         }
+
+        (int rate, double added, double tail) = (Rates[^1], many[^1].P50 - one[^1].P50, many[^1].P99 / many[^1].P50);
+        bench.AddLowerIsBetter($"{rate}/s: p50 above that of one process", "ms", added);
+        bench.AddLowerIsBetter($"{rate}/s: p99 over p50", "times", tail);
+        GoalMissedException.ThrowUnless(
+            (added <= MostAddedMs, $"a p50 of at most that of one process plus {MostAddedMs} ms"),
+            (tail <= MostTailRatio, $"a p99 of at most {MostTailRatio} times the p50"));
     }
 
     /// <summary>The same cluster with the delay (ours) and without (the peer), both through the link.</summary>

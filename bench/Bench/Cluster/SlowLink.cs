@@ -1,9 +1,11 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
 
 namespace Cloud.Bench.Cluster;
 
-/// <summary>Passes connections from a port of loopback to a server, and delays what the clients send.</summary>
+/// <summary>Passes connections from a port of loopback to a server, and delays what the server sends.</summary>
 /// <remarks>It uses threads that sleep, since the runtime's timers are up to 4 ms late.</remarks>
 internal sealed class SlowLink : IDisposable
 {
@@ -35,34 +37,55 @@ internal sealed class SlowLink : IDisposable
             Socket server = new(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
             client.NoDelay = true;
             server.Connect(host, port);
-            new Thread(() => Pass(client, server, isDelayed: true)) { IsBackground = true }.Start();
-            new Thread(() => Pass(server, client, isDelayed: false)) { IsBackground = true }.Start();
+
+            // The queue lets bytes travel side by side, as on a wire: a stream does not wait for an answer.
+            BlockingCollection<(long SentAt, byte[] Bytes)> wire = [];
+            Start(() => Read(client, bytes => server.Send(bytes)), server.Dispose);
+            Start(() => Read(server, bytes => wire.Add((Stopwatch.GetTimestamp(), bytes))), wire.CompleteAdding);
+            Start(() => Deliver(wire, client), client.Dispose);
         }
     }
 
-    private void Pass(Socket from, Socket to, bool isDelayed)
+    private static void Start(Action pass, Action end)
     {
-        byte[] buffer = new byte[256 << 10];
-        try
-        {
-            while (from.Receive(buffer) is > 0 and var length)
-            {
-                if (isDelayed && DelayMs > 0)
-                {
-                    Thread.Sleep(DelayMs);
-                }
+        new Thread(Run) { IsBackground = true }.Start();
 
-                to.Send(buffer.AsSpan(0, length));
+        void Run()
+        {
+            try
+            {
+                pass();
+            }
+            catch (Exception exception) when (exception is SocketException or ObjectDisposedException)
+            {
+                // One side has closed the connection.
+            }
+            finally
+            {
+                end();
             }
         }
-        catch (Exception exception) when (exception is SocketException or ObjectDisposedException)
+    }
+
+    private static void Read(Socket from, Action<byte[]> take)
+    {
+        byte[] buffer = new byte[64 << 10];
+        while (from.Receive(buffer) is > 0 and var length)
         {
-            // One side has closed the connection.
+            take(buffer[..length]);
         }
-        finally
+    }
+
+    private void Deliver(BlockingCollection<(long SentAt, byte[] Bytes)> wire, Socket to)
+    {
+        foreach ((long sentAt, byte[] bytes) in wire.GetConsumingEnumerable())
         {
-            from.Dispose();
-            to.Dispose();
+            if (DelayMs - Stopwatch.GetElapsedTime(sentAt).TotalMilliseconds is > 0 and var left)
+            {
+                Thread.Sleep((int)Math.Ceiling(left));
+            }
+
+            to.Send(bytes);
         }
     }
 }

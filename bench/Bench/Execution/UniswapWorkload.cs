@@ -47,8 +47,8 @@ internal sealed class UniswapWorkload
             _owner, _router, "addLiquidity(address,address,uint256,uint256,uint256,uint256,address,uint256)", Word(_first), Word(_second), liquidity, liquidity, Word(0), Word(0), Word(_owner),
             Word(UInt256.MaxValue));
         Code = Loop();
-        byte[] there = Swap(_first, _second);
-        Input = [.. Word((UInt256)(ulong)Rounds), .. there, .. Swap(_second, _first)];
+        byte[] there = Swap(_first, _second, 1_000_000_000UL, Trader);
+        Input = [.. Word((UInt256)(ulong)Rounds), .. there, .. Swap(_second, _first, 1_000_000_000UL, Trader)];
     }
 
     /// <summary>Who swaps: gets <see cref="Code"/> once its money is approved.</summary>
@@ -59,6 +59,11 @@ internal sealed class UniswapWorkload
 
     /// <summary>The number of rounds and the two calls of the router.</summary>
     public byte[] Input { get; }
+
+    public Address Router => _router;
+
+    /// <summary>One of the pool's two tokens, by an even or an odd number.</summary>
+    public Address TokenOf(int number) => number % 2 == 0 ? _first : _second;
 
     /// <summary>Prepares the workload.</summary>
     /// <returns>Null where the artifacts are not installed: npm ci in bench/uniswap does that.</returns>
@@ -80,6 +85,13 @@ internal sealed class UniswapWorkload
     /// <returns>The state to run on.</returns>
     public IStateReader Deploy(BlockExecution execution, BlockContext block)
     {
+        OverlaidState deployed = new(EmptyState.Instance, SetUp(execution, block));
+        return new OverlaidState(deployed, StateOverrides.ToChanges(deployed, [KeyValuePair.Create(Trader, new StateOverride { Code = Code })]));
+    }
+
+    /// <summary>The contracts and their storage, as changes to an empty state.</summary>
+    public StateChanges SetUp(BlockExecution execution, BlockContext block)
+    {
         execution.Open(EmptyState.Instance, ForkRules.Cancun, block);
         foreach ((Address from, Address? to, byte[] data) in _setup)
         {
@@ -89,8 +101,7 @@ internal sealed class UniswapWorkload
             }
         }
 
-        OverlaidState deployed = new(EmptyState.Instance, execution.TakeChanges());
-        return new OverlaidState(deployed, StateOverrides.ToChanges(deployed, [KeyValuePair.Create(Trader, new StateOverride { Code = Code })]));
+        return execution.TakeChanges();
     }
 
     /// <summary>Deploys on anvil.</summary>
@@ -115,9 +126,10 @@ internal sealed class UniswapWorkload
 
     private static byte[] Selector(string signature) => Keccak256.Hash(System.Text.Encoding.ASCII.GetBytes(signature)).ToArray()[..4];
 
-    private byte[] Swap(in Address from, in Address to) =>
+    /// <summary>The router's call that sells an amount of one token for the other.</summary>
+    public static byte[] Swap(in Address from, in Address to, ulong amount, in Address receiver) =>
     [
-        .. Selector("swapExactTokensForTokens(uint256,uint256,address[],address,uint256)"), .. Word(1_000_000_000UL), .. Word(0), .. Word(5 * 32), .. Word(Trader), .. Word(UInt256.MaxValue),
+        .. Selector("swapExactTokensForTokens(uint256,uint256,address[],address,uint256)"), .. Word(amount), .. Word(0), .. Word(5 * 32), .. Word(receiver), .. Word(UInt256.MaxValue),
         .. Word(2), .. Word(from), .. Word(to),
     ];
 

@@ -1,9 +1,8 @@
 using System.Collections.Immutable;
-using System.Diagnostics;
+using System.Security.Cryptography;
 using Cloud.Bench.Clients;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
-using Cloud.Settlement.JsonRpc;
 using Cloud.Settlement.L1;
 using Cloud.Silo.Rollups;
 using Cloud.Testing;
@@ -18,14 +17,11 @@ public sealed class PipelineSubject : ISubject
     private const int Accounts = 256;
     private const int WarmUpOfAccount = 160;
     private const int TransfersOfAccount = 800;
-    private const int Connections = 64;
     private const int Committee = 48;
 
     // Above the accounts that a new chain has money for.
     private const int FirstAccount = 1_000;
 
-    private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(50);
-    private static readonly Address Sink = Address.Parse(new string('d', 40));
     private static readonly ulong ChainId = new RollupPlan().ChainId;
     private static readonly UInt256 Ether = 1_000_000_000_000_000_000UL;
 
@@ -35,7 +31,7 @@ public sealed class PipelineSubject : ISubject
     public string Name => "pipeline";
 
     /// <inheritdoc/>
-    public string Summary => "transfers from JSON-RPC into blocks, with a committee of 48, beside anvil alone";
+    public string Summary => "transfers to random recipients from JSON-RPC into blocks, with a committee of 48, beside anvil alone";
 
     /// <inheritdoc/>
     public async Task RunAsync(BenchRun bench, CancellationToken cancellation)
@@ -53,22 +49,22 @@ public sealed class PipelineSubject : ISubject
         double landed;
         await using (LocalChain program = await LocalChain.StartAsync(Committee, cancellation).ConfigureAwait(false))
         {
-            await SendAsync(program.RpcUrl, funding, cancellation).ConfigureAwait(false);
-            await SendAsync(program.RpcUrl, warmUp, cancellation).ConfigureAwait(false);
-            await WaitAsync(program.RpcUrl, warmUp, BlockTag.Safe, cancellation).ConfigureAwait(false);
-            ours = await SendAsync(program.RpcUrl, measured, cancellation).ConfigureAwait(false);
+            await funding.SendAsync(program.RpcUrl, cancellation).ConfigureAwait(false);
+            await warmUp.SendAsync(program.RpcUrl, cancellation).ConfigureAwait(false);
+            await warmUp.WaitAsync(program.RpcUrl, BlockTag.Safe, cancellation).ConfigureAwait(false);
+            ours = await measured.SendAsync(program.RpcUrl, cancellation).ConfigureAwait(false);
 
             // All of it is on L1 as well, or the rate is none.
-            landed = await WaitAsync(program.RpcUrl, measured, BlockTag.Safe, cancellation).ConfigureAwait(false);
+            landed = await measured.WaitAsync(program.RpcUrl, BlockTag.Safe, cancellation).ConfigureAwait(false);
         }
 
         await using AnvilProcess anvil = await AnvilProcess.StartAsync(["--chain-id", $"{ChainId}", "--block-time", "2", "--gas-limit", "10000000000"], cancellation).ConfigureAwait(false);
         await anvil.AskAsync("anvil_setBalance", [_rich.Address.ToString(), (Ether * 10_000UL).ToQuantity()], cancellation).ConfigureAwait(false);
-        await SendAsync(anvil.Address, funding, cancellation).ConfigureAwait(false);
-        await SendAsync(anvil.Address, warmUp, cancellation).ConfigureAwait(false);
-        double theirs = await SendAsync(anvil.Address, measured, cancellation).ConfigureAwait(false);
+        await funding.SendAsync(anvil.Address, cancellation).ConfigureAwait(false);
+        await warmUp.SendAsync(anvil.Address, cancellation).ConfigureAwait(false);
+        double theirs = await measured.SendAsync(anvil.Address, cancellation).ConfigureAwait(false);
         int count = measured.Requests.Length;
-        bench.AddHigherIsBetter($"{count:N0} transfers from JSON-RPC into blocks, {Connections} connections", "a second", count / ours, count / theirs);
+        bench.AddHigherIsBetter($"{count:N0} transfers from JSON-RPC into blocks, {Round.Connections} connections", "a second", count / ours, count / theirs);
         bench.AddLowerIsBetter("the last of them on L1 after its block", "s", landed);
     }
 
@@ -78,43 +74,17 @@ public sealed class PipelineSubject : ISubject
         {
             ChainId = ChainId, Nonce = (ulong)nonce, MaxFeePerGas = 100_000_000_000, MaxPriorityFeePerGas = 1_000_000, GasLimit = 21_000, To = to, Value = value,
         });
-        return $$"""{"jsonrpc":"2.0","id":1,"method":"eth_sendRawTransaction","params":["{{transfer.Raw}}"]}""";
+        return Round.RequestOf(transfer);
     }
 
     /// <summary>Requests of all accounts in turns, so that those of one account go through one connection.</summary>
     private static Round Sign(ImmutableArray<TestAccount> senders, int firstNonce, int each)
     {
         string[] requests = new string[senders.Length * each];
-        Parallel.For(0, requests.Length, i => requests[i] = RequestOf(senders[i % senders.Length], firstNonce + (i / senders.Length), Sink, 1));
+        Parallel.For(0, requests.Length, i => requests[i] = RequestOf(senders[i % senders.Length], firstNonce + (i / senders.Length), RandomRecipient(), 1));
         return new Round(senders, [.. requests], (ulong)(firstNonce + each));
     }
 
-    /// <summary>Seconds from the first request until every account's last transfer is in a block.</summary>
-    private static async Task<double> SendAsync(Uri server, Round round, CancellationToken cancellation)
-    {
-        RpcLoad load = await RpcClients.RunAsync(server, round.Requests, Math.Min(Connections, round.Senders.Length), null, cancellation).ConfigureAwait(false);
-        return load.Refused > 0
-            ? throw new InvalidOperationException($"{load.Refused} transfers were refused: {load.Refusal}")
-            : load.Seconds + await WaitAsync(server, round, BlockTag.Latest, cancellation).ConfigureAwait(false);
-    }
-
-    /// <summary>Seconds until a block has all of a round.</summary>
-    private static async Task<double> WaitAsync(Uri server, Round round, BlockTag tag, CancellationToken cancellation)
-    {
-        long begin = Stopwatch.GetTimestamp();
-        using HttpJsonRpc rpc = new(server, TimeSpan.FromMinutes(1), 1 << 20, TimeProvider.System);
-        L1Client client = new(rpc);
-        foreach (TestAccount sender in round.Senders)
-        {
-            while ((await client.GetNonceAsync(sender.Address, tag, cancellation).ConfigureAwait(false)).Require() < round.NextNonce)
-            {
-                await Task.Delay(Poll, cancellation).ConfigureAwait(false);
-            }
-        }
-
-        return Stopwatch.GetElapsedTime(begin).TotalSeconds;
-    }
-
-    /// <summary>Requests, after which all their senders have the same nonce.</summary>
-    private sealed record Round(ImmutableArray<TestAccount> Senders, ImmutableArray<string> Requests, ulong NextNonce);
+    /// <summary>Each is new, so the trie grows with every transfer.</summary>
+    private static Address RandomRecipient() => new(RandomNumberGenerator.GetBytes(Address.Length));
 }

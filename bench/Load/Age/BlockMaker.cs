@@ -21,6 +21,7 @@ internal sealed class BlockMaker : IDisposable
     // A commit ends at this cost. A block counts 1, and one that creates accounts counts BulkCost.
     private const int CostPerCommit = 2000;
     private const int BulkCost = 25;
+    private const int FilledCost = 125;
 
     private readonly string _stateFolder;
     private readonly ChainSize _size;
@@ -55,6 +56,9 @@ internal sealed class BlockMaker : IDisposable
 
     internal BlockHeader Head { get; private set; }
 
+    /// <summary>Adds state without transactions, so that nobody can execute the blocks again; null for none.</summary>
+    internal IPostBlockRules? Filler { get; init; }
+
     /// <summary>The transaction that withdraws; zero before its block.</summary>
     internal Hash256 Withdrawal { get; private set; }
 
@@ -70,7 +74,7 @@ internal sealed class BlockMaker : IDisposable
         for (uint index = 0; index < chunks.Length; index++)
         {
             ImmutableArray<Hash256> transactions = MakeBlock(
-                _rules.ContextOf(Head, _hash, slot, index, producer, null),
+                _rules.ContextOf(Head, _hash, slot, index, producer, null) with { PostBlock = Filler },
                 index == 0 ? _inbox.Transactions(before, through) : []);
             bool isLast = index == chunks.Length - 1;
             chunks[index] = new ChunkHeader(slot, producer, index, isLast, inHash, Head, transactions).Hash;
@@ -148,7 +152,9 @@ internal sealed class BlockMaker : IDisposable
 
         (Head, _hash, _layer) = (block.Header, block.Hash, ((WorldStateLayer)block.State).Layer);
         _unstored.Add((new Block(Head, block.Transactions), block.Receipts));
-        _cost += context.Number >= _traffic.BulkStart && context.Number < _traffic.TailStart ? BulkCost : 1;
+        _cost += Filler is not null ? FilledCost
+            : context.Number >= _traffic.BulkStart && context.Number < _traffic.TailStart ? BulkCost
+            : 1;
         if (_cost >= CostPerCommit)
         {
             Commit();

@@ -133,7 +133,7 @@ internal sealed class ChainDrill(MadeChain chain, string folder, AnvilProcess an
     }
 
     /// <summary>Waits until the node builds blocks. After a pause, L1 first has to draw a committee.</summary>
-    private static async Task PreconfirmAsync(NodeProcess node, CancellationToken token)
+    internal static async Task PreconfirmAsync(NodeProcess node, CancellationToken token)
     {
         L1Client l2 = new(node.Rpc);
         Transaction transfer = ChainTraffic.User.Sign(new TransactionFields

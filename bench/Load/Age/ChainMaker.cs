@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Cloud.Execution.Building;
 using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
@@ -28,13 +29,17 @@ internal static class ChainMaker
         Accounts = ChainTraffic.Accounts,
     };
 
-    internal static async Task MakeAsync(MadeChain chain, ChainSize size, CancellationToken token)
+    internal static Task MakeAsync(MadeChain chain, ChainSize size, CancellationToken token) =>
+        MakeAsync(chain, size, Plan.Capacity, null, token);
+
+    internal static async Task MakeAsync(
+        MadeChain chain, ChainSize size, RollupCapacity capacity, IPostBlockRules? filler, CancellationToken token)
     {
-        RollupDeployment deployment = await DeployAsync(chain, size, token);
+        RollupDeployment deployment = await DeployAsync(chain, size, capacity, token);
         string replica = Path.Combine(chain.Data, ReplicaFolder.Name);
         List<CheckpointHeader> checkpoints = [];
         (BlockHeader Head, Hash256[] Hashes, Hash256 Withdrawal) end;
-        using (BlockMaker maker = new(replica, size, deployment.Genesis))
+        using (BlockMaker maker = new(replica, size, deployment.Genesis) { Filler = filler })
         {
             for (long reported = Stopwatch.GetTimestamp(); checkpoints.Count < size.Checkpoints;)
             {
@@ -80,7 +85,8 @@ internal static class ChainMaker
     }
 
     /// <summary>Deploys the real contracts on an anvil whose clock is before the chain's genesis.</summary>
-    private static async Task<RollupDeployment> DeployAsync(MadeChain chain, ChainSize size, CancellationToken token)
+    private static async Task<RollupDeployment> DeployAsync(
+        MadeChain chain, ChainSize size, RollupCapacity capacity, CancellationToken token)
     {
         TimeSpan age = (Plan.Slot * (size.Checkpoints + 2)) + AgedL1.Pause;
         long genesis = (TimeProvider.System.GetUtcNow() - age).ToUnixTimeSeconds();
@@ -91,7 +97,7 @@ internal static class ChainMaker
         RollupProvisioner provisioner = new(
             anvil.Client, AnvilProcess.ChainId, LocalL1.Rich, TimeSpan.FromMilliseconds(5), TimeProvider.System);
         ProvisioningOutcome outcome = await provisioner.DeployAsync(
-            Plan,
+            Plan with { Capacity = capacity },
             keys,
             DateTimeOffset.FromUnixTimeSeconds(genesis),
             (_, cancel) => anvil.AskAsync("evm_mine", [genesis], cancel),

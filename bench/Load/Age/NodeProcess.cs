@@ -24,14 +24,17 @@ internal sealed class NodeProcess : IAsyncDisposable
     /// <param name="l1">L1's address.</param>
     /// <param name="blobs">The store of blobs.</param>
     /// <param name="snapshots">The store of snapshots; empty for none.</param>
-    internal NodeProcess(string data, string l1, string blobs, string snapshots = "")
+    /// <param name="program">The program with its first arguments; null for this build's node.</param>
+    internal NodeProcess(string data, string l1, string blobs, string snapshots = "", Launch? program = null)
     {
         Address = Loopback.FreeAddress();
         _log = $"{data}.log";
         _http = new HttpClient { BaseAddress = new Uri(Address) };
         Rpc = new HttpJsonRpc(new Uri($"{Address}/rpc"), TimeSpan.FromMinutes(1), 64 << 20, TimeProvider.System);
-        Launch launch = Launch.Node("--data", data, "--l1", l1, "--blobs", blobs, "--listen", Address) with
+        program ??= Launch.Node();
+        Launch launch = program with
         {
+            Arguments = [.. program.Arguments, "--data", data, "--l1", l1, "--blobs", blobs, "--listen", Address],
             Log = _log,
             Variables = new() { ["PRECONF_L1_KEY"] = TestAccount.Of(0).PrivateKey, ["Silo__Snapshots"] = snapshots },
         };
@@ -39,6 +42,8 @@ internal sealed class NodeProcess : IAsyncDisposable
     }
 
     internal string Address { get; }
+
+    internal Process Process => _node.Process;
 
     internal HttpJsonRpc Rpc { get; }
 

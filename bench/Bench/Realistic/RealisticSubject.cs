@@ -1,0 +1,179 @@
+using System.ComponentModel;
+using Cloud.Harness;
+using Cloud.Load.Age;
+using Cloud.Replica.Chains;
+using Cloud.Settlement.Watching;
+using Cloud.Silo.Rollups;
+using Cloud.Testing.L1;
+
+namespace Cloud.Bench.Realistic;
+
+/// <summary>The highest rate of token transfers and swaps that a node holds on a large state, warm and cold.</summary>
+internal sealed class RealisticSubject : ISubject
+{
+    private const double LeastOverAnvil = 2;
+    private const double LeastColdShare = 0.6;
+    private const int WarmUpRate = 200;
+    private const int WarmUpSeconds = 60;
+    private const int MostOfAnvilHolder = 100;
+
+    public string Name => "realistic";
+
+    public string Summary => "token transfers and swaps on a large state, warm and cold, beside anvil; over an hour";
+
+    public async Task RunAsync(BenchRun bench, CancellationToken cancellation)
+    {
+        if (!Runs(bench, "warm") && !Runs(bench, "cold"))
+        {
+            throw new GoalMissedException("--cell takes warm or cold.");
+        }
+
+        DirectoryInfo folder = Directory.CreateTempSubdirectory("preconf-realistic-");
+        try
+        {
+            await RunAsync(bench, folder.FullName, cancellation);
+        }
+        finally
+        {
+            Array.ForEach(folder.GetDirectories(), static data => data.Delete(recursive: true));
+            Say($"the nodes' logs are in {folder.FullName}");
+        }
+    }
+
+    private static bool Runs(BenchRun bench, string cell) => cell.Contains(bench.Cell, StringComparison.Ordinal);
+
+    private static void Say(string what) => Console.Error.WriteLine($"== {what}");
+
+    private static async Task RunAsync(BenchRun bench, string folder, CancellationToken token)
+    {
+        RealisticOptions options = bench.Realistic;
+        double? peer = null;
+        if (Runs(bench, "warm") && options.Rate is null)
+        {
+            peer = await AnvilMarket.MeasureAsync(Math.Min(options.HoldSeconds, MostOfAnvilHolder), token);
+            bench.AddHigherIsBetter("anvil: small state, any latency", "tx/s", peer.Value);
+        }
+
+        Say($"making {options.Entries:N0} accounts and slots in {folder}");
+        Market market = new(((options.Entries - 1) / Market.EntriesOfHolder) + 1, token);
+        MadeChain chain = await new MarketChain(market).MakeAsync(folder, token);
+        long size = new FileInfo(Path.Combine(chain.Data, ReplicaFolder.FollowerName, "data.mdb")).Length;
+        bench.AddLowerIsBetter($"state of {options.Entries:N0} accounts and slots", "MiB", size >> 20);
+        string copy = Path.Combine(folder, "second");
+        foreach (string part in (string[])[ReplicaFolder.Name, StoredWatcher.FolderName])
+        {
+            MadeChain.Copy(Path.Combine(chain.Data, part), Path.Combine(copy, part));
+        }
+
+        RollupDeployment.Load(chain.Data)!.Save(copy);
+
+        // Making leaves much garbage, which would take memory from the page cache.
+        GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive);
+        Say("starting the node and its follower");
+        L1History history = chain.ReadHistory();
+        await using AnvilProcess anvil = await AgedL1.StartAsync(chain, history, token);
+        await using L1Proxy l1 = await L1Proxy.StartAsync(history, anvil.Address, token);
+        await using NodeProcess node = Start(chain.Data);
+        await node.ReadyAsync(history.End, token);
+        await using NodeProcess follower = Start(copy, "--follow", node.Address);
+        await ChainDrill.PreconfirmAsync(node, token);
+        await follower.ReadyAsync(history.End, token);
+
+        MarketLoad load = new(market, node.Rpc);
+        (Trial? warm, Trial? cold) = (null, null);
+        if (Runs(bench, "warm"))
+        {
+            foreach (MappedStore store in MappedStore.Of(follower.Process.Id, copy)
+                .Concat(MappedStore.Of(node.Process.Id, chain.Data)))
+            {
+                await using FileStream file = new(store.Path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
+                await file.CopyToAsync(Stream.Null, token);
+            }
+
+            warm = await MeasureAsync(bench, "warm", new Trials(node, follower, load, []), peer, token);
+        }
+
+        if (Runs(bench, "cold"))
+        {
+            MemoryLimit[] limits = [Limit("node", node, chain.Data), Limit("follower", follower, copy)];
+            string name = options.IsCacheOnly ? "cold cache" : "cold";
+            bench.AddLowerIsBetter($"{name}: limit of each process", "MiB", limits[0].Bytes >> 20);
+            cold = await MeasureAsync(bench, name, new Trials(node, follower, load, limits), warm?.Rate, token);
+        }
+
+        GoalMissedException.ThrowUnless(
+            (warm is not null || !Runs(bench, "warm"), "a rate that holds warm"),
+            (cold is not null || !Runs(bench, "cold"), "a rate that holds cold"),
+            (!(warm?.Rate < LeastOverAnvil * peer), $"warm, {LeastOverAnvil} times anvil's rate"),
+            (!(cold?.Rate < LeastColdShare * warm?.Rate), $"cold, {LeastColdShare:P0} of the warm rate"));
+
+        NodeProcess Start(string data, params string[] role) =>
+            new(data, l1.Address, $"{data}-blobs", program: new Launch("dotnet", [bench.Node, .. role]));
+
+        MemoryLimit Limit(string name, NodeProcess process, string data)
+        {
+            MemoryLimit limit = new(process.Process.Id, data, size / 4, options.IsCacheOnly);
+            if (FindObstacle(limit) is { } obstacle)
+            {
+                throw new GoalMissedException(
+                    $"There is no cold figure: the {name} cannot be held to {limit.Bytes >> 20} MiB. {obstacle}.");
+            }
+
+            return limit;
+        }
+    }
+
+    private static string? FindObstacle(MemoryLimit limit)
+    {
+        try
+        {
+            // Pages that are being written stay, so it may take some rounds.
+            return limit.OwnBytes > limit.Bytes
+                ? $"It takes {limit.OwnBytes >> 20} MiB without its files. Use a larger --state, or --cache-only"
+                : Enumerable.Range(0, 20).Any(_ => limit.Enforce() <= 1) ? null
+                : "Linux keeps its pages. Let TMPDIR name a folder on a disk";
+        }
+        catch (Win32Exception refusal)
+        {
+            return $"Linux refuses {refusal.Message}";
+        }
+    }
+
+    private static async Task<Trial?> MeasureAsync(
+        BenchRun bench, string name, Trials trials, double? peer, CancellationToken token)
+    {
+        (_, int hold, int? only, _) = bench.Realistic;
+        Trial? last = null;
+        _ = await trials.RunAsync(only ?? WarmUpRate, Math.Min(hold, WarmUpSeconds), endsAtMiss: false, token);
+        if ((only is { } given ? await TryAsync(given, hold) : await RateSearch.FindAsync(hold, TryAsync))
+            is not { Miss: null } best)
+        {
+            return null;
+        }
+
+        bench.AddHigherIsBetter($"{name}: rate that holds for {hold} s", "tx/s", best.Rate, only is null ? peer : null);
+        bench.AddLowerIsBetter($"{name}: receipt, p50", "ms", best.P50);
+        bench.AddLowerIsBetter($"{name}: receipt, p99", "ms", best.P99);
+        bench.AddLowerIsBetter($"{name}: major page faults of the node", "each", best.Faults);
+        bench.AddLowerIsBetter($"{name}: heap of the node", "MiB", best.HeapMiB);
+        if (best.Memory is var (mean, peak))
+        {
+            bench.AddLowerIsBetter($"{name}: memory, mean", "% of the limit", 100 * mean);
+            bench.AddLowerIsBetter($"{name}: memory, peak", "% of the limit", 100 * peak);
+        }
+
+        return best;
+
+        async Task<Trial> TryAsync(int rate, int seconds)
+        {
+            if (last?.Miss is not null)
+            {
+                await trials.DrainAsync(token);
+            }
+
+            last = await trials.RunAsync(rate, seconds, endsAtMiss: only is null, token);
+            Say($"{name}, {seconds} s at {last}");
+            return last;
+        }
+    }
+}
