@@ -1,4 +1,5 @@
 using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Transactions;
 
 namespace Cloud.Execution.Pool;
 
@@ -51,6 +52,18 @@ public sealed partial class TransactionPool
             }
 
             return false;
+        }
+    }
+
+    /// <summary>Whether a transaction waits only for the builder, as all of its sender's before it do.</summary>
+    internal bool IsAboutToPay(Transaction transaction)
+    {
+        lock (_gate)
+        {
+            return _byHash.TryGetValue(transaction.Hash, out PoolEntry? entry)
+                && entry.Status is PoolStatus.Pending
+                && _chains[entry.Sender].Entries.TakeWhile(one => one.Nonce <= entry.Nonce)
+                    .All(one => one.Conditions is null && one.Transaction.MaxFeePerGas >= _head.BaseFeePerGas);
         }
     }
 }

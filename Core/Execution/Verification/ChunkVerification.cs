@@ -246,6 +246,8 @@ public sealed class ChunkVerification : IDisposable
     {
         Address?[] senders = new Address?[transactions.Length];
         _senders.Recover(transactions, senders, _maxThreads, cancellationToken);
+        VerifiedChunk? before = Verified;
+        _verifier.Prefetcher?.Offer(transactions, senders, _ => !_isDisposed && ReferenceEquals(Verified, before));
         for (int i = 0; i < transactions.Length; i++)
         {
             cancellationToken.ThrowIfCancellationRequested();

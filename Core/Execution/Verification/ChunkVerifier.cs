@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Cloud.Execution.Building;
 using Cloud.Execution.Pool;
+using Cloud.Execution.Prefetching;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
 
@@ -16,6 +17,9 @@ public sealed class ChunkVerifier(SenderCache senders, TimeProvider time, int ma
 
     /// <summary>How many verifications are open: each holds a fork of its parent's state.</summary>
     public int OpenCount => Volatile.Read(ref _open);
+
+    /// <summary>Reads ahead of each execution; null for nobody.</summary>
+    internal Prefetcher? Prefetcher { get; init; }
 
     /// <summary>Verifies a whole chunk.</summary>
     /// <param name="request">The chunk.</param>

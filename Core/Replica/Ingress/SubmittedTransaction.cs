@@ -53,6 +53,11 @@ internal sealed class SubmittedTransaction(
             }
         }
 
+        if (_added is not null)
+        {
+            ingress.Prefetcher?.Offer(_added);
+        }
+
         if (!turns.TryEnqueue(this, isBounded: true, isUrgent: isOwn && _added is not null))
         {
             Forget();

@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using Cloud.Execution.Inclusion;
 using Cloud.Execution.Pool;
+using Cloud.Execution.Prefetching;
 using Cloud.Execution.Processing;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Crypto;
@@ -28,6 +29,9 @@ internal sealed class TransactionIngress(
     ConditionChecks checks,
     RunAheadGuard? runAhead)
 {
+    /// <summary>Reads ahead for what the mempool takes; null for nobody.</summary>
+    internal Prefetcher? Prefetcher { get; init; }
+
     /// <summary>Submits a transaction of a client or of another node. Thread-safe.</summary>
     /// <returns>Completes when the transaction is in the journal or rejected.</returns>
     internal async Task<SubmitOutcome> SubmitAsync(

@@ -1,4 +1,5 @@
 using Cloud.Execution.Pool;
+using Cloud.Execution.Prefetching;
 using Cloud.Execution.Verification;
 using Cloud.Protocol.Deposits;
 using Cloud.Protocol.Proposing;
@@ -35,6 +36,7 @@ public sealed partial class ReplicaNode
     private readonly CurrentView _view;
     private readonly TransactionReports _reports;
     private readonly FeedPulls _pulls;
+    private readonly Prefetcher? _prefetcher;
     private readonly ChunkVerifier _verifier;
     private readonly ChunkVerdicts _verdicts;
     private readonly SecondExecutions _second;
@@ -76,7 +78,6 @@ public sealed partial class ReplicaNode
         _work = services.Work ?? new ThreadPoolWorkRunner();
         Senders = services.Senders ?? new SenderCache();
         Rules = new BlockRules(genesis, consensus) { Governance = services.Governance };
-        _verifier = new ChunkVerifier(Senders, time, _work.MaxThreads);
 
         // Journal and turns.
         TransactionStatuses statuses = new(options.Statuses);
@@ -97,6 +98,19 @@ public sealed partial class ReplicaNode
             Order = Batches,
             FindTerms = terms.Find,
         };
+        _evmFaults = new EvmFaults(services.Alarms);
+
+        // It has threads of its own, which a simulation must not have.
+        if (_work is ThreadPoolWorkRunner && storage is DiskChainStorage disk)
+        {
+            _prefetcher = new Prefetcher(
+                Pool,
+                new PrefetchBudget(time, static () => ResourceUse.OfProcess().MajorFaults),
+                new Rehearsal(disk.World, Pool, genesis.Chain.ChainId, time).Run,
+                _evmFaults.ReportPrefetch);
+        }
+
+        _verifier = new ChunkVerifier(Senders, time, _work.MaxThreads) { Prefetcher = _prefetcher };
         PoolFollower poolFollower = new(Pool, genesis, Rules, timetable, _journal, _turns, terms);
         RunAheadRule? runAhead =
             genesis.Backlog is { } bounds && options.Chain.Late is not null ? new(bounds, consensus) : null;
@@ -121,7 +135,6 @@ public sealed partial class ReplicaNode
         // Settling. Compaction keeps the flashblocks that this node may have signed.
         Fees.Terms = () => services.Governance?.State?.Treasury?.Terms ?? FeeTerms.Default;
         _fees = new ProposerFees(Rules, timetable.ChunksPerSlot, Fees, _view);
-        _evmFaults = new EvmFaults(services.Alarms);
         if (Batches is not null)
         {
             Lists = new AcceptedLists(Batches, genesis.Chain.ChainId, Senders);
@@ -163,7 +176,10 @@ public sealed partial class ReplicaNode
         ConditionChecks conditions =
             new(Pool, _view, Rules, consensus, _reviewLane, _evmFaults, options.MaxTransactionGas, time);
         _ingress = new TransactionIngress(
-            Pool, intake, _turns, _journal, statuses, _histories, terms, _view, conditions, RunAhead);
+            Pool, intake, _turns, _journal, statuses, _histories, terms, _view, conditions, RunAhead)
+        {
+            Prefetcher = _prefetcher,
+        };
         _storedBatches = Batches is { } store
             ? new StoredBatches(store, Lists!, _order!, genesis.Batches!, timetable, _journal, statuses, _tree)
             : null;

@@ -420,6 +420,7 @@ public sealed partial class ReplicaNode : IBuildingReplica, IVotingReplica, IImp
     public async ValueTask DisposeAsync()
     {
         _turns.Stop(null);
+        _prefetcher?.Dispose();
 
         // Nothing may read the files after they are closed; what still runs ends within a flashblock.
         while ((_ownStorage is not null || _ownJournal is not null)

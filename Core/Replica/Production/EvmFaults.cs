@@ -28,4 +28,10 @@ internal sealed class EvmFaults(AlarmRegistry? alarms)
             + $"on transaction {transaction.Hash}, which was left out of the block.";
         alarms?.Raise(EvmException, cause, exception: exception);
     }
+
+    /// <summary>Raises the alarm for an exception that no block has met.</summary>
+    public void ReportPrefetch(Transaction transaction, Exception exception) => alarms?.Raise(
+        EvmException,
+        $"The EVM threw {exception.GetType().Name} while it read ahead for transaction {transaction.Hash}.",
+        exception: exception);
 }

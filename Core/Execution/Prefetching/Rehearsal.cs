@@ -1,0 +1,67 @@
+using Cloud.Execution.Evm;
+using Cloud.Execution.Journal;
+using Cloud.Execution.Pool;
+using Cloud.Execution.Processing;
+using Cloud.Execution.State;
+using Cloud.Execution.State.Tries;
+using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Transactions;
+
+namespace Cloud.Execution.Prefetching;
+
+/// <summary>Runs a transaction for the pages that this brings into the page cache, and keeps nothing.</summary>
+/// <remarks>Its block and state are only near the real ones. Thread-safe.</remarks>
+internal sealed class Rehearsal(WorldState world, TransactionPool pool, ulong chainId, TimeProvider time) : IBlockHashes
+{
+    public Hash256 GetBlockHash(ulong number) => default;
+
+    /// <summary>Reads what the transaction reads, and the trie nodes above what it writes.</summary>
+    internal void Run(BlockExecution runner, Transaction transaction, Address sender)
+    {
+        PoolHead head = pool.Head;
+        BlockContext block = new()
+        {
+            ChainId = chainId,
+            Number = head.Number + 1,
+            Timestamp = (ulong)time.GetUtcNow().ToUnixTimeSeconds(),
+            Coinbase = sender,
+            GasLimit = head.GasLimit,
+            BaseFee = head.BaseFeePerGas,
+            BlockHashes = this,
+        };
+        runner.Open(head.State, ForkRules.Of(head.Fork), block);
+        ulong gas = Math.Min(transaction.GasLimit, PrefetchBudget.MostGas);
+        _ = runner.Simulate(transaction.Fields with { GasLimit = gas, MaxFeePerGas = default }, in sender, keep: true);
+        StateChanges changes = runner.TakeChanges();
+
+        // An idle reader must not keep a fork alive.
+        runner.Open(EmptyState.Instance, runner.Rules, block);
+        using DiskSnapshot disk = new(world.Disk);
+        foreach ((Address address, AccountChange change) in changes.Accounts)
+        {
+            Hash256 account = StateKeys.OfAddress(in address);
+            Descend(disk, null, in account);
+            foreach ((UInt256 slot, _) in change.Storage ?? [])
+            {
+                Descend(disk, account, StateKeys.OfSlot(in slot));
+            }
+        }
+    }
+
+    /// <summary>Loads the branches on the way to a key. Its leaf is the record that the execution has read.</summary>
+    private static void Descend(DiskSnapshot disk, Hash256? owner, in Hash256 key)
+    {
+        NibblePath path = default;
+        while (disk.LoadBranch(owner, in path) is { } branch && TrieProver.Reaches(in key, branch, path.Length))
+        {
+            path = path.Append(branch.Prefix);
+            int nibble = NibblePath.NibbleAt(in key, path.Length);
+            if (branch.Child(nibble).Kind != TrieSlotKind.Branch)
+            {
+                return;
+            }
+
+            path = path.Append(nibble);
+        }
+    }
+}
