@@ -55,7 +55,6 @@ internal static class Node
         {
             Secp256k1.EnsureLoaded();
             Kzg.EnsureLoaded();
-            NativeLibraries.LoadForPrecompiles();
             if (Preflight.ReadPassword(options, out string? password) is { } unreadable)
             {
                 return Fail(unreadable.What, unreadable.Remedy);
@@ -63,6 +62,8 @@ internal static class Node
 
             if (options.Rollups is { } rollups)
             {
+                // A fleet would report this for each rollup, and go on.
+                NativeLibraries.LoadForPrecompiles();
                 await FleetRun.RunAsync(rollups, options.Listen, OptionsOf(options) with { KeyPassword = password }, stopped.Token).ConfigureAwait(false);
                 return Done;
             }

@@ -112,7 +112,7 @@ internal sealed class BacklogDrain(Terminal terminal, GatewayClient gateway, Pay
                 return ExitCode.Unusable;
             }
 
-            _poster = new(new ContractCaller(sender, client, rollup), payer.Key, publication.Checkpoint.Lock.Context);
+            _poster = new(new ContractCaller(sender, client, rollup), payer.Key);
         }
 
         CheckpointHeader header = publication.Checkpoint.Header;

@@ -59,7 +59,7 @@ internal sealed record RollupOnL1(Chain L1, ulong L1ChainId, Address Address, De
 
     /// <summary>Whether an address is reserved, and neither the version nor block 0 shows a contract there.</summary>
     public bool MayBeVacant(Address address) => ReservedAddresses.All.Contains(address)
-        && !(address == Withdrawal.MessagePasser && Portal is not null)
+        && !(address == Withdrawal.MessagePasser && Deployed.Rules.HasPortal)
         && !(address == FeeRules.VaultAddress && Deployed.Rules.IsGoverned)
         && !GenesisAccounts.Any(account => account.Address == address
             && !account.Code.IsEmpty && account.Code != ReservedAddresses.RevertingCode);

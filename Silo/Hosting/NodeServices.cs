@@ -63,7 +63,7 @@ internal sealed class NodeServices(NodeParts node, NodeRole role, SiloOptions si
             node.Clock,
             node.Publisher?.Queue,
             node.Blobs,
-            needsData: node.Deployment.Rules.LocksNameBlobs));
+            node.Deployment.Rules));
         services.AddSingleton<ILatePublications>(static services => services.GetRequiredService<ReplicaLocks>());
         services.AddSingleton<ICertificateSource, TallyCertificates>();
         node.Posting.AddPackerTo(services);

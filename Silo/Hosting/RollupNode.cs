@@ -131,16 +131,14 @@ public sealed class RollupNode : IAsyncDisposable
                 RequiresJournal = true,
                 Pool = new PoolOptions { MaxBacklog = RollupCapacity.BacklogOf(genesis) },
                 Feed = role.Feed,
-                ForcedAfter = genesis.Backlog is null && deployment.Portal is not null && !options.StartsWithoutL1
+                ForcedAfter = genesis.Backlog is null && deployment.Rules.HasPortal && !options.StartsWithoutL1
                     ? await new L1Check(client).ForcedAfterAsync(genesis.Rollup).ConfigureAwait(false)
                     : null,
-
-                // Contracts of version 1, which have no portal, take nothing late.
                 Chain = new ReplicaOptions().Chain with
                 {
-                    Late = deployment.Portal is null
-                        ? null
-                        : new LateInclusion(genesis.Committee.SlotsPerEpoch, deployment.ProofWindow),
+                    Late = deployment.Rules.TakesLocks
+                        ? new LateInclusion(genesis.Committee.SlotsPerEpoch, deployment.ProofWindow)
+                        : null,
                     MendsData = deployment.Rules.MendsData,
                 },
             },

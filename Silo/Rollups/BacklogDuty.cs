@@ -76,7 +76,7 @@ internal sealed partial class BacklogDuty(
                 counts.Batches.Add(1, Outcome(nameof(failed)));
                 break;
             case BacklogStep.Delayed delayed:
-                LogDelayed(delayed.Slot, delayed.Reason, delayed.Wait);
+                LogDelayed(delayed.Slot, delayed.Reason.TrimEnd('.'), delayed.Wait);
                 counts.Late.Add(1, Outcome(nameof(delayed)));
                 break;
             default:

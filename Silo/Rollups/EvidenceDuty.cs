@@ -59,7 +59,7 @@ internal sealed partial class EvidenceDuty
                 LogPunished(punished.Offender, punished.Amount, punished.Position.ToString(), punished.Transaction);
                 break;
             case EvidenceStep.Delayed delayed:
-                LogDelayed(delayed.Position.ToString(), delayed.Offender, delayed.Reason, delayed.Wait);
+                LogDelayed(delayed.Position.ToString(), delayed.Offender, delayed.Reason.TrimEnd('.'), delayed.Wait);
                 break;
             case EvidenceStep.Useless useless:
                 LogUseless(useless.Position.ToString(), useless.Offender, useless.Reason);

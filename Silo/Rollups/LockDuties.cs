@@ -1,5 +1,4 @@
 using System.Diagnostics.Metrics;
-using Cloud.Protocol.Locks;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Alarms;
 using Cloud.Settlement.LatePublishing;
@@ -9,12 +8,11 @@ using Microsoft.Extensions.Logging;
 
 namespace Cloud.Silo.Rollups;
 
-/// <summary>What somebody has to do on L1 for locked checkpoints that do not come: post them, call for them, and make those pay who withhold them.</summary>
+/// <summary>Repairs wrong checkpoints, posts or calls for missing ones, and slashes for withholding.</summary>
 /// <remarks>From contract version 3 on a member posts them by <see cref="BacklogDuty"/>, not from here.</remarks>
 internal sealed partial class LockDuties(
     LatePublisher? publisher,
     CheckpointRepairer repairer,
-    CheckpointMender? mender,
     WithholdingSender? withholding,
     ReplicaLocks locks,
     CallRule? calls,
@@ -46,9 +44,8 @@ internal sealed partial class LockDuties(
     {
         string? cause = await FindUnansweredCallAsync(view, cancellationToken).ConfigureAwait(false);
         alarms.Update(CalledCheckpointMissing, cause);
-        Task<LateStep?> step = await locks.FindDamagedAsync(view.State).ConfigureAwait(false)
-            is var (wrong, locked, lacksData)
-            ? RepairAsync(view, wrong, locked, lacksData ? mender : null, cancellationToken)
+        Task<LateStep?> step = await locks.FindDamagedAsync(view.State).ConfigureAwait(false) is { } damage
+            ? repairer.TickAsync(view, damage, cancellationToken)
             : publisher?.TickAsync(view, locks, cancellationToken) ?? Task.FromResult<LateStep?>(null);
         switch (await step.ConfigureAwait(false))
         {
@@ -59,7 +56,7 @@ internal sealed partial class LockDuties(
                 // The view still lacks the checkpoint, and would show a reason to call for it.
                 return;
             case LateStep.Delayed delayed:
-                LogDelayed(delayed.Slot, delayed.Reason, delayed.Wait);
+                LogDelayed(delayed.Slot, delayed.Reason.TrimEnd('.'), delayed.Wait);
                 Count(nameof(delayed));
                 break;
             default:
@@ -81,29 +78,12 @@ internal sealed partial class LockDuties(
                 Count(nameof(useless));
                 break;
             case WithholdingStep.Delayed delayed:
-                LogDelayed(delayed.Slot, delayed.Reason, delayed.Wait);
+                LogDelayed(delayed.Slot, delayed.Reason.TrimEnd('.'), delayed.Wait);
                 Count(nameof(delayed));
                 break;
             default:
                 break;
         }
-    }
-
-    /// <summary>A rival replaces L1's tip without the provers, so that is tried before it is dropped.</summary>
-    private async Task<LateStep?> RepairAsync(
-        WatcherView view,
-        PostedCheckpoint wrong,
-        LockCertificate locked,
-        CheckpointMender? mends,
-        CancellationToken token)
-    {
-        bool isRival = locked.Checkpoint.Hash != wrong.Record.PayloadHash;
-        LateStep? replaced = wrong == view.State.Pending && (mends is null || isRival)
-            ? await repairer.TickAsync(view, locked, locks, token).ConfigureAwait(false)
-            : null;
-        return mends is null || replaced is LateStep.Posted
-            ? replaced
-            : await mends.TickAsync(view, wrong, locked, locks, token).ConfigureAwait(false) ?? replaced;
     }
 
     private async Task<string?> FindUnansweredCallAsync(WatcherView view, CancellationToken cancellationToken) =>

@@ -154,10 +154,9 @@ internal sealed class NodeDuties(NodeParts node, SiloOptions silo, IL1Signer kee
         services.GetRequiredService<IMeterFactory>(),
         services.GetRequiredService<ILogger<L1Duties>>());
 
-    /// <summary>Contracts of version 1, which have no portal, know no locks.</summary>
     private LockDuties? OpenLockDuties(IServiceProvider services, LatePublisherOptions options, bool postsLate)
     {
-        if (node.Deployment.Portal is null)
+        if (!node.Deployment.Rules.TakesLocks)
         {
             return null;
         }
@@ -166,7 +165,10 @@ internal sealed class NodeDuties(NodeParts node, SiloOptions silo, IL1Signer kee
         IL1Signer key = _senders.Key;
         ReplicaLocks locks = services.GetRequiredService<ReplicaLocks>();
         ContractCaller payer = new(_senders.LatePublisher, node.Client, genesis.Rollup);
-        LockedCheckpointPoster poster = new(payer, key, genesis.Context);
+        LockedCheckpointPoster poster = new(payer, key)
+        {
+            Validators = (late, blobs, token) => locks.SignAsync(node.Keys.Known, late, blobs, token),
+        };
         WithholdingSender withholding = new(
             new ContractCaller(_senders.KeeperUpTo(EvidenceCeiling), node.Client, genesis.Rollup),
             node.Clock,
@@ -179,12 +181,7 @@ internal sealed class NodeDuties(NodeParts node, SiloOptions silo, IL1Signer kee
         };
         return new LockDuties(
             postsLate ? new LatePublisher(poster, options, node.Time) : null,
-            new CheckpointRepairer(
-                poster,
-                (late, blobs, token) => locks.SignAsync(node.Keys.Known, late, blobs, token),
-                options,
-                node.Time),
-            node.Deployment.Rules.MendsData ? new CheckpointMender(payer, options, node.Time) : null,
+            new CheckpointRepairer(poster, payer, locks, options, node.Time),
             silo.EvidenceMaxGwei == 0 ? null : withholding,
             locks,
             node.Calls,

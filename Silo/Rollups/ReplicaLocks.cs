@@ -9,6 +9,8 @@ using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Node;
 using Cloud.Settlement.BlobStores;
+using Cloud.Settlement.Contracts;
+using Cloud.Settlement.Keys;
 using Cloud.Settlement.LatePublishing;
 using Cloud.Settlement.Publishing;
 using Cloud.Settlement.Rollups;
@@ -23,7 +25,7 @@ namespace Cloud.Silo.Rollups;
 /// <param name="clock">The contract's time.</param>
 /// <param name="queue">What is on its way to L1 with its proposer's signature; null where nobody publishes here.</param>
 /// <param name="blobs">Has the blobs that the local validators have voted for.</param>
-/// <param name="needsData">Whether the contract accepts only locks that name their blobs.</param>
+/// <param name="rules">What the contract allows.</param>
 internal sealed class ReplicaLocks(
     ReplicaNode replica,
     RollupGrains grains,
@@ -31,7 +33,7 @@ internal sealed class ReplicaLocks(
     RollupClock clock,
     PublicationQueue? queue,
     BlobArchive blobs,
-    bool needsData) : ILockedCheckpoints, ILatePublications
+    ContractRules rules) : ILockedCheckpoints, ILatePublications
 {
     private volatile LockedCheckpoint? _last;
 
@@ -90,7 +92,7 @@ internal sealed class ReplicaLocks(
             && await l1.PackAsync(new CheckpointPublication(header, certificate, chunks, DateTimeOffset.MinValue, DateTimeOffset.MaxValue), cancellationToken).ConfigureAwait(false)
                 is PackingOutcome.Packed packed
             && (named is null || named.VersionedHashes.SequenceEqual(packed.VersionedHashes))
-            && (named is null && needsData
+            && (named is null && rules.LocksNameBlobs
                 ? await NameBlobsAsync(locked, tally!.Proposal, new(packed.VersionedHashes), cancellationToken)
                     .ConfigureAwait(false)
                 : locked) is { } complete
@@ -105,8 +107,7 @@ internal sealed class ReplicaLocks(
 
     /// <summary>The first checkpoint on L1 that the replica skips, and the lock that belongs in its place.</summary>
     /// <returns>Null for none. Bad attestations below the tip, or under a rival, are for <c>invalidate</c>.</returns>
-    internal async Task<(PostedCheckpoint Wrong, LockCertificate Locked, bool LacksData)?> FindDamagedAsync(
-        RollupState state)
+    internal async Task<Damage?> FindDamagedAsync(RollupState state)
     {
         // A lock on top of the tip is the usual case. Only other ones are worth a turn of the replica.
         if (replica.View.Locks is not [var next, ..] || next.Checkpoint.Parent == state.Pending.Record.PayloadHash
@@ -119,11 +120,11 @@ internal sealed class ReplicaLocks(
         bool belongs = next.Checkpoint.Hash == wrong.Record.PayloadHash
             ? wrong == state.Pending || !seen.CanBeInvalidated
             : next.Data is not null && !seen.CanBeInvalidated;
-        return belongs ? (wrong, next, !seen.CanBeInvalidated) : null;
+        return belongs ? new Damage(wrong, next, rules.MendsData && !seen.CanBeInvalidated) : null;
     }
 
     /// <summary>Has a local member of the checkpoint's committee sign, through its slashing protection.</summary>
-    internal async Task<Signature?> SignAsync(
+    internal async Task<SigningOutcome> SignAsync(
         IEnumerable<Address> local, LatePublication publication, Hash256 blobsHash, CancellationToken cancellationToken)
     {
         CheckpointHeader header = publication.Checkpoint.Header;
@@ -133,11 +134,11 @@ internal sealed class ReplicaLocks(
                 .WaitAsync(cancellationToken).ConfigureAwait(false);
             if (Signature.Decode(reply.Signature, out Signature signature) == SignatureFault.None)
             {
-                return signature;
+                return new SigningOutcome.Signed(signature);
             }
         }
 
-        return null;
+        return new SigningOutcome.Failed("no member of its committee signs here", IsTransient: true);
     }
 
     /// <summary>The lock that builds on L1's tip, once the replica has accepted the tip's blobs.</summary>

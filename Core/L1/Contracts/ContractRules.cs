@@ -7,6 +7,9 @@ public readonly record struct ContractRules(ulong Version)
     /// <summary>Whether a locked checkpoint is accepted after its inclusion window.</summary>
     public bool TakesLocks => Version >= 2;
 
+    /// <summary>Whether the rollup has a portal, with withdrawals and forced transactions.</summary>
+    internal bool HasPortal => Version >= 2;
+
     /// <summary>Whether a lock names its blobs, so that anybody may post it, also in a batch.</summary>
     public bool LocksNameBlobs => Version >= 3;
 

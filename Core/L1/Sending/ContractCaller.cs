@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Contracts;
 using Cloud.Settlement.L1;
@@ -34,21 +35,24 @@ public sealed class ContractCaller(L1Sender sender, IL1Client client, Address co
     /// <summary>Simulates a call on the newest block, which costs nothing.</summary>
     /// <returns>Why it would not be mined; null where the contract takes it.</returns>
     internal async Task<ContractCallOutcome?> FindObstacleAsync(
-        Bytes data, BlobSidecar? sidecar, CancellationToken cancellationToken)
+        Bytes data, ImmutableArray<Hash256> blobs, CancellationToken token)
     {
-        L1Call call = new L1Request(contract, data) { Sidecar = sidecar }.ToCall(sender.Address);
-        L1Result<CallOutcome> result = await client.CallAsync(call, BlockTag.Latest, cancellationToken).ConfigureAwait(false);
-        return !result.TryGet(out CallOutcome? outcome, out L1Failure? failure) ? new ContractCallOutcome.Delayed(failure.Message)
-            : outcome is CallOutcome.Reverted reverted ? Refusal(reverted.Data, reverted.Message)
-            : null;
+        L1Call call = new(contract, data, sender.Address, default, blobs);
+        return ObstacleOf(await client.CallAsync(call, BlockTag.Latest, token).ConfigureAwait(false), artifact);
     }
+
+    /// <summary>Why a simulated call would not be mined; null where the contract takes it.</summary>
+    internal static ContractCallOutcome? ObstacleOf(L1Result<CallOutcome> result, ContractArtifact? artifact = null) =>
+        !result.TryGet(out CallOutcome? outcome, out L1Failure? failure) ? new ContractCallOutcome.Delayed(failure.Message)
+        : outcome is CallOutcome.Reverted reverted ? Refusal(reverted.Data, reverted.Message, artifact)
+        : null;
 
     /// <summary>Finds the gas of a call on the newest block, or why it would not be mined.</summary>
     internal async Task<(ulong Gas, ContractCallOutcome? Obstacle)> EstimateAsync(
         Bytes data, CancellationToken cancellationToken)
     {
         L1Call call = new L1Request(contract, data).ToCall(sender.Address);
-        return await FindObstacleAsync(data, null, cancellationToken).ConfigureAwait(false) is { } obstacle
+        return await FindObstacleAsync(data, [], cancellationToken).ConfigureAwait(false) is { } obstacle
             ? (0, obstacle)
             : (await client.EstimateGasAsync(call, cancellationToken).ConfigureAwait(false))
                 .TryGet(out ulong gas, out L1Failure? failure)
@@ -57,7 +61,8 @@ public sealed class ContractCaller(L1Sender sender, IL1Client client, Address co
     }
 
     private async Task<ContractCallOutcome> SendAsync(L1Request request, CancellationToken cancellationToken) =>
-        await FindObstacleAsync(request.Data, request.Sidecar, cancellationToken).ConfigureAwait(false)
+        await FindObstacleAsync(request.Data, request.Sidecar?.VersionedHashes ?? [], cancellationToken)
+            .ConfigureAwait(false)
         ?? await sender.SendAsync(request, cancellationToken).ConfigureAwait(false) switch
         {
             SenderOutcome.Mined mined => (ContractCallOutcome)new ContractCallOutcome.Mined(mined.Receipt),
@@ -67,7 +72,7 @@ public sealed class ContractCaller(L1Sender sender, IL1Client client, Address co
             _ => throw new InvalidOperationException("An outcome of an unknown kind."),
         };
 
-    private ContractCallOutcome.Refused Refusal(Bytes data, string message)
+    private static ContractCallOutcome.Refused Refusal(Bytes data, string message, ContractArtifact? artifact)
     {
         ContractError? error = (artifact ?? ContractArtifact.Rollup).Explain(data)
             ?? (artifact is null ? ContractArtifact.RollupVersion2.Explain(data) : null);

@@ -159,13 +159,8 @@ public sealed class BacklogPoster(
             return true;
         }
 
-        if (draft is PostingDraft.Unchecked { Reason: var outage })
-        {
-            return Delay(outage);
-        }
-
-        string reason = ((PostingDraft.Failed)draft).Reason;
-        if (count == 1 || ++_failedBatches < BatchAttempts)
+        (string reason, bool isOutage) = (PostingDraft.Failed)draft;
+        if (isOutage || count == 1 || ++_failedBatches < BatchAttempts)
         {
             return Delay(reason);
         }

@@ -1,5 +1,4 @@
 using Cloud.Protocol.Locks;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Contracts;
 using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Watching;
@@ -7,67 +6,83 @@ using Cloud.Settlement.Work;
 
 namespace Cloud.Settlement.LatePublishing;
 
-/// <summary>Puts a locked checkpoint in the place of L1's tip, which has wrong blobs. Not thread-safe.</summary>
-/// <remarks>
-/// The contract allows it only while the checkpoint is the tip. Version 3 takes the blobs that the lock names from any
-/// key. Version 2 wants a key without stake to have signed the wrong blobs, and a validator to sign the right ones. In
-/// other cases it refuses the simulation, and the checkpoint stays until the prune.
-/// </remarks>
-/// <param name="poster">Pays.</param>
-/// <param name="validators">Signs with a validator's key, for version 2.</param>
-/// <param name="options">The contract's time and the attempts.</param>
+/// <summary>Has a checkpoint with wrong blobs replaced, mended or dropped. Not thread-safe.</summary>
+/// <remarks>Before contract version 4 only L1's tip can be repaired. Any other stays until the prune.</remarks>
+/// <param name="poster">Sends what has blobs.</param>
+/// <param name="caller">Sends a drop, which has none.</param>
+/// <param name="locks">Has the data.</param>
+/// <param name="options">The contract's time, this process's turns and the attempts.</param>
 /// <param name="time">The clock.</param>
-public sealed class CheckpointRepairer(
-    LockedCheckpointPoster poster, PublicationSigner validators, LatePublisherOptions options, TimeProvider time)
+internal sealed class CheckpointRepairer(
+    LockedCheckpointPoster poster,
+    ContractCaller caller,
+    ILockedCheckpoints locks,
+    LatePublisherOptions options,
+    TimeProvider time)
 {
-    private Retries _retries = new(options.FirstRetry, options.LongestRetry, time);
-    private Hash256 _damagedBy;
-    private ulong _minedIn;
+    // L1 takes any number of mends. One that has not helped after so many L1 blocks may have been reorganised away.
+    // The wait doubles, because the cause can also be that this node does not read L1.
+    private const ulong FirstWait = 16;
 
-    /// <summary>Replaces the tip, if an attempt is due.</summary>
+    // Under an hour on Ethereum: at most 30 blobs a day are paid in vain, and the chain never waits longer for a mend.
+    private const ulong LongestWait = 256;
+
+    private static readonly ContractCallOutcome NoData = new ContractCallOutcome.Delayed("its data is not here");
+
+    private Retries _retries = new(options.FirstRetry, options.LongestRetry, time);
+    private PostedCheckpoint? _wrong;
+    private ulong _minedIn;
+    private ulong _againFrom;
+    private ulong _wait;
+
+    /// <summary>Sends a repair and waits for it, if an attempt is due.</summary>
     /// <param name="view">L1 as a watcher saw it last.</param>
-    /// <param name="damaged">The lock of the checkpoint that belongs in the tip's place.</param>
-    /// <param name="locks">Has its data.</param>
-    /// <param name="cancellationToken">Ends the wait.</param>
-    /// <returns>What became of it; null if that place is not the tip's, or nothing was due.</returns>
-    public async Task<LateStep?> TickAsync(
-        WatcherView view,
-        LockCertificate damaged,
-        ILockedCheckpoints locks,
-        CancellationToken cancellationToken = default)
+    /// <param name="damage">What is wrong in that view.</param>
+    /// <param name="token">Ends the wait.</param>
+    /// <returns>Null if nothing was due.</returns>
+    public async Task<LateStep?> TickAsync(WatcherView view, Damage damage, CancellationToken token)
     {
-        ArgumentNullException.ThrowIfNull(view);
-        ArgumentNullException.ThrowIfNull(damaged);
-        ArgumentNullException.ThrowIfNull(locks);
-        PostedCheckpoint tip = view.State.Pending;
-        if (tip.Transaction != _damagedBy)
+        (PostedCheckpoint wrong, LockCertificate locked, bool isMendable) = damage;
+        if (wrong != _wrong)
         {
-            (_damagedBy, _retries) = (tip.Transaction, new Retries(options.FirstRetry, options.LongestRetry, time));
+            (_wrong, _againFrom, _wait) = (wrong, 0, FirstWait);
+            _retries = new Retries(options.FirstRetry, options.LongestRetry, time);
         }
 
-        if (view.State.At(tip.Number - 1) is not { } below || !Replaces(damaged, tip.Record, below.Record)
-            || view.Head.Number < _minedIn || !_retries.IsDue)
+        if (view.Head.Number < _minedIn || !_retries.IsDue)
         {
             return null;
         }
 
-        ulong slot = damaged.Checkpoint.Slot;
-        if (await locks.CompleteAsync(damaged, cancellationToken).ConfigureAwait(false) is not { } complete
-            || LatePublication.Of(complete, view.State, options.Clock) is not { } publication)
+        // A rival replaces L1's tip without the provers, so that is tried before it is dropped.
+        ulong slot = locked.Checkpoint.Slot;
+        bool isOwn = locked.Checkpoint.Hash == wrong.Record.PayloadHash;
+        ContractCallOutcome? outcome = wrong == view.State.Pending && !(isMendable && isOwn)
+            ? await ReplaceAsync(locked, view.State, token).ConfigureAwait(false)
+            : null;
+        if (outcome is ContractCallOutcome.Mined { Receipt: var replaced })
         {
-            return new LateStep.Delayed(slot, "its data is not here", _retries.Failed());
+            _minedIn = replaced.BlockNumber;
+            return new LateStep.Posted(slot, replaced.TransactionHash);
         }
 
-        ContractCallOutcome outcome = await poster.PostAsync(
-            publication with { ParentBlobsHash = below.Record.BlobsHash },
-            new ReplacedCheckpoint(damaged.Checkpoint, tip.Record, below.Record),
-            complete.Lock.Data is null ? validators : null,
-            cancellationToken).ConfigureAwait(false);
+        if (isMendable && view.Head.Number >= _againFrom
+            && options.Clock.SlotAt(view.Head.Timestamp) is { } current && options.IsTurn(current, slot))
+        {
+            outcome = isOwn
+                ? await MendAsync(wrong.Number, locked, token).ConfigureAwait(false)
+                : await DropAsync(wrong.Number, locked, view.State, token).ConfigureAwait(false);
+        }
+
         switch (outcome)
         {
-            case ContractCallOutcome.Mined { Receipt: { } receipt }:
-                _minedIn = receipt.BlockNumber;
-                return new LateStep.Posted(slot, receipt.TransactionHash, receipt.GasUsed);
+            case null:
+                return null;
+            case ContractCallOutcome.Mined { Receipt: var receipt }:
+                (_againFrom, _wait) = (receipt.BlockNumber + _wait, Math.Min(2 * _wait, LongestWait));
+                return new LateStep.Posted(slot, receipt.TransactionHash, isOwn
+                    ? $"had a wrong body as checkpoint {wrong.Number}, and was mended"
+                    : $"has made L1 drop its rival, checkpoint {wrong.Number}");
             case ContractCallOutcome.Refused refused:
                 return new LateStep.Delayed(slot, refused.Reason, _retries.Failed());
             case ContractCallOutcome.Delayed delayed:
@@ -77,10 +92,42 @@ public sealed class CheckpointRepairer(
         }
     }
 
-    /// <summary>Only version 3, whose locks name blobs, takes another checkpoint than the tip's own.</summary>
+    /// <summary>Only a lock that names blobs can replace another checkpoint than its own.</summary>
     private static bool Replaces(LockCertificate locked, CheckpointRecord tip, CheckpointRecord below) =>
         locked.Data is not { } data
             ? locked.Checkpoint.Hash == tip.PayloadHash
             : locked.Checkpoint.Parent == below.PayloadHash && locked.Checkpoint.Slot >= tip.Slot
                 && data.Blobs.Hash != tip.BlobsHash;
+
+    /// <returns>Null if the lock's place is not the tip's.</returns>
+    private async Task<ContractCallOutcome?> ReplaceAsync(
+        LockCertificate locked, RollupState state, CancellationToken token)
+    {
+        CheckpointRecord tip = state.Pending.Record;
+        if (state.At(state.Pending.Number - 1)?.Record is not { } below || !Replaces(locked, tip, below))
+        {
+            return null;
+        }
+
+        return await locks.CompleteAsync(locked, token).ConfigureAwait(false) is { } complete
+            && LatePublication.Of(complete, state, options.Clock) is { } late
+            ? await poster.ReplaceAsync(late, new(locked.Checkpoint, tip, below), token).ConfigureAwait(false)
+            : NoData;
+    }
+
+    private async Task<ContractCallOutcome> MendAsync(ulong number, LockCertificate locked, CancellationToken token) =>
+        await locks.CompleteAsync(locked, token).ConfigureAwait(false) is { } complete
+            ? await poster.MendAsync(number, complete, token).ConfigureAwait(false)
+            : NoData;
+
+    private async Task<ContractCallOutcome> DropAsync(
+        ulong number, LockCertificate rival, RollupState state, CancellationToken token) =>
+        state.At(number - 1) is { } parent
+        && state.Checkpoints.Find(one => one.Number >= number && !one.Record.IsInsideBatch) is { } entry
+        && state.Committees.GetValueOrDefault(options.Clock.EpochOf(rival.Checkpoint.Slot)) is { } committee
+        && rival.Data is not null
+            ? await caller.SendAsync(
+                RepairCalls.Drop(number, entry.Record, parent.Record, rival, committee), null, token)
+                .ConfigureAwait(false)
+            : new ContractCallOutcome.Delayed("L1 does not show its committee, or its lock names no blobs");
 }

@@ -4,6 +4,7 @@ using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Rlp;
 using Cloud.Settlement.Rollups;
 using Cloud.Settlement.Watching;
+using Cloud.Settlement.Work;
 
 namespace Cloud.Settlement.LatePublishing;
 
@@ -73,4 +74,8 @@ public sealed record LatePublication(LockedCheckpoint Checkpoint, Committee Comm
             ? new LatePublication(checkpoint, formed.Committee, parent, deposits)
             : null;
     }
+
+    /// <summary>Runs <see cref="LockedCheckpoint.Check"/> in the background.</summary>
+    internal Task<string?> FindDamageAsync(CancellationToken token) =>
+        BackgroundWork.RunAsync(() => Checkpoint.Check(new(Checkpoint.Lock.Context), Committee), token);
 }

@@ -12,7 +12,7 @@ namespace Cloud.Settlement.LatePublishing;
 /// <param name="poster">Signs and pays.</param>
 /// <param name="options">When.</param>
 /// <param name="time">The clock.</param>
-public sealed class LatePublisher(LockedCheckpointPoster poster, LatePublisherOptions options, TimeProvider time)
+internal sealed class LatePublisher(LockedCheckpointPoster poster, LatePublisherOptions options, TimeProvider time)
 {
     private Retries _retries = new(options.FirstRetry, options.LongestRetry, time);
     private Hash256 _tip;
@@ -77,7 +77,7 @@ public sealed class LatePublisher(LockedCheckpointPoster poster, LatePublisherOp
         {
             case ContractCallOutcome.Mined { Receipt: { } receipt }:
                 _minedIn = receipt.BlockNumber;
-                return new LateStep.Posted(slot, receipt.TransactionHash, receipt.GasUsed);
+                return new LateStep.Posted(slot, receipt.TransactionHash);
             case ContractCallOutcome.Refused refused:
                 return Delay(slot, refused.Reason);
             case ContractCallOutcome.Delayed delayed:

@@ -66,6 +66,10 @@ public sealed record LockedCheckpoint(LockCertificate Lock, ImmutableArray<Bytes
             : null;
     }
 
+    /// <summary>What L1 calls its blobs. A lock of contract version 2 does not name them.</summary>
+    internal LockedBlobs HashBlobs() =>
+        Lock.Data?.Blobs ?? new([.. Blobs.Select(static blob => KnownBlobs.HashOf(blob.Span)!.Value)]);
+
     private bool AreBlobsOf(LockedBlobs named) => Blobs.Length == named.VersionedHashes.Length
         && Blobs.Zip(named.VersionedHashes).All(static blob => KnownBlobs.Is(blob.First.Span, blob.Second));
 }

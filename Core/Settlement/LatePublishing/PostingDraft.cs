@@ -23,8 +23,6 @@ internal abstract record PostingDraft
 
     /// <summary>Trying again can help.</summary>
     /// <param name="Reason">What is missing, or the contract's rule.</param>
-    internal sealed record Failed(string Reason) : PostingDraft;
-
-    /// <summary>L1 did not answer, which says nothing about the posting.</summary>
-    internal sealed record Unchecked(string Reason) : PostingDraft;
+    /// <param name="IsOutage">Whether L1 did not answer, which says nothing about the posting.</param>
+    internal sealed record Failed(string Reason, bool IsOutage = false) : PostingDraft;
 }

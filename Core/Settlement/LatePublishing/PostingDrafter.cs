@@ -5,9 +5,10 @@ using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Blobs;
+using Cloud.Settlement.BlobStores;
 using Cloud.Settlement.Contracts;
+using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Keys;
-using Cloud.Settlement.L1;
 using Cloud.Settlement.Publishing;
 using Cloud.Settlement.Rollups;
 using Cloud.Settlement.Watching;
@@ -32,7 +33,6 @@ public sealed class PostingDrafter(
     RollupClock clock)
 {
     private const string NotOnL1 = "its committee, or messages that it consumes, are not on L1";
-    private const string PartMissing = "BlobsNotPosted";
 
     private readonly SigningDomains _domains = new(context);
 
@@ -45,66 +45,46 @@ public sealed class PostingDrafter(
 
     /// <summary>One checkpoint with its own lock.</summary>
     internal async Task<PostingDraft> DraftAsync(
-        LockCertificate locked, PostingChain chain, WatcherView view, CancellationToken cancellationToken)
+        LockCertificate locked, PostingChain chain, WatcherView view, CancellationToken token)
     {
-        if (await checkpoints.CompleteAsync(locked, cancellationToken).ConfigureAwait(false)
+        if (await checkpoints.CompleteAsync(locked, token).ConfigureAwait(false)
             is not { Lock.Data.Blobs: { } named } complete)
         {
             return new PostingDraft.Failed("its data is not here");
         }
 
-        if (LatePublication.Of(complete, view.State, clock) is not { Committee: { } committee } publication)
+        if (LatePublication.Of(complete, view.State, clock) is not { } late)
         {
             return new PostingDraft.Failed(NotOnL1);
         }
 
-        CheckpointHeader header = locked.Checkpoint;
-        byte[] message =
-            RollupDigests.Publication(context.ChainId, context.Rollup, header.Slot, header.Hash, named.Hash);
-        SigningOutcome signing = await signer.SignAsync(message, cancellationToken).ConfigureAwait(false);
+        SigningOutcome signing = await PostingCall.SignerOf(signer)(late, named.Hash, token).ConfigureAwait(false);
         if (signing is not SigningOutcome.Signed signed)
         {
             return new PostingDraft.Failed(((SigningOutcome.Failed)signing).Message);
         }
 
-        ImmutableArray<Hash256> own = PartLayout.Dense.Of(named.VersionedHashes, 0);
-        ImmutableArray<Hash256>[] parts =
-        [
-            .. Enumerable.Range(1, PartLayout.Dense.Parts(named.VersionedHashes.Length))
-                .Select(part => PartLayout.Dense.Of(named.VersionedHashes, part)),
-        ];
-
-        // The contract checks the parts before all else, so a call with one part tells whether L1 has it from an
-        // earlier attempt. It does not check those of slot 0. The parts go last first, as a proposer's do.
-        List<ImmutableArray<Hash256>> missing = [];
-        for (int i = parts.Length - 1; i >= 0; i--)
+        PostingCall call =
+            PostingCall.Propose(late with { ParentBlobsHash = chain.EndBlobsHash }, signed.Signature, replaced: null);
+        (List<int> missing, ContractCallOutcome.Delayed? outage) =
+            await call.FindMissingAsync((data, blobs) => SimulateAsync(data, blobs, view, token)).ConfigureAwait(false);
+        if (outage is not null)
         {
-            L1Result<CallOutcome> probe =
-                await publisher.SimulateAsync(CallWith([parts[i]]), own, view, cancellationToken).ConfigureAwait(false);
-            if (!probe.TryGet(out CallOutcome? outcome, out L1Failure? failure))
-            {
-                return new PostingDraft.Failed(failure.Message);
-            }
-
-            if (header.Slot == 0 || (outcome is CallOutcome.Reverted reverted
-                && ContractArtifact.Rollup.Explain(reverted.Data)?.Name is null or PartMissing))
-            {
-                missing.Add(parts[i]);
-            }
+            return new PostingDraft.Failed(outage.Reason, IsOutage: true);
         }
 
-        LockedPosting posting = new(CallWith(parts), own, chain.EndBlobsHash, header.Hash, named.Hash, 1);
-        ulong gas = GasLimits.Of(view.Head.Fork).ForLocked(1, committee.Members.Length, parts.Length);
-        return await CheckAsync(new(posting, gas, [.. missing]), chain, view, cancellationToken).ConfigureAwait(false);
+        // A checkpoint can be in memory alone, after a failed write. If this one fails too, the check says so.
+        BlobArchive store = publisher.Options.Backlog!.Blobs;
+        if (await store.FindAsync(named.VersionedHashes, token).ConfigureAwait(false) is null)
+        {
+            await store.KeepAsync(named.VersionedHashes, complete.Blobs, token).ConfigureAwait(false);
+        }
 
-        Bytes CallWith(ImmutableArray<Hash256>[] ahead) => RollupCalls.ProposeWith(
-            chain.EndBlobsHash,
-            CompactSignature.From(signed.Signature),
-            header.Encode(),
-            publication.DepositCount,
-            new CommitteeTree(committee).ProposerProof(header.Slot),
-            [.. ahead.Select(static part => (IReadOnlyList<Hash256>)part)],
-            CheckpointLock.Of(complete.Lock, committee));
+        LockedPosting posting =
+            new(call.Calldata, call.BlobsOf(0), chain.EndBlobsHash, locked.Checkpoint.Hash, named.Hash, 1);
+        ulong gas = GasLimits.Of(view.Head.Fork).ForLocked(1, late.Committee.Members.Length, call.Parts);
+        return await CheckAsync(new(posting, gas, [.. missing.Select(call.BlobsOf)]), chain, view, token)
+            .ConfigureAwait(false);
     }
 
     /// <summary>The checkpoints from one to another, under the signatures of the last one's committee.</summary>
@@ -206,13 +186,16 @@ public sealed class PostingDrafter(
             return draft;
         }
 
-        L1Result<CallOutcome> result = await publisher
-            .SimulateAsync(draft.Posting.Calldata, draft.Posting.Blobs, view, cancellationToken).ConfigureAwait(false);
-        return !result.TryGet(out CallOutcome? outcome, out L1Failure? failure)
-            ? new PostingDraft.Unchecked(failure.Message)
-            : outcome is CallOutcome.Reverted reverted
-                ? new PostingDraft.Failed(
-                    ContractArtifact.Rollup.Explain(reverted.Data)?.ToString() ?? reverted.Message)
-                : draft;
+        return await SimulateAsync(draft.Posting.Calldata, draft.Posting.Blobs, view, cancellationToken)
+            .ConfigureAwait(false) switch
+        {
+            ContractCallOutcome.Delayed outage => new PostingDraft.Failed(outage.Reason, IsOutage: true),
+            ContractCallOutcome.Refused refused => new PostingDraft.Failed(refused.Reason),
+            _ => draft,
+        };
     }
+
+    private async Task<ContractCallOutcome?> SimulateAsync(
+        Bytes data, ImmutableArray<Hash256> blobs, WatcherView view, CancellationToken token) =>
+        ContractCaller.ObstacleOf(await publisher.SimulateAsync(data, blobs, view, token).ConfigureAwait(false));
 }

@@ -1,5 +1,5 @@
-using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Keys;
 
 namespace Cloud.Settlement.LatePublishing;
 
@@ -7,6 +7,6 @@ namespace Cloud.Settlement.LatePublishing;
 /// <param name="publication">The checkpoint.</param>
 /// <param name="blobsHash">The hash of the blobs' versioned hashes.</param>
 /// <param name="cancellationToken">Ends the wait.</param>
-/// <returns>The signature; null if no key signs.</returns>
-public delegate Task<Signature?> PublicationSigner(
+/// <returns>The signature, or why no key signs.</returns>
+internal delegate Task<SigningOutcome> PublicationSigner(
     LatePublication publication, Hash256 blobsHash, CancellationToken cancellationToken);

@@ -9,7 +9,6 @@ using Cloud.Settlement.L1;
 using Cloud.Settlement.LatePublishing;
 using Cloud.Settlement.Publishing;
 using Cloud.Settlement.Slashing;
-using Cloud.Settlement.Transactions;
 using Cloud.Settlement.Watching;
 
 namespace Cloud.Settlement.Promises;
@@ -23,7 +22,7 @@ public sealed class PromiseChallenge(SignedPromise promise, SlotOnL1 l1, L1Sende
 {
     private readonly SigningDomains _domains = new(promise.Proof.Context);
     private readonly ContractCaller _caller = new(sender, sender.Client, promise.Proof.Context.Rollup);
-    private readonly WithholdingCalls _withholding = new(l1.Deployed.Clock, l1.Deployed.Version);
+    private readonly WithholdingCalls _withholding = WithholdingCalls.Of(l1.Deployed.Rules, l1.Deployed.Clock);
 
     // What a dry run has taken from each stake so far.
     private readonly Dictionary<Address, UInt256> _taken = [];
@@ -129,7 +128,7 @@ public sealed class PromiseChallenge(SignedPromise promise, SlotOnL1 l1, L1Sende
         }
 
         GasLimits limits = GasLimits.Of(l1.View.Head.Fork);
-        int parts = (checkpoint.Blobs.Length - 1) / BlobSidecar.MaxBlobs;
+        int parts = PartLayout.Dense.Parts(checkpoint.Blobs.Length);
         ulong gas = limits.ForLocked(1, publication.Committee.Size, parts) + (limits.Checkpoint * (ulong)parts);
         return new ChallengeStep.Posted(slot, new L1Expense(gas, l1.GasPrice * gas, null));
     }

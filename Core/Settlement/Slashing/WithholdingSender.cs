@@ -21,7 +21,7 @@ public sealed class WithholdingSender(ContractCaller caller, RollupClock clock, 
     private const ulong Patience = 2;
 
     private readonly HashSet<(Hash256 Checkpoint, Address Proposer)> _useless = [];
-    private readonly WithholdingCalls _calls = new(clock, options.Version);
+    private readonly WithholdingCalls _calls = WithholdingCalls.Of(new(options.Version), clock);
     private readonly Retries _retries = new(options.FirstRetry, options.LongestRetry, time);
     private ulong _minedIn;
 
@@ -29,11 +29,7 @@ public sealed class WithholdingSender(ContractCaller caller, RollupClock clock, 
     private LockCertificate? _called;
 
     /// <summary>The validators whose keys this installation holds; none by default.</summary>
-    /// <remarks>
-    /// They are never slashed from here. On version 2 no call is made while there is one: any validator can be a
-    /// proposer in a call's window, and anybody may slash it for an outage. On version 3 a call costs no honest
-    /// validator anything, and is made if the newest committee has a member of somebody else.
-    /// </remarks>
+    /// <remarks>They are never slashed from here.</remarks>
     public Func<IReadOnlyCollection<Address>> OwnValidators { get; init; } = static () => [];
 
     /// <summary>Slots that a locked checkpoint may stay off L1 on purpose. No call is made during them.</summary>
@@ -51,8 +47,7 @@ public sealed class WithholdingSender(ContractCaller caller, RollupClock clock, 
     {
         ArgumentNullException.ThrowIfNull(view);
         ArgumentNullException.ThrowIfNull(locks);
-        bool reserves = new ContractRules(options.Version).ReservesCalledPlace;
-        if (reserves && view.State.Reservation is { } open && _called?.Checkpoint.Hash != open.PayloadHash)
+        if (view.State.Reservation is { } open && _called?.Checkpoint.Hash != open.PayloadHash)
         {
             Hash256 tip = view.State.Pending.Record.PayloadHash;
             LockCertificate? next = await locks.FindLockAfterAsync(tip, cancellationToken).ConfigureAwait(false);
@@ -74,10 +69,7 @@ public sealed class WithholdingSender(ContractCaller caller, RollupClock clock, 
             }
         }
 
-        bool mayCall = reserves
-            ? view.State.Committees.Values.LastOrDefault()?.Members.All(own.Contains) == false
-            : own.Count == 0;
-        return mayCall && !IsPosting() && !Drain.IsUnderWay(view, clock)
+        return _calls.Serves(own, view.State) && !IsPosting() && !Drain.IsUnderWay(view, clock)
             ? await CallAsync(view, current, locks, cancellationToken).ConfigureAwait(false)
             : null;
     }

@@ -7,6 +7,8 @@ using Cloud.Settlement.BlobStores;
 using Cloud.Settlement.Contracts;
 using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Following;
+using Cloud.Settlement.Keys;
+using Cloud.Settlement.L1;
 using Cloud.Settlement.L1Events;
 using Cloud.Settlement.LatePublishing;
 using Cloud.Settlement.Rollups;
@@ -21,6 +23,8 @@ namespace Cloud.Settlement.Tests.Following;
 [Trait("Category", "EndToEnd")]
 public sealed class MendedCheckpointTests(Anvil anvil) : IClassFixture<Anvil>, IAsyncLifetime, ILockedCheckpoints
 {
+    private static readonly IL1Signer Key = TestKeys.Signer("mender");
+
     private readonly TemporaryFolder _folder = new();
     private readonly CancellationTokenSource _limit = new(TimeSpan.FromMinutes(6));
     private readonly BeaconBlobSource _beacon =
@@ -28,6 +32,8 @@ public sealed class MendedCheckpointTests(Anvil anvil) : IClassFixture<Anvil>, I
     private TestRollup _rollup = null!;
     private RollupL1 _l1 = null!;
     private ImmutableArray<Bytes> _right;
+
+    private RollupClock Clock => RollupClock.Of(_rollup.Parameters);
 
     public async ValueTask InitializeAsync()
     {
@@ -79,7 +85,8 @@ public sealed class MendedCheckpointTests(Anvil anvil) : IClassFixture<Anvil>, I
         await _rollup.SendAsync(RepairCalls.Mend(2, []), sidecar: Sidecars.Of([.. BlobsOf(child)]));
         Assert.True(_right.Length > BlobSidecar.MaxBlobs, $"{_right.Length} blobs need no second transaction");
         await _rollup.GoToSlotAsync(3);
-        CheckpointMender mender = await OpenMenderAsync();
+        ContractCaller caller = await OpenCallerAsync();
+        CheckpointRepairer mender = new(new(caller, Key), caller, this, new() { Clock = Clock }, TimeProvider.System);
         Assert.IsType<LateStep.Posted>(await MendAsync());
         Assert.Null(await MendAsync());
 
@@ -103,8 +110,26 @@ public sealed class MendedCheckpointTests(Anvil anvil) : IClassFixture<Anvil>, I
         async Task<LateStep?> MendAsync()
         {
             WatcherView view = await ViewAsync();
-            return await mender.TickAsync(view, view.State.At(1)!, _rollup.Lock(wrong.Header), this, _limit.Token);
+            return await mender.TickAsync(view, new(view.State.At(1)!, Lock(wrong).Lock, true), _limit.Token);
         }
+    }
+
+    [Fact]
+    public async Task A_command_posts_blobs_ahead_once_although_its_first_attempt_is_too_early()
+    {
+        LockedCheckpointPoster poster = new(await OpenCallerAsync(), Key);
+        await _rollup.GoToSlotAsync(1);
+        LockedCheckpoint locked = Lock(SampleCheckpoint.Of(2, 4_300, 5, 2, _rollup.Tip.PayloadHash));
+        LatePublication late = new(locked, _rollup.CommitteeOf(2), default, 0);
+        ulong nonce = await NonceAsync();
+
+        Assert.Equal("SlotNotOpen", Assert.IsType<ContractCallOutcome.Refused>(await SendAsync()).Rule);
+        await _rollup.GoToSlotAsync(2);
+        Assert.IsType<ContractCallOutcome.Mined>(await SendAsync());
+
+        Assert.Equal(nonce + 2, await NonceAsync());
+
+        Task<ContractCallOutcome> SendAsync() => poster.PostAsync(late, _limit.Token);
     }
 
     [Fact]
@@ -200,17 +225,23 @@ public sealed class MendedCheckpointTests(Anvil anvil) : IClassFixture<Anvil>, I
         return blobs;
     }
 
-    private async Task<CheckpointMender> OpenMenderAsync()
+    private LockedCheckpoint Lock(CheckpointData data)
     {
-        await anvil.AskAsync("anvil_setBalance", $"{TestKeys.Signer("mender").Address}", "0x56bc75e2d63100000");
-        (TimeSpan timeout, TimeSpan poll) = (TimeSpan.FromSeconds(30), TimeSpan.FromMilliseconds(2));
-        L1Sender sender =
-            new(anvil.Client, TestKeys.Signer("mender"), Anvil.ChainId, timeout, poll, TimeProvider.System);
-        return new CheckpointMender(
-            new ContractCaller(sender, anvil.Client, _rollup.Address),
-            new LatePublisherOptions { Clock = RollupClock.Of(_rollup.Parameters) },
-            TimeProvider.System);
+        ImmutableArray<Bytes> blobs = BlobsOf(data);
+        BlobSidecar named = new(blobs, [], [], [.. blobs.Select(static blob => KnownBlobs.HashOf(blob.Span)!.Value)]);
+        return new LockedCheckpoint(_rollup.Lock(data.Header, blobs: named), blobs);
     }
+
+    private async Task<ContractCaller> OpenCallerAsync()
+    {
+        await anvil.AskAsync("anvil_setBalance", $"{Key.Address}", "0x56bc75e2d63100000");
+        (TimeSpan timeout, TimeSpan poll) = (TimeSpan.FromMinutes(2), TimeSpan.FromMilliseconds(2));
+        L1Sender sender = new(anvil.Client, Key, Anvil.ChainId, timeout, poll, TimeProvider.System);
+        return new ContractCaller(sender, anvil.Client, _rollup.Address);
+    }
+
+    private async Task<ulong> NonceAsync() =>
+        (await anvil.Client.GetNonceAsync(Key.Address, BlockTag.Pending, _limit.Token)).Require();
 
     private async Task<WatcherView> ViewAsync()
     {

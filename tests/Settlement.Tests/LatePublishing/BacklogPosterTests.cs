@@ -105,6 +105,36 @@ public sealed class BacklogPosterTests
     }
 
     [Fact]
+    public async Task A_replacement_does_not_wait_for_a_child_that_has_its_nonce()
+    {
+        await using BacklogScene scene = await BacklogScene.StartAsync();
+        LockedCheckpoint right = scene.Lock(scene.Build(1));
+        await scene.GoToSlotAsync(1);
+        await scene.AsStrangerAsync(_ => scene.Rollup.ProposeAsync(right.Header, Sidecars.One));
+        await scene.GoToSlotAsync(2);
+        await scene.ProposeAsync(scene.Build(2));
+        await scene.WorkAsync();
+        Assert.Single(Assert.Single((await scene.LedgerAsync()).Lanes).Items);
+
+        await scene.ReplaceTipAsync(right.Lock);
+        await scene.DrainAsync(2);
+
+        Assert.Equal(right.Lock.Data!.Blobs.Hash, scene.View.State.At(1)!.Record.BlobsHash);
+    }
+
+    [Fact]
+    public async Task A_checkpoint_whose_blobs_could_not_be_written_is_stored_again_and_posted()
+    {
+        await using BacklogScene scene = await BacklogScene.StartAsync();
+        scene.StoresBlobs = false;
+        await scene.LockAllAsync(1);
+
+        await scene.DrainAsync(1);
+
+        Assert.Equal([true], scene.Mined);
+    }
+
+    [Fact]
     public async Task Without_a_quorum_for_a_batch_its_checkpoints_go_singly_and_the_refusals_are_named()
     {
         await using BacklogScene scene = await BacklogScene.StartAsync();

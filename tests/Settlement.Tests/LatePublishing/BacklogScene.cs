@@ -69,6 +69,9 @@ internal sealed class BacklogScene : IAsyncDisposable, IBacklog, ILockedCheckpoi
     /// <summary>What members answer in place of a signature, by their place in the committee.</summary>
     public Dictionary<int, BatchVote> Answers { get; } = [];
 
+    /// <summary>False for a node that has a checkpoint in memory, after its blobs could not be written.</summary>
+    public bool StoresBlobs { get; set; } = true;
+
     public ulong? FirstUnlockedSlot { get; set; }
 
     public RollupClock Clock => RollupClock.Of(Rollup.Parameters);
@@ -185,8 +188,17 @@ internal sealed class BacklogScene : IAsyncDisposable, IBacklog, ILockedCheckpoi
 
     public Task PostAsStrangerAsync(LockedCheckpoint checkpoint) =>
         AsStrangerAsync(async caller => Assert.IsType<ContractCallOutcome.Mined>(
-            await new LockedCheckpointPoster(caller, TestKeys.Signer("stranger"), Rollup.Context)
+            await new LockedCheckpointPoster(caller, TestKeys.Signer("stranger"))
                 .PostAsync(LatePublication.Of(checkpoint, View.State, Clock)!, Cancel)));
+
+    /// <summary>Puts a checkpoint in the place of L1's tip, as the keeper does.</summary>
+    public Task ReplaceTipAsync(LockCertificate locked) => AsStrangerAsync(async caller =>
+    {
+        LockedCheckpointPoster poster = new(caller, TestKeys.Signer("stranger"));
+        CheckpointRepairer repairer = new(poster, caller, this, new() { Clock = Clock }, TimeProvider.System);
+        Assert.IsType<LateStep.Posted>(
+            await repairer.TickAsync(View, new Damage(View.State.Pending, locked, IsMendable: false), Cancel));
+    });
 
     /// <summary>What publisher and poster do between two L1 blocks.</summary>
     public async Task WorkAsync()
@@ -235,7 +247,11 @@ internal sealed class BacklogScene : IAsyncDisposable, IBacklog, ILockedCheckpoi
         LockCertificate locked, CancellationToken cancellationToken = default)
     {
         LockedCheckpoint found = _locked.Single(one => one.Lock == locked);
-        await Blobs.KeepAsync(locked.Data!.Blobs.VersionedHashes, found.Blobs, cancellationToken);
+        if (StoresBlobs)
+        {
+            await Blobs.KeepAsync(locked.Data!.Blobs.VersionedHashes, found.Blobs, cancellationToken);
+        }
+
         return found;
     }
 

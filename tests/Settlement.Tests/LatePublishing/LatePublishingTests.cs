@@ -3,7 +3,6 @@ using Cloud.Execution.Pool;
 using Cloud.Execution.State;
 using Cloud.Execution.Verification;
 using Cloud.Protocol.Committees;
-using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
@@ -13,6 +12,7 @@ using Cloud.Settlement.BlobStores;
 using Cloud.Settlement.Contracts;
 using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Following;
+using Cloud.Settlement.Keys;
 using Cloud.Settlement.L1;
 using Cloud.Settlement.LatePublishing;
 using Cloud.Settlement.Rollups;
@@ -157,12 +157,8 @@ public sealed class LatePublishingTests : IAsyncLifetime, ILockedCheckpoints
         await StartAsync(committee: 4);
         CheckpointData data = await LockAsync(1, default);
         await _rollup.ProposeAsync(data.Header, Sidecars.With(_rollup.Attest(data.Header)));
-        CheckpointRepairer repairer = new(
-            Poster("stranger"),
-            static (_, _, _) => Task.FromResult<Signature?>(null),
-            new LatePublisherOptions { Clock = Clock },
-            _time);
-        Assert.IsType<LateStep.Posted>(await repairer.TickAsync(await ViewAsync(), _locked[1].Lock, this, Cancel));
+        CheckpointRepairer repairer = Repairer(Poster("stranger"));
+        Assert.IsType<LateStep.Posted>(await RepairAsync(repairer, 1));
         PostedCheckpoint tip = (await ViewAsync()).State.Pending;
         Assert.Equal((1UL, _locked[1].Lock.Data!.Blobs.Hash), (tip.Number, tip.Record.BlobsHash));
     }
@@ -177,17 +173,13 @@ public sealed class LatePublishingTests : IAsyncLifetime, ILockedCheckpoints
         CheckpointHeader prefix = _rollup.Header(1, chunks: 1);
         await _rollup.ProposeAsync(prefix, Sidecars.With(_rollup.AttestPrefix(prefix)));
         CheckpointData data = await LockAsync(slot, prefix.Parent);
-        CheckpointRepairer repairer = new(
-            Poster("stranger"),
-            static (_, _, _) => Task.FromResult<Signature?>(null),
-            new LatePublisherOptions { Clock = Clock },
-            _time);
+        CheckpointRepairer repairer = Repairer(Poster("stranger"));
 
-        Assert.IsType<LateStep.Posted>(await repairer.TickAsync(await ViewAsync(), _locked[slot].Lock, this, Cancel));
+        Assert.IsType<LateStep.Posted>(await RepairAsync(repairer, slot));
 
         PostedCheckpoint tip = (await ViewAsync()).State.Pending;
         Assert.Equal((1UL, data.Header.Hash), (tip.Number, tip.Record.PayloadHash));
-        Assert.Null(await repairer.TickAsync(await ViewAsync(), _locked[slot].Lock, this, Cancel));
+        Assert.Null(await RepairAsync(repairer, slot));
     }
 
     [Fact]
@@ -198,17 +190,28 @@ public sealed class LatePublishingTests : IAsyncLifetime, ILockedCheckpoints
         CheckpointLock votes = CheckpointLock.Of(_locked[1].Lock, _rollup.CommitteeOf(1));
         await _rollup.SendAsync(
             _rollup.ProposeWith(header, Sidecars.One.VersionedHashes, Anvil.RichKey, votes), sidecar: Sidecars.One);
-        CheckpointRepairer repairer = new(Poster("stranger"), Sign, new LatePublisherOptions { Clock = Clock }, _time);
-        Assert.IsType<LateStep.Posted>(await repairer.TickAsync(await ViewAsync(), _locked[1].Lock, this, Cancel));
+        IL1Signer validator = Assert.IsType<KeyResult.Loaded>(LocalSigner.Create(_rollup.ValidatorKeys[0])).Signer;
+        CheckpointRepairer repairer = Repairer(Poster("stranger", PostingCall.SignerOf(validator)));
+        Assert.IsType<LateStep.Posted>(await RepairAsync(repairer, 1));
         Assert.Equal(
             CheckpointRecord.HashOfBlobs(Sidecars.Of([.. _locked[1].Blobs]).VersionedHashes.AsSpan()),
             (await ViewAsync()).State.Pending.Record.BlobsHash);
+    }
 
-        Task<Signature?> Sign(LatePublication publication, Hash256 blobs, CancellationToken cancellationToken)
-        {
-            byte[] message = RollupDigests.Publication(TestRollup.L2ChainId, _rollup.Address, 1, header.Hash, blobs);
-            return Task.FromResult<Signature?>(Secp256k1.Sign(_rollup.ValidatorKeys[0], Keccak256.Hash(message)));
-        }
+    [Fact]
+    public async Task A_tip_is_dropped_if_its_rivals_blobs_cannot_be_sent()
+    {
+        await StartAsync(committee: 4);
+        await _rollup.GoToSlotAsync(1);
+        CheckpointHeader prefix = _rollup.Header(1, chunks: 1);
+        await _rollup.ProposeAsync(prefix, Sidecars.With(_rollup.AttestPrefix(prefix)));
+        await LockAsync(1, prefix.Parent);
+        await _rollup.GoToSlotAsync(3);
+        await TestProvers.Of(_rollup).ObjectAsync(_rollup, 1, 0, 1);
+
+        Assert.IsType<LateStep.Posted>(await RepairAsync(Repairer(Poster("unfunded")), 1, isMendable: true));
+
+        Assert.Equal(0UL, (await ViewAsync()).State.Pending.Number);
     }
 
     [Fact]
@@ -319,8 +322,21 @@ public sealed class LatePublishingTests : IAsyncLifetime, ILockedCheckpoints
         new LatePublisherOptions { Clock = Clock, Proposes = proposes, Patience = patience },
         _time);
 
-    private LockedCheckpointPoster Poster(string key) =>
-        new(new ContractCaller(Sender(key), _anvil.Client, _rollup.Address), TestKeys.Signer(key), _rollup.Context);
+    private LockedCheckpointPoster Poster(string key, PublicationSigner? validators = null) =>
+        new(new ContractCaller(Sender(key), _anvil.Client, _rollup.Address), TestKeys.Signer(key))
+        {
+            Validators = validators
+                ?? (static (_, _, _) => Task.FromResult<SigningOutcome>(new SigningOutcome.Failed("no key", false))),
+        };
+
+    private CheckpointRepairer Repairer(LockedCheckpointPoster poster) =>
+        new(poster, new(Sender("stranger"), _anvil.Client, _rollup.Address), this, new() { Clock = Clock }, _time);
+
+    private async Task<LateStep?> RepairAsync(CheckpointRepairer repairer, ulong slot, bool isMendable = false)
+    {
+        WatcherView view = await ViewAsync();
+        return await repairer.TickAsync(view, new Damage(view.State.Pending, _locked[slot].Lock, isMendable), Cancel);
+    }
 
     private WithholdingSender Slasher(ImmutableArray<Address> own) => new(
         new ContractCaller(Sender("stranger"), _anvil.Client, _rollup.Address),

@@ -1,0 +1,73 @@
+using System.Collections.Immutable;
+using Cloud.Protocol.Committees;
+using Cloud.Protocol.Crypto;
+using Cloud.Protocol.Messages;
+using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Contracts;
+using Cloud.Settlement.Deployment;
+using Cloud.Settlement.Keys;
+using Cloud.Settlement.Publishing;
+
+namespace Cloud.Settlement.LatePublishing;
+
+/// <summary>The call that brings one locked checkpoint's blobs to L1, with the parts that go ahead of it.</summary>
+/// <param name="checkpoint">The checkpoint.</param>
+/// <param name="encode">Gives the calldata that names some parts.</param>
+internal sealed class PostingCall(LockedCheckpoint checkpoint, Func<ImmutableArray<Hash256>[], Bytes> encode)
+{
+    private readonly ImmutableArray<Hash256> _blobs = checkpoint.HashBlobs().VersionedHashes;
+
+    /// <summary>How many transactions carry the blobs that do not fit the call's own.</summary>
+    public int Parts => PartLayout.Dense.Parts(_blobs.Length);
+
+    public Bytes Calldata => encode([.. Enumerable.Range(1, Parts).Select(BlobsOf)]);
+
+    /// <summary>Signs with any key. On version 2 a validator's key answers for the blobs with its stake.</summary>
+    public static PublicationSigner SignerOf(IL1Signer key) => async (late, blobsHash, token) =>
+    {
+        (SigningContext context, CheckpointHeader header) = (late.Checkpoint.Lock.Context, late.Checkpoint.Header);
+        byte[] message =
+            RollupDigests.Publication(context.ChainId, context.Rollup, header.Slot, header.Hash, blobsHash);
+        return await key.SignAsync(message, token).ConfigureAwait(false);
+    };
+
+    /// <summary>Puts a checkpoint on top of the chain, or in the place of its tip.</summary>
+    public static PostingCall Propose(LatePublication late, Signature signature, ReplacedCheckpoint? replaced) =>
+        new(late.Checkpoint, parts => RollupCalls.ProposeWith(
+            late.ParentBlobsHash,
+            CompactSignature.From(signature),
+            late.Checkpoint.Header.Encode(),
+            late.DepositCount,
+            new CommitteeTree(late.Committee).ProposerProof(late.Checkpoint.Header.Slot),
+            [.. parts.Select(static part => (IReadOnlyList<Hash256>)part)],
+            CheckpointLock.Of(late.Checkpoint.Lock, late.Committee) with { Replaced = replaced }));
+
+    /// <summary>The blobs of a part. Part 0 is the call's own transaction.</summary>
+    public ImmutableArray<Hash256> BlobsOf(int part) => PartLayout.Dense.Of(_blobs, part);
+
+    /// <summary>The parts that L1 lacks, last first as a proposer sends them; or why L1 does not tell.</summary>
+    /// <remarks>
+    /// The contract checks the parts before all else, so a call with one part tells whether L1 has it from an earlier
+    /// attempt. Older contracts do not check those of slot 0.
+    /// </remarks>
+    public async Task<(List<int> Parts, ContractCallOutcome.Delayed? Outage)> FindMissingAsync(
+        Func<Bytes, ImmutableArray<Hash256>, Task<ContractCallOutcome?>> simulate)
+    {
+        List<int> missing = [];
+        for (int part = Parts; part > 0; part--)
+        {
+            ContractCallOutcome? obstacle = await simulate(encode([BlobsOf(part)]), BlobsOf(0)).ConfigureAwait(false);
+            if (obstacle is ContractCallOutcome.Delayed outage)
+            {
+                return ([], outage);
+            }
+
+            if (checkpoint.Header.Slot == 0 || obstacle is ContractCallOutcome.Refused { Rule: "" or "BlobsNotPosted" })
+            {
+                missing.Add(part);
+            }
+        }
+
+        return (missing, null);
+    }
+}
