@@ -89,8 +89,16 @@ internal sealed class Prefetcher(
         Monitor.Pulse(_jobs);
         if (++_unfinished > _readers && _readers < MostReaders)
         {
-            new Thread(Serve) { IsBackground = true, Name = "prefetch" }.UnsafeStart();
-            _readers++;
+            try
+            {
+                new Thread(Serve) { IsBackground = true, Name = "prefetch" }.UnsafeStart();
+                _readers++;
+            }
+            catch (OutOfMemoryException exception)
+            {
+                // The process may start no more threads. The caller must still journal or execute its transaction.
+                faulted(job.Transaction, exception);
+            }
         }
     }
 
