@@ -13,12 +13,13 @@ internal sealed class Chain
     // Several times what the costliest common token transfer takes.
     private const ulong SequenceCallGas = 2_000_000;
 
-    private readonly bool _isL1;
+    private Chain(IJsonRpc rpc, bool isL1) => (Rpc, Client, IsL1) = (rpc, new L1Client(rpc), isL1);
 
-    private Chain(IJsonRpc rpc, bool isL1) => (Rpc, Client, _isL1) = (rpc, new L1Client(rpc), isL1);
+    /// <summary>False for the L2.</summary>
+    public bool IsL1 { get; }
 
     /// <summary>The chain's name in a sentence.</summary>
-    public string Name => _isL1 ? "L1" : "the L2";
+    public string Name => IsL1 ? "L1" : "the L2";
 
     /// <summary>Its JSON-RPC.</summary>
     public IJsonRpc Rpc { get; }
@@ -39,7 +40,7 @@ internal sealed class Chain
         .Replace("L1", "the L2", StringComparison.Ordinal);
 
     /// <summary>Adapts a message of the JSON-RPC client to this chain.</summary>
-    public string About(string message) => _isL1 ? message : AboutL2(message);
+    public string About(string message) => IsL1 ? message : AboutL2(message);
 
     /// <summary>The answer in a result of this chain's client.</summary>
     public T Require<T>(L1Result<T> result) =>
@@ -47,7 +48,7 @@ internal sealed class Chain
 
     /// <summary>The exception for a request that this chain did not answer.</summary>
     public ChainException Unanswered(L1Failure failure) => new(new Refusal(
-        About(failure.Message), $"check {(_isL1 ? "--l1" : "--url")} and the node behind it, then try again"));
+        About(failure.Message), $"check {(IsL1 ? "--l1" : "--url")} and the node behind it, then try again"));
 
     /// <summary>An account's balance in wei.</summary>
     public async Task<UInt256> BalanceAsync(Address account, CancellationToken cancellationToken) =>

@@ -62,7 +62,8 @@ internal sealed class Wallet(Chain chain, IL1Signer key, TimeProvider time)
         }
 
         ulong chainId = chain.Require(await chain.Client.GetChainIdAsync(cancellationToken).ConfigureAwait(false));
-        SenderOutcome outcome = await new L1Sender(chain.Client, key, chainId, MineLimit, Poll, time)
+        L1Sender sender = new(chain.Client, key, chainId, MineLimit, Poll, time) { MayRest = !chain.IsL1 };
+        SenderOutcome outcome = await sender
             .SendAsync(new L1Request(call.To, call.Data, call.Value), cancellationToken).ConfigureAwait(false);
         switch (outcome)
         {
@@ -81,6 +82,10 @@ internal sealed class Wallet(Chain chain, IL1Signer key, TimeProvider time)
                     $"{purpose}, transaction {slow.Hash}, is in no block of {chain.Name} after {slow.After}",
                     "it can still be included: look it up before you send another one",
                     ExitCode.Wrong);
+            case SenderOutcome.NotSent { IsNonceTaken: true } lost:
+                return new Refusal(
+                    chain.About(lost.Message),
+                    $"{purpose} has no receipt; look at the account's newest transaction before you send another one");
             case SenderOutcome.NotSent unsent:
                 return new Refusal(chain.About(unsent.Message), $"{purpose} was not sent; correct it and try again");
             default:

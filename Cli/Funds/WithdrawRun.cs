@@ -191,7 +191,9 @@ internal sealed class WithdrawRun(BridgeSession session, Address portal, bool wa
 
         while (true)
         {
-            WithdrawalWay way = await FindWayAsync().ConfigureAwait(false);
+            WithdrawalWay way =
+                session.L1.Require(await guide.FindWayAsync(withdrawal, block, cancellationToken)
+                    .ConfigureAwait(false));
             WithdrawalPayment payment = new(session, portal, withdrawal) { RedirectTo = RedirectTo, Waits = waits };
             if (way.Reached is WithdrawalStep.Paid)
             {
@@ -229,7 +231,8 @@ internal sealed class WithdrawRun(BridgeSession session, Address portal, bool wa
         async Task<bool> IsOvertakenAsync(WithdrawalStep step)
         {
             long start = session.Terminal.Time.GetTimestamp();
-            while ((await FindWayAsync().ConfigureAwait(false)).Reached <= step)
+            while (await guide.FindWayAsync(withdrawal, block, cancellationToken).ConfigureAwait(false)
+                is not L1Result<WithdrawalWay>.Ok { Value.Reached: var reached } || reached <= step)
             {
                 if (session.Terminal.Time.GetElapsedTime(start) >= RivalLimit
                     || !await WaitsAsync(cancellationToken).ConfigureAwait(false))
@@ -238,11 +241,9 @@ internal sealed class WithdrawRun(BridgeSession session, Address portal, bool wa
                 }
             }
 
-            return true;
+            // Nobody else can redirect it, so the target has the ether.
+            return RedirectTo is null || step != WithdrawalStep.Payable;
         }
-
-        async Task<WithdrawalWay> FindWayAsync() =>
-            session.L1.Require(await guide.FindWayAsync(withdrawal, block, cancellationToken).ConfigureAwait(false));
     }
 
     private async Task<Refusal?> CheckReceiverAsync(Withdrawal withdrawal, CancellationToken cancellationToken)

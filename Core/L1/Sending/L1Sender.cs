@@ -75,6 +75,9 @@ public sealed class L1Sender
     /// </summary>
     internal bool SendsAlone { get; init; }
 
+    /// <summary>Whether the chain is an L2. On L1, a head that stands still means that the endpoint lags.</summary>
+    internal bool MayRest { get; init; }
+
     private PublishingPolicy Bounds => FeeCap is { } ceiling ? Policy with { MaxFeeCap = ceiling } : Policy;
 
     /// <summary>The gas that a transaction may have at present, so that no node finds that it could cost too much.</summary>
@@ -202,7 +205,7 @@ public sealed class L1Sender
 
     private async Task<SenderOutcome> RunAsync(L1Request request, CancellationToken cancellationToken)
     {
-        PendingRequest pending = new(_client, _manager, _market, Journal, request, Bounds, OwnsKey, _time);
+        PendingRequest pending = new(_client, _manager, _market, Journal, request, Bounds, OwnsKey, MayRest, _time);
         DateTimeOffset deadline = _time.GetUtcNow() + _timeout;
         Journal.Unfinished = request;
         while (true)

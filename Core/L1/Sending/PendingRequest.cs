@@ -14,6 +14,7 @@ internal sealed class PendingRequest(
     L1Request request,
     PublishingPolicy policy,
     bool ownsKey,
+    bool mayRest,
     TimeProvider time) : ILaneOwner
 {
     /// <summary>As <see cref="LaneItem.LostAt"/>: the loss of the nonce was reported to the caller.</summary>
@@ -67,7 +68,7 @@ internal sealed class PendingRequest(
 
         // A resting L2 makes no blocks, so their time must do for the wait after which a used nonce counts as lost.
         bool isResting = head.Hash == _steppedAt;
-        if (isResting && (Item?.LostAt is null
+        if (isResting && (!mayRest || Item?.LostAt is null
             || time.GetElapsedTime(_steppedSince).TotalSeconds < policy.LostBlocks * policy.L1BlockTime))
         {
             return null;

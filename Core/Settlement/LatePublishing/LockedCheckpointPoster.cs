@@ -1,3 +1,5 @@
+using System.Collections.Immutable;
+using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Contracts;
 using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Keys;
@@ -60,8 +62,8 @@ internal sealed class LockedCheckpointPoster(ContractCaller caller, IL1Signer ke
     private async Task<ContractCallOutcome> SendAsync(
         PostingCall call, LockedCheckpoint checkpoint, CancellationToken token)
     {
-        (List<int> missing, ContractCallOutcome? outcome) = await call
-            .FindMissingAsync((data, blobs) => caller.FindObstacleAsync(data, blobs, token)).ConfigureAwait(false);
+        (List<int> missing, ContractCallOutcome? outcome) =
+            await call.FindMissingAsync(ProbeAsync).ConfigureAwait(false);
         foreach (int part in missing.Append(0).TakeWhile(_ => outcome is null or ContractCallOutcome.Mined))
         {
             BlobSidecar blobs = await BlobSidecarBuilder
@@ -71,5 +73,14 @@ internal sealed class LockedCheckpointPoster(ContractCaller caller, IL1Signer ke
         }
 
         return outcome!;
+
+        // No ledger remembers these parts, so a refusal without a name would buy them again at each attempt.
+        async Task<ContractCallOutcome?> ProbeAsync(Bytes data, ImmutableArray<Hash256> blobs)
+        {
+            ContractCallOutcome? obstacle = await caller.FindObstacleAsync(data, blobs, token).ConfigureAwait(false);
+            return obstacle is ContractCallOutcome.Refused { Rule: "" } unnamed
+                ? new ContractCallOutcome.Delayed(unnamed.Reason)
+                : obstacle;
+        }
     }
 }

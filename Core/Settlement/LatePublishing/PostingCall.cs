@@ -17,6 +17,9 @@ internal sealed class PostingCall(LockedCheckpoint checkpoint, Func<ImmutableArr
 {
     private readonly ImmutableArray<Hash256> _blobs = checkpoint.HashBlobs().VersionedHashes;
 
+    /// <summary>Older contracts do not check the parts of a proposal of slot 0, so no simulation shows them.</summary>
+    private bool HidesParts { get; init; }
+
     /// <summary>How many transactions carry the blobs that do not fit the call's own.</summary>
     public int Parts => PartLayout.Dense.Parts(_blobs.Length);
 
@@ -40,7 +43,10 @@ internal sealed class PostingCall(LockedCheckpoint checkpoint, Func<ImmutableArr
             late.DepositCount,
             new CommitteeTree(late.Committee).ProposerProof(late.Checkpoint.Header.Slot),
             [.. parts.Select(static part => (IReadOnlyList<Hash256>)part)],
-            CheckpointLock.Of(late.Checkpoint.Lock, late.Committee) with { Replaced = replaced }));
+            CheckpointLock.Of(late.Checkpoint.Lock, late.Committee) with { Replaced = replaced }))
+        {
+            HidesParts = late.Checkpoint.Header.Slot == 0,
+        };
 
     /// <summary>The blobs of a part. Part 0 is the call's own transaction.</summary>
     public ImmutableArray<Hash256> BlobsOf(int part) => PartLayout.Dense.Of(_blobs, part);
@@ -48,7 +54,7 @@ internal sealed class PostingCall(LockedCheckpoint checkpoint, Func<ImmutableArr
     /// <summary>The parts that L1 lacks, last first as a proposer sends them; or why L1 does not tell.</summary>
     /// <remarks>
     /// The contract checks the parts before all else, so a call with one part tells whether L1 has it from an earlier
-    /// attempt. Older contracts do not check those of slot 0.
+    /// attempt.
     /// </remarks>
     public async Task<(List<int> Parts, ContractCallOutcome.Delayed? Outage)> FindMissingAsync(
         Func<Bytes, ImmutableArray<Hash256>, Task<ContractCallOutcome?>> simulate)
@@ -62,7 +68,7 @@ internal sealed class PostingCall(LockedCheckpoint checkpoint, Func<ImmutableArr
                 return ([], outage);
             }
 
-            if (checkpoint.Header.Slot == 0 || obstacle is ContractCallOutcome.Refused { Rule: "" or "BlobsNotPosted" })
+            if (HidesParts || obstacle is ContractCallOutcome.Refused { Rule: "" or "BlobsNotPosted" })
             {
                 missing.Add(part);
             }

@@ -190,17 +190,23 @@ public sealed class L1SenderTests : IAsyncLifetime
         await AssertPaidAsync(times: 1);
     }
 
-    [Fact]
-    public async Task A_nonce_that_another_transaction_took_is_reported_although_the_chain_rests()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_used_nonce_counts_as_lost_without_new_blocks_only_on_a_chain_that_may_rest(bool mayRest)
     {
         _l1.Spike(afterBlocks: 1, blocks: 100);
-        L1Sender sender = Sender(ceiling: 50 * Gwei);
+        L1Sender sender = new(new L1Client(_l1), Key, Anvil.ChainId, Block * 12, Block, _time)
+        {
+            FeeCap = 50 * Gwei,
+            MayRest = mayRest,
+        };
         Assert.IsType<SenderOutcome.NotMined>(await sender.SendAsync(Payment, Cancel));
         Assert.IsType<SenderOutcome.Mined>(await Sender(ownsKey: true).SendAsync(Payment, Cancel));
 
         _l1.Rests = true;
 
-        Assert.True(Assert.IsType<SenderOutcome.NotSent>(await sender.SendAsync(Payment, Cancel)).IsNonceTaken);
+        Assert.Equal(mayRest, await sender.SendAsync(Payment, Cancel) is SenderOutcome.NotSent { IsNonceTaken: true });
     }
 
     [Fact]
