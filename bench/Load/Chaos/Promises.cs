@@ -12,6 +12,7 @@ internal sealed class Promises(Run run, Site site)
 {
     private readonly ConcurrentDictionary<Word, bool> _given = [];
     private readonly ConcurrentDictionary<(string Producer, string Position), string> _signed = [];
+    private readonly ConcurrentDictionary<(Machine Node, string Chunk), bool> _isSigned = [];
 
     internal int Count => _given.Keys.Count(static word => word.Place is not null);
 
@@ -32,7 +33,7 @@ internal sealed class Promises(Run run, Site site)
                 {
                     if (item.EventType == "transaction")
                     {
-                        Record(node, disk, JsonObject.Create(item.Data)!);
+                        await RecordAsync(node, disk, JsonObject.Create(item.Data)!);
                     }
                 }
             }
@@ -49,9 +50,9 @@ internal sealed class Promises(Run run, Site site)
     /// <returns>How many were broken and reported.</returns>
     internal async Task<int> JudgeAsync(IReadOnlyDictionary<Hash256, (ulong Slot, uint Chunk)> places, ulong lastSlot)
     {
-        if (Count == 0)
+        if (!_signed.Keys.Any(static key => key.Position.StartsWith("chunk", StringComparison.Ordinal)))
         {
-            run.Fail(Check.Promises, "no node has shown a promise in its events");
+            run.Fail(Check.Promises, "no node has shown a signed chunk in its events");
         }
 
         int reported = 0;
@@ -98,7 +99,7 @@ internal sealed class Promises(Run run, Site site)
         }
     }
 
-    private void Record(Machine node, int disk, JsonObject change)
+    private async Task RecordAsync(Machine node, int disk, JsonObject change)
     {
         string state = $"{change["state"]}";
         if (state is not ("preconfirmed" or "proposed" or "attested" or "locked")
@@ -114,10 +115,32 @@ internal sealed class Promises(Run run, Site site)
             : ($"chunk {place}", detail["chunkHash"]);
         string producer = $"{detail["producer"]}";
         string shown = $"{hash} as {state} at {node} (block {detail["block"]?["hash"]})";
-        if (hash is not null && _signed.GetOrAdd((producer, position), shown) is var first
+        if (hash is not null && (state == "preconfirmed" || await IsSignedAsync(node, place, $"{hash}"))
+            && _signed.GetOrAdd((producer, position), shown) is var first
             && !first.StartsWith($"{hash}", StringComparison.Ordinal) && Address.Parse(producer) != site.Faulty)
         {
             run.Fail(Check.Slashing, $"{producer} has signed two payloads for {position}: {first}, and {shown}");
+        }
+    }
+
+    /// <summary>Members also seal and attest a silent proposer's open chunk, which then lacks its signature.</summary>
+    private async Task<bool> IsSignedAsync(Machine node, (ulong Slot, uint Chunk) place, string chunk)
+    {
+        if (_isSigned.TryGetValue((node, chunk), out bool known))
+        {
+            return known;
+        }
+
+        try
+        {
+            JsonNode all = await node.Node.GetAsync($"slots/{place.Slot}/chunks/{place.Chunk}/signatures", run.Token);
+            return _isSigned[(node, chunk)] = all["items"]!.AsArray()
+                .Any(one => $"{one!["message"]}" == "chunk-proposal" && $"{one["payloadHash"]}" == chunk);
+        }
+        catch (Exception exception) when (Run.IsSilence(exception))
+        {
+            // The events that have arrived must still be read. The chunk's next one asks again.
+            return false;
         }
     }
 
