@@ -41,7 +41,7 @@ internal sealed class LockedCheckpointPoster(ContractCaller caller, IL1Signer ke
         // Nothing is posted ahead for a checkpoint that L1 has removed since.
         return await caller
             .FindObstacleAsync(RepairCalls.Mend(number, []), call.BlobsOf(0), token).ConfigureAwait(false)
-            ?? await SendAsync(call, right, token).ConfigureAwait(false);
+            ?? await SendAsync(call, right, caller.FindObstacleAsync, token).ConfigureAwait(false);
     }
 
     private async Task<ContractCallOutcome> ProposeAsync(
@@ -54,16 +54,20 @@ internal sealed class LockedCheckpointPoster(ContractCaller caller, IL1Signer ke
 
         SigningOutcome signing = await sign(late, late.Checkpoint.HashBlobs().Hash, token).ConfigureAwait(false);
         return signing is SigningOutcome.Signed signed
-            ? await SendAsync(PostingCall.Propose(late, signed.Signature, replaced), late.Checkpoint, token)
+            ? await SendAsync(
+                PostingCall.Propose(late, signed.Signature, replaced), late.Checkpoint, ProbeProposalAsync, token)
                 .ConfigureAwait(false)
             : new ContractCallOutcome.Delayed(((SigningOutcome.Failed)signing).Message);
     }
 
     private async Task<ContractCallOutcome> SendAsync(
-        PostingCall call, LockedCheckpoint checkpoint, CancellationToken token)
+        PostingCall call,
+        LockedCheckpoint checkpoint,
+        Func<Bytes, ImmutableArray<Hash256>, CancellationToken, Task<ContractCallOutcome?>> probe,
+        CancellationToken token)
     {
         (List<int> missing, ContractCallOutcome? outcome) =
-            await call.FindMissingAsync(ProbeAsync).ConfigureAwait(false);
+            await call.FindMissingAsync((data, blobs) => probe(data, blobs, token)).ConfigureAwait(false);
         foreach (int part in missing.Append(0).TakeWhile(_ => outcome is null or ContractCallOutcome.Mined))
         {
             BlobSidecar blobs = await BlobSidecarBuilder
@@ -73,14 +77,15 @@ internal sealed class LockedCheckpointPoster(ContractCaller caller, IL1Signer ke
         }
 
         return outcome!;
+    }
 
-        // No ledger remembers these parts, so a refusal without a name would buy them again at each attempt.
-        async Task<ContractCallOutcome?> ProbeAsync(Bytes data, ImmutableArray<Hash256> blobs)
-        {
-            ContractCallOutcome? obstacle = await caller.FindObstacleAsync(data, blobs, token).ConfigureAwait(false);
-            return obstacle is ContractCallOutcome.Refused { Rule: "" } unnamed
-                ? new ContractCallOutcome.Delayed(unnamed.Reason)
-                : obstacle;
-        }
+    /// <remarks>No ledger remembers the parts, so a refusal without a name would buy them at each attempt.</remarks>
+    private async Task<ContractCallOutcome?> ProbeProposalAsync(
+        Bytes data, ImmutableArray<Hash256> blobs, CancellationToken token)
+    {
+        ContractCallOutcome? obstacle = await caller.FindObstacleAsync(data, blobs, token).ConfigureAwait(false);
+        return obstacle is ContractCallOutcome.Refused { Rule: "" } unnamed
+            ? new ContractCallOutcome.Delayed(unnamed.Reason)
+            : obstacle;
     }
 }

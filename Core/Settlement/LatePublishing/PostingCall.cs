@@ -62,7 +62,8 @@ internal sealed class PostingCall(LockedCheckpoint checkpoint, Func<ImmutableArr
         List<int> missing = [];
         for (int part = Parts; part > 0; part--)
         {
-            ContractCallOutcome? obstacle = await simulate(encode([BlobsOf(part)]), BlobsOf(0)).ConfigureAwait(false);
+            ContractCallOutcome? obstacle =
+                HidesParts ? null : await simulate(encode([BlobsOf(part)]), BlobsOf(0)).ConfigureAwait(false);
             if (obstacle is ContractCallOutcome.Delayed outage)
             {
                 return ([], outage);
