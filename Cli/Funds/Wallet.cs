@@ -82,10 +82,10 @@ internal sealed class Wallet(Chain chain, IL1Signer key, TimeProvider time)
                     $"{purpose}, transaction {slow.Hash}, is in no block of {chain.Name} after {slow.After}",
                     "it can still be included: look it up before you send another one",
                     ExitCode.Wrong);
-            case SenderOutcome.NotSent { IsNonceTaken: true } lost:
+            case SenderOutcome.NotSent { IsNonceTaken: true }:
                 return new Refusal(
-                    chain.About(lost.Message),
-                    $"{purpose} has no receipt; look at the account's newest transaction before you send another one");
+                    $"{purpose} has no receipt on {chain.Name}, and its nonce is used",
+                    "look at the account's newest transaction before you send another one");
             case SenderOutcome.NotSent unsent:
                 return new Refusal(chain.About(unsent.Message), $"{purpose} was not sent; correct it and try again");
             default:

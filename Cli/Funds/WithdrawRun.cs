@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Text.Json;
 using Cloud.Cli.CommandLine;
 using Cloud.Protocol.Inputs;
 using Cloud.Protocol.Primitives;
@@ -19,11 +20,15 @@ internal sealed class WithdrawRun(BridgeSession session, Address portal, bool wa
     // A mistyped hash never gets a receipt.
     private static readonly TimeSpan ReceiptLimit = TimeSpan.FromMinutes(30);
 
+    // A node that has taken a block back has its transactions in the mempool again by then, or has dropped them.
+    private static readonly TimeSpan ReturnLimit = TimeSpan.FromMinutes(1);
+
     // Two blocks of Ethereum. An estimate of gas can see another's transaction before it is mined.
     private static readonly TimeSpan RivalLimit = TimeSpan.FromSeconds(24);
 
     private readonly WithdrawalWait _wait = new(session);
     private string _printed = "";
+    private Hash256 _included;
 
     /// <summary>Who gets the ether in place of the withdrawal's target; null for the target.</summary>
     public Address? RedirectTo { get; init; }
@@ -142,6 +147,14 @@ internal sealed class WithdrawRun(BridgeSession session, Address portal, bool wa
         {
             receipt = session.L2.Require(
                 await session.L2.Client.GetReceiptAsync(transaction, cancellationToken).ConfigureAwait(false));
+            _included = receipt is null ? _included : transaction;
+            if (receipt is null && _included == transaction && session.Terminal.Time.GetElapsedTime(start) > ReturnLimit
+                && await IsUnknownAsync(transaction, cancellationToken).ConfigureAwait(false))
+            {
+                return new Refusal(
+                    $"the L2 has taken back the block of transaction {transaction}, and its mempool lacks it",
+                    $"look it up with {Launcher.Cli} tx {transaction}, and send another one only if it is dropped");
+            }
         }
         while (receipt is null && session.Terminal.Time.GetElapsedTime(start) < ReceiptLimit
             && await WaitsAsync(cancellationToken).ConfigureAwait(false));
@@ -164,6 +177,10 @@ internal sealed class WithdrawRun(BridgeSession session, Address portal, bool wa
             ? new Refusal($"transaction {transaction} withdraws nothing", Remedy)
             : (all, receipt.BlockNumber);
     }
+
+    private async Task<bool> IsUnknownAsync(Hash256 transaction, CancellationToken token) => session.L2.Require(
+        await session.L2.Rpc.CallAsync("eth_getTransactionByHash", [$"{transaction}"], token).ConfigureAwait(false))
+        .ValueKind == JsonValueKind.Null;
 
     /// <summary>Lets some time pass where all steps are waited for.</summary>
     private async Task<bool> WaitsAsync(CancellationToken cancellationToken)
