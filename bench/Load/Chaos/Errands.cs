@@ -93,14 +93,15 @@ internal sealed class Errands(Run run, PublicL1 l1, Site site, CloudCommand clou
     /// <summary>The first deposit opens the bridge, which takes a message in each direction.</summary>
     private async Task DepositTokensAsync()
     {
-        L1Account holder = await OpenAccountAsync(22);
+        // A deposit takes its sender's nonce on the L2, where the holder's command needs that.
+        (L1Account holder, L1Account payer) = (await OpenAccountAsync(22), await OpenAccountAsync(47));
         string artifact = Checkout.PathOf("bench/uniswap/node_modules/@uniswap/v2-core/build/ERC20.json");
         string code = $"{JsonNode.Parse(await File.ReadAllTextAsync(artifact))!["bytecode"]}";
         byte[] creation = [.. Hex.Decode(code), .. new AbiTuple().Add(L1Account.Ether * 1_000).Encode()];
         for (bool isDone = false; !isDone; await run.WaitAsync(isDone ? 0 : 3))
         {
             // A reorganisation may have removed the token, or the ETH that pays for its contract on the L2.
-            await holder.SendAsync(site.Rollup, RollupCalls.Deposit(holder.Key.Address, 100_000, []), L1Account.Ether);
+            await payer.SendAsync(site.Rollup, RollupCalls.Deposit(holder.Key.Address, 100_000, []), L1Account.Ether);
             L1Receipt? receipt = await holder.TransactAsync(run, null, creation);
             isDone = receipt?.ContractAddress is { } token
                 && await cloud.TryAsync(holder.Key, ["deposit", "100", "--token", $"{token}", "--wait", .. Where]);
