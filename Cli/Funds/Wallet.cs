@@ -85,7 +85,8 @@ internal sealed class Wallet(Chain chain, IL1Signer key, TimeProvider time)
             case SenderOutcome.NotSent { IsNonceTaken: true }:
                 return new Refusal(
                     $"{purpose} has no receipt on {chain.Name}, and its nonce is used",
-                    "look at the account's newest transaction before you send another one");
+                    "look at the account's newest transaction before you send another one",
+                    chain.IsL1 ? ExitCode.Unusable : ExitCode.Wrong);
             case SenderOutcome.NotSent unsent:
                 return new Refusal(chain.About(unsent.Message), $"{purpose} was not sent; correct it and try again");
             default:

@@ -28,7 +28,8 @@ internal sealed class WithdrawRun(BridgeSession session, Address portal, bool wa
 
     private readonly WithdrawalWait _wait = new(session);
     private string _printed = "";
-    private Hash256 _included;
+    private Hash256? _included;
+    private Hash256? _unpaid;
 
     /// <summary>Who gets the ether in place of the withdrawal's target; null for the target.</summary>
     public Address? RedirectTo { get; init; }
@@ -153,7 +154,8 @@ internal sealed class WithdrawRun(BridgeSession session, Address portal, bool wa
             {
                 return new Refusal(
                     $"the L2 has taken back the block of transaction {transaction}, and its mempool lacks it",
-                    $"look it up with {Launcher.Cli} tx {transaction}, and send another one only if it is dropped");
+                    $"look it up with {Launcher.Cli} tx {transaction}, and send another one only if it is dropped",
+                    ExitCode.Wrong);
             }
         }
         while (receipt is null && session.Terminal.Time.GetElapsedTime(start) < ReceiptLimit
@@ -214,6 +216,13 @@ internal sealed class WithdrawRun(BridgeSession session, Address portal, bool wa
             WithdrawalPayment payment = new(session, portal, withdrawal) { RedirectTo = RedirectTo, Waits = waits };
             if (way.Reached is WithdrawalStep.Paid)
             {
+                if (RedirectTo is { } wanted && _unpaid == withdrawal.Hash)
+                {
+                    return new Refusal(
+                        $"another transaction has paid the withdrawal before this run could redirect it to {wanted}",
+                        $"look for the ether at its target {withdrawal.Target}").Report(session.Terminal);
+                }
+
                 if (await payment.RetryAsync(cancellationToken).ConfigureAwait(false) is { } owed)
                 {
                     return owed.Report(session.Terminal);
@@ -224,6 +233,7 @@ internal sealed class WithdrawRun(BridgeSession session, Address portal, bool wa
                 return ExitCode.Right;
             }
 
+            _unpaid = withdrawal.Hash;
             if (way.Reached is not (WithdrawalStep.Provable or WithdrawalStep.Payable))
             {
                 string name = way.Reached.ToString().ToLowerInvariant();
@@ -258,7 +268,7 @@ internal sealed class WithdrawRun(BridgeSession session, Address portal, bool wa
                 }
             }
 
-            // Nobody else can redirect it, so the target has the ether.
+            // The run's own redirection may have been mined after all, so its refusal says more.
             return RedirectTo is null || step != WithdrawalStep.Payable;
         }
     }

@@ -28,6 +28,7 @@ public sealed class WaitTests : IAsyncLifetime, IJsonRpc
     private BridgeSession _session = null!;
     private bool _hasEnded;
     private bool _mines;
+    private int _pollsUntilPaid = int.MaxValue;
 
     public string Endpoint => "anvil";
 
@@ -57,6 +58,12 @@ public sealed class WaitTests : IAsyncLifetime, IJsonRpc
         if (method == "eth_call")
         {
             string data = $"{parameters[0]!["data"] ?? parameters[0]!["input"]}";
+            string paid = $"{ContractArtifact.Portal.Selector("finalizedWithdrawals")}";
+            if (data.StartsWith(paid, StringComparison.Ordinal) && _pollsUntilPaid-- <= 0)
+            {
+                return Answer($"0x{1:x64}");
+            }
+
             string output = $"{ContractArtifact.Portal.Selector("getL2OutputIndexAfter")}";
             return data.StartsWith(output, StringComparison.Ordinal)
                 ? new L1Result<JsonElement>.Failed(new L1Failure.Refused(Endpoint, method, 3, "reverted", default))
@@ -96,17 +103,25 @@ public sealed class WaitTests : IAsyncLifetime, IJsonRpc
     [InlineData(true, true, "the chain has ended")]
     public async Task The_wait_for_a_withdrawal_ends_with_the_cause(bool mines, bool hasEnded, string cause)
     {
-        string passer = $"{Withdrawal.MessagePasser}";
-        await _anvil.AskAsync("anvil_setCode", [passer, $"{ContractArtifact.MessagePasser.Code}"], _limit.Token);
-        JsonObject withdrawal = new() { ["from"] = $"{_session.Account}", ["to"] = passer, ["value"] = "0x1" };
-        JsonElement sent = await _anvil.AskAsync("eth_sendTransaction", [withdrawal], _limit.Token);
-        await _anvil.AskAsync("anvil_mine", [1], _limit.Token);
+        Hash256 sent = await WithdrawAsync();
         (_mines, _hasEnded) = (mines, hasEnded);
 
-        ChainException end =
-            await Assert.ThrowsAsync<ChainException>(() => ContinueAsync(Hash256.Parse(sent.GetString()!)));
+        ChainException end = await Assert.ThrowsAsync<ChainException>(() => ContinueAsync(sent));
 
         Assert.Contains(cause, end.Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(0, ExitCode.Right)]
+    [InlineData(2, ExitCode.Unusable)]
+    public async Task A_redirection_fails_if_somebody_pays_the_target_while_it_waits(int polls, int code)
+    {
+        Hash256 sent = await WithdrawAsync();
+        _pollsUntilPaid = polls;
+        WithdrawRun run = new(_session with { SkipsChecks = true }, Contract, waits: true) { RedirectTo = Contract };
+
+        Assert.Equal(code, await run.ContinueAsync(sent, _limit.Token));
+        Assert.Equal(polls > 0, _errors.ToString().Contains("another transaction has paid", StringComparison.Ordinal));
     }
 
     [Theory]
@@ -161,6 +176,16 @@ public sealed class WaitTests : IAsyncLifetime, IJsonRpc
             .TryGet(out _, out Refusal? refusal);
 
         Assert.Equal(isRefused, refusal?.Cause.Contains("would be lost", StringComparison.Ordinal));
+    }
+
+    private async Task<Hash256> WithdrawAsync()
+    {
+        string passer = $"{Withdrawal.MessagePasser}";
+        await _anvil.AskAsync("anvil_setCode", [passer, $"{ContractArtifact.MessagePasser.Code}"], _limit.Token);
+        JsonObject withdrawal = new() { ["from"] = $"{_session.Account}", ["to"] = passer, ["value"] = "0x1" };
+        JsonElement sent = await _anvil.AskAsync("eth_sendTransaction", [withdrawal], _limit.Token);
+        await _anvil.AskAsync("anvil_mine", [1], _limit.Token);
+        return Hash256.Parse(sent.GetString()!);
     }
 
     private Task<int> ContinueAsync(Hash256 transaction) =>
