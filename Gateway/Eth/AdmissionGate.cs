@@ -11,17 +11,14 @@ namespace Cloud.Gateway.Eth;
 /// <param name="spans">Where the span of each submission goes.</param>
 public sealed class AdmissionGate(ReplicaNode node, Spans spans)
 {
-    private int _closed;
-    private int _submitting;
-
     /// <summary>Whether the gate is closed and every transaction that passed it has reached the mempool.</summary>
-    public bool IsDrained => Volatile.Read(ref _closed) > 0 && Volatile.Read(ref _submitting) == 0;
+    public bool IsDrained => node.Gate.IsDrained;
 
     /// <summary>Rejects transactions until <see cref="Open"/> is called as often as this.</summary>
-    public void Close() => Interlocked.Increment(ref _closed);
+    public void Close() => node.Gate.Close();
 
     /// <summary>Undoes one <see cref="Close"/>.</summary>
-    public void Open() => Interlocked.Decrement(ref _closed);
+    public void Open() => node.Gate.Open();
 
     /// <summary>Submits a transaction; null if the gate is closed.</summary>
     internal Task<SubmitOutcome?> SubmitAsync(ReadOnlyMemory<byte> raw, Hash256? anchor) =>
@@ -38,16 +35,13 @@ public sealed class AdmissionGate(ReplicaNode node, Spans spans)
     private async Task<SubmitOutcome?> PassAsync<T>(T sent, Func<ReplicaNode, T, Task<SubmitOutcome>> submit)
     {
         using Activity? span = spans.Start("submit");
-
-        // Counted before the check: whoever has closed the gate then either sees the count or is seen here.
-        Interlocked.Increment(ref _submitting);
         try
         {
-            return Volatile.Read(ref _closed) > 0 ? null : await submit(node, sent).ConfigureAwait(false);
+            return node.Gate.Enter() ? await submit(node, sent).ConfigureAwait(false) : null;
         }
         finally
         {
-            Interlocked.Decrement(ref _submitting);
+            node.Gate.Leave();
         }
     }
 }

@@ -8,6 +8,8 @@ namespace Cloud.Replica.Node;
 /// <content>The transactions that the rollup's former host has accepted.</content>
 public sealed partial class ReplicaNode
 {
+    internal DrainGate Gate { get; } = new();
+
     /// <summary>Takes one of them. Its conditions need no budget, and are checked while it waits.</summary>
     /// <returns>Completes when the transaction is durable or rejected.</returns>
     public Task<SubmitOutcome> TakeOverAsync(ReadOnlyMemory<byte> raw, InclusionTerms terms) =>
@@ -26,4 +28,19 @@ public sealed partial class ReplicaNode
     /// <summary>Takes over those of the former host, unless this node knows them.</summary>
     /// <returns>Completes when they are durable.</returns>
     public Task RecallDroppedAsync(IEnumerable<KeyValuePair<Hash256, string>> drops) => _promises.RecallAsync(drops);
+
+    /// <summary>A follower keeps what the gate rejects, and sends it again, also to the rollup's next host.</summary>
+    private async Task<SubmitOutcome> FromStrangerAsync(ReadOnlyMemory<byte> raw, InclusionTerms terms)
+    {
+        try
+        {
+            return Gate.Enter()
+                ? await _ingress.SubmitAsync(raw, terms, isOwn: false, TermsOrigin.Stranger)
+                : new SubmitOutcome.Overloaded(nameof(DrainGate));
+        }
+        finally
+        {
+            Gate.Leave();
+        }
+    }
 }

@@ -197,7 +197,9 @@ public sealed partial class ReplicaNode : IBuildingReplica, IVotingReplica, IImp
     /// <summary>Takes a transaction that another node accepted, with the terms that it was given there.</summary>
     public Task<SubmitOutcome> TransactionArrivedAsync(
         ReadOnlyMemory<byte> raw, InclusionTerms terms, TermsOrigin origin = TermsOrigin.Trusted) =>
-        _ingress.SubmitAsync(raw, terms, isOwn: false, origin);
+        origin == TermsOrigin.Stranger
+            ? FromStrangerAsync(raw, terms)
+            : _ingress.SubmitAsync(raw, terms, isOwn: false, origin);
 
     /// <summary>Takes a flashblock and what validation said, from the stream.</summary>
     public Task<FeedOutcome> FlashblockArrivedAsync(Validated<Flashblock> flashblock) =>

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
+using Cloud.Execution.Pool;
 using Cloud.Gateway.Eth;
 using Cloud.Gateway.Tests.Support;
 using Cloud.Protocol.Transactions;
@@ -27,6 +28,22 @@ public sealed class AdmissionGateTests
         Assert.Equal(0, chain.Node.Pool.Counts.Pending);
         gate.Open();
         await chain.SendAsync(transfer);
+    }
+
+    [Fact]
+    public async Task A_closed_gate_also_keeps_the_transactions_of_followers_out()
+    {
+        await using TestChain chain = await TestChain.StartAsync();
+        AdmissionGate gate = chain.Services.GetRequiredService<AdmissionGate>();
+        ReadOnlyMemory<byte> raw = chain.Transfer(0, 0).Raw.Memory;
+
+        gate.Close();
+        _ = await chain.Node.TransactionArrivedAsync(raw, default, TermsOrigin.Stranger);
+        Assert.Equal((true, 0), (gate.IsDrained, chain.Node.Pool.Counts.Pending));
+
+        gate.Open();
+        _ = await chain.Node.TransactionArrivedAsync(raw, default, TermsOrigin.Stranger);
+        Assert.Equal(1, chain.Node.Pool.Counts.Pending);
     }
 
     [Fact]
