@@ -23,7 +23,7 @@ internal sealed partial class StatusPump(
 
     private readonly IAttendanceSource? _attendance = services.GetService<IAttendanceSource>();
     private readonly IFaultSource? _faults = services.GetService<IFaultSource>();
-    private readonly HashSet<string> _seenFaults = [];
+    private HashSet<string> _seenFaults = [];
     private readonly IndexGate _index = services.GetRequiredService<IndexGate>();
     private CancellationTokenRegistration _closing;
     private long _beats;
@@ -125,6 +125,7 @@ internal sealed partial class StatusPump(
     /// <remarks>A fault goes through the node's events, because their order decides the ids of incidents.</remarks>
     private async Task ReadFaultsAsync(CancellationToken stoppingToken)
     {
+        HashSet<string> seen = [];
         foreach (byte[] encoded in
             _faults is null ? [] : await _faults.ReadFaultsAsync(stoppingToken).ConfigureAwait(false))
         {
@@ -135,8 +136,10 @@ internal sealed partial class StatusPump(
                 await ((IVotingReplica)node).ReportAsync(evidence).ConfigureAwait(false);
             }
 
-            _seenFaults.Add(id);
+            seen.Add(id);
         }
+
+        _seenFaults = seen;
     }
 
     private void TellPublishers()

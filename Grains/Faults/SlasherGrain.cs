@@ -88,10 +88,9 @@ internal sealed partial class SlasherGrain(
 
         return outcome switch
         {
-            FaultOutcome.Recorded recorded => await Recorded(recorded.Fault, evidence!),
+            FaultOutcome.Recorded recorded => await Recorded(recorded.Fault),
             FaultOutcome.Duplicate => new MessageReply(MessageOutcome.Duplicate),
-            FaultOutcome.TooOld old => new MessageReply(MessageOutcome.Ignored, $"Slots before {old.Oldest} do not count any more."),
-            FaultOutcome.SlotFull full => new MessageReply(MessageOutcome.OverCap, $"A slot's evidence has at most {full.Limit} offences."),
+            FaultOutcome.NoRoom => new MessageReply(MessageOutcome.OverCap, "Enough such offences are stored."),
             FaultOutcome.NotProven not => new MessageReply(MessageOutcome.Rejected, not.Reason),
             _ => new MessageReply(MessageOutcome.Ignored, "The offender is one of this node's validators."),
         };
@@ -129,9 +128,9 @@ internal sealed partial class SlasherGrain(
         return Task.FromResult(new PerformanceView(record.Sent, record.Late, record.Missed, record.Invalid, record.Proposed, record.NotProposed));
     }
 
-    private async Task<MessageReply> Recorded(Fault fault, byte[] evidence)
+    private async Task<MessageReply> Recorded(Fault fault)
     {
-        MessageReply reply = await Store(fault, evidence);
+        MessageReply reply = await Store(fault);
         await BlameAttesters(fault);
         return reply;
     }
@@ -154,7 +153,7 @@ internal sealed partial class SlasherGrain(
                 Evidence.AttestedToInvalid attested = new(attestation, proposal.WithoutBodies(), claim);
                 if (_register.Add(attested, isReexecuted: true) is FaultOutcome.Recorded recorded)
                 {
-                    await Store(recorded.Fault, attested.Encode());
+                    await Store(recorded.Fault);
                 }
             }
         }
@@ -172,9 +171,9 @@ internal sealed partial class SlasherGrain(
         _ => null,
     };
 
-    private async Task<MessageReply> Store(Fault fault, byte[] evidence)
+    private async Task<MessageReply> Store(Fault fault)
     {
-        state.State.Evidence.Add(evidence);
+        state.State.Evidence = [.. _register.All().Select(static kept => kept.Evidence.Encode())];
         try
         {
             await state.WriteStateAsync();
@@ -196,7 +195,6 @@ internal sealed partial class SlasherGrain(
     private void Restore()
     {
         _register = new FaultRegister(rollup.Domains);
-        _register.Forget(state.State.Oldest);
         foreach (byte[] stored in state.State.Evidence)
         {
             if (Evidence.Decode(stored) is Decoded<Evidence>.Ok { Value: { } evidence })

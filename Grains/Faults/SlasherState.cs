@@ -5,11 +5,11 @@ namespace Cloud.Grains.Faults;
 [Alias("SlasherState")]
 public sealed record SlasherState
 {
-    /// <summary>Evidence in its canonical encoding, in the order in which it was found.</summary>
+    /// <summary>Evidence in its canonical encoding, lowest slot first.</summary>
     [Id(0)]
     public List<byte[]> Evidence { get; set; } = [];
 
-    /// <summary>The oldest slot whose offences count.</summary>
+    /// <summary>Unused; stored states have the field.</summary>
     [Id(1)]
     public ulong Oldest { get; set; }
 }

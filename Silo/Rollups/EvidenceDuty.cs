@@ -40,15 +40,17 @@ internal sealed partial class EvidenceDuty
     {
         if (view.Head.Hash != _asked)
         {
+            List<(Address, Evidence)> offences = [];
             foreach (FaultView fault
                 in await _grains.Slasher().Faults().WaitAsync(cancellationToken).ConfigureAwait(false))
             {
                 if (Evidence.Decode(fault.Evidence) is Decoded<Evidence>.Ok { Value: { } evidence })
                 {
-                    _sender.Learn(fault.Offender, evidence);
+                    offences.Add((fault.Offender, evidence));
                 }
             }
 
+            _sender.LearnOnly(offences);
             _asked = view.Head.Hash;
         }
 

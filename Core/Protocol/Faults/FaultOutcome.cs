@@ -14,7 +14,7 @@ public abstract record FaultOutcome
     /// <param name="Fault">The offence.</param>
     public sealed record Recorded(Fault Fault) : FaultOutcome;
 
-    /// <summary>The offence is known.</summary>
+    /// <summary>The offence is known, or a known one excuses it.</summary>
     public sealed record Duplicate : FaultOutcome;
 
     /// <summary>It proves nothing.</summary>
@@ -29,11 +29,6 @@ public abstract record FaultOutcome
     /// <summary>The offender is one of this node's validators, which it never reports.</summary>
     public sealed record Own : FaultOutcome;
 
-    /// <summary>It is about a slot that is too old.</summary>
-    /// <param name="Oldest">The oldest slot that counts.</param>
-    public sealed record TooOld(ulong Oldest) : FaultOutcome;
-
-    /// <summary>The slot's evidence takes as much room as it may.</summary>
-    /// <param name="Limit">How many offences are kept for a slot.</param>
-    public sealed record SlotFull(int Limit) : FaultOutcome;
+    /// <summary>The register has enough offences of this kind and offender.</summary>
+    public sealed record NoRoom : FaultOutcome;
 }

@@ -4,19 +4,20 @@ using Cloud.Protocol.Primitives;
 
 namespace Cloud.Protocol.Faults;
 
-/// <summary>Offences, each once by offender, offence and position. Takes nothing but evidence that verifies: time-outs and missing data have no way in. Bounded; not safe for several threads.</summary>
+/// <summary>Offences whose evidence verifies, each once by offender, offence and position. Not thread-safe.</summary>
+/// <remarks>
+/// A faulty member can make evidence without end. So each offender has fixed room for each offence and kind of
+/// message, in which it cannot displace anything that would cost it more.
+/// </remarks>
 /// <param name="domains">The rollup.</param>
 /// <param name="own">This node's validators.</param>
-/// <param name="maxPerSlot">Most offences kept for a slot.</param>
-public sealed class FaultRegister(SigningDomains domains, IReadOnlySet<Address>? own = null, int maxPerSlot = 4096)
+public sealed class FaultRegister(SigningDomains domains, IReadOnlySet<Address>? own = null)
 {
-    private readonly SortedDictionary<ulong, Dictionary<(Address, Offence, Duty), Fault>> _slots = [];
+    // The contract charges once for a kind of message in a slot, and the first charge ejects the offender.
+    private const int KeptInSlot = 4;
+    private const int KeptSlots = 16;
 
-    /// <summary>The oldest slot whose offences count.</summary>
-    public ulong Oldest { get; private set; }
-
-    /// <summary>How many offences there are.</summary>
-    public int Count { get; private set; }
+    private readonly List<Fault> _faults = [];
 
     /// <summary>Takes evidence.</summary>
     /// <param name="evidence">From anybody.</param>
@@ -25,12 +26,6 @@ public sealed class FaultRegister(SigningDomains domains, IReadOnlySet<Address>?
     public FaultOutcome Add(Evidence evidence, bool isReexecuted = false)
     {
         ArgumentNullException.ThrowIfNull(evidence);
-        ulong slot = evidence.Position.Slot;
-        if (slot < Oldest)
-        {
-            return new FaultOutcome.TooOld(Oldest);
-        }
-
         Fault fault;
         switch (evidence.Verify(domains))
         {
@@ -53,59 +48,47 @@ public sealed class FaultRegister(SigningDomains domains, IReadOnlySet<Address>?
             return new FaultOutcome.Own();
         }
 
-        if (!_slots.TryGetValue(slot, out Dictionary<(Address, Offence, Duty), Fault>? faults))
-        {
-            _slots.Add(slot, faults = []);
-        }
-
-        (Address, Offence, Duty) key = (fault.Offender, fault.Offence, evidence.Position);
-        if (faults.ContainsKey(key))
+        ulong slot = fault.Position.Slot;
+        List<Fault> alike = _faults.FindAll(known => KindOf(known) == KindOf(fault));
+        if (alike.Exists(known => known.Position == fault.Position) || _faults.Exists(known => Excuses(known, fault)))
         {
             return new FaultOutcome.Duplicate();
         }
 
-        if (faults.Count >= maxPerSlot)
+        // These two cost stake only for some slots, so a newer one that is free must not displace them.
+        IEnumerable<ulong> slots = alike.Append(fault).Select(static one => one.Position.Slot).Distinct();
+        bool keepsFirst = evidence is Evidence.FalseEntry or Evidence.LockPassedBy;
+        ulong[] kept = [.. (keepsFirst ? slots : slots.OrderDescending()).Take(KeptSlots)];
+        if (!kept.Contains(slot) || alike.Count(known => known.Position.Slot == slot) >= KeptInSlot)
         {
-            return new FaultOutcome.SlotFull(maxPerSlot);
+            return new FaultOutcome.NoRoom();
         }
 
-        faults.Add(key, fault);
-        Count++;
+        _faults.RemoveAll(
+            known => Excuses(fault, known) || (KindOf(known) == KindOf(fault) && !kept.Contains(known.Position.Slot)));
+        _faults.Add(fault);
         return new FaultOutcome.Recorded(fault);
     }
 
-    /// <summary>A slot's offences. Who attested to an invalid chunk of a proposer that signed two is not among them: it may have seen the other one.</summary>
+    /// <summary>A slot's offences.</summary>
     /// <param name="slot">The slot.</param>
     /// <returns>In the order in which they were found.</returns>
-    public ImmutableArray<Fault> Of(ulong slot)
-    {
-        if (!_slots.TryGetValue(slot, out Dictionary<(Address, Offence, Duty), Fault>? faults))
-        {
-            return [];
-        }
+    public ImmutableArray<Fault> Of(ulong slot) => [.. _faults.Where(fault => fault.Position.Slot == slot)];
 
-        bool isEquivocated = faults.Values.Any(fault => fault.Offence is Offence.DuplicateChunkProposal or Offence.DuplicateCheckpointProposal);
-        return [.. faults.Values.Where(fault => !isEquivocated || fault.Offence != Offence.AttestedToInvalid)];
-    }
-
-    /// <summary>All offences, lowest slot first: what is exported.</summary>
-    /// <returns>The offences that count.</returns>
-    public ImmutableArray<Fault> All() => [.. _slots.Keys.SelectMany(slot => Of(slot))];
+    /// <summary>All offences.</summary>
+    /// <returns>Lowest slot first.</returns>
+    public ImmutableArray<Fault> All() => [.. _faults.OrderBy(static fault => fault.Position.Slot)];
 
     /// <summary>Offences of one validator.</summary>
     /// <param name="offender">The validator.</param>
     /// <returns>Lowest slot first.</returns>
     public ImmutableArray<Fault> Of(Address offender) => [.. All().Where(fault => fault.Offender == offender)];
 
-    /// <summary>Forgets slots that are too old to be punished.</summary>
-    /// <param name="oldest">The oldest slot that counts from now on; lower values change nothing.</param>
-    public void Forget(ulong oldest)
-    {
-        Oldest = Math.Max(Oldest, oldest);
-        while (_slots.Count > 0 && _slots.First() is var first && first.Key < Oldest)
-        {
-            Count -= first.Value.Count;
-            _slots.Remove(first.Key);
-        }
-    }
+    /// <summary>An attester of an invalid chunk may have seen the other one of a proposer that signed two.</summary>
+    private static bool Excuses(Fault twins, Fault attested) =>
+        twins.Offence is Offence.DuplicateChunkProposal or Offence.DuplicateCheckpointProposal
+        && attested.Offence == Offence.AttestedToInvalid && attested.Position.Slot == twins.Position.Slot;
+
+    private static (Address, Offence, MessageKind) KindOf(Fault fault) =>
+        (fault.Offender, fault.Offence, fault.Position.Kind);
 }

@@ -78,6 +78,25 @@ public sealed class EvidenceSender
         return next is { } due ? await SendAsync(due.Key.Offender, due.Value, view, cancellationToken).ConfigureAwait(false) : null;
     }
 
+    /// <summary>Learns these offences and forgets all others, so that it is as bounded as their register.</summary>
+    internal void LearnOnly(IReadOnlyList<(Address Offender, Evidence Evidence)> offences)
+    {
+        HashSet<(Address, ContractFault)> stale = [.. _entries.Keys];
+        foreach ((Address offender, Evidence evidence) in offences)
+        {
+            Learn(offender, evidence);
+            if (ContractFault.Of(evidence) is { } fault)
+            {
+                stale.Remove((offender, fault));
+            }
+        }
+
+        foreach ((Address, ContractFault) key in stale)
+        {
+            _entries.Remove(key);
+        }
+    }
+
     private async Task<EvidenceStep> SendAsync(Address offender, Entry entry, WatcherView view, CancellationToken cancellationToken)
     {
         Duty position = entry.Evidence.Position;

@@ -18,7 +18,6 @@ public sealed class FaultRegisterTests
         Assert.Equal((Offence.DuplicateChunkProposal, _rollup.ProposerOf(1)), (recorded.Fault.Offence, recorded.Fault.Offender));
         Assert.IsType<FaultOutcome.Duplicate>(register.Add(TwoChunks(1, "a", "c")));
         Assert.IsType<FaultOutcome.Recorded>(register.Add(TwoChunks(2, "a", "b")));
-        Assert.Equal(2, register.Count);
         Assert.Equal(2, register.All().Length);
         Assert.Single(register.Of(1));
     }
@@ -29,7 +28,7 @@ public sealed class FaultRegisterTests
         FaultRegister register = new(_rollup.Domains);
         (Evidence proposal, Evidence attestation) = Invalid(1);
         Assert.Equal(new FaultOutcome.NeedsReexecution(Offence.InvalidChunkProposal, _rollup.ProposerOf(1)), register.Add(proposal));
-        Assert.Equal(0, register.Count);
+        Assert.Empty(register.All());
         Assert.IsType<FaultOutcome.Recorded>(register.Add(proposal, isReexecuted: true));
         Assert.IsType<FaultOutcome.Recorded>(register.Add(attestation, isReexecuted: true));
         Assert.Equal([Offence.InvalidChunkProposal, Offence.AttestedToInvalid], register.Of(1).Select(fault => fault.Offence));
@@ -46,19 +45,38 @@ public sealed class FaultRegisterTests
     }
 
     [Fact]
-    public void Bad_evidence_own_validators_old_slots_and_floods_are_turned_away()
+    public void Bad_evidence_and_own_validators_are_turned_away()
     {
         Evidence foreign = new Evidence.Equivocation(
             new SigningContext(1, default), Duty.ChunkProposal(1, 0), TestRollup.Digest("a"), default, TestRollup.Digest("b"), default);
-        FaultRegister register = new(_rollup.Domains, new HashSet<Address> { _rollup.ProposerOf(1) }, maxPerSlot: 1);
+        FaultRegister register = new(_rollup.Domains, new HashSet<Address> { _rollup.ProposerOf(1) });
         Assert.IsType<FaultOutcome.NotProven>(register.Add(foreign));
         Assert.IsType<FaultOutcome.Own>(register.Add(TwoChunks(1, "a", "b")));
-        FaultRegister narrow = new(_rollup.Domains, maxPerSlot: 1);
-        narrow.Add(TwoChunks(1, "a", "b"));
-        Assert.Equal(new FaultOutcome.SlotFull(1), narrow.Add(Invalid(1).Attestation, isReexecuted: true));
-        narrow.Forget(2);
-        Assert.Equal(0, narrow.Count);
-        Assert.Equal(new FaultOutcome.TooOld(2), narrow.Add(TwoChunks(1, "a", "b")));
+    }
+
+    [Fact]
+    public void A_member_that_signs_everything_takes_bounded_room_and_displaces_no_other_offence()
+    {
+        Address faulty = _rollup.ProposerOf(1);
+        ulong[] slots = [.. Enumerable.Range(1, 1000).Select(static slot => (ulong)slot)];
+        ulong[] own = [.. slots.Where(slot => _rollup.ProposerOf(slot) == faulty).Take(20)];
+        Evidence[] others = [Invalid(1).Proposal, TwoChunks(slots.Except(own).First(), "a", "b")];
+        FaultRegister register = new(_rollup.Domains);
+        Array.ForEach(others, other => register.Add(other, isReexecuted: true));
+
+        foreach (ulong slot in own)
+        {
+            for (uint chunk = 0; chunk < 4; chunk++)
+            {
+                Assert.IsType<FaultOutcome.Recorded>(register.Add(TwoChunks(slot, "a", "b", chunk)));
+            }
+
+            Assert.IsType<FaultOutcome.NoRoom>(register.Add(TwoChunks(slot, "a", "b", chunk: 4)));
+        }
+
+        Assert.IsType<FaultOutcome.NoRoom>(register.Add(TwoChunks(own[3], "a", "b")));
+        Assert.Equal((16 * 4) + 2, register.All().Length);
+        Assert.All(others, other => Assert.Contains(register.All(), fault => fault.Evidence == other));
     }
 
     [Fact]
@@ -79,10 +97,10 @@ public sealed class FaultRegisterTests
         Assert.Null(records.Of(1));
     }
 
-    private Evidence.Equivocation TwoChunks(ulong slot, string first, string second)
+    private Evidence.Equivocation TwoChunks(ulong slot, string first, string second, uint chunk = 0)
     {
-        ChunkHeader one = _rollup.Header(slot, 0, variant: first);
-        ChunkHeader two = _rollup.Header(slot, 0, variant: second);
+        ChunkHeader one = _rollup.Header(slot, chunk, variant: first);
+        ChunkHeader two = _rollup.Header(slot, chunk, variant: second);
         return new Evidence.Equivocation(
             _rollup.Context, one.Statement.Duty, one.Hash, _rollup.Propose(one).Signature, two.Hash, _rollup.Propose(two).Signature);
     }
