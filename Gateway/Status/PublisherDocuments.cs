@@ -40,7 +40,11 @@ internal sealed class PublisherDocuments(ReplicaNode node, SettlementBook settle
                 key.Balance,
                 lane.Items.IsEmpty ? NextNonce(present, key.Publisher) : lane.Items[0].Nonce,
                 [.. lane.Items.Where(item => item.Inclusion is null).Select(item => new InFlightDocument(
-                    item.Job.Slot, item.Job.Checkpoint, item.Nonce, item.Attempts.Length, DateTimeOffset.FromUnixTimeSeconds((long)Math.Min(item.Job.Deadline, 253_402_300_799))))],
+                    item.Job.Slot,
+                    CheckpointOf(item.Job, present.Ledger),
+                    item.Nonce,
+                    item.Attempts.Length,
+                    DateTimeOffset.FromUnixTimeSeconds((long)Math.Min(item.Job.Deadline, 253_402_300_799))))],
                 Math.Max(1, lane.Items.Length),
                 average,
                 runway,
@@ -69,4 +73,10 @@ internal sealed class PublisherDocuments(ReplicaNode node, SettlementBook settle
         present.Ledger.Lanes.FirstOrDefault(lane => lane.Publisher == publisher)?.Items.Select(item => item.Nonce + 1).LastOrDefault() ?? 0;
 
     private static double AsDouble(in UInt256 value) => double.Parse(value.ToString(), CultureInfo.InvariantCulture);
+
+    /// <summary>The jobs of locked postings and of parts have ids of their own.</summary>
+    private static Hash256 CheckpointOf(PublicationJob job, PublicationLedger ledger) =>
+        ledger.Queue.FirstOrDefault(queued => queued.Job.Checkpoint == job.Checkpoint) is { } found
+            ? found.Posting?.Last ?? found.Checkpoint
+            : job.Checkpoint;
 }

@@ -3,6 +3,7 @@ using Cloud.Gateway.Status.Documents;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Faults;
 using Cloud.Protocol.Locks;
+using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Tallies;
 using Cloud.Protocol.Time;
@@ -240,6 +241,10 @@ internal sealed class SlotDocuments(
             {
                 PublicationEnd.Landed => CheckpointState.Mined,
 
+                // The view drops a lock as its checkpoint lands, before that event has reached the record.
+                _ when last <= view.Tips.Checkpointed.Number && view.FindBlock(last)?.Hash == record.LastBlock.Hash =>
+                    CheckpointState.Publishing,
+
                 // A locked checkpoint does not need its window.
                 _ when node.Options.Chain.Late is not null && view.Locks.Any(held => held.Checkpoint.Hash == hash) =>
                     CheckpointState.Publishing,
@@ -304,13 +309,15 @@ internal sealed class SlotDocuments(
             posted?.Block ?? record.LandedIn,
             posted is { Transaction.IsZero: false } ? posted.Transaction : null,
             DepthOf(record, view),
-            posting is null ? [] : BlobsOf(posting, slot, node.Genesis.SlotLimits.Blobs is not null),
-            AttemptsOf(record.Header.Hash, present.Ledger),
+            posting is null ? [] : BlobsOf(posting, posted!),
+            AttemptsOf(record.Header, posted?.Transaction, present.Ledger),
             posting is null ? null : CostOf(posting, posted!),
             record.ProvenAt,
             record.ProvenIn,
             record.Skipped,
-            node.Timetable.Deadlines(record.Header.Slot).PublishBy);
+            record.Lock is not null && node.Options.Chain.Late is not null
+                ? null
+                : node.Timetable.Deadlines(record.Header.Slot).PublishBy);
     }
 
     /// <summary>The least that L1 takes for a second lock of the slot, in wei; null if it is not known.</summary>
@@ -318,12 +325,15 @@ internal sealed class SlotDocuments(
         ? settlement.SlashableOf(Liability.OfLock(votes.Checkpoint.Slot, committee, votes.Signers.Bitmap))
         : null;
 
-    private static ImmutableArray<BlobDocument> BlobsOf(L1Posting posting, SlotRecord? slot, bool isStreamed)
+    private ImmutableArray<BlobDocument> BlobsOf(L1Posting posting, PostedCheckpoint posted)
     {
         // All blobs but the one with the body's end are full; what that one holds is told only where the body's length is known here.
-        long body = slot?.Chunks.Where(chunk => chunk.IsLive).Sum(chunk => chunk.Size) ?? 0;
+        // A batch skips no slot.
+        long body = posting.Cost.Checkpoints
+            .SelectMany(number => slots.Find(posted.Record.Slot + number - posted.Number)?.Chunks ?? [])
+            .Where(chunk => chunk.IsLive).Sum(chunk => chunk.Size);
         int capacity = BlobFrame.BlobCapacity;
-        int end = isStreamed ? 0 : posting.Blobs.Length - 1;
+        int end = node.Genesis.SlotLimits.Blobs is not null ? 0 : posting.Blobs.Length - 1;
         return [.. posting.Blobs.Select((hash, i) => new BlobDocument(hash, i != end ? capacity : Math.Clamp(body - ((posting.Blobs.Length - 1L) * capacity), 0, capacity), capacity))];
     }
 
@@ -334,26 +344,36 @@ internal sealed class SlotDocuments(
         return new L1CostDocument(share.Gas, share.Wei, share.BlobGas, share.BlobWei);
     }
 
-    private static ImmutableArray<AttemptDocument> AttemptsOf(Hash256 checkpoint, PublicationLedger ledger)
+    private static ImmutableArray<AttemptDocument> AttemptsOf(
+        CheckpointHeader checkpoint, Hash256? mined, PublicationLedger ledger)
     {
         ImmutableArray<AttemptDocument>.Builder attempts = ImmutableArray.CreateBuilder<AttemptDocument>();
         foreach (LaneState lane in ledger.Lanes)
         {
             foreach (LaneItem item in lane.Items)
             {
-                if (item.Job.Checkpoint == checkpoint)
+                if (Carries(item.Job, item.Attempts))
                 {
                     Add(lane.Publisher, item.Nonce, item.Attempts, item.Inclusion);
                 }
             }
         }
 
-        if (attempts.Count == 0 && ledger.History.LastOrDefault(record => record.Job.Checkpoint == checkpoint) is { } ended)
+        if (attempts.Count == 0
+            && ledger.History.LastOrDefault(record => Carries(record.Job, record.Attempts)) is { } ended)
         {
             Add(ended.Publisher, ended.Nonce, ended.Attempts, ended.Inclusion);
         }
 
         return attempts.ToImmutable();
+
+        // The job of a locked posting has an id of its own, and the last of its consecutive slots.
+        bool Carries(PublicationJob job, ImmutableArray<LaneAttempt> list) => job.Slot >= checkpoint.Slot
+            && !list.IsEmpty
+            && (job.Checkpoint == checkpoint.Hash || list.Any(attempt => attempt.Hash == mined)
+                || (mined is null && ledger.Queue.Any(queued => queued is { Part: null, Posting: { } posting }
+                    && queued.Job.Checkpoint == job.Checkpoint
+                    && job.Slot - checkpoint.Slot < (ulong)posting.Checkpoints)));
 
         void Add(Address publisher, ulong nonce, ImmutableArray<LaneAttempt> list, Inclusion? inclusion)
         {

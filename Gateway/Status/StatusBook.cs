@@ -231,7 +231,10 @@ internal sealed partial class StatusBook : IDisposable
 
             // The frame's start makes the slot's record.
             _slots.Open(building);
-            foreach (SlotRecord record in _slots.Newest.Take(OverviewItems).ToArray())
+
+            // The checkpoints of a batch are mined long after their slots.
+            foreach (SlotRecord record in _slots.Newest.Where(static (record, age) =>
+                age < OverviewItems || record.Checkpoint?.Told?.State == CheckpointState.Mined).ToArray())
             {
                 _isReplay = _awaitsL1 && record.Slot <= _restoredThrough;
                 if (record.Checkpoint is not null)

@@ -37,8 +37,12 @@ internal sealed class ChainRules(RollupClock clock, AlarmRegistry alarms)
             return TimeSpan.Zero;
         }
 
-        uint epochs = oldest.Record.IsInsideBatch ? Settlement.Proving.ProofRange.QuietEpochs(clock) : 1;
-        ulong end = clock.StartOf((clock.EpochOf(oldest.Record.Slot) + epochs) * clock.EpochSlots);
+        // Provers wait for more epochs if the oldest one ends with a batch.
+        ulong epoch = clock.EpochOf(oldest.Record.Slot);
+        bool isQuiet = state.Checkpoints.Skip(1).TakeWhile(one => clock.EpochOf(one.Record.Slot) == epoch)
+            .Any(static one => one.Record.IsInsideBatch);
+        uint epochs = isQuiet ? Settlement.Proving.ProofRange.QuietEpochs(clock) : 1;
+        ulong end = clock.StartOf((epoch + epochs) * clock.EpochSlots);
         return TimeSpan.FromSeconds(Math.Max(0, now.ToUnixTimeSeconds() - (long)end));
     }
 

@@ -31,7 +31,7 @@ export function slotsPage(context: Context): Page {
 const deadlineRows = [
   ['start', 'Proposer enters', 'A proposer that comes later abandons the slot.'], ['lastChunk', 'Last chunk', 'Building a chunk ends here at the latest.'], ['checkpointSend', 'Checkpoint sent', 'The plan of the proposer.'],
   ['plannedL1Send', 'Sent to L1', 'If everything takes as long as planned.'], ['receive', 'Receive by', 'Proposals that come later are refused.'], ['synced', 'Known by', 'Who does not know the checkpoint gives up the chunks.'], ['attest', 'Attest by', 'Last instant to attest.'],
-  ['publishBy', 'Post by', 'Later it cannot land any more.'],
+  ['publishBy', 'Post by', 'Later it needs a lock to land.'],
 ] as const;
 
 export function slotPage(context: Context, number: number): Page {

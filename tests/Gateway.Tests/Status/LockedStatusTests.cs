@@ -73,6 +73,50 @@ public sealed class LockedStatusTests
         Assert.InRange(member.GetProperty("medianAfterSealMs").GetDouble(), 74, 75);
     }
 
+    [Fact]
+    public async Task A_locked_checkpoint_does_not_expire_with_its_window()
+    {
+        await using StatusChain chain =
+            await StatusChain.StartAsync(options: new() { Chain = new() { Late = new(32, 2) } });
+        await LockAsync(chain);
+
+        JsonElement slot = await chain.GetAsync($"/api/v1/slots/{chain.Node.View.Latest.Slot}");
+
+        Assert.Equal(JsonValueKind.Null, slot.GetProperty("checkpointDetail").GetProperty("expires").ValueKind);
+    }
+
+    [Fact]
+    public async Task A_checkpoint_that_has_waited_for_its_batch_emits_each_later_state()
+    {
+        await using StatusChain chain =
+            await StatusChain.StartAsync(options: new() { Chain = new() { Late = new(32, 2) } });
+        StatusBook book = chain.Services.GetRequiredService<StatusBook>();
+        await LockAsync(chain);
+        for (int slots = 0; slots < 40; slots++)
+        {
+            chain.Manual!.Advance(chain.Genesis.Timing.Slot);
+            book.Tick();
+        }
+
+        await using EventStreamTests.EventReader reader =
+            await EventStreamTests.EventReader.OpenAsync(chain, "?types=checkpoint");
+        await chain.LandAsync(chain.Node.View.Locks[0].Checkpoint);
+        Assert.Equal("mined", await StateAfterAsync("proposed"));
+        for (int depth = 1; depth < 12; depth++)
+        {
+            await chain.L1BlockAsync();
+        }
+
+        book.Tick();
+        await chain.FinalizeAsync();
+        Assert.Equal("landed", await StateAfterAsync("mined"));
+
+        async Task<string?> StateAfterAsync(string last) =>
+            await reader.NextAsync() is (_, "checkpoint", var data) && !data.GetProperty("state").ValueEquals(last)
+                ? data.GetProperty("state").GetString()
+                : await StateAfterAsync(last);
+    }
+
     private static async Task<Hash256> LockAsync(StatusChain chain)
     {
         Hash256 hash = await chain.SendAsync(chain.Transfer(0, 0));

@@ -1,8 +1,11 @@
 using Cloud.Grains.Interfaces.Faults;
+using Cloud.Protocol.Crypto;
+using Cloud.Protocol.Deposits;
 using Cloud.Protocol.Faults;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Tallies;
 using Cloud.Settlement.Alarms;
+using Cloud.Settlement.Contracts;
 using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Following;
 using Cloud.Settlement.Proving;
@@ -75,6 +78,24 @@ public sealed class AlarmRulesTests
         Assert.Contains("epoch 2", alarm.Cause, StringComparison.Ordinal);
         Observe(10, 10, isBlockDue: false);
         Assert.Empty(Active);
+    }
+
+    [Theory]
+    [InlineData(1UL, 0)]
+    [InlineData(4UL, 144)]
+    public void A_proof_has_four_epochs_if_its_first_epoch_has_a_batch(ulong batchFrom, int age)
+    {
+        Hash256 blobs = Keccak256.Hash("blobs"u8);
+        CheckpointRecord[] records =
+        [
+            CheckpointRecord.Genesis(default), new(default, blobs, 0, 0),
+            new(default, CheckpointRecord.MarkOf(blobs), batchFrom, 0), new(default, blobs, batchFrom + 1, 0),
+        ];
+        PostedCheckpoint[] posted =
+            [.. records.Select((one, i) => new PostedCheckpoint((ulong)i, one, new(), 0, blobs))];
+        RollupState state = RollupState.Restore(Inbox.Empty, posted, [], [], []);
+
+        Assert.Equal(age, _rules.ProofAgeOf(state, DateTimeOffset.FromUnixTimeSeconds(1000 + (4 * 48))).TotalSeconds);
     }
 
     [Fact]
