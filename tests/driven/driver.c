@@ -34,6 +34,8 @@ static int64_t slack = 40 * MILLISECOND;
 
 static struct driven_clock *shared;
 static int states[MAX_THREADS], state_count; // the open stat file of each descendant's threads
+static pid_t processes[MAX_THREADS];         // the driver and its descendants
+static int process_count;
 static volatile sig_atomic_t interruption;
 
 static void on_interrupt(int signal) { interruption = signal; }
@@ -61,6 +63,7 @@ static void visit(pid_t process, int signal) {
     DIR *threads = opendir(path);
     if (!threads) return; // It has ended.
     bool is_driver = process == shared->driver;
+    if (process_count < MAX_THREADS) processes[process_count++] = process;
     for (struct dirent *entry; (entry = readdir(threads));) {
         int thread = atoi(entry->d_name);
         if (thread == 0) continue;
@@ -79,10 +82,27 @@ static void visit(pid_t process, int signal) {
 
 static void visit_all(int signal) {
     while (state_count > 0) close(states[--state_count]);
+    process_count = 0;
     visit(shared->driver, signal);
 }
 
-// Whether the machine has started a thread or process since the last call. The last field of loadavg is its id.
+// Whether a thread belongs to a child of a known process. Every descendant's threads do, or those of a new ancestor.
+static bool is_descendant(long thread) {
+    char text[128];
+    snprintf(text, sizeof text, "/proc/%ld/stat", thread);
+    int file = open(text, O_RDONLY);
+    if (file < 0) return false; // It has ended.
+    memset(text, 0, sizeof text);
+    char *name_end = read(file, text, sizeof text - 1) > 0 ? strrchr(text, ')') : NULL;
+    close(file);
+    for (int i = 0; name_end && i < process_count; i++) {
+        if (processes[i] == atoi(name_end + strlen(") S "))) return true;
+    }
+    return false;
+}
+
+// Whether a descendant has started a thread or process since the last call. The last field of loadavg is the newest id
+// of the whole machine.
 static bool has_new_threads(void) {
     static int file = -1;
     static long newest;
@@ -91,18 +111,23 @@ static bool has_new_threads(void) {
     if (pread(file, text, sizeof text - 1, 0) <= 0) fail("/proc/loadavg");
     long before = newest;
     newest = atol(strrchr(text, ' '));
-    return newest != before;
+    if (process_count == 0 || newest < before || newest - before > state_count) return true;
+    while (before < newest) {
+        if (is_descendant(++before)) return true;
+    }
+    return false;
 }
 
 // A thread is busy while it runs, waits for a CPU, or waits for the disk.
 static bool is_any_busy(void) {
-    static int last; // The thread that was busy last time is the likeliest one.
-    for (int i = 0; i < state_count; i++) {
-        int at = (last + i) % state_count;
+    for (int at = 0; at < state_count; at++) {
         char text[64] = "";
         char *name_end = pread(states[at], text, sizeof text - 1, 0) > 0 ? strrchr(text, ')') : NULL;
         if (name_end && (name_end[2] == 'R' || name_end[2] == 'D')) {
-            last = at;
+            // A few threads do nearly all the work, so they move to the front.
+            int busy = states[at];
+            memmove(states + 1, states, (size_t)at * sizeof *states);
+            states[0] = busy;
             return true;
         }
     }
