@@ -7,7 +7,7 @@ install_all
 build "the load program" "$root/bench/Load"
 
 # These drills start many nodes on one machine, and start them precompiled, as ./run.sh and the image do.
-if [[ ${1:-} =~ ^(chaos|chaos-stops|operators)$ ]] && "$root/scripts/precompile.sh"; then
+if [[ ${1:-} =~ ^(chaos|chaos-stops|kills|quiet|operators)$ ]] && "$root/scripts/precompile.sh"; then
   export PROGRAMS=$precompiled
 fi
 
@@ -16,7 +16,7 @@ if [ "${1:-}" = chaos-stops ]; then
   exec node "$root/tests/bugs/stops.mjs" "$(program Load)" "${PROGRAMS:-$(dirname "$(program Load)")}" "${@:2}"
 fi
 
-if [ "${1:-}" = chaos ]; then
+if [[ ${1:-} =~ ^(chaos|kills|quiet)$ ]]; then
   if [[ " $* " == *" --plant "* ]]; then
     say "building the programs with bugs"
     node "$root/tests/bugs/plant.mjs" "${PROGRAMS:-$(dirname "$(program Load)")}" >&2

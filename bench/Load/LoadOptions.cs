@@ -21,12 +21,7 @@ internal sealed record LoadOptions(int Validators, int Tps, int Seconds, int Slo
     /// <summary>Slots that the chain may run ahead of L1.</summary>
     internal int Backlog { get; init; } = 10;
 
-    /// <summary>What the killed process runs: slots so long that a process which dies every few seconds has some time in each of them.</summary>
-    internal static LoadOptions Killed(int validators, int tps) => new(validators, tps, 0, 36, 2, 200) { RestartTime = TimeSpan.FromSeconds(30) };
-
-    internal TimeSpan RestartTime { get; init; } = PreconfCloudOptions.Quick.RestartTime;
-
-    internal PreconfCloudOptions ToCloud(string? folder, Uri? l1 = null) => new()
+    internal PreconfCloudOptions ToCloud(string? folder) => new()
     {
         Plan = PreconfCloudOptions.Quick with
         {
@@ -34,12 +29,10 @@ internal sealed record LoadOptions(int Validators, int Tps, int Seconds, int Slo
             Chunk = TimeSpan.FromSeconds(Chunk),
             L1Slot = TimeSpan.FromSeconds(L1Block ?? Math.Min(2, Chunk)),
             CommitteeSize = Validators,
-            RestartTime = RestartTime,
             MaxBacklog = TimeSpan.FromSeconds(Slot * Backlog),
             Capacity = PreconfCloudOptions.Quick.Capacity.With(null, MaxData, null),
         },
         DataFolder = folder,
-        L1 = l1,
         Accounts = Users,
         FlashblockInterval = TimeSpan.FromMilliseconds(Flashblock),
         LogLevel = Logs ? LogLevel.Debug : LogLevel.Warning,

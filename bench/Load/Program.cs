@@ -38,23 +38,6 @@ load.SetAction((arguments, cancellation) => LoadRun.RunAsync(
     cancellation));
 
 Option<int> members = new("--validators") { Description = "Size of the committee", DefaultValueFactory = _ => 4 };
-Option<int> rate = new("--tps") { Description = "Transfers a second", DefaultValueFactory = _ => 50 };
-Option<int> count = new("--kills") { Description = "How often the process is killed", DefaultValueFactory = _ => 50 };
-Option<int> seed = new("--seed") { Description = "Decides when", DefaultValueFactory = _ => 1 };
-Command kills = new("kills", "kill -9 of the process at random under load: what it had emitted must be in the chain, and nothing may be signed twice") { members, rate, count, seed, log };
-kills.SetAction((arguments, cancellation) => KillRun.RunAsync(
-    arguments.GetValue(members), arguments.GetValue(rate), arguments.GetValue(count), arguments.GetValue(seed), arguments.GetValue(log), cancellation));
-
-Argument<string> folder = new("folder");
-Argument<string> l1 = new("l1");
-Argument<int> size = new("validators");
-Argument<int> speed = new("tps");
-Argument<bool> logged = new("log");
-Command child = new("child", "The process that is killed") { folder, l1, size, speed, logged };
-child.Hidden = true;
-child.SetAction((arguments, cancellation) => KilledChild.RunAsync(
-    arguments.GetValue(folder)!, new Uri(arguments.GetValue(l1)!), arguments.GetValue(size), arguments.GetValue(speed), arguments.GetValue(logged), cancellation));
-
 Option<FileInfo> program = new("--program") { Description = "Another preconf-cloud.dll than this checkout's", DefaultValueFactory = _ => new FileInfo(Path.Combine(AppContext.BaseDirectory, "preconf-cloud.dll")) };
 Option<string> database = new("--database") { Description = "Connection string of a PostgreSQL database; missing cluster tables are created (default: the variable PRECONF_DATABASE)", DefaultValueFactory = _ => Environment.GetEnvironmentVariable("PRECONF_DATABASE") ?? "" };
 Option<int> processes = new("--silos") { Description = "Processes with validators, beside the gateway", DefaultValueFactory = _ => 3 };
@@ -181,7 +164,7 @@ rollups.SetAction(async (arguments, cancellation) =>
 Command command = ScriptCommand.Create("./load.sh", "The slot pipeline in real time.");
 command.Add(ChaosCommand.Create());
 command.Add(load);
-command.Add(kills);
+command.Add(Presets.Kills(log));
 command.Add(silos);
 command.Add(rollups);
 command.Add(Cloud.Load.Builders.BuilderDrill.Create());
@@ -190,14 +173,13 @@ command.Add(TenantsCommand.Create(program, database, port, log));
 command.Add(CommitteeDrill.Create());
 command.Add(GovernanceDrill.Create());
 command.Add(OverloadDrill.Create(log));
-command.Add(QuietDrill.Create());
+command.Add(Presets.Quiet());
 command.Add(OutageDrill.Create());
 command.Add(OperatorsDrill.Create(ingest));
-command.Add(child);
 IConfiguration variables = new ConfigurationBuilder().AddEnvironmentVariables().Build();
 
 // These drills run no node in this process, so forced collections would only slow them down.
-using RuntimeTuning? tuning =
-    args is [AgeCommand.Name or OperatorsDrill.Name or ChaosCommand.Name, ..] ? null
-    : RuntimeTuning.Start(variables, TimeProvider.System);
+bool hasNoNode = args is
+    [AgeCommand.Name or OperatorsDrill.Name or ChaosCommand.Name or Presets.KillsName or Presets.QuietName, ..];
+using RuntimeTuning? tuning = hasNoNode ? null : RuntimeTuning.Start(variables, TimeProvider.System);
 return await ScriptCommand.RunAsync(command, args);

@@ -110,12 +110,12 @@ internal static class ChaosCommand
         return 0;
     }
 
-    private static async Task<int> RunAsync(
+    internal static async Task<int> RunAsync(
         Scenario[] scenarios, string programs, bool isVerbose, CancellationToken token)
     {
         if (Environment.GetEnvironmentVariable("DRIVEN_CLOCK") is null)
         {
-            await Console.Error.WriteLineAsync("error: the drill runs in driven time\n       use ./load.sh chaos");
+            await Console.Error.WriteLineAsync("error: the drill runs in driven time\n       use ./load.sh");
             return 2;
         }
 

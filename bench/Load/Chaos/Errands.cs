@@ -5,6 +5,7 @@ using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Contracts;
 using Cloud.Settlement.Deployment;
 using Cloud.Settlement.L1;
+using Cloud.Settlement.Vault;
 using Cloud.Testing;
 
 namespace Cloud.Load.Chaos;
@@ -38,6 +39,7 @@ internal sealed class Errands(Run run, PublicL1 l1, Site site, CloudCommand clou
             SendMessagesAsync(item, 21, (to, i) => RollupCalls.Force(to, L1Account.Gwei * i, 100_000, []), default),
         Item.Withdrawals => WithdrawAsync(),
         Item.Tokens => DepositTokensAsync(),
+        Item.Fees => CollectFeesAsync(),
         Item.Governance => ExecuteChangeAsync(),
         Item.JoinAndExit => ReplaceValidatorAsync(),
         Item.HostedValidator => HostValidatorAsync(),
@@ -106,6 +108,21 @@ internal sealed class Errands(Run run, PublicL1 l1, Site site, CloudCommand clou
             isDone = receipt?.ContractAddress is { } token
                 && await cloud.TryAsync(holder.Key, ["deposit", "100", "--token", $"{token}", "--wait", .. Where]);
         }
+    }
+
+    /// <summary>A deposit stands for the fees of a busy month. The keeper takes all further steps.</summary>
+    private async Task CollectFeesAsync()
+    {
+        Bytes deposit = RollupCalls.Deposit(VaultContract.Address, 100_000, []);
+        await (await OpenAccountAsync(48)).SendAsync(site.Rollup, deposit, L1Account.Ether * 1_000);
+
+        // Validators and provers have 65 %, and the treasury keeps a reserve.
+        while ((await l1.Client.GetBalanceAsync(Site.FeeRecipient, BlockTag.Latest)).Require() < L1Account.Ether * 250)
+        {
+            await run.WaitAsync(1);
+        }
+
+        run.Say("the fees are on L1");
     }
 
     private async Task ExecuteChangeAsync()

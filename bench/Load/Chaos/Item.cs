@@ -40,6 +40,7 @@ internal enum Item
     JoinAndExit,
     HostedValidator,
     HostedFollower,
+    Fees,
 
     // Mishaps.
     Kill,

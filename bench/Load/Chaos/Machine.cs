@@ -44,6 +44,9 @@ internal sealed class Machine : IDisposable
     /// <summary>Whether a file was damaged, which may end a process that has it mapped.</summary>
     internal bool IsDamaged { get; set; }
 
+    /// <summary>Whether the drill reads the events of its present process.</summary>
+    internal bool IsHeard { get; set; }
+
     /// <summary>Whether the signal of <see cref="SignalAfterSync"/> has yet to come.</summary>
     internal bool IsArmed => File.ReadAllBytes(_orders)[1] != 0;
 
@@ -76,7 +79,7 @@ internal sealed class Machine : IDisposable
     {
         lock (_lock)
         {
-            _isWanted = false;
+            (_isWanted, IsHeard) = (false, false);
             Node.Kill();
         }
     }

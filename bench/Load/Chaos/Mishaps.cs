@@ -62,6 +62,22 @@ internal sealed class Mishaps(Run run, Site site, CloudCommand cloud) : IDisposa
         }
     }
 
+    /// <summary>See <see cref="Scenario.QuickKills"/>.</summary>
+    internal async Task KillQuicklyAsync()
+    {
+        (Machine victim, Random random) = (site.Signers[0], run.Scenario.RandomOf("kills"));
+        for (int kills = run.Scenario.QuickKills; kills > 0; kills--)
+        {
+            await Task.Delay(random.Next(300, 6_000), run.Token);
+            await (kills % 2 == 0 ? StrikeAsync(victim, UnixSignal.Kill, random) : Task.CompletedTask);
+            victim.Kill();
+            victim.Start();
+            await run.RequireAsync(
+                Check.Liveness, 1, $"{victim} is back",
+                async () => await victim.Node.ReadTipAsync("attested", run.Token) > 0);
+        }
+    }
+
     /// <summary>Mostly a machine that signs.</summary>
     private Machine VictimOf(Random random)
     {

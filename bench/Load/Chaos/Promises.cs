@@ -27,6 +27,7 @@ internal sealed class Promises(Run run, Site site)
             try
             {
                 await using Stream stream = await node.Node.Http.GetStreamAsync(route, token);
+                node.IsHeard = true;
                 int disk = node.Disk;
                 await foreach (SseItem<JsonElement> item in SseParser
                     .Create(stream, static (_, data) => JsonElement.Parse(data)).EnumerateAsync(token))

@@ -65,6 +65,9 @@ internal sealed record Scenario(int Seed, ImmutableSortedSet<Item> Items)
         // It erases a withdrawal, and puts the owner's changes off for longer than a seed waits.
         (StandingVeto, 0.8, static it => it.Has(TwoOfThreeProvers) && !it.Has(ProverAwayPastWindow)
             && !it.Has(Withdrawals) && !it.Has(Governance)),
+
+        // The keeper sends the vault one message in an hour, so a seed cannot wait until it repeats a lost one.
+        (Fees, 0.15, static it => !it.Has(DisplacedDeposit)),
     ];
 
     /// <summary>The bugs to plant after the faults, one at a time.</summary>
@@ -72,6 +75,18 @@ internal sealed record Scenario(int Seed, ImmutableSortedSet<Item> Items)
 
     /// <summary>The traffic goes on until the chain has so many blocks.</summary>
     internal uint Blocks { get; init; }
+
+    /// <summary>The size of the committee. Several operators need four.</summary>
+    internal int Validators { get; init; } = 4;
+
+    /// <summary>Transactions a second; null for about three in a chunk.</summary>
+    internal int? Tps { get; init; }
+
+    /// <summary>How often the first node is killed, a few seconds apart, and restarted at once.</summary>
+    internal int QuickKills { get; init; }
+
+    /// <summary>Whether the faults are so mild that no promise may break, and no alarm may stay.</summary>
+    internal bool IsHarmless { get; init; }
 
     /// <summary>An item as the command line has it, such as <c>one-process</c>.</summary>
     internal static string NameOf(Item item) => JsonNamingPolicy.KebabCaseLower.ConvertName(item.ToString());

@@ -48,7 +48,7 @@ internal sealed class Seed : IAsyncDisposable
         Scenario scenario, string programs, bool isVerbose, CancellationToken token)
     {
         using CancellationTokenSource over = CancellationTokenSource.CreateLinkedTokenSource(token);
-        long longest = (LongestSeed * (1 + scenario.Bugs.Length)) + scenario.Blocks;
+        long longest = (LongestSeed * (1 + scenario.Bugs.Length)) + scenario.Blocks + (3 * scenario.QuickKills);
         over.CancelAfter(Run.Slot * longest);
         Run run = new(scenario, programs, isVerbose, over.Token);
         await using Seed seed = new(run);
@@ -136,6 +136,7 @@ internal sealed class Seed : IAsyncDisposable
         }).Append(_forks.PassAsync())));
         try
         {
+            await _mishaps.KillQuicklyAsync();
             await _run.RequireAsync(
                 Check.Errands, LongestFaults, "the faults are over", () => Task.FromResult(faults.IsCompleted));
             if (_run.Scenario.Blocks is > 0 and var blocks)

@@ -23,9 +23,10 @@ internal sealed class Site(Run run, PublicL1 l1, CloudCommand cloud) : IAsyncDis
     /// <summary>The least close delay that this proof window allows.</summary>
     internal const int CloseSlots = (ShortProofWindow + 1) * EpochSlots;
 
-    private const int CommitteeSize = 4;
-
     private static readonly string BuilderSecret = new('7', 64);
+    /// <summary>Has nothing on L1 but what the treasury pays it.</summary>
+    internal static readonly Address FeeRecipient = Address.Parse(new string('e', 40));
+
     /// <summary>The third prover, which runs no process.</summary>
     internal static readonly TestAccount IdleProver = TestAccount.Of(31);
 
@@ -85,14 +86,15 @@ internal sealed class Site(Run run, PublicL1 l1, CloudCommand cloud) : IAsyncDis
 
     internal async Task DeployAsync()
     {
-        Keys = RollupKeys.LoadOrCreate(KeyFileIn(Directory.CreateDirectory(Origin).FullName), CommitteeSize);
+        int validators = run.Scenario.Validators;
+        Keys = RollupKeys.LoadOrCreate(KeyFileIn(Directory.CreateDirectory(Origin).FullName), validators);
         Item profile = run.Scenario.Items.Single(static item => item is >= Item.Continuous and <= Item.Sequential);
         Address[] provers = run.Has(Item.TwoOfThreeProvers)
             ? [Keys.Prover.Address, OutsideProver.Address, IdleProver.Address]
             : [];
         string[] words =
         [
-            "deploy", "--data", Origin, "--committee", $"{CommitteeSize}", "--profile", $"{profile}",
+            "deploy", "--data", Origin, "--committee", $"{validators}", "--profile", $"{profile}",
             "--l1-block", $"{Run.L1Slot}", "--slot", $"{Run.Slot}", "--max-backlog", $"{Run.Slot * 6}",
             "--epoch-slots", $"{EpochSlots}", "--withdrawal-delay", "10s", "--challenge-period", "20s",
             "--max-pause", "10s", "--governance-delay", "400s",
@@ -102,6 +104,7 @@ internal sealed class Site(Run run, PublicL1 l1, CloudCommand cloud) : IAsyncDis
             .. run.Scenario.Blocks > 0 ? (string[])["--chunk", "1s", "--max-gas", "6"] : ["--chunk", "3s"],
             .. run.Has(Item.SecondProver) ? (string[])["--second-prover", $"{SecondKey.Address}"] : [],
             .. run.Has(Item.HostedValidator) ? (string[])["--open-registration"] : [],
+            .. run.Has(Item.Fees) ? (string[])["--fee-recipient", $"{FeeRecipient}"] : [],
             .. run.Has(Item.Resting) ? (string[])["--longest-rest", "1h"] : [],
             .. provers.SelectMany(static prover => (string[])["--prover", $"{prover}"]),
             .. run.Has(Item.ProverAwayPastWindow) ? (string[])["--proof-window", $"{ShortProofWindow}"] : [],

@@ -67,17 +67,27 @@ internal sealed class Users
         }
     }
 
-    /// <summary>Sends about three transactions in a chunk, until it is cancelled.</summary>
+    /// <summary>Sends at the scenario's rate, until it is cancelled.</summary>
     internal async Task SendAsync(CancellationToken token)
     {
         int longestPause = (int)(_site.Deployment.Genesis.Timing.Chunk.TotalMilliseconds * 2 / 3);
+        DateTimeOffset begin = DateTimeOffset.UtcNow;
         for (long number = 0; ; number++)
         {
             bool idles = _run.Has(Item.Resting) && _random.Next(25) == 0;
-            await Task.Delay(idles ? Run.Slot * 4 : TimeSpan.FromMilliseconds(_random.Next(longestPause)), token);
+            TimeSpan pause = idles ? Run.Slot * 4
+                : _run.Scenario.Tps is { } rate ? begin.AddSeconds((double)number / rate) - DateTimeOffset.UtcNow
+                : TimeSpan.FromMilliseconds(_random.Next(longestPause));
+            await Task.Delay(pause > TimeSpan.Zero ? pause : TimeSpan.Zero, token);
             Wallet wallet = _wallets[_random.Next(Traders)];
             IReadOnlyList<Machine> gateways = _site.Gateways;
             Machine gateway = gateways[_random.Next(gateways.Count)];
+            if (_run.Scenario.IsHarmless && !gateway.IsHeard)
+            {
+                // A second signature would come right after a restart, so no flashblock may go unseen then.
+                continue;
+            }
+
             bool isLarge = _run.Has(Item.LargeCalldata) && _random.Next(30) == 0;
             for (int i = isLarge ? 2 : 1; i > 0; i--)
             {

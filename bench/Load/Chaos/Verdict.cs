@@ -2,6 +2,7 @@ using System.Text.Json.Nodes;
 using Cloud.Harness;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Chains;
+using Cloud.Settlement.Contracts;
 using Cloud.Settlement.Watching;
 
 namespace Cloud.Load.Chaos;
@@ -56,6 +57,11 @@ internal sealed class Verdict(Run run, PublicL1 l1, Site site, Users users, Prom
         (Dictionary<Hash256, (ulong, uint)> places, ulong slot) = await ReadPlacesAsync(stranger, height);
         int broken = await promises.JudgeAsync(places, slot - 1);
         await ReadPunishmentsAsync();
+        if (run.Scenario.IsHarmless)
+        {
+            await RequireNoHarmAsync(site.Gateways[0], height);
+        }
+
         Array.ForEach(site.Nodes, static node => node.Kill());
         await ReplayAsync(stranger, height);
         return $"{slot} slots, {places.Count} transactions, {broken} of {promises.Count} promises broken and reported";
@@ -99,6 +105,31 @@ internal sealed class Verdict(Run run, PublicL1 l1, Site site, Users users, Prom
         }
 
         return (places, slot);
+    }
+
+    private async Task RequireNoHarmAsync(Machine node, ulong proven)
+    {
+        if (await node.Node.ListAsync("broken-promises", run.Token) is [var first, ..])
+        {
+            run.Fail(Check.Promises, $"{node} has broken a promise: {first.ToJsonString()}");
+        }
+
+        await run.RequireAsync(
+            Check.Liveness, CatchUpSlots, "the proven block is final",
+            async () => await node.Node.ReadTipAsync("finalized", run.Token) >= proven);
+        if ($"{(await node.Node.GetAsync("health", run.Token))["status"]}" != "ok")
+        {
+            run.Fail(Check.Health, $"an alarm stays at {await DescribeAsync(node)}");
+        }
+
+        // The event of a checkpoint inside a batch has a hash of blobs that begins with 12 zero bytes.
+        JsonArray proposed = [$"{ContractArtifact.Rollup.Topic("CheckpointProposed")}"];
+        JsonObject filter = new() { ["fromBlock"] = "0x0", ["topics"] = proposed };
+        if (run.Has(Item.PostingBatches) && (await l1.AskAsync("eth_getLogs", filter)).EnumerateArray()
+            .All(static log => Hex.Decode($"{log.GetProperty("data")}").AsSpan(0, 12).ContainsAnyExcept((byte)0)))
+        {
+            run.Fail(Check.Errands, "L1 has no batch");
+        }
     }
 
     private async Task ReadPunishmentsAsync()
