@@ -330,9 +330,9 @@ public sealed class RollupHost : IAsyncDisposable
         MaxPostDelay = PostDelay.Choose(
             silo.MaxPostDelay,
             Deployment.Genesis,
-            savesMoney: _options.OwnL1 is { IsRealistic: true } || PostDelay.SavesMoneyOn(Deployment.L1ChainId)),
+            savesMoney: _options.IsLocalL1Realistic == true || PostDelay.SavesMoneyOn(Deployment.L1ChainId)),
         StartsWithoutL1 = _l1.IsDown,
-        TrustsNewestDraw = _options.HasPlainL1,
+        TrustsNewestDraw = _options.IsLocalL1Realistic == false,
         Pipeline = RollupNodeOptions.DefaultPipeline with
         {
             Isolated = silo.Isolated,

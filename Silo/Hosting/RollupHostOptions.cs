@@ -91,10 +91,10 @@ public sealed record RollupHostOptions
     /// <summary>The clock of an L1 that another host in the process runs; null for none.</summary>
     internal TimeProvider? L1Clock { get; init; }
 
-    /// <summary>Whether L1 is a plain local one, also that of another host in this process.</summary>
-    internal bool HasPlainL1
+    /// <summary>Whether the local L1 of this or another host in the process is realistic; null for none.</summary>
+    internal bool? IsLocalL1Realistic
     {
-        get => field || OwnL1 is { IsRealistic: false };
+        get => field ?? OwnL1?.IsRealistic;
         init;
     }
 

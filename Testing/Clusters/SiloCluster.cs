@@ -75,7 +75,7 @@ public sealed class SiloCluster
             L1Beacon = _options.L1Beacon ?? Gateway.L1Address,
             L1Clock = Gateway.Clock,
             OwnL1 = null,
-            HasPlainL1 = _options.HasPlainL1,
+            IsLocalL1Realistic = _options.IsLocalL1Realistic,
             L1Route = null,
             Listen = "http://127.0.0.1:0",
             Progress = null,

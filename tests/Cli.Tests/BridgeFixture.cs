@@ -12,6 +12,7 @@ using Cloud.Settlement.Keys;
 using Cloud.Settlement.L1;
 using Cloud.Settlement.Publishing;
 using Cloud.Testing;
+using Cloud.Tests;
 
 namespace Cloud.Cli.Tests;
 
@@ -51,13 +52,13 @@ public sealed class BridgeFixture : IAsyncLifetime
 
         // Before the chain starts: the compiler takes a core for some seconds, and slots would be missed.
         _samples = await CompileAsync(clients);
-        _cloud = await PreconfCloud.StartAsync(
+        _cloud = await Realistic.StartAsync(
             new PreconfCloudOptions
             {
                 Accounts = Accounts,
 
                 // Like the chains of earlier releases: the first deposit of a token has to create the CREATE2 deployer.
-                Plan = PreconfCloudOptions.Quick with
+                Plan = Realistic.ShortPlan with
                 {
                     WithdrawalDelay = TimeSpan.FromSeconds(2),
                     WithPredeploys = false,

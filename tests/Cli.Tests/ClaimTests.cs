@@ -5,6 +5,7 @@ using Cloud.Settlement.Rollups;
 using Cloud.Silo.Rollups;
 using Cloud.Testing;
 using Cloud.Testing.L1;
+using Cloud.Tests;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Cloud.Cli.Tests;
@@ -27,14 +28,15 @@ public sealed class ClaimTests : IDisposable
         using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
         limit.CancelAfter(Limit);
         await using AnvilProcess l1 = await AnvilProcess.StartAsync(["--block-time", "1"], limit.Token);
+        await using HabitsProxy provider = await HabitsProxy.StartAsync(l1, Realistic.Habits, limit.Token);
         using ClosedPort gateway = new();
-        Dictionary<string, string?> user = new() { ["PRECONF_L1_KEY"] = TestAccount.Of(0).PrivateKey, ["PRECONF_L1"] = l1.Address.ToString(), ["PRECONF_API_KEY"] = null };
+        Dictionary<string, string?> user = new() { ["PRECONF_L1_KEY"] = TestAccount.Of(0).PrivateKey, ["PRECONF_L1"] = provider.Address.ToString(), ["PRECONF_API_KEY"] = null };
         user["PRECONF_URL"] = gateway.Url;
         await CloudProcess.JsonAsync(
-            user, "deploy", "--data", _folder, "--committee", "1", "--l1-block", "1s", "--slot", "12s", "--chunk", "2s", "--epoch-slots", "2", "--proof-window", "5", "--close-delay", "1s", "--withdrawal-delay", "1s");
+            user, "deploy", "--data", _folder, "--committee", "1", "--l1-block", "1s", "--slot", "12s", "--chunk", "2s", "--epoch-slots", "2", "--max-backlog", "60s", "--proof-window", "5", "--close-delay", "1s", "--withdrawal-delay", "1s");
         await CloudProcess.JsonAsync(user, "deposit", "3", "--data", _folder);
         string token = (await TestToken.DeployAsync(l1.Client, AnvilProcess.ChainId, limit.Token)).ToString();
-        await using (PreconfCloud cloud = await PreconfCloud.StartAsync(new PreconfCloudOptions { DataFolder = _folder, L1 = l1.Address, Accounts = 0 }, limit.Token))
+        await using (PreconfCloud cloud = await Realistic.StartAsync(new PreconfCloudOptions { DataFolder = _folder, L1 = provider.Address, Accounts = 0 }, limit.Token))
         {
             RollupL1 followed = cloud.Services.GetRequiredService<RollupL1>();
             await ProveAsync(1);

@@ -6,6 +6,7 @@ using Cloud.Protocol.Primitives;
 using Cloud.Settlement.L1;
 using Cloud.Testing;
 using Cloud.Testing.L1;
+using Cloud.Tests;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Cloud.Cli.Tests;
@@ -24,7 +25,8 @@ public sealed class RollupTests : IDisposable
     [Fact]
     public async Task A_rollup_is_deployed_inspected_run_loaded_and_watched()
     {
-        await using AnvilProcess l1 = await AnvilProcess.StartAsync(["--block-time", "1"], TestContext.Current.CancellationToken);
+        await using AnvilProcess anvil = await AnvilProcess.StartAsync(["--block-time", "1"], TestContext.Current.CancellationToken);
+        await using HabitsProxy l1 = await HabitsProxy.StartAsync(anvil, Realistic.Habits, TestContext.Current.CancellationToken);
         string url = l1.Address.ToString();
         string data = Path.Combine(_folder, "rollup");
         JsonElement deployed = await CloudProcess.JsonAsync(
@@ -47,7 +49,7 @@ public sealed class RollupTests : IDisposable
         await CloudProcess.RefusedAsync(
             "was not sent", "has ETH on L1", poor, "deploy", "--l1", url, "--data", Path.Combine(_folder, "poor"), "--json", "--l1-block", "1s", "--slot", "12s", "--chunk", "2s");
 
-        await using PreconfCloud cloud = await PreconfCloud.StartAsync(new PreconfCloudOptions { DataFolder = data, L1 = l1.Address }, TestContext.Current.CancellationToken);
+        await using PreconfCloud cloud = await Realistic.StartAsync(new PreconfCloudOptions { DataFolder = data, L1 = l1.Address }, TestContext.Current.CancellationToken);
         Assert.Equal(4242UL, cloud.ChainId);
         Assert.Equal(cloud.Replica.View.FindBlock(0UL)!.Hash.ToString(), Parameter(fromL1, "genesisHash"));
         string gateway = cloud.Address.ToString();
@@ -71,7 +73,8 @@ public sealed class RollupTests : IDisposable
     public async Task A_rollup_whose_machine_is_gone_goes_on_from_its_backup_and_L1()
     {
         CancellationToken cancel = TestContext.Current.CancellationToken;
-        await using AnvilProcess l1 = await AnvilProcess.StartAsync(["--block-time", "1"], cancel);
+        await using AnvilProcess anvil = await AnvilProcess.StartAsync(["--block-time", "1"], cancel);
+        await using HabitsProxy l1 = await HabitsProxy.StartAsync(anvil, Realistic.Habits, cancel);
         string url = l1.Address.ToString();
         string data = Path.Combine(_folder, "burned");
         string backup = Path.Combine(_folder, "rollup.tar.gz");
@@ -79,7 +82,7 @@ public sealed class RollupTests : IDisposable
             Payer, "deploy", "--l1", url, "--data", data, "--committee", "2", "--l1-block", "1s", "--slot", "12s", "--chunk", "2s", "--fund", TestAccount.Of(0).Address.ToString());
         ulong height;
         Hash256 hash;
-        await using (PreconfCloud cloud = await PreconfCloud.StartAsync(new PreconfCloudOptions { DataFolder = data, L1 = l1.Address }, cancel))
+        await using (PreconfCloud cloud = await Realistic.StartAsync(new PreconfCloudOptions { DataFolder = data, L1 = l1.Address }, cancel))
         {
             Assert.Equal(0, (await CloudProcess.RunAsync(Payer, "backup", backup, "--data", data)).Code);
             await CloudProcess.JsonAsync(Payer, "load", "--url", cloud.Address.ToString(), "--tps", "5", "--duration", "2s", "--until", "checkpointed");
@@ -94,7 +97,7 @@ public sealed class RollupTests : IDisposable
         Assert.True(code == 0, errors);
         Assert.Contains("sign from slot", output, StringComparison.Ordinal);
         await CloudProcess.RefusedAsync("holds a rollup", "--data", Payer, "restore", backup, "--data", restored);
-        await using PreconfCloud again = await PreconfCloud.StartAsync(new PreconfCloudOptions { DataFolder = restored, L1 = l1.Address }, cancel);
+        await using PreconfCloud again = await Realistic.StartAsync(new PreconfCloudOptions { DataFolder = restored, L1 = l1.Address }, cancel);
         while (again.Replica.View.Tips.Checkpointed.Number < height)
         {
             await Task.Delay(TimeSpan.FromMilliseconds(50), TimeProvider.System, cancel);
@@ -112,12 +115,12 @@ public sealed class RollupTests : IDisposable
     public async Task A_prover_beside_the_rollup_gets_its_state_from_L1_alone()
     {
         CancellationToken cancel = TestContext.Current.CancellationToken;
-        await using PreconfCloud cloud = await PreconfCloud.StartAsync(new PreconfCloudOptions { DataFolder = Path.Combine(_folder, "chain"), Plan = PreconfCloudOptions.Quick }, cancel);
+        await using PreconfCloud cloud = await Realistic.StartAsync(new PreconfCloudOptions { DataFolder = Path.Combine(_folder, "chain"), Plan = Realistic.Plan }, cancel);
         using JsonDocument keys = JsonDocument.Parse(await File.ReadAllBytesAsync(Path.Combine(cloud.DataFolder, "keys.json"), cancel));
         Dictionary<string, string?> prover = new(Payer) { ["PROVER_KEY"] = keys.RootElement.GetProperty("prover").GetString() };
         string l1 = cloud.L1!.Address.ToString();
         (int code, string output, string errors) = await CloudProcess.RunAsync(
-            prover, "prove", "--l1", l1, "--beacon", l1, "--beacon-by-number", "--rollup", cloud.Deployment.Genesis.Rollup.ToString(),
+            prover, "prove", "--l1", l1, "--beacon", l1, "--rollup", cloud.Deployment.Genesis.Rollup.ToString(),
             "--shares", Path.Combine(_folder, "shares"), "--data", Path.Combine(_folder, "prover"), "--key-env", "PROVER_KEY", "--until", "1");
         Assert.True(code == 0, errors);
         Match last = Regex.Matches(output, @"L2 block (\d+), state (0x[0-9a-f]{64})").Last();
@@ -132,7 +135,7 @@ public sealed class RollupTests : IDisposable
         await using AnvilProcess l1 = await AnvilProcess.StartAsync([], TestContext.Current.CancellationToken);
         await using AnvilProcess other = await AnvilProcess.StartAsync(["--chain-id", "5"], TestContext.Current.CancellationToken);
         PreconfCloudOptions options = new() { DataFolder = _folder, L1 = l1.Address, L1Fallbacks = [other.Address] };
-        PreconfCloudException refusal = await Assert.ThrowsAsync<PreconfCloudException>(() => PreconfCloud.StartAsync(options, TestContext.Current.CancellationToken));
+        PreconfCloudException refusal = await Assert.ThrowsAsync<PreconfCloudException>(() => Realistic.StartAsync(options, TestContext.Current.CancellationToken));
         Assert.Contains("is on chain 5, and the first one on chain 31337", refusal.What, StringComparison.Ordinal);
         Assert.Equal(0UL, (await l1.Client.GetBlockAsync(BlockTag.Latest, TestContext.Current.CancellationToken)).Require()!.Number);
     }

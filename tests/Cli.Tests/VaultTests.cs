@@ -4,6 +4,7 @@ using Cloud.Protocol.Primitives;
 using Cloud.Settlement.L1;
 using Cloud.Settlement.Vault;
 using Cloud.Testing;
+using Cloud.Tests;
 
 namespace Cloud.Cli.Tests;
 
@@ -24,14 +25,14 @@ public sealed class VaultTests
         PreconfCloudOptions options = new()
         {
             Accounts = 0,
-            Plan = PreconfCloudOptions.Quick with
+            Plan = Realistic.ShortPlan with
             {
                 WithdrawalDelay = TimeSpan.FromSeconds(2),
                 FeeRecipient = Recipient,
             },
             Settings = new Dictionary<string, string?> { ["Silo:CollectsFees"] = "false" },
         };
-        await using PreconfCloud cloud = await PreconfCloud.StartAsync(options, limit.Token);
+        await using PreconfCloud cloud = await Realistic.StartAsync(options, limit.Token);
         Dictionary<string, string?> stranger = new()
         {
             ["PRECONF_L1_KEY"] = TestAccount.Of(0).PrivateKey,

@@ -8,6 +8,7 @@ using Cloud.Settlement.L1;
 using Cloud.Settlement.Rollups;
 using Cloud.Testing;
 using Cloud.Testing.L1;
+using Cloud.Tests;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Cloud.Cli.Tests;
@@ -39,14 +40,15 @@ public sealed class VetoedClaimTests : IDisposable
         // Blocks are final after two more.
         await using AnvilProcess l1 =
             await AnvilProcess.StartAsync(["--block-time", "1", "--slots-in-an-epoch", "1"], limit.Token);
+        await using HabitsProxy provider = await HabitsProxy.StartAsync(l1, Realistic.Habits, limit.Token);
         using ClosedPort gateway = new();
-        (_user["PRECONF_L1_KEY"], _user["PRECONF_L1"]) = (TestAccount.Of(0).PrivateKey, l1.Address.ToString());
+        (_user["PRECONF_L1_KEY"], _user["PRECONF_L1"]) = (TestAccount.Of(0).PrivateKey, provider.Address.ToString());
         _user["PRECONF_URL"] = gateway.Url;
         JsonElement deployed = await RunAsync(
             "deploy --committee 1 --l1-block 1s --slot 12s --chunk 2s --epoch-slots 2 --proof-window 5 "
-                + "--close-delay 14d --withdrawal-delay 1h");
+                + "--max-backlog 60s --close-delay 14d --withdrawal-delay 1h");
         await RunAsync("deposit 3");
-        ulong good = await RunChainAsync(l1, limit.Token);
+        ulong good = await RunChainAsync(provider, limit.Token);
         IL1Signer prover = RollupKeys.LoadOrCreate(Path.Combine(_folder, RollupKeys.FileName), 1).Prover;
         L1Call veto = new(Address.Parse(deployed.Text("rollup")!), RollupCalls.Query("veto", good + 1));
         Checked<L1Receipt> vetoed = await new Wallet(Chain.L1(l1.Rpc), prover, TimeProvider.System)
@@ -103,10 +105,10 @@ public sealed class VetoedClaimTests : IDisposable
 
     /// <summary>Begins two withdrawals, takes a snapshot, and has a later deposit proven.</summary>
     /// <returns>The snapshot's checkpoint.</returns>
-    private async Task<ulong> RunChainAsync(AnvilProcess l1, CancellationToken token)
+    private async Task<ulong> RunChainAsync(HabitsProxy provider, CancellationToken token)
     {
-        await using PreconfCloud cloud = await PreconfCloud.StartAsync(
-            new PreconfCloudOptions { DataFolder = _folder, L1 = l1.Address, Accounts = 0 }, token);
+        await using PreconfCloud cloud = await Realistic.StartAsync(
+            new PreconfCloudOptions { DataFolder = _folder, L1 = provider.Address, Accounts = 0 }, token);
         RollupL1 followed = cloud.Services.GetRequiredService<RollupL1>();
         await UntilAsync(() => Task.FromResult(followed.View?.State.Pending.Record.DepositCount > 0), token);
         string withdraw = $"withdraw --url {cloud.Address}";

@@ -4,6 +4,7 @@ using Cloud.Harness;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.L1;
 using Cloud.Testing;
+using Cloud.Tests;
 
 namespace Cloud.Cli.Tests;
 
@@ -26,8 +27,8 @@ public sealed partial class WithdrawalTests : IDisposable
         Assert.SkipWhen(!Directory.Exists(Path.Combine(root, "tests", "clients", "node_modules", "viem")), "viem is not installed: run ./test.sh once");
         using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
         limit.CancelAfter(Limit);
-        await using PreconfCloud cloud = await PreconfCloud.StartAsync(
-            new PreconfCloudOptions { Accounts = 0, Plan = PreconfCloudOptions.Quick with { WithdrawalDelay = TimeSpan.FromSeconds(2) } }, limit.Token);
+        await using PreconfCloud cloud = await Realistic.StartAsync(
+            new PreconfCloudOptions { Accounts = 0, Plan = Realistic.Plan with { WithdrawalDelay = TimeSpan.FromSeconds(2) } }, limit.Token);
 
         Address token = await TestToken.DeployAsync(cloud.L1Client, cloud.Deployment.L1ChainId, limit.Token);
         Address other = await TestToken.DeployAsync(cloud.L1Client, cloud.Deployment.L1ChainId, Browser, limit.Token);
@@ -45,8 +46,8 @@ public sealed partial class WithdrawalTests : IDisposable
     {
         CancellationToken cancel = TestContext.Current.CancellationToken;
         PreconfCloudOptions options =
-            new() { Accounts = 0, Plan = PreconfCloudOptions.Quick with { WithdrawalDelay = TimeSpan.FromSeconds(2) } };
-        await using PreconfCloud cloud = await PreconfCloud.StartAsync(options, cancel);
+            new() { Accounts = 0, Plan = Realistic.Plan with { WithdrawalDelay = TimeSpan.FromSeconds(2) } };
+        await using PreconfCloud cloud = await Realistic.StartAsync(options, cancel);
         Address token = await TestToken.DeployAsync(cloud.L1Client, cloud.Deployment.L1ChainId, Browser, cancel);
         await UseBrowserAsync(cloud, Root(), token, "opens");
     }

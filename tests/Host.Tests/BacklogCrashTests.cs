@@ -5,6 +5,7 @@ using Cloud.Protocol.Transactions;
 using Cloud.Silo;
 using Cloud.Testing;
 using Cloud.Testing.L1;
+using Cloud.Tests;
 
 namespace Cloud.Host.Tests;
 
@@ -29,8 +30,8 @@ public sealed class BacklogCrashTests : IDisposable
     [Fact]
     public async Task After_kill_9_it_starts_without_L1_builds_on_and_posts_all_when_L1_is_back()
     {
-        await using LocalL1 l1 = await LocalL1.StartAsync(
-            Path.Combine(_folder, "l1"), TimeProvider.System.GetUtcNow(), cancellationToken: Cancel);
+        await using LocalL1 l1 = await Realistic.StartL1Async(
+            Path.Combine(_folder, "l1"), TimeProvider.System.GetUtcNow(), Cancel);
         l1.StopSaving();
         await l1.RunAsync(TimeSpan.FromSeconds(1), Cancel);
         await using L1FaultProxy proxy =
@@ -76,6 +77,7 @@ public sealed class BacklogCrashTests : IDisposable
     private HostProcess Start(L1FaultProxy l1) => new(
         Path.Combine(_folder, "data"),
         SiloPorts.FindFree(),
+        new Dictionary<string, string> { ["Silo__MaxPostDelay"] = "18s" },
         [
             "--l1", l1.Address.ToString(), "--l1-block", "1s", "--slot", "6s", "--chunk", "2s", "--committee", "4",
             "--max-backlog", "300s",

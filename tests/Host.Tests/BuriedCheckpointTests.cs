@@ -14,8 +14,8 @@ using Cloud.Settlement.Transactions;
 using Cloud.Settlement.Watching;
 using Cloud.Silo.Hosting;
 using Cloud.Silo.Rollups;
-using Cloud.Testing;
 using Cloud.Testing.L1;
+using Cloud.Tests;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 
@@ -47,16 +47,15 @@ public sealed class BuriedCheckpointTests : IAsyncLifetime
                 DataFolder = _folder,
 
                 // The window is long enough for the test to post in.
-                Plan = PreconfCloudOptions.Quick with
+                Plan = Realistic.ShortPlan with
                 {
                     CommitteeSize = 4,
-                    Slot = TimeSpan.FromSeconds(6),
                     EpochSlots = 4,
                     MaxBacklog = TimeSpan.FromSeconds(36),
                     InclusionWindow = 10,
                 },
                 Payer = LocalL1.Rich,
-                OwnL1 = new DevNetL1(static _ => { }),
+                OwnL1 = Realistic.OwnL1(),
                 Listen = "http://127.0.0.1:0",
                 LogLevel = LogLevel.Warning,
             },

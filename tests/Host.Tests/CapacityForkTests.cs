@@ -11,6 +11,7 @@ using Cloud.Replica.Statuses;
 using Cloud.Settlement.Governance;
 using Cloud.Settlement.JsonRpc;
 using Cloud.Testing;
+using Cloud.Tests;
 
 namespace Cloud.Host.Tests;
 
@@ -38,14 +39,14 @@ public sealed class CapacityForkTests : IDisposable
         PreconfCloudOptions options = new()
         {
             DataFolder = _folder,
-            Plan = PreconfCloudOptions.Quick with
+            Plan = Realistic.Plan with
             {
                 Owner = Owner.Address,
                 Capacity = new() { MegagasPerSecond = 5, DataPerSecond = 1 },
             },
         };
         BlockHeader block;
-        await using (PreconfCloud cloud = await PreconfCloud.StartAsync(options, _limit.Token))
+        await using (PreconfCloud cloud = await Realistic.StartAsync(options, _limit.Token))
         {
             await ForkAsync(cloud, "gas-40", "data-100");
             byte[] data = new byte[50_000];
@@ -67,7 +68,7 @@ public sealed class CapacityForkTests : IDisposable
             Assert.Equal(block.GasLimit, GasLimitOfExternalBuilder(cloud));
         }
 
-        await using PreconfCloud again = await PreconfCloud.StartAsync(options, _limit.Token);
+        await using PreconfCloud again = await Realistic.StartAsync(options, _limit.Token);
         await UntilAsync(() => again.Replica.View.Tips.Proven.Number > block.Number);
         Assert.Equal(block.GasLimit, again.Replica.View.Latest.Header.GasLimit);
     }

@@ -19,6 +19,7 @@ using Cloud.Silo.Hosting;
 using Cloud.Silo.Rollups;
 using Cloud.Testing;
 using Cloud.Testing.L1;
+using Cloud.Tests;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -227,9 +228,9 @@ public sealed class DamagedCheckpointTests : IDisposable
             // The window is long enough for the test to post in, and the node posts nothing late meanwhile. A slot that
             // misses its lock on a busy machine holds the chain for that long, which the test's limit allows for.
             Plan = FundedAccounts.AddTo(
-                PreconfCloudOptions.Quick with { CommitteeSize = 4, InclusionWindow = 10 }, 1, throughInbox: false),
+                Realistic.Plan with { CommitteeSize = 4, InclusionWindow = 10 }, 1, throughInbox: false),
             Payer = LocalL1.Rich,
-            OwnL1 = new DevNetL1(static _ => { }),
+            OwnL1 = Realistic.OwnL1(),
             Listen = "http://127.0.0.1:0",
             Settings = new ConfigurationBuilder()
                 .AddInMemoryCollection([new("Silo:Isolated", "true"), new("Silo:FeeRecipient", $"{FeeRecipient}")])

@@ -9,6 +9,7 @@ using Cloud.Settlement.Keys;
 using Cloud.Settlement.L1;
 using Cloud.Settlement.Publishing;
 using Cloud.Testing;
+using Cloud.Tests;
 
 namespace Cloud.Host.Tests;
 
@@ -25,8 +26,8 @@ public sealed class GovernedNodeTests
         limit.CancelAfter(TimeSpan.FromMinutes(4));
         CancellationToken token = limit.Token;
         TestAccount owner = TestAccount.Of(3);
-        await using PreconfCloud cloud = await PreconfCloud.StartAsync(
-            new PreconfCloudOptions { Plan = PreconfCloudOptions.Quick with { Owner = owner.Address } }, token);
+        await using PreconfCloud cloud = await Realistic.StartAsync(
+            new PreconfCloudOptions { Plan = Realistic.ShortPlan with { Owner = owner.Address } }, token);
         await cloud.L1!.GiveAsync(owner.Address, UInt256.One << 64, token);
         IL1Signer key = ((KeyResult.Loaded)LocalSigner.Create(Hex.Decode(owner.PrivateKey))).Signer;
         L1Sender sender = new(

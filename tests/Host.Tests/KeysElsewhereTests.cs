@@ -10,8 +10,8 @@ using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Keys;
 using Cloud.Silo;
 using Cloud.Silo.Hosting;
-using Cloud.Testing;
 using Cloud.Testing.L1;
+using Cloud.Tests;
 using Microsoft.Extensions.Configuration;
 
 namespace Cloud.Host.Tests;
@@ -57,7 +57,7 @@ public sealed class KeysElsewhereTests : IDisposable
         await using SignerServer signer = await SignerServer.StartAsync(keys[0], keys[1]);
         string keystore = Path.Combine(_folder, "keystore.json");
         await File.WriteAllTextAsync(keystore, KeystoreFile.Encrypt(keys[2], Password), Cancel);
-        await using RollupHost host = await StartAsync(new DevNetL1(static _ => { }), new()
+        await using RollupHost host = await StartAsync(Realistic.OwnL1(), new()
         {
             ["Silo:Keys:Signer"] = signer.Address,
             ["Silo:Keys:Publisher"] = addresses[0].ToString(),
@@ -152,7 +152,7 @@ public sealed class KeysElsewhereTests : IDisposable
             DataFolder = Path.Combine(_folder, "data"),
 
             // The first epoch outlasts the test. The next one would take a queued validator into the set.
-            Plan = PreconfCloudOptions.Quick with { CommitteeSize = 4, EpochSlots = 50, ProofWindow = 30 },
+            Plan = Realistic.Plan with { CommitteeSize = 4, EpochSlots = 50, ProofWindow = 30 },
             Payer = LocalL1.Rich,
             L1 = l1 is null ? [new Uri($"http://127.0.0.1:{SiloPorts.FindFree()}")] : [],
             OwnL1 = l1,

@@ -10,8 +10,8 @@ using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Rollups;
 using Cloud.Settlement.Watching;
 using Cloud.Silo.Hosting;
-using Cloud.Testing;
 using Cloud.Testing.L1;
+using Cloud.Tests;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -128,15 +128,14 @@ public sealed class MissingCheckpointTests : IDisposable
         new RollupHostOptions
         {
             DataFolder = _folder,
-            Plan = PreconfCloudOptions.Quick with
+            Plan = Realistic.ShortPlan with
             {
                 CommitteeSize = 4,
-                Slot = TimeSpan.FromSeconds(6),
                 InclusionWindow = 15,
                 CallWindow = 4,
             },
             Payer = LocalL1.Rich,
-            OwnL1 = new DevNetL1(static _ => { }),
+            OwnL1 = Realistic.OwnL1(),
             Listen = "http://127.0.0.1:0",
 
             // The setting is accepted, and has no effect.

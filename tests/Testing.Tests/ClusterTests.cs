@@ -7,6 +7,7 @@ using Cloud.Settlement.Keeping;
 using Cloud.Settlement.Keys;
 using Cloud.Testing.Clusters;
 using Cloud.Testing.L1;
+using Cloud.Tests;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Cloud.Testing.Tests;
@@ -36,13 +37,13 @@ public sealed class ClusterTests : IDisposable
 
     [Fact]
     public async Task A_cluster_takes_no_data_folder() => await Assert.ThrowsAsync<ArgumentException>(
-        () => PreconfCloud.StartAsync(new() { Silos = 1, DataFolder = _folder }, Token));
+        () => Realistic.StartAsync(new() { Silos = 1, DataFolder = _folder }, Token));
 
     [Fact]
     [Trait("Category", "Long")]
     public async Task Promises_hold_while_silos_are_killed_restarted_added_and_stopped_and_time_moves()
     {
-        await using PreconfCloud cloud = await PreconfCloud.StartAsync(new() { Silos = 2 }, Token);
+        await using PreconfCloud cloud = await Realistic.StartAsync(new() { Silos = 2 }, Token);
         SiloCluster cluster = cloud.Cluster!;
         List<Hash256> sent = [await SendAsync(cloud)];
         TestSilo proposer = await cluster.FindProposerAsync(Token);
@@ -75,7 +76,7 @@ public sealed class ClusterTests : IDisposable
         // No silo has a quorum. Only the last validator has one silo.
         Address[] validators = [.. signers.Select(static signer => signer.Address)];
         int[][] shares = [[0, 1], [1, 2], [2, 0], [3]];
-        await using PreconfCloud cloud = await PreconfCloud.StartAsync(
+        await using PreconfCloud cloud = await Realistic.StartAsync(
             new()
             {
                 Silos = shares.Length,

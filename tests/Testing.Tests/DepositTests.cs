@@ -6,6 +6,7 @@ using Cloud.Replica.Statuses;
 using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Rollups;
 using Cloud.Testing.L1;
+using Cloud.Tests;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Cloud.Testing.Tests;
@@ -30,7 +31,7 @@ public sealed class DepositTests(ITestOutputHelper output) : IDisposable
     public async Task Deposits_on_L1_are_balances_on_L2_and_the_contract_accepts_the_checkpoint_that_consumes_them_also_after_a_reorganisation()
     {
         _limit.CancelAfter(Limit);
-        await using PreconfCloud cloud = await PreconfCloud.StartAsync(new PreconfCloudOptions { Accounts = 3, FundThroughInbox = true }, _limit.Token);
+        await using PreconfCloud cloud = await Realistic.StartAsync(new PreconfCloudOptions { Accounts = 3, FundThroughInbox = true }, _limit.Token);
 
         // The demo accounts have their money by deposits: none of it is in block 0.
         Assert.All(cloud.Deployment.Genesis.Accounts, account => Assert.True(account.Balance.IsZero));

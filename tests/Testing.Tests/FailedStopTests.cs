@@ -1,6 +1,7 @@
 using System.Net.Http.Json;
 using System.Text.Json.Nodes;
 using Cloud.Testing.L1;
+using Cloud.Tests;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
@@ -19,12 +20,12 @@ public sealed class FailedStopTests : IDisposable
     [Fact]
     public async Task A_node_that_fails_to_stop_frees_its_folder_and_names_its_L1_at_once_after_the_next_start()
     {
-        PreconfCloudOptions options = new() { DataFolder = _folder, Plan = PreconfCloudOptions.Quick, Accounts = 1 };
-        PreconfCloud first = await PreconfCloud.StartAsync(
+        PreconfCloudOptions options = new() { DataFolder = _folder, Plan = Realistic.Plan, Accounts = 1 };
+        PreconfCloud first = await Realistic.StartAsync(
             options with { Configure = static host => host.Services.AddHostedService<FullDisk>() }, Cancel);
         await Assert.ThrowsAsync<IOException>(() => first.DisposeAsync().AsTask());
 
-        await using PreconfCloud second = await PreconfCloud.StartAsync(options, Cancel);
+        await using PreconfCloud second = await Realistic.StartAsync(options, Cancel);
 
         using HttpClient http = new() { BaseAddress = second.Address };
         JsonNode? network = await http.GetFromJsonAsync<JsonNode>("api/v1/network", Cancel);

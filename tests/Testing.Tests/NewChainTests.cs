@@ -5,6 +5,7 @@ using Cloud.Replica.Genesis;
 using Cloud.Settlement.Deployment;
 using Cloud.Settlement.L1;
 using Cloud.Settlement.Withdrawals;
+using Cloud.Tests;
 
 namespace Cloud.Testing.Tests;
 
@@ -18,8 +19,8 @@ public sealed class NewChainTests
     {
         CancellationToken cancel = TestContext.Current.CancellationToken;
         GenesisAccount ownWeth = new(Address.Parse("0x4200000000000000000000000000000000000006"), 0, 1, new byte[1]);
-        await using PreconfCloud cloud = await PreconfCloud.StartAsync(
-            new PreconfCloudOptions { Plan = PreconfCloudOptions.Quick with { Accounts = [ownWeth] } }, cancel);
+        await using PreconfCloud cloud = await Realistic.StartAsync(
+            new PreconfCloudOptions { Plan = Realistic.Plan with { Accounts = [ownWeth] } }, cancel);
 
         IStateReader state = cloud.Replica.View.FindState(0UL)!;
         foreach (GenesisAccount wanted in Predeploys.Create(cloud.ChainId))

@@ -8,6 +8,7 @@ using Cloud.Protocol.Validation;
 using Cloud.Replica.Feed;
 using Cloud.Replica.Statuses;
 using Cloud.Settlement.Deployment;
+using Cloud.Tests;
 
 namespace Cloud.Testing.Tests;
 
@@ -24,7 +25,7 @@ public sealed class SlashingTests
         using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
         limit.CancelAfter(Limit);
         using HttpClient http = new();
-        await using PreconfCloud cloud = await PreconfCloud.StartAsync(new PreconfCloudOptions { Plan = PreconfCloudOptions.Quick with { CommitteeSize = 48 } }, limit.Token);
+        await using PreconfCloud cloud = await Realistic.StartAsync(new PreconfCloudOptions { Plan = Realistic.Plan with { CommitteeSize = 48 } }, limit.Token);
         await cloud.WaitForAsync<TransactionStatus.Attested>(await http.SendAsync(cloud, 0, 0, limit.Token), limit.Token);
 
         while (cloud.Replica.View.Latest.Proposal is null)

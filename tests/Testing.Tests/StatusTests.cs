@@ -11,6 +11,7 @@ using Cloud.Replica.Statuses;
 using Cloud.Settlement.L1;
 using Cloud.Settlement.Rollups;
 using Cloud.Settlement.Watching;
+using Cloud.Tests;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Cloud.Testing.Tests;
@@ -38,8 +39,8 @@ public sealed class StatusTests : IDisposable
     public async Task With_certified_batches_a_transaction_is_stored_and_ordered_first_and_both_verifiers_take_the_proofs(BatchScheme scheme)
     {
         _limit.CancelAfter(Limit);
-        await using PreconfCloud cloud = await PreconfCloud.StartAsync(
-            new PreconfCloudOptions { Plan = PreconfCloudOptions.Quick with { Ingest = IngestMode.Certified, BatchScheme = scheme } }, _limit.Token);
+        await using PreconfCloud cloud = await Realistic.StartAsync(
+            new PreconfCloudOptions { Plan = Realistic.Plan with { Ingest = IngestMode.Certified, BatchScheme = scheme } }, _limit.Token);
         Hash256 hash = await SendAsync(cloud, 0, 0);
         await cloud.WaitForAsync<TransactionStatus.Ordered>(hash, _limit.Token);
         JsonElement transaction = await UntilAsync(cloud, $"/api/v1/transactions/{hash}", shown => shown.GetProperty("rungs").GetArrayLength() > 3);
@@ -70,8 +71,8 @@ public sealed class StatusTests : IDisposable
     public async Task Every_rung_is_proven_offline_and_the_checkpoint_shows_its_L1_transaction_blobs_attempts_and_cost()
     {
         _limit.CancelAfter(Limit);
-        await using PreconfCloud cloud = await PreconfCloud.StartAsync(
-            new PreconfCloudOptions { Plan = PreconfCloudOptions.Quick, Configure = builder => builder.Configuration["Gateway:Keys:OperatorKey"] = OperatorKey }, _limit.Token);
+        await using PreconfCloud cloud = await Realistic.StartAsync(
+            new PreconfCloudOptions { Plan = Realistic.Plan, Configure = builder => builder.Configuration["Gateway:Keys:OperatorKey"] = OperatorKey }, _limit.Token);
         Hash256 hash = await SendAsync(cloud, 0, 0);
         await cloud.WaitForAsync<TransactionStatus.Finalized>(hash, _limit.Token);
         JsonElement transaction = await UntilAsync(
@@ -113,6 +114,8 @@ public sealed class StatusTests : IDisposable
 
         await TheBooksAgreeWithTheVaultAndTheKeysAsync(cloud, checkpoint);
 
+        await TheCheckpointsOfABatchShowTheSameBlobsAsync(cloud);
+
         // What every member did, not only those whom a certificate names.
         JsonElement attendance = await UntilAsync(cloud, "/api/v1/committee?slots=64", shown => shown.GetProperty("slots").EnumerateArray().Any(
             one => one.GetProperty("slot").GetRawText() == slot && one.GetProperty("attendance").GetString()!.All(letter => letter is 's' or 'l' or 'm')));
@@ -142,7 +145,7 @@ public sealed class StatusTests : IDisposable
         Assert.SkipWhen(!Directory.Exists(Path.Combine(root, "dashboard/node_modules")) || !Directory.Exists(Path.Combine(root, "dashboard/dist")), "the dashboard is not built: run ./test.sh once");
         Assert.SkipWhen(!File.Exists("/usr/bin/chromium") && Environment.GetEnvironmentVariable("CHROMIUM") is null, "no Chromium is installed; name one in CHROMIUM");
         _limit.CancelAfter(Limit);
-        await using PreconfCloud cloud = await PreconfCloud.StartAsync(
+        await using PreconfCloud cloud = await Realistic.StartAsync(
             new PreconfCloudOptions
             {
                 Configure = builder => builder.Configuration["Gateway:Status:DashboardFolder"] = Path.Combine(root, "dashboard/dist"),
@@ -181,8 +184,8 @@ public sealed class StatusTests : IDisposable
             {
                 left = (await cloud.L1Client.GetBalanceAsync(address, BlockTag.Of(block--), _limit.Token)).Require();
             }
-            while (left + paid < PreconfCloudOptions.Quick.KeyFunds);
-            Assert.Equal(PreconfCloudOptions.Quick.KeyFunds, left + paid);
+            while (left + paid < Realistic.Plan.KeyFunds);
+            Assert.Equal(Realistic.Plan.KeyFunds, left + paid);
             Assert.True(key.GetProperty("runwayMs").GetDouble() > 0);
         }
 
@@ -245,4 +248,17 @@ public sealed class StatusTests : IDisposable
     }
 
     private Task<Hash256> SendAsync(PreconfCloud cloud, int account, ulong nonce) => _http.SendAsync(cloud, account, nonce, _limit.Token);
+
+    private async Task TheCheckpointsOfABatchShowTheSameBlobsAsync(PreconfCloud cloud)
+    {
+        await cloud.WaitForAsync<TransactionStatus.Proven>(await SendAsync(cloud, 1, 0), _limit.Token);
+        JsonElement all = await UntilAsync(cloud, "/api/v1/checkpoints", _ => true);
+        Assert.NotEmpty(BatchesIn(all));
+        Assert.All(BatchesIn(all), batch => Assert.Single(batch.Distinct()));
+
+        static IEnumerable<IGrouping<string?, string>> BatchesIn(JsonElement page) =>
+            page.GetProperty("items").EnumerateArray().Where(one => one.GetProperty("blobs").GetArrayLength() > 0)
+                .GroupBy(one => one.GetProperty("l1Transaction").GetString(), one => $"{one.GetProperty("blobs")}")
+                .Where(batch => batch.Count() > 1);
+    }
 }

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Globalization;
 using Cloud.Gateway.Tests.Support;
 using Cloud.Testing;
+using Cloud.Tests;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -98,7 +99,7 @@ public sealed class ForeignClientTests
         limit.CancelAfter(Limit);
         if (Environment.GetEnvironmentVariable("GATEWAY_CLIENTS_ON") == "cloud")
         {
-            await using PreconfCloud cloud = await PreconfCloud.StartAsync(cancellationToken: limit.Token);
+            await using PreconfCloud cloud = await Realistic.StartAsync(new(), limit.Token);
             await RunAsync(client, cloud, limit.Token);
             return;
         }

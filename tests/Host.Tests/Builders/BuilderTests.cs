@@ -10,6 +10,7 @@ using Cloud.Replica.Node;
 using Cloud.Replica.Statuses;
 using Cloud.Silo;
 using Cloud.Testing;
+using Cloud.Tests;
 
 namespace Cloud.Host.Tests.Builders;
 
@@ -158,11 +159,11 @@ public sealed class BuilderTests : IAsyncLifetime
 
     private async Task StartAsync()
     {
-        _cloud = await PreconfCloud.StartAsync(
+        _cloud = await Realistic.StartAsync(
             new PreconfCloudOptions
             {
                 DataFolder = Path.Combine(_folder, "chain"),
-                Plan = PreconfCloudOptions.Quick with
+                Plan = Realistic.Plan with
                 {
                     Chunk = TimeSpan.FromSeconds(1),
                     MaxBacklog = TimeSpan.FromSeconds(144),

@@ -13,8 +13,8 @@ using Cloud.Silo;
 using Cloud.Silo.Hosting;
 using Cloud.Silo.Operating;
 using Cloud.Silo.Rollups;
-using Cloud.Testing;
 using Cloud.Testing.L1;
+using Cloud.Tests;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Storage;
@@ -27,7 +27,7 @@ public sealed class ClusterOperationTests : IDisposable
 {
     private const string Validators = "operator/v1/validators";
 
-    private static readonly RollupPlan Plan = PreconfCloudOptions.Quick with { CommitteeSize = 1, ProofWindow = 30 };
+    private static readonly RollupPlan Plan = Realistic.Plan with { CommitteeSize = 1, ProofWindow = 30 };
 
     private readonly string _folder = Directory.CreateTempSubdirectory("cluster-operation-").FullName;
     private readonly CancellationToken _token = TestContext.Current.CancellationToken;
@@ -51,8 +51,8 @@ public sealed class ClusterOperationTests : IDisposable
         await using PostgreSqlServer? server = await PostgreSqlServer.StartAsync();
         Assert.SkipWhen(server is null, "PostgreSQL is not installed");
         Assert.Null(await ClusterTables.CreateAsync(server.Connection, _token));
-        await using LocalL1 l1 = await LocalL1.StartAsync(
-            Path.Combine(_folder, "l1"), DateTimeOffset.UtcNow.AddMinutes(-1), cancellationToken: _token);
+        await using LocalL1 l1 = await Realistic.StartL1Async(
+            Path.Combine(_folder, "l1"), DateTimeOffset.UtcNow.AddMinutes(-1), _token);
         RollupKeys keys = await DeployAsync(l1, Plan, _folder, _token);
         byte[] secret = RollupKeys.CreateKey();
         Address restored = Assert.IsType<KeyResult.Loaded>(LocalSigner.Create(secret)).Signer.Address;

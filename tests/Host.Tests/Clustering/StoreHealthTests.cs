@@ -7,9 +7,9 @@ using Cloud.Silo;
 using Cloud.Silo.Clustering;
 using Cloud.Silo.Hosting;
 using Cloud.Silo.Rollups;
-using Cloud.Testing;
 using Cloud.Testing.BlobStores;
 using Cloud.Testing.L1;
+using Cloud.Tests;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Cloud.Host.Tests.Clustering;
@@ -19,9 +19,9 @@ namespace Cloud.Host.Tests.Clustering;
 [Trait("Category", "Long")]
 public sealed class StoreHealthTests : IDisposable
 {
-    private static readonly RollupPlan Plan = PreconfCloudOptions.Quick with
+    private static readonly RollupPlan Plan = Realistic.ShortPlan with
     {
-        CommitteeSize = 1, Slot = TimeSpan.FromSeconds(6), Chunk = TimeSpan.FromSeconds(2),
+        CommitteeSize = 1, Chunk = TimeSpan.FromSeconds(2),
     };
 
     private readonly string _folder = Directory.CreateTempSubdirectory("store-health-").FullName;
@@ -120,8 +120,8 @@ public sealed class StoreHealthTests : IDisposable
 
     private async Task<LocalL1> DeployAsync()
     {
-        LocalL1 l1 = await LocalL1.StartAsync(
-            Path.Combine(_folder, "chain"), DateTimeOffset.UtcNow.AddMinutes(-1), cancellationToken: _token);
+        LocalL1 l1 = await Realistic.StartL1Async(
+            Path.Combine(_folder, "chain"), DateTimeOffset.UtcNow.AddMinutes(-1), _token);
         await ClusterOperationTests.DeployAsync(l1, Plan, _folder, _token);
         return l1;
     }
@@ -136,7 +136,7 @@ public sealed class StoreHealthTests : IDisposable
                 Plan = Plan,
                 Payer = LocalL1.Rich,
                 L1 = [l1.Address],
-                Overrides = new Dictionary<string, string?>
+                Overrides = new Dictionary<string, string?>(Realistic.BatchesOf(Plan))
                 {
                     ["Silo:Role"] = "Silo",
                     ["Silo:GrainStorage"] = kind,

@@ -1,6 +1,7 @@
 using Cloud.Harness;
 using Cloud.Host.Fleet;
 using Cloud.Testing.L1;
+using Cloud.Tests;
 
 namespace Cloud.Host.Tests.Fleet;
 
@@ -21,7 +22,7 @@ public sealed class ConsoleTests : IDisposable
             File.Exists("/usr/bin/chromium") || Environment.GetEnvironmentVariable("CHROMIUM") is not null,
             "Chromium is not installed");
         await using LocalL1 l1 =
-            await LocalL1.StartAsync(Path.Combine(_folder, "l1"), DateTimeOffset.UtcNow, cancellationToken: token);
+            await Realistic.StartL1Async(Path.Combine(_folder, "l1"), DateTimeOffset.UtcNow, token);
         await l1.RunAsync(TimeSpan.FromSeconds(1), token);
         await using RollupFleet fleet = await HostApi.StartAsync(Path.Combine(_folder, "rollups"), l1.Address);
 

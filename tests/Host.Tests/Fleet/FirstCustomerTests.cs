@@ -7,6 +7,7 @@ using Cloud.Protocol.Transactions;
 using Cloud.Settlement.Deployment;
 using Cloud.Testing;
 using Cloud.Testing.L1;
+using Cloud.Tests;
 
 namespace Cloud.Host.Tests.Fleet;
 
@@ -25,7 +26,7 @@ public sealed class FirstCustomerTests : IDisposable
     public async Task An_empty_host_gives_a_customer_its_first_receipt_within_two_minutes()
     {
         await using LocalL1 l1 =
-            await LocalL1.StartAsync(Path.Combine(_folder, "l1"), DateTimeOffset.UtcNow, cancellationToken: _token);
+            await Realistic.StartL1Async(Path.Combine(_folder, "l1"), DateTimeOffset.UtcNow, _token);
         await l1.RunAsync(TimeSpan.FromSeconds(1), _token);
         Stopwatch watch = Stopwatch.StartNew();
         await using RollupFleet fleet = await HostApi.StartAsync(Path.Combine(_folder, "rollups"), l1.Address);

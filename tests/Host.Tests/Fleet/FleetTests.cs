@@ -11,8 +11,8 @@ using Cloud.Settlement.Deployment;
 using Cloud.Settlement.L1;
 using Cloud.Silo.Hosting;
 using Cloud.Silo.Rollups;
-using Cloud.Testing;
 using Cloud.Testing.L1;
+using Cloud.Tests;
 using Microsoft.Extensions.Configuration;
 
 namespace Cloud.Host.Tests.Fleet;
@@ -32,7 +32,7 @@ public sealed partial class FleetTests : IAsyncLifetime, IDisposable
 
     public async ValueTask InitializeAsync()
     {
-        _l1 = await LocalL1.StartAsync(Path.Combine(_folder, "l1"), DateTimeOffset.UtcNow, cancellationToken: _token);
+        _l1 = await Realistic.StartL1Async(Path.Combine(_folder, "l1"), DateTimeOffset.UtcNow, _token);
         await _l1.RunAsync(TimeSpan.FromSeconds(1), _token);
     }
 
@@ -142,7 +142,7 @@ public sealed partial class FleetTests : IAsyncLifetime, IDisposable
         {
             DataFolder = Path.Combine(_folder, "deployed", name),
             Listen = "http://127.0.0.1:0",
-            Plan = PreconfCloudOptions.Quick,
+            Plan = Realistic.Plan,
             Payer = LocalL1.Rich,
             L1 = [_l1.Address],
             Overrides = new Dictionary<string, string?>
@@ -167,17 +167,18 @@ public sealed partial class FleetTests : IAsyncLifetime, IDisposable
             {
                 DataFolder = "",
                 Listen = "",
-                Plan = PreconfCloudOptions.Quick,
+                Plan = Realistic.Plan,
                 Payer = LocalL1.Rich,
                 L1 = [_l1.Address],
                 L1Beacon = beacon,
-                Settings = new ConfigurationBuilder().AddInMemoryCollection([new("Gateway:Keys:OperatorKey", OperatorKey), .. settings]).Build(),
+                Settings = new ConfigurationBuilder().AddInMemoryCollection(Realistic.BatchesOf(Realistic.Plan))
+                    .AddInMemoryCollection([new("Gateway:Keys:OperatorKey", OperatorKey), .. settings]).Build(),
             },
         },
         _token);
 
     private Task<byte[]> DeployAsync(string name, ulong chainId, params GenesisAccount[] accounts) => DeployAsync(
-        name, PreconfCloudOptions.Quick with { ChainId = chainId, CommitteeSize = 1, Accounts = [.. accounts] });
+        name, Realistic.Plan with { ChainId = chainId, CommitteeSize = 1, Accounts = [.. accounts] });
 
     private async Task<byte[]> DeployAsync(string name, RollupPlan plan)
     {

@@ -6,6 +6,7 @@ using Cloud.Settlement.L1;
 using Cloud.Silo.Hosting;
 using Cloud.Testing;
 using Cloud.Testing.L1;
+using Cloud.Tests;
 
 namespace Cloud.Host.Tests.Fleet;
 
@@ -20,11 +21,11 @@ public sealed class GuestNodeTests : IAsyncLifetime
 
     private readonly string _folder = Directory.CreateTempSubdirectory("guest-node-").FullName;
     private readonly CancellationToken _token = TestContext.Current.CancellationToken;
-    private readonly DevNetL1 _l1 = new();
+    private readonly DevNetL1 _l1 = Realistic.OwnL1();
     private readonly List<string> _log = [];
 
     private readonly RollupHostOptions _host =
-        new() { DataFolder = "", Listen = "", Plan = PreconfCloudOptions.Quick, Payer = LocalL1.Rich };
+        new() { DataFolder = "", Listen = "", Plan = Realistic.Plan, Payer = LocalL1.Rich };
 
     private RollupKeys _keys = null!;
     private RefusingRpc _rpc = null!;
@@ -38,7 +39,7 @@ public sealed class GuestNodeTests : IAsyncLifetime
         RollupProvisioner provisioner =
             new(Chain.Client, AnvilProcess.ChainId, LocalL1.Rich, TimeSpan.FromMilliseconds(5), TimeProvider.System);
         ProvisioningOutcome outcome = await provisioner.DeployAsync(
-            PreconfCloudOptions.Quick with
+            Realistic.Plan with
             {
                 CommitteeSize = 1,
                 WithPredeploys = false,

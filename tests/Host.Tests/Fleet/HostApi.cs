@@ -8,6 +8,7 @@ using Cloud.Settlement.Keys;
 using Cloud.Silo.Hosting;
 using Cloud.Testing;
 using Cloud.Testing.L1;
+using Cloud.Tests;
 using Microsoft.Extensions.Configuration;
 
 namespace Cloud.Host.Tests.Fleet;
@@ -41,13 +42,14 @@ internal sealed class HostApi(Uri address, string? hostName = null) : IDisposabl
                 {
                     DataFolder = "",
                     Listen = "",
-                    Plan = FundedAccounts.AddTo(PreconfCloudOptions.Quick with { ProofWindow = 30 }, 2, false),
+                    Plan = FundedAccounts.AddTo(Realistic.Plan with { ProofWindow = 30 }, 2, false),
                     Payer = payer ?? LocalL1.Rich,
                     L1 = [l1],
                     Settings = new ConfigurationBuilder().AddInMemoryCollection(
                     [
                         new("Gateway:Keys:OperatorKey", Key), new("Gateway:Webhooks:AllowPrivateAddresses", "true"),
                         new("Silo:Peers:AllowPrivateAddresses", $"{dialsPrivate}"), new("Silo:GrainStorage", storage),
+                        .. Realistic.BatchesOf(Realistic.ShortPlan),
                     ]).Build(),
                 },
             },

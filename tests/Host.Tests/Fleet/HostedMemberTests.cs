@@ -10,6 +10,7 @@ using Cloud.Settlement.L1;
 using Cloud.Settlement.Publishing;
 using Cloud.Testing;
 using Cloud.Testing.L1;
+using Cloud.Tests;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.Logging;
@@ -35,14 +36,13 @@ public sealed class HostedMemberTests : IAsyncLifetime
 
     private string Rollup => _founder.Deployment.Genesis.Rollup.ToString();
 
-    public async ValueTask InitializeAsync() => _founder = await PreconfCloud.StartAsync(
+    public async ValueTask InitializeAsync() => _founder = await Realistic.StartAsync(
         new PreconfCloudOptions
         {
             Accounts = 0,
-            Plan = PreconfCloudOptions.Quick with
+            Plan = Realistic.ShortPlan with
             {
                 CommitteeSize = 2,
-                Slot = TimeSpan.FromSeconds(6),
                 ProofWindow = 4,
             },
         },
@@ -58,6 +58,7 @@ public sealed class HostedMemberTests : IAsyncLifetime
     public async Task An_empty_host_runs_a_validator_from_one_call_to_the_return_of_its_stake_and_no_slot_is_lost()
     {
         ulong nonce = await NonceAsync(LocalL1.Rich.Address);
+        await Realistic.FirstBlockAsync(_founder.Host, _token);
         await JoinAndStopHalfWayAsync(nonce);
         await using RollupFleet fleet = await HostApi.StartAsync(_folder, L1);
         using HostApi api = new(fleet.Address);

@@ -6,6 +6,7 @@ using Cloud.Settlement.L1;
 using Cloud.Silo;
 using Cloud.Testing;
 using Cloud.Testing.L1;
+using Cloud.Tests;
 
 namespace Cloud.Host.Tests.Fleet;
 
@@ -30,7 +31,7 @@ public sealed class InterruptedCreationTests : IDisposable
     public async Task Two_creations_survive_a_kill_at_every_step_pay_once_and_get_chain_ids_of_their_own()
     {
         await using LocalL1 l1 =
-            await LocalL1.StartAsync(Path.Combine(_folder, "l1"), DateTimeOffset.UtcNow, cancellationToken: _token);
+            await Realistic.StartL1Async(Path.Combine(_folder, "l1"), DateTimeOffset.UtcNow, _token);
         await l1.RunAsync(TimeSpan.Zero, _token);
         UInt256 before = await BalanceAsync();
         ulong first = await NonceAsync();

@@ -1,4 +1,5 @@
 using Cloud.Testing;
+using Cloud.Tests;
 
 namespace Cloud.Host.Tests.Health;
 
@@ -13,7 +14,7 @@ public sealed class EndpointAlarmTests
             CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
         limit.CancelAfter(TimeSpan.FromMinutes(3));
         CancellationToken token = limit.Token;
-        await using PreconfCloud cloud = await PreconfCloud.StartAsync(new() { WithL1Faults = true }, token);
+        await using PreconfCloud cloud = await Realistic.StartAsync(new() { WithL1Faults = true }, token);
         using HttpClient http = new() { BaseAddress = cloud.Address };
 
         cloud.L1Faults!.IsUnavailable = true;

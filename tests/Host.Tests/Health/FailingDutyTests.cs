@@ -7,6 +7,7 @@ using Cloud.Replica.Work;
 using Cloud.Settlement.Alarms;
 using Cloud.Silo.Adapters;
 using Cloud.Testing;
+using Cloud.Tests;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 
@@ -31,7 +32,7 @@ public sealed class FailingDutyTests
                 new DutyFailures(all.GetRequiredService<AlarmRegistry>(), null, GrainCalls.IsRoutine, log),
                 all.GetRequiredService<Spans>())),
         };
-        await using PreconfCloud cloud = await PreconfCloud.StartAsync(options, limit.Token);
+        await using PreconfCloud cloud = await Realistic.StartAsync(options, limit.Token);
         FailingRunner runner = (FailingRunner)cloud.Services.GetRequiredService<DutyRunner>();
 
         // A proof needs the committee, the publisher, the keeper and the prover.

@@ -11,6 +11,7 @@ using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Alarms;
 using Cloud.Settlement.Deployment;
 using Cloud.Testing;
+using Cloud.Tests;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.DependencyInjection;
@@ -29,7 +30,7 @@ public sealed class NodeAlarmTests
             CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
         limit.CancelAfter(TimeSpan.FromMinutes(4));
         CancellationToken token = limit.Token;
-        await using PreconfCloud cloud = await PreconfCloud.StartAsync(cancellationToken: token);
+        await using PreconfCloud cloud = await Realistic.StartAsync(new(), token);
         using HttpClient http = new() { BaseAddress = cloud.Address };
         Assert.Empty(cloud.Host.Alarms.Active);
         await cloud.Services.GetRequiredService<IHostedValidators>()

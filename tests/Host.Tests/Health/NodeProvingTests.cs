@@ -10,6 +10,7 @@ using Cloud.Silo.Hosting;
 using Cloud.Silo.Rollups;
 using Cloud.Testing;
 using Cloud.Testing.L1;
+using Cloud.Tests;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -26,7 +27,7 @@ public sealed class NodeProvingTests : IDisposable
     private readonly CancellationTokenSource _limit =
         CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
 
-    private readonly DevNetL1 _l1 = new();
+    private readonly DevNetL1 _l1 = Realistic.OwnL1();
     private readonly byte[] _key = RollupKeys.CreateKey();
 
     public NodeProvingTests() => _limit.CancelAfter(TimeSpan.FromMinutes(6));
@@ -162,7 +163,7 @@ public sealed class NodeProvingTests : IDisposable
             new RollupHostOptions
             {
                 DataFolder = _folder,
-                Plan = PreconfCloudOptions.Quick with { CommitteeSize = 4, Safeguards = safeguards },
+                Plan = Realistic.ShortPlan with { CommitteeSize = 4, Safeguards = safeguards },
                 Payer = LocalL1.Rich,
                 OwnL1 = _l1,
                 Listen = "http://127.0.0.1:0",

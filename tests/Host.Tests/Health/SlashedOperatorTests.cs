@@ -12,6 +12,7 @@ using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Rollups;
 using Cloud.Settlement.Watching;
 using Cloud.Testing;
+using Cloud.Tests;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Cloud.Host.Tests.Health;
@@ -28,9 +29,9 @@ public sealed class SlashedOperatorTests : IDisposable
     [Fact]
     public async Task The_alarm_the_doctor_and_the_api_name_the_transaction_with_the_evidence_also_after_a_restart()
     {
-        PreconfCloudOptions options = new() { DataFolder = _folder, Plan = PreconfCloudOptions.Quick };
+        PreconfCloudOptions options = new() { DataFolder = _folder, Plan = Realistic.ShortPlan };
         Punishment paid;
-        await using (PreconfCloud cloud = await PreconfCloud.StartAsync(options, _token))
+        await using (PreconfCloud cloud = await Realistic.StartAsync(options, _token))
         {
             await StoppedChain.UntilAsync(() => cloud.Replica.View.Latest.Proposal is not null);
             await SignTwiceAsync(cloud);
@@ -40,7 +41,7 @@ public sealed class SlashedOperatorTests : IDisposable
             await AlarmAsync(cloud, paid);
         }
 
-        await using PreconfCloud again = await PreconfCloud.StartAsync(options, _token);
+        await using PreconfCloud again = await Realistic.StartAsync(options, _token);
         await AlarmAsync(again, paid);
         (int code, string said, _) =
             await RepairTests.CloudAsync(_folder, "doctor", "--json", "--url", again.Address.ToString());

@@ -13,6 +13,7 @@ using Cloud.Silo.Peering;
 using Cloud.Silo.Rollups;
 using Cloud.Testing;
 using Cloud.Testing.L1;
+using Cloud.Tests;
 
 namespace Cloud.Host.Tests.Peering;
 
@@ -29,12 +30,11 @@ public sealed class FollowerTests : IAsyncLifetime
 
     private CancellationToken Token => _limit.Token;
 
-    public async ValueTask InitializeAsync() => _founder = await PreconfCloud.StartAsync(
+    public async ValueTask InitializeAsync() => _founder = await Realistic.StartAsync(
         new PreconfCloudOptions
         {
-            Plan = PreconfCloudOptions.Quick with
+            Plan = Realistic.ShortPlan with
             {
-                Slot = TimeSpan.FromSeconds(6),
                 MaxBacklog = TimeSpan.FromSeconds(72),
             },
             WithL1Faults = true,
@@ -139,8 +139,9 @@ public sealed class FollowerTests : IAsyncLifetime
             () => RollupHost.StartAsync(options with { Participation = Participation.Member }, Token));
         Assert.StartsWith("Silo:Keys:Watchtower is for a follower", refusal.What, StringComparison.Ordinal);
 
-        // From here on the operator sends nothing to L1.
+        // Once the committee's draw is settled, the operator sends nothing to L1.
         await using RollupHost tower = await RollupHost.StartAsync(options, Token);
+        await Realistic.FirstBlockAsync(_founder.Host, Token);
         _founder.L1Faults!.IsUnavailable = true;
         Hash256 hash = await SendAsync(tower);
         await tower.Replica.WaitForAsync<TransactionStatus.Attested>(hash, Token);

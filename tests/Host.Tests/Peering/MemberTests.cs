@@ -21,6 +21,7 @@ using Cloud.Silo.Peering;
 using Cloud.Silo.Rollups;
 using Cloud.Testing;
 using Cloud.Testing.L1;
+using Cloud.Tests;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
@@ -45,13 +46,12 @@ public sealed class MemberTests : IAsyncLifetime
 
     private string Data => Path.Combine(_folder, "member");
 
-    public async ValueTask InitializeAsync() => _founder = await PreconfCloud.StartAsync(
+    public async ValueTask InitializeAsync() => _founder = await Realistic.StartAsync(
         new PreconfCloudOptions
         {
-            Plan = PreconfCloudOptions.Quick with
+            Plan = Realistic.ShortPlan with
             {
                 CommitteeSize = 2,
-                Slot = TimeSpan.FromSeconds(6),
                 Safeguards = new RollupSafeguards { OpenRegistration = true },
             },
             FundThroughInbox = true,
@@ -258,6 +258,7 @@ public sealed class MemberTests : IAsyncLifetime
         Payer = LocalL1.Rich,
         L1 = [_founder.L1!.Address],
         Listen = "http://127.0.0.1:0",
+        Overrides = Realistic.BatchesOf(Realistic.ShortPlan),
         Participation = participation,
         Peers = [_founder.Address],
     };

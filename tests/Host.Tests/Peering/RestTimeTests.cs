@@ -5,6 +5,7 @@ using Cloud.Settlement.Alarms;
 using Cloud.Settlement.Joining;
 using Cloud.Silo.Peering;
 using Cloud.Testing;
+using Cloud.Tests;
 
 namespace Cloud.Host.Tests.Peering;
 
@@ -52,10 +53,10 @@ public sealed class RestTimeTests : IDisposable
         {
             Accounts = 0,
             DataFolder = Path.Combine(_folder, "founder"),
-            Plan = PreconfCloudOptions.Quick with { CommitteeSize = 1, WithPredeploys = false },
+            Plan = Realistic.Plan with { CommitteeSize = 1, WithPredeploys = false },
         };
-        await (await PreconfCloud.StartAsync(options, _token)).DisposeAsync();
-        await using PreconfCloud founder = await PreconfCloud.StartAsync(
+        await (await Realistic.StartAsync(options, _token)).DisposeAsync();
+        await using PreconfCloud founder = await Realistic.StartAsync(
             options with { Settings = new Dictionary<string, string?> { ["Silo:LongestRest"] = "20m" } }, _token);
         Assert.Null(founder.Deployment.Genesis.LongestRest);
         Assert.Equal(rest, founder.Replica.Options.LongestRest);

@@ -10,6 +10,7 @@ using Cloud.Silo.Rollups;
 using Cloud.Storage;
 using Cloud.Testing;
 using Cloud.Testing.L1;
+using Cloud.Tests;
 using Microsoft.Extensions.Logging;
 
 namespace Cloud.Host.Tests.Repair;
@@ -19,10 +20,10 @@ namespace Cloud.Host.Tests.Repair;
 public sealed class FalseChainTests : IDisposable
 {
     private static readonly RollupPlan Plan = FundedAccounts.AddTo(
-        PreconfCloudOptions.Quick with { Slot = TimeSpan.FromSeconds(6) }, 3, throughInbox: false);
+        Realistic.ShortPlan, 3, throughInbox: false);
 
     private readonly string _folder = Directory.CreateTempSubdirectory("false-chain-").FullName;
-    private L1Habits? _habits;
+    private L1Habits _habits = Realistic.Habits;
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
@@ -99,7 +100,7 @@ public sealed class FalseChainTests : IDisposable
             MaxPriorityFeePerGas = 1_000_000,
             To = StoppedChain.Receiver,
         });
-        _ = await host.Replica.SubmitAsync(transfer.Raw.Memory);
+        await StoppedChain.SubmitAsync(host, transfer);
         await StoppedChain.UntilAsync(() => isReached(host.Replica.FindReport(transfer.Hash)?.Status), host);
         return transfer.Hash;
     }

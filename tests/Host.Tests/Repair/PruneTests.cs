@@ -9,6 +9,7 @@ using Cloud.Silo.Rollups;
 using Cloud.Storage;
 using Cloud.Testing;
 using Cloud.Testing.L1;
+using Cloud.Tests;
 using Microsoft.Extensions.Logging;
 
 namespace Cloud.Host.Tests.Repair;
@@ -19,7 +20,7 @@ public sealed class PruneTests(ITestOutputHelper output) : IDisposable
 {
     // The proof window is 20 minutes.
     private static readonly RollupPlan Plan = FundedAccounts.AddTo(
-        PreconfCloudOptions.Quick with { Slot = TimeSpan.FromSeconds(6), ProofWindow = 100 }, 3, throughInbox: false);
+        Realistic.ShortPlan with { ProofWindow = 100 }, 3, throughInbox: false);
 
     private readonly string _folder = Directory.CreateTempSubdirectory("prune-").FullName;
 
@@ -67,7 +68,7 @@ public sealed class PruneTests(ITestOutputHelper output) : IDisposable
             MaxPriorityFeePerGas = 1_000_000,
             To = StoppedChain.Receiver,
         });
-        _ = await host.Replica.SubmitAsync(transfer.Raw.Memory);
+        await StoppedChain.SubmitAsync(host, transfer);
         return transfer.Hash;
     }
 
@@ -85,7 +86,7 @@ public sealed class PruneTests(ITestOutputHelper output) : IDisposable
 
     private async Task RunAsync(Func<RollupHost, DevNetL1, Task> act)
     {
-        DevNetL1 l1 = new();
+        DevNetL1 l1 = Realistic.OwnL1();
         await using RollupHost host = await RollupHost.StartAsync(
             new RollupHostOptions
             {

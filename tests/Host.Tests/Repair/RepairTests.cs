@@ -200,11 +200,15 @@ public sealed class RepairTests(StoppedChain chain, ITestOutputHelper output)
                 () => host.Replica.FindReport(chain.Unproven)?.History.Any(
                     static step => step.Broken is BreakReason.DataLost) == true,
                 host);
-            await StoppedChain.UntilAsync(() => chain.AccountsForPromises(host.Replica, []), host);
             await StoppedChain.UntilAsync(
                 () => host.Replica.FindReport(chain.Unproven)?.Status
                     is TransactionStatus.Proven or TransactionStatus.Finalized,
                 host);
+
+            // The list also has what the node reported before it stopped for the repair.
+            using HttpClient http = new() { BaseAddress = host.Address };
+            string listed = await http.GetStringAsync("api/v1/broken-promises?limit=100");
+            Assert.All(chain.Promises, promise => Assert.Contains($"{promise.Hash}", listed, StringComparison.Ordinal));
         });
 
         Assert.Single(said, line => line.StartsWith("repair: L1 has removed settled", StringComparison.Ordinal));

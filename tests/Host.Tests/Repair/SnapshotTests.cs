@@ -15,6 +15,7 @@ using Cloud.Silo.Repair;
 using Cloud.Silo.Rollups;
 using Cloud.Storage;
 using Cloud.Testing.L1;
+using Cloud.Tests;
 
 namespace Cloud.Host.Tests.Repair;
 
@@ -134,7 +135,7 @@ public sealed class SnapshotTests(StoppedChain chain) : IAsyncDisposable
         string folder = chain.Copy("bad-input");
         RollupDeployment deployment = RollupDeployment.Load(folder)!;
         await using LocalL1 l1 =
-            await LocalL1.StartAsync(Path.Combine(folder, "l1"), default, cancellationToken: Token);
+            await Realistic.StartL1Async(Path.Combine(folder, "l1"), default, Token);
         string store = Path.Combine(folder, "store");
         SnapshotStore snapshots = new(new NamedFolder(store), deployment.Genesis.Rollup);
         SnapshotManifest good = (await WriterOf(snapshots).CreateAsync(folder, Token))!;
@@ -258,7 +259,7 @@ public sealed class SnapshotTests(StoppedChain chain) : IAsyncDisposable
                 },
                 Token);
             await RandomQuestions.AssertAlikeAsync(peer, [follower, archive], seed: 1);
-            await chain.AssertHistoryAsync(follower);
+            await chain.AssertHistoryAsync(follower, archive);
             await chain.AssertHistoryAsync(archive);
             Assert.NotNull(archive.Replica.View.FindState(1));
             Assert.Null(follower.Replica.View.FindState(1));

@@ -10,6 +10,7 @@ using Cloud.Settlement.Watching;
 using Cloud.Silo.Hosting;
 using Cloud.Silo.Rollups;
 using Cloud.Testing;
+using Cloud.Tests;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Cloud.Host.Tests.Repair;
@@ -21,10 +22,9 @@ public sealed class StandingVetoTests : IDisposable
 {
     // The close delay is the least that a proof window of ten epochs allows: 132 s.
     private static readonly RollupPlan Plan = FundedAccounts.AddTo(
-        PreconfCloudOptions.Quick with
+        Realistic.ShortPlan with
         {
             CommitteeSize = 1,
-            Slot = TimeSpan.FromSeconds(6),
             ProofWindow = 10,
             CloseDelay = TimeSpan.Zero,
             WithdrawalDelay = TimeSpan.FromSeconds(60),

@@ -15,6 +15,7 @@ using Cloud.Silo.Rollups;
 using Cloud.Storage;
 using Cloud.Testing;
 using Cloud.Testing.L1;
+using Cloud.Tests;
 using Microsoft.Extensions.Logging;
 
 namespace Cloud.Host.Tests.Repair;
@@ -30,7 +31,7 @@ public sealed class StoppedChain : IAsyncLifetime
     internal static readonly Address Receiver = Address.Parse(new string('d', 40));
 
     private static readonly RollupPlan Plan = FundedAccounts.AddTo(
-        PreconfCloudOptions.Quick with { Slot = TimeSpan.FromSeconds(6), ProofWindow = 100 }, 3, throughInbox: false);
+        Realistic.ShortPlan with { ProofWindow = 100 }, 3, throughInbox: false);
 
     private readonly string _root = Directory.CreateTempSubdirectory("repair-").FullName;
     private ImmutableArray<BlockView> _blocks;
@@ -56,7 +57,7 @@ public sealed class StoppedChain : IAsyncLifetime
     {
         using CancellationTokenSource limit = new(TimeSpan.FromMinutes(6));
         CancellationToken token = limit.Token;
-        DevNetL1 l1 = new();
+        DevNetL1 l1 = Realistic.OwnL1();
         await using RollupHost host = await RollupHost.StartAsync(OptionsOf(Folder) with { OwnL1 = l1 }, token);
         ReplicaNode node = host.Replica;
         Hash256 last = First = await SendAsync(host, null, Hex.Decode("0x6001600055600260015560016000f3"));
@@ -151,17 +152,30 @@ public sealed class StoppedChain : IAsyncLifetime
         }
     }
 
+    /// <summary>Submits a transaction, again while a full backlog makes the node reject it.</summary>
+    internal static async Task SubmitAsync(RollupHost host, Transaction transaction)
+    {
+        using CancellationTokenSource limit = new(TimeSpan.FromMinutes(4));
+        while (await host.Replica.SubmitAsync(transaction.Raw.Memory) is SubmitOutcome.WaitsForL1
+            && !host.Replica.Completion.IsCompleted)
+        {
+            await Task.Delay(TimeSpan.FromMilliseconds(200), TimeProvider.System, limit.Token);
+        }
+    }
+
     /// <summary>Sends a transaction of another account, unless it is known, and waits for a status.</summary>
     internal static async Task<Hash256> ProbeAsync(RollupHost host, Func<TransactionStatus, bool> isReached)
     {
         Transaction probe = Prober.Sign(FieldsOf(host, 0, TestAccount.Of(2).Address, []));
-        _ = await host.Replica.SubmitAsync(probe.Raw.Memory);
+        await SubmitAsync(host, probe);
         await UntilAsync(() => host.Replica.FindReport(probe.Hash) is { } report && isReached(report.Status), host);
         return probe.Hash;
     }
 
     /// <summary>Asserts that the node has the blocks, receipts, transactions and state that were on L1.</summary>
-    internal async Task AssertHistoryAsync(RollupHost host)
+    /// <param name="host">The node.</param>
+    /// <param name="archive">Has the state to compare with, for a node whose snapshot may be of a later block.</param>
+    internal async Task AssertHistoryAsync(RollupHost host, RollupHost? archive = null)
     {
         BlockView newest = _blocks[^1];
         await UntilAsync(
@@ -180,8 +194,12 @@ public sealed class StoppedChain : IAsyncLifetime
             }
         }
 
-        IStateReader state = view.FindState(newest.Number)!;
-        Assert.All(_accounts, expected => Assert.Equal(expected.Account, AccountOf(state, expected.Address)));
+        ulong number = archive is null ? newest.Number : view.Tips.Checkpointed.Number;
+        await UntilAsync(() => (archive ?? host).Replica.View.Tips.Checkpointed.Number >= number, host);
+        IStateReader state = host.Replica.View.FindState(number)!;
+        Assert.All(_accounts, one => Assert.Equal(
+            archive is null ? one.Account : AccountOf(archive.Replica.View.FindState(number)!, one.Address),
+            AccountOf(state, one.Address)));
         Assert.Equal([1UL, 2, 0], new UInt256[] { 0, 1, 2 }.Select(slot => state.GetStorage(Contract, slot).U0));
         Assert.Equal([0], state.GetCode(AccountOf(state, Contract).CodeHash).ToArray());
     }
@@ -238,7 +256,7 @@ public sealed class StoppedChain : IAsyncLifetime
         DataFolder = folder,
         Plan = Plan,
         Payer = LocalL1.Rich,
-        OwnL1 = new DevNetL1(),
+        OwnL1 = Realistic.OwnL1(),
         Listen = "http://127.0.0.1:0",
         LogLevel = LogLevel.Error,
     };
