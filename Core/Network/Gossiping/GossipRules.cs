@@ -30,7 +30,7 @@ internal sealed class GossipRules(
 
     /// <summary>Whether two signatures are all the proof. Each node finds other faults in its own chain.</summary>
     internal static bool Travels(Evidence evidence) =>
-        evidence is Evidence.Equivocation or Evidence.FalseEntry or Evidence.SkippedCommit;
+        evidence is Evidence.Equivocation or Evidence.SkippedCommit;
 
     /// <summary>After this instant the pool forgets a message. Its slot must be near.</summary>
     /// <remarks>Whoever has signed or stored one of the agreement offers it again while it is needed.</remarks>
@@ -125,7 +125,7 @@ internal sealed class GossipRules(
     private static GossipItem OfOffence(GossipItem item)
     {
         Evidence evidence = (Evidence)item.Message;
-        uint kind = evidence is Evidence.FalseEntry ? 1u : evidence is Evidence.SkippedCommit ? 2u : 0;
+        uint kind = evidence is Evidence.SkippedCommit ? 2u : 0;
         return item with { Key = item.Key with { Chunk = kind, Index = (uint)evidence.Position.Kind } };
     }
 

@@ -7,7 +7,7 @@ namespace Cloud.Protocol.Faults;
 /// <summary>Offences whose evidence verifies, each once by offender, offence and position. Not thread-safe.</summary>
 /// <remarks>
 /// A faulty member can make evidence without end. So each offender has fixed room for each offence and kind of
-/// message, in which it cannot displace anything that would cost it more.
+/// message, in which a slot displaces only an older one that the contract charges alike.
 /// </remarks>
 /// <param name="domains">The rollup.</param>
 /// <param name="own">This node's validators.</param>
@@ -50,15 +50,15 @@ public sealed class FaultRegister(SigningDomains domains, IReadOnlySet<Address>?
 
         ulong slot = fault.Position.Slot;
         List<Fault> alike = _faults.FindAll(known => KindOf(known) == KindOf(fault));
-        if (alike.Exists(known => known.Position == fault.Position) || _faults.Exists(known => Excuses(known, fault)))
+        if (alike.Exists(known => Repeats(fault, known)) || _faults.Exists(known => Excuses(known, fault)))
         {
             return new FaultOutcome.Duplicate();
         }
 
-        // These two cost stake only for some slots, so a newer one that is free must not displace them.
-        IEnumerable<ulong> slots = alike.Append(fault).Select(static one => one.Position.Slot).Distinct();
-        bool keepsFirst = evidence is Evidence.FalseEntry or Evidence.LockPassedBy;
-        ulong[] kept = [.. (keepsFirst ? slots : slots.OrderDescending()).Take(KeptSlots)];
+        // These two cost stake only for some slots, so none may displace another. Peers cannot send them.
+        int room = evidence is Evidence.FalseEntry or Evidence.LockPassedBy ? int.MaxValue : KeptSlots;
+        ulong[] kept =
+            [.. alike.Append(fault).Select(static one => one.Position.Slot).Distinct().OrderDescending().Take(room)];
         if (!kept.Contains(slot) || alike.Count(known => known.Position.Slot == slot) >= KeptInSlot)
         {
             return new FaultOutcome.NoRoom();
@@ -83,6 +83,12 @@ public sealed class FaultRegister(SigningDomains domains, IReadOnlySet<Address>?
     /// <param name="offender">The validator.</param>
     /// <returns>Lowest slot first.</returns>
     public ImmutableArray<Fault> Of(Address offender) => [.. All().Where(fault => fault.Offender == offender)];
+
+    /// <summary>The contract charges a skip once, however many commits it covers.</summary>
+    private static bool Repeats(Fault fault, Fault known) => fault.Position == known.Position
+        || (fault.Evidence is Evidence.SkippedCommit { Skip: var skip }
+            && known.Evidence is Evidence.SkippedCommit { Skip: var other }
+            && (skip.Slot, skip.Index) == (other.Slot, other.Index));
 
     /// <summary>An attester of an invalid chunk may have seen the other one of a proposer that signed two.</summary>
     private static bool Excuses(Fault twins, Fault attested) =>

@@ -1,3 +1,4 @@
+using Cloud.Protocol.Faults;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Voting;
@@ -32,6 +33,14 @@ public sealed class SkippedCommitTests
     public void A_stand_in_a_vote_and_the_commit_of_another_key_prove_nothing() => Assert.All(
         [Of(6, 0, OtherMember, isStandIn: true), Of(6, 0, OtherMember, AttestationKind.Vote), Of(6, 0, Proposer)],
         static evidence => Assert.IsType<EvidenceVerdict.NotProven>(evidence.Verify(Domains)));
+
+    [Fact]
+    public void One_skip_is_one_offence_however_many_commits_it_covers()
+    {
+        FaultRegister register = new(Domains);
+        Assert.IsType<FaultOutcome.Recorded>(register.Add(Of(6, 0, OtherMember)));
+        Assert.IsType<FaultOutcome.Duplicate>(register.Add(Of(6, 1, OtherMember)));
+    }
 
     private static Evidence.SkippedCommit Of(
         ulong slot, uint index, Address by, AttestationKind kind = AttestationKind.Commit, bool isStandIn = false)
