@@ -25,7 +25,9 @@ internal static class MetricsExport
 
     /// <summary>Bounds of histograms in seconds: from an answer out of memory to a proof on L1.</summary>
     private static readonly double[] Bounds =
-        [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.2, 0.3, 0.5, 1, 2.5, 5, 10, 30, 60, 120, 300, 900, 3600, 21_600];
+    [
+        0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.2, 0.3, 0.5, 1, 2.5, 5, 10, 30, 60, 120, 300, 900, 3600, 21_600,
+    ];
 
     /// <summary>Adds the collection.</summary>
     /// <param name="services">The host's services.</param>

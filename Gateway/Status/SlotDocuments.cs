@@ -315,8 +315,8 @@ internal sealed class SlotDocuments(
             record.ProvenAt,
             record.ProvenIn,
             record.Skipped,
-            record.Lock is not null && node.Options.Chain.Late is not null
-                ? null
+            record.Lock is not null && node.Options.Chain.Late is { } late
+                ? node.Timetable.Consensus.SlotStart(late.FirstClosed(record.Header.Slot))
                 : node.Timetable.Deadlines(record.Header.Slot).PublishBy);
     }
 
@@ -370,8 +370,9 @@ internal sealed class SlotDocuments(
         // The job of a locked posting has an id of its own, and the last of its consecutive slots.
         bool Carries(PublicationJob job, ImmutableArray<LaneAttempt> list) => job.Slot >= checkpoint.Slot
             && !list.IsEmpty
-            && (job.Checkpoint == checkpoint.Hash || list.Any(attempt => attempt.Hash == mined)
-                || (mined is null && ledger.Queue.Any(queued => queued is { Part: null, Posting: { } posting }
+            && (job.Checkpoint == checkpoint.Hash || (mined is not null
+                ? list.Any(attempt => attempt.Hash == mined)
+                : ledger.Queue.Any(queued => queued is { Part: null, Posting: { } posting }
                     && queued.Job.Checkpoint == job.Checkpoint
                     && job.Slot - checkpoint.Slot < (ulong)posting.Checkpoints)));
 

@@ -40,7 +40,7 @@ internal sealed class ChainRules(RollupClock clock, AlarmRegistry alarms)
         // Provers wait for more epochs if the oldest one ends with a batch.
         ulong epoch = clock.EpochOf(oldest.Record.Slot);
         bool isQuiet = state.Checkpoints.Skip(1).TakeWhile(one => clock.EpochOf(one.Record.Slot) == epoch)
-            .Any(static one => one.Record.IsInsideBatch);
+            .TakeLast(2).Any(static one => one.Record.IsInsideBatch);
         uint epochs = isQuiet ? Settlement.Proving.ProofRange.QuietEpochs(clock) : 1;
         ulong end = clock.StartOf((epoch + epochs) * clock.EpochSlots);
         return TimeSpan.FromSeconds(Math.Max(0, now.ToUnixTimeSeconds() - (long)end));

@@ -13,4 +13,7 @@ public sealed record LateInclusion(int SlotsPerEpoch, ulong ProofWindow)
         ulong epoch = current / (ulong)SlotsPerEpoch;
         return epoch > ProofWindow ? (epoch - ProofWindow) * (ulong)SlotsPerEpoch : 0;
     }
+
+    /// <summary>The first slot on L1 in which the contract refuses the locked checkpoint of a slot.</summary>
+    internal ulong FirstClosed(ulong slot) => ((slot / (ulong)SlotsPerEpoch) + ProofWindow + 1) * (ulong)SlotsPerEpoch;
 }

@@ -74,7 +74,7 @@ public sealed class LockedStatusTests
     }
 
     [Fact]
-    public async Task A_locked_checkpoint_does_not_expire_with_its_window()
+    public async Task A_locked_checkpoint_expires_with_its_proof_window()
     {
         await using StatusChain chain =
             await StatusChain.StartAsync(options: new() { Chain = new() { Late = new(32, 2) } });
@@ -82,7 +82,10 @@ public sealed class LockedStatusTests
 
         JsonElement slot = await chain.GetAsync($"/api/v1/slots/{chain.Node.View.Latest.Slot}");
 
-        Assert.Equal(JsonValueKind.Null, slot.GetProperty("checkpointDetail").GetProperty("expires").ValueKind);
+        ulong epoch = slot.GetProperty("slot").GetUInt64() / 32;
+        Assert.Equal(
+            chain.Node.Timetable.Consensus.SlotStart((epoch + 3) * 32),
+            slot.GetProperty("checkpointDetail").GetProperty("expires").GetDateTimeOffset());
     }
 
     [Fact]
