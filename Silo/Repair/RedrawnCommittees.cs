@@ -52,11 +52,9 @@ internal sealed class RedrawnCommittees(
         NodeRecord.Locked { Certificate: var held } when IsVoid(held.Checkpoint.Slot, held.Check, l1) =>
             [new NodeRecord.Voided(record.At, held.Checkpoint)],
 
-        // What it adopts of an earlier epoch can have a good lock.
+        // Also what it adopts of an earlier epoch: a later committee may build on that. A good lock still counts.
         NodeRecord.Agreed { Certificate: var agreed } when IsVoid(agreed.View.Slot, agreed.Check, l1) =>
-            agreed.Proposal.Checkpoints
-                .Where(header => rollup.Committees.EpochOf(header.Slot) == rollup.Committees.EpochOf(agreed.View.Slot))
-                .Select(header => new NodeRecord.Voided(record.At, header)),
+            agreed.Proposal.Checkpoints.Select(header => new NodeRecord.Voided(record.At, header)),
         _ => [record],
     };
 

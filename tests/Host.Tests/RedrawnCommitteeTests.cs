@@ -1,11 +1,16 @@
 using Cloud.Host.Tests.Repair;
 using Cloud.Protocol.Committees;
+using Cloud.Protocol.Locks;
+using Cloud.Protocol.Voting;
+using Cloud.Replica.Journaling;
 using Cloud.Settlement.Rollups;
 using Cloud.Settlement.Watching;
 using Cloud.Silo.Hosting;
+using Cloud.Silo.Repair;
 using Cloud.Silo.Rollups;
 using Cloud.Testing;
 using Cloud.Testing.L1;
+using Cloud.Tests;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 
@@ -53,5 +58,25 @@ public sealed class RedrawnCommitteeTests : IDisposable
 
         await StoppedChain.UntilAsync(() => host.Replica.View.CheckpointedSlot is not null, host);
         Assert.InRange(host.Replica.View.CheckpointedSlot!.Value, 0UL, EpochSlots - 1UL);
+    }
+
+    /// <summary>A later committee can build on that checkpoint, and nobody could rule out an unknown one.</summary>
+    [Fact]
+    [Trait("Time", "Driven")]
+    public async Task A_repair_rules_out_what_a_former_committee_has_adopted_of_an_earlier_epoch()
+    {
+        await using PreconfCloud cloud = await Realistic.StartAsync(new() { Plan = Realistic.ShortPlan }, Cancel);
+        await StoppedChain.UntilAsync(() => !cloud.Replica.View.Locks.IsEmpty, cloud);
+        LockCertificate held = cloud.Replica.View.Locks[0];
+        ViewId later = new(held.Checkpoint.Slot + Realistic.ShortPlan.EpochSlots, 0);
+
+        // Signatures of another message fail the check as those of another committee do.
+        Proposal adoption = Proposal.Of(later, null, [held.Checkpoint], isLast: true);
+        NodeRecord.Agreed agreed = new(default, new(held.Context, IsCommit: true, adoption, held.Signers));
+        WatcherView l1 = cloud.Services.GetRequiredService<RollupL1>().View!;
+
+        Assert.Equal(
+            [new NodeRecord.Voided(default, held.Checkpoint)],
+            cloud.Services.GetRequiredService<RedrawnCommittees>().Revise(agreed, l1));
     }
 }
