@@ -13,7 +13,7 @@ public sealed class ForkedL1Tests(ITestOutputHelper output) : IDisposable
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
-    public void Dispose() => Directory.Delete(_folder, recursive: true);
+    public void Dispose() => HostProcess.DeleteFolder(_folder);
 
     [Fact]
     [Trait("Category", "Long")]

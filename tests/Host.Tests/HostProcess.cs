@@ -30,6 +30,20 @@ internal sealed class HostProcess : IDisposable
 
     public Uri Address { get; }
 
+    /// <summary>Deletes the folder of a node that may have been killed just now.</summary>
+    public static void DeleteFolder(string folder)
+    {
+        try
+        {
+            Directory.Delete(folder, recursive: true);
+        }
+        catch (IOException)
+        {
+            // Its anvil ends a moment later, and creates one file with its chain as it does.
+            Directory.Delete(folder, recursive: true);
+        }
+    }
+
     /// <summary>Waits until the program says that it listens.</summary>
     public Task StartedAsync() => SaidAsync("gateway:");
 

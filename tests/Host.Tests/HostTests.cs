@@ -13,7 +13,7 @@ public sealed class HostTests : IDisposable
 {
     private readonly string _data = Directory.CreateTempSubdirectory("host-tests").FullName;
 
-    public void Dispose() => Directory.Delete(_data, recursive: true);
+    public void Dispose() => HostProcess.DeleteFolder(_data);
 
     [Fact]
     public async Task It_starts_answers_and_stops_at_Ctrl_C_and_starts_again_on_the_same_folder_but_not_as_another_rollup()

@@ -11,7 +11,7 @@ public sealed class SurroundingsTests : IDisposable
 {
     private readonly string _data = Directory.CreateTempSubdirectory("surroundings-").FullName;
 
-    public void Dispose() => Directory.Delete(_data, recursive: true);
+    public void Dispose() => HostProcess.DeleteFolder(_data);
 
     [Fact]
     [Trait("Category", "Long")]

@@ -20,7 +20,7 @@ public sealed partial class ContractUpgradeTests : IDisposable
 
     private readonly string _folder = Directory.CreateTempSubdirectory("upgrade").FullName;
 
-    public void Dispose() => Directory.Delete(_folder, recursive: true);
+    public void Dispose() => HostProcess.DeleteFolder(_folder);
 
     [Fact]
     public async Task A_node_under_load_takes_the_upgrade_up_by_itself_and_an_old_withdrawal_is_paid_once()

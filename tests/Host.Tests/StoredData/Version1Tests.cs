@@ -25,7 +25,7 @@ public sealed class Version1Tests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("version-1").FullName;
 
-    public void Dispose() => Directory.Delete(_folder, recursive: true);
+    public void Dispose() => HostProcess.DeleteFolder(_folder);
 
     [Fact]
     public async Task Each_signed_chunk_is_in_its_proposers_ledger_after_the_migration()
