@@ -1,4 +1,3 @@
-using Cloud.Silo.Hosting;
 using Cloud.Silo.Rollups;
 using Cloud.Testing;
 using Cloud.Testing.L1;
@@ -34,13 +33,4 @@ internal static class Realistic
                 ? options with { L1Habits = options.L1Habits ?? Habits, Plan = options.Plan ?? Plan }
                 : options with { Settings = options.Settings ?? BatchesOf(Plan) },
             token);
-
-    /// <summary>A new chain waits until the draw of its first committee is settled.</summary>
-    internal static async Task FirstBlockAsync(RollupHost host, CancellationToken token)
-    {
-        while (host.Replica.View.Tips.Attested.Number == 0)
-        {
-            await Task.Delay(TimeSpan.FromMilliseconds(200), TimeProvider.System, token);
-        }
-    }
 }

@@ -3,6 +3,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using Cloud.Gateway.Http;
 using Cloud.Host.Fleet;
+using Cloud.Host.Tests.Repair;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Keys;
@@ -58,7 +59,7 @@ public sealed class HostedMemberTests : IAsyncLifetime
     public async Task An_empty_host_runs_a_validator_from_one_call_to_the_return_of_its_stake_and_no_slot_is_lost()
     {
         ulong nonce = await NonceAsync(LocalL1.Rich.Address);
-        await Realistic.FirstBlockAsync(_founder.Host, _token);
+        await StoppedChain.UntilAsync(() => _founder.Replica.View.Tips.Attested.Number > 0, _founder);
         await JoinAndStopHalfWayAsync(nonce);
         await using RollupFleet fleet = await HostApi.StartAsync(_folder, L1);
         using HostApi api = new(fleet.Address);

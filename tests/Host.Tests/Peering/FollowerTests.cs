@@ -1,5 +1,6 @@
 using System.Net.Http.Json;
 using System.Text.Json.Nodes;
+using Cloud.Host.Tests.Repair;
 using Cloud.Network.Links;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Messages;
@@ -141,7 +142,7 @@ public sealed class FollowerTests : IAsyncLifetime
 
         // Once the committee's draw is settled, the operator sends nothing to L1.
         await using RollupHost tower = await RollupHost.StartAsync(options, Token);
-        await Realistic.FirstBlockAsync(_founder.Host, Token);
+        await StoppedChain.UntilAsync(() => _founder.Replica.View.Tips.Attested.Number > 0, _founder);
         _founder.L1Faults!.IsUnavailable = true;
         Hash256 hash = await SendAsync(tower);
         await tower.Replica.WaitForAsync<TransactionStatus.Attested>(hash, Token);
