@@ -70,7 +70,8 @@ load_setup() {
     && "$stage/load_setup" <"$packages/$setup" >"$stage/loaded_setup.bin"
 }
 
-prepare=load_setup compile libpreconf_kzg.so c-kzg/deps "${kzg_options[@]}" -- "$native/kzg.c" "${blst[@]}"
+prepare=load_setup compile libpreconf_kzg.so c-kzg/deps "${kzg_options[@]}" -I. -- "$native"/{kzg,bn254}.c "${blst[@]}"
 cmp -s "$packages/$setup" "$output/trusted_setup.txt" || cp "$packages/$setup" "$output/"
 # The package has LMDB twice: this one reads and writes the file format of the released versions (0.9).
-compile liblmdb.so.0 lmdb/dependencies/lmdb-data-v1/libraries/liblmdb -pthread -- mdb.c midl.c
+compile liblmdb.so.0 lmdb/dependencies/lmdb-data-v1/libraries/liblmdb -pthread "-Wl,--wrap=pwrite,--wrap=writev" \
+  -- mdb.c midl.c "$native/paced_writes.c"

@@ -1,8 +1,9 @@
 using System.Runtime.InteropServices;
+using Cloud.Protocol.Primitives;
 
 namespace Cloud.Protocol.Crypto;
 
-/// <summary>Modular powers of public numbers, by the system's GMP. Thread-safe.</summary>
+/// <summary>Modular powers and inverses of public numbers, by the system's GMP. Thread-safe.</summary>
 internal static unsafe partial class Gmp
 {
     private const string Library = NativeLibraries.GmpName;
@@ -44,6 +45,22 @@ internal static unsafe partial class Gmp
         }
     }
 
+    /// <summary>1 / value modulo a number that is not zero; zero if there is no inverse.</summary>
+    internal static UInt256 Invert(UInt256 value, UInt256 modulus)
+    {
+        int limbs = UInt256.Length / sizeof(nuint);
+        UInt256 result = default;
+        Integer inverse, first, second;
+        Initialize(&inverse);
+        if (Invert(&inverse, View(&first, (nuint*)&value, limbs), View(&second, (nuint*)&modulus, limbs)) != 0)
+        {
+            new ReadOnlySpan<nuint>(inverse.Limbs, inverse.Size).CopyTo(new Span<nuint>(&result, limbs));
+        }
+
+        Clear(&inverse);
+        return result;
+    }
+
     /// <summary>At least one limb, as GMP demands, for a little-endian machine.</summary>
     private static nuint[] LimbsOf(ReadOnlySpan<byte> number)
     {
@@ -65,6 +82,9 @@ internal static unsafe partial class Gmp
 
     [LibraryImport(Library, EntryPoint = "__gmpz_powm")]
     private static partial void Power(Integer* result, Integer* value, Integer* exponent, Integer* modulus);
+
+    [LibraryImport(Library, EntryPoint = "__gmpz_invert")]
+    private static partial int Invert(Integer* result, Integer* value, Integer* modulus);
 
     /// <summary>An mpz_t.</summary>
     [StructLayout(LayoutKind.Sequential)]

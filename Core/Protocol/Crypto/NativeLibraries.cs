@@ -36,7 +36,10 @@ internal static class NativeLibraries
         "libpreconf_kzg.so",
         ["libpreconf_kzg.so"],
         FromSystem: false,
-        ["load_trusted_setup", "compute_cells_and_kzg_proofs", "blst_miller_loop_n", "blst_p2s_mult_pippenger"],
+        [
+            "load_trusted_setup", "compute_cells_and_kzg_proofs", "blst_miller_loop_n", "blst_p2s_mult_pippenger",
+            "bn254_multiply",
+        ],
         BuildRemedy);
 
     /// <summary>The points of the KZG ceremony as text, from the same package as the library.</summary>
@@ -55,13 +58,15 @@ internal static class NativeLibraries
         "libcrypto.so.3",
         ["libcrypto.so.3", "libcrypto.so.1.1"],
         FromSystem: true,
-        ["SHA256_Init", "EC_KEY_oct2key", "ECDSA_do_verify"],
+        ["SHA256_Init", "RIPEMD160", "EC_KEY_oct2key", "ECDSA_do_verify"],
         "Install OpenSSL 3 (Debian: libssl3).");
 
-    /// <summary>Loads what only precompiles use, so that a lack shows at the start and not in some block.</summary>
+    /// <summary>Loads what precompiles use, so that a lack shows at the start and not in some block.</summary>
     /// <exception cref="NativeLibraryMissingException">One is missing.</exception>
     public static void LoadForPrecompiles()
     {
+        Register();
+        _ = KzgFile.Load();
         _ = GmpFile.Load();
         _ = OpenSslFile.Load();
     }

@@ -10,6 +10,7 @@ internal static unsafe partial class OpenSsl
     private const int P256 = 415;
     private const int Word = 32;
     private const int Sha256ContextLength = 112;
+    private const int Ripemd160Length = 20;
     private const byte Uncompressed = 4;
 
     private static readonly Lazy<nint> Curve = new(static () => Require(NewGroup(P256)));
@@ -24,6 +25,10 @@ internal static unsafe partial class OpenSsl
         Require(UpdateSha256(context, input, (nuint)input.Length));
         Require(EndSha256(digest[..Word], context));
     }
+
+    /// <summary>Writes the 20 bytes of a RIPEMD-160 digest.</summary>
+    internal static void Ripemd160(ReadOnlySpan<byte> input, Span<byte> digest) =>
+        Require(HashRipemd160(input, (nuint)input.Length, digest[..Ripemd160Length]));
 
     /// <summary>Verifies an ECDSA signature over P-256.</summary>
     /// <param name="digest">What was signed.</param>
@@ -65,6 +70,9 @@ internal static unsafe partial class OpenSsl
 
     [LibraryImport(Library, EntryPoint = "SHA256_Final")]
     private static partial int EndSha256(Span<byte> digest, byte* context);
+
+    [LibraryImport(Library, EntryPoint = "RIPEMD160")]
+    private static partial nint HashRipemd160(ReadOnlySpan<byte> input, nuint length, Span<byte> digest);
 
     [LibraryImport(Library, EntryPoint = "EC_GROUP_new_by_curve_name")]
     private static partial nint NewGroup(int curve);

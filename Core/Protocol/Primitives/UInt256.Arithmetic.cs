@@ -276,13 +276,27 @@ public readonly partial struct UInt256
             return log == 0 ? One : !exponent.IsUInt64 || exponent.U0 >= 256 ? default : One << (int)Math.Min(log * exponent.U0, 256);
         }
 
-        UInt256 result = value;
-        for (int bit = bits - 2; bit >= 0; bit--)
+        // Several bits at a time, if that saves more products than the table takes. The width divides a limb's.
+        int width = bits > 32 ? 4 : 1;
+        Span<UInt256> powers = stackalloc UInt256[1 << width];
+        powers[1] = value;
+        for (int i = 2; i < powers.Length; i++)
         {
-            result = result * result;
-            if (exponent.Bit(bit))
+            powers[i] = powers[i - 1] * value;
+        }
+
+        int top = (bits - 1) & -width;
+        UInt256 result = powers[(int)(exponent >> top).U0];
+        for (int bit = top - width; bit >= 0; bit -= width)
+        {
+            for (int i = 0; i < width; i++)
             {
-                result = result * value;
+                result = result * result;
+            }
+
+            if (((int)(exponent.Limb(bit >> 6) >> (bit & 63)) & (powers.Length - 1)) is > 0 and var digit)
+            {
+                result = result * powers[digit];
             }
         }
 

@@ -1,4 +1,4 @@
-using Org.BouncyCastle.Crypto.Digests;
+using Cloud.Protocol.Crypto;
 
 namespace Cloud.Execution.Evm.Precompiles;
 
@@ -16,10 +16,8 @@ internal sealed class Ripemd160 : Precompile
 
     public override bool TryRun(ReadOnlySpan<byte> input, Span<byte> output, out int written)
     {
-        RipeMD160Digest digest = new();
-        digest.BlockUpdate(input);
         output[..Padding].Clear();
-        digest.DoFinal(output[Padding..WordLength]);
+        OpenSsl.Ripemd160(input, output[Padding..]);
         written = WordLength;
         return true;
     }

@@ -1,10 +1,13 @@
 using System.Numerics;
 using System.Runtime.CompilerServices;
+using Cloud.Protocol.Crypto;
+using Cloud.Protocol.Primitives;
 
 namespace Cloud.Execution.Evm.Precompiles.Bn254;
 
 /// <summary>c0 + c1 * i with i^2 = -1.</summary>
-internal readonly struct Fp2(in Fp c0, in Fp c1)
+[SkipLocalsInit]
+internal readonly unsafe struct Fp2(in Fp c0, in Fp c1)
 {
     public readonly Fp C0 = c0;
     public readonly Fp C1 = c1;
@@ -18,18 +21,27 @@ internal readonly struct Fp2(in Fp c0, in Fp c1)
 
     public bool IsZero => C0.IsZero && C1.IsZero;
 
-    public static Fp2 operator +(in Fp2 x, in Fp2 y) => new(x.C0 + y.C0, x.C1 + y.C1);
+    public static Fp2 operator +(in Fp2 x, in Fp2 y)
+    {
+        Fp2 sum;
+        Bn254Field.AddPairs((UInt256*)&sum, in x.C0.Value, in y.C0.Value);
+        return sum;
+    }
 
-    public static Fp2 operator -(in Fp2 x, in Fp2 y) => new(x.C0 - y.C0, x.C1 - y.C1);
+    public static Fp2 operator -(in Fp2 x, in Fp2 y)
+    {
+        Fp2 difference;
+        Bn254Field.SubtractPairs((UInt256*)&difference, in x.C0.Value, in y.C0.Value);
+        return difference;
+    }
 
     public static Fp2 operator -(in Fp2 x) => new(-x.C0, -x.C1);
 
     public static Fp2 operator *(in Fp2 x, in Fp2 y)
     {
-        Fp a = x.C0 * y.C0;
-        Fp b = x.C1 * y.C1;
-        Fp cross = (x.C0 + x.C1) * (y.C0 + y.C1);
-        return new Fp2(a - b, cross - a - b);
+        Fp2 product;
+        Bn254Field.MultiplyPairs((UInt256*)&product, in x.C0.Value, in y.C0.Value);
+        return product;
     }
 
     public static Fp2 operator *(in Fp2 x, in Fp y) => new(x.C0 * y, x.C1 * y);
@@ -43,8 +55,9 @@ internal readonly struct Fp2(in Fp c0, in Fp c1)
 
     public Fp2 Square()
     {
-        Fp product = C0 * C1;
-        return new Fp2((C0 + C1) * (C0 - C1), product.Double());
+        Fp2 square;
+        Bn254Field.SquarePair((UInt256*)&square, in C0.Value);
+        return square;
     }
 
     public Fp2 Half() => new(C0.Half(), C1.Half());
@@ -54,9 +67,8 @@ internal readonly struct Fp2(in Fp c0, in Fp c1)
     /// <summary>x * (9 + i).</summary>
     public Fp2 TimesXi()
     {
-        Fp a = C0.Double().Double().Double() + C0;
-        Fp b = C1.Double().Double().Double() + C1;
-        return new Fp2(a - C1, b + C0);
+        Fp2 nine = Double().Double().Double() + this;
+        return new Fp2(nine.C0 - C1, nine.C1 + C0);
     }
 
     public Fp2 Inverse()
