@@ -92,7 +92,7 @@ internal sealed partial class SlasherGrain(
             FaultOutcome.Duplicate => new MessageReply(MessageOutcome.Duplicate),
             FaultOutcome.NoRoom => new MessageReply(MessageOutcome.OverCap, "Enough such offences are stored."),
             FaultOutcome.NotProven not => new MessageReply(MessageOutcome.Rejected, not.Reason),
-            _ => new MessageReply(MessageOutcome.Ignored, "The offender is one of this node's validators."),
+            _ => throw new InvalidOperationException($"Unknown outcome {outcome}."),
         };
     }
 
@@ -199,8 +199,7 @@ internal sealed partial class SlasherGrain(
         {
             if (Evidence.Decode(stored) is Decoded<Evidence>.Ok { Value: { } evidence })
             {
-                // It was confirmed before it was stored.
-                _register.Add(evidence, isReexecuted: true);
+                _register.Restore(evidence);
             }
         }
     }

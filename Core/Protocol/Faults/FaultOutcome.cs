@@ -26,9 +26,6 @@ public abstract record FaultOutcome
     /// <param name="Offender">Who signed.</param>
     public sealed record NeedsReexecution(Offence Offence, Address Offender) : FaultOutcome;
 
-    /// <summary>The offender is one of this node's validators, which it never reports.</summary>
-    public sealed record Own : FaultOutcome;
-
     /// <summary>The register has enough offences of this kind and offender.</summary>
     public sealed record NoRoom : FaultOutcome;
 }

@@ -10,8 +10,7 @@ namespace Cloud.Protocol.Faults;
 /// message, in which a slot displaces only an older one that the contract charges alike.
 /// </remarks>
 /// <param name="domains">The rollup.</param>
-/// <param name="own">This node's validators.</param>
-public sealed class FaultRegister(SigningDomains domains, IReadOnlySet<Address>? own = null)
+public sealed class FaultRegister(SigningDomains domains)
 {
     // The contract charges once for a kind of message in a slot, and the first charge ejects the offender.
     private const int KeptInSlot = 4;
@@ -23,7 +22,13 @@ public sealed class FaultRegister(SigningDomains domains, IReadOnlySet<Address>?
     /// <param name="evidence">From anybody.</param>
     /// <param name="isReexecuted">Whether re-execution here gave what the evidence claims; not looked at where signatures alone prove the offence.</param>
     /// <returns>What was done.</returns>
-    public FaultOutcome Add(Evidence evidence, bool isReexecuted = false)
+    public FaultOutcome Add(Evidence evidence, bool isReexecuted = false) =>
+        Add(evidence, isReexecuted, needsRoom: true);
+
+    /// <summary>Takes back stored evidence, which was confirmed. Earlier releases stored it without a bound.</summary>
+    internal void Restore(Evidence evidence) => Add(evidence, isReexecuted: true, needsRoom: false);
+
+    private FaultOutcome Add(Evidence evidence, bool isReexecuted, bool needsRoom)
     {
         ArgumentNullException.ThrowIfNull(evidence);
         Fault fault;
@@ -43,11 +48,6 @@ public sealed class FaultRegister(SigningDomains domains, IReadOnlySet<Address>?
                 throw new InvalidOperationException("A verdict of an unknown kind.");
         }
 
-        if (own?.Contains(fault.Offender) == true)
-        {
-            return new FaultOutcome.Own();
-        }
-
         ulong slot = fault.Position.Slot;
         List<Fault> alike = _faults.FindAll(known => KindOf(known) == KindOf(fault));
         if (alike.Exists(known => Repeats(fault, known)) || _faults.Exists(known => Excuses(known, fault)))
@@ -56,10 +56,14 @@ public sealed class FaultRegister(SigningDomains domains, IReadOnlySet<Address>?
         }
 
         // These two cost stake only for some slots, so none may displace another. Peers cannot send them.
-        int room = evidence is Evidence.FalseEntry or Evidence.LockPassedBy ? int.MaxValue : KeptSlots;
-        ulong[] kept =
-            [.. alike.Append(fault).Select(static one => one.Position.Slot).Distinct().OrderDescending().Take(room)];
-        if (!kept.Contains(slot) || alike.Count(known => known.Position.Slot == slot) >= KeptInSlot)
+        bool keepsAll = evidence is Evidence.FalseEntry or Evidence.LockPassedBy;
+        HashSet<ulong> kept = [.. alike.Select(static one => one.Position.Slot)];
+        if (kept.Add(slot) && kept.Count > KeptSlots && !keepsAll && needsRoom)
+        {
+            kept.Remove(kept.Min());
+        }
+
+        if (!kept.Contains(slot) || (needsRoom && alike.Count(known => known.Position.Slot == slot) >= KeptInSlot))
         {
             return new FaultOutcome.NoRoom();
         }

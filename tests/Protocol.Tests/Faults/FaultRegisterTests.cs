@@ -45,13 +45,31 @@ public sealed class FaultRegisterTests
     }
 
     [Fact]
-    public void Bad_evidence_and_own_validators_are_turned_away()
+    public void Evidence_of_another_rollup_is_turned_away()
     {
         Evidence foreign = new Evidence.Equivocation(
             new SigningContext(1, default), Duty.ChunkProposal(1, 0), TestRollup.Digest("a"), default, TestRollup.Digest("b"), default);
-        FaultRegister register = new(_rollup.Domains, new HashSet<Address> { _rollup.ProposerOf(1) });
+        FaultRegister register = new(_rollup.Domains);
         Assert.IsType<FaultOutcome.NotProven>(register.Add(foreign));
-        Assert.IsType<FaultOutcome.Own>(register.Add(TwoChunks(1, "a", "b")));
+    }
+
+    [Fact]
+    public void More_stored_evidence_than_has_room_is_all_kept_and_a_new_slot_displaces_only_the_oldest()
+    {
+        ulong[] own =
+        [
+            .. Enumerable.Range(1, 1000).Select(static slot => (ulong)slot)
+                .Where(slot => _rollup.ProposerOf(slot) == _rollup.ProposerOf(1)).Take(21),
+        ];
+        FaultRegister register = new(_rollup.Domains);
+        foreach (int piece in Enumerable.Range(0, 20 * 6))
+        {
+            register.Restore(TwoChunks(own[piece / 6], "a", "b", (uint)piece % 6));
+        }
+
+        Assert.Equal(20 * 6, register.All().Length);
+        Assert.IsType<FaultOutcome.Recorded>(register.Add(TwoChunks(own[20], "a", "b")));
+        Assert.Equal(own[1..], register.All().Select(static fault => fault.Position.Slot).Distinct());
     }
 
     [Fact]
