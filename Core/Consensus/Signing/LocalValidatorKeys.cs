@@ -45,6 +45,19 @@ public sealed class LocalValidatorKeys : IValidatorKeys
 
         public bool IsInProcess => true;
 
-        public ValueTask<Signature> SignAsync(Duty duty, TypedMessage message, CancellationToken cancellationToken = default) => new(Secp256k1.Sign(key, message.Digest));
+        public ValueTask<Signature> SignAsync(
+            Duty duty, TypedMessage message, CancellationToken cancellationToken = default)
+        {
+            Hash256 digest = message.Digest;
+            Signature signature = Secp256k1.Sign(key, digest);
+
+            // These are most signatures. All that L1 must accept are still recovered, which would show a broken CPU.
+            if (duty.Kind is MessageKind.Flashblock or MessageKind.FlashblockAttestation)
+            {
+                Secp256k1Scheme.Instance.Remember(in digest, in signature, address);
+            }
+
+            return new(signature);
+        }
     }
 }

@@ -56,6 +56,10 @@ public sealed class SenderCache
 
             known = recovered;
         }
+        else if (known is { } cached)
+        {
+            transaction.RememberSender(in cached);
+        }
 
         sender = known ?? default;
         return known is not null;
@@ -123,6 +127,11 @@ public sealed class SenderCache
             if (senders[i] is null && !ShardOf(transaction.Hash).TryGetOrBegin(transaction.Hash, waits: false, out senders[i]))
             {
                 begun[count++] = transaction;
+            }
+            else if (senders[i] is { } cached)
+            {
+                // Receipts, statuses and the address index ask the transaction, which would recover it again.
+                transaction.RememberSender(in cached);
             }
         }
 

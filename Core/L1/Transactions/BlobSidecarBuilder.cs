@@ -31,8 +31,12 @@ public static class BlobSidecarBuilder
     {
         RequireCount(blobs);
         ProvenBlob[] proven = new ProvenBlob[blobs.Count];
-        await Parallel.ForAsync(0, blobs.Count, new ParallelOptions { MaxDegreeOfParallelism = BackgroundWork.Share, CancellationToken = cancellationToken }, async (i, token) =>
-            proven[i] = await ProveAsync(blobs[i], token).ConfigureAwait(false)).ConfigureAwait(false);
+        ParallelOptions options =
+            new() { MaxDegreeOfParallelism = BackgroundWork.Share, CancellationToken = cancellationToken };
+
+        // From the end, since early proofs come from the front. Where both meet on a busy machine, both compute.
+        await Parallel.ForAsync(1, blobs.Count + 1, options, async (back, token) =>
+            proven[^back] = await ProveAsync(blobs[^back], token).ConfigureAwait(false)).ConfigureAwait(false);
         return Assemble(blobs, proven);
     }
 

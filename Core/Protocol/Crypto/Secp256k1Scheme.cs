@@ -19,7 +19,7 @@ public sealed class Secp256k1Scheme : ISignatureScheme
     /// <inheritdoc/>
     public bool TryRecover(in Hash256 digest, in Signature signature, out Address signer)
     {
-        ref Recovered? place = ref _recent[(uint)signature.R.GetHashCode() % _recent.Length];
+        ref Recovered? place = ref PlaceOf(in signature);
         if (Volatile.Read(ref place) is { } known && known.Digest == digest && known.Signature == signature)
         {
             signer = known.Signer;
@@ -34,6 +34,13 @@ public sealed class Secp256k1Scheme : ISignatureScheme
         Volatile.Write(ref place, new Recovered(digest, signature, signer));
         return true;
     }
+
+    /// <summary>Spares this process the recovery of a signature that it has just made.</summary>
+    internal void Remember(in Hash256 digest, in Signature signature, in Address signer) =>
+        Volatile.Write(ref PlaceOf(in signature), new Recovered(digest, signature, signer));
+
+    private ref Recovered? PlaceOf(in Signature signature) =>
+        ref _recent[(uint)signature.R.GetHashCode() % _recent.Length];
 
     private sealed record Recovered(Hash256 Digest, Signature Signature, Address Signer);
 }

@@ -164,6 +164,16 @@ public sealed class Transaction : IEquatable<Transaction>
         return state == SenderKnown;
     }
 
+    /// <summary>Takes the sender that was recovered from another copy of this transaction.</summary>
+    internal void RememberSender(in Address sender)
+    {
+        if (Volatile.Read(ref _senderState) == SenderUnknown)
+        {
+            _sender = sender;
+            Volatile.Write(ref _senderState, SenderKnown);
+        }
+    }
+
     /// <summary>Recovers the sender again with libsecp256k1, and keeps that answer. Not for deposits.</summary>
     /// <returns>The sender; null where no key fits the signature.</returns>
     public Address? RecoverSenderAgain()

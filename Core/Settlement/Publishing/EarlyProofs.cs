@@ -10,6 +10,13 @@ namespace Cloud.Settlement.Publishing;
 /// <remarks>Nobody depends on it: who publishes finds the proofs in <see cref="KnownBlobs"/>, or makes them.</remarks>
 public sealed class EarlyProofs : IDisposable
 {
+    // Not idle work: until they are made, the publisher's proofs take three times the CPU, and no core is idle.
+    private static readonly Lazy<Task> Tables = new(static () => BackgroundWork.RunAsync(static () =>
+    {
+        Kzg.EnsureTables();
+        return true;
+    }));
+
     private readonly Queue<ChunkData> _waiting = [];
     private BegunBody? _body;
 
@@ -63,9 +70,9 @@ public sealed class EarlyProofs : IDisposable
         _bodyBefore?.Dispose();
     }
 
-    private static Task<Hash256> ProveAsync(Bytes blob) => BackgroundWork.RunWhenIdleAsync(() =>
+    private static async Task<Hash256> ProveAsync(Bytes blob)
     {
-        Kzg.EnsureTables();
-        return KnownBlobs.Prove(blob).VersionedHash;
-    });
+        await Tables.Value.ConfigureAwait(false);
+        return await BackgroundWork.RunWhenIdleAsync(() => KnownBlobs.Prove(blob).VersionedHash).ConfigureAwait(false);
+    }
 }

@@ -22,6 +22,18 @@ public sealed class SenderCacheTests
     }
 
     [Fact]
+    public void A_copy_keeps_the_sender_that_the_cache_knew()
+    {
+        SenderCache cache = new();
+        Wallet alice = new(1);
+        Transaction[] copies = [.. Enumerable.Repeat(alice.Send(0).Raw.ToArray(), 3).Select(raw => Decode(raw))];
+        cache.TryGetSender(copies[0], out _);
+        cache.TryGetSender(copies[1], out _);
+        cache.Recover([copies[2]], new Address?[1], 1, TestContext.Current.CancellationToken);
+        Assert.All(copies, copy => Assert.Equal(alice.Address, copy.KnownSender));
+    }
+
+    [Fact]
     public void Threads_that_ask_at_the_same_moment_wait_for_one_recovery()
     {
         SenderCache cache = new();
