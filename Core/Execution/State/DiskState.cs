@@ -593,6 +593,9 @@ internal sealed class DiskState(LmdbEnvironment environment) : INodeSource, IDis
         // After the history was shortened, its backlog goes in parts: one transaction for all would stall the node.
         const ulong BacklogBlocks = 256;
         oldest = Math.Min(oldest, first + (head.BlockNumber - (before?.BlockNumber ?? 0)) + BacklogBlocks);
+
+        // Layers in memory read the head before, until they are told of this commit.
+        oldest = Math.Min(oldest, before?.BlockNumber ?? oldest);
         for (ulong number = first + 1; before is not null && number <= oldest; number++)
         {
             DeleteHistory(transaction, number);

@@ -78,7 +78,7 @@ public sealed class StateLayer : IStateReader
         StateLayer layer = this;
         if (Content is { } newest && !newest.Filter.MayContain(LayerFilter.KeyOf(in address)))
         {
-            layer = newest.Base;
+            layer = GroundOf(newest);
         }
 
         while (layer.Content is { } content)
@@ -106,7 +106,7 @@ public sealed class StateLayer : IStateReader
             ulong addressKey = LayerFilter.KeyOf(in address);
             if (!newest.Filter.MayContain(LayerFilter.KeyOf(addressKey, in key)) && !newest.Filter.MayContain(LayerFilter.ClearedKeyOf(addressKey)))
             {
-                layer = newest.Base;
+                layer = GroundOf(newest);
             }
         }
 
@@ -225,6 +225,19 @@ public sealed class StateLayer : IStateReader
         {
             DropTrie();
         }
+    }
+
+    /// <summary>The newest ancestor on disk. That of the content's making may have left the history since.</summary>
+    private StateLayer GroundOf(LayerContent content)
+    {
+        StateLayer layer = ReferenceEquals(content.Base, _world.Flattened) ? content.Base : this;
+        while (layer.Parent is { } parent)
+        {
+            layer = parent;
+        }
+
+        // A flatten that is under way may have come only to the middle of a block.
+        return layer._isPart ? content.Base : layer;
     }
 
     private void RequireFollows(ulong blockNumber)

@@ -58,7 +58,7 @@ internal sealed class BlockTree
     /// <summary>The stored blocks that are not settled, lowest first.</summary>
     internal ImmutableArray<ParkedChunk> Parked { get; private set; } = [];
 
-    internal bool HasUnstored => _settled.Count > 0;
+    internal int Unstored => _settled.Count;
 
     /// <summary>Starts again at a settled block.</summary>
     [MemberNotNull(nameof(Tips))]

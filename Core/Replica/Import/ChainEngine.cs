@@ -416,7 +416,7 @@ internal sealed class ChainEngine
         {
             _settled.Store();
         }
-        else if (_tree.HasUnstored)
+        else if (_tree.Unstored > 0)
         {
             // Once the journal has what settles them: after a crash the same blocks are settled again.
             _turns.Afterwards(_settled.Store);

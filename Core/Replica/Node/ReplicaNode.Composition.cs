@@ -28,6 +28,7 @@ public sealed partial class ReplicaNode
     private readonly WorkLane _lane;
     private readonly WorkLane _secondLane;
     private readonly WorkLane _reviewLane;
+    private readonly WorkLane _storeLane;
     private readonly NodeJournal _journal;
     private readonly TransactionHistories _histories;
     private readonly ProofBook _proofs;
@@ -124,7 +125,7 @@ public sealed partial class ReplicaNode
         RunAhead = runAhead is null ? null : new RunAheadGuard(runAhead, consensus, _tree, _view, inbox, time);
         _reports = new TransactionReports(_view, _histories, _proofs, storage, Pool);
 
-        // Attestation has its own lane, so that the quorum does not wait while settled blocks go to disk.
+        // Attestation has its own lane, so that the quorum does not wait for an import.
         _secondLane = new WorkLane(_work, _turns);
         _verdicts = new ChunkVerdicts(_turns);
         _second = new SecondExecutions(_tree, pending, inbox, Rules, _verifier, _verdicts, _turns, _secondLane);
@@ -150,9 +151,10 @@ public sealed partial class ReplicaNode
             _journal, _turns, _tree, pending, statuses, Batches, _own.IsIntended, _terms.ToRecords,
             options.CompactAfter,
             holdsLocks: options.Chain.Late is not null);
+        _storeLane = new WorkLane(_work, _turns);
         SettledBlocks settled = new(
-            _tree, storage, _journal, compaction, _turns, _lane, _view, _verdicts, _checkpoints, _attested, _proofs,
-            _histories);
+            _tree, storage, _journal, compaction, _turns, _storeLane, _lane, _view, _verdicts, _checkpoints, _attested,
+            _proofs, _histories);
 
         // Import.
         _pulls = new FeedPulls(_work, time, options.PullTimeout, _turns);

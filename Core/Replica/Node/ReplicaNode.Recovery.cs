@@ -72,7 +72,7 @@ public sealed partial class ReplicaNode
         await UntilAsync(
             now =>
             {
-                if (_tree.Head.Number != head || _lane.IsRunning)
+                if (_tree.Head.Number != head || _lane.IsRunning || _storeLane.IsRunning)
                 {
                     (head, limit) = (_tree.Head.Number, now + Genesis.Timing.Slot);
                 }

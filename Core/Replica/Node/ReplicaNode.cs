@@ -425,8 +425,9 @@ public sealed partial class ReplicaNode : IBuildingReplica, IVotingReplica, IImp
         _prefetcher?.Dispose();
 
         // Nothing may read the files after they are closed; what still runs ends within a flashblock.
+        WorkLane[] lanes = [_lane, _secondLane, _reviewLane, _storeLane];
         while ((_ownStorage is not null || _ownJournal is not null)
-            && (_turns.IsPumping || _lane.IsRunning || _secondLane.IsRunning || _reviewLane.IsRunning))
+            && (_turns.IsPumping || lanes.Any(static lane => lane.IsRunning)))
         {
             await Task.Delay(TimeSpan.FromMilliseconds(1), TimeProvider.System);
         }

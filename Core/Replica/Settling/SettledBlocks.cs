@@ -17,7 +17,8 @@ internal sealed class SettledBlocks(
     NodeJournal journal,
     JournalCompaction compaction,
     TurnQueue turns,
-    WorkLane lane,
+    WorkLane storeLane,
+    WorkLane importLane,
     CurrentView view,
     ChunkVerdicts verdicts,
     CheckpointBook checkpoints,
@@ -25,6 +26,9 @@ internal sealed class SettledBlocks(
     ProofBook proofs,
     TransactionHistories histories)
 {
+    // A queue that does not shrink would fill the memory of a node that catches up. Imports then wait for the disk.
+    private bool _isDiskBehind;
+
     /// <summary>Raised in a turn with the transactions of each parked block, once the storage has them.</summary>
     internal event Action<ImmutableArray<Hash256>>? Released;
 
@@ -58,7 +62,7 @@ internal sealed class SettledBlocks(
             return;
         }
 
-        lane.Enqueue(
+        (_isDiskBehind ? importLane : storeLane).Enqueue(
             () =>
             {
                 storage.Store(blocks, settled);
@@ -103,9 +107,11 @@ internal sealed class SettledBlocks(
             journal.Raise(new ReplicaEvent.Stored(newest.Id), now);
         }
 
-        if (tree.HasUnstored)
+        _isDiskBehind = tree.Unstored >= blocks.Length;
+        if (tree.Unstored > 0)
         {
-            Store();
+            // This turn may have settled some of them, and the journal must have that first.
+            turns.Afterwards(Store);
         }
         else
         {

@@ -25,6 +25,9 @@ namespace Cloud.Settlement.Following;
 /// </remarks>
 public sealed class Follower
 {
+    // LMDB keeps the memory of its largest commit. So much gas changes some 40 MB of a large state's pages.
+    private const ulong GasOfCommit = 30_000_000;
+
     private readonly IWatchSteps _watcher;
     private readonly FollowerBookmarks? _bookmarks;
     private readonly CheckpointReader _reader;
@@ -463,9 +466,15 @@ public sealed class Follower
         _hashes.KeepFor(_chain[0].LastBlock.Number);
         int firm = _chain.FindLastIndex(final - Math.Max(keep, 0), followed => followed.Posted.Number <= _provenForGood
             || followed.LastBlock.Number + _options.MaxUnprovenBlocks <= checkpoint.LastBlock.Number);
-        if (_options.Flatten && firm >= 0 && _chain[firm].State is { IsFlattened: false } layer)
+        ulong gas = 0;
+        for (int i = 0; _options.Flatten && i <= firm; i++)
         {
-            Flatten(_chain[..(firm + 1)], layer);
+            if (_chain[i] is { State: { IsFlattened: false } layer, Header: { } header }
+                && ((gas += header.GasUsed) >= GasOfCommit || i == firm))
+            {
+                Flatten(_chain[..(i + 1)], layer);
+                gas = 0;
+            }
         }
     }
 

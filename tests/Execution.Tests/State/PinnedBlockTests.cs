@@ -33,4 +33,25 @@ public sealed class PinnedBlockTests
             }
         }
     }
+
+    [Fact]
+    public void A_layer_in_memory_stays_readable_after_more_blocks_than_the_history_went_to_disk()
+    {
+        using TemporaryFolder folder = new();
+        using WorldState world =
+            WorldState.Open(folder.Path, new() { SyncMode = LmdbSyncMode.None, HistoryBlocks = 64 });
+        Assert.True(world.TryFlatten(world.Flattened.TryExtend(new StateChanges(), 0)!, default));
+        List<StateLayer> layers = [world.Flattened];
+        for (ulong number = 1; number <= 200; number++)
+        {
+            layers.Add(layers[^1].TryExtend(new StateChanges(), number)!);
+        }
+
+        Assert.True(world.TryFlatten(layers[100], default));
+        Assert.False(layers[0].TryGetAccount(default, out _));
+        Assert.True(world.TryFlatten(layers[101], default));
+        Assert.Equal(101UL - 64, world.OldestBlock);
+        Assert.False(layers[200].TryGetAccount(default, out _));
+        Assert.True(layers[200].GetStorage(default, default).IsZero);
+    }
 }

@@ -177,6 +177,36 @@ public sealed class ReplicaNodeTests
     });
 
     [Fact]
+    public void A_chunk_is_imported_and_built_on_while_settled_state_is_written() => VirtualRun.Run(_time, async () =>
+    {
+        HeldWork work = new();
+        TestNode other = await TestNode.OpenAsync(_rollup, _time);
+        TestNode node = await TestNode.OpenAsync(
+            _rollup, _time, options: new() { Chain = new ChainOptions { SettleDepth = 1 } }, work: work);
+        await ImportAsync(await other.BuildAsync(1, 0, isLast: true));
+        RollupChange.CheckpointLanded landed = new(1, other.Checkpoint(1), AttestationVerdict.Valid);
+        await node.Node.L1MovedAsync(NodeRollup.L1(100, 12));
+        await node.Node.L1MovedAsync(NodeRollup.L1(101, 14, "", landed));
+        Assert.Equal(0UL, node.Storage.Head!.Number);
+        work.HoldSecond();
+        await node.Node.L1MovedAsync(NodeRollup.L1(102, 16));
+        Assert.True(work.IsHolding);
+
+        await ImportAsync(await other.BuildAsync(2, 0));
+        Assert.Equal(2UL, node.Node.View.Latest.Number);
+        await node.BuildAsync(2, 1);
+        Assert.Equal((3UL, 0UL), (node.Node.View.Latest.Number, node.Storage.Head!.Number));
+        work.Release();
+        Assert.Equal(1UL, node.Storage.Head!.Number);
+
+        async Task ImportAsync(ChunkProposal chunk)
+        {
+            await node.Node.ChunkArrivedAsync(NodeRollup.Valid(chunk));
+            Assert.Equal(ChunkVerdict.Valid, (await node.Node.WaitForVerdictAsync(chunk.Header.Hash)).Verdict);
+        }
+    });
+
+    [Fact]
     public void What_a_turn_gives_is_shown_when_the_journal_has_it_and_not_before() => VirtualRun.Run(_time, async () =>
     {
         HeldJournal journal = new();
