@@ -13,14 +13,25 @@ public sealed partial class ChunkBuilder
     // The gas of trials that failed. Nobody pays for it, so it may take only half of the chunk's gas.
     private ulong _wasted;
 
+    // Their time. Gas does not bound that, since a trial can be slow gas or wait for the disk.
+    private TimeSpan _wastedTime;
+
+    private bool HasTimeForTrials => _wastedTime <= (FillUntil - _begun) / 4 || _selection.IsOrderedElsewhere;
+
     private static ulong GasLimitOf(Candidate candidate) =>
         (ulong)candidate.Members.Sum(static member => (long)member.Transaction.GasLimit);
 
-    private void TakeConditional(Transaction offered, in ChunkLimits budget, in ChunkLimits used)
+    private void TakeConditional(Transaction offered, in Address sender, in ChunkLimits budget, in ChunkLimits used)
     {
         if (_wasted >= _limits.Gas / 2 || _pool.FindCandidate(offered.Hash) is not { } candidate)
         {
             _selection.Pass();
+            return;
+        }
+
+        if (!HasTimeForTrials)
+        {
+            Park(in sender);
             return;
         }
 
@@ -61,11 +72,17 @@ public sealed partial class ChunkBuilder
         NewestTransaction = offered;
         ChunkContext context = _plan.Context;
         _trial ??= new Trial(context.Chain.RulesAt(context.Timestamp), context.ToBlockContext());
-        ulong before = _trial.Work;
+        (ulong before, long start) = (_trial.Work, _time.GetTimestamp());
         try
         {
             TrialOutcome outcome = _trial.Run(candidate, _execution.State, _execution.Used.Gas);
-            _wasted += outcome is TrialOutcome.Fails ? _trial.Work - before : 0;
+            if (outcome is TrialOutcome.Fails)
+            {
+                _wasted += _trial.Work - before;
+                _wastedTime += _time.GetElapsedTime(start);
+                _pool.ChargeSlowGas(candidate, _trial.SlowGas);
+            }
+
             return outcome;
         }
         catch (Exception exception) when (exception is not OperationCanceledException && ++_faults <= MaxFaults)

@@ -20,7 +20,11 @@ public sealed partial class ChunkBuilder
     internal bool BoundsSlowGas { get; set; }
 
     private bool IsSlowGasUsedUp(in ChunkLimits budget, in ChunkLimits used) =>
-        BoundsSlowGas && used.SlowGas >= SlowGasWeights.LimitFor(budget.Gas) && !_selection.IsOrderedElsewhere;
+        BoundsSlowGas && used.SlowGas >= SlowGasFor(budget.Gas) && !_selection.IsOrderedElsewhere;
+
+    /// <summary>The part of the chunk's slow gas that goes with a part of its gas.</summary>
+    private ulong SlowGasFor(ulong gas) =>
+        (ulong)((UInt128)SlowGasWeights.LimitFor(_plan.Context.GasLimit) * gas / _limits.Gas);
 
     private void TakeFromReserve(Transaction offered, in Address sender, in ChunkLimits budget, in ChunkLimits used)
     {
@@ -29,18 +33,24 @@ public sealed partial class ChunkBuilder
             : offered.GasLimit;
         if (gas > (_slowGasOfReserve < SlowGasReserve ? ModestGas : SmallestGas))
         {
-            // A skipped sender would be offered again for each early flashblock, and a misfit can end the round.
-            _selection.Pass();
-            _parked.Add(sender);
+            Park(in sender);
             return;
         }
 
         Take(offered, in sender, in budget, in used);
 
-        // Up to the gas used, the limit on gas bounds slow gas already.
+        // The limit on gas bounds what goes with the gas used.
         ChunkLimits after = _execution.UsedOf(_plan);
-        (ulong slow, ulong paid) = (after.SlowGas - used.SlowGas, after.Gas - used.Gas);
+        (ulong slow, ulong paid) = (after.SlowGas - used.SlowGas, SlowGasFor(after.Gas - used.Gas));
         _slowGasOfReserve += slow > paid ? slow - paid : 0;
+    }
+
+    /// <summary>Leaves the offered sender out until the next time of the schedule.</summary>
+    /// <remarks>A skipped one would be offered again for each early flashblock, and misfits end a round.</remarks>
+    private void Park(in Address sender)
+    {
+        _selection.Pass();
+        _parked.Add(sender);
     }
 
     private void RenewSlowGas()

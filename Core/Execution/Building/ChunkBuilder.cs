@@ -40,6 +40,7 @@ public sealed partial class ChunkBuilder : IDisposable
     private readonly TaskCompletionSource _sealRequested = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly ChunkLimits _limits;
     private readonly FlashblockPace _pace;
+    private readonly DateTimeOffset _begun;
     private Task _emitting = Task.CompletedTask;
     private BuiltFlashblock? _unconfirmed;
     private BuiltFlashblock? _repeated;
@@ -64,6 +65,7 @@ public sealed partial class ChunkBuilder : IDisposable
         _plan = plan;
         _pool = pool;
         _time = time;
+        _begun = time.GetUtcNow();
         _execution = new ChunkExecution(plan.Parent, plan.Context, overlapRoot: true);
         _pace = new FlashblockPace(plan.FlashblockSpacing, time);
         if (runDeposits)
@@ -345,7 +347,7 @@ public sealed partial class ChunkBuilder : IDisposable
     {
         if (_selection.IsConditional)
         {
-            TakeConditional(transaction, in budget, in used);
+            TakeConditional(transaction, in sender, in budget, in used);
             return;
         }
 

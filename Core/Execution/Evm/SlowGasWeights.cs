@@ -2,7 +2,7 @@ namespace Cloud.Execution.Evm;
 
 /// <summary>Slow gas is the gas of operations that take long for their price, times a weight.</summary>
 /// <remarks>
-/// The weights bring these rows of <c>./bench.sh worst</c> to the default gas limit, 300 Mgas/s. Only proposers act on
+/// The weights bring these rows of <c>./bench.sh worst</c> to the default gas target, 150 Mgas/s. Only proposers act on
 /// slow gas, and no block's validity depends on it, so a weight can change without a fork.
 /// </remarks>
 internal static class SlowGasWeights
@@ -11,12 +11,15 @@ internal static class SlowGasWeights
 
     public const int Slowest = 10;
 
-    // A tenth of a second at that rate. With less, one proof's verification would congest a small chain.
+    // The gas limit is twice the target, so a full block takes a quarter of a core. A node runs it three times.
+    private const ulong GasPerSlowGas = 8;
+
+    // A fifth of a second at that rate. With less, one proof's verification would congest a small chain.
     private const ulong LeastLimit = 30_000_000;
 
     /// <summary>For loading and analysing code. No cache lowers it, so that all nodes count the same.</summary>
     public static int OfCode(int length) => Math.Max(0, length - CompiledCode.PrepaidLength);
 
-    /// <summary>The slow gas that fills a block, or a part of one, with a limit on gas.</summary>
-    public static ulong LimitFor(ulong gas) => Math.Max(gas, LeastLimit);
+    /// <summary>The slow gas that fills a block with a limit on gas.</summary>
+    public static ulong LimitFor(ulong gas) => Math.Max(gas / GasPerSlowGas, LeastLimit);
 }

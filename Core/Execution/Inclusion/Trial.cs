@@ -20,9 +20,13 @@ internal sealed class Trial(ForkRules rules, BlockContext block) : IDisposable
     /// <summary>The work of all trials so far, in gas.</summary>
     public ulong Work { get; private set; }
 
+    /// <summary>The slow gas of each member that the last trial has run, in their order.</summary>
+    public List<ulong> SlowGas { get; } = [];
+
     /// <summary>Tries a candidate on a state, in a block that has used some gas.</summary>
     public TrialOutcome Run(Candidate candidate, IStateReader state, ulong gasUsed)
     {
+        SlowGas.Clear();
         Conditions conditions = candidate.Conditions;
         if (InclusionRange.FindEnd(candidate.Ranges, block.Number, block.Timestamp) is { } end)
         {
@@ -91,13 +95,17 @@ internal sealed class Trial(ForkRules rules, BlockContext block) : IDisposable
         }
     }
 
-    private static string? FindFailure(BlockExecution runner, Candidate candidate)
+    private string? FindFailure(BlockExecution runner, Candidate candidate)
     {
         for (int i = 0; i < candidate.Members.Length; i++)
         {
             (Transaction transaction, Address sender) = candidate.Members[i];
             bool mayRevert = candidate.Conditions.Bundle.IsEmpty || candidate.Conditions.Bundle[i].MayRevert;
-            switch (runner.Execute(transaction.Fields, in sender, blobs: null, tracer: null, keepFailed: true))
+            ulong before = runner.SlowGas;
+            TransactionResult result =
+                runner.Execute(transaction.Fields, in sender, blobs: null, tracer: null, keepFailed: true);
+            SlowGas.Add(runner.SlowGas - before);
+            switch (result)
             {
                 case TransactionResult.Refused refused:
                     return $"transaction {transaction.Hash} is invalid: {refused.Refusal.Message}";

@@ -31,6 +31,21 @@ public sealed partial class TransactionPool
         Fail(candidate, reason);
     }
 
+    /// <summary>Charges each member of a failed trial its slow gas beyond its gas limit, which it has paid.</summary>
+    internal void ChargeSlowGas(Candidate candidate, IEnumerable<ulong> ofMembers)
+    {
+        lock (_gate)
+        {
+            foreach (((Transaction member, _), ulong slowGas) in candidate.Members.Zip(ofMembers))
+            {
+                if (slowGas > member.GasLimit && FindWaiting(member.Hash, candidate.Conditions) is { } entry)
+                {
+                    BudgetOf(entry.IsRepeat).ChargeWork(entry.Payer, slowGas - member.GasLimit);
+                }
+            }
+        }
+    }
+
     /// <summary>The next trial costs what a new submission would. Without that budget there is none.</summary>
     private bool TryKeepForLater(Candidate candidate, ulong number, ulong timestamp)
     {

@@ -32,6 +32,9 @@ internal sealed class MemoryLayer : IStateLayer
     /// <summary>Reading this account fails, as a broken disk would.</summary>
     public Address? PoisonedAccount { get; set; }
 
+    /// <summary>Called for each account that is read, so that a test can let that take time.</summary>
+    public Action? Reading { get; set; }
+
     public Hash256 Root => _root ??= ComputeRoot();
 
     public MemoryLayer With(in Address address, UInt256 balance, ulong nonce = 0, byte[]? code = null)
@@ -42,8 +45,13 @@ internal sealed class MemoryLayer : IStateLayer
         return this;
     }
 
-    public bool TryGetAccount(in Address address, out Account account) =>
-        address == PoisonedAccount ? throw new IOException("The disk is broken.") : _accounts.TryGetValue(address, out account);
+    public bool TryGetAccount(in Address address, out Account account)
+    {
+        Reading?.Invoke();
+        return address == PoisonedAccount
+            ? throw new IOException("The disk is broken.")
+            : _accounts.TryGetValue(address, out account);
+    }
 
     public UInt256 GetStorage(in Address address, in UInt256 key) =>
         _storage.TryGetValue(address, out Dictionary<UInt256, UInt256>? slots) ? slots.GetValueOrDefault(key) : default;

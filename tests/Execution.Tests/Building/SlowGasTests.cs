@@ -13,6 +13,9 @@ public sealed class SlowGasTests
 {
     private const ulong Share = 40_000_000;
 
+    // Ten flashblocks, and an eighth of the gas may be slow.
+    private const ulong BlockGas = 10 * 8 * Share;
+
     // Twenty point evaluations, which refuse their empty input at once.
     private const ulong SlowGasOfCall = 10_000_000;
     private static readonly byte[] Evaluations = [.. Enumerable.Range(0, 20).SelectMany(static _ => Calling(10).Bytes)];
@@ -20,7 +23,9 @@ public sealed class SlowGasTests
 
     [Theory]
     [InlineData(1, 5 * 3_000)]
-    [InlineData(2, 0)]
+    [InlineData(2, 5 * 60)]
+    [InlineData(4, 0)]
+    [InlineData(5, 5 * 500)]
     [InlineData(6, 10 * 150)]
     [InlineData(7, 10 * 6_000)]
     [InlineData(8, 10 * 45_000)]
@@ -104,6 +109,32 @@ public sealed class SlowGasTests
     }
 
     [Fact]
+    public void Bundles_that_fail_slowly_with_a_higher_tip_keep_no_transfer_out_of_its_flashblock()
+    {
+        (ChunkFixture fixture, Wallet[] wallets) = Open([(byte)Opcode.Invalid], senders: 100);
+        Array.ForEach(wallets[1..], one => AddBundle(fixture, Call(one)));
+        fixture.Add(wallets[0].Send(0));
+        using ChunkBuilder builder = Bounded(fixture, fixture.Plan);
+        ((MemoryLayer)fixture.Plan.Parent).Reading = () => fixture.Time.Advance(TimeSpan.FromMilliseconds(5));
+
+        Assert.Equal([wallets[0].Send(0).Hash], CloseEarly(builder));
+    }
+
+    [Fact]
+    public void A_failed_bundle_takes_its_slow_gas_from_its_senders_budget()
+    {
+        (ChunkFixture fixture, Wallet[] wallets) =
+            Open([.. Enumerable.Repeat(Evaluations, 7).SelectMany(code => code), (byte)Opcode.Invalid], senders: 1);
+        AddBundle(fixture, wallets[0].Send(0, gas: 7_500_000, to: TestMachine.Contract));
+        using ChunkBuilder builder = Bounded(fixture, fixture.Plan);
+        Assert.Empty(CloseEarly(builder));
+
+        Transaction next = wallets[0].Send(0);
+        Assert.True(fixture.Pool.AddAll([next], new() { Bundle = [new BundleMember(next.Hash, false)] })[0]
+            is PoolAdmission.Refused(PoolRefusal.OverBudget));
+    }
+
+    [Fact]
     public void Senders_that_wait_take_no_time_from_early_flashblocks()
     {
         (ChunkFixture fixture, Wallet[] wallets) = Open(Evaluations, senders: 100);
@@ -183,6 +214,7 @@ public sealed class SlowGasTests
     private static (ChunkFixture Fixture, Wallet[] Wallets) OpenWithLeastLimit()
     {
         (ChunkFixture fixture, Wallet[] wallets) = Open([.. Evaluations, .. Evaluations, .. Evaluations], senders: 4);
+        fixture.Context = fixture.Context with { GasLimit = 30_000_000 };
         fixture.Limits = fixture.Limits with { Gas = 30_000_000 };
         fixture.Schedule = new(fixture.Start, fixture.Start + (2 * ChunkFixture.Interval), ChunkFixture.Interval);
         fixture.Add(wallets[0].Send(0, gas: 3_100_000, to: TestMachine.Contract));
@@ -210,8 +242,8 @@ public sealed class SlowGasTests
         ChunkFixture fixture = new(wallets.Aggregate(
             new MemoryLayer().With(TestMachine.Contract, UInt256.Zero, code: code),
             static (layer, wallet) => layer.With(wallet.Address, ChunkFixture.Rich)));
-        fixture.Context = fixture.Context with { GasLimit = 10 * Share };
-        fixture.Limits = fixture.Limits with { Gas = 10 * Share };
+        fixture.Context = fixture.Context with { GasLimit = BlockGas };
+        fixture.Limits = fixture.Limits with { Gas = BlockGas };
         return (fixture, wallets);
     }
 }

@@ -35,8 +35,8 @@ public sealed class RisingFeeTests
     }
 
     [Theory]
-    [InlineData(59, 1_000_000)]
-    [InlineData(60, 7_000_000)]
+    [InlineData(29, 1_000_000)]
+    [InlineData(30, 7_000_000)]
     public async Task The_suggested_tip_follows_the_paid_ones_from_the_target_of_slow_gas_on(int calls, ulong suggested)
     {
         await using RisingFeeChain chain = await RisingFeeChain.StartAsync();

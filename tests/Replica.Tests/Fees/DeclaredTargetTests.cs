@@ -129,14 +129,14 @@ public sealed class DeclaredTargetTests
         {
             // Each builds two blocks: one on a block that it has verified, and one on its own.
             (TestNode proposer, TestNode follower) = index % 4 < 2 ? (nodes[0], nodes[1]) : (nodes[1], nodes[0]);
-            await SubmitSlowCallsAsync(proposer, firstNonce: 6 * index);
+            await SubmitSlowCallsAsync(proposer, firstNonce: 3 * index);
             Transaction transfer = rollup.Send(rollup.Accounts[1], index, tip: 0);
             await proposer.SubmitAsync(transfer);
             proposer.Emitted.Clear();
             ChunkProposal chunk = await proposer.BuildAsync(1, index);
 
             Assert.Contains(transfer.Raw, proposer.Emitted[0].Payload.Diff.Transactions);
-            Assert.Equal(6 + 1, chunk.Header.Transactions.Length);
+            Assert.Equal(3 + 1, chunk.Header.Transactions.Length);
             Assert.True(chunk.Header.Block.GasUsed < chunk.Header.Block.GasLimit / 8);
             Assert.Equal(ChunkVerdict.Valid, await VerdictAsync(follower, proposer.Node.View.Complete(chunk)));
             fees.Add(chunk.Header.Block.BaseFeePerGas);
@@ -190,7 +190,7 @@ public sealed class DeclaredTargetTests
     private static NodeRollup RollupWith(ulong baseFee) =>
         new() { Genesis = new NodeRollup().Genesis with { Fees = FeeRules.ForNewRollup(baseFee) } };
 
-    /// <summary>Twenty point evaluations, a sixth of a block's slow gas. They refuse their input at once.</summary>
+    /// <summary>Twenty point evaluations, a third of a block's slow gas. They refuse their input at once.</summary>
     private static NodeRollup RollupWithSlowContract(FeeRules fees)
     {
         GenesisConfig genesis = new NodeRollup(slotSeconds: 72).Genesis;

@@ -11,6 +11,8 @@ internal sealed class ModExp(bool isBounded) : Precompile
 
     public override string Name => "MODEXP";
 
+    public override int SlowGasWeight => SlowGasWeights.Slow;
+
     public override long Gas(ReadOnlySpan<byte> input)
     {
         UInt256 baseLength = Header(input, 0);

@@ -8,6 +8,8 @@ internal sealed class Sha256 : Precompile
 {
     public override string Name => "SHA256";
 
+    public override int SlowGasWeight => SlowGasWeights.Slow;
+
     public override long Gas(ReadOnlySpan<byte> input) => 60 + (12 * GasSchedule.Words(input.Length));
 
     public override int OutputRoom(ReadOnlySpan<byte> input) => SHA256.HashSizeInBytes;
