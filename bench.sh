@@ -9,17 +9,32 @@ if [ "$1" = prover ]; then
   [ -f "$root/artifacts/prover-bench.json" ] || install_product
   cd "$root/clients/prover" && exec node --import tsx bench/main.ts "${@:2}"
 fi
-show_help "$(program Bench)" "Runs one benchmark. docs/benchmarks.md lists them." "$@"
+show_help "$(program Bench)" "Runs one benchmark, or all of docs/benchmarks.md." "$@"
+
+# Of the published program more is precompiled than of the one that ./run.sh starts.
+publish_node() {
+  [ -z "${ALREADY_BUILT:-}" ] || return 0
+  say "publishing the node"
+  locked "the build" dotnet publish "$root/Host" -c "$configuration" -o "$root/artifacts/node" -v quiet --tl:off >&2
+}
+
+if [ "$1" = all ]; then
+  cd "$root" || exit
+  [ $# = 1 ] || fail "./bench.sh all takes no options" "the commands that it runs are in docs/benchmarks.md"
+  git diff --quiet HEAD -- . ':!*.md' || fail "the figures would be those of no commit" "commit the changed code first"
+  [ -d /usr/lib/postgresql ] || install_debian postgresql
+fi
 install_all
 build "the benchmarks" "$root/bench/Bench"
-if [ "$1" = cluster ] || [ "$1" = realistic ]; then
+if [ "$1" = all ]; then
+  publish_node
+  ALREADY_BUILT=yes exec node scripts/figures.mjs docs/benchmarks.md "artifacts/figures/$(git rev-parse HEAD)"
+fi
+if [[ $1 =~ ^(cluster|flood|pipeline|realistic)$ ]]; then
   # Idle threads of the load generator would spin on the cores that it shares with the nodes.
   export DOTNET_ThreadPool_UnfairSemaphoreSpinLimit=0
   if [[ " $* " != *" --program"* ]]; then
-    # They run the published program, of which more is precompiled than of the one that ./run.sh starts.
-    say "publishing the node"
-    locked "the build" \
-      dotnet publish "$root/Host" -c "$configuration" -o "$root/artifacts/node" -v quiet --tl:off >&2
+    publish_node
     set -- "$@" --program "$root/artifacts/node/preconf-cloud.dll"
   fi
 fi

@@ -231,8 +231,8 @@ build_solution() {
   build "the solution (the first time takes a minute or two)" "$@"
 }
 
-# build WHAT PROJECT [OPTIONS]
-build() { locked "the build" run_dotnet "$@"; }
+# build WHAT PROJECT [OPTIONS]. A script that has built for the scripts that it starts sets ALREADY_BUILT.
+build() { [ -n "${ALREADY_BUILT:-}" ] || locked "the build" run_dotnet "$@"; }
 
 run_dotnet() {
   local what=$1 log="$root/artifacts/build.log"

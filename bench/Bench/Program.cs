@@ -36,19 +36,20 @@ internal static class Program
 
         Argument<string> name = new("subject")
         {
-            Description = "What to measure: " + string.Join("; ", subjects.Select(subject => $"{subject.Name} - {subject.Summary}")),
+            Description = "What to measure: all - writes the figures of docs/benchmarks.md; "
+                + string.Join("; ", subjects.Select(subject => $"{subject.Name} - {subject.Summary}")),
         };
         Option<FileInfo?> json = new("--json") { Description = "Write the measurements to this file as an array of {name, ours, peer, ratio, unit}" };
         Option<double> seconds = new("--seconds") { Description = "Approximate duration of each measurement", DefaultValueFactory = _ => 0.5 };
         Option<bool> precise = new("--precise") { Description = "Run the subject's BenchmarkDotNet benchmarks instead; takes minutes" };
-        Option<string?> cell = new("--cell") { Description = "For economics, realistic and worst: only names with this text" };
+        Option<string?> cell = new("--cell") { Description = "For economics, flood, realistic and worst: only names with this text" };
         Option<int> delay = new("--database-delay")
         {
             Description = "For cluster: compare it with itself, with this many ms on each round trip to the database",
         };
         Option<FileInfo> node = new("--program")
         {
-            Description = "For cluster and realistic: the preconf-cloud.dll to start; by default this checkout's",
+            Description = "For cluster, flood, pipeline and realistic: the preconf-cloud.dll to start",
         };
         node.AcceptExistingOnly();
         delay.Validators.Add(result =>

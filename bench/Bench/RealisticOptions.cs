@@ -10,6 +10,9 @@ namespace Cloud.Bench;
 internal sealed record RealisticOptions(
     int Entries = 20_000_000, int HoldSeconds = 600, int? Rate = null, bool IsCacheOnly = false)
 {
+    /// <summary>Where made states are kept for later runs; null to keep none.</summary>
+    internal string? Folder { get; init; }
+
     /// <summary>Adds the options to a command, and returns what reads them.</summary>
     internal static Func<ParseResult, RealisticOptions> AddTo(Command command)
     {
@@ -21,12 +24,20 @@ internal sealed record RealisticOptions(
         {
             Description = "For realistic: limit only the page cache, since a node's heap is larger than a small state",
         };
+        Option<DirectoryInfo?> folder = new("--folder")
+        {
+            Description = "For realistic: keeps the made state, so that a later run of the same size only copies it",
+        };
         command.Add(cacheOnly);
+        command.Add(folder);
         return parsed => new RealisticOptions(
             parsed.GetValue(entries) ?? usual.Entries,
             parsed.GetValue(hold) ?? usual.HoldSeconds,
             parsed.GetValue(rate),
-            parsed.GetValue(cacheOnly));
+            parsed.GetValue(cacheOnly))
+        {
+            Folder = parsed.GetValue(folder)?.FullName,
+        };
 
         Option<int?> Add(string name, string meaning, int least, int most)
         {

@@ -2,22 +2,22 @@ using Cloud.Harness;
 
 namespace Cloud.Bench.Pipeline;
 
-/// <summary>The node as <c>./run.sh</c> starts it, with its own garbage collector, L1 and temporary folder.</summary>
+/// <summary>The node as a process with its own garbage collector, L1 and temporary folder.</summary>
 internal sealed class LocalChain : IAsyncDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("preconf-bench-").FullName;
     private readonly string _address = Loopback.FreeAddress();
     private readonly RunningProgram _node;
 
-    private LocalChain(int committee) =>
-        _node = Launch.Node("--data", _folder, "--listen", _address, "--committee", $"{committee}").Start();
+    private LocalChain(string program, int committee) => _node =
+        new Launch("dotnet", [program, "--data", _folder, "--listen", _address, "--committee", $"{committee}"]).Start();
 
     public Uri RpcUrl => new($"{_address}/rpc");
 
     /// <summary>Starts it, and waits until it accepts transactions.</summary>
-    public static async Task<LocalChain> StartAsync(int committee, CancellationToken cancellation)
+    public static async Task<LocalChain> StartAsync(string program, int committee, CancellationToken cancellation)
     {
-        LocalChain chain = new(committee);
+        LocalChain chain = new(program, committee);
         try
         {
             await chain._node.SaidAsync("gateway:", cancellation);

@@ -17,7 +17,7 @@ internal static class AnvilMarket
     /// <returns>Transactions a second, from JSON-RPC into blocks.</returns>
     internal static async Task<double> MeasureAsync(int transactionsOfHolder, CancellationToken token)
     {
-        Market market = new(Holders, token);
+        Market market = new(Market.DeriveHolders(Holders, token));
         await using AnvilProcess anvil = await AnvilProcess.StartAsync(
             ["--chain-id", $"{Market.ChainId}", "--block-time", "1", "--gas-limit", "10000000000"], token);
         for (int part = 0; part < Market.Parts; part++)

@@ -18,6 +18,7 @@ internal sealed unsafe partial record MappedStore(int Process, string Path, long
     private const int DontNeed = 4;
     private const int Readable = 1;
     private const int Shared = 1;
+    private const int Populate = 0x8000;
     private const int NotMapped = 12;
 
     /// <summary>The stores of a child that are in its data folder.</summary>
@@ -51,6 +52,16 @@ internal sealed unsafe partial record MappedStore(int Process, string Path, long
         }
     }
 
+    /// <summary>Reads the file, and keeps it in memory: some machines evict idle pages with memory to spare.</summary>
+    /// <returns>What lets go of it. Without CAP_IPC_LOCK the file is only read.</returns>
+    internal Action Warm()
+    {
+        using SafeFileHandle file = Open();
+        nint map = (nint)Check(Map(0, Length, Readable, Shared | Populate, file, 0), "mmap");
+        _ = Pin(map, Length);
+        return () => Check(Unmap(map, Length), "munmap");
+    }
+
     /// <summary>Asks Linux to drop a range: first what the child has touched, then what it has only written.</summary>
     /// <exception cref="Win32Exception">Linux refuses.</exception>
     internal void Evict(long offset, long length)
@@ -76,6 +87,9 @@ internal sealed unsafe partial record MappedStore(int Process, string Path, long
 
     [LibraryImport("libc", EntryPoint = "munmap", SetLastError = true)]
     private static partial int Unmap(nint at, long length);
+
+    [LibraryImport("libc", EntryPoint = "mlock")]
+    private static partial int Pin(nint at, long length);
 
     [LibraryImport("libc", EntryPoint = "mincore", SetLastError = true)]
     private static partial int InCore(nint at, long length, Span<byte> pages);

@@ -35,9 +35,9 @@ internal sealed class Market
 
     private readonly StateChanges _contracts;
     private readonly Address[] _holders;
-    private readonly byte[] _partOfEntry;
+    private byte[]? _partOfEntry;
 
-    internal Market(int holders, CancellationToken token)
+    internal Market(Address[] holders)
     {
         using BlockExecution execution = new();
         BlockContext block = new()
@@ -45,22 +45,20 @@ internal sealed class Market
             ChainId = ChainId, Number = 1, Timestamp = 1, GasLimit = uint.MaxValue, BaseFee = 0, Coinbase = default,
         };
         _contracts = _uniswap.SetUp(execution, block);
-        _holders = new Address[holders];
-        _partOfEntry = new byte[holders * EntriesOfHolder];
-        Parallel.For(0, holders, new ParallelOptions { CancellationToken = token }, holder =>
-        {
-            _holders[holder] = new Traffic.LoadAccount(KeyOf(holder)).Address;
-            for (int entry = holder * EntriesOfHolder; entry < (holder + 1) * EntriesOfHolder; entry++)
-            {
-                (Address owner, Hash256? slot, _) = EntryAt(entry);
-                _partOfEntry[entry] = Keccak256.Hash(slot?.ToArray() ?? owner.ToArray()).ToArray()[0];
-            }
-        });
+        _holders = holders;
     }
 
     internal static ulong ChainId => ChainMaker.Plan.ChainId;
 
     internal int Holders => _holders.Length;
+
+    internal static Address[] DeriveHolders(int count, CancellationToken token)
+    {
+        Address[] holders = new Address[count];
+        ParallelOptions options = new() { CancellationToken = token };
+        Parallel.For(0, count, options, holder => holders[holder] = new Traffic.LoadAccount(KeyOf(holder)).Address);
+        return holders;
+    }
 
     internal TestAccount AccountOf(int holder) => new(_holders[holder], Hex.Encode(KeyOf(holder)));
 
@@ -73,6 +71,7 @@ internal sealed class Market
             changes.Append(_contracts);
         }
 
+        _partOfEntry ??= FindParts();
         for (int entry = -1; (entry = Array.IndexOf(_partOfEntry, (byte)part, entry + 1)) >= 0;)
         {
             (Address owner, Hash256? slot, UInt256 value) = EntryAt(entry);
@@ -110,6 +109,17 @@ internal sealed class Market
     private static byte[] KeyOf(int holder) => Keccak256.Hash(BitConverter.GetBytes(holder)).ToArray();
 
     private static Hash256 SlotOf(AbiTuple keyAndMapping) => Keccak256.Hash(keyAndMapping.Encode());
+
+    private byte[] FindParts()
+    {
+        byte[] parts = new byte[Holders * EntriesOfHolder];
+        Parallel.For(0, parts.Length, entry =>
+        {
+            (Address owner, Hash256? slot, _) = EntryAt(entry);
+            parts[entry] = Keccak256.Hash(slot?.ToArray() ?? owner.ToArray()).ToArray()[0];
+        });
+        return parts;
+    }
 
     private (Address Owner, Hash256? Slot, UInt256 Value) EntryAt(int entry)
     {

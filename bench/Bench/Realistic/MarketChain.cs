@@ -1,6 +1,7 @@
 using Cloud.Execution.Building;
 using Cloud.Execution.State;
 using Cloud.Load.Age;
+using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Deployment;
 
 namespace Cloud.Bench.Realistic;
@@ -21,11 +22,27 @@ internal sealed class MarketChain(Market market) : IPostBlockRules
             ? market.Part(part)
             : new StateChanges();
 
-    internal async Task<MadeChain> MakeAsync(string folder, CancellationToken token)
+    /// <summary>Finds the chain in a folder of made ones, or makes it there.</summary>
+    internal static async Task<(MadeChain Chain, Market Market)> OpenAsync(
+        string made, int holders, CancellationToken token)
     {
+        string folder = Path.Combine(made, $"market-of-{holders}");
+        string addresses = Path.Combine(folder, "holders");
         MadeChain chain = new(folder);
-        await ChainMaker.MakeAsync(chain, Size, Capacity, this, token);
+        if (File.Exists(addresses))
+        {
+            byte[] stored = await File.ReadAllBytesAsync(addresses, token);
+            return (chain, new Market([.. stored.Chunk(Address.Length).Select(static bytes => new Address(bytes))]));
+        }
+
+        // An interrupted run leaves a part.
+        Directory.CreateDirectory(folder).Delete(recursive: true);
+        Address[] derived = Market.DeriveHolders(holders, token);
+        Market market = new(derived);
+        await ChainMaker.MakeAsync(chain, Size, Capacity, new MarketChain(market), token);
         AddressIndexMaker.Fill(chain, token);
-        return chain;
+        await File.WriteAllBytesAsync($"{addresses}.new", [.. derived.SelectMany(static one => one.ToArray())], token);
+        File.Move($"{addresses}.new", addresses);
+        return (chain, market);
     }
 }

@@ -92,6 +92,25 @@ internal sealed class MarketLoad(Market market, IJsonRpc node)
         }
     }
 
+    /// <summary>Sends the mix from random holders behind gaps in their nonces, so that none of it ever pays.</summary>
+    internal async Task SendUnpaidAsync(int rate, int seconds, CancellationToken token)
+    {
+        const int Gap = 8;
+        List<Task<L1Result<JsonElement>>> answers = [];
+        for (long begin = Stopwatch.GetTimestamp(); answers.Count < rate * seconds; await Task.Delay(1, token))
+        {
+            while (answers.Count < rate * Stopwatch.GetElapsedTime(begin).TotalSeconds)
+            {
+                int holder = Random.Shared.Next(market.Holders);
+                string raw = $"{market.Sign(holder, _nonces[holder] + Gap).Raw}";
+                answers.Add(node.CallAsync("eth_sendRawTransaction", [raw], token));
+            }
+        }
+
+        // A full queue may refuse later ones. If it refused the first, nothing was measured.
+        _ = (await Task.WhenAll(answers))[0].Require();
+    }
+
     private async Task<L1Failure?> SendNextAsync()
     {
         int holder = (int)(Interlocked.Increment(ref _sent) % market.Holders);

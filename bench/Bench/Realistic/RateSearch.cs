@@ -3,13 +3,14 @@ namespace Cloud.Bench.Realistic;
 /// <summary>Finds the highest rate that holds: short trials close in on it, and only a long one counts.</summary>
 internal static class RateSearch
 {
-    private const int First = 400;
+    internal const int First = 100;
+
     private const int Least = 25;
-    private const double Precision = 1.15;
+    private const double Precision = 1.25;
     private const double StepBack = 0.8;
 
     // Long enough for the state of its own first transactions to go to disk.
-    private const int ShortSeconds = 60;
+    private const int ShortSeconds = 45;
 
     /// <param name="seconds">How long the rate must hold.</param>
     /// <param name="attempt">Tries a rate for some seconds.</param>

@@ -13,9 +13,9 @@ internal sealed class RealisticSubject : ISubject
 {
     private const double LeastOverAnvil = 2;
     private const double LeastColdShare = 0.6;
-    private const int WarmUpRate = 200;
+    private const double MostSlowdown = 2;
     private const int WarmUpSeconds = 60;
-    private const int MostOfAnvilHolder = 100;
+    private const int MostOfAnvilHolder = 50;
 
     public string Name => "realistic";
 
@@ -54,9 +54,11 @@ internal sealed class RealisticSubject : ISubject
             bench.AddHigherIsBetter("anvil: small state, any latency", "tx/s", peer.Value);
         }
 
-        Say($"making {options.Entries:N0} accounts and slots in {folder}");
-        Market market = new(((options.Entries - 1) / Market.EntriesOfHolder) + 1, token);
-        MadeChain chain = await new MarketChain(market).MakeAsync(folder, token);
+        Say($"making {options.Entries:N0} accounts and slots in {options.Folder ?? folder}");
+        (MadeChain chain, Market market) = await MarketChain.OpenAsync(
+            options.Folder ?? folder, ((options.Entries - 1) / Market.EntriesOfHolder) + 1, token);
+        string first = Path.Combine(folder, "first");
+        MadeChain.Copy(chain.Data, first);
         long size = new FileInfo(Path.Combine(chain.Data, ReplicaFolder.FollowerName, "data.mdb")).Length;
         bench.AddLowerIsBetter($"state of {options.Entries:N0} accounts and slots", "MiB", size >> 20);
         string copy = Path.Combine(folder, "second");
@@ -73,39 +75,51 @@ internal sealed class RealisticSubject : ISubject
         L1History history = chain.ReadHistory();
         await using AnvilProcess anvil = await AgedL1.StartAsync(chain, history, token);
         await using L1Proxy l1 = await L1Proxy.StartAsync(history, anvil.Address, token);
-        await using NodeProcess node = Start(chain.Data);
+        await using NodeProcess node = Start(first);
         await node.ReadyAsync(history.End, token);
         await using NodeProcess follower = Start(copy, "--follow", node.Address);
         await ChainDrill.PreconfirmAsync(node, token);
         await follower.ReadyAsync(history.End, token);
 
         MarketLoad load = new(market, node.Rpc);
-        (Trial? warm, Trial? cold) = (null, null);
-        if (Runs(bench, "warm"))
-        {
-            foreach (MappedStore store in MappedStore.Of(follower.Process.Id, copy)
-                .Concat(MappedStore.Of(node.Process.Id, chain.Data)))
-            {
-                await using FileStream file = new(store.Path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
-                await file.CopyToAsync(Stream.Null, token);
-            }
+        int warmUp = Math.Min(options.HoldSeconds, WarmUpSeconds);
+        Trial begun = await new Trials(node, follower, load, []).RunAsync(RateSearch.First, warmUp, false, token);
+        bench.AddLowerIsBetter($"heap of the node after {warmUp} s at {begun.Rate}/s", "MiB", begun.HeapMiB);
+        (Trial? warm, Trial? cold, double? slowdown) = (null, null, null);
 
-            warm = await MeasureAsync(bench, "warm", new Trials(node, follower, load, []), peer, token);
-        }
-
+        // Cold comes first, since a process keeps the memory that a higher rate has taken.
         if (Runs(bench, "cold"))
         {
-            MemoryLimit[] limits = [Limit("node", node, chain.Data), Limit("follower", follower, copy)];
+            MemoryLimit[] limits = [Limit("node", node, first), Limit("follower", follower, copy)];
             string name = options.IsCacheOnly ? "cold cache" : "cold";
             bench.AddLowerIsBetter($"{name}: limit of each process", "MiB", limits[0].Bytes >> 20);
-            cold = await MeasureAsync(bench, name, new Trials(node, follower, load, limits), warm?.Rate, token);
+            Trials trials = new(node, follower, load, limits);
+            cold = await MeasureAsync(bench, name, trials, null, token);
+            slowdown = cold is null ? null : await MeasureFreeloadAsync(bench, trials, load, cold.Rate / 2, token);
+        }
+
+        if (Runs(bench, "warm"))
+        {
+            Action[] releases =
+            [
+                .. MappedStore.Of(follower.Process.Id, copy).Concat(MappedStore.Of(node.Process.Id, first))
+                    .Select(static store => store.Warm()),
+            ];
+            warm = await MeasureAsync(bench, "warm", new Trials(node, follower, load, []), peer, token);
+            Array.ForEach(releases, static release => release());
+        }
+
+        if (warm is not null && cold is not null && options.Rate is null)
+        {
+            bench.AddHigherIsBetter("cold rate, and warm rate", "tx/s", cold.Rate, warm.Rate);
         }
 
         GoalMissedException.ThrowUnless(
             (warm is not null || !Runs(bench, "warm"), "a rate that holds warm"),
             (cold is not null || !Runs(bench, "cold"), "a rate that holds cold"),
             (!(warm?.Rate < LeastOverAnvil * peer), $"warm, {LeastOverAnvil} times anvil's rate"),
-            (!(cold?.Rate < LeastColdShare * warm?.Rate), $"cold, {LeastColdShare:P0} of the warm rate"));
+            (!(cold?.Rate < LeastColdShare * warm?.Rate), $"cold, {LeastColdShare:P0} of the warm rate"),
+            (!(slowdown > MostSlowdown), $"beside unpaid transactions, at most {MostSlowdown} times the p99"));
 
         NodeProcess Start(string data, params string[] role) =>
             new(data, l1.Address, $"{data}-blobs", program: new Launch("dotnet", [bench.Node, .. role]));
@@ -139,12 +153,25 @@ internal sealed class RealisticSubject : ISubject
         }
     }
 
+    /// <returns>The factor by which as many transactions that never run raise the others' p99.</returns>
+    private static async Task<double> MeasureFreeloadAsync(
+        BenchRun bench, Trials trials, MarketLoad load, int rate, CancellationToken token)
+    {
+        // One epoch each, so that both have a proof and its write.
+        int seconds = Math.Min(bench.Realistic.HoldSeconds, 40);
+        Task unpaid = load.SendUnpaidAsync(rate, seconds, token);
+        Trial beside = await trials.RunAsync(rate, seconds, endsAtMiss: false, token);
+        await unpaid;
+        Trial alone = await trials.RunAsync(rate, seconds, endsAtMiss: false, token);
+        bench.AddLowerIsBetter($"cold, {rate}/s: p99 beside unpaid ones, alone", "ms", beside.P99, alone.P99);
+        return beside.P99 / alone.P99;
+    }
+
     private static async Task<Trial?> MeasureAsync(
         BenchRun bench, string name, Trials trials, double? peer, CancellationToken token)
     {
         (_, int hold, int? only, _) = bench.Realistic;
         Trial? last = null;
-        _ = await trials.RunAsync(only ?? WarmUpRate, Math.Min(hold, WarmUpSeconds), endsAtMiss: false, token);
         if ((only is { } given ? await TryAsync(given, hold) : await RateSearch.FindAsync(hold, TryAsync))
             is not { Miss: null } best)
         {

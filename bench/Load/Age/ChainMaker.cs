@@ -48,7 +48,7 @@ internal static class ChainMaker
                 if (Stopwatch.GetElapsedTime(reported) > ReportInterval)
                 {
                     reported = Stopwatch.GetTimestamp();
-                    Console.WriteLine(Invariant($"  block {maker.Head.Number} of {size.Blocks}"));
+                    await Console.Error.WriteLineAsync(Invariant($"  block {maker.Head.Number} of {size.Blocks}"));
                 }
             }
 
