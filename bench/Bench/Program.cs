@@ -42,7 +42,10 @@ internal static class Program
         Option<FileInfo?> json = new("--json") { Description = "Write the measurements to this file as an array of {name, ours, peer, ratio, unit}" };
         Option<double> seconds = new("--seconds") { Description = "Approximate duration of each measurement", DefaultValueFactory = _ => 0.5 };
         Option<bool> precise = new("--precise") { Description = "Run the subject's BenchmarkDotNet benchmarks instead; takes minutes" };
-        Option<string?> cell = new("--cell") { Description = "For economics, flood, realistic and worst: only names with this text" };
+        Option<string?> cell = new("--cell")
+        {
+            Description = "For economics, flood, realistic and worst: only names with this text",
+        };
         Option<int> delay = new("--database-delay")
         {
             Description = "For cluster: compare it with itself, with this many ms on each round trip to the database",

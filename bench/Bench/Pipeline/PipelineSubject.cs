@@ -47,7 +47,7 @@ public sealed class PipelineSubject : ISubject
         Round measured = Sign(senders, WarmUpOfAccount, TransfersOfAccount);
         double ours;
         double landed;
-        await using (LocalChain program = await LocalChain.StartAsync(bench.Node, Committee, cancellation).ConfigureAwait(false))
+        await using (LocalChain program = await LocalChain.StartAsync(bench.Node, Committee, cancellation))
         {
             await funding.SendAsync(program.RpcUrl, cancellation).ConfigureAwait(false);
             await warmUp.SendAsync(program.RpcUrl, cancellation).ConfigureAwait(false);

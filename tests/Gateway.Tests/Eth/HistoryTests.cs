@@ -151,6 +151,13 @@ public sealed class HistoryTests
             {
                 await chain.LandAsync(await chain.ProposeCheckpointAsync());
             }
+
+            // A commit keeps the state of the commit before it, so none may be longer than the history.
+            if (chain.Node.View.Latest.Number == Blocks / 2)
+            {
+                await chain.FinalizeAsync();
+                await TestChain.UntilAsync(() => chain.Node.View.Recent[0].Number == Blocks / 2);
+            }
         }
 
         await chain.FinalizeAsync();
