@@ -90,9 +90,11 @@ internal sealed class RealisticSubject : ISubject
         // Cold comes first, since a process keeps the memory that a higher rate has taken.
         if (Runs(bench, "cold"))
         {
-            MemoryLimit[] limits = [Limit("node", node, first), Limit("follower", follower, copy)];
+            // The node's prover has a state of its own.
+            MemoryLimit[] limits = [Limit("node", node, first, 2 * size), Limit("follower", follower, copy, size)];
             string name = options.IsCacheOnly ? "cold cache" : "cold";
-            bench.AddLowerIsBetter($"{name}: limit of each process", "MiB", limits[0].Bytes >> 20);
+            bench.AddLowerIsBetter($"{name}: limit of the node with its prover", "MiB", limits[0].Bytes >> 20);
+            bench.AddLowerIsBetter($"{name}: limit of the follower", "MiB", limits[1].Bytes >> 20);
             Trials trials = new(node, follower, load, limits);
             cold = await MeasureAsync(bench, name, trials, null, token);
             slowdown = cold is null ? null : await MeasureFreeloadAsync(bench, trials, load, cold.Rate / 2, token);
@@ -124,9 +126,9 @@ internal sealed class RealisticSubject : ISubject
         NodeProcess Start(string data, params string[] role) =>
             new(data, l1.Address, $"{data}-blobs", program: new Launch("dotnet", [bench.Node, .. role]));
 
-        MemoryLimit Limit(string name, NodeProcess process, string data)
+        MemoryLimit Limit(string name, NodeProcess process, string data, long stateBytes)
         {
-            MemoryLimit limit = new(process.Process.Id, data, size / 4, options.IsCacheOnly);
+            MemoryLimit limit = new(process.Process.Id, data, stateBytes / 4, options.IsCacheOnly);
             if (FindObstacle(limit) is { } obstacle)
             {
                 throw new GoalMissedException(

@@ -39,6 +39,11 @@ internal sealed class Trials(NodeProcess node, NodeProcess follower, MarketLoad 
                 {
                     Miss(lag);
                 }
+
+                if (limits.Any(static limit => limit.OwnBytes > limit.Bytes))
+                {
+                    Miss("a process needs more memory than its limit, without its files");
+                }
             }
         }
         finally
