@@ -159,11 +159,13 @@ internal sealed class RealisticSubject : ISubject
     private static async Task<double> MeasureFreeloadAsync(
         BenchRun bench, Trials trials, MarketLoad load, int rate, CancellationToken token)
     {
-        // One epoch each, so that both have a proof and its write.
+        // One epoch each, and neither has the work of the trial before it.
         int seconds = Math.Min(bench.Realistic.HoldSeconds, 40);
+        await trials.DrainAsync(token);
         Task unpaid = load.SendUnpaidAsync(rate, seconds, token);
         Trial beside = await trials.RunAsync(rate, seconds, endsAtMiss: false, token);
         await unpaid;
+        await trials.DrainAsync(token);
         Trial alone = await trials.RunAsync(rate, seconds, endsAtMiss: false, token);
         bench.AddLowerIsBetter($"cold, {rate}/s: p99 beside unpaid ones, alone", "ms", beside.P99, alone.P99);
         return beside.P99 / alone.P99;
