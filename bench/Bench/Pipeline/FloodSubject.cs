@@ -20,7 +20,7 @@ internal sealed class FloodSubject : ISubject
     private const int MostP99Ms = 250;
     private const string SlowestRow = "KZG_POINT_EVALUATION";
 
-    // Each runs two million gas, so together they ask for the default gas target.
+    // Each runs two million gas, so this is the default gas target. Senders wait for answers, and send fewer.
     private const int FloodRate = 75;
 
     // Above the accounts that a new chain has money for.
