@@ -54,7 +54,10 @@ internal sealed class RedrawnCommittees(
 
         // Also what it adopts of an earlier epoch: a later committee may build on that. A good lock still counts.
         NodeRecord.Agreed { Certificate: var agreed } when IsVoid(agreed.View.Slot, agreed.Check, l1) =>
-            agreed.Proposal.Checkpoints.Select(header => new NodeRecord.Voided(record.At, header)),
+            agreed.Proposal.Checkpoints.Select(header => new NodeRecord.Voided(record.At, header)
+            {
+                IsAdopted = rollup.Committees.EpochOf(header.Slot) < rollup.Committees.EpochOf(agreed.View.Slot),
+            }),
         _ => [record],
     };
 

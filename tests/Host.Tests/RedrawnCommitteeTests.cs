@@ -76,7 +76,7 @@ public sealed class RedrawnCommitteeTests : IDisposable
         WatcherView l1 = cloud.Services.GetRequiredService<RollupL1>().View!;
 
         Assert.Equal(
-            [new NodeRecord.Voided(default, held.Checkpoint)],
+            [new NodeRecord.Voided(default, held.Checkpoint) { IsAdopted = true }],
             cloud.Services.GetRequiredService<RedrawnCommittees>().Revise(agreed, l1));
     }
 }

@@ -24,6 +24,9 @@ public sealed partial class ChainTips
     // Slots whose committee L1 has drawn anew. A lock that is good for the new one still counts.
     private readonly HashSet<ulong> _voided = [];
 
+    // What such a committee has adopted of an earlier epoch. A sound committee's certificate for it still counts.
+    private readonly HashSet<CheckpointHeader> _disowned = [];
+
     // Slots at which L1 has rolled the chain back, with the L1 block that did it.
     private readonly List<(ulong Slot, ulong L1Block)> _rolledBack = [];
 
@@ -103,7 +106,10 @@ public sealed partial class ChainTips
         Views.All.Any(known => known.Proposal.Base == checkpoint && known.Proposal.Previous?.Slot < PostableFrom);
 
     private bool IsLost(CheckpointHeader header) => IsClosed(header.Slot) || _displaced.Contains(header.Slot)
-        || (_voided.Contains(header.Slot) && FindLock(header.Slot)?.Checkpoint != header);
+        || ((_voided.Contains(header.Slot) || IsDisowned(header)) && FindLock(header.Slot)?.Checkpoint != header);
+
+    private bool IsDisowned(CheckpointHeader header) =>
+        _disowned.Contains(header) && !Views.All.Any(known => known.Proposal.Checkpoints.Contains(header));
 
     /// <summary>Whether L1 takes no checkpoint of a slot any more: it has expired, or was rolled back.</summary>
     private bool IsClosed(ulong slot) => slot < PostableFrom || _rolledBack.Exists(one => one.Slot == slot);
@@ -167,10 +173,10 @@ public sealed partial class ChainTips
     }
 
     /// <summary>Rules out a checkpoint that a repair has left behind, and all that is certified on top of it.</summary>
-    internal ChainStep Void(CheckpointHeader checkpoint)
+    internal ChainStep Void(CheckpointHeader checkpoint, bool isAdopted)
     {
         _former[checkpoint.Hash] = checkpoint;
-        _voided.Add(checkpoint.Slot);
+        _ = isAdopted ? _disowned.Add(checkpoint) : _voided.Add(checkpoint.Slot);
         Choose(null);
         return Step(ChainOutcome.Accepted.Instance);
     }

@@ -510,6 +510,7 @@ public sealed partial class ChainTips
         _rolledBack.RemoveAll(one => one.Slot <= _rootSlot);
         _displaced.RemoveWhere(displaced => displaced <= _rootSlot);
         _voided.RemoveWhere(voided => voided <= _rootSlot);
+        _disowned.RemoveWhere(header => header.Slot <= _rootSlot);
         foreach (CheckpointHeader old in _former.Values.Where(header => header.Slot <= _rootSlot).ToArray())
         {
             _former.Remove(old.Hash);

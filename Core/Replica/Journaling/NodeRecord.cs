@@ -86,7 +86,11 @@ internal abstract record NodeRecord(DateTimeOffset At)
     internal sealed record Displaced(DateTimeOffset At, BreakReason.DepositsReorged Reason) : NodeRecord(At);
 
     /// <summary>L1 does not have the committee that has decided a checkpoint. Replaces its certificates.</summary>
-    internal sealed record Voided(DateTimeOffset At, CheckpointHeader Checkpoint) : NodeRecord(At);
+    internal sealed record Voided(DateTimeOffset At, CheckpointHeader Checkpoint) : NodeRecord(At)
+    {
+        /// <summary>Whether it is of an earlier epoch than that committee, so that its own one may be sound.</summary>
+        public bool IsAdopted { get; init; }
+    }
 
     internal sealed record BatchStored(DateTimeOffset At, Batch Batch) : NodeRecord(At);
 

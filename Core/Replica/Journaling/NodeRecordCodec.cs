@@ -225,9 +225,9 @@ internal static class NodeRecordCodec
             23 => ReadChunk(ref fields, submittedBefore) is { } outline ? new Outlined(at, outline) : null,
             24 => fields.TryReadUInt64(out ulong parked) ? new Parked(at, parked) : null,
             30 => ReadTerm(at, ref fields),
-            41 => fields.TryReadString(out ReadOnlySpan<byte> header)
+            41 or 43 => fields.TryReadString(out ReadOnlySpan<byte> header)
                 && CheckpointHeader.Decode(header) is Decoded<CheckpointHeader>.Ok voided
-                ? new Voided(at, voided.Value)
+                ? new Voided(at, voided.Value) { IsAdopted = kind == 43 }
                 : null,
             42 => Message<Flashblock>(ref fields) is { } end ? new Seal(at, end) : null,
             _ => null,
@@ -282,6 +282,7 @@ internal static class NodeRecordCodec
         Parked => 24,
         Term => 30,
         Agreed => 40,
+        Voided { IsAdopted: true } => 43,
         Voided => 41,
         Seal => 42,
         _ => throw new ArgumentOutOfRangeException(nameof(record)),

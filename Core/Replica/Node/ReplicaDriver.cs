@@ -256,7 +256,7 @@ internal sealed class ReplicaDriver(
     internal void HandleVoided(NodeRecord.Voided record)
     {
         _journal.Record(record);
-        engine.Apply(_tree.Tips.Void(record.Checkpoint).Effects, record.At);
+        engine.Apply(_tree.Tips.Void(record.Checkpoint, record.IsAdopted).Effects, record.At);
         view.Change();
     }
 

@@ -103,7 +103,7 @@ public sealed partial class ReplicaNode
         {
             foreach (NodeRecord.Voided voided in salvaged.OfType<NodeRecord.Voided>()
                 .Where(one => !(one.Checkpoint.Slot <= _tree.Tips.CheckpointedSlot))
-                .DistinctBy(static one => one.Checkpoint.Hash))
+                .DistinctBy(static one => (one.Checkpoint.Hash, one.IsAdopted)))
             {
                 _driver.HandleVoided(voided with { At = now });
             }

@@ -50,6 +50,18 @@ public sealed class AgreedChainTests
             _d.Apply(tips => tips.Agreed(_d.Rollup.Certify(Own(3)))));
     }
 
+    [Theory]
+    [InlineData(2)]
+    [InlineData(3)]
+    public void A_redrawn_committees_adoption_takes_nothing_back_that_the_slots_own_has_committed(int adopted)
+    {
+        _d.Apply(tips => tips.Void(First(adopted), isAdopted: true));
+        _d.Agree(Own(2), isCommit: true);
+
+        Assert.Equal(_one[1].Block, _d.Tips.Committed);
+        Assert.Equal((false, adopted == 3), (_d.Tips.IsRuledOut(First(2).Hash), _d.Tips.IsRuledOut(First(3).Hash)));
+    }
+
     [Fact]
     public void Where_L1_takes_nothing_late_only_L1_commits()
     {
