@@ -24,6 +24,6 @@ internal sealed record FlashblockRun(PendingSession Session, ChunkVerification V
             added.Add(decoded.Transaction);
         }
 
-        return Verification.Append(added.MoveToImmutable(), Session.Base, diff, CancellationToken.None);
+        return Verification.Append(added.MoveToImmutable(), Session.Base, diff, Session.Dropped);
     }
 }

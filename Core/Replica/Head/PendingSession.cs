@@ -17,6 +17,9 @@ internal sealed class PendingSession(Flashblock first) : IDisposable
     private const int RecentBlocks = 8;
 
     private readonly Queue<PendingBlock> _recent = [];
+
+    // It has no timer, so there is nothing to release.
+    private readonly CancellationTokenSource _dropped = new();
     private Func<PendingBlock>? _newest;
 
     internal ulong Slot { get; } = first.Payload.Slot;
@@ -45,7 +48,10 @@ internal sealed class PendingSession(Flashblock first) : IDisposable
     /// <summary>Execution gave something else than a flashblock says: nothing more of the chunk is shown.</summary>
     internal bool IsBroken { get; set; }
 
-    internal bool IsDropped { get; private set; }
+    internal bool IsDropped => _dropped.IsCancellationRequested;
+
+    /// <summary>Ends an execution whose result nobody wants any more.</summary>
+    internal CancellationToken Dropped => _dropped.Token;
 
     /// <summary>What checks the builder's result; null unless this process builds the chunk.</summary>
     internal SecondExecution? Second { get; set; }
@@ -92,7 +98,7 @@ internal sealed class PendingSession(Flashblock first) : IDisposable
 
     public void Dispose()
     {
-        IsDropped = true;
+        _dropped.Cancel();
         Second?.End();
         if (!IsExecuting)
         {

@@ -536,6 +536,7 @@ internal sealed class ChainEngine
         if (_pending.Next(session) is { } next)
         {
             Run(
+                session.Slot,
                 () =>
                 {
                     using Activity? span = _lane.Spans?.Start("execute", session.Slot);
@@ -598,6 +599,7 @@ internal sealed class ChainEngine
             case ChunkStep.Execute execute:
                 Interlocked.Increment(ref _wholeExecutions);
                 Run(
+                    work.Header.Slot,
                     () => _verifier.Verify(execute.Request, CancellationToken.None),
                     (result, at) => Proceed(work, _chunks.Executed(work, execute.Parent, result, at), at));
                 break;
@@ -644,7 +646,8 @@ internal sealed class ChainEngine
     }
 
     /// <summary>Runs heavy work beside the turns; while a journal is replayed, at once.</summary>
-    private void Run(Func<object> run, Action<object, DateTimeOffset> done)
+    /// <remarks>Each slot has its own track: a faulty proposer's block of slow gas can outlast several slots.</remarks>
+    private void Run(ulong slot, Func<object> run, Action<object, DateTimeOffset> done)
     {
         if (_journal.IsReplaying)
         {
@@ -652,7 +655,7 @@ internal sealed class ChainEngine
         }
         else
         {
-            _lane.Enqueue(run, done);
+            _lane.Enqueue(run, done, slot);
         }
     }
 }

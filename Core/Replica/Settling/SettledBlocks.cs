@@ -62,7 +62,12 @@ internal sealed class SettledBlocks(
             return;
         }
 
-        (_isDiskBehind ? importLane : storeLane).Enqueue(
+        if (_isDiskBehind)
+        {
+            importLane.Pause();
+        }
+
+        storeLane.Enqueue(
             () =>
             {
                 storage.Store(blocks, settled);
@@ -75,6 +80,7 @@ internal sealed class SettledBlocks(
                     throw new InvalidOperationException("Settled blocks cannot be stored.", defect);
                 }
 
+                importLane.Resume();
                 Stored(blocks, now);
             });
     }

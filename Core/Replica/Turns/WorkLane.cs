@@ -3,11 +3,12 @@ using Cloud.Storage;
 
 namespace Cloud.Replica.Turns;
 
-/// <summary>Heavy work beside the turns, one piece at a time; what it gives is an input of the node's.</summary>
+/// <summary>Heavy work beside the turns, one piece at a time on each track. Its result is an input.</summary>
 internal sealed class WorkLane(IWorkRunner work, TurnQueue turns)
 {
-    private readonly Queue<(Func<object> Run, Action<object, DateTimeOffset> Done)> _waiting = [];
-    private bool _isBusy;
+    private readonly List<Piece> _waiting = [];
+    private readonly HashSet<ulong> _busyTracks = [];
+    private bool _isPaused;
     private int _running;
 
     /// <summary>Whether work runs, also such that was only counted.</summary>
@@ -24,20 +25,35 @@ internal sealed class WorkLane(IWorkRunner work, TurnQueue turns)
     /// <summary>Runs work when its turn comes. Called in turns only.</summary>
     /// <param name="run">The work; an exception is its result too.</param>
     /// <param name="done">Takes the result, in a turn.</param>
-    internal void Enqueue(Func<object> run, Action<object, DateTimeOffset> done)
+    /// <param name="track">Work waits only for earlier work with the same number.</param>
+    internal void Enqueue(Func<object> run, Action<object, DateTimeOffset> done, ulong track = 0)
     {
-        _waiting.Enqueue((run, done));
-        Start();
+        _waiting.Add(new Piece(run, done, track));
+        StartDue();
     }
 
-    private void Start()
-    {
-        if (_isBusy || !_waiting.TryDequeue(out (Func<object> Run, Action<object, DateTimeOffset> Done) item))
-        {
-            return;
-        }
+    /// <summary>Starts no more work until <see cref="Resume"/>. Called in turns only.</summary>
+    internal void Pause() => _isPaused = true;
 
-        _isBusy = true;
+    internal void Resume()
+    {
+        _isPaused = false;
+        StartDue();
+    }
+
+    private void StartDue()
+    {
+        while (!_isPaused && _waiting.FindIndex(one => !_busyTracks.Contains(one.Track)) is >= 0 and int place)
+        {
+            Piece next = _waiting[place];
+            _waiting.RemoveAt(place);
+            Start(next);
+        }
+    }
+
+    private void Start(Piece item)
+    {
+        _busyTracks.Add(item.Track);
         Enter();
         work.Post(() =>
         {
@@ -57,7 +73,7 @@ internal sealed class WorkLane(IWorkRunner work, TurnQueue turns)
 
             turns.Tell(now =>
             {
-                _isBusy = false;
+                _busyTracks.Remove(item.Track);
                 if (result is StorageException failure)
                 {
                     // A node that goes on might promise what it cannot keep.
@@ -65,8 +81,10 @@ internal sealed class WorkLane(IWorkRunner work, TurnQueue turns)
                 }
 
                 item.Done(result, now);
-                Start();
+                StartDue();
             });
         });
     }
+
+    private readonly record struct Piece(Func<object> Run, Action<object, DateTimeOffset> Done, ulong Track);
 }

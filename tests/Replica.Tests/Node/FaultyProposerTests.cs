@@ -109,6 +109,32 @@ public sealed class FaultyProposerTests
         Assert.Equal(2UL, fooled.Node.View.Latest.Number);
     });
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void An_execution_that_outlasts_its_slot_holds_up_no_later_slot(bool isWhole) =>
+        VirtualRun.Run(_time, async () =>
+        {
+            HeldWork work = new();
+            TestNode faulty = await TestNode.OpenAsync(_rollup, _time);
+            TestNode honest = await TestNode.OpenAsync(_rollup, _time);
+            TestNode member = await TestNode.OpenAsync(_rollup, _time, work: work);
+            ChunkProposal slow = await faulty.BuildAsync(1, 0, isLast: true);
+            work.HoldSecond();
+            await (isWhole
+                ? member.Node.ChunkArrivedAsync(NodeRollup.Valid(slow))
+                : member.Node.FlashblockArrivedAsync(NodeRollup.Valid(faulty.Emitted[0])));
+            Assert.True(work.IsHolding);
+
+            await member.Node.ChunkArrivedAsync(NodeRollup.Valid(await BuildAndShowAsync(honest, member, slot: 3)));
+            await Task.Delay(TimeSpan.FromSeconds(1), _time);
+            Assert.Equal(honest.Node.View.Latest.Hash, member.Node.View.Latest.Hash);
+
+            work.Release();
+            await Task.Delay(TimeSpan.FromSeconds(1), _time);
+            Assert.Equal(honest.Node.View.Latest.Hash, member.Node.View.Latest.Hash);
+        });
+
     [Fact]
     public void A_false_header_of_an_executed_block_is_not_found_valid() => VirtualRun.Run(_time, async () =>
     {

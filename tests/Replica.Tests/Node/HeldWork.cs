@@ -16,7 +16,7 @@ internal sealed class HeldWork : IWorkRunner
     /// <summary>The second piece from now on waits: the first are the node's turns, which cause it.</summary>
     public void HoldSecond() => _until = 1;
 
-    public void Release() => _inner.Post(_held!);
+    public void Release() => _inner.Post(Interlocked.Exchange(ref _held, null)!);
 
     public void Post(Action work)
     {

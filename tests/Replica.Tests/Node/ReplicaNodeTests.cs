@@ -207,6 +207,34 @@ public sealed class ReplicaNodeTests
     });
 
     [Fact]
+    public void Imports_wait_while_the_disk_falls_behind() => VirtualRun.Run(_time, async () =>
+    {
+        HeldWork work = new();
+        TestNode other = await TestNode.OpenAsync(_rollup, _time);
+        ReplicaOptions options = other.Node.Options with { Chain = new ChainOptions { SettleDepth = 1 } };
+        TestNode node = await TestNode.OpenAsync(_rollup, _time, options: options, work: work);
+        await ImportAsync(1);
+        await ImportAsync(2);
+        RollupChange.CheckpointLanded first = new(1, other.Checkpoint(1), AttestationVerdict.Valid);
+        RollupChange.CheckpointLanded second = new(2, other.Checkpoint(2, first.Header.Hash), AttestationVerdict.Valid);
+        await node.Node.L1MovedAsync(NodeRollup.L1(100, 14, "", first));
+        work.HoldSecond();
+        await node.Node.L1MovedAsync(NodeRollup.L1(101, 26, "", second));
+        await node.Node.L1MovedAsync(NodeRollup.L1(102, 28));
+
+        // The first write ends with as much queued as it had.
+        work.HoldSecond();
+        work.Release();
+        await ImportAsync(3);
+        Assert.Equal((2UL, 1UL), (node.Node.View.Latest.Number, node.Storage.Head!.Number));
+        work.Release();
+        Assert.Equal((3UL, 2UL), (node.Node.View.Latest.Number, node.Storage.Head!.Number));
+
+        async Task ImportAsync(ulong slot) =>
+            await node.Node.ChunkArrivedAsync(NodeRollup.Valid(await other.BuildAsync(slot, 0, isLast: true)));
+    });
+
+    [Fact]
     public void What_a_turn_gives_is_shown_when_the_journal_has_it_and_not_before() => VirtualRun.Run(_time, async () =>
     {
         HeldJournal journal = new();
