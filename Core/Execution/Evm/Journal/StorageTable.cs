@@ -1,3 +1,5 @@
+using System.Buffers;
+using System.Numerics;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using Cloud.Protocol.Primitives;
@@ -7,9 +9,9 @@ namespace Cloud.Execution.Journal;
 /// <summary>Slots of one account by key: open addressing over a dense array, so that a slot keeps its index.</summary>
 internal sealed class StorageTable
 {
-    private const int InitialCapacity = 8;
+    private const int InitialCapacity = 16;
 
-    // A table that grew beyond this is dropped instead of kept for the next use.
+    // A table that grew beyond this gives its slots back instead of keeping them for the next use.
     private const int MaxKept = 4096;
 
     // Most accounts have no slot: all of those share this one bucket, which stays empty.
@@ -74,6 +76,7 @@ internal sealed class StorageTable
     {
         if (_slots.Length > MaxKept)
         {
+            ArrayPool<StorageSlot>.Shared.Return(_slots);
             _slots = [];
             _buckets = NoBuckets;
         }
@@ -99,8 +102,12 @@ internal sealed class StorageTable
 
     private void Grow()
     {
-        Array.Resize(ref _slots, Math.Max(InitialCapacity, _slots.Length * 2));
-        _buckets = new int[_slots.Length * 2];
+        // The page faults of a new large array take longer than the instructions that fill it.
+        StorageSlot[] full = _slots;
+        _slots = ArrayPool<StorageSlot>.Shared.Rent(Math.Max(InitialCapacity, full.Length * 2));
+        full.CopyTo(_slots, 0);
+        ArrayPool<StorageSlot>.Shared.Return(full);
+        _buckets = new int[BitOperations.RoundUpToPowerOf2((uint)_slots.Length * 2)];
         for (int i = 0; i < _count; i++)
         {
             Link(i);
