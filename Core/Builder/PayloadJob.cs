@@ -80,7 +80,8 @@ internal sealed class PayloadJob(ulong id, PayloadRequest request, IBuilderPolic
     {
         long start = time.GetTimestamp();
         int bytes = 0;
-        HashSet<Hash256> added = [];
+        HashSet<Hash256> done = [];
+        int heldBack = 0;
         foreach (BuilderCandidate candidate in policy.Order(waiting))
         {
             if (bytes >= MaxFrameBytes || time.GetElapsedTime(start) > request.Interval / 4)
@@ -90,12 +91,17 @@ internal sealed class PayloadJob(ulong id, PayloadRequest request, IBuilderPolic
 
             if (draft.TryAdd(candidate.Transaction, candidate.Sender, in share) is null)
             {
-                added.Add(candidate.Transaction.Hash);
+                done.Add(candidate.Transaction.Hash);
                 bytes += candidate.Transaction.Raw.Length;
+            }
+            else if (draft.IsFullOfSlowGas(in share) && ++heldBack > MaxCandidates / 2)
+            {
+                // It waits for the next chunk, or such calls would hide all that comes after them.
+                done.Add(candidate.Transaction.Hash);
             }
         }
 
-        waiting.RemoveAll(candidate => added.Contains(candidate.Transaction.Hash));
+        waiting.RemoveAll(candidate => done.Contains(candidate.Transaction.Hash));
     }
 
     private void Record(ChunkPrefix part)

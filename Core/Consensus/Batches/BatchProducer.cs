@@ -2,6 +2,7 @@ using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
 using Cloud.Duties;
 using Cloud.Execution.Building;
+using Cloud.Execution.Evm;
 using Cloud.Grains.Hosting;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Committees;
@@ -147,7 +148,8 @@ internal sealed class BatchProducer(
                 LeavesToItsBatch(
                     hash, before, AccountPartition.ProducerOf(committee, in sender) == self ? null : behindSince)
                 || bundled.Contains(hash),
-            isByAge: (_certified + 1) % ByAgeEvery == 0);
+            isByAge: (_certified + 1) % ByAgeEvery == 0,
+            RepeatGasAfter(replica.Node.View.Latest));
         if (taken.Count == 0)
         {
             return null;
@@ -179,6 +181,14 @@ internal sealed class BatchProducer(
                 static one => one.Anchor is not null) ? [.. taken.Select(static one => one.Anchor ?? default)] : [],
             size.Gas);
         return (batch, committee);
+    }
+
+    /// <summary>While blocks are full of slow gas, a batch repeats only as many calls as can fill one more.</summary>
+    /// <remarks>The others would fall out again and again, and use up what this member may waste.</remarks>
+    private static ulong RepeatGasAfter(ExecutedBlock newest)
+    {
+        ulong limit = SlowGasWeights.LimitFor(newest.Header.GasLimit);
+        return newest.Used.SlowGas < limit ? ulong.MaxValue : limit / SlowGasWeights.Slowest;
     }
 
     /// <summary>Another member's batch gets one short chance with a transaction.</summary>

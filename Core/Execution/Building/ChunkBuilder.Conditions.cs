@@ -13,11 +13,6 @@ public sealed partial class ChunkBuilder
     // The gas of trials that failed. Nobody pays for it, so it may take only half of the chunk's gas.
     private ulong _wasted;
 
-    // Their time. Gas does not bound that, since a trial can be slow gas or wait for the disk.
-    private TimeSpan _wastedTime;
-
-    private bool HasTimeForTrials => _wastedTime <= (FillUntil - _begun) / 4 || _selection.IsOrderedElsewhere;
-
     private static ulong GasLimitOf(Candidate candidate) =>
         (ulong)candidate.Members.Sum(static member => (long)member.Transaction.GasLimit);
 
@@ -29,7 +24,7 @@ public sealed partial class ChunkBuilder
             return;
         }
 
-        if (!HasTimeForTrials)
+        if (!_pool.FailureTime.HasRest)
         {
             Park(in sender);
             return;
@@ -79,7 +74,7 @@ public sealed partial class ChunkBuilder
             if (outcome is TrialOutcome.Fails)
             {
                 _wasted += _trial.Work - before;
-                _wastedTime += _time.GetElapsedTime(start);
+                _pool.FailureTime.Charge(_time.GetElapsedTime(start));
                 _pool.ChargeSlowGas(candidate, _trial.SlowGas);
             }
 

@@ -40,7 +40,6 @@ public sealed partial class ChunkBuilder : IDisposable
     private readonly TaskCompletionSource _sealRequested = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly ChunkLimits _limits;
     private readonly FlashblockPace _pace;
-    private readonly DateTimeOffset _begun;
     private Task _emitting = Task.CompletedTask;
     private BuiltFlashblock? _unconfirmed;
     private BuiltFlashblock? _repeated;
@@ -65,7 +64,7 @@ public sealed partial class ChunkBuilder : IDisposable
         _plan = plan;
         _pool = pool;
         _time = time;
-        _begun = time.GetUtcNow();
+        _slowGas = new SlowGasBudget(plan);
         _execution = new ChunkExecution(plan.Parent, plan.Context, overlapRoot: true);
         _pace = new FlashblockPace(plan.FlashblockSpacing, time);
         if (runDeposits)
@@ -272,14 +271,7 @@ public sealed partial class ChunkBuilder : IDisposable
                 return FillOutcome.Idle;
             }
 
-            if (IsSlowGasUsedUp(in budget, in used))
-            {
-                TakeFromReserve(transaction, in sender, in budget, in used);
-            }
-            else
-            {
-                Take(transaction, in sender, in budget, in used);
-            }
+            TakeWithinSlowGas(transaction, in sender, in budget, in used);
         }
     }
 

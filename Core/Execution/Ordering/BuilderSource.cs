@@ -24,7 +24,7 @@ internal sealed class BuilderSource(BuilderSession session, TransactionPool pool
 
     public bool IsConditional => _local is { IsConditional: true };
 
-    bool ITransactionSource.IsOrderedElsewhere => _local is null;
+    bool ITransactionSource.IsFromDraft => _local is null;
 
     public bool TryNext([NotNullWhen(true)] out Transaction? transaction, out Address sender)
     {

@@ -11,10 +11,14 @@ public sealed class DraftChunk : IDisposable
     private readonly ChunkPlan _plan;
     private readonly ChunkExecution _execution;
 
+    // Its reserve is never renewed, since the proposer cannot know when a builder would have done that.
+    private readonly SlowGasBudget _slowGas;
+
     /// <summary>Runs the protocol's calls and the deposits.</summary>
     public DraftChunk(ChunkPlan plan)
     {
         _plan = plan;
+        _slowGas = new SlowGasBudget(plan);
         _execution = new ChunkExecution(plan.Parent, plan.Context);
         foreach (Transaction deposit in plan.Context.Deposits)
         {
@@ -25,7 +29,8 @@ public sealed class DraftChunk : IDisposable
     /// <summary>Executes a transaction if it fits into a part of the plan's limits. Null if it was added.</summary>
     public BuilderFault? TryAdd(Transaction transaction, in Address sender, in ChunkLimits limits)
     {
-        ChunkLimits left = limits.Minus(_execution.UsedOf(_plan));
+        ChunkLimits used = _execution.UsedOf(_plan);
+        ChunkLimits left = limits.Minus(in used);
         ulong blockGas = _plan.Context.GasLimit - Math.Min(_plan.Context.GasLimit, _execution.Used.Gas);
         ulong gas = Math.Min(Math.Min(left.Gas, blockGas), _plan.MaxTransactionGas);
         if (transaction.GasLimit > gas || transaction.Raw.Length > left.Data || left.Transactions == 0)
@@ -34,7 +39,14 @@ public sealed class DraftChunk : IDisposable
                 $"{transaction.Hash} exceeds {gas} gas, {left.Data} bytes or {left.Transactions} transactions"));
         }
 
-        return _execution.Execute(transaction, in sender) is TransactionResult.Refused refused
+        if (transaction.GasLimit > _slowGas.MaxGasLimit(in limits, in used))
+        {
+            return new(BuilderFaultKind.OverLimit, $"{transaction.Hash} comes after the limit on slow gas");
+        }
+
+        TransactionResult result = _execution.Execute(transaction, in sender);
+        _slowGas.Count(in limits, in used, _execution.UsedOf(_plan));
+        return result is TransactionResult.Refused refused
             ? new(BuilderFaultKind.InvalidTransaction, $"{transaction.Hash}: {refused.Refusal.Message}")
             : null;
     }
@@ -44,4 +56,6 @@ public sealed class DraftChunk : IDisposable
 
     /// <inheritdoc/>
     public void Dispose() => _execution.Dispose();
+
+    internal bool IsFullOfSlowGas(in ChunkLimits share) => _slowGas.IsUsedUp(in share, _execution.UsedOf(_plan));
 }

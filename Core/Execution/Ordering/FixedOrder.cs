@@ -12,12 +12,16 @@ namespace Cloud.Execution.Ordering;
 /// <remarks>
 /// One rule turns it into blocks: a transaction falls out if it cannot be executed right before the next one that is
 /// included. That covers duplicates, whose nonce is used. A transaction with an anchor may also fall out, because
-/// validators cannot check an anchor. Where a chunk ends is the proposer's choice.
+/// validators cannot check an anchor. So may all but transfers in a block that is full of slow gas. Where a chunk ends
+/// is the proposer's choice.
 /// </remarks>
 /// <param name="chainId">The rollup's chain.</param>
 /// <param name="senders">Known senders.</param>
 public sealed class FixedOrder(ulong chainId, SenderCache senders)
 {
+    /// <summary>A transaction with a higher gas limit may fall out. Before Osaka it could run for many slots.</summary>
+    internal const ulong MaxDueGas = 30_000_000;
+
     private readonly TransactionRules _rules = new() { ChainId = chainId };
     private readonly Lock _gate = new();
     private readonly List<Item> _items = [];
@@ -157,6 +161,6 @@ public sealed class FixedOrder(ulong chainId, SenderCache senders)
     private sealed class Rest(FixedOrder order, IReadOnlyList<Hash256> included) : IChunkOrdering
     {
         public ITransactionSource Open(ChunkPlan plan, TransactionPool pool) =>
-            new FixedOrderSource(order, included, pool);
+            new FixedOrderSource(order, included, pool, plan.MaxTransactionGas);
     }
 }

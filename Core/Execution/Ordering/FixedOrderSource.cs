@@ -7,18 +7,19 @@ using Cloud.Protocol.Transactions;
 namespace Cloud.Execution.Ordering;
 
 /// <summary>Offers a chunk the accepted order. A transaction that does not fit holds up all behind it.</summary>
-internal sealed class FixedOrderSource(FixedOrder order, IReadOnlyList<Hash256> included, TransactionPool pool)
-    : ITransactionSource
+internal sealed class FixedOrderSource(
+    FixedOrder order, IReadOnlyList<Hash256> included, TransactionPool pool, ulong maxGas) : ITransactionSource
 {
     // Not static: each wait leaves a continuation on it.
     private readonly Task _never = new TaskCompletionSource().Task;
 
     // A later copy must stay out too, or validators would find the transaction at the place of the first one.
-    private readonly HashSet<Hash256> _withoutAnchor = [];
+    private readonly HashSet<Hash256> _leftOut = [];
 
     // Null while lists are missing that the slot has executed already, as after a takeover.
     private int? _next;
     private int _known;
+    private Hash256 _offered;
     private bool _isHeld;
 
     public bool IsFixed => true;
@@ -34,12 +35,13 @@ internal sealed class FixedOrderSource(FixedOrder order, IReadOnlyList<Hash256> 
             _next++;
 
             // The mempool drops a transaction whose anchor has left the chain.
-            if (item.IsAnchored && (_withoutAnchor.Contains(item.Hash) || !pool.TryGet(item.Hash, out _)))
+            if (_leftOut.Contains(item.Hash) || (item.IsAnchored && !pool.TryGet(item.Hash, out _)))
             {
-                _withoutAnchor.Add(item.Hash);
+                _leftOut.Add(item.Hash);
             }
-            else if (order.TryOpen(item, out transaction, out sender))
+            else if (order.TryOpen(item, out transaction, out sender) && transaction.GasLimit <= maxGas)
             {
+                _offered = item.Hash;
                 return true;
             }
         }
@@ -56,7 +58,8 @@ internal sealed class FixedOrderSource(FixedOrder order, IReadOnlyList<Hash256> 
 
     public void ExcludeSender() => SkipSender();
 
-    public void Pass() => SkipSender();
+    /// <summary>It falls out: behind slow gas the order would stand for longer than its slot.</summary>
+    public void Pass() => _leftOut.Add(_offered);
 
     public void Drained(ulong gas, int transactions, long data)
     {

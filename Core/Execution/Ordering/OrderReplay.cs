@@ -45,6 +45,7 @@ internal sealed class OrderReplay(
             next += isIncluded ? 1 : 0;
             if ((isIncluded || !item.IsAnchored)
                 && order.TryOpen(item, out Transaction? transaction, out Address sender)
+                && (isIncluded || !MayTakeTooLong(_execution, transaction))
                 && IsDue(_execution, transaction, in sender) && !isIncluded)
             {
                 return item.Hash;
@@ -54,6 +55,9 @@ internal sealed class OrderReplay(
         _checked = included;
         return null;
     }
+
+    private static bool MayTakeTooLong(ChunkExecution execution, Transaction transaction) =>
+        transaction.GasLimit > FixedOrder.MaxDueGas || SlowGasBudget.MayRefuse(transaction.GasLimit, execution);
 
     private bool IsDue(ChunkExecution execution, Transaction transaction, in Address sender)
     {

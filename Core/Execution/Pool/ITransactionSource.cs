@@ -14,8 +14,8 @@ public interface ITransactionSource : IDisposable
     /// <summary>Whether the order is decided already. Then what cannot be executed counts as taken.</summary>
     bool IsFixed => false;
 
-    /// <summary>Whether others chose the offered transaction's place, so holding it back lets nothing pass.</summary>
-    internal bool IsOrderedElsewhere => IsFixed;
+    /// <summary>Whether a draft of the chunk has held the offered transaction to the limit on slow gas.</summary>
+    internal bool IsFromDraft => false;
 
     /// <summary>Offers the next transaction; false if there is none for now. The one before counts as taken.</summary>
     bool TryNext([NotNullWhen(true)] out Transaction? transaction, out Address sender);

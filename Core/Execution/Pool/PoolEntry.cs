@@ -48,6 +48,9 @@ internal sealed class PoolEntry(Transaction transaction, Address sender, in UInt
     /// <summary>Whether the pool has had it, or its sponsor's transaction, before: anybody can send it.</summary>
     public bool IsRepeat { get; set; }
 
+    /// <summary>Whether a certified batch has held it.</summary>
+    public bool WasBundled { get; set; }
+
     /// <summary>Gas that its first submission has paid ahead for copies.</summary>
     public ulong Prepaid { get; set; }
 

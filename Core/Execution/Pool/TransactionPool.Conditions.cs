@@ -23,6 +23,8 @@ public sealed partial class TransactionPool
     private readonly Queue<(Conditions Conditions, string Reason)> _brokenBundles = [];
     private volatile bool _hasBrokenBundles;
 
+    internal FailureTime FailureTime { get; }
+
     /// <summary>Whether any transaction has conditions.</summary>
     public bool HasConditions
     {

@@ -39,11 +39,26 @@ public sealed partial class TransactionPool
         Func<Address, TimeSpan> waitOf, int maxCount, int maxBytes, ulong maxGasEach) =>
         Unranked(waitOf, maxCount, maxBytes, maxGasEach, (_, hash) => Order?.TryRank(hash, out long _) == true);
 
-    /// <summary>The same, where the caller says which transactions have a rank, under the pool's lock.</summary>
-    /// <remarks>With <c>isByAge</c> the oldest come first, whatever their tips.</remarks>
+    /// <summary>Notes that a certified batch holds transactions.</summary>
+    internal void MarkBundled(ReadOnlySpan<Hash256> transactions)
+    {
+        lock (_gate)
+        {
+            foreach (ref readonly Hash256 hash in transactions)
+            {
+                _byHash.GetValueOrDefault(hash)?.WasBundled = true;
+            }
+        }
+    }
+
+    /// <summary>Unranked transactions, where the caller says which have a rank, under the pool's lock.</summary>
+    /// <remarks>
+    /// With <c>isByAge</c> the oldest come first, whatever their tips. Calls that a batch has held before are taken
+    /// until their gas limits reach <c>repeatGas</c>.
+    /// </remarks>
     internal IReadOnlyList<(Transaction Transaction, Hash256? Anchor)> Unranked(
         Func<Address, TimeSpan> waitOf, int maxCount, int maxBytes, ulong maxGasEach,
-        Func<Address, Hash256, bool> isRanked, bool isByAge = false)
+        Func<Address, Hash256, bool> isRanked, bool isByAge = false, ulong repeatGas = ulong.MaxValue)
     {
         List<(Transaction, Hash256?)> taken = [];
         PriorityQueue<(SenderChain Chain, int Index), PoolSelection.Key> best = new();
@@ -61,8 +76,11 @@ public sealed partial class TransactionPool
             while (taken.Count < maxCount && best.TryDequeue(out (SenderChain Chain, int Index) next, out _))
             {
                 PoolEntry entry = next.Chain.Entries[next.Index];
-                if (entry.Size <= maxBytes && entry.Transaction.GasLimit <= maxGasEach)
+                ulong gas = entry.Transaction.GasLimit;
+                bool isRepeat = entry.WasBundled && gas > IntrinsicGas.Base;
+                if (entry.Size <= maxBytes && gas <= maxGasEach && (!isRepeat || repeatGas > 0))
                 {
+                    repeatGas -= isRepeat ? Math.Min(gas, repeatGas) : 0;
                     maxBytes -= entry.Size;
                     taken.Add((entry.Transaction, entry.Anchor));
                     Offer(next.Chain, next.Index + 1, TimeSpan.Zero);

@@ -62,6 +62,7 @@ public sealed partial class TransactionPool
         _congestion = new Congestion(time);
         _failures = new FailureBudget(time);
         _repeats = new FailureBudget(time);
+        FailureTime = new FailureTime(time);
     }
 
     /// <summary>The block to build on.</summary>

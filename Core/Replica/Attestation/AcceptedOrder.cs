@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Cloud.Execution.Building;
+using Cloud.Execution.Evm;
 using Cloud.Execution.Ordering;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Blocks;
@@ -21,10 +22,11 @@ internal sealed class AcceptedOrder(
     BlockRules rules,
     ConsensusTimetable timetable,
     IWorkRunner work,
+    TimeProvider time,
     Action<ulong, Transaction, Exception> faulted)
 {
     // The blocks that were executed once more, because they leave something out.
-    private readonly Dictionary<Hash256, Task<OrderVerdict>> _repeated = [];
+    private readonly Dictionary<Hash256, Repetition> _repeated = [];
 
     // The check of the open chunk so far. A worker takes it out while it goes on with it.
     private OrderReplay? _prefix;
@@ -75,7 +77,7 @@ internal sealed class AcceptedOrder(
         return plan with
         {
             Ordering = order.After(IsExempt(slot) ? [] : included),
-            MaxTransactionGas = ulong.MaxValue,
+            MaxTransactionGas = Math.Max(plan.MaxTransactionGas, FixedOrder.MaxDueGas),
         };
     }
 
@@ -147,9 +149,9 @@ internal sealed class AcceptedOrder(
 
     private Task<OrderVerdict> Repeat(Judged block, FixedOrder order, int from, ImmutableArray<Hash256> included)
     {
-        if (_repeated.TryGetValue(block.Hash, out Task<OrderVerdict>? known) && !known.IsFaulted)
+        if (_repeated.TryGetValue(block.Hash, out Repetition? known) && !known.Verdict.IsFaulted)
         {
-            return known;
+            return known.Verdict.IsCompleted ? known.Verdict : known.InTime;
         }
 
         if (pending.FindParent(block.Header.ParentHash) is not { } parent)
@@ -170,7 +172,9 @@ internal sealed class AcceptedOrder(
             Deposits = L1Inbox.Leading(block.Transactions),
         };
         bool isOpen = tree.Find(block.Hash) is null;
-        return _repeated[block.Hash] = work.RunAsync(() => Task.FromResult(Check()));
+        Task<OrderVerdict> verdict = work.RunAsync(() => Task.FromResult(Check()));
+        bool isAbusive = tree.Find(block.Hash)?.Used.SlowGas > SlowGasWeights.BeyondHonest(block.Header.GasLimit);
+        return (_repeated[block.Hash] = new(verdict, isAbusive ? AwaitInTimeAsync(verdict) : verdict)).InTime;
 
         OrderVerdict Check()
         {
@@ -197,6 +201,22 @@ internal sealed class AcceptedOrder(
             }
         }
     }
+
+    /// <summary>Votes and skips wait for a verdict, and a faulty proposer's slow gas can take a whole slot.</summary>
+    /// <remarks>Not for an honest block: without a verdict it is given up, if its slot is skipped.</remarks>
+    private async Task<OrderVerdict> AwaitInTimeAsync(Task<OrderVerdict> verdict)
+    {
+        try
+        {
+            return await verdict.WaitAsync(timetable.Timing.Chunk, time);
+        }
+        catch (TimeoutException)
+        {
+            return new OrderVerdict.Unknown();
+        }
+    }
+
+    private sealed record Repetition(Task<OrderVerdict> Verdict, Task<OrderVerdict> InTime);
 
     private sealed record Judged(
         ulong Slot, uint Index, Hash256 Hash, BlockHeader Header, ImmutableArray<Transaction> Transactions);

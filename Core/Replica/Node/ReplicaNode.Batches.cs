@@ -43,6 +43,7 @@ public sealed partial class ReplicaNode
         if (batch.Header.Listing is null)
         {
             _ingress.SubmitMissing(batch);
+            Pool.MarkBundled(batch.Hashes.AsSpan());
         }
 
         return _turns.AskAsync(now =>

@@ -139,7 +139,7 @@ public sealed partial class ReplicaNode
         if (Batches is not null)
         {
             Lists = new AcceptedLists(Batches, genesis.Chain.ChainId, Senders);
-            _order = new AcceptedOrder(Lists, Batches, _tree, pending, Rules, consensus, _work, _evmFaults.Report);
+            _order = new(Lists, Batches, _tree, pending, Rules, consensus, _work, time, _evmFaults.Report);
         }
 
         _own = new OwnChunks(

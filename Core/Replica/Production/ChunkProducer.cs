@@ -126,7 +126,6 @@ internal sealed class ChunkProducer(
             }
         }
 
-        builder.BoundsSlowGas = genesis.Fees.HasTarget;
         builder.Faulted = (transaction, exception) => evmFaults.Report(request.Slot, transaction, exception);
         using (builder)
         {

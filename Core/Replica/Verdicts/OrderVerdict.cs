@@ -12,7 +12,7 @@ public abstract record OrderVerdict
     /// <summary>They do, or the rollup has no certified batches.</summary>
     public sealed record Follows : OrderVerdict;
 
-    /// <summary>The order that is known here does not have their transactions. More of it may still arrive.</summary>
+    /// <summary>The known order lacks their transactions so far, or a flood of slow gas delays its check.</summary>
     public sealed record Unknown : OrderVerdict;
 
     /// <summary>A chunk leaves out a transaction that could be executed at its place.</summary>

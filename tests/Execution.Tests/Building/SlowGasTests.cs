@@ -1,9 +1,11 @@
 using Cloud.Execution.Building;
 using Cloud.Execution.Evm;
 using Cloud.Execution.Inclusion;
+using Cloud.Execution.Ordering;
 using Cloud.Execution.Pool;
 using Cloud.Execution.Tests.Evm;
 using Cloud.Execution.Tests.Pool;
+using Cloud.Protocol.Batches;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
 
@@ -68,7 +70,7 @@ public sealed class SlowGasTests
         // More senders than a round has misfits, and all with a higher tip than the transfers.
         (ChunkFixture fixture, Wallet[] wallets) = Open(Evaluations, senders: 1_100);
         fixture.Add([.. wallets[1..].Select(Call), wallets[0].Send(0)]);
-        using ChunkBuilder builder = Bounded(fixture, fixture.Plan);
+        using ChunkBuilder builder = fixture.Builder();
 
         List<BuiltFlashblock> built = fixture.Build(builder, one => fixture.Add(wallets[0].Send((ulong)one.Index + 1)));
 
@@ -86,7 +88,7 @@ public sealed class SlowGasTests
         (ChunkFixture fixture, Wallet[] wallets) = Open(Evaluations, senders: 6);
         AddBundle(fixture, wallets[0].Send(0), Call(wallets[1]));
         fixture.Add([.. wallets[2..].Select(Call)]);
-        using ChunkBuilder builder = Bounded(fixture, fixture.Plan);
+        using ChunkBuilder builder = fixture.Builder();
 
         Assert.Equal(
             [Share, Share + SlowGasOfCall],
@@ -101,7 +103,7 @@ public sealed class SlowGasTests
         Array.ForEach(failing, one => AddBundle(fixture, one));
         Transaction good = wallets[0].Send(0);
         AddBundle(fixture, good);
-        using ChunkBuilder builder = Bounded(fixture, fixture.Plan);
+        using ChunkBuilder builder = fixture.Builder();
         fixture.Build(builder);
 
         Assert.All(failing, one => Assert.IsType<PoolStatus.Dropped>(fixture.Pool.Status(one.Hash)));
@@ -114,10 +116,118 @@ public sealed class SlowGasTests
         (ChunkFixture fixture, Wallet[] wallets) = Open([(byte)Opcode.Invalid], senders: 100);
         Array.ForEach(wallets[1..], one => AddBundle(fixture, Call(one)));
         fixture.Add(wallets[0].Send(0));
-        using ChunkBuilder builder = Bounded(fixture, fixture.Plan);
+        using ChunkBuilder builder = fixture.Builder();
         ((MemoryLayer)fixture.Plan.Parent).Reading = () => fixture.Time.Advance(TimeSpan.FromMilliseconds(5));
 
         Assert.Equal([wallets[0].Send(0).Hash], CloseEarly(builder));
+    }
+
+    [Fact]
+    public void A_failure_that_takes_a_whole_chunk_keeps_trials_from_the_next_chunks_and_not_for_ever()
+    {
+        (ChunkFixture fixture, Wallet[] wallets) = Open([(byte)Opcode.Invalid], senders: 3);
+        TimeSpan chunk = 10 * ChunkFixture.Interval;
+        Transaction next = Call(wallets[2]);
+        AddBundle(fixture, Call(wallets[1]));
+        AddBundle(fixture, next);
+        fixture.Add(wallets[0].Send(0));
+        using (ChunkBuilder first = fixture.Builder())
+        {
+            fixture.Parent.Reading = () => fixture.Time.SetUtcNow(fixture.Start + chunk);
+            Assert.Empty(CloseEarly(first));
+            fixture.Parent.Reading = null;
+        }
+
+        Assert.Equal([wallets[0].Send(0).Hash], BeginChunk(1));
+        BeginChunk(4);
+        Assert.True(fixture.Pool.TryGet(next.Hash, out _));
+        BeginChunk(5);
+        Assert.IsType<PoolStatus.Dropped>(fixture.Pool.Status(next.Hash));
+
+        Hash256[] BeginChunk(int number)
+        {
+            DateTimeOffset start = fixture.Start + (number * chunk);
+            fixture.Time.SetUtcNow(start);
+            fixture.Schedule = new(start, start + chunk, ChunkFixture.Interval);
+            using ChunkBuilder builder = fixture.Builder();
+            return CloseEarly(builder);
+        }
+    }
+
+    [Fact]
+    public void A_review_of_overdue_bundles_ends_with_one_blocks_slow_gas()
+    {
+        (ChunkFixture fixture, Wallet[] wallets) = Open([.. Evaluations, (byte)Opcode.Invalid], senders: 50);
+        Transaction[] failing = [.. wallets.Select(Call)];
+        Array.ForEach(failing, one => AddBundle(fixture, one));
+        OverdueConditions.Drop(fixture.Pool, fixture.Parent, fixture.Context, TimeSpan.Zero, Fail);
+
+        Assert.Equal(40, failing.Count(one => fixture.Pool.Status(one.Hash) is PoolStatus.Dropped));
+    }
+
+    [Fact]
+    public void Calls_beyond_the_limit_fall_out_of_a_fixed_order_and_validators_accept_only_that()
+    {
+        (ChunkFixture fixture, Wallet[] wallets) = Open(Evaluations, senders: 52);
+        Transaction[] all = [.. wallets[2..].Select(Call), wallets[0].Send(0), wallets[1].Send(0)];
+        Hash256[] hashes = [.. all.Select(one => one.Hash)];
+        FixedOrder order = new(Wallet.ChainId, fixture.Senders);
+        order.Append(BatchOf(all));
+        using ChunkBuilder builder = fixture.Builder(fixture.Plan with { Ordering = order.After([]) });
+        fixture.Build(builder);
+
+        Assert.Equal([.. hashes[..40], .. hashes[50..]], builder.Chunk!.Block.Transactions.Select(one => one.Hash));
+        Assert.Null(FindOmitted([.. hashes[..40], .. hashes[50..]]));
+        Assert.Equal(hashes[39], FindOmitted([.. hashes[..39], .. hashes[50..]]));
+        Assert.Equal(hashes[50], FindOmitted([.. hashes[..40], hashes[51]]));
+
+        Hash256? FindOmitted(Hash256[] included) =>
+            FixedOrderCheck.FindOmitted(order, 0, fixture.Parent, fixture.Context, [.. included], Fail);
+    }
+
+    [Fact]
+    public void A_call_above_30_million_gas_falls_out_of_a_fixed_order_also_before_Osaka()
+    {
+        (ChunkFixture fixture, Wallet[] wallets) = Open([], senders: 2);
+        fixture.Context = fixture.Context with { Chain = ChunkFixture.Chain with { OsakaTime = null } };
+        Transaction due = wallets[1].Send(0, gas: 30_000_000);
+        FixedOrder order = new(Wallet.ChainId, fixture.Senders);
+        order.Append(BatchOf(wallets[0].Send(0, gas: 30_000_001), due));
+        using ChunkBuilder builder =
+            fixture.Builder(fixture.Plan with { Ordering = order.After([]), MaxTransactionGas = due.GasLimit });
+
+        Assert.Equal([due.Hash], CloseEarly(builder));
+        Assert.Null(FixedOrderCheck.FindOmitted(order, 0, fixture.Parent, fixture.Context, [due.Hash], Fail));
+    }
+
+    [Fact]
+    public void Calls_that_are_bundled_again_leave_room_for_new_ones_and_for_transfers()
+    {
+        (ChunkFixture fixture, Wallet[] wallets) = Open([], senders: 10);
+        Transaction[] old = [.. wallets[2..].Select(Call), wallets[0].Send(0)];
+        fixture.Add([.. old, Call(wallets[1])]);
+        fixture.Pool.MarkBundled([.. old.Select(one => one.Hash)]);
+
+        Assert.Equal(
+            [old[0].Hash, old[1].Hash, Call(wallets[1]).Hash, old[^1].Hash],
+            fixture.Pool.Unranked(_ => default, 100, 100_000, ulong.MaxValue, (_, _) => false, repeatGas: 2_000_000)
+                .Select(one => one.Transaction.Hash));
+    }
+
+    [Fact]
+    public void A_later_copy_of_a_call_that_fell_out_of_a_fixed_order_stays_out_of_the_next_reserve()
+    {
+        (ChunkFixture fixture, Wallet[] wallets) = OpenWithLeastLimit();
+        Transaction Slow(int sender, ulong gas) => wallets[sender].Send(0, gas: gas, to: TestMachine.Contract);
+        FixedOrder order = new(Wallet.ChainId, fixture.Senders);
+        order.Append(BatchOf(Slow(0, 3_100_000), Slow(1, 500_000), Slow(2, 500_000)));
+        using ChunkBuilder builder = fixture.Builder(fixture.Plan with { Ordering = order.After([]) });
+
+        List<BuiltFlashblock> built =
+            fixture.Build(builder, _ => order.Append(BatchOf(Slow(2, 500_000), Slow(3, 500_000))));
+
+        Assert.Equal(2, built[0].Prefix.Transactions.Length);
+        Assert.Equal(Slow(3, 500_000).Hash, Assert.Single(built[1].Prefix.Transactions).Hash);
     }
 
     [Fact]
@@ -126,7 +236,7 @@ public sealed class SlowGasTests
         (ChunkFixture fixture, Wallet[] wallets) =
             Open([.. Enumerable.Repeat(Evaluations, 7).SelectMany(code => code), (byte)Opcode.Invalid], senders: 1);
         AddBundle(fixture, wallets[0].Send(0, gas: 7_500_000, to: TestMachine.Contract));
-        using ChunkBuilder builder = Bounded(fixture, fixture.Plan);
+        using ChunkBuilder builder = fixture.Builder();
         Assert.Empty(CloseEarly(builder));
 
         Transaction next = wallets[0].Send(0);
@@ -140,7 +250,7 @@ public sealed class SlowGasTests
         (ChunkFixture fixture, Wallet[] wallets) = Open(Evaluations, senders: 100);
         fixture.Add([.. wallets[1..].Select(Call)]);
         using ChunkBuilder builder =
-            Bounded(fixture, fixture.Plan with { FlashblockSpacing = TimeSpan.FromMilliseconds(2) });
+            fixture.Builder(fixture.Plan with { FlashblockSpacing = TimeSpan.FromMilliseconds(2) });
         for (int call = 0; call <= 4; call++)
         {
             CloseEarly(builder);
@@ -157,7 +267,7 @@ public sealed class SlowGasTests
     public void Ordinary_calls_and_bundles_get_in_after_one_transaction_has_used_up_a_blocks_slow_gas()
     {
         (ChunkFixture fixture, Wallet[] wallets) = OpenWithLeastLimit();
-        using ChunkBuilder builder = Bounded(fixture, fixture.Plan);
+        using ChunkBuilder builder = fixture.Builder();
         Assert.Single(CloseEarly(builder));
 
         // Together they have more slow gas than the reserve, but each less than its gas.
@@ -174,7 +284,7 @@ public sealed class SlowGasTests
         (ChunkFixture fixture, Wallet[] wallets) = OpenWithLeastLimit();
         Transaction Slow(ulong nonce) => wallets[1].Send(nonce, gas: 500_000, to: TestMachine.Contract);
         (Transaction call, Transaction transfer) = (wallets[2].Send(0, tip: 5, gas: 100_000), wallets[3].Send(0));
-        using ChunkBuilder builder = Bounded(fixture, fixture.Plan);
+        using ChunkBuilder builder = fixture.Builder();
         Assert.Single(CloseEarly(builder));
 
         fixture.Add(Slow(0), Slow(1), Slow(2));
@@ -192,12 +302,10 @@ public sealed class SlowGasTests
         Assert.DoesNotContain(visible, new ChunkLimits[] { new(0, 2, 3), new(1, 0, 3), new(1, 2, 0) });
     }
 
-    private static ChunkBuilder Bounded(ChunkFixture fixture, ChunkPlan plan)
-    {
-        ChunkBuilder builder = fixture.Builder(plan);
-        builder.BoundsSlowGas = true;
-        return builder;
-    }
+    private static void Fail(Transaction cause, Exception error) => Assert.Fail($"{cause.Hash}: {error}");
+
+    private static Batch BatchOf(params Transaction[] all) =>
+        new(new(Wallet.ChainId, default), default, default, 0, [.. all.Select(one => one.Raw)], []);
 
     private static Hash256[] CloseEarly(ChunkBuilder builder)
     {

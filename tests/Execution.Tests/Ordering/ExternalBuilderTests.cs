@@ -221,14 +221,15 @@ public sealed class ExternalBuilderTests
     }
 
     [Fact]
-    public void The_limit_on_slow_gas_binds_no_builder_but_the_mempool_after_it()
+    public void A_builder_that_exceeds_the_limit_on_slow_gas_gives_way_to_the_mempool()
     {
         // Each loops over point evaluations, which is more slow gas than the block's limit.
         static Transaction Call(ulong nonce) => Carol.Send(nonce, gas: 3_200_000, to: Slow);
         _chain.Add(Call(0), Call(1), Call(2));
         Pass();
-        BuiltChunk chunk = Build(i => i == 0 ? [Frame(0, Call(0), Call(1), Cheap)] : i < 5 ? [Frame(i)] : []);
-        Assert.Equal([Call(0).Hash, Call(1).Hash, Cheap.Hash, Dear.Hash], HashesOf(chunk));
+        BuiltChunk chunk = Build(i => i == 0 ? [Frame(0, Call(0), Cheap)] : i == 5 ? [Frame(5, Call(1))] : [Frame(i)]);
+        Assert.Equal([Call(0).Hash, Cheap.Hash, Dear.Hash], HashesOf(chunk));
+        Assert.Equal([BuilderFaultKind.OverLimit], _refused);
     }
 
     [Theory]
@@ -324,7 +325,6 @@ public sealed class ExternalBuilderTests
         using BuilderOrdering ordering = _external.Begin(1, 0);
         using FrameCheck check = Ask(ordering);
         using ChunkBuilder builder = _chain.Builder(_chain.Plan with { Ordering = ordering });
-        builder.BoundsSlowGas = true;
         Array.ForEach(framesBefore(0), check.Take);
         _chain.Build(builder, flashblock =>
         {

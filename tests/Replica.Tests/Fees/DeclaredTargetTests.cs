@@ -146,11 +146,11 @@ public sealed class DeclaredTargetTests
     });
 
     [Fact]
-    public void A_rollup_without_targets_has_no_limit_on_slow_gas() => Run(async () =>
+    public void A_rollup_without_targets_has_the_limit_on_slow_gas_too() => Run(async () =>
     {
         TestNode node = await TestNode.OpenAsync(RollupWithSlowContract(FeeRules.Default), _time);
         await SubmitSlowCallsAsync(node, firstNonce: 0);
-        Assert.Equal(8, (await node.BuildAsync(1, 0)).Header.Transactions.Length);
+        Assert.Equal(3, (await node.BuildAsync(1, 0)).Header.Transactions.Length);
     });
 
     [Fact]

@@ -18,9 +18,19 @@ namespace Cloud.Simulation.Tests.Catalogue;
 [Trait("Category", "Simulation")]
 public sealed class OrderScenarios
 {
+    private const ulong SlowCallGas = 80_000_000;
+
     private static readonly PipelineSetup Seven = new() { Batches = new BatchRules(), Validators = 7 };
     private static readonly int[] Silos = [0, 1, 2];
     private static readonly TimeSpan Soon = TimeSpan.FromSeconds(3);
+
+    // Its proposers build what only a faulty one does with the default settings.
+    private static readonly PipelineSetup Lax = Seven with
+    {
+        OsakaTime = null,
+        SlotGas = 5 * SlowCallGas,
+        Replica = Seven.Replica with { MaxTransactionGas = SlowCallGas },
+    };
 
     [Fact]
     public void A_member_without_bodies_accepts_a_list_then_fetches_them_and_reaches_the_same_root() => Run(async p =>
@@ -102,6 +112,37 @@ public sealed class OrderScenarios
             [first, second], p.Replica(0).View.Recent.SelectMany(block => block.Transactions).Select(one => one.Raw));
         Assert.IsType<BreakReason.NotExecuted>(Assert.Single(Breaks(p, 0, batch.Hashes[0])));
     });
+
+    [Fact]
+    public void The_check_of_a_block_with_far_too_much_slow_gas_holds_up_no_later_slot() => Run(async p =>
+    {
+        // Its code loops over point evaluations, which refuse their empty input at once.
+        Transaction slow = new TransactionFields
+        {
+            ChainId = p.Genesis.Chain.ChainId,
+            GasLimit = SlowCallGas,
+            MaxFeePerGas = 10_000_000_000,
+            Data = Convert.FromHexString("5b5f5f5f5f600a61c350fa56"),
+        }.Sign(SimulatedPipeline.KeyOf(0));
+
+        // What falls out makes each member execute the order again.
+        ForgedBatches forged = new(p, p.ProposerOf(1));
+        Batch like = forged.Make(forged.Rubbish(0), slow.Raw);
+        Batch batch = new(
+            like.Context, like.Header.Round, like.Header.Producer, like.Header.Expiry, like.Transactions, [],
+            21_000 + SlowCallGas);
+        p.Stalls = typeof(OrderVerdict);
+        BatchCertificate certificate = Assert.Single(await forged.CertifyAsync(batch));
+        _ = p.Replica(SiloOf(p, p.ProposerOf(1))).BatchCertifiedAsync(batch, certificate);
+        await p.Until(() => p.Chunks(0, 1) is [{ Transactions.Length: 1 }, ..]);
+        await p.UntilSlot(2);
+        p.Stalls = null;
+
+        Hash256 hash = (await p.Submit(1, 0))!.Value;
+        await p.Until(() => StatusOf(p, 0, hash)?.Level >= 4);
+        Assert.Contains(
+            p.Chunks(0, 2).Concat(p.Chunks(0, 3)), block => block.Transactions.Any(one => one.Hash == hash));
+    }, Lax);
 
     [Theory]
     [InlineData(false)]

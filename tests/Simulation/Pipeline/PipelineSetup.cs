@@ -107,6 +107,9 @@ public sealed record PipelineSetup
     /// <summary>Most gas of a slot, and of a block; null for the default.</summary>
     public ulong? SlotGas { get; init; }
 
+    /// <summary>Null for a chain that stays on Prague, where one transaction may fill a block.</summary>
+    public ulong? OsakaTime { get; init; } = 0;
+
     /// <summary>The rules of certified batches; null where the proposer takes transactions in.</summary>
     public BatchRules? Batches { get; init; }
 

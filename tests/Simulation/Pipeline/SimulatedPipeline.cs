@@ -72,7 +72,7 @@ public sealed partial class SimulatedPipeline
         Validators = [.. Enumerable.Range(1, setup.Validators).Select(NumberedAddress)];
         Genesis = new GenesisConfig
         {
-            Chain = new ChainConfig { ChainId = 7_001, PragueTime = 0, OsakaTime = 0 },
+            Chain = new ChainConfig { ChainId = 7_001, PragueTime = 0, OsakaTime = setup.OsakaTime },
             Rollup = NumberedAddress(0xc0ffee),
             Timing = timing,
             Committee = new CommitteeRules(setup.EpochSlots, setup.Validators, 2, 2),
@@ -170,6 +170,9 @@ public sealed partial class SimulatedPipeline
 
     /// <summary>The consensus timetable.</summary>
     public ConsensusTimetable Timetable => Settings.Timetable.Consensus;
+
+    /// <summary>Work that replicas begin for a result of this type never ends.</summary>
+    public Type? Stalls { get; set; }
 
     /// <summary>Which requests and events are lost, beside those that faults choose; null for none.</summary>
     public Func<SimulatedMessage, bool>? Lose
@@ -617,7 +620,7 @@ public sealed partial class SimulatedPipeline
             new ReplicaServices
             {
                 Time = services.GetRequiredService<TimeProvider>(),
-                Work = new InlineWorkRunner(TaskScheduler.Current),
+                Work = new StallingWork(new InlineWorkRunner(TaskScheduler.Current), type => Stalls == type),
                 Storage = disk.Chain,
                 Journal = Setup.JournalOf?.Invoke(disk.Journal) ?? disk.Journal,
                 Senders = Senders,
