@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Cloud.Execution.Evm;
 using static Cloud.Execution.Evm.Opcode;
 
@@ -36,6 +37,15 @@ internal sealed record GasLoop(string Name, byte[] Code, byte[] Input)
     /// <summary>Repeats a call of a precompile. If that fails, and so burns gas for nothing, the loop fails.</summary>
     internal static GasLoop Calling(string name, int address, byte[] input) => Of(
         name, input, [Push0, Push0, CallDataSize, Push0, .. Push(address), Gas, StaticCall, IsZero, Push0, JumpI], 1);
+
+    /// <summary>The same loop for another amount of gas, below 2^24.</summary>
+    internal GasLoop Spending(int gas)
+    {
+        byte[] code = [.. Code];
+        Span<Opcode> opcodes = MemoryMarshal.Cast<byte, Opcode>(code.AsSpan());
+        Push(gas).CopyTo(opcodes[opcodes.IndexOf(Push(Budget))..]);
+        return this with { Code = code };
+    }
 
     internal static Opcode[] Push(int value) =>
         [Push3, (Opcode)(byte)(value >> 16), (Opcode)(byte)(value >> 8), (Opcode)(byte)value];

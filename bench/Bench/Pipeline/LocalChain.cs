@@ -9,15 +9,17 @@ internal sealed class LocalChain : IAsyncDisposable
     private readonly string _address = Loopback.FreeAddress();
     private readonly RunningProgram _node;
 
-    private LocalChain(string program, int committee) => _node =
-        new Launch("dotnet", [program, "--data", _folder, "--listen", _address, "--committee", $"{committee}"]).Start();
+    private LocalChain(string program, int committee, string[] options) => _node = new Launch(
+        "dotnet", [program, "--data", _folder, "--listen", _address, "--committee", $"{committee}", .. options])
+        .Start();
 
     public Uri RpcUrl => new($"{_address}/rpc");
 
     /// <summary>Starts it, and waits until it accepts transactions.</summary>
-    public static async Task<LocalChain> StartAsync(string program, int committee, CancellationToken cancellation)
+    public static async Task<LocalChain> StartAsync(
+        string program, int committee, CancellationToken cancellation, params string[] options)
     {
-        LocalChain chain = new(program, committee);
+        LocalChain chain = new(program, committee, options);
         try
         {
             await chain._node.SaidAsync("gateway:", cancellation);
