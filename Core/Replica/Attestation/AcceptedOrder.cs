@@ -106,8 +106,9 @@ internal sealed class AcceptedOrder(
             : [];
         int from = 0;
         IEnumerable<Judged> blocks = ofSlot
-            .Select(one => new Judged(slot, one.Proposal!.Header.Index, one.Hash, one.Header, one.Transactions))
-            .Concat(open is null ? [] : [new Judged(slot, open.Chunk, open.Hash, open.Header, [.. open.Transactions])]);
+            .Select(one => new Judged(
+                slot, one.Proposal!.Header.Index, one.Hash, one.Header, one.Transactions, one.Used))
+            .Concat(open is null ? [] : [new(slot, open.Chunk, open.Hash, open.Header, open.Transactions, open.Used)]);
         foreach (Judged block in blocks)
         {
             ImmutableArray<Hash256> included = [.. HashesOf(block.Transactions)];
@@ -173,7 +174,7 @@ internal sealed class AcceptedOrder(
         };
         bool isOpen = tree.Find(block.Hash) is null;
         Task<OrderVerdict> verdict = work.RunAsync(() => Task.FromResult(Check()));
-        bool isAbusive = tree.Find(block.Hash)?.Used.SlowGas > SlowGasWeights.BeyondHonest(block.Header.GasLimit);
+        bool isAbusive = block.Used.SlowGas > SlowGasWeights.BeyondHonest(block.Header.GasLimit);
         return (_repeated[block.Hash] = new(verdict, isAbusive ? AwaitInTimeAsync(verdict) : verdict)).InTime;
 
         OrderVerdict Check()
@@ -219,5 +220,6 @@ internal sealed class AcceptedOrder(
     private sealed record Repetition(Task<OrderVerdict> Verdict, Task<OrderVerdict> InTime);
 
     private sealed record Judged(
-        ulong Slot, uint Index, Hash256 Hash, BlockHeader Header, ImmutableArray<Transaction> Transactions);
+        ulong Slot, uint Index, Hash256 Hash, BlockHeader Header, ImmutableArray<Transaction> Transactions,
+        ChunkLimits Used);
 }
