@@ -194,6 +194,9 @@ test('an account delegates to a contract (EIP-7702), and executes it', async () 
 });
 
 test('filters tell each block, log and pending transaction once', async () => {
+  // A new filter also gets the logs that earlier tests have left in the open block.
+  const { blockNumber } = await receiptOf(await wallet(alice).sendTransaction({ to: carol.address, value: 1n }));
+  await until(async () => await client.getBlockNumber() >= blockNumber, 'the open block is sealed');
   const [blocks, pending, events] = [await client.createBlockFilter(), await client.createPendingTransactionFilter(), await client.createEventFilter()];
   const address = await deploy({ abi: [], bytecode: '0x602a60006000a16000600055' });
   const seen = { blocks: [], pending: [], logs: [] };
