@@ -44,30 +44,28 @@ internal static class NodeCache
         }
     }
 
+    /// <summary>Empties every branch from a depth on, also those that the root no longer reaches then.</summary>
+    /// <remarks>Newer blocks share them, and would keep the whole storage of a contract that each changes.</remarks>
     private static void Cut(TrieNode? node, int depth, int keep)
     {
         if (node is AccountLeaf { Contract: { } contract })
         {
+            Cut(contract.Storage, depth + 1, keep);
             if (depth + 1 >= keep)
             {
                 contract.Storage = null;
             }
-            else
-            {
-                Cut(contract.Storage, depth + 1, keep);
-            }
         }
         else if (node is TrieBranch branch)
         {
-            if (depth + 1 >= keep)
-            {
-                branch.ForgetNodes();
-                return;
-            }
-
             foreach (TrieNode? child in branch.Nodes)
             {
                 Cut(child, depth + 1, keep);
+            }
+
+            if (depth + 1 >= keep)
+            {
+                branch.ForgetNodes();
             }
         }
     }
