@@ -9,11 +9,16 @@ namespace Cloud.Gateway.Status;
 /// <param name="options">How many.</param>
 internal sealed class TransactionStore(StatusOptions options)
 {
+    // A transaction can have 128 KiB and never pay, so their number alone does not bound the memory.
+    private const long MaxBytes = 128 << 20;
+
     private readonly Dictionary<Hash256, StatusHistory> _histories = [];
     private readonly Queue<Hash256> _historyOrder = [];
     private readonly Dictionary<Address, Queue<Hash256>> _bySender = [];
     private readonly Dictionary<Hash256, (Address Sender, Transaction Transaction)> _accepted = [];
     private readonly Queue<ChunkRecord> _placed = [];
+    private long _bytes;
+    private bool _hasForgotten;
 
     /// <summary>The steps of a transaction; none where it is not remembered.</summary>
     public StatusHistory HistoryOf(in Hash256 transaction) => _histories.GetValueOrDefault(transaction);
@@ -32,12 +37,14 @@ internal sealed class TransactionStore(StatusOptions options)
         if (_histories.Count > known)
         {
             _historyOrder.Enqueue(transaction);
-            while (_historyOrder.Count > options.MaxTransactions)
+            while (_historyOrder.Count > options.MaxTransactions || _bytes > MaxBytes)
             {
                 Hash256 oldest = _historyOrder.Dequeue();
                 _histories.Remove(oldest);
+                _hasForgotten = true;
                 if (_accepted.Remove(oldest, out (Address Sender, Transaction Transaction) sent) && _bySender.TryGetValue(sent.Sender, out Queue<Hash256>? theirs))
                 {
+                    _bytes -= sent.Transaction.Raw.Length;
                     theirs.Dequeue();
                     if (theirs.Count == 0)
                     {
@@ -52,8 +59,8 @@ internal sealed class TransactionStore(StatusOptions options)
     public void Place(ChunkRecord chunk, ImmutableArray<Hash256> transactions)
     {
         // After a restart chunks are known before their steps.
-        bool isFull = _histories.Count >= options.MaxTransactions;
-        while (_placed.TryPeek(out ChunkRecord? oldest) && (oldest.Slot + (ulong)options.MaxSlots < chunk.Slot || (isFull && !oldest.Remembered.Any(_histories.ContainsKey))))
+        while (_placed.TryPeek(out ChunkRecord? oldest) && (oldest.Slot + (ulong)options.MaxSlots < chunk.Slot
+            || (_hasForgotten && !oldest.Remembered.Any(_histories.ContainsKey))))
         {
             _placed.Dequeue().Remembered = [];
         }
@@ -74,6 +81,7 @@ internal sealed class TransactionStore(StatusOptions options)
             }
 
             theirs.Enqueue(hash);
+            _bytes += transaction.Raw.Length;
             Remember(hash, HistoryOf(hash));
         }
     }

@@ -8,6 +8,9 @@ public sealed class ReplicaEvents
 
     private const int FirstLength = 256;
 
+    // Of transactions, which need not ever pay. A replay of the fullest mempool takes half of it by default.
+    private const long MaxBytes = 128 << 20;
+
     private readonly Lock _gate = new();
     private readonly int _capacity;
     private readonly List<EventSubscription> _subscriptions = [];
@@ -16,7 +19,9 @@ public sealed class ReplicaEvents
 
     // Grows up to the capacity, and goes around only then: until it is full, an event's place is its number.
     private ReplicaEvent[] _ring;
+    private long _first;
     private long _count;
+    private long _bytes;
     private long _floor;
     private long _newest;
     private bool _isClosed;
@@ -104,14 +109,15 @@ public sealed class ReplicaEvents
                     Array.Resize(ref _ring, (int)Math.Min(_capacity, 2L * _ring.Length));
                 }
 
-                ref ReplicaEvent place = ref _ring[_count % _ring.Length];
-                if (_count >= _ring.Length)
+                while (_count - _first == _ring.Length || _bytes > MaxBytes)
                 {
-                    _floor = place.Sequence;
+                    ref ReplicaEvent oldest = ref _ring[_first++ % _ring.Length];
+                    (_floor, _bytes) = (oldest.Sequence, _bytes - BytesOf(oldest));
+                    oldest = null!;
                 }
 
-                place = replicaEvent;
-                _count++;
+                _ring[_count++ % _ring.Length] = replicaEvent;
+                _bytes += BytesOf(replicaEvent);
                 _newest = replicaEvent.Sequence;
                 for (int i = _subscriptions.Count - 1; i >= 0; i--)
                 {
@@ -156,9 +162,12 @@ public sealed class ReplicaEvents
         }
     }
 
+    private static int BytesOf(ReplicaEvent kept) =>
+        kept is ReplicaEvent.TransactionAccepted accepted ? accepted.Transaction.Raw.Length : 0;
+
     private long FirstAfter(long sequence)
     {
-        long low = Math.Max(0, _count - _ring.Length);
+        long low = _first;
         long high = _count;
         while (low < high)
         {

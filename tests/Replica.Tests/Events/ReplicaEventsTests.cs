@@ -1,5 +1,6 @@
 using Cloud.Replica.Chain;
 using Cloud.Replica.Events;
+using Cloud.Replica.Tests.Node;
 
 namespace Cloud.Replica.Tests.Events;
 
@@ -37,6 +38,21 @@ public sealed class ReplicaEventsTests
         {
             Assert.Equal(new Subscribing.TooOld(oldest), events.Subscribe(oldest - 1));
         }
+    }
+
+    [Fact]
+    public void Large_transactions_push_out_old_events_before_the_ring_is_full()
+    {
+        NodeRollup rollup = new();
+        ReplicaEvent.TransactionAccepted large =
+            new(rollup.Send(rollup.Accounts[0], 0, data: new byte[128 << 10]), rollup.Accounts[0], IsOwn: true);
+        ReplicaEvents events = new(capacity: 65_536, maxSubscriptions: 4, isInline: true);
+        events.Publish([.. Enumerable.Range(1, 5_000).Select(i => large with { Sequence = i })]);
+
+        Assert.Equal(new Subscribing.TooOld(5_000 - 1_024), events.Subscribe(0));
+        using EventSubscription rest = Assert.IsType<Subscribing.Subscribed>(events.Subscribe(3_976)).Subscription;
+        Assert.True(rest.Reader.TryRead(out ReplicaEvent? oldest));
+        Assert.Equal(3_977, oldest.Sequence);
     }
 
     [Fact]
