@@ -41,7 +41,9 @@ internal static class NodeAlarms
         "Check the prover and its balance. The contract drops checkpoints that are not proven within the window.");
 
     public static AlarmKind ProverFailing { get; } = new(
-        "prover-failing", AlarmSeverity.Degraded, "Check the prover's key, its balance and the data folder.");
+        "prover-failing",
+        AlarmSeverity.Degraded,
+        "Check the prover's key, its balance, the data folder, and that L1's endpoint has new finalized blocks.");
 
     public static AlarmKind ProverNotRegistered { get; } = new(
         "prover-not-registered",

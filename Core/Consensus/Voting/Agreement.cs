@@ -150,7 +150,7 @@ internal sealed partial class Agreement(
         {
             _refusedUntil[proposal.Hash] = DateTimeOffset.MaxValue;
             string fault = await replica.Node.FindFaultAsync(proposal, now.OverdueBefore)
-                ?? "its chunks do not follow the order of the certified batches";
+                ?? "its chunks are not known to follow the order of the certified batches";
             LogNoVote(scope.Logger, proposal.View.Index, proposal.View.Slot, fault);
         }
     }

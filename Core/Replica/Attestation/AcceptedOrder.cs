@@ -150,12 +150,17 @@ internal sealed class AcceptedOrder(
 
     private Task<OrderVerdict> Repeat(Judged block, FixedOrder order, int from, ImmutableArray<Hash256> included)
     {
-        if (_repeated.TryGetValue(block.Hash, out Repetition? known) && !known.Verdict.IsFaulted)
+        if (_repeated.TryGetValue(block.Hash, out Repetition? known) && !known.InTime.IsFaulted)
         {
-            return known.Verdict.IsCompleted ? known.Verdict : known.InTime;
+            // A late exception is given out too, before the check runs again.
+            return (_repeated[block.Hash] = known.Verdict.IsCompleted ? known with { InTime = known.Verdict } : known)
+                .InTime;
         }
 
-        if (pending.FindParent(block.Header.ParentHash) is not { } parent)
+        // Nobody waits to the end for such a check, so each later flashblock would begin another beside it.
+        bool isOpen = tree.Find(block.Hash) is null;
+        bool isAbusive = block.Used.SlowGas > SlowGasWeights.BeyondHonest(block.Header.GasLimit);
+        if ((isOpen && isAbusive) || pending.FindParent(block.Header.ParentHash) is not { } parent)
         {
             return Task.FromResult<OrderVerdict>(new OrderVerdict.Unknown());
         }
@@ -172,9 +177,7 @@ internal sealed class AcceptedOrder(
         {
             Deposits = L1Inbox.Leading(block.Transactions),
         };
-        bool isOpen = tree.Find(block.Hash) is null;
         Task<OrderVerdict> verdict = work.RunAsync(() => Task.FromResult(Check()));
-        bool isAbusive = block.Used.SlowGas > SlowGasWeights.BeyondHonest(block.Header.GasLimit);
         return (_repeated[block.Hash] = new(verdict, isAbusive ? AwaitInTimeAsync(verdict) : verdict)).InTime;
 
         OrderVerdict Check()

@@ -169,6 +169,7 @@ internal sealed class ChainEngine
         }
 
         _fetches.Tick(now);
+        _settled.Tick(now);
     }
 
     internal FeedOutcome HandleFlashblock(Validated<Flashblock> flashblock, DateTimeOffset now) =>
@@ -450,6 +451,7 @@ internal sealed class ChainEngine
         PendingSession[] before = _pending.ToArray();
         Follow(_flashblocks.HeadMoved(head.Number, head.Hash, now), now);
         _pending.Seal(before, head.Number);
+        _chunks.AbortPassed(now);
         _view.IsDegraded = _flashblocks.IsDegraded;
         _view.Change();
         if (_pending.FindOn(head.Hash) is { } next)
@@ -598,9 +600,10 @@ internal sealed class ChainEngine
                 break;
             case ChunkStep.Execute execute:
                 Interlocked.Increment(ref _wholeExecutions);
+                CancellationToken aborted = (work.Abort = new()).Token;
                 Run(
                     work.Header.Slot,
-                    () => _verifier.Verify(execute.Request, CancellationToken.None),
+                    () => _verifier.Verify(execute.Request, aborted),
                     (result, at) => Proceed(work, _chunks.Executed(work, execute.Parent, result, at), at));
                 break;
             case ChunkStep.Accept { Block: var block }:

@@ -101,6 +101,20 @@ internal sealed class ChunkExecutions(
         };
     }
 
+    /// <summary>Ends executions that the head has passed, since slow gas would take later slots' CPU.</summary>
+    /// <remarks>A slot keeps its time, or a faulty successor could end it by beginning early.</remarks>
+    internal void AbortPassed(DateTimeOffset now)
+    {
+        foreach (ChunkWork work in _works.Values)
+        {
+            ulong slot = work.Header.Slot;
+            if (!work.IsAgreed && tree.Head.Slot > slot && now > timetable.BetweenOperators.SyncedDeadline(slot))
+            {
+                work.Abort?.Cancel();
+            }
+        }
+    }
+
     internal DateTimeOffset? NextDeadline()
     {
         DateTimeOffset? next = null;
@@ -240,6 +254,7 @@ internal sealed class ChunkExecutions(
     {
         switch (result)
         {
+            case OperationCanceledException when !work.IsAgreed:
             case VerificationResult.Valid when IsOvertaken(work, now):
                 return Overtaken;
             case VerificationResult.Valid { Chunk: var chunk }:
@@ -260,6 +275,7 @@ internal sealed class ChunkExecutions(
                 return new ChunkStep.Reject(ChunkVerdict.LimitExceeded, $"{exceeded.Kind}: {exceeded.Used}, limit {exceeded.Limit}", exceeded.Fault);
             case VerificationResult.ParentUnknown:
                 return new ChunkStep.Reject(ChunkVerdict.ParentNotFound, "the parent's fork was discarded");
+            case OperationCanceledException:
             case VerificationResult.TransactionsMissing:
                 work.State = ChunkWorkState.Bodies;
                 return Advance(work, now);

@@ -30,6 +30,9 @@ internal sealed class ChunkWork(ChunkProposal proposal, Hash256 blockHash)
 
     internal DateTimeOffset NextPull { get; set; }
 
+    /// <summary>Ends its execution between two transactions. It has no timer, so there is nothing to release.</summary>
+    internal CancellationTokenSource? Abort { get; set; }
+
     /// <summary>Its place among the works.</summary>
     internal Hash256 Key { get; init; }
 

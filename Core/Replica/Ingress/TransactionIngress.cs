@@ -27,6 +27,7 @@ internal sealed class TransactionIngress(
     TransactionTerms book,
     CurrentView view,
     ConditionChecks checks,
+    Func<bool> isDiskOverdue,
     RunAheadGuard? runAhead)
 {
     /// <summary>Reads ahead for what the mempool takes; null for nobody.</summary>
@@ -64,9 +65,9 @@ internal sealed class TransactionIngress(
         }
         else if (TryScreen(raw.Span, out Transaction? transaction, out PoolRefusal? refusal))
         {
-            if (runAhead?.Reject() is { } stop)
+            if (FindStop() is { } stop)
             {
-                return new SubmitOutcome.WaitsForL1(stop);
+                return stop;
             }
 
             intake.Take(transaction, submission);
@@ -96,9 +97,9 @@ internal sealed class TransactionIngress(
             transactions.Add(transaction);
         }
 
-        if (runAhead?.Reject() is { } stop)
+        if (FindStop() is { } stop)
         {
-            return new SubmitOutcome.WaitsForL1(stop);
+            return stop;
         }
 
         if (checks.FindRefusal(transactions, conditions) is { } failed)
@@ -322,4 +323,9 @@ internal sealed class TransactionIngress(
             return true;
         }
     }
+
+    /// <summary>Why the node takes no transaction of a client at present; null if it does.</summary>
+    private SubmitOutcome? FindStop() => runAhead?.Reject() is { } stop ? new SubmitOutcome.WaitsForL1(stop)
+        : isDiskOverdue() ? new SubmitOutcome.Overloaded("the disk's write rate")
+        : null;
 }

@@ -154,7 +154,7 @@ public sealed partial class ReplicaNode
         _storeLane = new WorkLane(_work, _turns);
         SettledBlocks settled = new(
             _tree, storage, _journal, compaction, _turns, _storeLane, _lane, _view, _verdicts, _checkpoints, _attested,
-            _proofs, _histories);
+            _proofs, _histories, services.Alarms);
 
         // Import.
         _pulls = new FeedPulls(_work, time, options.PullTimeout, _turns);
@@ -178,7 +178,8 @@ public sealed partial class ReplicaNode
         ConditionChecks conditions =
             new(Pool, _view, Rules, consensus, _reviewLane, _evmFaults, options.MaxTransactionGas, time);
         _ingress = new TransactionIngress(
-            Pool, intake, _turns, _journal, statuses, _histories, terms, _view, conditions, RunAhead)
+            Pool, intake, _turns, _journal, statuses, _histories, terms, _view, conditions, () => settled.IsOverdue,
+            RunAhead)
         {
             Prefetcher = _prefetcher,
         };

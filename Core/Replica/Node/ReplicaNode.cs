@@ -366,7 +366,8 @@ public sealed partial class ReplicaNode : IBuildingReplica, IVotingReplica, IImp
         (ParentChoice choice, ImmutableArray<ChainChunk> adopted) =
             await _turns.AskAsync(now => (_production.ChooseParent(slot, now), _tree.Tips.Uncertified));
         return choice is ParentChoice.Chosen && await FindOutOfOrderAsync([.. adopted.TakeLast(1)]) is { } chunk
-            ? new ParentChoice.NotSynced($"chunk {chunk.Index} of slot {chunk.Slot} or one below is out of order")
+            ? new ParentChoice.NotSynced(
+                $"chunk {chunk.Index} of slot {chunk.Slot} or one below is not known to be in order")
             : choice;
     }
 

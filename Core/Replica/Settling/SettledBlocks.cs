@@ -7,6 +7,7 @@ using Cloud.Replica.Journaling;
 using Cloud.Replica.Node;
 using Cloud.Replica.Turns;
 using Cloud.Replica.Views;
+using Cloud.Settlement.Alarms;
 
 namespace Cloud.Replica.Settling;
 
@@ -24,16 +25,29 @@ internal sealed class SettledBlocks(
     CheckpointBook checkpoints,
     AttestedFlashblocks attested,
     ProofBook proofs,
-    TransactionHistories histories)
+    TransactionHistories histories,
+    AlarmRegistry? alarms)
 {
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
+
+    private static readonly AlarmKind DiskBehind = new(
+        "disk-behind",
+        AlarmSeverity.Degraded,
+        "The node accepts transactions again when the write ends. If this recurs, use a faster disk or more memory.");
+
     // A queue that does not shrink would fill the memory of a node that catches up. Imports then wait for the disk.
     private bool _isDiskBehind;
+    private DateTimeOffset? _writesSince;
+    private volatile bool _isOverdue;
 
     /// <summary>Raised in a turn with the transactions of each parked block, once the storage has them.</summary>
     internal event Action<ImmutableArray<Hash256>>? Released;
 
     /// <summary>Reports on the transactions of parked blocks from then on.</summary>
     internal ParkedStatuses ParkedStatuses => field ??= new(tree, storage, journal);
+
+    /// <summary>Whether a write takes so long that more transactions would only fill the memory. Thread-safe.</summary>
+    internal bool IsOverdue => _isOverdue;
 
     /// <summary>Queues settled chunks for the storage, which has the parked ones already.</summary>
     internal void Settle(ImmutableArray<ChainChunk> chunks, DateTimeOffset now)
@@ -67,6 +81,7 @@ internal sealed class SettledBlocks(
             importLane.Pause();
         }
 
+        _writesSince = turns.Now;
         storeLane.Enqueue(
             () =>
             {
@@ -81,8 +96,20 @@ internal sealed class SettledBlocks(
                 }
 
                 importLane.Resume();
+                (_writesSince, _isOverdue) = (null, false);
+                alarms?.Clear(DiskBehind);
                 Stored(blocks, now);
             });
+    }
+
+    /// <summary>Raises an alarm if a write is overdue.</summary>
+    internal void Tick(DateTimeOffset now)
+    {
+        if (now - _writesSince >= Patience)
+        {
+            _isOverdue = true;
+            alarms?.Raise(DiskBehind, "A write of settled blocks has not ended in a minute.");
+        }
     }
 
     private void Stored(ExecutedBlock[] blocks, DateTimeOffset now)

@@ -1,9 +1,11 @@
 using Cloud.Protocol.Attesting;
+using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Deposits;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Transactions;
 using Cloud.Protocol.Voting;
 using Cloud.Replica.Chain;
 using Cloud.Replica.Feed;
@@ -133,6 +135,35 @@ public sealed class FaultyProposerTests
             work.Release();
             await Task.Delay(TimeSpan.FromSeconds(1), _time);
             Assert.Equal(honest.Node.View.Latest.Hash, member.Node.View.Latest.Hash);
+        });
+
+    [Fact]
+    public void A_block_of_slow_gas_is_not_executed_to_its_end_once_a_later_slot_stands_in_its_place() =>
+        VirtualRun.Run(_time, async () =>
+        {
+            HeldWork work = new();
+            TestNode faulty = await TestNode.OpenAsync(_rollup, _time);
+            TestNode honest = await TestNode.OpenAsync(_rollup, _time);
+            TestNode member = await TestNode.OpenAsync(_rollup, _time, work: work);
+
+            // A million rounds of BLAKE2F. Only their whole execution would show that the header is false.
+            byte[] rounds = [0, 0x10, .. new byte[211]];
+            Address blake = Address.Parse("0x0000000000000000000000000000000000000009");
+            Transaction call = _rollup.Send(_rollup.Accounts[0], 0, blake, gas: 1_100_000, data: rounds);
+            await faulty.SubmitAsync(call);
+            ChunkHeader its = (await faulty.BuildAsync(1, 0, isLast: true)).Header;
+            BlockHeader block = its.Block with { StateRoot = default };
+            ChunkHeader slow = new(1, its.Producer, 0, true, its.InHash, block, [Assert.Single(its.Transactions)]);
+            work.HoldSecond();
+            await member.Node.ChunkArrivedAsync(NodeRollup.Valid(_rollup.Propose(slow, [call.Raw])));
+            Assert.True(work.IsHolding);
+
+            await member.Node.ChunkArrivedAsync(NodeRollup.Valid(await BuildAndShowAsync(honest, member, slot: 3)));
+            await Task.Delay(TimeSpan.FromSeconds(1), _time);
+            work.Release();
+
+            ChunkCheck check = await member.Node.WaitForVerdictAsync(slow.Hash);
+            Assert.Equal((ChunkVerdict.TimedOut, "a later slot has begun in its place"), (check.Verdict, check.Detail));
         });
 
     [Fact]

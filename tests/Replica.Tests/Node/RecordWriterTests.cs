@@ -33,6 +33,26 @@ public sealed class RecordWriterTests
         });
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_voided_checkpoint_is_read_back_with_whether_it_was_adopted(bool isAdopted)
+    {
+        ManualTime time = new(_rollup.Timetable.Consensus.FrameStart(1));
+        VirtualRun.Run(time, async () =>
+        {
+            TestNode node = await TestNode.OpenAsync(_rollup, time);
+            await node.BuildAsync(1, 0, isLast: true);
+            NodeRecord.Voided voided = new(At, node.Checkpoint(1)) { IsAdopted = isAdopted };
+            MemoryJournal journal = new();
+            RecordWriter writer = new(journal);
+            _ = writer.Write(new NodeRecord.Rebase(At, Start, 0, []));
+            writer.Add(voided);
+            await writer.FlushAsync();
+            Assert.Equal(voided, new StoredRecords(journal, "").Records.Last().Record);
+        });
+    }
+
     [Fact]
     public async Task A_new_base_writes_only_the_stragglers_again_and_lets_go_of_what_lies_around_them()
     {

@@ -14,6 +14,7 @@ using Cloud.Replica.Feed;
 using Cloud.Replica.Node;
 using Cloud.Replica.Statuses;
 using Cloud.Replica.Views;
+using Cloud.Settlement.Alarms;
 using Cloud.Settlement.L1Events;
 using Cloud.Storage;
 using Cloud.Storage.Journals;
@@ -212,7 +213,8 @@ public sealed class ReplicaNodeTests
         HeldWork work = new();
         TestNode other = await TestNode.OpenAsync(_rollup, _time);
         ReplicaOptions options = other.Node.Options with { Chain = new ChainOptions { SettleDepth = 1 } };
-        TestNode node = await TestNode.OpenAsync(_rollup, _time, options: options, work: work);
+        AlarmRegistry alarms = new(_time);
+        TestNode node = await TestNode.OpenAsync(_rollup, _time, options: options, work: work, alarms: alarms);
         await ImportAsync(1);
         await ImportAsync(2);
         RollupChange.CheckpointLanded first = new(1, other.Checkpoint(1), AttestationVerdict.Valid);
@@ -227,8 +229,16 @@ public sealed class ReplicaNodeTests
         work.Release();
         await ImportAsync(3);
         Assert.Equal((2UL, 1UL), (node.Node.View.Latest.Number, node.Storage.Head!.Number));
+        Assert.Empty(alarms.Active);
+        await Task.Delay(TimeSpan.FromSeconds(70), _time);
+        Assert.Equal("disk-behind", Assert.Single(alarms.Active).Kind.Name);
+        Transaction transfer = _rollup.Send(_rollup.Accounts[0], 0);
+        Assert.IsType<SubmitOutcome.Overloaded>(await node.Node.SubmitAsync(transfer.Raw.Memory));
+
         work.Release();
         Assert.Equal((3UL, 2UL), (node.Node.View.Latest.Number, node.Storage.Head!.Number));
+        Assert.Empty(alarms.Active);
+        Assert.IsType<SubmitOutcome.Accepted>(await node.Node.SubmitAsync(transfer.Raw.Memory));
 
         async Task ImportAsync(ulong slot) =>
             await node.Node.ChunkArrivedAsync(NodeRollup.Valid(await other.BuildAsync(slot, 0, isLast: true)));
