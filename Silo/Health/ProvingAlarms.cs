@@ -48,7 +48,8 @@ internal sealed class ProvingAlarms(AlarmRegistry alarms)
             SenderOutcome.NotSent unsent => unsent.Message,
             SenderOutcome.NotMined slow => $"Transaction {slow.Hash} was not mined in time.",
             SenderOutcome.Reverted reverted => $"Transaction {reverted.Receipt.TransactionHash} reverted.",
-            _ => null,
+            _ => step.Events.OfType<FollowerEvent.Waiting>()
+                .FirstOrDefault(static waiting => waiting.Cause == HaltCause.LocalFault)?.Message,
         };
         string? cause = fault is null ? failed?.ToString()
             : step.Statement is { } due ? Invariant($"The proof up to checkpoint {due.To} does not reach L1: {fault}")

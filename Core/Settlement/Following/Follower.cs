@@ -219,7 +219,7 @@ public sealed class Follower
                 ? await SkipAsync(posted, parent, state, cancellationToken).ConfigureAwait(false)
 
                 // Before its blobs are read: unknown rules may have another format, which is no fault of theirs.
-                : await _rules.FindObstacleAsync(posted.Record.Slot, cancellationToken).ConfigureAwait(false) is { } why
+                : await FindObstacleAsync(posted, cancellationToken).ConfigureAwait(false) is { } why
                 ? new FollowerEvent.Waiting(why) { Cause = HaltCause.LocalFault }
                 : await _reader.ReadAsync(posted, parent, state, cancellationToken).ConfigureAwait(false) switch
                 {
@@ -308,6 +308,16 @@ public sealed class Follower
 
     private static FollowerEvent.Diverged LocalFault(PostedCheckpoint posted, ChunkData chunk, string reason) =>
         new(posted.Number, (int)chunk.Header.Index, reason) { Cause = HaltCause.LocalFault };
+
+    /// <summary>Whether a checkpoint may wait for finality. No veto or objection may come to depend on that.</summary>
+    /// <remarks>Without bookmarks it may have a backlog, and would then never read up to the final block.</remarks>
+    private bool MayWait(PostedCheckpoint posted) =>
+        _bookmarks is not null && Halt is null or { Cause: HaltCause.LocalFault }
+        && posted.Number > (View?.State ?? _queue[^1].State).Proven.Number;
+
+    private async Task<string?> FindObstacleAsync(PostedCheckpoint posted, CancellationToken cancellationToken) =>
+        (MayWait(posted) ? _options.Unfinal.FindObstacle(_chain, _final?.Number ?? 0, Progress.L1Block) : null)
+        ?? await _rules.FindObstacleAsync(posted.Record.Slot, cancellationToken).ConfigureAwait(false);
 
     /// <summary>Judges a checkpoint that stands on one which is not followed.</summary>
     /// <remarks>

@@ -30,4 +30,7 @@ public sealed record FollowerOptions
 
     /// <summary>How many blocks stay in memory until their proof is final: a prune can remove them.</summary>
     public ulong MaxUnprovenBlocks { get; init; }
+
+    /// <summary>When it stops following an L1 that finalizes nothing.</summary>
+    internal UnfinalLimit Unfinal { get; init; } = UnfinalLimit.OfProcess;
 }

@@ -186,6 +186,29 @@ public sealed class ProverTests(Anvil anvil) : IClassFixture<Anvil>
         }
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_prover_whose_memory_is_full_waits_for_overdue_finality_or_for_a_proof_to_check(bool isProven)
+    {
+        using ProvingScene scene = await StartAsync(anvil);
+        scene.Unfinal = new(L1Blocks: 20, Gas: 21_000);
+        Prover prover = scene.Open(0, maxUnprovenBlocks: 0);
+        await scene.PostAsync(scene.Build(0));
+        await scene.PostAsync(scene.Build(1));
+        await StepAsync(prover);
+        await anvil.AskAsync("anvil_mine", 20);
+        await scene.PostAsync(scene.Build(2));
+
+        Assert.Empty(Mined(await StepAsync(prover)));
+        Assert.Equal((2UL, HaltCause.LocalFault), (prover.Follower.Tip.Posted.Number, prover.Follower.Halt?.Cause));
+        Assert.Contains("no final block", prover.Follower.Halt!.Reason, StringComparison.Ordinal);
+
+        await (isProven ? scene.ProveBlindlyAsync() : anvil.AskAsync("anvil_mine", 70));
+        await StepAsync(prover);
+        Assert.Equal(3UL, prover.Follower.Tip.Posted.Number);
+    }
+
     [Fact]
     public async Task A_prover_whose_disk_has_pruned_checkpoints_endorses_nothing_and_vetoes_at_the_last_moment()
     {

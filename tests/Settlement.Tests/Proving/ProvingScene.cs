@@ -72,6 +72,8 @@ internal sealed class ProvingScene : IDisposable
 
     public bool WithholdsBlobs { get; set; }
 
+    public UnfinalLimit Unfinal { get; set; } = UnfinalLimit.OfProcess;
+
     /// <summary>Of the newest checkpoint that <see cref="PostAsync"/> has posted.</summary>
     public BlobSidecar? LastBlobs { get; private set; }
 
@@ -241,6 +243,7 @@ internal sealed class ProvingScene : IDisposable
                 Genesis = _block0,
                 Transactions = new TransactionRules { ChainId = TestRollup.L2ChainId, AllowDeposits = true },
                 MaxUnprovenBlocks = maxUnprovenBlocks,
+                Unfinal = Unfinal,
             },
             TimeProvider.System);
         L1Sender sender = new(
