@@ -18,6 +18,9 @@ internal sealed class Users
     /// <summary>Random bytes do not compress, so two such transactions in a slot need a second blob.</summary>
     private const int LargeBytes = 100_000;
 
+    /// <summary>Loops over point evaluations of no input. That fills a block's slow gas, and takes no CPU.</summary>
+    private static readonly byte[] SlowProgram = Convert.FromHexString("5b5f5f5f5f600a61c350fa56");
+
     private readonly Run _run;
     private readonly Site _site;
     private readonly Random _random;
@@ -121,6 +124,7 @@ internal sealed class Users
             6 when _demo is { } demo =>
                 [Call(demo.Router, demo.SwapData(some % 2 == 0, some, wallet.Account.Address), 250_000)],
             7 when _run.Has(Item.Bundles) => [Transfer(to, some), Transfer(to, some + 1)],
+            8 when _run.Has(Item.RandomPrograms) => [Call(null, SlowProgram, 4 * some)],
             _ => [Transfer(to, some)],
         };
     }
