@@ -75,9 +75,14 @@ internal sealed class RealisticSubject : ISubject
         L1History history = chain.ReadHistory();
         await using AnvilProcess anvil = await AgedL1.StartAsync(chain, history, token);
         await using L1Proxy l1 = await L1Proxy.StartAsync(history, anvil.Address, token);
-        await using NodeProcess node = Start(first);
+        await using NodeProcess node = Start(first, new("dotnet", [bench.Node]));
         await node.ReadyAsync(history.End, token);
-        await using NodeProcess follower = Start(copy, "--follow", node.Address);
+
+        // By default, the history of the Status API would take a quarter of the follower's memory when it runs cold.
+        Launch following = new("dotnet", [bench.Node, "--follow", node.Address]);
+        following.Variables["Gateway__Status__MaxTransactions"] = "5000";
+        following.Variables["Gateway__Status__MaxProofBytes"] = $"{16 << 20}";
+        await using NodeProcess follower = Start(copy, following);
         await ChainDrill.PreconfirmAsync(node, token);
         await follower.ReadyAsync(history.End, token);
 
@@ -97,7 +102,7 @@ internal sealed class RealisticSubject : ISubject
             bench.AddLowerIsBetter($"{name}: limit of the follower", "MiB", limits[1].Bytes >> 20);
             Trials trials = new(node, follower, load, limits);
             cold = await MeasureAsync(bench, name, trials, null, token);
-            slowdown = cold is null ? null : await MeasureFreeloadAsync(bench, trials, load, cold.Rate / 2, token);
+            slowdown = await MeasureFreeloadAsync(bench, trials, load, (cold?.Rate ?? RateSearch.First) / 2, token);
         }
 
         if (Runs(bench, "warm"))
@@ -123,8 +128,7 @@ internal sealed class RealisticSubject : ISubject
             (!(cold?.Rate < LeastColdShare * warm?.Rate), $"cold, {LeastColdShare:P0} of the warm rate"),
             (!(slowdown > MostSlowdown), $"beside unpaid transactions, at most {MostSlowdown} times the p99"));
 
-        NodeProcess Start(string data, params string[] role) =>
-            new(data, l1.Address, $"{data}-blobs", program: new Launch("dotnet", [bench.Node, .. role]));
+        NodeProcess Start(string data, Launch program) => new(data, l1.Address, $"{data}-blobs", program: program);
 
         MemoryLimit Limit(string name, NodeProcess process, string data, long stateBytes)
         {

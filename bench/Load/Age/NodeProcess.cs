@@ -36,7 +36,11 @@ internal sealed class NodeProcess : IAsyncDisposable
         {
             Arguments = [.. program.Arguments, "--data", data, "--l1", l1, "--blobs", blobs, "--listen", Address],
             Log = _log,
-            Variables = new() { ["PRECONF_L1_KEY"] = TestAccount.Of(0).PrivateKey, ["Silo__Snapshots"] = snapshots },
+            Variables = new(program.Variables)
+            {
+                ["PRECONF_L1_KEY"] = TestAccount.Of(0).PrivateKey,
+                ["Silo__Snapshots"] = snapshots,
+            },
         };
         _node = launch.Start();
     }
