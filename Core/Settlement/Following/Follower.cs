@@ -309,7 +309,7 @@ public sealed class Follower
     private static FollowerEvent.Diverged LocalFault(PostedCheckpoint posted, ChunkData chunk, string reason) =>
         new(posted.Number, (int)chunk.Header.Index, reason) { Cause = HaltCause.LocalFault };
 
-    /// <summary>Whether a checkpoint may wait for finality. No veto or objection may come to depend on that.</summary>
+    /// <summary>Whether a checkpoint may wait for finality. No veto waits, nor an objection under way.</summary>
     /// <remarks>Without bookmarks it may have a backlog, and would then never read up to the final block.</remarks>
     private bool MayWait(PostedCheckpoint posted) =>
         _bookmarks is not null && Halt is null or { Cause: HaltCause.LocalFault }
