@@ -5,7 +5,7 @@ namespace Cloud.Settlement.Following;
 /// <param name="Gas">What the checkpoints that are not final may have used then.</param>
 internal sealed record UnfinalLimit(ulong L1Blocks, ulong Gas)
 {
-    /// <summary>Ethereum takes up to 96 blocks. On a large state, a unit of gas keeps about 0.2 bytes.</summary>
+    /// <summary>Ethereum takes up to 96 blocks. A unit of gas is estimated to keep 0.2 bytes of state.</summary>
     public static UnfinalLimit OfProcess { get; } = new(256, (ulong)GC.GetGCMemoryInfo().TotalAvailableMemoryBytes);
 
     /// <summary>Says why no further checkpoint may be executed; null if one may.</summary>
