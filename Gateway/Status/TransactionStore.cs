@@ -37,19 +37,21 @@ internal sealed class TransactionStore(StatusOptions options)
         if (_histories.Count > known)
         {
             _historyOrder.Enqueue(transaction);
-            while (_historyOrder.Count > options.MaxTransactions || _bytes > MaxBytes)
+        }
+
+        while (_historyOrder.Count > options.MaxTransactions || _bytes > MaxBytes)
+        {
+            Hash256 oldest = _historyOrder.Dequeue();
+            _histories.Remove(oldest);
+            _hasForgotten = true;
+            if (_accepted.Remove(oldest, out (Address Sender, Transaction Transaction) sent)
+                && _bySender.TryGetValue(sent.Sender, out Queue<Hash256>? theirs))
             {
-                Hash256 oldest = _historyOrder.Dequeue();
-                _histories.Remove(oldest);
-                _hasForgotten = true;
-                if (_accepted.Remove(oldest, out (Address Sender, Transaction Transaction) sent) && _bySender.TryGetValue(sent.Sender, out Queue<Hash256>? theirs))
+                _bytes -= sent.Transaction.Raw.Length;
+                theirs.Dequeue();
+                if (theirs.Count == 0)
                 {
-                    _bytes -= sent.Transaction.Raw.Length;
-                    theirs.Dequeue();
-                    if (theirs.Count == 0)
-                    {
-                        _bySender.Remove(sent.Sender);
-                    }
+                    _bySender.Remove(sent.Sender);
                 }
             }
         }
