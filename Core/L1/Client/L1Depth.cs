@@ -8,4 +8,10 @@ internal static class L1Depth
     /// a reorganisation would make it repair.
     /// </summary>
     public const ulong Settled = 12;
+
+    /// <summary>More than Ethereum needs for finality, and than a watcher follows a reorganisation: 96.</summary>
+    public const ulong Firm = 128;
+
+    /// <summary>The newest block that is final, or so deep that nothing waits for its finality any longer.</summary>
+    public static ulong FirmBlock(ulong final, ulong head) => Math.Max(final, head - Math.Min(head, Firm));
 }

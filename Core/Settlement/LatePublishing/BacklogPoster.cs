@@ -24,7 +24,7 @@ public sealed class BacklogPoster(
     /// <summary>Blobs in flight above which nothing more is queued: more than an L1 block takes (EIP-7892).</summary>
     private const int BlobsInFlight = 24;
 
-    /// <summary>Transactions that the queue keeps until L1 is final. Two epochs of L1 take fewer than half.</summary>
+    /// <summary>Transactions that the queue keeps until they are firm. Two epochs of L1 take fewer than half.</summary>
     private const int MaxQueued = 2048;
 
     /// <summary>A member may learn of the newest lock after the poster, and single postings cost more.</summary>

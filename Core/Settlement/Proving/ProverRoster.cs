@@ -80,7 +80,7 @@ internal sealed class ProverRoster(IL1Client client, ulong l1ChainId, Address ro
                 .OrThrow();
         _approvals.RemoveAll(log => log.BlockNumber < oldest || log.BlockNumber >= from);
         _approvals.AddRange(logs.Where(static log => log.Topics is [var topic, _, _] && topic == Approved));
-        _readBefore = view.FinalizedNumber;
+        _readBefore = view.FirmNumber;
     }
 
     /// <summary>The statements that <see cref="ProofRange"/> can lead to, shortest first.</summary>

@@ -374,7 +374,8 @@ public sealed partial class Publisher : IDisposable
             }
 
             LaneView laneView = new(
-                view.Head, view.FinalizedNumber, next, owner._keys[manager.Address].Balance, _market, [], [.. _posted], waiting)
+                view.Head, view.FirmNumber, next, owner._keys[manager.Address].Balance, _market, [], [.. _posted],
+                waiting)
             {
                 PendingNonce = await ReadPendingNonceAsync(before, next).ConfigureAwait(false),
                 OwnsKey = true,

@@ -13,6 +13,9 @@ public sealed record WatcherView(RollupState State, ImmutableArray<L1Block> Bloc
     /// <summary>The newest block.</summary>
     public L1Block Head => Blocks[^1];
 
+    /// <inheritdoc cref="L1Depth.FirmBlock"/>
+    internal ulong FirmNumber => L1Depth.FirmBlock(FinalizedNumber, Head.Number);
+
     private ImmutableArray<WatchedBlock> Watched { get; init; } = [];
 
     /// <summary>The hash of a block on the chain.</summary>

@@ -1,5 +1,6 @@
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
+using Cloud.Settlement.L1;
 using Cloud.Settlement.Publishing;
 using Cloud.Settlement.Tests.Support;
 
@@ -32,6 +33,25 @@ public sealed class PublisherTests(ITestOutputHelper output)
         Assert.Contains(world.Publisher.Keys, key => key.Publisher == record.Publisher);
         Assert.Empty((await world.LedgerAsync()).Queue);
         Assert.All(world.Publisher.Keys, key => Assert.True(key.Runway > 50));
+    }
+
+    [Fact]
+    public async Task Without_finality_a_deep_publication_frees_its_place_in_the_queue()
+    {
+        await using PublisherWorld world = await PublisherWorld.StartAsync(1, 0);
+        world.HasFinality = false;
+        await world.MineAsync(world.StartOf(1));
+        await world.EnqueueAsync(1, default);
+        await world.TickAsync();
+        for (ulong depth = 0; depth <= L1Depth.Firm; depth++)
+        {
+            Assert.Single((await world.LedgerAsync()).Queue);
+            await world.MineAsync();
+            await world.TickAsync();
+        }
+
+        Assert.Empty((await world.LedgerAsync()).Queue);
+        Assert.Equal(PublicationEnd.Landed, Assert.Single((await world.LedgerAsync()).History).End);
     }
 
     [Fact]

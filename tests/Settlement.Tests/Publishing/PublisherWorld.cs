@@ -75,6 +75,8 @@ internal sealed class PublisherWorld : IAsyncDisposable
 
     public Random Random => _random;
 
+    public bool HasFinality { get; set; } = true;
+
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
     public static async Task<PublisherWorld> StartAsync(int seed, double faults, int keys = 2, PublishingPolicy? policy = null)
@@ -202,7 +204,7 @@ internal sealed class PublisherWorld : IAsyncDisposable
                 }
             }
             while (_watcher.View is null);
-            WatcherView view = _watcher.View;
+            WatcherView view = HasFinality ? _watcher.View : _watcher.View with { FinalizedNumber = 0 };
 
             PublisherTick tick = await _publisher.TickAsync(view, Cancel);
             Assert.False(tick.IsConflict, "two publishers");
