@@ -43,7 +43,7 @@ internal static class ProverProcess
                     return code;
                 }
 
-                terminal.Warn("L1 has dropped checkpoints whose state is on disk; going back to a proven state");
+                terminal.Warn("the state on disk cannot go back; executing the chain again");
             }
         }
         catch (SettingException e)
@@ -176,6 +176,8 @@ internal static class ProverProcess
                 return true;
             }
 
+            bool hasAllBlobs = settings.Blobs is not null
+                || time.GetUtcNow() < genesis.Timing.Genesis + PublicPeriods.BlobRetention;
             try
             {
                 await forks.StepAsync(token).ConfigureAwait(false);
@@ -185,10 +187,7 @@ internal static class ProverProcess
                     terminal.Warn($"old states are kept for longer: {failure}");
                 }
 
-                bool hasAllBlobs = settings.Blobs is not null
-                    || time.GetUtcNow() < genesis.Timing.Genesis + PublicPeriods.BlobRetention;
-                if (follower is { IsRevoked: true } or { IsTipExecuted: false, Halt.Cause: HaltCause.Obstructed }
-                    && state.TryGoBack(follower, hasAllBlobs, token))
+                if (follower.NeedsNewState && state.TryStartOver(follower, hasAllBlobs))
                 {
                     code = null;
                     return true;
@@ -202,8 +201,10 @@ internal static class ProverProcess
             }
             catch (StorageException e)
             {
-                // No further step mends a damaged folder.
-                code = Fail(terminal, $"{e.File}: {e.Rule}", e.Remedy);
+                // No further step mends a damaged folder. With all blobs, the damaged history is not needed.
+                int failed = Fail(terminal, $"{e.File}: {e.Rule}", e.Remedy);
+                bool isInHistory = e.Fault == StorageFault.CorruptFile && !follower.IsTipExecuted;
+                code = isInHistory && hasAllBlobs && state.TryStartOver(follower, hasAllBlobs) ? null : failed;
                 return true;
             }
         }

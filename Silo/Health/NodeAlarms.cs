@@ -43,7 +43,7 @@ internal static class NodeAlarms
     public static AlarmKind ProverFailing { get; } = new(
         "prover-failing",
         AlarmSeverity.Degraded,
-        "Check the prover's key, its balance, the data folder, and that L1's endpoint has new finalized blocks.");
+        "Check the prover's key, its balance and the data folder.");
 
     public static AlarmKind ProverNotRegistered { get; } = new(
         "prover-not-registered",

@@ -11,7 +11,7 @@ namespace Cloud.Execution.State;
 /// The state on disk: the flattened block's accounts and slots by hashed key, its branches by place, code by hash, and for each of the last blocks what it changed, by
 /// key and block. Leaves are not stored: the flat records say what they are.
 /// </summary>
-internal sealed class DiskState(LmdbEnvironment environment) : INodeSource, IDisposable
+internal sealed partial class DiskState(LmdbEnvironment environment) : INodeSource, IDisposable
 {
     private const int BlockKeyLength = sizeof(ulong);
     private const int BlockRecordLength = (2 * Hash256.Length) + sizeof(int);

@@ -11,6 +11,9 @@ internal sealed class PastTrie(DiskSnapshot disk)
     /// <summary>Most accounts and slots to undo: so many take about a second.</summary>
     private const int MaxChanges = 250_000;
 
+    /// <summary>The branches on disk that a restored trie does not have.</summary>
+    public StaleNodes Stale { get; } = new();
+
     /// <summary>Restores the trie of a flattened block.</summary>
     /// <param name="blockNumber">The block.</param>
     /// <param name="stateRoot">Its root.</param>
@@ -42,7 +45,35 @@ internal sealed class PastTrie(DiskSnapshot disk)
             }
         }
 
-        TrieSlot root = new(TrieSlotKind.Unknown, null, head.StateRoot, isInline: false);
+        return Undo(blockNumber, accounts, changed);
+    }
+
+    /// <summary>Restores a trie with all storage, on the way from the head down to a block of the history.</summary>
+    /// <param name="target">The block.</param>
+    /// <param name="changes">It stops at the block with which so many accounts and slots are undone.</param>
+    /// <returns>The block that was reached, and its trie.</returns>
+    public (ulong Number, TrieSlot Root) StepBack(ulong target, int changes)
+    {
+        Dictionary<Hash256, HashSet<Hash256>> changed = [];
+        ulong number = disk.Head!.Value.BlockNumber;
+        for (; number > target && changes > 0; number--)
+        {
+            HashSet<Hash256> accounts = [];
+            _ = disk.CollectChanges(number, accounts, []);
+            foreach (Hash256 account in accounts)
+            {
+                _ = changed.TryAdd(account, []);
+            }
+
+            changes -= 1 + accounts.Count + disk.CollectChanges(number, accounts, changed);
+        }
+
+        return (number, TrieUpdate.LoadRoot(disk, null, Undo(number, [.. changed.Keys], changed)));
+    }
+
+    private TrieSlot Undo(ulong blockNumber, HashSet<Hash256> accounts, Dictionary<Hash256, HashSet<Hash256>> changed)
+    {
+        TrieSlot root = new(TrieSlotKind.Unknown, null, disk.Head!.Value.StateRoot, isInline: false);
         if (accounts.Count > 0)
         {
             Dictionary<Hash256, TrieNode?> storage =
@@ -54,7 +85,8 @@ internal sealed class PastTrie(DiskSnapshot disk)
                 records[items[i].Index] = disk.AccountAt(blockNumber, in items[i].Key);
             }
 
-            root = new TrieUpdate(disk, new PastAccounts(records, storage), null, new StaleNodes(), alone: true).Apply(in root, items);
+            root = new TrieUpdate(disk, new PastAccounts(records, storage), null, Stale, alone: true)
+                .Apply(in root, items);
         }
 
         return root;
@@ -91,7 +123,7 @@ internal sealed class PastTrie(DiskSnapshot disk)
 
         Hash256 present = disk.AccountNow(in owner)?.StorageRoot ?? Keccak256.OfEmptyRlpString;
         TrieSlot root = new(TrieSlotKind.Unknown, null, in present, isInline: false);
-        return new TrieUpdate(disk, new StorageEditor(values), owner, new StaleNodes(), alone: true).Apply(in root, items).Node;
+        return new TrieUpdate(disk, new StorageEditor(values), owner, Stale, alone: true).Apply(in root, items).Node;
     }
 
     /// <summary>Puts accounts back to what they were.</summary>

@@ -70,24 +70,6 @@ public sealed class StateImport : IDisposable
     /// <inheritdoc/>
     public void Dispose() => _disk.Dispose();
 
-    /// <summary>Fills a new folder with a block of another state's history.</summary>
-    internal static void Copy(WorldState source, BlockHeader block, string directory, CancellationToken token)
-    {
-        using StateImport copy = new(directory);
-        foreach (byte[] part in source.Export(block.Number, partLength: 4 << 20))
-        {
-            token.ThrowIfCancellationRequested();
-            copy.Add(part);
-        }
-
-        if (source.ReadOrigin() is { } origin)
-        {
-            copy.SetOrigin(origin);
-        }
-
-        copy.Finish(block);
-    }
-
     private static void Require(bool holds, string otherwise)
     {
         if (!holds)

@@ -10,7 +10,7 @@ namespace Cloud.Execution.State;
 /// The world state: a disk layer at the last flattened block, layers in memory above it, and history below it. Safe for use by several threads; a flatten runs beside
 /// reads and extensions.
 /// </summary>
-public sealed class WorldState : IDisposable
+public sealed partial class WorldState : IDisposable
 {
     private const string Format = "preconf-state/1";
 
@@ -31,6 +31,7 @@ public sealed class WorldState : IDisposable
         StateHead? head = disk.ReadHead();
         _isNew = head is null;
         _head = head ?? new StateHead(0, Keccak256.OfEmptyRlpString, default, 0);
+        _settled = disk.ReadSettled();
 
         // The owner of a folder that is only read may flatten between the reads of head and root.
         TrieSlot root = options.IsReadOnly ? default : VerifiedRoot();
@@ -376,7 +377,8 @@ public sealed class WorldState : IDisposable
 
         try
         {
-            ulong pinned = head.BlockNumber - Math.Min(PinnedBlock ?? ulong.MaxValue, head.BlockNumber);
+            ulong kept = Math.Min(PinnedBlock ?? ulong.MaxValue, _settled?.BlockNumber ?? ulong.MaxValue);
+            ulong pinned = head.BlockNumber - Math.Min(kept, head.BlockNumber);
             return Disk.Write(layers, head, root, Math.Max(_options.HistoryBlocks, int.CreateSaturating(pinned)));
         }
         catch

@@ -155,7 +155,7 @@ public static class RebuiltRollup
         MaxChunks = deployment.Genesis.Timing.MaxChunksPerSlot,
         Transactions = new TransactionRules { ChainId = deployment.Genesis.Chain.ChainId, AllowDeposits = true },
 
-        // An epoch's proof is final long before that many blocks follow it. More would fill the memory.
+        // An epoch's proof is final long before that many blocks follow it. More would slow a restart.
         MaxUnprovenBlocks = 4096,
     };
 }

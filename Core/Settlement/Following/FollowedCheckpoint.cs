@@ -26,4 +26,8 @@ public sealed record FollowedCheckpoint(PostedCheckpoint Posted, CheckpointHeade
 
     /// <inheritdoc cref="CheckpointReading.Readable.MendedIn"/>
     internal ulong? MendedIn { get; init; }
+
+    /// <summary>Gives it the state on disk, if that is its own.</summary>
+    internal FollowedCheckpoint On(WorldState world) =>
+        this with { State = world.FlattenedHash == BlockHash ? world.Flattened : null };
 }

@@ -20,18 +20,16 @@ namespace Cloud.Settlement.Following;
 /// <summary>Rebuilds the L2 chain from genesis with nothing but L1 and blobs, and executes all of it. Not safe for several threads.</summary>
 /// <remarks>
 /// Attestations are verified before the data is used; nothing that somebody posts stops it: a checkpoint that is not good is named and left out, with all that stand on it, until the contract
-/// removes them. After a restart what is on disk is not executed again. With a <see cref="StoredWatcher"/> its data
+/// removes them. After a restart what is settled is not executed again. With a <see cref="StoredWatcher"/> its data
 /// is not read again either.
 /// </remarks>
 public sealed class Follower
 {
-    // LMDB keeps the memory of its largest commit. So much gas changes some 40 MB of a large state's pages.
-    private const ulong GasOfCommit = 30_000_000;
-
     private readonly IWatchSteps _watcher;
     private readonly FollowerBookmarks? _bookmarks;
     private readonly CheckpointReader _reader;
     private readonly WorldState _world;
+    private readonly FollowerDisk _disk;
     private readonly IBlockRules _rules;
     private readonly ChunkVerifier _verifier;
     private readonly FollowerOptions _options;
@@ -43,7 +41,7 @@ public sealed class Follower
     private readonly List<(PostedCheckpoint Posted, PostedCheckpoint Parent, RollupState State)> _passed = [];
     private readonly KnownBlocks _hashes = new();
 
-    // Proofs whose L1 block is not final yet.
+    // Proofs whose L1 block is not firm yet.
     private readonly List<(ulong Block, ulong To)> _proofs = [];
 
     // The checkpoint on disk, until its event has passed: the events before it in its L1 block are applied already.
@@ -54,7 +52,7 @@ public sealed class Follower
     private ulong _origin;
     private L1BlockRef? _final;
 
-    // Whether the tip has been at or above the state on disk since the start.
+    // Whether the tip has been at or above the settled block since the start.
     private bool _hasReachedDisk;
     private (ulong Block, ulong Number) _finalTold;
 
@@ -117,6 +115,7 @@ public sealed class Follower
         _bookmarks = bookmarks;
         _reader = reader;
         _world = world;
+        _disk = new FollowerDisk(world, _chain, _hashes, bookmarks);
         _rules = rules;
         _verifier = verifier;
         _options = options;
@@ -151,9 +150,17 @@ public sealed class Follower
     /// <summary>Whether L1 has revoked its oldest state. It then follows and judges nothing more.</summary>
     internal bool IsRevoked { get; private set; }
 
+    /// <summary>Whether the state on disk is not of L1's chain and cannot go back to it.</summary>
+    /// <remarks>A halt that only waits keeps its checkpoint queued, and a later event can end one in history.</remarks>
+    internal bool NeedsNewState => IsRevoked || (!IsTipExecuted && (Halt?.Cause == HaltCause.Obstructed
+        || (Halt?.Cause == HaltCause.LocalFault && _queue.Count == 0 && View is not null)));
+
     /// <summary>How far it is.</summary>
     public FollowerProgress Progress => new(
         _watcher.Position?.Number ?? 0, _watcher.Behind, Tip.Posted.Number, _queue.Count, Tip.LastBlock.Number, Tip.LastBlock.StateRoot, _chunks, _transactions);
+
+    /// <summary>Whether the state on disk is known to be of the followed chain.</summary>
+    private bool HasPassedSettled => _hasReachedDisk || Tip.LastBlock.Number >= _world.Settled.BlockNumber;
 
     /// <summary>Whether to read no further in L1's history for now, which would queue each checkpoint of it.</summary>
     /// <remarks>
@@ -190,7 +197,7 @@ public sealed class Follower
     public async Task<ImmutableArray<FollowerEvent>> StepAsync(CancellationToken cancellationToken = default)
     {
         List<FollowerEvent> events = [];
-        _hasReachedDisk |= IsTipExecuted;
+        _hasReachedDisk = HasPassedSettled;
         if (!IsRevoked && !HasBacklog && (await _watcher.PollAsync(cancellationToken).ConfigureAwait(false))
             .TryGet(out ImmutableArray<WatchStep> steps, out _))
         {
@@ -206,6 +213,11 @@ public sealed class Follower
             return [new FollowerEvent.Diverged(Tip.Posted.Number, 0, Revoked) { Cause = HaltCause.LocalFault }];
         }
 
+        if (!IsTipExecuted)
+        {
+            await BackgroundWork.RunAsync(() => Rewind(cancellationToken), cancellationToken).ConfigureAwait(false);
+        }
+
         if (_watcher.Problem is { } problem)
         {
             events.Add(new FollowerEvent.Waiting(problem.Message));
@@ -219,7 +231,7 @@ public sealed class Follower
                 ? await SkipAsync(posted, parent, state, cancellationToken).ConfigureAwait(false)
 
                 // Before its blobs are read: unknown rules may have another format, which is no fault of theirs.
-                : await FindObstacleAsync(posted, cancellationToken).ConfigureAwait(false) is { } why
+                : await _rules.FindObstacleAsync(posted.Record.Slot, cancellationToken).ConfigureAwait(false) is { } why
                 ? new FollowerEvent.Waiting(why) { Cause = HaltCause.LocalFault }
                 : await _reader.ReadAsync(posted, parent, state, cancellationToken).ConfigureAwait(false) switch
                 {
@@ -245,38 +257,17 @@ public sealed class Follower
             if (found is FollowerEvent.Followed followed)
             {
                 _chain.Add(followed.Checkpoint);
+                _disk.Spill(_options.Flatten ? _options.MaxGasInMemory : ulong.MaxValue);
             }
         }
 
         if (_final is { } final)
         {
-            Finalize(final, events);
+            TellFinal(final, events);
         }
 
+        Settle(L1Depth.FirmBlock(_final?.Number ?? 0, Progress.L1Block));
         return [.. events];
-    }
-
-    /// <summary>Writes a proven state into a new folder, with which a follower on this watcher resumes.</summary>
-    /// <param name="folder">The new folder.</param>
-    /// <param name="blobsSince">The blobs that were posted before this Unix time cannot be read again.</param>
-    /// <param name="cancellationToken">Ends it.</param>
-    /// <returns>False for a state of an earlier release, which has not kept enough of its history.</returns>
-    internal bool TryCopyProvenState(string folder, ulong blobsSince, CancellationToken cancellationToken)
-    {
-        // It begins as far back as a veto can reach, unless the blobs from there on are gone.
-        ulong newest = Math.Max(_provenForGood, View?.SettledState(depth: uint.MaxValue).Proven.Number ?? 0);
-        ulong unreadable = _chain.FindLast(one => one.Posted.Timestamp < blobsSince)?.Posted.Number ?? 0;
-        ulong number = Math.Min(newest, Math.Max(KeepsFrom, unreadable));
-        FollowedCheckpoint last = _chain.FindLast(one => one.Posted.Number <= number) ?? _chain[0];
-        BlockHeader proven = last.LastBlock;
-        if (_bookmarks is null || IsRevoked || proven.Number < _world.OldestBlock || !_hashes.Serves(proven.Number))
-        {
-            return false;
-        }
-
-        StateImport.Copy(_world, proven, folder, cancellationToken);
-        _bookmarks.Add([last], _hashes.EndingWith(proven.Number));
-        return true;
     }
 
     /// <summary>Finds a followed checkpoint of any age; null below the snapshot that the state began with.</summary>
@@ -309,15 +300,20 @@ public sealed class Follower
     private static FollowerEvent.Diverged LocalFault(PostedCheckpoint posted, ChunkData chunk, string reason) =>
         new(posted.Number, (int)chunk.Header.Index, reason) { Cause = HaltCause.LocalFault };
 
-    /// <summary>Whether a checkpoint may wait for finality. No veto waits, nor an objection under way.</summary>
-    /// <remarks>Without bookmarks it may have a backlog, and would then never read up to the final block.</remarks>
-    private bool MayWait(PostedCheckpoint posted) =>
-        _bookmarks is not null && Halt is null or { Cause: HaltCause.LocalFault }
-        && posted.Number > (View?.State ?? _queue[^1].State).Proven.Number;
+    /// <summary>Undoes what L1 has removed, and what an earlier run has written above its settled block.</summary>
+    private bool Rewind(CancellationToken cancellationToken)
+    {
+        if (HasPassedSettled && _disk.CanRewindToTip)
+        {
+            _disk.RewindToTip(cancellationToken);
+        }
+        else
+        {
+            _world.Rewind(_world.Settled.BlockNumber, _world.Settled.BlockHash, cancellationToken);
+        }
 
-    private async Task<string?> FindObstacleAsync(PostedCheckpoint posted, CancellationToken cancellationToken) =>
-        (MayWait(posted) ? _options.Unfinal.FindObstacle(_chain, _final?.Number ?? 0, Progress.L1Block) : null)
-        ?? await _rules.FindObstacleAsync(posted.Record.Slot, cancellationToken).ConfigureAwait(false);
+        return true;
+    }
 
     /// <summary>Judges a checkpoint that stands on one which is not followed.</summary>
     /// <remarks>
@@ -444,24 +440,31 @@ public sealed class Follower
         }
     }
 
-    private void Finalize(L1BlockRef block, List<FollowerEvent> events)
+    private int LastPostedBy(ulong l1Block) =>
+        _chain.FindLastIndex(followed => followed.Posted.Number == 0 || followed.Posted.Block.Number <= l1Block);
+
+    private void TellFinal(L1BlockRef block, List<FollowerEvent> events)
     {
-        int final = _chain.FindLastIndex(followed => followed.Posted.Number == 0 || followed.Posted.Block.Number <= block.Number);
+        if (LastPostedBy(block.Number) is >= 0 and var at && _finalTold != (block.Number, _chain[at].Posted.Number))
+        {
+            _finalTold = (block.Number, _chain[at].Posted.Number);
+            events.Add(new FollowerEvent.Finalized(block, _finalTold.Number));
+        }
+    }
+
+    /// <summary>Forgets what it would need only if a firm block of L1 were replaced.</summary>
+    private void Settle(ulong l1Block)
+    {
+        int final = LastPostedBy(l1Block);
         if (final < 0)
         {
             return;
         }
 
         FollowedCheckpoint checkpoint = _chain[final];
-        for (; _proofs.Count > 0 && _proofs[0].Block <= block.Number; _proofs.RemoveAt(0))
+        for (; _proofs.Count > 0 && _proofs[0].Block <= l1Block; _proofs.RemoveAt(0))
         {
             _provenForGood = _proofs[0].To;
-        }
-
-        if (_finalTold != (block.Number, checkpoint.Posted.Number))
-        {
-            _finalTold = (block.Number, checkpoint.Posted.Number);
-            events.Add(new FollowerEvent.Finalized(block, checkpoint.Posted.Number));
         }
 
         // Provers need the checkpoints from the proven one on; below it and below the final one nothing is asked for again.
@@ -471,31 +474,12 @@ public sealed class Follower
             _chain.RemoveRange(0, keep);
         }
 
-        // A prune or a roll-back can remove every checkpoint that is not proven, and going back on disk takes a copy.
-        _world.PinnedBlock = _chain[0].LastBlock.Number;
         _hashes.KeepFor(_chain[0].LastBlock.Number);
         int firm = _chain.FindLastIndex(final - Math.Max(keep, 0), followed => followed.Posted.Number <= _provenForGood
             || followed.LastBlock.Number + _options.MaxUnprovenBlocks <= checkpoint.LastBlock.Number);
-        ulong gas = 0;
-        for (int i = 0; _options.Flatten && i <= firm; i++)
+        if (_options.Flatten && firm >= 0)
         {
-            if (_chain[i] is { State: { IsFlattened: false } layer, Header: { } header }
-                && ((gas += header.GasUsed) >= GasOfCommit || i == firm))
-            {
-                Flatten(_chain[..(i + 1)], layer);
-                gas = 0;
-            }
-        }
-    }
-
-    /// <summary>The bookmark is written first, so that a crash leaves one for whichever state is on disk.</summary>
-    private void Flatten(List<FollowedCheckpoint> chain, StateLayer layer)
-    {
-        Hash256 before = _world.FlattenedHash;
-        _bookmarks?.Add(chain, _hashes.EndingWith(chain[^1].LastBlock.Number));
-        if (_world.TryFlatten(layer, chain[^1].BlockHash))
-        {
-            _bookmarks?.Remove(before);
+            _disk.Settle(firm);
         }
     }
 
@@ -637,7 +621,7 @@ public sealed class Follower
         if (FollowerOrigin.Of(_world) is { Checkpoint: var origin, Hashes: var hashes })
         {
             _hashes.Reset(origin.LastBlock.Number, hashes);
-            _chain.Add(origin with { State = _world.FlattenedHash == origin.BlockHash ? _world.Flattened : null });
+            _chain.Add(origin.On(_world));
             (_resumesAfter, _provenForGood, _origin) = (origin.Posted, origin.Posted.Number, origin.Posted.Number);
             return;
         }

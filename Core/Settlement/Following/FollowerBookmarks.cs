@@ -12,7 +12,7 @@ namespace Cloud.Settlement.Following;
 /// <summary>Stores what a follower needs besides its state to resume, under the hash of that state's block.</summary>
 internal sealed class FollowerBookmarks(StoredWatcher watcher)
 {
-    /// <summary>Stores the bookmark of a checkpoint whose state is about to be flattened.</summary>
+    /// <summary>Stores the bookmark of a checkpoint that is about to be settled.</summary>
     /// <param name="chain">The followed checkpoints up to that one, from the proven one on.</param>
     /// <param name="hashes">Hashes of its last block and of the blocks before, oldest first.</param>
     public void Add(List<FollowedCheckpoint> chain, IReadOnlyCollection<Hash256> hashes) =>
@@ -29,10 +29,10 @@ internal sealed class FollowerBookmarks(StoredWatcher watcher)
 
     public void Remove(Hash256 block) => watcher.SetBookmark(block, null);
 
-    /// <summary>Finds the bookmark of a state on disk; null if there is none, or L1 has another history.</summary>
+    /// <summary>Finds the settled block's bookmark; null if there is none, or L1 has another history.</summary>
     public Bookmark? Find(WorldState world) => watcher.Find(log =>
     {
-        if (log.FindBookmark(world.FlattenedHash) is not { } value)
+        if (log.FindBookmark(world.Settled.BlockHash) is not { } value)
         {
             return null;
         }
@@ -40,16 +40,16 @@ internal sealed class FollowerBookmarks(StoredWatcher watcher)
         (ImmutableArray<FollowedCheckpoint> chain, ImmutableArray<Hash256> hashes) = RecordFields.Decode(
             value, static reader => (reader.ReadList(ReadFollowed), reader.ReadList(RecordFields.ReadHash)));
         return FindParent(log, chain[^1].Posted) is { } after
-            ? new Bookmark(chain.SetItem(chain.Length - 1, chain[^1] with { State = world.Flattened }), hashes, after)
+            ? new Bookmark(chain.SetItem(chain.Length - 1, chain[^1].On(world)), hashes, after)
             : null;
     });
 
     /// <summary>Finds the bookmark that a state from a snapshot implies; null unless the log has its block.</summary>
     public Bookmark? FindOrigin(WorldState world) =>
         FollowerOrigin.Of(world) is { Checkpoint: var origin, Hashes: var hashes }
-        && origin.BlockHash == world.FlattenedHash
+        && origin.BlockHash == world.Settled.BlockHash
             ? watcher.Find(log => FindParent(log, origin.Posted) is { } after
-                ? new Bookmark([origin with { State = world.Flattened }], hashes, after)
+                ? new Bookmark([origin.On(world)], hashes, after)
                 : null)
             : null;
 
@@ -71,8 +71,8 @@ internal sealed class FollowerBookmarks(StoredWatcher watcher)
     }
 
     /// <summary>Where a follower resumes.</summary>
-    /// <param name="Chain">The followed checkpoints up to the one on disk.</param>
-    /// <param name="Hashes">Hashes of the newest blocks on disk, oldest first.</param>
+    /// <param name="Chain">The followed checkpoints up to the settled one.</param>
+    /// <param name="Hashes">Hashes of the newest settled blocks, oldest first.</param>
     /// <param name="After">The L1 block before the one in which the last checkpoint was posted.</param>
     internal sealed record Bookmark(
         ImmutableArray<FollowedCheckpoint> Chain, ImmutableArray<Hash256> Hashes, L1BlockRef After);

@@ -25,12 +25,12 @@ public sealed record FollowerOptions
     /// <summary>How long one chunk may take to execute.</summary>
     public TimeSpan ChunkTimeout { get; init; } = TimeSpan.FromMinutes(5);
 
-    /// <summary>Whether final checkpoints go to disk.</summary>
+    /// <summary>Whether checkpoints go to disk.</summary>
     public bool Flatten { get; init; } = true;
 
-    /// <summary>How many blocks stay in memory until their proof is final: a prune can remove them.</summary>
+    /// <summary>How many final blocks a restart executes again, unless their proof is final.</summary>
     public ulong MaxUnprovenBlocks { get; init; }
 
-    /// <summary>When it stops following an L1 that finalizes nothing.</summary>
-    internal UnfinalLimit Unfinal { get; init; } = UnfinalLimit.OfProcess;
+    /// <summary>Older checkpoints go to disk when the state in memory has used more gas, final or not.</summary>
+    internal ulong MaxGasInMemory { get; init; } = 500_000_000;
 }

@@ -10,8 +10,8 @@ public enum HaltCause
     DataMissing,
 
     /// <summary>
-    /// What was posted keeps this follower from a result: execution has timed out, or L1 has pruned checkpoints whose
-    /// state is on disk. A dishonest quorum can bring both about.
+    /// What was posted keeps this follower from a result: execution has timed out, or L1 has pruned checkpoints that
+    /// its disk cannot undo. A dishonest quorum can bring both about.
     /// </summary>
     Obstructed,
 

@@ -18,9 +18,8 @@ public sealed class OutputProposer
     private readonly Address _portal;
     private readonly Lock _gate = new();
 
-    // A state may be gone when its proof lands: what will be needed of those with new withdrawals is taken as soon as it is there.
+    // A state may be gone when its proof lands, so what an output needs is taken at once.
     private readonly SortedDictionary<ulong, (CheckpointRecord Record, CheckpointHeader Header, AccountProof Proof)> _ahead = [];
-    private Hash256 _seen;
     private Hash256 _told = Keccak256.OfEmptyRlpString;
     private ulong _done;
     private ulong _toldBlock;
@@ -116,7 +115,7 @@ public sealed class OutputProposer
         {
             lock (_gate)
             {
-                (_told, _toldBlock, _seen) = (Keccak256.OfEmptyRlpString, 0, default);
+                (_told, _toldBlock) = (Keccak256.OfEmptyRlpString, 0);
             }
         }
     }
@@ -129,14 +128,17 @@ public sealed class OutputProposer
             _ahead.Remove(old);
         }
 
-        for (int i = follower.Chain.Count - 1; i >= 0 && follower.Chain[i].BlockHash != _seen; i--)
+        // A proof costs more the further its state is below the disk's head, and is refused beyond a distance.
+        foreach (FollowedCheckpoint one in follower.Chain.Reverse())
         {
-            if (follower.Chain[i] is { Header: { } header, State: { } state, Posted: { } posted } && state.TryProve(Withdrawal.MessagePasser, []) is { } proof && proof.StorageRoot != _told)
+            (ulong number, CheckpointRecord record) = (one.Posted.Number, one.Posted.Record);
+            if (number < follower.View!.State.Proven.Number || _ahead.GetValueOrDefault(number).Record == record
+                || one.Header is null || one.State?.TryProve(Withdrawal.MessagePasser, []) is not { } proof)
             {
-                _ahead[posted.Number] = (posted.Record, header, proof);
+                break;
             }
-        }
 
-        _seen = follower.Tip.BlockHash;
+            _ahead[number] = (record, one.Header, proof);
+        }
     }
 }

@@ -166,17 +166,17 @@ public sealed class AlarmRulesTests
     }
 
     [Fact]
-    public void A_prover_that_waits_for_finality_for_three_blocks_of_L1_is_an_alarm_with_its_cause()
+    public void A_prover_that_waits_for_its_rules_for_three_blocks_of_L1_is_an_alarm_with_its_cause()
     {
         ProvingAlarms proving = new(_alarms);
-        FollowerEvent.Waiting waiting = new("No final block.") { Cause = HaltCause.LocalFault };
+        FollowerEvent.Waiting waiting = new("No rules.") { Cause = HaltCause.LocalFault };
         for (ulong block = 0; block <= 3; block++)
         {
             Assert.Empty(Active);
             proving.Observe(new ProverStep([waiting], null, 0, null, null), block, 1);
         }
 
-        Assert.EndsWith("No final block.", Assert.Single(_alarms.Active).Cause, StringComparison.Ordinal);
+        Assert.EndsWith("No rules.", Assert.Single(_alarms.Active).Cause, StringComparison.Ordinal);
     }
 
     [Fact]

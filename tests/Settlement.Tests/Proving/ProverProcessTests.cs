@@ -37,14 +37,17 @@ public sealed class ProverProcessTests(Anvil anvil) : IClassFixture<Anvil>
         Assert.Equal(2UL, (await scene.Rollup.TipsAsync()).ProvenNumber);
     }
 
-    [Fact]
-    public async Task A_process_whose_disk_has_dropped_checkpoints_executes_the_chain_again()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_process_that_cannot_undo_dropped_checkpoints_executes_the_chain_again(bool hasBookmark)
     {
         using ProvingScene scene = await StartAsync(anvil);
         var genesis = scene.Chain.Mark();
         await scene.PostAsync(scene.Build(0));
         await anvil.AskAsync("anvil_mine", 70);
         await StepAsync(scene.Open(2, maxUnprovenBlocks: 0));
+        scene.DropHistory(2);
         scene.HandToProcess(2);
 
         await scene.Rollup.SetUpAtAsync(3 * EpochSlots);
@@ -52,9 +55,17 @@ public sealed class ProverProcessTests(Anvil anvil) : IClassFixture<Anvil>
         scene.Chain.Reset(genesis);
         await scene.PostAsync(scene.Build(3 * EpochSlots));
         await scene.ProveBlindlyAsync();
+        if (!hasBookmark)
+        {
+            // It reads the prune in one range with the checkpoint, which it therefore never follows.
+            Directory.Delete(Path.Combine(scene.PathOf("process 2"), "watcher"), recursive: true);
+            await anvil.AskAsync("anvil_mine", 70);
+        }
+
         (int code, string text) = await RunAsync(2, scene.ArgumentsOf(2, until: 1));
+        Assert.Equal(!hasBookmark, text.Contains("belongs to another chain", StringComparison.Ordinal));
         Assert.True(code == 0, text);
-        Assert.Contains("going back to a proven state", text, StringComparison.Ordinal);
+        Assert.Contains("executing the chain again", text, StringComparison.Ordinal);
         Assert.Contains($"state {scene.Chain.Head.StateRoot}", text, StringComparison.Ordinal);
     }
 
@@ -86,7 +97,7 @@ public sealed class ProverProcessTests(Anvil anvil) : IClassFixture<Anvil>
 
         (int code, string text) = await RunAsync(2, scene.ArgumentsOf(2, until: 3));
         Assert.True(code == 0, text);
-        Assert.Equal(hasFollowed, text.Contains("going back to a proven state", StringComparison.Ordinal));
+        Assert.Equal(hasFollowed, text.Contains("executing the chain again", StringComparison.Ordinal));
         Assert.Contains($"state {scene.Chain.Head.StateRoot}", text, StringComparison.Ordinal);
         Assert.Empty(await scene.Reader.ReadVetoesAsync(TestContext.Current.CancellationToken));
     }
@@ -110,7 +121,6 @@ public sealed class ProverProcessTests(Anvil anvil) : IClassFixture<Anvil>
         await scene.ProveBlindlyAsync();
         (int code, string text) = await RunAsync(2, await scene.ArgumentsWithLastBlobsOfAsync(2, until: 2));
         Assert.True(code == 0, text);
-        Assert.Contains("going back to a proven state", text, StringComparison.Ordinal);
         Assert.Contains($"state {scene.Chain.Head.StateRoot}", text, StringComparison.Ordinal);
     }
 
@@ -131,18 +141,8 @@ public sealed class ProverProcessTests(Anvil anvil) : IClassFixture<Anvil>
         scene.Chain.Reset(proven);
         await scene.PostAsync(scene.Build(3 * EpochSlots));
         await scene.ProveBlindlyAsync();
-        string[] arguments = await scene.ArgumentsWithLastBlobsOfAsync(2, until: 2);
-
-        // A file in the copy's place fails it like a full disk, and the old state must outlive that.
-        string blocked = Path.Combine(scene.PathOf("process 2"), "state.next");
-        await File.WriteAllTextAsync(blocked, "", TestContext.Current.CancellationToken);
-        (int code, string text) = await RunAsync(2, arguments);
-        Assert.True(code == 1 && text.Contains("cannot be copied", StringComparison.Ordinal), text);
-
-        File.Delete(blocked);
-        (code, text) = await RunAsync(2, arguments);
+        (int code, string text) = await RunAsync(2, await scene.ArgumentsWithLastBlobsOfAsync(2, until: 2));
         Assert.True(code == 0, text);
-        Assert.Contains("going back to a proven state", text, StringComparison.Ordinal);
         Assert.Contains($"state {scene.Chain.Head.StateRoot}", text, StringComparison.Ordinal);
     }
 

@@ -186,39 +186,37 @@ public sealed class ProverTests(Anvil anvil) : IClassFixture<Anvil>
         }
     }
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task A_prover_whose_memory_is_full_waits_for_overdue_finality_or_for_a_proof_to_check(bool isProven)
+    [Fact]
+    public async Task A_prover_undoes_pruned_checkpoints_on_disk_and_vetoes_a_false_successor_at_once()
     {
         using ProvingScene scene = await StartAsync(anvil);
-        scene.Unfinal = new(L1Blocks: 20, Gas: 21_000);
-        Prover prover = scene.Open(0, maxUnprovenBlocks: 0);
+        var genesis = scene.Chain.Mark();
         await scene.PostAsync(scene.Build(0));
-        await scene.PostAsync(scene.Build(1));
+        await anvil.AskAsync("anvil_mine", 70);
+        Prover prover = scene.Open(0, maxUnprovenBlocks: 0);
         await StepAsync(prover);
-        await anvil.AskAsync("anvil_mine", 20);
-        await scene.PostAsync(scene.Build(2));
 
-        Assert.Empty(Mined(await StepAsync(prover)));
-        Assert.Equal((2UL, HaltCause.LocalFault), (prover.Follower.Tip.Posted.Number, prover.Follower.Halt?.Cause));
-        Assert.Contains("no final block", prover.Follower.Halt!.Reason, StringComparison.Ordinal);
+        await scene.Rollup.SetUpAtAsync(3 * EpochSlots);
+        scene.Rollup.Records.RemoveAt(1);
+        scene.Chain.Reset(genesis);
+        await scene.PostAsync(WithRoot(scene.Build(3 * EpochSlots), default));
+        await scene.ProveBlindlyAsync();
 
-        await (isProven ? scene.ProveBlindlyAsync() : anvil.AskAsync("anvil_mine", 70));
-        await StepAsync(prover);
-        Assert.Equal(3UL, prover.Follower.Tip.Posted.Number);
+        Assert.Equal([ProverAction.Veto], Mined(await StepAsync(prover)));
+        Assert.Equal(HaltCause.Refuted, prover.Follower.Halt?.Cause);
     }
 
     [Fact]
-    public async Task A_prover_whose_disk_has_pruned_checkpoints_endorses_nothing_and_vetoes_at_the_last_moment()
+    public async Task A_prover_that_cannot_undo_pruned_checkpoints_endorses_nothing_and_vetoes_at_the_last_moment()
     {
         using ProvingScene scene = await StartAsync(anvil);
         var genesis = scene.Chain.Mark();
         await scene.PostAsync(scene.Build(0));
         await scene.PostAsync(scene.Build(1));
         await anvil.AskAsync("anvil_mine", 70);
-        Prover prover = scene.Open(0, maxUnprovenBlocks: 0);
-        await StepAsync(prover);
+        await StepAsync(scene.Open(0, maxUnprovenBlocks: 0));
+        scene.DropHistory(0);
+        Prover prover = scene.Open(0);
 
         await scene.Rollup.SetUpAtAsync(3 * EpochSlots);
         scene.Rollup.Records.RemoveRange(1, 2);

@@ -72,8 +72,6 @@ internal sealed class ProvingScene : IDisposable
 
     public bool WithholdsBlobs { get; set; }
 
-    public UnfinalLimit Unfinal { get; set; } = UnfinalLimit.OfProcess;
-
     /// <summary>Of the newest checkpoint that <see cref="PostAsync"/> has posted.</summary>
     public BlobSidecar? LastBlobs { get; private set; }
 
@@ -243,7 +241,9 @@ internal sealed class ProvingScene : IDisposable
                 Genesis = _block0,
                 Transactions = new TransactionRules { ChainId = TestRollup.L2ChainId, AllowDeposits = true },
                 MaxUnprovenBlocks = maxUnprovenBlocks,
-                Unfinal = Unfinal,
+
+                // Whatever a test has L1 remove must be undone on disk.
+                MaxGasInMemory = 0,
             },
             TimeProvider.System);
         L1Sender sender = new(
@@ -281,6 +281,17 @@ internal sealed class ProvingScene : IDisposable
         import.Add(world.Export(tip.LastBlock.Number, 1 << 24).Single());
         new FollowerOrigin(tip with { State = null }, [tip.BlockHash]).AddTo(import);
         import.Finish(tip.LastBlock);
+    }
+
+    /// <summary>Stops a prover, and leaves it the newest block's state without history.</summary>
+    public void DropHistory(int prover)
+    {
+        byte[] state = ((WorldState)_running[$"prover {prover}"][0]).Export(Chain.Head.Number, 1 << 24).Single();
+        Stop($"prover {prover}");
+        Directory.Delete(PathOf($"prover {prover} state"), recursive: true);
+        using StateImport import = new(PathOf($"prover {prover} state"));
+        import.Add(state);
+        import.Finish(Chain.Head);
     }
 
     /// <summary>Lets the time pass for which a prover waits for another.</summary>

@@ -18,11 +18,19 @@ internal sealed class ExpiringRpc(IJsonRpc inner) : IJsonRpc
     /// <summary>Height of the oldest block that is served.</summary>
     public ulong Oldest { get; set; }
 
+    /// <summary>Without it, block 0 stays the newest final one.</summary>
+    public bool HasFinality { get; set; } = true;
+
     public async Task<L1Result<JsonElement>> CallAsync(
         string method, JsonArray parameters, CancellationToken cancellationToken = default)
     {
         Interlocked.Increment(ref _requests);
         JsonNode? first = parameters.FirstOrDefault()?.DeepClone();
+        if (!HasFinality && first?.ToString() == "finalized")
+        {
+            parameters[0] = "0x0";
+        }
+
         L1Result<JsonElement> result = await inner.CallAsync(method, parameters, cancellationToken);
         JsonNode? answer = result.TryGet(out JsonElement value, out _) ? JsonNode.Parse(value.GetRawText()) : null;
         JsonNode? height = method switch

@@ -196,6 +196,51 @@ public sealed class StoredWatcherTests : IAsyncLifetime
         Assert.Equal((1UL, _chain.HeadHash), (_follower.Tip.Posted.Number, _follower.Tip.BlockHash));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Checkpoints_leave_the_memory_without_finality_and_a_reorganisation_undoes_them(bool isStopped)
+    {
+        await PostAsync(1);
+        (var mark, L1Block ancestor) = (_chain.Mark(), await _anvil.HeadAsync());
+        await PostAsync(2);
+        Hash256 second = _chain.HeadHash;
+        await PostAsync(3);
+        await CatchUpAsync();
+        Assert.True(_l1.View!.FinalizedNumber < _follower.Chain[2].Posted.Block.Number);
+        Assert.Equal(second, _world!.FlattenedHash);
+
+        await _anvil.AskAsync("anvil_rollback", _l1.View.Head.Number - ancestor.Number);
+        _anvil.ForgetNonce();
+        _rollup.Records.RemoveRange(2, 2);
+        _chain.Reset(mark);
+        await PostAsync(4);
+        await _anvil.AskAsync("anvil_mine", FinalityBlocks);
+        if (isStopped)
+        {
+            Restart();
+        }
+
+        await CatchUpAsync();
+        Assert.Equal((2UL, _chain.HeadHash), (_follower.Tip.Posted.Number, _follower.Tip.BlockHash));
+        _world.Verify();
+    }
+
+    [Fact]
+    public async Task Without_finality_a_restart_resumes_at_a_deep_proof()
+    {
+        _rpc.HasFinality = false;
+        await PostAsync(1);
+        await ProveAsync();
+        await _anvil.AskAsync("anvil_mine", L1Depth.Firm);
+        await CatchUpAsync();
+        Restart();
+        await CatchUpAsync();
+
+        Assert.Equal(0UL, _l1.View!.FinalizedNumber);
+        Assert.Equal((_chain.HeadHash, 0UL), (_follower.Tip.BlockHash, _follower.Progress.Chunks));
+    }
+
     private static void AssertSame(WatcherView expected, WatcherView actual)
     {
         Assert.Equal(expected.Blocks.AsEnumerable(), actual.Blocks);
@@ -290,6 +335,9 @@ public sealed class StoredWatcherTests : IAsyncLifetime
                 Genesis = TestChain.Genesis,
                 Transactions = new TransactionRules { ChainId = TestRollup.L2ChainId, AllowDeposits = true },
                 MaxUnprovenBlocks = maxUnprovenBlocks,
+
+                // Room for one checkpoint of these tests.
+                MaxGasInMemory = 200_000,
             },
             TimeProvider.System);
     }
