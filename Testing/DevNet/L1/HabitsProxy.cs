@@ -39,6 +39,9 @@ internal sealed class HabitsProxy : IAsyncDisposable
         set => _habits = value;
     }
 
+    /// <summary>The hexadecimal number of the block at which finality has stopped; null while it goes on.</summary>
+    public string? LastFinal { get; set; }
+
     public static Task<HabitsProxy> StartAsync(
         AnvilProcess anvil, L1Habits habits, CancellationToken cancellationToken) =>
         StartAsync(anvil, habits, port: 0, cancellationToken);
@@ -121,6 +124,7 @@ internal sealed class HabitsProxy : IAsyncDisposable
         }
 
         _headers.ToReal(request["params"]);
+        HoldFinality(request["params"] as JsonArray ?? []);
         string? method = request["method"]?.ToString();
         JsonNode? first = request["params"] is JsonArray { Count: > 0 } parameters ? parameters[0] : null;
         if (method == "debug_getRawHeader")
@@ -161,6 +165,17 @@ internal sealed class HabitsProxy : IAsyncDisposable
     public async Task<ulong> HeightAsync(CancellationToken cancellationToken) =>
         (ulong)UInt256.Parse(
             (await _anvil.AskAsync("eth_blockNumber", [], cancellationToken).ConfigureAwait(false)).GetString()!);
+
+    private void HoldFinality(JsonArray parameters)
+    {
+        for (int i = 0; LastFinal is { } last && i < parameters.Count; i++)
+        {
+            if (parameters[i] is JsonValue tag && tag.ToString() is "finalized" or "safe")
+            {
+                parameters[i] = last;
+            }
+        }
+    }
 
     private Task<JsonObject?> FindBlockAsync(JsonNode? name, CancellationToken cancellationToken)
     {

@@ -63,6 +63,7 @@ internal enum Item
     FlakyEndpoint,
     ProviderLimits,
     UnknownFork,
+    NoFinality,
 
     // Ill will.
     OutsiderCalls,

@@ -25,8 +25,17 @@ internal sealed class L1Faults(Run run, PublicL1 l1, Site site, Mishaps mishaps)
             isOn => Array.ForEach(l1.Providers, provider => provider.IsHealthy = !isOn)),
         Item.StandingVeto => VetoAsync(),
         Item.UnknownFork => l1.ForkAsync(),
+        Item.NoFinality => HoldFinalityAsync(),
         _ => Task.CompletedTask,
     };
+
+    /// <summary>It outlasts the 128 blocks whose state a provider keeps, and after which a block is firm.</summary>
+    private Task HoldFinalityAsync()
+    {
+        const int Slots = 24;
+        run.Say($"L1 finalizes nothing for {Slots} slots");
+        return l1.HoldFinalityAsync(run.WaitAsync(Slots));
+    }
 
     /// <summary>The higher of the two prices is above what a node pays by default.</summary>
     private async Task SpikeAsync(Random random)

@@ -18,6 +18,7 @@ internal sealed class PublicL1 : IAsyncDisposable
     private readonly SemaphoreSlim _turn = new(1, 1);
     private AnvilProcess _anvil = null!;
     private HabitsProxy _habits = null!;
+    private UInt256? _lastBaseFee;
 
     /// <summary>A transaction has reached a provider's mempool, where anybody can see it.</summary>
     internal event Action<Bytes>? Sent;
@@ -92,7 +93,7 @@ internal sealed class PublicL1 : IAsyncDisposable
             if (!IsHalted)
             {
                 await (BeforeBlock?.Invoke() ?? Task.CompletedTask);
-                await InTurnAsync(() => MineAtAsync(last), token);
+                await InTurnAsync(() => MineAtAsync(last, token), token);
             }
         }
     }
@@ -102,7 +103,7 @@ internal sealed class PublicL1 : IAsyncDisposable
         async () =>
         {
             await AskAsync("anvil_reorg", await HeightAsync() - from + 1, new JsonArray());
-            await Task.WhenAll(Providers.Select(provider => provider.ReinjectAsync(token)));
+            await ReinjectAsync(token);
         },
         token);
 
@@ -112,6 +113,15 @@ internal sealed class PublicL1 : IAsyncDisposable
         L1Habits habits = _habits.Habits;
         ulong height = Math.Max(await HeightAsync(), habits.Forks[^1]) + 2;
         _habits.Habits = habits with { Forks = habits.Forks.Add(height), EmptyBloomsFrom = height };
+    }
+
+    /// <summary>Finalizes no block until a wait is over.</summary>
+    internal async Task HoldFinalityAsync(Task wait)
+    {
+        JsonElement final = await AskAsync("eth_getBlockByNumber", "finalized", false);
+        _habits.LastFinal = final.GetProperty("number").GetString();
+        await wait;
+        _habits.LastFinal = null;
     }
 
     internal Task<ulong> HeightAsync() => _habits.HeightAsync(CancellationToken.None);
@@ -128,15 +138,22 @@ internal sealed class PublicL1 : IAsyncDisposable
         return now - (now % (long)Run.L1Slot.TotalSeconds);
     }
 
-    private async Task MineAtAsync(long time)
+    private async Task MineAtAsync(long time, CancellationToken token)
     {
         if (BaseFee is { } fee)
         {
             await AskAsync("anvil_setNextBlockBaseFeePerGas", fee.ToQuantity());
+
+            // Anvil drops what cannot pay the base fee. Geth keeps it, and mines it when the fee has fallen.
+            await (fee < _lastBaseFee ? ReinjectAsync(token) : Task.CompletedTask);
+            _lastBaseFee = fee;
         }
 
         await AskAsync("evm_mine", time);
     }
+
+    private Task ReinjectAsync(CancellationToken token) =>
+        Task.WhenAll(Providers.Select(provider => provider.ReinjectAsync(token)));
 
     private async Task InTurnAsync(Func<Task> change, CancellationToken token)
     {

@@ -68,6 +68,7 @@ internal sealed record Scenario(int Seed, ImmutableSortedSet<Item> Items)
 
         // The keeper sends the vault one message in an hour, so a seed cannot wait until it repeats a lost one.
         (Fees, 0.15, static it => !it.Has(DisplacedDeposit)),
+        (NoFinality, 0.1, null),
     ];
 
     /// <summary>The bugs to plant after the faults, one at a time.</summary>
