@@ -33,6 +33,7 @@ internal sealed class DeploymentRun(
 {
     private const string Resume = "then repeat the command; what is mined is not paid for again.";
 
+    private readonly OrderedDictionary<Hash256, DeploymentStep> _mined = [];
     private L1Receipt? _lastRegistration;
     private Hash256? _genesisHash;
     private Address _standby;
@@ -131,6 +132,13 @@ internal sealed class DeploymentRun(
                 continue;
             }
 
+            // A reorganisation may have removed a step, and no later one notices a missing treasury.
+            if (step is DeploymentStep.Register { Index: 0 } or DeploymentStep.Draw
+                && await ConfirmAsync(cancellationToken).ConfigureAwait(false) is { } removed)
+            {
+                return removed;
+            }
+
             Stepped?.Invoke(i + 1, steps.Length);
             Progress?.Invoke($"{step.Name} (step {i + 1} of {steps.Length})");
             SenderOutcome outcome = await SendAsync(step, cancellationToken).ConfigureAwait(false);
@@ -167,6 +175,25 @@ internal sealed class DeploymentRun(
                 + "anew into another data folder, and keep this one: its keys hold ETH, and maybe stakes.");
         }
 
+        return await ApplyMinedAsync(step, hashes, cancellationToken).ConfigureAwait(false);
+    }
+
+    private async Task<ProvisioningOutcome.Failed?> ConfirmAsync(CancellationToken cancellationToken)
+    {
+        foreach ((Hash256 hash, DeploymentStep step) in _mined.ToArray())
+        {
+            if (await ApplyMinedAsync(step, [hash], cancellationToken).ConfigureAwait(false) is { } lost)
+            {
+                return lost;
+            }
+        }
+
+        return null;
+    }
+
+    private async Task<ProvisioningOutcome.Failed?> ApplyMinedAsync(
+        DeploymentStep step, Hash256[] hashes, CancellationToken cancellationToken)
+    {
         L1Failure? failure = null;
         foreach (Hash256 hash in hashes)
         {
@@ -183,7 +210,8 @@ internal sealed class DeploymentRun(
         return new(
             $"The step '{step.Name}' is mined, but {client.Endpoint} gives no receipt of it (transaction {hashes[^1]})."
             + (failure is null ? "" : $" {failure.Message}"),
-            $"Name an L1 endpoint that is in sync and keeps old receipts, {Resume}");
+            $"Name an L1 endpoint that is in sync and keeps old receipts, {Resume} If a reorganisation has removed "
+            + "it for good, deploy anew into another data folder, and keep this one: its keys hold ETH.");
     }
 
     private async Task<SenderOutcome> SendAsync(DeploymentStep step, CancellationToken cancellationToken)
@@ -275,6 +303,7 @@ internal sealed class DeploymentRun(
 
     private void Apply(DeploymentStep step, L1Receipt receipt)
     {
+        _mined[receipt.TransactionHash] = step;
         switch (step)
         {
             case DeploymentStep.Verifier:

@@ -24,6 +24,7 @@ internal sealed class PendingRequest(
     private Hash256? _steppedAt;
     private long _steppedSince;
     private ulong? _takenNonce;
+    private ulong _blocksAboveGap;
 
     /// <summary>The newest transaction that was signed.</summary>
     public Hash256 NewestHash => Hashes.LastOrDefault();
@@ -92,7 +93,8 @@ internal sealed class PendingRequest(
         _steppedSince = time.GetTimestamp();
         SenderOutcome.NotSent? alarmed =
             step.Alarms.Select(alarm => SendRefusals.Of(alarm, request, view, policy)).FirstOrDefault();
-        Obstacle = step.Failure?.Message ?? alarmed?.Message;
+        Obstacle = step.Failure?.Message ?? await CloseGapAsync(view, cancellationToken).ConfigureAwait(false)
+            ?? alarmed?.Message;
         _steppedAt = step.Failure is null && (isNew || Item is not null) ? head.Hash : null;
         if (_takenNonce is { } nonce)
         {
@@ -146,6 +148,36 @@ internal sealed class PendingRequest(
     /// <inheritdoc/>
     public bool Accepts(L1Receipt receipt) => true;
 
+    /// <summary>Uses up a lower nonce whose transaction a reorganisation or the mempool has lost.</summary>
+    /// <remarks>
+    /// The key's owner signs its request anew instead, and lets both transactions be mined. A named request is a step
+    /// that needs those before it, so its caller must repeat the lost one.
+    /// </remarks>
+    /// <returns>The obstacle; null if there is no such gap.</returns>
+    private async Task<string?> CloseGapAsync(LaneView view, CancellationToken token)
+    {
+        if (mayRest || ownsKey || request.Name.Length > 0 || !(view.Nonce < Item?.Nonce))
+        {
+            return null;
+        }
+
+        if (!(await client.GetNonceAsync(manager.Address, BlockTag.Pending, token).ConfigureAwait(false))
+            .TryGet(out ulong free, out L1Failure? failure))
+        {
+            return failure.Message;
+        }
+
+        _blocksAboveGap = free < Item.Nonce ? _blocksAboveGap + 1 : 0;
+        if (_blocksAboveGap <= policy.LostBlocks)
+        {
+            return null;
+        }
+
+        FeeBid fees = policy.Suggest(view.Market).Max(Item.HighestFees);
+        string? error = await manager.FillAsync(free, fees, token).ConfigureAwait(false);
+        return $"L1 has lost the key's transaction with nonce {free}. {error ?? "An empty one takes its place."}";
+    }
+
     private void Forget() => journal.Store(manager.Address, _id, null);
 
     private SenderOutcome.NotSent? UnlessSigned(SenderOutcome.NotSent refusal)
@@ -176,6 +208,7 @@ internal sealed class PendingRequest(
 
         // No block counts as final, so the lane keeps a mined item until its receipt is read above.
         PublicationJob job = new(_id, Slot: 0, Deadline: ulong.MaxValue, gas, blobs) { Value = request.Value };
-        return new L1Result<LaneView>.Ok(new LaneView(head, 0, nonce, balance, fees, [], [], isNew ? [job] : []));
+        return new L1Result<LaneView>.Ok(
+            new LaneView(head, 0, nonce, balance, fees, [], [], isNew ? [job] : []) { OwnsKey = ownsKey });
     }
 }

@@ -85,7 +85,8 @@ internal static class SendRefusals
         + "Try again when nothing else sends with this key.");
 
     public static SenderOutcome.NotSent NonceTaken(Address key, ulong nonce) =>
-        new($"Another transaction of {key} has used nonce {nonce}. Try again when nothing else sends with this key.")
+        new($"Another transaction of {key} has used nonce {nonce}, or L1 has lost an earlier one. "
+            + "Try again when nothing else sends with this key.")
         {
             IsNonceTaken = true,
         };

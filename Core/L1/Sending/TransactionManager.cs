@@ -56,6 +56,33 @@ internal sealed class TransactionManager(IL1Client client, IL1Signer signer, ulo
         return new LaneStep([.. run.Alarms], run.Failure);
     }
 
+    /// <summary>Uses up a nonce with an empty transfer. Nothing is stored, because a repeat does no harm.</summary>
+    /// <returns>The signer's or the endpoint's error; null for none.</returns>
+    public async Task<string?> FillAsync(ulong nonce, FeeBid fees, CancellationToken token)
+    {
+        L1Transaction empty = new()
+        {
+            ChainId = chainId,
+            Nonce = nonce,
+            MaxPriorityFeePerGas = fees.Tip,
+            MaxFeePerGas = fees.FeeCap,
+            GasLimit = GasLimits.Transfer,
+            To = Address,
+        };
+        SigningOutcome signing = await signer.SignAsync(empty.SigningMessage(), token).ConfigureAwait(false);
+        if (signing is not SigningOutcome.Signed { Signature: var signature })
+        {
+            return ((SigningOutcome.Failed)signing).Message;
+        }
+
+        var signed = empty.With(signature);
+        Sending?.Invoke(new SentTransaction(Address, nonce, signed.Hash));
+        return !(await client.SendAsync(signed.Raw.Memory, token).ConfigureAwait(false))
+                .TryGet(out SendOutcome? outcome, out L1Failure? failure) ? failure.Message
+            : outcome is SendOutcome.Accepted or SendOutcome.AlreadyKnown ? null
+            : $"The mempool refuses an empty one: {(outcome as SendOutcome.Refused)?.Reason ?? outcome.GetType().Name}";
+    }
+
     /// <summary>Pools replace a transaction with blobs only by one with blobs, Nethermind by no fewer.</summary>
     private static BlobSidecar? CancelBlobs(int count)
     {

@@ -88,6 +88,24 @@ public sealed class ResumedDeploymentTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_step_that_a_reorganisation_has_removed_ends_the_deployment_before_any_stake()
+    {
+        string? before = null;
+        ProvisioningOutcome outcome = await DeployAsync(progress: line =>
+        {
+            if (before?.Contains("treasury", StringComparison.OrdinalIgnoreCase) == true)
+            {
+                Task.Run(() => _anvil.AskAsync("anvil_rollback", 1), Cancel).GetAwaiter().GetResult();
+            }
+
+            before = line;
+        });
+
+        Assert.Matches("(?i)treasury.*no receipt", Assert.IsType<ProvisioningOutcome.Failed>(outcome).What);
+        Assert.DoesNotContain("registering", before, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_payer_that_runs_dry_is_told_so_and_goes_on_when_it_has_ether()
     {
         await GiveAsync(32);

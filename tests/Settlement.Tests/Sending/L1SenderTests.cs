@@ -288,6 +288,31 @@ public sealed class L1SenderTests : IAsyncLifetime
         Assert.Contains("may cost 50000000000", Assert.Single(alarms.Active).Cause, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_transaction_lands_although_a_reorganisation_has_lost_the_one_before_it(bool ownsKey)
+    {
+        L1Sender sender = Sender(ownsKey);
+        L1Receipt lost =
+            Assert.IsType<SenderOutcome.Mined>(await sender.SendAsync(Payment with { Value = 1UL }, Cancel)).Receipt;
+        _l1.Rests = true;
+        Assert.IsType<SenderOutcome.NotMined>(await sender.SendAsync(Payment, Cancel));
+        await _anvil.AskAsync("anvil_rollback", (await _anvil.HeadAsync()).Number - lost.BlockNumber + 1);
+        await _anvil.AskAsync("anvil_dropAllTransactions");
+        _l1.Rests = false;
+        if (ownsKey)
+        {
+            Assert.IsType<SenderOutcome.NotSent>(await sender.SendAsync(Payment, Cancel));
+        }
+
+        Assert.IsType<SenderOutcome.Mined>(await sender.SendAsync(Payment, Cancel));
+
+        // Only the requests of a key's owner can be repeated without harm.
+        UInt256 paid = (await _anvil.Client.GetBalanceAsync(Receiver, BlockTag.Latest, Cancel)).Require();
+        Assert.Equal(Payment.Value * (ownsKey ? 2UL : 1UL), paid);
+    }
+
     [Fact]
     public async Task Blobs_above_their_ceiling_are_not_sent()
     {
