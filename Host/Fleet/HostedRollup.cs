@@ -4,12 +4,13 @@ using Cloud.Gateway.Status;
 using Cloud.Grains.Interfaces;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Node;
-using Cloud.Replica.Views;
 using Cloud.Settlement.L1;
+using Cloud.Settlement.Rollups;
 using Cloud.Settlement.Work;
 using Cloud.Silo.Health;
 using Cloud.Silo.Hosting;
 using Cloud.Silo.Keys;
+using Cloud.Silo.Operating;
 using Cloud.Silo.Rollups;
 using Cloud.Silo.Tenants;
 using Cloud.Storage;
@@ -27,6 +28,10 @@ internal sealed class HostedRollup(string name, RollupHostOptions options, Semap
     : IAsyncDisposable
 {
     private const int DrainSlots = 10;
+
+    /// <summary>What the mempool still has after so many slots of a drain is handed over.</summary>
+    private const int MempoolSlots = 4;
+
     private static readonly TimeSpan DrainPoll = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan HurryInterval = TimeSpan.FromSeconds(1);
 
@@ -87,11 +92,12 @@ internal sealed class HostedRollup(string name, RollupHostOptions options, Semap
         _life = NewRunner().RepeatAllAsync([life with { Timeout = null }], TimeProvider.System, _ended.Token);
     }
 
-    /// <summary>Closes it to transactions and waits until all that can run are on L1, then runs an action.</summary>
-    /// <param name="drained">The action. If the rollup still runs after it, it accepts transactions again.</param>
+    /// <summary>Closes it to transactions and slots, waits until what it has built is on L1, and acts.</summary>
+    /// <param name="drained">The action. If the rollup still runs after it, it is opened again.</param>
     /// <param name="cancellationToken">Gives up.</param>
     /// <returns>What the action gives, or why it was not run.</returns>
-    internal async Task<FleetChange> DrainAsync(Func<Task<FleetChange>> drained, CancellationToken cancellationToken)
+    internal async Task<FleetChange> DrainAsync(
+        Func<SlotHold?, Task<FleetChange>> drained, CancellationToken cancellationToken)
     {
         const string Force = "--force removes it at once, and loses what is not on L1.";
         long asked = TimeProvider.System.GetTimestamp();
@@ -111,7 +117,7 @@ internal sealed class HostedRollup(string name, RollupHostOptions options, Semap
             // Without a chain in its folder it has promised nothing here.
             return HasChain
                 ? new FleetChange.Refused($"The rollup {name} does not run, so it cannot be drained.", Force)
-                : await drained().ConfigureAwait(false);
+                : await drained(null).ConfigureAwait(false);
         }
 
         // The publisher may be in another process. It is hurried until the rollup has stopped, which can take a while.
@@ -123,10 +129,13 @@ internal sealed class HostedRollup(string name, RollupHostOptions options, Semap
             token => running.Grains.Publisher().Hurry().WaitAsync(token));
         Task hurrying = NewRunner().RepeatAllAsync([hurry], TimeProvider.System, over.Token);
         running.Admission?.Close();
+        (ReplicaNode replica, long begin) = (Replica!, TimeProvider.System.GetTimestamp());
         try
         {
-            return await SettleAsync(running, cancellationToken).ConfigureAwait(false)
-                ? await drained().ConfigureAwait(false)
+            await WaitAsync(MempoolSlots, () => !ReplicaBacklog.HasDue(replica)).ConfigureAwait(false);
+            using SlotHold hold = running.HoldSlots();
+            return await WaitAsync(DrainSlots, () => hold.MayLeave).ConfigureAwait(false)
+                ? await drained(hold).ConfigureAwait(false)
                 : new FleetChange.Refused(
                     $"What the rollup {name} has accepted did not reach L1 within {DrainSlots} slots; it was not removed.",
                     $"Run cloud doctor on it. {Force}");
@@ -137,11 +146,24 @@ internal sealed class HostedRollup(string name, RollupHostOptions options, Semap
             await over.CancelAsync().ConfigureAwait(false);
             await hurrying.ConfigureAwait(false);
         }
-    }
 
-    /// <summary>Even an empty locked checkpoint must reach L1, since the next process could not post it.</summary>
-    public static bool IsAllOnL1(ReplicaView view) =>
-        ReplicaBacklog.CountOffL1(view) == 0 && view.Tips.Locked.Number <= view.Tips.Checkpointed.Number;
+        // False if the drain has taken so many slots, or the rollup has stopped.
+        async Task<bool> WaitAsync(int slots, Func<bool> isDone)
+        {
+            while (ReferenceEquals(_state, running)
+                && TimeProvider.System.GetElapsedTime(begin) <= replica.Genesis.Timing.Slot * slots)
+            {
+                if (running.Admission?.IsDrained != false && isDone())
+                {
+                    return true;
+                }
+
+                await Task.Delay(DrainPoll, cancellationToken).ConfigureAwait(false);
+            }
+
+            return false;
+        }
+    }
 
     /// <summary>Stops it. What is in its folder stays.</summary>
     public async ValueTask DisposeAsync()
@@ -149,28 +171,6 @@ internal sealed class HostedRollup(string name, RollupHostOptions options, Semap
         await _ended.CancelAsync().ConfigureAwait(false);
         await _life.ConfigureAwait(false);
         _ended.Dispose();
-    }
-
-    private static bool IsSettled(ReplicaNode replica) =>
-        !ReplicaBacklog.HasDue(replica) && replica.Pool.Counts.InFlashblock == 0 && IsAllOnL1(replica.View);
-
-    /// <summary>Waits until all is on L1. False if that takes too long, or the rollup stops.</summary>
-    private async Task<bool> SettleAsync(HostedState.Running running, CancellationToken cancellationToken)
-    {
-        ReplicaNode replica = Replica!;
-        TimeSpan limit = replica.Genesis.Timing.Slot * DrainSlots;
-        long begin = TimeProvider.System.GetTimestamp();
-        while (running.Admission?.IsDrained == false || !IsSettled(replica))
-        {
-            if (TimeProvider.System.GetElapsedTime(begin) > limit || !ReferenceEquals(_state, running))
-            {
-                return false;
-            }
-
-            await Task.Delay(DrainPoll, cancellationToken).ConfigureAwait(false);
-        }
-
-        return true;
     }
 
     /// <summary>False if the node stops first.</summary>
@@ -257,13 +257,15 @@ internal sealed class HostedRollup(string name, RollupHostOptions options, Semap
             Checklist = host.Services.GetRequiredService<ChecklistCache>();
             Tenants = host.Services.GetRequiredService<ITenantStore>();
             TenantBackup = host.Services.GetRequiredService<TenantBackup>();
+            RollupL1 settlement = host.Services.GetRequiredService<RollupL1>();
             _state = new HostedState.Running(
                 host.Address,
                 host.Deployment.Genesis.Rollup,
                 host.ChainId,
                 host.Services.GetService<AdmissionGate>(),
                 host.Services.GetRequiredService<HealthCheckService>(),
-                host.Services.GetRequiredService<RollupGrains>());
+                host.Services.GetRequiredService<RollupGrains>(),
+                () => new SlotHold(host.Replica, settlement, Validators, host.Clock));
             options.Progress?.Invoke($"runs, chain id {host.ChainId}");
             if (HandedOverPool.Load(Folder) is { } pool)
             {

@@ -1,6 +1,7 @@
 using Cloud.Gateway.Eth;
 using Cloud.Grains.Interfaces;
 using Cloud.Protocol.Primitives;
+using Cloud.Silo.Operating;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace Cloud.Host.Fleet;
@@ -22,13 +23,15 @@ internal abstract record HostedState
     /// <param name="Admission">Its gateway's gate for transactions; null in a process that is only a silo.</param>
     /// <param name="Health">Its health checks. It may run and do nothing.</param>
     /// <param name="Grains">Its grains, in this process or another one.</param>
+    /// <param name="HoldSlots">Stops its building.</param>
     internal sealed record Running(
         Uri Address,
         Address Rollup,
         ulong ChainId,
         AdmissionGate? Admission,
         HealthCheckService Health,
-        RollupGrains Grains) : HostedState;
+        RollupGrains Grains,
+        Func<SlotHold> HoldSlots) : HostedState;
 
     /// <summary>It could not start or go on, and will be tried again.</summary>
     /// <param name="Reason">Why, with the remedy where one is known.</param>

@@ -7,6 +7,7 @@ using Cloud.Settlement.L1;
 using Cloud.Settlement.Work;
 using Cloud.Silo;
 using Cloud.Silo.Hosting;
+using Cloud.Silo.Operating;
 using Cloud.Silo.Rollups;
 using Cloud.Storage;
 
@@ -188,7 +189,7 @@ internal sealed partial class RollupFleet : IAsyncDisposable
         for (int attempt = 1; Find(name) is { } rollup; attempt++)
         {
             FleetChange change = await rollup
-                .DrainAsync(() => TakeOutAsync(rollup, isDrained: true, cancellationToken), cancellationToken)
+                .DrainAsync(hold => TakeOutAsync(rollup, isDrained: true, cancellationToken, hold), cancellationToken)
                 .ConfigureAwait(false);
             if (change is not FleetChange.Refused { WasOvertaken: true } || attempt == MaxDrains)
             {
@@ -234,7 +235,7 @@ internal sealed partial class RollupFleet : IAsyncDisposable
     internal HostedRollup? Find(string name) => _rollups.GetValueOrDefault(name);
 
     private async Task<FleetChange> TakeOutAsync(
-        HostedRollup rollup, bool isDrained, CancellationToken cancellationToken)
+        HostedRollup rollup, bool isDrained, CancellationToken cancellationToken, SlotHold? hold = null)
     {
         string name = rollup.Name;
         await _changes.WaitAsync(cancellationToken).ConfigureAwait(false);
@@ -255,9 +256,9 @@ internal sealed partial class RollupFleet : IAsyncDisposable
             }
 
             if (isDrained && rollup is { IsGuest: false, Replica: { } replica }
-                && !HostedRollup.IsAllOnL1(replica.View))
+                && (hold?.Replica != replica || !hold.MayLeave))
             {
-                // A lock, a deposit, or a transaction that a falling base fee let in, came after the drain.
+                // A late lock, another member's block or a restart came after the drain.
                 Host(name, rollup.Folder);
                 return new FleetChange.Refused(
                     $"The rollup {name} built more blocks while stopping; it was not removed.", "Try again.")

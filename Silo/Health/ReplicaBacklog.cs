@@ -1,6 +1,5 @@
 using Cloud.Execution.Pool;
 using Cloud.Replica.Node;
-using Cloud.Replica.Views;
 
 namespace Cloud.Silo.Health;
 
@@ -19,12 +18,4 @@ internal static class ReplicaBacklog
     public static bool HasDue(ReplicaNode replica) =>
         (replica.Pool.HasPlainNext || replica.Pool.HasConditionalFor(replica.Pool.Head.Number + 1, ulong.MaxValue))
         && HasExecutable(replica);
-
-    /// <summary>How many transactions are preconfirmed and not on L1.</summary>
-    public static int CountOffL1(ReplicaView view) =>
-        view.PendingBlocks.Sum(static block => block.Transactions.Length)
-        + view.Parked.Where(chunk => chunk.Block.Number > view.Tips.Checkpointed.Number)
-            .Sum(static chunk => chunk.Transactions)
-        + view.Recent.Where(block => block.Number > view.Tips.Checkpointed.Number)
-            .Sum(static block => block.Transactions.Length);
 }

@@ -328,7 +328,7 @@ internal sealed partial class ProposerDuty(
     private async Task Build(ProposerEffect.BuildChunk build)
     {
         bool begins = build is { Index: 0, IsResumed: false };
-        if (begins && !await ChooseParentAsync(build))
+        if (begins && !(replica.Node.TryBeginSlot(Slot) && await ChooseParentAsync(build)))
         {
             Apply(new ProposerInput.TooFewTransactions());
             return;

@@ -1,8 +1,11 @@
 namespace Cloud.Replica.Node;
 
-/// <summary>Keeps new transactions out while a rollup is drained for its move or removal. Thread-safe.</summary>
+/// <summary>Keeps new transactions and slots out while a rollup is drained for its move. Thread-safe.</summary>
 internal sealed class DrainGate
 {
+    private readonly Lock _lock = new();
+    private int _holds;
+    private ulong _firstUnbuilt;
     private int _closed;
     private int _submitting;
 
@@ -24,4 +27,33 @@ internal sealed class DrainGate
     }
 
     internal void Leave() => Interlocked.Decrement(ref _submitting);
+
+    /// <summary>Lets no new slot begin until <see cref="Release"/> is called as often as this.</summary>
+    /// <param name="from">The slots before it may still begin.</param>
+    /// <returns>The first slot of which this process builds nothing.</returns>
+    internal ulong Hold(ulong from)
+    {
+        lock (_lock)
+        {
+            return _holds++ > 0 ? _firstUnbuilt : _firstUnbuilt = Math.Max(_firstUnbuilt, from);
+        }
+    }
+
+    internal void Release()
+    {
+        lock (_lock)
+        {
+            _holds--;
+        }
+    }
+
+    /// <summary>Whether a proposer of this process may build the first chunk of a slot.</summary>
+    internal bool TryBegin(ulong slot)
+    {
+        lock (_lock)
+        {
+            _firstUnbuilt = _holds > 0 ? _firstUnbuilt : Math.Max(_firstUnbuilt, slot + 1);
+            return slot < _firstUnbuilt;
+        }
+    }
 }

@@ -14,6 +14,9 @@ internal interface IBuildingReplica : IReplicaReader
 
     bool AwaitsLowerBaseFee { get; }
 
+    /// <summary>False while a drain holds the slot back.</summary>
+    bool TryBeginSlot(ulong slot);
+
     Task<bool> HasTermAsync(ulong slot, Address producer);
 
     Task BeginTermAsync(ulong slot, Address producer);

@@ -29,6 +29,8 @@ public sealed partial class ReplicaNode
     /// <returns>Completes when they are durable.</returns>
     public Task RecallDroppedAsync(IEnumerable<KeyValuePair<Hash256, string>> drops) => _promises.RecallAsync(drops);
 
+    bool IBuildingReplica.TryBeginSlot(ulong slot) => Gate.TryBegin(slot);
+
     /// <summary>A follower keeps what the gate rejects, and sends it again, also to the rollup's next host.</summary>
     private async Task<SubmitOutcome> FromStrangerAsync(ReadOnlyMemory<byte> raw, InclusionTerms terms)
     {

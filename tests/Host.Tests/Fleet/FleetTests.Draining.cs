@@ -1,6 +1,7 @@
 using System.Net;
 using Cloud.Grains.Publishing;
 using Cloud.Host.Fleet;
+using Cloud.Settlement.Deployment;
 using Cloud.Silo;
 using Cloud.Silo.Hosting;
 using Cloud.Silo.Rollups;
@@ -14,6 +15,32 @@ namespace Cloud.Host.Tests.Fleet;
 
 public sealed partial class FleetTests
 {
+    [Fact]
+    [Trait("Time", "Driven")]
+    public async Task Steady_deposits_do_not_keep_a_rollup_from_being_removed()
+    {
+        await using RollupFleet fleet = await StartAsync();
+        (await AskAsync(fleet, HttpMethod.Put, "bakery", await DeployAsync("bakery", 7001))).Dispose();
+        HostedRollup bakery = fleet.Find("bakery")!;
+        TimeSpan poll = TimeSpan.FromMilliseconds(200);
+        RollupDeployer user =
+            new(new L1Sender(_l1.Client, LocalL1.Rich, AnvilProcess.ChainId, Patience, poll, TimeProvider.System));
+
+        await DepositUntilAsync(() => bakery.Replica?.View.Latest.Transactions.Length > 0);
+        Task<FleetChange> removal = fleet.RemoveAsync("bakery", _token);
+        await DepositUntilAsync(() => removal.IsCompleted);
+
+        Assert.IsType<FleetChange.Removed>(await removal);
+        Assert.Equal(bakery.Replica!.View.Latest.Number, bakery.Replica.View.Tips.Checkpointed.Number);
+
+        Task DepositUntilAsync(Func<bool> isDone) => UntilAsync(async () =>
+        {
+            Assert.IsType<SenderOutcome.Mined>(
+                await user.DepositAsync(bakery.Contract!.Value, LocalL1.Rich.Address, 5, _token));
+            return isDone();
+        });
+    }
+
     [Fact]
     [Trait("Time", "Driven")]
     public async Task A_drain_ends_the_wait_for_a_batch_in_another_process_that_publishes()
@@ -45,7 +72,7 @@ public sealed partial class FleetTests
         Assert.True(silo.Services.GetRequiredService<PublisherPresence>().IsHere);
 
         FleetChange done = new FleetChange.Done("bakery");
-        Assert.Equal(done, await gateway.DrainAsync(() => Task.FromResult(done), _token));
+        Assert.Equal(done, await gateway.DrainAsync(_ => Task.FromResult(done), _token));
         Assert.NotEqual(0UL, gateway.Replica!.View.Checkpoints);
 
         RollupHostOptions OptionsOf(string folder, SiloRole role, int port) => new()
