@@ -150,7 +150,7 @@ internal sealed partial class StatusBook
                 TipsOf(view),
                 building is { } slot ? _documents.DocumentOf(slot, view, now) : null,
                 [.. _documents.Newest(now).Take(OverviewItems).Select(number => _documents.SummaryOf(number, _slots.Find(number), view, now))],
-                [.. _slots.Newest.Where(record => record.Checkpoint is not null).Take(OverviewItems).Select(record => _documents.DocumentOf(record.Checkpoint!, view))],
+                [.. CheckpointsOfOverview().Select(checkpoint => _documents.DocumentOf(checkpoint, view))],
                 _metrics.Times(now),
                 _metrics.Promises,
                 PoolOf(),
@@ -303,4 +303,14 @@ internal sealed partial class StatusBook
     }
 
     private static string Text(ulong number) => number.ToString(CultureInfo.InvariantCulture);
+
+    /// <summary>The newest ones, and L1's tip however many wait for a batch above it.</summary>
+    private CheckpointRecord[] CheckpointsOfOverview()
+    {
+        var all = _slots.Newest.Select(static slot => slot.Checkpoint).OfType<CheckpointRecord>();
+        CheckpointRecord[] newest = [.. all.Take(OverviewItems)];
+        return all.FirstOrDefault(static one => one.IsOnL1) is { } tip && !newest.Contains(tip)
+            ? [.. newest[..^1], tip]
+            : newest;
+    }
 }

@@ -7,6 +7,8 @@ import { addressLink, bar, blockLink, checkpointBadge, checkpointLink, facts, he
 import { Paged, Resource, type Context, type Page } from './page.js';
 import { rooted } from '../root.js';
 
+/** The API gives the year 9999 for a posting of locked checkpoints, which has no deadline. */
+const deadlineOf = (instant: string): string => (instant.startsWith('9999') ? 'none' : time(instant));
 const fillOf = (checkpoint: Checkpoint): number | null => {
   const capacity = checkpoint.blobs.reduce((sum, blob) => sum + blob.capacity, 0);
   return capacity === 0 ? null : checkpoint.blobs.reduce((sum, blob) => sum + blob.used, 0) / capacity;
@@ -92,6 +94,6 @@ function laneView({ model }: Context, lane: Publisher): View {
     <div class="runway"><div><span class="figure-value num">${duration(lane.runwayMs)}</span><span class="figure-note">${lane.runwayCheckpoints === null ? 'no cost is known yet' : plural(Math.floor(lane.runwayCheckpoints), 'checkpoint')}</span></div>
       <div class="runway-scale">${bar(weeks ?? 0, `Runway ${duration(lane.runwayMs)}`, tone)}<span class="ends"><span>0</span><span>6 h</span><span>14 days</span></span></div></div>
     ${facts(['Address', addressLink(lane.address)], ['Balance', ether(lane.balance)], ['Per checkpoint', ether(lane.averageCost)], ['Nonce', count(lane.nonce)], ['In flight', `${lane.inFlight.length} of ${lane.maxInFlight}`], lane.market === null ? null : ['L1 base fee', ether(lane.market.baseFee)], lane.market === null ? null : ['Blob base fee', ether(lane.market.blobBaseFee)], lane.market === null ? null : ['Tip', ether(lane.market.tip)])}
-    ${table('In flight', ['Slot', 'Checkpoint', right('Nonce'), right('Attempts'), right('Deadline')], lane.inFlight.map((item) => html`<tr><th scope="row">${slotLink(item.slot)}</th><td>${checkpointLink({ number: null, hash: item.checkpoint })}</td><td class="right num">${count(item.nonce)}</td><td class="right num">${item.attempts}</td><td class="right num">${time(item.deadline)}</td></tr>`), 'Nothing waits for L1.')}`,
+    ${table('In flight', ['Slot', 'Checkpoint', right('Nonce'), right('Attempts'), right('Deadline')], lane.inFlight.map((item) => html`<tr><th scope="row">${slotLink(item.slot)}</th><td>${checkpointLink({ number: null, hash: item.checkpoint })}</td><td class="right num">${count(item.nonce)}</td><td class="right num">${item.attempts}</td><td class="right num">${deadlineOf(item.deadline)}</td></tr>`), 'Nothing waits for L1.')}`,
   { id: `lane-${lane.address}`, aside: html`<span class="quiet">${model.network.rollup === '' ? '' : html`for ${hex(model.network.rollup)}`}</span>` });
 }

@@ -120,9 +120,29 @@ public sealed class LockedStatusTests
                 : await StateAfterAsync(last);
     }
 
-    private static async Task<Hash256> LockAsync(StatusChain chain)
+    [Fact]
+    public async Task The_overview_has_the_newest_checkpoint_on_L1_however_many_are_above_it()
     {
-        Hash256 hash = await chain.SendAsync(chain.Transfer(0, 0));
+        await using StatusChain chain =
+            await StatusChain.StartAsync(options: new() { Chain = new() { Late = new(32, 2), BacklogSlots = 50 } });
+        await LockAsync(chain);
+        CheckpointHeader landed = chain.HeaderOn(default);
+        await chain.LandAsync(landed);
+        for (ulong nonce = 1; nonce <= 33; nonce++)
+        {
+            chain.Manual!.Advance(chain.Node.Timetable.Consensus.FrameEnd(chain.Slot) - chain.Time.GetUtcNow());
+            await LockAsync(chain, nonce);
+        }
+
+        JsonElement overview = await chain.GetUntilAsync(
+            "/api/v1/overview",
+            found => found.GetProperty("checkpoints")[0].GetProperty("slot").GetUInt64() == chain.Slot);
+        Assert.Equal($"{landed.Hash}", overview.GetProperty("checkpoints")[31].GetProperty("hash").GetString());
+    }
+
+    private static async Task<Hash256> LockAsync(StatusChain chain, ulong nonce = 0)
+    {
+        Hash256 hash = await chain.SendAsync(chain.Transfer(0, nonce));
         await chain.ShowAsync(hash);
         await chain.SealAsync();
         await chain.CertifyAsync();
