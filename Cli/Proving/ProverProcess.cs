@@ -176,8 +176,6 @@ internal static class ProverProcess
                 return true;
             }
 
-            bool hasAllBlobs = settings.Blobs is not null
-                || time.GetUtcNow() < genesis.Timing.Genesis + PublicPeriods.BlobRetention;
             try
             {
                 await forks.StepAsync(token).ConfigureAwait(false);
@@ -187,7 +185,7 @@ internal static class ProverProcess
                     terminal.Warn($"old states are kept for longer: {failure}");
                 }
 
-                if (follower.NeedsNewState && state.TryStartOver(follower, hasAllBlobs))
+                if (follower.NeedsNewState && await state.TryStartOverAsync(follower, token).ConfigureAwait(false))
                 {
                     code = null;
                     return true;
@@ -204,7 +202,9 @@ internal static class ProverProcess
                 // No further step mends a damaged folder. With all blobs, the damaged history is not needed.
                 int failed = Fail(terminal, $"{e.File}: {e.Rule}", e.Remedy);
                 bool isInHistory = e.Fault == StorageFault.CorruptFile && !follower.IsTipExecuted;
-                code = isInHistory && hasAllBlobs && state.TryStartOver(follower, hasAllBlobs) ? null : failed;
+                code = isInHistory && await state.TryStartOverAsync(follower, token).ConfigureAwait(false)
+                    ? null
+                    : failed;
                 return true;
             }
         }

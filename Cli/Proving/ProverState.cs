@@ -11,12 +11,12 @@ namespace Cloud.Cli.Proving;
 /// <param name="terminal">Is told why the state cannot begin anew.</param>
 internal sealed class ProverState(string data, Terminal terminal)
 {
-    private static readonly TimeSpan WarningInterval = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan RetryInterval = TimeSpan.FromMinutes(1);
 
     private readonly string _present = Path.Combine(data, "state");
     private readonly string _next = Path.Combine(data, "state.next");
     private readonly string _dropped = Path.Combine(data, "state.dropped");
-    private DateTimeOffset _warnsAt;
+    private DateTimeOffset _triesAt;
 
     /// <summary>Opens the state, or its replacement if there is one.</summary>
     public WorldState Open(GenesisConfig genesis)
@@ -32,23 +32,26 @@ internal sealed class ProverState(string data, Terminal terminal)
 
     /// <summary>Prepares an empty replacement, which begins with block 0.</summary>
     /// <returns>False without the blobs for that. The old state stays, so that the prover can still veto.</returns>
-    public bool TryStartOver(Follower follower, bool hasAllBlobs)
+    public async Task<bool> TryStartOverAsync(Follower follower, CancellationToken token)
     {
-        if (hasAllBlobs)
+        if (terminal.Time.GetUtcNow() < _triesAt)
         {
-            Directory.CreateDirectory(_next);
-        }
-        else if (terminal.Time.GetUtcNow() >= _warnsAt)
-        {
-            _warnsAt = terminal.Time.GetUtcNow() + WarningInterval;
-            terminal.Warn("the state on disk is of checkpoints that L1 does not have, and cannot go back; restart "
-                + "with --blobs and a copy of all blobs. Until then, "
-                + (follower.IsRevoked || follower.Halt?.Cause == HaltCause.LocalFault
-                    ? "this prover neither endorses nor vetoes"
-                    : "this prover vetoes the later proofs, which it cannot check"));
+            return false;
         }
 
-        return hasAllBlobs;
+        if (await follower.HasOldestBlobsAsync(token).ConfigureAwait(false))
+        {
+            Directory.CreateDirectory(_next);
+            return true;
+        }
+
+        _triesAt = terminal.Time.GetUtcNow() + RetryInterval;
+        terminal.Warn("the state on disk cannot go back, and the first checkpoint cannot be read; restart with --blobs "
+            + "and a copy of all blobs. Until then, "
+            + (follower is { IsRevoked: false, Halt.Cause: HaltCause.Obstructed }
+                ? "this prover vetoes the later proofs, which it cannot check"
+                : "this prover neither endorses nor vetoes"));
+        return false;
     }
 
     private void SetAside()

@@ -118,7 +118,7 @@ internal sealed class BookingRounds
     }
 
     private static ulong FinalIn(WatcherView view) =>
-        Math.Max(view.FinalizedNumber, view.Head.Number - Math.Min(view.Head.Number, MaxDepth));
+        L1Depth.FirmBlock(view.FinalizedNumber, view.Head.Number, MaxDepth);
 
     private IEnumerable<PayerKey> ReadKeys()
     {

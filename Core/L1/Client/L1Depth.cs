@@ -13,5 +13,6 @@ internal static class L1Depth
     public const ulong Firm = 128;
 
     /// <summary>The newest block that is final, or so deep that nothing waits for its finality any longer.</summary>
-    public static ulong FirmBlock(ulong final, ulong head) => Math.Max(final, head - Math.Min(head, Firm));
+    public static ulong FirmBlock(ulong final, ulong head, ulong depth = Firm) =>
+        Math.Max(final, head - Math.Min(head, depth));
 }

@@ -278,6 +278,11 @@ public sealed class Follower
         : number == 0 ? _watcher.Genesis
         : _bookmarks?.FindCheckpoint(number);
 
+    /// <summary>Whether a new state could begin. L1 and a store that began late lack the oldest blobs.</summary>
+    internal async Task<bool> HasOldestBlobsAsync(CancellationToken token) => Tip.Posted.Number == 0
+        || (FindFollowed(1) is { } first
+            && await _reader.ReadProvenAsync(first, token).ConfigureAwait(false) is not CheckpointReading.Unavailable);
+
     /// <summary>The committee and the attestations of a checkpoint in <see cref="Chain"/>.</summary>
     /// <remarks>A restart forgets attestations, and L1's state has fewer committees than a proof window.</remarks>
     /// <exception cref="IOException">One of them cannot be had at present.</exception>

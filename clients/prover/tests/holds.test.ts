@@ -5,6 +5,7 @@ import { Wallet } from 'ethers/wallet';
 import { toHex, word } from '../dist/base/bytes.js';
 import { Duties } from '../dist/duties/duties.js';
 import { Sender } from '../dist/l1/sender.js';
+import { settledBlockOf } from '../dist/l1/watcher.js';
 import { accepted, checkpoints, event, genesis, openChain, padded, proposed } from './fixtures.js';
 import { VetoModel } from './veto-model.js';
 
@@ -200,4 +201,9 @@ test('a veto that is mined after a revocation misses the new proof of its number
   l1.events.push(...provenAgain());
   l1.mine();
   assert.equal(l1.mined.veto, undefined);
+});
+
+test('a block is settled 128 blocks deep while L1 finalizes nothing', () => {
+  const head = { number: 1000, time: 0, hash: toHex(word(1000)), parentHash: toHex(word(999)), baseFee: 1n };
+  assert.deepEqual([0, 936, 1000].map((finalized) => settledBlockOf({ head, finalized })), [872, 936, 968]);
 });

@@ -147,6 +147,31 @@ public sealed class ProverProcessTests(Anvil anvil) : IClassFixture<Anvil>
     }
 
     [Fact]
+    public async Task A_process_that_cannot_go_back_keeps_its_state_until_it_has_the_oldest_blobs()
+    {
+        using ProvingScene scene = await StartAsync(anvil);
+        await scene.PostAsync(scene.Build(0));
+        await scene.ProveBlindlyAsync();
+        var proven = scene.Chain.Mark();
+        await scene.PostAsync(scene.Build(1));
+        await anvil.AskAsync("anvil_mine", 70);
+        await StepAsync(scene.Open(2, maxUnprovenBlocks: 0));
+        scene.DropHistory(2);
+        scene.HandToProcess(2);
+
+        await scene.Rollup.SetUpAtAsync(3 * EpochSlots);
+        scene.Rollup.Records.RemoveAt(2);
+        scene.Chain.Reset(proven);
+        await scene.PostAsync(scene.Build(3 * EpochSlots));
+        await scene.ProveBlindlyAsync();
+        (int code, string text) = await RunAsync(2, await scene.ArgumentsWithLastBlobsOfAsync(2, until: 2));
+        Assert.True(code == 1 && text.Contains("vetoes the later proofs", StringComparison.Ordinal), text);
+
+        (code, text) = await RunAsync(2, scene.ArgumentsOf(2, until: 2));
+        Assert.True(code == 0 && text.Contains("executing the chain again", StringComparison.Ordinal), text);
+    }
+
+    [Fact]
     public async Task The_wait_for_a_checkpoint_ends_when_nothing_has_moved_for_a_proof_window()
     {
         const string Variable = "WAITING_PROVER_KEY";

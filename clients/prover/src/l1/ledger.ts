@@ -25,7 +25,7 @@ export interface Proof {
 export interface Ledger {
   domain: Domain;
   slotsPerEpoch: number;
-  /** The first one is the base, whose proof is final. */
+  /** The first one is the base, whose proof is settled. */
   checkpoints: Entry[];
   /** The running hash at the base, and the messages after it. */
   inHash: Hex;

@@ -37,11 +37,13 @@ export interface Settled {
 
 /** The settled block moves in steps, and stays this far below the head, since a test L1 reorganises final blocks. */
 const settlingBlocks = 32;
+/** A block this deep is settled without finality, so that the ledger does not grow while L1 finalizes nothing. */
+const firmBlocks = 128;
 const mostContradictions = 5;
 const stuckMs = 120_000;
 
 export const settledBlockOf = ({ head, finalized }: Pick<View, 'head' | 'finalized'>): number =>
-  Math.min(finalized, head.number - settlingBlocks);
+  Math.min(Math.max(finalized, head.number - firmBlocks), head.number - settlingBlocks);
 
 /** Reads the rollup's events. It stores only the settled ledger, and reads the rest again after a reorganisation. */
 export class Watcher {
@@ -116,7 +118,7 @@ export class Watcher {
     }
     const { number, hash } = this.settled.block ??= { number: await this.firstBlock(rollup, head) - 1 };
     if (head.number < number || (hash !== undefined && (await this.l1.block(number)).hash !== hash)) {
-      throw new Incomplete(`the endpoint lacks block ${number}, which was final`);
+      throw new Incomplete(`the endpoint lacks block ${number}, which was settled`);
     }
     if (isDue()) {
       const block = await this.l1.block(Math.min(target, number + widestRange));
@@ -157,7 +159,7 @@ export class Watcher {
     const isProven = proven >= base.number && (await rollup.read('proofOf', base.number))[1][2] === entryOf(base);
     if (!isProven) {
       if (isRevoked(await revocationsOf(rollup), base.number, base.origin.block)) throw new BaseRevoked(base.number);
-      throw new Error(`L1 lacks the proof of checkpoint ${base.number}, which was final; `
+      throw new Error(`L1 lacks the proof of checkpoint ${base.number}, which was settled; `
         + 'check --l1, or start with an empty --data');
     }
     const find = async (name: 'CommitteeDrawn' | 'DepositQueued', key: number): Promise<number> => {
