@@ -39,8 +39,9 @@ contract InboxModule is Module, CheckpointChain {
 
     // The price of L2 gas moves like L1's base fee: above the target of a block it rises, below it falls.
     uint256 private constant MAX_BLOCK_GAS = 4_000_000;
-    uint256 private constant TARGET_BLOCK_GAS = 1_000_000;
-    uint256 private constant PRICE_QUOTIENT = 8;
+    /// Bursts buy 610,000 a block at a steady price. Seven such blocks drain even if a third of the slots are missed.
+    uint256 private constant TARGET_BLOCK_GAS = 500_000;
+    uint256 private constant PRICE_QUOTIENT = 16;
     uint256 private constant MIN_BASE_FEE = 1 gwei;
     /// The loop that burns gas overshoots by an amount that depends on the messages before. An estimate ends at this
     /// reserve instead, so it stays enough while the price stands.
@@ -171,7 +172,7 @@ contract InboxModule is Module, CheckpointChain {
             // First the block of the last message, then the empty ones since.
             price = (price * ((PRICE_QUOTIENT - 1) * TARGET_BLOCK_GAS + bought)) / TARGET_BLOCK_GAS / PRICE_QUOTIENT;
             --blocks;
-            // Each empty block takes an eighth; after so many nothing is left above the minimum.
+            // Each empty block takes a sixteenth; after so many nothing is left above the minimum.
             for (; blocks != 0 && price > MIN_PRICE; --blocks) {
                 price -= price / PRICE_QUOTIENT;
             }

@@ -272,7 +272,7 @@ public sealed record RollupPlan
                 + "sustains on one core, so slow gas can hold proofs up; give those provers more cores, and a gateway");
         }
 
-        // The inbox sells 1,000,000 gas in each L1 block at a steady price, and a slot has room for 8,000,000.
+        // See TARGET_BLOCK_GAS in contracts/src/InboxModule.sol.
         return Slot < L1Slot * 8
             ? risks
             : risks.Append("a slot has 8 L1 blocks or more, so anybody can fill the inbox faster than it drains");

@@ -268,6 +268,11 @@ public sealed record RollupSafeguards
                 + "chain before the owner can overrule it";
         }
 
+        if (IsRenounced && Council is null)
+        {
+            yield return "without an owner or a council nobody can overrule a veto, so one prover can end the chain";
+        }
+
         if (parameters.CloseDelay > Seconds(PublicPeriods.BlobRetention))
         {
             yield return $"the close delay is above the {PublicPeriods.BlobRetention.Days} days for which L1 keeps "

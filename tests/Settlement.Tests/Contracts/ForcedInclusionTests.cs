@@ -94,8 +94,8 @@ public sealed class ForcedInclusionTests(Anvil anvil, ITestOutputHelper output)
     [Theory]
     [InlineData(2, 0.98, 1.02)]
     [InlineData(3, 1.24, 1.29)]
-    [InlineData(4, 1.24, 1.29)]
-    public async Task Two_blocks_of_twice_the_target_raise_the_price_from_version_3_on(
+    [InlineData(4, 1.47, 1.53)]
+    public async Task Two_blocks_of_two_million_gas_raise_the_price_from_version_3_on(
         int version, double least, double most)
     {
         TestRollup rollup = await TestRollup.DeployAsync(anvil, committee: 1, version: version);
@@ -119,6 +119,25 @@ public sealed class ForcedInclusionTests(Anvil anvil, ITestOutputHelper output)
         // Each message also pays about 30,000 gas that has nothing to do with the price.
         double after = (await rollup.SendAsync(million)).GasUsed;
         Assert.InRange((after - 30_000) / (before - 30_000), least, most);
+    }
+
+    [Theory]
+    [InlineData(3, false)]
+    [InlineData(4, true)]
+    public async Task More_gas_than_two_slots_of_three_can_take_raises_the_price_from_version_4_on(
+        int version, bool rises)
+    {
+        TestRollup rollup = await TestRollup.DeployAsync(anvil, committee: 1, version: version);
+
+        // Only eight such messages fit in a slot, which has six L1 blocks.
+        Bytes message = RollupCalls.Deposit(Anvil.Rich, 888_889, []);
+        List<ulong> costs = [];
+        for (int block = 0; block < 6; block++)
+        {
+            costs.Add((await rollup.SendAsync(message)).GasUsed);
+        }
+
+        Assert.Equal(rises, costs[^1] > costs[0] * 11 / 10);
     }
 
     [Fact]

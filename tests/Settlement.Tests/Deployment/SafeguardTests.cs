@@ -106,6 +106,7 @@ public sealed class SafeguardTests
         AssertRisk("gas target is above", safe with { Capacity = new() { MegagasPerSecond = 150 } });
         AssertRisk("before the owner can overrule", safe with { CloseDelay = TimeSpan.FromDays(10) });
         AssertRisk("fill the inbox", safe with { Slot = RollupPlan.EthereumSlot * 8 });
+        AssertRisk("nobody can overrule", Guarded(safe.Safeguards with { IsRenounced = true }));
         AssertRisk("only 1.8 days to react", Guarded(safe.Safeguards with { GovernanceDelay = TimeSpan.FromDays(10) }));
         AssertRisk(
             "both can fail together",
