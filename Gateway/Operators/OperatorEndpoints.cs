@@ -8,6 +8,7 @@ using Cloud.Gateway.Status;
 using Cloud.Gateway.Status.Documents;
 using Cloud.Gateway.Webhooks;
 using Cloud.Protocol.Inputs;
+using Cloud.Settlement.LatePublishing;
 using Cloud.Storage;
 using Cloud.Tenants;
 using Microsoft.AspNetCore.Builder;
@@ -219,6 +220,11 @@ internal sealed partial class OperatorEndpoints(
             reasons.Add($"{inFlight} checkpoints are on their way to L1.");
         }
 
+        if (services.GetService<BacklogPoster>()?.Unflushed is > 0 and var locked)
+        {
+            reasons.Add($"{locked} locked checkpoints are not on L1 yet.");
+        }
+
         int streams = book.Log.Streams;
         if (streams > 0)
         {
@@ -230,6 +236,7 @@ internal sealed partial class OperatorEndpoints(
 
     private Task<object> DrainAsync(HttpContext context)
     {
+        services.GetService<BacklogPoster>()?.Flush();
         drain.Begin();
         return Task.FromResult<object>(new { drain.IsDraining });
     }

@@ -262,7 +262,7 @@ internal sealed partial class ValidatorGrain(
             return new LockedBatchReply([], LockedBatchFault.NoKey);
         }
 
-        BatchPacking packing = ServiceProvider.GetService<BatchPacker>() is { } packer
+        BatchPacking packing = rollup.LocksNameBlobs && ServiceProvider.GetService<BatchPacker>() is { } packer
             ? await packer.VerifyAsync(first, last, blobsHash)
             : new BatchPacking.Refused(LockedBatchFault.NoBatches);
         if (packing is not BatchPacking.Packed packed)

@@ -1,4 +1,5 @@
 using Cloud.Grains.Publishing;
+using Cloud.Settlement.LatePublishing;
 using Cloud.Settlement.Publishing;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
@@ -10,10 +11,13 @@ using Microsoft.Extensions.Logging;
 namespace Cloud.Silo.Operating;
 
 /// <summary>The routes <c>drain</c> and <c>state</c> of a silo without a gateway, for the host's key alone.</summary>
-/// <remarks>A silo hands its grains over when it stops, so a drain only takes it out of readiness.</remarks>
+/// <remarks>A silo hands its grains over when it stops, so it keeps working during a drain.</remarks>
 internal sealed partial class SiloDrain(
-    IConfiguration configuration, PublisherPresence presence, PublicationQueue queue, ILogger<SiloDrain> logger)
-    : IHealthCheck
+    IConfiguration configuration,
+    PublisherPresence presence,
+    PublicationQueue queue,
+    ILogger<SiloDrain> logger,
+    BacklogPoster? poster = null) : IHealthCheck
 {
     private volatile bool _isDraining;
 
@@ -32,6 +36,7 @@ internal sealed partial class SiloDrain(
 
     private IResult Drain()
     {
+        poster?.Flush();
         _isDraining = true;
         LogDraining();
         return Results.Json(new { isDraining = true });
@@ -45,6 +50,11 @@ internal sealed partial class SiloDrain(
         if (ledger.CountUnmined() is > 0 and var waiting)
         {
             reasons.Add($"{waiting} checkpoints are on their way to L1.");
+        }
+
+        if (poster?.Unflushed is > 0 and var locked)
+        {
+            reasons.Add($"{locked} locked checkpoints are not on L1 yet.");
         }
 
         return Results.Json(new { isDraining = _isDraining, canShutdown = reasons.Count == 0, reasons });

@@ -14,7 +14,6 @@ namespace Cloud.Silo.Rollups;
 /// <remarks>It has a loop of its own, because the keeper's duties wait for their receipts.</remarks>
 internal sealed partial class BacklogDuty(
     BacklogPoster poster,
-    Func<bool> isPublisher,
     PollTimes polls,
     RollupL1 l1,
     IMeterFactory meters,
@@ -41,7 +40,7 @@ internal sealed partial class BacklogDuty(
 
         async Task StepAsync(WatcherView view, CancellationToken token)
         {
-            if (isPublisher())
+            if (poster.IsPublisher())
             {
                 foreach (BacklogStep step in await poster.StepAsync(view, token).ConfigureAwait(false))
                 {

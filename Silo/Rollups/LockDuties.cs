@@ -9,9 +9,9 @@ using Microsoft.Extensions.Logging;
 namespace Cloud.Silo.Rollups;
 
 /// <summary>Repairs wrong checkpoints, posts or calls for missing ones, and slashes for withholding.</summary>
-/// <remarks>From contract version 3 on a member posts them by <see cref="BacklogDuty"/>, not from here.</remarks>
+/// <remarks>A member posts its backlog by <see cref="BacklogDuty"/>.</remarks>
 internal sealed partial class LockDuties(
-    LatePublisher? publisher,
+    Func<WatcherView, bool> postsMissing,
     CheckpointRepairer repairer,
     WithholdingSender? withholding,
     ReplicaLocks locks,
@@ -46,7 +46,8 @@ internal sealed partial class LockDuties(
         alarms.Update(CalledCheckpointMissing, cause);
         Task<LateStep?> step = await locks.FindDamagedAsync(view.State).ConfigureAwait(false) is { } damage
             ? repairer.TickAsync(view, damage, cancellationToken)
-            : publisher?.TickAsync(view, locks, cancellationToken) ?? Task.FromResult<LateStep?>(null);
+            : postsMissing(view) ? repairer.PostMissingAsync(view, cancellationToken)
+            : Task.FromResult<LateStep?>(null);
         switch (await step.ConfigureAwait(false))
         {
             case LateStep.Posted posted:

@@ -29,7 +29,7 @@ namespace Cloud.Silo.Rollups;
 /// <param name="node">The shared parts.</param>
 /// <param name="silo">The settings.</param>
 /// <param name="keeper">The keeper's key, or a watchtower's.</param>
-/// <param name="spare">Pays while a late checkpoint of that key waits in the mempool; null for none.</param>
+/// <param name="spare">Pays while a repair of that key waits in the mempool; null for none.</param>
 internal sealed class NodeDuties(NodeParts node, SiloOptions silo, IL1Signer keeper, IL1Signer? spare)
 {
     private readonly NodeSenders _senders = new(
@@ -73,7 +73,7 @@ internal sealed class NodeDuties(NodeParts node, SiloOptions silo, IL1Signer kee
         }
     }
 
-    /// <summary>Posts locked checkpoints in batches.</summary>
+    /// <summary>Posts locked checkpoints.</summary>
     public void AddPoster(IServiceCollection services) =>
         node.Posting.AddPosterTo(services, keeper, TurnsOf, node.IsPublisher, node.Time);
 
@@ -112,7 +112,7 @@ internal sealed class NodeDuties(NodeParts node, SiloOptions silo, IL1Signer kee
             YieldsToOthers = true,
         };
         return L1Loops.OfWatchtower(
-            evidence, OpenLockDuties(all, turns, postsLate: true), all.GetRequiredService<RollupL1>());
+            evidence, OpenLockDuties(all, turns, static _ => true), all.GetRequiredService<RollupL1>());
     });
 
     private L1Duties OpenUpkeep(IServiceProvider services, Func<WatcherView, bool> hasTurn)
@@ -127,7 +127,7 @@ internal sealed class NodeDuties(NodeParts node, SiloOptions silo, IL1Signer kee
             new Keeper(_senders.Keeper, deployment.Genesis.Rollup, node.Clock),
             node.Replica,
             OpenEvidence(services),
-            OpenLockDuties(services, TurnsOf(services), postsLate: node.Posting.Backlog is null),
+            OpenLockDuties(services, TurnsOf(services), IsStakeAtRisk),
             OpenRewards(watcher.Client),
             deployment.Portal is { } portal ? new OutputProposer(_senders.Keeper, in portal) : null,
             isPublisher,
@@ -142,6 +142,11 @@ internal sealed class NodeDuties(NodeParts node, SiloOptions silo, IL1Signer kee
             HasUpkeepTurn = hasTurn,
             Monitor = services.GetService<ProvingMonitor>(),
         };
+
+        // On version 2 an unanswered call slashes the proposers, so the keeper stands in for a publisher that fails.
+        bool IsStakeAtRisk(WatcherView view) =>
+            !deployment.Rules.ReservesCalledPlace && view.State.Reservation is { } call
+            && node.Clock.SlotAt(view.Head.Timestamp) >= call.FirstSlot;
     }
 
     private EvidenceDuty OpenEvidence(IServiceProvider services) => new(
@@ -154,7 +159,8 @@ internal sealed class NodeDuties(NodeParts node, SiloOptions silo, IL1Signer kee
         services.GetRequiredService<IMeterFactory>(),
         services.GetRequiredService<ILogger<L1Duties>>());
 
-    private LockDuties? OpenLockDuties(IServiceProvider services, LatePublisherOptions options, bool postsLate)
+    private LockDuties? OpenLockDuties(
+        IServiceProvider services, LatePublisherOptions options, Func<WatcherView, bool> postsMissing)
     {
         if (!node.Deployment.Rules.TakesLocks)
         {
@@ -164,7 +170,7 @@ internal sealed class NodeDuties(NodeParts node, SiloOptions silo, IL1Signer kee
         GenesisConfig genesis = node.Deployment.Genesis;
         IL1Signer key = _senders.Key;
         ReplicaLocks locks = services.GetRequiredService<ReplicaLocks>();
-        ContractCaller payer = new(_senders.LatePublisher, node.Client, genesis.Rollup);
+        ContractCaller payer = new(_senders.Repairs, node.Client, genesis.Rollup);
         LockedCheckpointPoster poster = new(payer, key)
         {
             Validators = (late, blobs, token) => locks.SignAsync(node.Keys.Known, late, blobs, token),
@@ -180,7 +186,7 @@ internal sealed class NodeDuties(NodeParts node, SiloOptions silo, IL1Signer kee
             IsPosting = () => services.GetService<BacklogPoster>()?.IsSending == true,
         };
         return new LockDuties(
-            postsLate ? new LatePublisher(poster, options, node.Time) : null,
+            postsMissing,
             new CheckpointRepairer(poster, payer, locks, options, node.Time),
             silo.EvidenceMaxGwei == 0 ? null : withholding,
             locks,

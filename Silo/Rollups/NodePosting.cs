@@ -21,23 +21,20 @@ internal sealed class NodePosting(
     private readonly LockedBacklog _backlog = new(replica, blobs);
 
     /// <summary>What the publisher posts besides timely publications; null where no poster runs.</summary>
-    public IBacklog? Backlog => HasBatches && options.DoesL1Duties ? _backlog : null;
+    public IBacklog? Backlog => deployment.Rules.TakesLocks && options.DoesL1Duties ? _backlog : null;
 
     /// <summary>How long checkpoints wait to save money.</summary>
     public WaitRule Wait =>
-        PostDelay.RuleOf(Backlog is null ? TimeSpan.Zero : options.MaxPostDelay, deployment.Genesis.Timing, clock);
+        PostDelay.RuleOf(PostsBatches ? options.MaxPostDelay : TimeSpan.Zero, deployment.Genesis.Timing, clock);
 
-    private bool HasBatches => deployment.Rules.LocksNameBlobs;
+    private bool PostsBatches => deployment.Rules.LocksNameBlobs && options.DoesL1Duties;
 
     /// <summary>Lets the process's validators sign batches, and its peers exchange the blobs of locks.</summary>
     public void AddPackerTo(IServiceCollection services)
     {
         services.AddSingleton<IBlobShelf>(new ArchivedBlobs(blobs));
-        if (HasBatches)
-        {
-            services.AddSingleton(all => new BatchPacker(
-                _backlog, all.GetRequiredService<ReplicaLocks>(), () => all.GetRequiredService<RollupL1>().View));
-        }
+        services.AddSingleton(all => new BatchPacker(
+            _backlog, all.GetRequiredService<ReplicaLocks>(), () => all.GetRequiredService<RollupL1>().View));
     }
 
     /// <summary>Runs the poster, if there is a <see cref="Backlog"/>.</summary>
@@ -70,13 +67,14 @@ internal sealed class NodePosting(
                 signer,
                 deployment.Genesis.Context,
                 clock);
-            ReportBook reports = all.GetRequiredService<ReportBook>();
+            ReportBook? reports = all.GetService<ReportBook>();
             return new BacklogPoster(publisher, drafter, turns(all), time)
             {
-                DisputedBlock = () => reports.DisputedBlock,
+                DisputedBlock = () => reports?.DisputedBlock,
+                IsPublisher = isPublisher(all),
             };
         });
         services.AddDuties(all =>
-            ActivatorUtilities.CreateInstance<BacklogDuty>(all, isPublisher(all), new PollTimes(options.L1Poll, time)));
+            ActivatorUtilities.CreateInstance<BacklogDuty>(all, new PollTimes(options.L1Poll, time)));
     }
 }

@@ -36,8 +36,8 @@ internal sealed class NodeSenders(
     /// <summary>For committees, prunes and outputs.</summary>
     public L1Sender Keeper => KeeperUpTo(UpkeepCeiling);
 
-    /// <summary>For repairs, and for late checkpoints on version 2, under the same ceilings as timely ones.</summary>
-    public L1Sender LatePublisher => Sender(keeper, checkpoints.MaxFeeCap);
+    /// <summary>For repairs and a watchtower's postings, under the ceilings of checkpoints.</summary>
+    public L1Sender Repairs => Sender(keeper, checkpoints.MaxFeeCap);
 
     /// <summary>
     /// A low ceiling for checkpoints must not let a proof expire, or an epoch go without a committee.
@@ -48,7 +48,7 @@ internal sealed class NodeSenders(
     /// <summary>For proofs, approvals and vetoes.</summary>
     public L1Sender ProverWith(IL1Signer key) => Sender(key, UpkeepCeiling);
 
-    /// <summary>For the keeper's calls. A spare key pays while a late checkpoint waits in the mempool.</summary>
+    /// <summary>For the keeper's calls. A spare key pays while a repair waits in the mempool.</summary>
     /// <param name="ceiling">Wei for a unit of gas.</param>
     public L1Sender KeeperUpTo(UInt256 ceiling) =>
         Sender(keeper, ceiling, spare is null ? null : Sender(spare, ceiling));

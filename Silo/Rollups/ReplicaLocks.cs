@@ -89,8 +89,9 @@ internal sealed class ReplicaLocks(
         SlotView? tally = await grains.Slot(header.Slot).View().WaitAsync(cancellationToken).ConfigureAwait(false);
         CheckpointCertificate? certificate = tally?.Certificate;
         return certificate?.CheckpointHash == header.Hash && replica.View.FindChunks(header) is { } chunks
-            && await l1.PackAsync(new CheckpointPublication(header, certificate, chunks, DateTimeOffset.MinValue, DateTimeOffset.MaxValue), cancellationToken).ConfigureAwait(false)
-                is PackingOutcome.Packed packed
+            && await l1.PackAsync(
+                new(header, certificate, chunks, default, DateTimeOffset.MaxValue) { IsForLockVote = true },
+                cancellationToken).ConfigureAwait(false) is PackingOutcome.Packed packed
             && (named is null || named.VersionedHashes.SequenceEqual(packed.VersionedHashes))
             && (named is null && rules.LocksNameBlobs
                 ? await NameBlobsAsync(locked, tally!.Proposal, new(packed.VersionedHashes), cancellationToken)

@@ -11,8 +11,7 @@ namespace Cloud.Settlement.LatePublishing;
 
 /// <summary>Queues locked checkpoints for the publisher when they are due, alone or in batches.</summary>
 /// <remarks>
-/// It is for contract version 3, and is not thread-safe. It stores nothing: L1's tip and the publisher's queue show
-/// where the backlog goes on.
+/// Its steps are not thread-safe. It stores nothing: L1's tip and the publisher's queue show where the backlog goes on.
 /// </remarks>
 /// <param name="publisher">Sends the postings. Its options name the backlog and how long it may wait.</param>
 /// <param name="drafter">Puts the postings together.</param>
@@ -36,6 +35,7 @@ public sealed class BacklogPoster(
     private int _failedBatches;
     private ulong? _singlyThrough;
     private volatile bool _isSending;
+    private volatile CheckpointHeader? _lastFlushed;
 
     // Since when, in L1's Unix seconds, it has waited to post on a tip. The turn outlasts the slot that gave it.
     private (Hash256 Tip, ulong Since)? _turn;
@@ -46,8 +46,20 @@ public sealed class BacklogPoster(
     /// <summary>The block that the provers dispute; null for none.</summary>
     internal Func<ulong?> DisputedBlock { get; init; } = static () => null;
 
+    /// <summary>Whether this process publishes. The poster of any other silo does nothing.</summary>
+    internal Func<bool> IsPublisher { get; init; } = static () => true;
+
+    /// <summary>The checkpoints of the last <see cref="Flush"/> that L1 lacks, while they are its to post.</summary>
+    internal int Unflushed =>
+        IsPublisher() && Backlog.Locks is [var oldest, ..] locks && options.Proposes(oldest.Checkpoint.Slot)
+            ? locks.Count(held => held.Checkpoint.Slot <= _lastFlushed?.Slot)
+            : 0;
+
     private IBacklog Backlog =>
         publisher.Options.Backlog ?? throw new InvalidOperationException("The publisher has no backlog.");
+
+    /// <summary>Ends the wait of the checkpoints that are locked now, before a planned stop.</summary>
+    internal void Flush() => _lastFlushed = Backlog.Locks.LastOrDefault()?.Checkpoint;
 
     /// <summary>Queues what is due.</summary>
     /// <param name="view">L1 as a watcher saw it last.</param>
@@ -244,7 +256,8 @@ public sealed class BacklogPoster(
     private bool IsDue(ulong first, List<PostingPlan.Item> items, WatcherView view)
     {
         ulong next = view.Head.Timestamp + publisher.Options.Policy.L1BlockTime;
-        return publisher.Options.CurrentWait is not { } wait || first <= _singlyThrough || wait.IsOverdue(first, next)
+        return publisher.Options.CurrentWait is not { } wait || first <= _singlyThrough || first <= _lastFlushed?.Slot
+            || wait.IsOverdue(first, next)
             || (Backlog.FirstUnlockedSlot is { } unlocked && wait.IsLockOverdue(unlocked, next))
             || (publisher.Market is { } market && PostingPlan.HasPaid(CollectionsMarshal.AsSpan(items), market));
     }

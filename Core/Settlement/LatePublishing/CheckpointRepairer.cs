@@ -6,7 +6,7 @@ using Cloud.Settlement.Work;
 
 namespace Cloud.Settlement.LatePublishing;
 
-/// <summary>Has a checkpoint with wrong blobs replaced, mended or dropped. Not thread-safe.</summary>
+/// <summary>Replaces, mends or drops a wrong checkpoint, and posts a withheld one. Not thread-safe.</summary>
 /// <remarks>Before contract version 4 only L1's tip can be repaired. Any other stays until the prune.</remarks>
 /// <param name="poster">Sends what has blobs.</param>
 /// <param name="caller">Sends a drop, which has none.</param>
@@ -27,10 +27,12 @@ internal sealed class CheckpointRepairer(
     // Under an hour on Ethereum: at most 30 blobs a day are paid in vain, and the chain never waits longer for a mend.
     private const ulong LongestWait = 256;
 
+    private const string StoodIn = "was posted in its proposer's place";
+
     private static readonly ContractCallOutcome NoData = new ContractCallOutcome.Delayed("its data is not here");
 
     private Retries _retries = new(options.FirstRetry, options.LongestRetry, time);
-    private PostedCheckpoint? _wrong;
+    private PostedCheckpoint? _place;
     private ulong _minedIn;
     private ulong _againFrom;
     private ulong _wait;
@@ -43,13 +45,7 @@ internal sealed class CheckpointRepairer(
     public async Task<LateStep?> TickAsync(WatcherView view, Damage damage, CancellationToken token)
     {
         (PostedCheckpoint wrong, LockCertificate locked, bool isMendable) = damage;
-        if (wrong != _wrong)
-        {
-            (_wrong, _againFrom, _wait) = (wrong, 0, FirstWait);
-            _retries = new Retries(options.FirstRetry, options.LongestRetry, time);
-        }
-
-        if (view.Head.Number < _minedIn || !_retries.IsDue)
+        if (!IsAttemptDue(wrong, view))
         {
             return null;
         }
@@ -60,10 +56,9 @@ internal sealed class CheckpointRepairer(
         ContractCallOutcome? outcome = wrong == view.State.Pending && !(isMendable && isOwn)
             ? await ReplaceAsync(locked, view.State, token).ConfigureAwait(false)
             : null;
-        if (outcome is ContractCallOutcome.Mined { Receipt: var replaced })
+        if (outcome is ContractCallOutcome.Mined)
         {
-            _minedIn = replaced.BlockNumber;
-            return new LateStep.Posted(slot, replaced.TransactionHash);
+            return Note(slot, outcome, StoodIn);
         }
 
         if (isMendable && view.Head.Number >= _againFrom
@@ -74,15 +69,57 @@ internal sealed class CheckpointRepairer(
                 : await DropAsync(wrong.Number, locked, view.State, token).ConfigureAwait(false);
         }
 
+        return Note(slot, outcome, isOwn
+            ? $"had a wrong body as checkpoint {wrong.Number}, and was mended"
+            : $"has made L1 drop its rival, checkpoint {wrong.Number}");
+    }
+
+    /// <summary>Posts the child of L1's tip in place of the members' publishers.</summary>
+    /// <returns>Null if nothing was due.</returns>
+    public async Task<LateStep?> PostMissingAsync(WatcherView view, CancellationToken token)
+    {
+        PostedCheckpoint tip = view.State.Pending;
+        if (!IsAttemptDue(tip, view) || options.Clock.SlotAt(view.Head.Timestamp) is not { } current
+            || await locks.FindLockAfterAsync(tip.Record.PayloadHash, token).ConfigureAwait(false) is not { } next)
+        {
+            return null;
+        }
+
+        // From version 3 on no other checkpoint can land before a called one, so whoever has it posts it.
+        bool isCalled = next.Data is not null && view.State.Reservation?.PayloadHash == next.Checkpoint.Hash;
+        bool yields = options.YieldsToOthers && tip.Block.Number != _minedIn && Drain.IsUnderWay(view, options.Clock);
+        if (!isCalled && (yields || !options.IsTurn(current, next.Checkpoint.Slot)))
+        {
+            return null;
+        }
+
+        ContractCallOutcome outcome = await ProposeAsync(next, view.State, late => poster.PostAsync(late, token), token)
+            .ConfigureAwait(false);
+        return Note(next.Checkpoint.Slot, outcome, StoodIn);
+    }
+
+    /// <summary>The waits begin anew at another checkpoint.</summary>
+    private bool IsAttemptDue(PostedCheckpoint place, WatcherView view)
+    {
+        if (place != _place)
+        {
+            (_place, _againFrom, _wait) = (place, 0, FirstWait);
+            _retries = new Retries(options.FirstRetry, options.LongestRetry, time);
+        }
+
+        return view.Head.Number >= _minedIn && _retries.IsDue;
+    }
+
+    private LateStep? Note(ulong slot, ContractCallOutcome? outcome, string deed)
+    {
         switch (outcome)
         {
             case null:
                 return null;
             case ContractCallOutcome.Mined { Receipt: var receipt }:
-                (_againFrom, _wait) = (receipt.BlockNumber + _wait, Math.Min(2 * _wait, LongestWait));
-                return new LateStep.Posted(slot, receipt.TransactionHash, isOwn
-                    ? $"had a wrong body as checkpoint {wrong.Number}, and was mended"
-                    : $"has made L1 drop its rival, checkpoint {wrong.Number}");
+                _minedIn = receipt.BlockNumber;
+                (_againFrom, _wait) = (_minedIn + _wait, Math.Min(2 * _wait, LongestWait));
+                return new LateStep.Posted(slot, receipt.TransactionHash, deed);
             case ContractCallOutcome.Refused refused:
                 return new LateStep.Delayed(slot, refused.Reason, _retries.Failed());
             case ContractCallOutcome.Delayed delayed:
@@ -109,11 +146,19 @@ internal sealed class CheckpointRepairer(
             return null;
         }
 
-        return await locks.CompleteAsync(locked, token).ConfigureAwait(false) is { } complete
-            && LatePublication.Of(complete, state, options.Clock) is { } late
-            ? await poster.ReplaceAsync(late, new(locked.Checkpoint, tip, below), token).ConfigureAwait(false)
-            : NoData;
+        ReplacedCheckpoint replaced = new(locked.Checkpoint, tip, below);
+        return await ProposeAsync(locked, state, late => poster.ReplaceAsync(late, replaced, token), token)
+            .ConfigureAwait(false);
     }
+
+    private async Task<ContractCallOutcome> ProposeAsync(
+        LockCertificate locked,
+        RollupState state,
+        Func<LatePublication, Task<ContractCallOutcome>> send,
+        CancellationToken token) =>
+        await locks.CompleteAsync(locked, token).ConfigureAwait(false) is not { } complete ? NoData
+        : LatePublication.Of(complete, state, options.Clock) is { } late ? await send(late).ConfigureAwait(false)
+        : new ContractCallOutcome.Delayed(PostingDrafter.NotOnL1);
 
     private async Task<ContractCallOutcome> MendAsync(ulong number, LockCertificate locked, CancellationToken token) =>
         await locks.CompleteAsync(locked, token).ConfigureAwait(false) is { } complete

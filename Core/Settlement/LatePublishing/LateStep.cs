@@ -10,8 +10,7 @@ internal abstract record LateStep
     }
 
     /// <summary>It is on L1. The deed ends a sentence about the locked checkpoint.</summary>
-    internal sealed record Posted(ulong Slot, Hash256 Transaction, string Deed = "was posted in its proposer's place")
-        : LateStep;
+    internal sealed record Posted(ulong Slot, Hash256 Transaction, string Deed) : LateStep;
 
     /// <summary>It is not there, and is tried again after the wait.</summary>
     internal sealed record Delayed(ulong Slot, string Reason, TimeSpan Wait) : LateStep;

@@ -10,8 +10,8 @@ namespace Cloud.Settlement.LatePublishing;
 
 /// <summary>Sends a <see cref="PostingCall"/> with any key, and waits for it.</summary>
 /// <remarks>
-/// It uses neither the publisher's key, nor its queue, nor the blob store: a late checkpoint or a repair is often due
-/// because one of them has failed.
+/// It uses neither the publisher's key, nor its queue, nor the blob store: a repair is often due because one of them
+/// has failed, and a watchtower and <c>cloud publish</c> have no publisher.
 /// </remarks>
 /// <param name="caller">Who pays.</param>
 /// <param name="key">Signs header and blobs.</param>

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Security.Cryptography;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Messages;
@@ -26,12 +27,20 @@ internal sealed class PostingCall(LockedCheckpoint checkpoint, Func<ImmutableArr
     public Bytes Calldata => encode([.. Enumerable.Range(1, Parts).Select(BlobsOf)]);
 
     /// <summary>Signs with any key. On version 2 a validator's key answers for the blobs with its stake.</summary>
+    /// <remarks>
+    /// The signature of the slot's proposer is also valid without the lock, and has no slashing protection here. So
+    /// from version 3 on a key without stake signs in its place.
+    /// </remarks>
     public static PublicationSigner SignerOf(IL1Signer key) => async (late, blobsHash, token) =>
     {
         (SigningContext context, CheckpointHeader header) = (late.Checkpoint.Lock.Context, late.Checkpoint.Header);
         byte[] message =
             RollupDigests.Publication(context.ChainId, context.Rollup, header.Slot, header.Hash, blobsHash);
-        return await key.SignAsync(message, token).ConfigureAwait(false);
+        bool isProposer = key.Address == late.Committee.ProposerAt(header.Slot);
+        IL1Signer signer = isProposer && late.Checkpoint.Lock.Data is not null
+            ? ((KeyResult.Loaded)LocalSigner.Create(RandomNumberGenerator.GetBytes(32))).Signer
+            : key;
+        return await signer.SignAsync(message, token).ConfigureAwait(false);
     };
 
     /// <summary>Puts a checkpoint on top of the chain, or in the place of its tip.</summary>

@@ -32,7 +32,7 @@ public sealed class PostingDrafter(
     SigningContext context,
     RollupClock clock)
 {
-    private const string NotOnL1 = "its committee, or messages that it consumes, are not on L1";
+    internal const string NotOnL1 = "its committee, or messages that it consumes, are not on L1";
 
     private readonly SigningDomains _domains = new(context);
 
@@ -47,8 +47,7 @@ public sealed class PostingDrafter(
     internal async Task<PostingDraft> DraftAsync(
         LockCertificate locked, PostingChain chain, WatcherView view, CancellationToken token)
     {
-        if (await checkpoints.CompleteAsync(locked, token).ConfigureAwait(false)
-            is not { Lock.Data.Blobs: { } named } complete)
+        if (await checkpoints.CompleteAsync(locked, token).ConfigureAwait(false) is not { } complete)
         {
             return new PostingDraft.Failed("its data is not here");
         }
@@ -58,6 +57,7 @@ public sealed class PostingDrafter(
             return new PostingDraft.Failed(NotOnL1);
         }
 
+        LockedBlobs named = complete.HashBlobs();
         SigningOutcome signing = await PostingCall.SignerOf(signer)(late, named.Hash, token).ConfigureAwait(false);
         if (signing is not SigningOutcome.Signed signed)
         {

@@ -6,7 +6,7 @@ namespace Cloud.Settlement.Watching;
 /// <summary>Keeps a proposer from putting its checkpoint in the place of a called one, which costs stake.</summary>
 /// <remarks>
 /// The rule is for contract versions from 3. It reads L1's state alone, so it also protects a validator that has
-/// forgotten the lock and its own vote.
+/// forgotten the lock and its own vote. An expired call counts too, because a longer proof window revives it.
 /// </remarks>
 /// <param name="clock">The contract's time.</param>
 public sealed class CallRule(RollupClock clock)
@@ -48,8 +48,9 @@ public sealed class CallRule(RollupClock clock)
     {
         ArgumentNullException.ThrowIfNull(state);
         return state.Reservation is { } call && parent == state.Pending.Record.PayloadHash
-            && checkpoint != call.PayloadHash && slot < ExpiryOf(call)
-            ? $"its place on L1 is reserved for the locked checkpoint of slot {call.Slot} until slot {ExpiryOf(call)}"
+            && checkpoint != call.PayloadHash
+            ? $"its place on L1 is reserved for the locked checkpoint of slot {call.Slot}"
+                + (slot < ExpiryOf(call) ? $" until slot {ExpiryOf(call)}" : ", so it goes with its lock")
             : null;
     }
 }

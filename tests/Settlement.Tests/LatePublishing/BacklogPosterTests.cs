@@ -274,4 +274,48 @@ public sealed class BacklogPosterTests
         Assert.Equal(1, await scene.DrainAsync(1));
         Assert.Null(scene.View.State.Reservation);
     }
+
+    [Fact]
+    public async Task On_version_2_late_checkpoints_go_one_by_one_and_a_timely_one_follows_them()
+    {
+        await using BacklogScene scene = await BacklogScene.StartAsync(version: 2);
+        await scene.LockAllAsync(1, 7, 1);
+        await scene.ProposeAsync(scene.Build(4));
+
+        await scene.DrainAsync(4);
+
+        Assert.Equal([1, 1, 1], scene.Steps.OfType<BacklogStep.Posted>().Select(static one => one.Checkpoints));
+        Assert.Equal(Enumerable.Repeat(true, 5), scene.Mined);
+    }
+
+    [Fact]
+    public async Task A_flush_posts_what_waits_for_a_batch_and_lets_later_checkpoints_wait_again()
+    {
+        await using BacklogScene scene = await BacklogScene.StartAsync();
+        scene.Restart(maxDelay: 30 * BacklogScene.Slot);
+        await scene.LockAllAsync(1, 1);
+        await scene.WorkAsync();
+        Assert.Equal((0, 0), (scene.Steps.Count, scene.Poster.Unflushed));
+
+        scene.Poster.Flush();
+        Assert.Equal(2, scene.Poster.Unflushed);
+        await scene.DrainAsync(2);
+
+        scene.Lock(scene.Build(2));
+        await scene.WorkAsync();
+        Assert.Equal(0, scene.Poster.Unflushed);
+        Assert.Single(scene.Steps.OfType<BacklogStep.Queued>());
+    }
+
+    [Fact]
+    public async Task A_flush_does_not_wait_for_what_another_installation_has_to_post()
+    {
+        await using BacklogScene scene = await BacklogScene.StartAsync();
+        scene.Restart(maxDelay: 30 * BacklogScene.Slot, proposesFrom: 1);
+        await scene.LockAllAsync(1, 1);
+
+        scene.Poster.Flush();
+
+        Assert.Equal(0, scene.Poster.Unflushed);
+    }
 }

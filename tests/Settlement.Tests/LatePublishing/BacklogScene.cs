@@ -33,7 +33,6 @@ internal sealed class BacklogScene : IAsyncDisposable, IBacklog, ILockedCheckpoi
     private readonly TestChain _chain;
     private readonly RollupWatcher _watcher;
     private Publisher? _publisher;
-    private BacklogPoster _poster = null!;
     private Hash256 _newest;
     private int _restarts;
 
@@ -53,6 +52,8 @@ internal sealed class BacklogScene : IAsyncDisposable, IBacklog, ILockedCheckpoi
     public BlobArchive Blobs { get; private set; }
 
     public BatchPacker Packer { get; private set; } = null!;
+
+    public BacklogPoster Poster { get; private set; } = null!;
 
     public WatcherView View => _watcher.View!;
 
@@ -81,10 +82,10 @@ internal sealed class BacklogScene : IAsyncDisposable, IBacklog, ILockedCheckpoi
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
-    public static async Task<BacklogScene> StartAsync(uint committee = 4)
+    public static async Task<BacklogScene> StartAsync(uint committee = 4, int version = TestRollup.Newest)
     {
         Anvil anvil = await Anvil.StartAsync();
-        TestRollup rollup = await TestRollup.StartAsync(anvil, committee, change: static p => p with
+        TestRollup rollup = await TestRollup.StartAsync(anvil, committee, version: version, change: static p => p with
         {
             SlotDuration = Slot,
             EpochSlots = Epoch,
@@ -119,7 +120,7 @@ internal sealed class BacklogScene : IAsyncDisposable, IBacklog, ILockedCheckpoi
             Wait = new WaitRule(Clock, maxDelay, Slot / 2),
         });
         Packer = new BatchPacker(this, this, () => View);
-        _poster = new BacklogPoster(
+        Poster = new BacklogPoster(
             _publisher,
             new PostingDrafter(_publisher, this, Packer, VoteAsync, TestKeys.Signer("keeper"), Rollup.Context, Clock),
             new() { Clock = Clock, Proposes = slot => slot >= proposesFrom, Patience = null, FirstRetry = default },
@@ -162,7 +163,7 @@ internal sealed class BacklogScene : IAsyncDisposable, IBacklog, ILockedCheckpoi
     {
         ulong slot = checkpoint.Header.Slot;
         Committee committee = Rollup.CommitteeOf(slot);
-        LockedBlobs named = checkpoint.Lock.Data!.Blobs;
+        LockedBlobs named = checkpoint.HashBlobs();
         PublicationPayload payload =
             new(checkpoint.Header, default, new CommitteeTree(committee).ProposerProof(slot), 0, checkpoint.Blobs)
             {
@@ -204,7 +205,7 @@ internal sealed class BacklogScene : IAsyncDisposable, IBacklog, ILockedCheckpoi
     public async Task WorkAsync()
     {
         await TickAsync();
-        Steps.AddRange(await _poster.StepAsync(View, Cancel));
+        Steps.AddRange(await Poster.StepAsync(View, Cancel));
         await TickAsync();
 
         async Task TickAsync()
@@ -249,7 +250,7 @@ internal sealed class BacklogScene : IAsyncDisposable, IBacklog, ILockedCheckpoi
         LockedCheckpoint found = _locked.Single(one => one.Lock == locked);
         if (StoresBlobs)
         {
-            await Blobs.KeepAsync(locked.Data!.Blobs.VersionedHashes, found.Blobs, cancellationToken);
+            await Blobs.KeepAsync(found.HashBlobs().VersionedHashes, found.Blobs, cancellationToken);
         }
 
         return found;

@@ -74,13 +74,13 @@ public sealed class LatePublishingTests : IAsyncLifetime, ILockedCheckpoints
     {
         await StartAsync();
         CheckpointData lost = await LockAsync(1, default);
-        LatePublisher next = Publisher("stranger", slot => slot == 2, patience: null);
-        Assert.Null(await next.TickAsync(await ViewAsync(), this, Cancel));
+        CheckpointRepairer next = Publisher("stranger", slot => slot == 2, patience: null);
+        Assert.Null(await next.PostMissingAsync(await ViewAsync(), Cancel));
 
         await _rollup.GoToSlotAsync(2);
-        LateStep.Posted posted = Assert.IsType<LateStep.Posted>(await next.TickAsync(await ViewAsync(), this, Cancel));
+        LateStep.Posted posted = Assert.IsType<LateStep.Posted>(await next.PostMissingAsync(await ViewAsync(), Cancel));
         Assert.Equal(1UL, posted.Slot);
-        Assert.Null(await next.TickAsync(await ViewAsync(), this, Cancel));
+        Assert.Null(await next.PostMissingAsync(await ViewAsync(), Cancel));
         _rollup.Remember(lost.Header, Sidecars.Of([.. _locked[1].Blobs]));
 
         // Its own checkpoint stands on it, in the same slot.
@@ -111,15 +111,15 @@ public sealed class LatePublishingTests : IAsyncLifetime, ILockedCheckpoints
     {
         await StartAsync(version, committee: 4);
         await LockAsync(1, default);
-        LatePublisher stranger = Publisher("stranger", static _ => false, patience: 1);
+        CheckpointRepairer stranger = Publisher("stranger", static _ => false, patience: 1);
         await _rollup.GoToSlotAsync(2);
-        Assert.Null(await stranger.TickAsync(await ViewAsync(), this, Cancel));
+        Assert.Null(await stranger.PostMissingAsync(await ViewAsync(), Cancel));
         await _rollup.GoToSlotAsync(3);
-        Assert.IsType<LateStep.Posted>(await stranger.TickAsync(await ViewAsync(), this, Cancel));
+        Assert.IsType<LateStep.Posted>(await stranger.PostMissingAsync(await ViewAsync(), Cancel));
         Assert.Equal(1UL, (await ViewAsync()).State.Pending.Number);
 
         // Who was as quick loses nothing: the contract's rule is known before anything is sent.
-        Assert.Contains("SlotNotAfterTip", Assert.IsType<LateStep.Delayed>(await stranger.PostAsync(_locked[1], await ViewAsync(), Cancel)).Reason, StringComparison.Ordinal);
+        Assert.Contains("SlotNotAfterTip", Assert.IsType<ContractCallOutcome.Refused>(await PostAsync(_locked[1])).Reason, StringComparison.Ordinal);
         byte[] handedOn = LatePublication.Of(_locked[1], (await ViewAsync()).State, Clock)!.Encode();
         Assert.Equal(handedOn, LatePublication.Decode(handedOn)?.Encode());
         Assert.Null(LatePublication.Decode(handedOn.AsSpan()[..^1]));
@@ -131,7 +131,6 @@ public sealed class LatePublishingTests : IAsyncLifetime, ILockedCheckpoints
         await StartAsync();
         CheckpointData data = await LockAsync(1, default);
         LockedCheckpoint good = _locked[1];
-        LatePublisher stranger = Publisher("stranger", static _ => false, patience: 1);
         await _rollup.GoToSlotAsync(2);
         UInt256 money = await MoneyAsync();
         byte[] blob = good.Blobs[0].ToArray();
@@ -144,11 +143,33 @@ public sealed class LatePublishingTests : IAsyncLifetime, ILockedCheckpoints
         Assert.True(otherQuorum.Encode().TryGet(out ImmutableArray<Bytes> unnamed, out _));
         Assert.Contains("its lock names", await ReasonAsync(good with { Blobs = unnamed }), StringComparison.Ordinal);
         Assert.Equal(money, await MoneyAsync());
-        Assert.IsType<LateStep.Posted>(await stranger.PostAsync(good, await ViewAsync(), Cancel));
+        Assert.IsType<ContractCallOutcome.Mined>(await PostAsync(good));
 
-        async Task<string> ReasonAsync(LockedCheckpoint bad) => Assert.IsType<LateStep.Delayed>(await stranger.PostAsync(bad, await ViewAsync(), Cancel)).Reason;
+        async Task<string> ReasonAsync(LockedCheckpoint bad) => Assert.IsType<ContractCallOutcome.Refused>(await PostAsync(bad)).Reason;
 
         async Task<UInt256> MoneyAsync() => (await _anvil.Client.GetBalanceAsync(TestKeys.Signer("stranger").Address, BlockTag.Latest, Cancel)).Require();
+    }
+
+    [Fact]
+    public async Task A_proposers_key_signs_no_late_publication_of_its_own_slot()
+    {
+        await StartAsync(committee: 4);
+        await LockAsync(1, default);
+        await _rollup.GoToSlotAsync(2);
+        Address proposer = _rollup.CommitteeOf(1).ProposerAt(1);
+        LockedCheckpointPoster poster = new(
+            new(Sender("stranger"), _anvil.Client, _rollup.Address),
+            ((KeyResult.Loaded)LocalSigner.Create(_rollup.KeyOf(proposer))).Signer);
+
+        Assert.IsType<ContractCallOutcome.Mined>(
+            await poster.PostAsync(LatePublication.Of(_locked[1], (await ViewAsync()).State, Clock)!, Cancel));
+
+        Hash256 posted = (await ViewAsync()).State.Pending.Record.Hash();
+        Bytes query = new AbiTuple().Add(posted).EncodeCall(ContractArtifact.Rollup.Selector("latePublishers").Span);
+        CallOutcome answer =
+            (await _anvil.Client.CallAsync(new L1Call(_rollup.Address, query), BlockTag.Latest, Cancel)).Require();
+        Address signer = new(Assert.IsType<CallOutcome.Returned>(answer).Data.Span[12..]);
+        Assert.DoesNotContain(signer, (Address[])[default, proposer]);
     }
 
     [Fact]
@@ -219,9 +240,9 @@ public sealed class LatePublishingTests : IAsyncLifetime, ILockedCheckpoints
     {
         await StartAsync(committee: 4);
         await LockAsync(1, default);
-        LatePublisher node = Publisher("stranger", static _ => false, patience: null);
+        CheckpointRepairer node = Publisher("stranger", static _ => false, patience: null);
         await _rollup.GoToSlotAsync(4);
-        Assert.Null(await node.TickAsync(await ViewAsync(), this, Cancel));
+        Assert.Null(await node.PostMissingAsync(await ViewAsync(), Cancel));
 
         // An installation with all the validators has nobody to reserve the place against.
         Assert.Null(await Slasher(_rollup.CommitteeOf(1).Members).TickAsync(await ViewAsync(), this, Cancel));
@@ -231,7 +252,7 @@ public sealed class LatePublishingTests : IAsyncLifetime, ILockedCheckpoints
 
         await _rollup.GoToSlotAsync(7);
         Assert.Null(await member.TickAsync(await ViewAsync(), this, Cancel));
-        Assert.IsType<LateStep.Posted>(await node.PostAsync(_locked[1], await ViewAsync(), Cancel));
+        Assert.IsType<ContractCallOutcome.Mined>(await PostAsync(_locked[1]));
         Assert.Null((await ViewAsync()).State.Reservation);
         Assert.Null(await member.TickAsync(await ViewAsync(), this, Cancel));
     }
@@ -317,10 +338,15 @@ public sealed class LatePublishingTests : IAsyncLifetime, ILockedCheckpoints
         return data;
     }
 
-    private LatePublisher Publisher(string key, Func<ulong, bool> proposes, ulong? patience) => new(
+    private CheckpointRepairer Publisher(string key, Func<ulong, bool> proposes, ulong? patience) => new(
         Poster(key),
+        new(Sender(key), _anvil.Client, _rollup.Address),
+        this,
         new LatePublisherOptions { Clock = Clock, Proposes = proposes, Patience = patience },
         _time);
+
+    private async Task<ContractCallOutcome> PostAsync(LockedCheckpoint locked) =>
+        await Poster("stranger").PostAsync(LatePublication.Of(locked, (await ViewAsync()).State, Clock)!, Cancel);
 
     private LockedCheckpointPoster Poster(string key, PublicationSigner? validators = null) =>
         new(new ContractCaller(Sender(key), _anvil.Client, _rollup.Address), TestKeys.Signer(key))

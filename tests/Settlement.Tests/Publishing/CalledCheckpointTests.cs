@@ -19,7 +19,7 @@ public sealed class CalledCheckpointTests
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Nothing_that_skips_it_is_packed_before_it_expires_also_after_a_restart()
+    public async Task Nothing_that_skips_it_is_packed_while_the_call_is_open_also_after_a_restart()
     {
         await using Anvil anvil = await Anvil.StartAsync();
         TestRollup rollup = await TestRollup.StartAsync(anvil, change: p => p with { CallWindow = 2 });
@@ -37,8 +37,13 @@ public sealed class CalledCheckpointTests
             }
 
             Assert.IsType<PackingOutcome.Packed>(await PackAsync(l1, 1));
-            Assert.IsType<PackingOutcome.Packed>(await PackAsync(l1, 8));
         }
+
+        // Once the call has expired, a rival is packed for its lock.
+        await rollup.GoToSlotAsync(8);
+        using RollupL1 later = await OpenAsync();
+        Assert.IsType<PackingOutcome.Packed>(await PackAsync(later, 8, isForLock: true));
+        Assert.IsType<PackingOutcome.Refused>(await PackAsync(later, 8));
 
         async Task<RollupL1> OpenAsync()
         {
@@ -62,14 +67,17 @@ public sealed class CalledCheckpointTests
             return l1;
         }
 
-        Task<PackingOutcome> PackAsync(RollupL1 l1, ulong slot)
+        Task<PackingOutcome> PackAsync(RollupL1 l1, ulong slot, bool isForLock = false)
         {
             CheckpointData data = Sample(slot);
             CheckpointCertificate? certificate = rollup.Attest(data.Header).ToCertificate(rollup.Context, data.Header);
             IEnumerable<ChunkProposal> chunks = data.Chunks.Select(
                 chunk => new ChunkProposal(rollup.Context, chunk.Header, default, chunk.Transactions));
             return l1.PackAsync(
-                new CheckpointPublication(data.Header, certificate, [.. chunks], default, DateTimeOffset.MaxValue),
+                new CheckpointPublication(data.Header, certificate, [.. chunks], default, DateTimeOffset.MaxValue)
+                {
+                    IsForLockVote = isForLock,
+                },
                 Cancel);
         }
     }
