@@ -26,7 +26,7 @@ contract PublicationFund {
     /// By the hash in the ring, because a revocation gives numbers to other checkpoints.
     mapping(bytes32 => bool) private _rewarded;
 
-    constructor(IRollup rollup_, uint256 reward_, uint256 lateShare_) {
+    constructor(IRollup rollup_, uint256 reward_, uint256 lateShare_) payable {
         if (reward_ == 0 || lateShare_ > BASIS_POINTS) revert BadReward(reward_, lateShare_);
         rollup = rollup_;
         reward = reward_;

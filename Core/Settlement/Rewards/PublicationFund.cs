@@ -18,16 +18,13 @@ public sealed class PublicationFund(L1Sender sender, IL1Client client)
     /// <param name="lateShare">Part of it for who posted the checkpoint later with its lock, in basis points up to 10,000.</param>
     /// <param name="money">Wei that it has from the beginning.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
-    /// <returns>What became of the last transaction, and the fund's address where it is there.</returns>
+    /// <returns>What became of the transaction, and the fund's address where it is there.</returns>
     public async Task<(SenderOutcome Outcome, Address? Fund)> CreateAsync(Address rollup, UInt256 reward, ushort lateShare, UInt256 money, CancellationToken cancellationToken = default)
     {
-        SenderOutcome created = await sender.SendAsync(new L1Request(null, PublicationFundCalls.Creation(in rollup, in reward, lateShare)), cancellationToken).ConfigureAwait(false);
-        if (created is not SenderOutcome.Mined { Receipt.ContractAddress: { } fund })
-        {
-            return (created, null);
-        }
-
-        return (money.IsZero ? created : await sender.SendAsync(new L1Request(fund, default, money), cancellationToken).ConfigureAwait(false), fund);
+        // One transaction: a separate payment would be lost if a reorganisation removed the creation.
+        L1Request creation = new(null, PublicationFundCalls.Creation(in rollup, in reward, lateShare), money);
+        SenderOutcome outcome = await sender.SendAsync(creation, cancellationToken).ConfigureAwait(false);
+        return (outcome, (outcome as SenderOutcome.Mined)?.Receipt.ContractAddress);
     }
 
     /// <summary>Whose checkpoints a fund pays for.</summary>
