@@ -13,6 +13,9 @@ namespace Cloud.Gateway.Status;
 internal sealed class CommitteeDocuments(
     ReplicaNode node, CommitteeBook committees, SettlementBook settlement, SlotStore slots, IncidentStore incidents, SlotDocuments documents, TimeProvider time)
 {
+    /// <summary>A validator's document looks at no more, so that its cost does not grow with the archive.</summary>
+    private const int SearchedEvidence = 1024;
+
     /// <summary>Addresses of the validators whose keys this installation holds.</summary>
     public ImmutableHashSet<Address> Hosted { get; set; } = [];
 
@@ -107,7 +110,10 @@ internal sealed class CommitteeDocuments(
         }
 
         Address wanted = address;
-        ImmutableArray<EvidenceDocument> evidence = [.. incidents.Evidences(null).Where(item => item.Offender == wanted).Select(WithPunishment)];
+        ImmutableArray<EvidenceDocument> evidence = [..
+            from one in incidents.Evidences(null).Take(SearchedEvidence)
+            where one.Offender == wanted
+            select WithPunishment(one)];
         ImmutableArray<PenaltyDocument> penalties = [..
             from one in settlement.StakeLog?.PenaltiesOf(address) ?? []
             select new PenaltyDocument(one.Kind, one.Slot, one.Transaction, one.Block, one.Amount, one.Reporter)];

@@ -17,7 +17,7 @@ public sealed class FlashblockFollower
     private readonly List<OpenChunk> _open = [];
     private readonly HeldFlashblocks _held;
     private readonly SortedDictionary<(ulong Slot, uint Chunk), Want> _wants = [];
-    private readonly HashSet<(ulong Slot, uint Chunk, uint Index)> _reported = [];
+    private readonly HashSet<(ulong Slot, uint Chunk)> _reported = [];
     private ImmutableArray<FeedEffect>.Builder _effects = ImmutableArray.CreateBuilder<FeedEffect>();
     private ulong _headNumber;
     private Hash256 _headHash;
@@ -319,10 +319,11 @@ public sealed class FlashblockFollower
         _open.RemoveRange(from, _open.Count - from);
     }
 
+    /// <summary>Once for a chunk: evidence is archived for ever, and a proposer could make thousands.</summary>
     private void Report(Flashblock second, in Hash256 firstHash, in Signature firstSignature)
     {
         FlashblockPayload payload = second.Payload;
-        if (_reported.Add((payload.Slot, payload.Chunk, payload.Index)))
+        if (_reported.Add((payload.Slot, payload.Chunk)))
         {
             _effects.Add(new FeedEffect.Report(new Evidence.Equivocation(
                 second.Context, payload.Statement.Duty, firstHash, firstSignature, payload.Hash, second.Signature)));

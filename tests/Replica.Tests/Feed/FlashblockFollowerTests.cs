@@ -252,6 +252,17 @@ public sealed class FlashblockFollowerTests
     }
 
     [Fact]
+    public void Twins_at_every_position_of_a_chunk_are_evidence_once()
+    {
+        foreach (Flashblock flashblock in Chunk(6)[1..].Concat(Chunk(6, "other")[1..]))
+        {
+            Arrive(flashblock);
+        }
+
+        Assert.Single(_effects.OfType<FeedEffect.Report>());
+    }
+
+    [Fact]
     public void Two_that_wait_at_one_position_are_evidence_too()
     {
         Arrive(Chunk(2)[1]);
