@@ -80,8 +80,8 @@ public sealed class DeployTests : IDisposable
                 .Select(transaction => Convert.ToUInt64(transaction.GetProperty("gas").GetString(), 16)));
         }
 
-        // The deployment, the fund and its ether, the bridge. Osaka would allow no limit above 2^24.
-        Assert.Equal(steps + 3, limits.Count);
+        // The deployment, the fund with its ether, the bridge. Osaka would allow no limit above 2^24.
+        Assert.Equal(steps + 2, limits.Count);
         Assert.InRange(limits.Max(), 1UL << 24, 30_000_000UL);
     }
 
