@@ -15,7 +15,7 @@ internal sealed partial class StakeAlarms(AlarmRegistry alarms, ILogger logger)
         "validator-slashed",
         AlarmSeverity.Degraded,
         "Stop any other process that has this key, and find the cause before you register a validator again. "
-        + "/api/v1/validators/ADDRESS has the penalty and the evidence. The alarm ends after a week.");
+        + "/api/v1/validators/ADDRESS has the penalty, and /api/v1/evidence its proof. The alarm ends after a week.");
 
     private static readonly AlarmKind Removed = new(
         "validator-removed",
