@@ -151,7 +151,7 @@ internal sealed class PendingRequest(
     /// <summary>Uses up a lower nonce whose transaction a reorganisation or the mempool has lost.</summary>
     /// <remarks>
     /// The key's owner signs its request anew instead, and lets both transactions be mined. A named request is a step
-    /// that needs those before it, so its caller must repeat the lost one.
+    /// that needs those before it, so it times out.
     /// </remarks>
     /// <returns>The obstacle; null if there is no such gap.</returns>
     private async Task<string?> CloseGapAsync(LaneView view, CancellationToken token)

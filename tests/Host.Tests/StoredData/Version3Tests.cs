@@ -11,6 +11,7 @@ using Cloud.Settlement.Rollups;
 using Cloud.Testing;
 using Cloud.Testing.L1;
 using Microsoft.Extensions.DependencyInjection;
+using static Cloud.Host.Tests.Repair.StoppedChain;
 
 namespace Cloud.Host.Tests.StoredData;
 
@@ -87,16 +88,6 @@ public sealed class Version3Tests : IDisposable
             await UntilAsync(() => cloud.Replica.View.Locks is [var oldest, ..] && (long?)l1.View?.Head.Timestamp
                 > cloud.Replica.Timetable.Consensus.InclusionEnd(oldest.Checkpoint.Slot).ToUnixTimeSeconds());
             return (await cloud.Services.GetRequiredService<ILatePublications>().FindNextAsync(Cancel))!;
-        }
-    }
-
-    private static async Task UntilAsync(Func<bool> condition)
-    {
-        using CancellationTokenSource limit = CancellationTokenSource.CreateLinkedTokenSource(Cancel);
-        limit.CancelAfter(Patience);
-        while (!condition())
-        {
-            await Task.Delay(Poll, TimeProvider.System, limit.Token);
         }
     }
 
