@@ -59,7 +59,7 @@ internal sealed class RollCallCommand
                 $"that window ends at {GovernanceText.Time(nextStep)}"),
             "MayStillAnswer" => ("the validator can still answer", $"try again at {GovernanceText.Time(nextStep)}"),
             "AtTheFloor" => (
-                "the removal would leave too few validators for a committee", "register another validator first"),
+                "the removal would leave fewer validators than min-committee", "register another validator first"),
             _ => ($"L1 rejects it: {refused.Reason}", "check the validator's address"),
         };
 

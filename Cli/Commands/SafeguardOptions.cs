@@ -40,7 +40,7 @@ internal sealed class SafeguardOptions
 
     private readonly Option<int?> _minCommittee = Number(
         "--min-committee",
-        "Fewest members that a committee shrinks to (default: half of --committee)",
+        "Fewest validators at the start, and after a removal (default: half of --committee)",
         PlanRanges.Committee);
 
     private readonly Option<bool> _openRegistration = new("--open-registration")

@@ -110,12 +110,12 @@ internal static class ValidatorCommand
     {
         Option<bool> force = new("--force")
         {
-            Description = "Exit even if too few validators remain for a committee, which stops the chain",
+            Description = "Exit even if fewer validators than min-committee remain, which can stop the chain",
         };
         Command command = Change(
             terminal,
             "exit",
-            "Begins a validator's exit, unless the chain would stop. It keeps its seats for two or more epochs after "
+            "Begins a validator's exit, unless too few would stay. It keeps its seats for two or more epochs after "
                 + "it has left the set. Its stake can be withdrawn after the exit delay. The key that pays has to be "
                 + "the withdrawer's.",
             (registry, arguments) => arguments.GetValue(force) ? registry.ForceExitAsync : registry.ExitAsync,
@@ -274,7 +274,7 @@ internal static class ValidatorCommand
         ValidatorRefusal.CannotLeave => "cloud inspect lists the validators of the set",
         ValidatorRefusal.HasNotLeft => "begin its exit with cloud validator exit",
         ValidatorRefusal.WouldStopChain =>
-            "register another validator first (cloud validator register), or stop the chain with --force",
+            "register another validator first (cloud validator register), or take that risk with --force",
         ValidatorRefusal.IsNotAllowed =>
             "pay with a key that is on it, or ask the rollup's owner for cloud govern schedule seats PAYER 1 "
                 + "(on contract version 3: cloud govern schedule allow ADDRESS)",

@@ -38,7 +38,7 @@ internal static class GovernRefusals
                 $"the last pause is not that of {Value(0)}", "guardian and council each end their own pause"),
             "StandbyHasTakenOver" => ("the standby has taken over from the provers", "replace the provers first"),
             "AtTheFloor" => (
-                $"fewer validators than the smallest committee, {Value(0)}, would stay", "register another one first"),
+                $"fewer validators than min-committee, {Value(0)}, would stay", "register another one first"),
             "BadParameter" when Value(0) == "standbyDelay" => (
                 "the standby delay must be longer than proving takes, and shorter than the proof window",
                 "set the term standby-delay to such a time"),

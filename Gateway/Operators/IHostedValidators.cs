@@ -23,7 +23,7 @@ public interface IHostedValidators
     /// <returns>What became of it.</returns>
     Task<HostedOutcome> RegisterAsync(HostedRegistration registration, CancellationToken cancellationToken = default);
 
-    /// <summary>Begins a validator's exit, unless the chain would stop.</summary>
+    /// <summary>Begins a validator's exit, unless too few would stay.</summary>
     /// <param name="validator">Its address.</param>
     /// <param name="owner">Whose record it goes into.</param>
     /// <param name="cancellationToken">Gives up.</param>

@@ -36,7 +36,7 @@ internal sealed partial class OperatorEndpoints
         application.MapGet($"{Root}/validators/{{address}}", Guarded(ApiScope.OperatorRead | ApiScope.Validators, null, FindAsync));
         application.MapPost($"{Root}/validators/{{address}}/exit", Guarded(pays, "exit-validator", context => ChangeAsync(context, static hosted => hosted.ExitAsync)));
 
-        // It stops the chain for good, which no customer's key may do.
+        // It can stop the chain for good, which no customer's key may do.
         application.MapPost($"{Root}/validators/{{address}}/force-exit", Guarded(
             ApiScope.Host,
             "force-exit-validator",

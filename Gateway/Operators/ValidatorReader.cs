@@ -55,11 +55,11 @@ internal sealed class ValidatorReader(
     internal Task<string[]> WarnOfSeatsAsync(Address added, CancellationToken token) =>
         SeatShare.WarnAsync(l1, rollup, [.. own(), added], [], token);
 
-    /// <summary>The route rejects an exit that stops the chain, but the contract accepts it from a wallet.</summary>
+    /// <summary>The route rejects an exit below the floor, but the contract accepts it from a wallet.</summary>
     private async Task<string[]> WarnOfExitAsync(CancellationToken token) =>
         !(await l1.GetBlockAsync(BlockTag.Latest, token)).TryGet(out L1Block? head, out L1Failure? failure)
         || !(await ValidatorSetSize.ReadAsync(l1, rollup, head?.Number ?? 0, MaxValidators, token))
             .TryGet(out ValidatorSetSize? size, out failure)
-            ? [$"It is not known whether its exit would stop the chain: {failure.Message}"]
-            : size.HasSpare ? [] : ["Its exit would stop the chain. Register another validator first."];
+            ? [$"It is not known whether its exit can stop the chain: {failure.Message}"]
+            : size.HasSpare ? [] : ["Its exit can stop the chain. Register another validator first."];
 }

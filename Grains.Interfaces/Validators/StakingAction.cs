@@ -6,7 +6,7 @@ public enum StakingAction
     /// <summary>Pay the stake of a new validator.</summary>
     Register,
 
-    /// <summary>Begin an exit, unless the chain would stop.</summary>
+    /// <summary>Begin an exit, unless too few would stay.</summary>
     Exit,
 
     /// <summary>Begin an exit regardless.</summary>

@@ -55,7 +55,7 @@ struct Parameters {
     uint32 callWindow;
     /// Part of the deposit that a proposer pays who has a called checkpoint's data and passes it by, in basis points.
     uint16 withholdingPenalty;
-    /// Fewest members of a committee, 1 to committeeSize. With fewer validators none is drawn and the chain waits.
+    /// The floor, 1 to committeeSize: the validators that the chain needs to start, and that a removal must leave.
     uint32 minCommittee;
     /// Whether anybody may register a validator.
     bool openRegistration;

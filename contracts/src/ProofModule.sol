@@ -410,9 +410,11 @@ contract ProofModule is Module, Challenges {
     /// A delay counts from the veto of the lowest proof, or else from the newest proof or revocation.
     function _checkOver(uint256 delay) private view {
         (, uint256 since) = _unvetoed();
+        // Provers may have stopped under a veto, so they get time for a proof when the last one is lifted.
+        uint256 earliest = since == 0 ? _exitsResumedAt + _terms[Term.ChallengePeriod] : _reopenedUntil;
         if (since == 0) since = _proven >> 80;
         if (since == 0) since = _genesisTime;
-        uint256 closable = since + delay < _reopenedUntil ? _reopenedUntil : since + delay;
+        uint256 closable = since + delay < earliest ? earliest : since + delay;
         if (block.timestamp < closable) revert ChainAlive(since, closable);
     }
 

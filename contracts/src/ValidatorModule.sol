@@ -154,7 +154,8 @@ contract ValidatorModule is Module, Stakes, Authority {
         if (_epochsSetUp > epoch) revert EpochAlreadySetUp(epoch);
         _epochsSetUp = epoch + 1;
         _applyChanges(epoch);
-        if (_set.length < _terms[Term.MinCommittee]) return;
+        // The floor only holds the start back. Later one member's exit or slashing would stop the chain.
+        if (_set.length < (_tips & FIELD_MASK == 0 && _proven == 0 ? _terms[Term.MinCommittee] : 1)) return;
         for (uint256 drawn = epoch; drawn <= epoch + _committeeLag; ++drawn) {
             if (_committees[drawn] != 0) continue;
             _draw(drawn);
@@ -237,7 +238,7 @@ contract ValidatorModule is Module, Stakes, Authority {
         return _committeeLag;
     }
 
-    /// Refuses to remove a validator against its will if no committee could be drawn without it.
+    /// Refuses to remove a validator against its will at the floor, so that a few cannot become the quorum.
     function _checkAboveFloor() private view {
         if (_activeCount <= _terms[Term.MinCommittee]) revert AtTheFloor(_terms[Term.MinCommittee]);
     }

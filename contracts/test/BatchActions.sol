@@ -17,7 +17,7 @@ abstract contract BatchActions is ChainActions {
         uint256 first = _proposals.length;
         for (uint256 left = censors ? FORCED_AFTER + 2 : 2 + _roll(2); left != 0 && _nextTurn(); --left) {
             last = _buildUnpublished(last, censors);
-            if (_popCount(_proposals[last].voters) < QUORUM) break;
+            if (!_isLocked(_proposals[last])) break;
         }
 
         if (last <= first) return;
@@ -26,7 +26,7 @@ abstract contract BatchActions is ChainActions {
             return;
         }
 
-        _check(_popCount(_proposals[last].voters) >= QUORUM, "a batch came without a lock");
+        _check(_isLocked(_proposals[last]), "a batch came without a lock");
         _check(slot == _proposals[_proposals[first].parent].slot + 1 || slot == 0, "a batch skipped a slot");
         for (uint256 id = first; id <= last; ++id) {
             _addToChain(id, Blobs.Locked, true);

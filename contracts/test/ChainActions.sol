@@ -82,7 +82,7 @@ abstract contract ChainActions is Consensus {
             (_parentBlobsHash(id), _blobsHash(id, Blobs.Locked), _data(id), _lockOf(id))
         );
         if (!_try(_rollup, data)) return;
-        _check(_popCount(_proposals[id].voters) >= QUORUM, "a checkpoint was called for without a lock");
+        _check(_isLocked(_proposals[id]), "a checkpoint was called for without a lock");
         _check(!_hasCall[id], "a call was repeated");
         _hasCall[id] = true;
         _pending = _tip();
@@ -122,7 +122,7 @@ abstract contract ChainActions is Consensus {
 
         // Any validator publishes the locked blobs, and only the dishonest one others.
         if (!_proposeWith(id, blobs, blobs == Blobs.Locked ? _roll(VALIDATORS) : DISHONEST, lock)) return false;
-        _check(_popCount(p.voters) >= QUORUM, "a checkpoint came late without a lock");
+        _check(_isLocked(p), "a checkpoint came late without a lock");
         _check(blobs == Blobs.Locked, "a checkpoint came late in blobs that nobody had locked");
         if (replaces) {
             _check(!_chain[_pending].isLate, "a checkpoint replaced one that came with its lock");
@@ -243,7 +243,7 @@ abstract contract ChainActions is Consensus {
         uint256 id = _build(1, _oneIn(_wentBackTo(_tip()) ? 4 : 150));
         _attest(id, _oneIn(6) ? 1 << DISHONEST : 0);
         _vote(id);
-        if (_popCount(_proposals[id].attesters) < QUORUM) return;
+        if (!_isAttested(_proposals[id])) return;
         // After a reorganisation that drew the committee anew, good attestations stand at the wrong places.
         bool isRedrawn = _committeeOf(_slot()).isLate && _oneIn(12);
         _proposals[id].published = isRedrawn ? Blobs.BadAttestation : Blobs.Locked;
@@ -258,7 +258,7 @@ abstract contract ChainActions is Consensus {
             uint256 second = _build(2, false);
             _attest(second, 0);
             _vote(second);
-            _proposals[second].published = _popCount(_proposals[second].attesters) < QUORUM
+            _proposals[second].published = !_isAttested(_proposals[second])
                 ? Blobs.TooFewAttestations
                 : Blobs.Locked;
         } else {
@@ -267,7 +267,7 @@ abstract contract ChainActions is Consensus {
         }
 
         Blobs blobs = _oneIn(5) ? Blobs(2 + _roll(4)) : Blobs.Locked;
-        if (blobs <= Blobs.Repacked && _popCount(_proposals[id].attesters) < QUORUM) blobs = Blobs(3 + _roll(3));
+        if (blobs <= Blobs.Repacked && !_isAttested(_proposals[id])) blobs = Blobs(3 + _roll(3));
         _proposals[id].published = blobs;
         if (!_oneIn(8)) _post(id);
     }

@@ -138,7 +138,7 @@ abstract contract Changes is RevocationActions {
     function _checkEjection(uint256 v) private {
         _checkStake(v);
         if (ValidatorModule(_rollup).activeCount() == _wereActive) return;
-        _check(_wereActive > QUORUM, "an ejection left too few for a committee");
+        _check(_wereActive > FLOOR, "an ejection went below the floor");
         _count("ejections");
     }
 

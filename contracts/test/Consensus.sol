@@ -117,7 +117,7 @@ abstract contract Consensus is L2Model {
     /// A voter has seen the certificate. It may have attested another checkpoint of the slot.
     function _vote(uint256 id) internal {
         Proposal storage p = _proposals[id];
-        if (_popCount(p.attesters) < QUORUM) return;
+        if (!_isAttested(p)) return;
         uint64 slot = p.slot;
         bytes memory members = _committeeOf(slot).members;
         uint256 absent = _offline | (_oneIn(4) ? _roll(1 << VALIDATORS) : 0);
@@ -129,7 +129,7 @@ abstract contract Consensus is L2Model {
             protection.votesFrom = protection.unlockedFrom = slot + 1;
         }
 
-        if (id > _locked && _popCount(p.voters) >= QUORUM) _locked = id;
+        if (id > _locked && _isLocked(p)) _locked = id;
     }
 
     /// Signatures of up to a quorum of members. Where too few have signed, the dishonest key sometimes fills the gaps.
@@ -143,8 +143,8 @@ abstract contract Consensus is L2Model {
         bytes memory fields
     ) internal returns (uint256 places, bytes memory signatures) {
         bytes memory members = _committeeOf(slot).members;
-        bool forges = _popCount(signers) < QUORUM && _oneIn(3);
-        for (uint256 i; i < members.length && signatures.length < 64 * QUORUM; ++i) {
+        bool forges = !_isQuorum(signers, slot) && _oneIn(3);
+        for (uint256 i; i < members.length && signatures.length < 64 * _quorumOf(slot); ++i) {
             uint256 v = uint8(members[i]);
             if (!_has(signers, v)) {
                 if (!forges || v == DISHONEST) continue;
@@ -154,6 +154,14 @@ abstract contract Consensus is L2Model {
             places |= 1 << i;
             signatures = _append(signatures, VALIDATOR_KEYS + v, domain, fields);
         }
+    }
+
+    function _isAttested(Proposal storage p) internal view returns (bool) {
+        return _isQuorum(p.attesters, p.slot);
+    }
+
+    function _isLocked(Proposal storage p) internal view returns (bool) {
+        return _isQuorum(p.voters, p.slot);
     }
 
     function _header(uint256 id) internal view returns (bytes memory) {

@@ -187,7 +187,7 @@ abstract contract EvidenceActions is PortalActions {
         } else if (kind == 4) {
             if (p.published == Blobs.None) return s;
             // A proposer may publish the locked blobs late, after others in its window.
-            Blobs blobs = _has(choice, 8) && _popCount(p.voters) >= QUORUM ? Blobs.Locked : p.published;
+            Blobs blobs = _has(choice, 8) && _isLocked(p) ? Blobs.Locked : p.published;
             (s.position.kind, s.message.blobsHash) = (PUBLICATION, _blobsHash(id, blobs));
             (s.message.r, s.message.vs) = _signAs(v, "CheckpointPublication", _publication(id, blobs));
         } else if (kind != 2 || _has(p.attesters, v)) {

@@ -156,6 +156,10 @@ abstract contract ProofActions is ProofModel {
         _check(!_isClosed, "the chain ended twice");
         _check(block.timestamp >= _reopenedUntil, "the chain ended while an overruled proof could be challenged");
         _check(_isVetoed() || block.timestamp >= _provenAt + CLOSE_DELAY, "a chain ended that had proofs");
+        _check(
+            _isVetoed() || block.timestamp >= _exitsResumedAt + _terms[Term.ChallengePeriod],
+            "a chain ended right after its veto was lifted"
+        );
         _check(!_isVetoed() || block.timestamp >= _vetoClosesAt(), "a chain ended under a young veto");
         if (_isRevocable()) _count("closes in place of a revocation");
         _isClosed = true;
@@ -214,12 +218,12 @@ abstract contract ProofActions is ProofModel {
         bool done = _try(_rollup, _proofCall(to, attesters, _proof(signedFor, statement, signers)));
         uint256 endorsers = _endorsements(_verifier, statement, signedFor, signers);
         if (!done) {
-            if (_popCount(attesters) < QUORUM) _count("proofs without quorum rejected");
+            if (!_isQuorum(attesters, _proposalAt(to).slot)) _count("proofs without quorum rejected");
             else if (_popCount(endorsers) < THRESHOLD) _count("proofs of few provers rejected");
             return false;
         }
 
-        _check(_popCount(attesters) >= QUORUM, "a proof without a quorum was accepted");
+        _check(_isQuorum(attesters, _proposalAt(to).slot), "a proof without a quorum was accepted");
         _check(!_chain[to].isInside, "a proof ended inside a batch");
         if (_popCount(endorsers) < THRESHOLD) _takeOver(_endorsements(_standby, statement, signedFor, signers));
         _addProof(to, statement, endorsers == ALL_PROVERS && !_isTakenOver);

@@ -148,7 +148,7 @@ abstract contract Recovery is GovernanceActions {
     /// Locks and posts a checkpoint with the new withdrawal, above the last one that is good.
     function _postWithdrawal(bool byStandby) private returns (bool) {
         uint8 honest = _honestMembers();
-        if (_popCount(honest) < QUORUM) {
+        if (!_isQuorum(honest, _slot())) {
             _registerAll();
             return false;
         }

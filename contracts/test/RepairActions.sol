@@ -58,7 +58,7 @@ abstract contract RepairActions is InvalidationActions {
         Proposal storage p = _proposals[rival];
         _check(number > _proven, "a proven checkpoint was dropped");
         _check(!_chain[number - 1].isInside, "a part of a batch was dropped");
-        _check(_popCount(p.voters) >= QUORUM, "a checkpoint was dropped without a lock");
+        _check(_isLocked(p), "a checkpoint was dropped without a lock");
         _check(
             p.parent == _chain[number - 1].id && p.slot >= _proposalAt(entry).slot && rival != _chain[entry].id,
             "a checkpoint was dropped that the committee had not given up"
@@ -83,7 +83,7 @@ abstract contract RepairActions is InvalidationActions {
         if (!_try(_rollup, data)) return false;
         _check(number > _proven && !_chain[number - 1].isInside, "a roll-back cut a proof or a batch");
         _check(_popCount(ALL_PROVERS & ~objectors) < THRESHOLD, "a checkpoint was dropped that provers could prove");
-        return _popCount(_votes[statement] |= uint256(bytes32(votes.signatures))) >= QUORUM;
+        return _isQuorum(_votes[statement] |= uint256(bytes32(votes.signatures)), _proposalAt(entry).slot);
     }
 
     function _someVotes(uint256 slot, bytes32 statement) private returns (EvidenceModule.Votes memory) {

@@ -28,8 +28,8 @@ abstract contract ValidatorActions is Deployment {
     uint256 internal constant VALIDATORS = 6;
     uint256 internal constant DISHONEST = 0;
     uint256 internal constant VALIDATOR_KEYS = 100;
-    /// Of a committee of 3 or 4.
-    uint256 internal constant QUORUM = 3;
+    /// The deployment's minCommittee.
+    uint256 internal constant FLOOR = 3;
 
     Validator[VALIDATORS] internal _validators;
     mapping(uint256 => Committee) internal _committees;
@@ -167,6 +167,15 @@ abstract contract ValidatorActions is Deployment {
         return _committees[slot / EPOCH_SLOTS];
     }
 
+    function _quorumOf(uint256 slot) internal view returns (uint256) {
+        return (_committeeOf(slot).members.length * 2) / 3 + 1;
+    }
+
+    /// @param signers A bitmap.
+    function _isQuorum(uint256 signers, uint256 slot) internal view returns (bool) {
+        return _popCount(signers) >= _quorumOf(slot);
+    }
+
     function _accountsOf(bytes memory members) internal view returns (address[] memory accounts) {
         accounts = new address[](members.length);
         for (uint256 i; i < members.length; ++i) accounts[i] = _validators[uint8(members[i])].account;
@@ -200,7 +209,9 @@ abstract contract ValidatorActions is Deployment {
         uint256 epoch = uint256(log.topics[1]);
         (bytes32 seed, , address[] memory accounts) = abi.decode(log.data, (bytes32, bytes32, address[]));
         _check(_committees[epoch].seed == 0, "a committee was drawn twice");
-        _check(accounts.length == 3 || accounts.length == 4, "a committee has a wrong size");
+        uint256 count = ValidatorModule(_rollup).validatorCount();
+        if (count < FLOOR) _count("draws below the floor");
+        _check(accounts.length == (count < 4 ? count : 4), "a committee has a wrong size");
         bytes memory members = new bytes(accounts.length);
         for (uint256 i; i < accounts.length; ++i) {
             uint8 v = _indexOf[accounts[i]];

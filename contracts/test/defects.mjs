@@ -118,8 +118,8 @@ const defects = [
   {
     name: 'The chain can end while an overruled proof can be challenged',
     contract: 'ProofModule',
-    text: 'since + delay < _reopenedUntil ? _reopenedUntil : ',
-    replacement: '',
+    text: 'since + delay < earliest',
+    replacement: 'block.timestamp >= _reopenedUntil && $&',
     rule: /ended while an overruled proof/,
   },
   {

@@ -13,7 +13,7 @@ const fewestCalls = 100_000;
 const runsPerProcess = 500;
 // A campaign that misses one of these has not tested the rules behind it.
 const required = [
-  'registrations', 'exits', 'stakes paid', 'roll calls', 'absentees removed', 'restores',
+  'registrations', 'exits', 'stakes paid', 'roll calls', 'absentees removed', 'restores', 'draws below the floor',
   'checkpoints', 'late checkpoints', 'replacements', 'calls for checkpoints', 'prunes',
   'proofs', 'proofs without quorum rejected', 'proofs of few provers rejected', 'approvals', 'confirmations',
   'vetoes', 'vetoes lifted', 'vetoes overruled', 'vetoes after payment rejected', 'false roots vetoed', 'pauses',

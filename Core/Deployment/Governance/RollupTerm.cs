@@ -6,7 +6,7 @@ public enum RollupTerm
     /// <summary>Wei that a new validator deposits.</summary>
     Stake,
 
-    /// <summary>Fewest members of a committee.</summary>
+    /// <summary>The floor: fewest validators at the start, and after a removal.</summary>
     MinCommittee,
 
     /// <summary>Joins and exits that one epoch applies.</summary>

@@ -40,7 +40,7 @@ public sealed record RollupSafeguards
     /// <summary>Time that a pause lasts, at most 14 days.</summary>
     public TimeSpan? MaxPause { get; init; }
 
-    /// <summary>Fewest members of a committee; null for half of its size, rounded up.</summary>
+    /// <summary>Fewest validators at the start, and after a removal; null for half a committee, rounded up.</summary>
     public int? MinCommittee { get; init; }
 
     /// <summary>Whether anybody may register a validator, and not only those on the allow-list.</summary>

@@ -16,7 +16,7 @@ public abstract record ValidatorOutcome
     /// <param name="Receipt">The transaction's receipt.</param>
     public sealed record Done(RegisteredValidator Validator, L1Receipt Receipt) : ValidatorOutcome;
 
-    /// <summary>Nothing was sent, since the contract would refuse it or the chain would stop.</summary>
+    /// <summary>Nothing was sent, since the contract would refuse it or too few validators would stay.</summary>
     /// <param name="Why">Which rule forbids it.</param>
     /// <param name="Validator">The validator as it is.</param>
     /// <param name="Payer">Who would have paid.</param>
@@ -30,7 +30,7 @@ public abstract record ValidatorOutcome
             ValidatorRefusal.IsNotInSetYet => $"{Validator.Address} is not in the set yet",
             ValidatorRefusal.CannotLeave => $"{Validator.Address} cannot leave: {Validator.Describe()}",
             ValidatorRefusal.WouldStopChain =>
-                $"the exit of {Validator.Address} would stop the chain: too few validators for a committee would stay",
+                $"the exit of {Validator.Address} can stop the chain: fewer validators than min-committee would stay",
             ValidatorRefusal.IsNotAllowed =>
                 $"neither the payer {Payer} nor the validator {Validator.Address} is on the rollup's allow-list",
             ValidatorRefusal.IsReplayed =>

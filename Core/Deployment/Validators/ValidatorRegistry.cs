@@ -97,7 +97,7 @@ public sealed class ValidatorRegistry(IL1Client client, L1Sender payer, Address 
                 : await ReportAsync(validator.Address, outcome, cancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>Begins a validator's exit, unless the chain would stop. It signs until its last seat ends.</summary>
+    /// <summary>Begins a validator's exit, unless too few would stay. It signs until its last seat ends.</summary>
     /// <param name="validator">Its address.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <returns>What became of it.</returns>

@@ -7,10 +7,10 @@ namespace Cloud.Settlement.Deployment;
 
 /// <summary>The size of the validator set after all queued joins and exits, beside the least that it may be.</summary>
 /// <param name="Validators">Validators that stay in the set or join it.</param>
-/// <param name="Floor">The contract draws no committee from fewer. Before version 3 it is a whole one.</param>
+/// <param name="Floor">The term min-committee. Before version 3 it is a whole committee.</param>
 internal sealed record ValidatorSetSize(ulong Validators, ulong Floor)
 {
-    /// <summary>Whether committees are still drawn after one more exit.</summary>
+    /// <summary>Whether one more exit keeps the floor.</summary>
     internal bool HasSpare => Validators > Floor;
 
     /// <summary>Reads it as of one L1 block.</summary>

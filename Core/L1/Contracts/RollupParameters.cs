@@ -81,7 +81,7 @@ public sealed record RollupParameters
     /// <summary>What withholding a called checkpoint costs, in basis points of the stake; 0 for nothing.</summary>
     public ushort WithholdingPenalty { get; init; } = 1700;
 
-    /// <summary>Fewest members of a committee; by default half of <see cref="CommitteeSize"/>, rounded up.</summary>
+    /// <summary>The validator set's floor; by default half of <see cref="CommitteeSize"/>, rounded up.</summary>
     public uint MinCommittee { get => _minCommittee ?? ((CommitteeSize + 1) / 2); init => _minCommittee = value; }
 
     /// <summary>Whether anybody may register a validator.</summary>

@@ -158,7 +158,7 @@ async function warnOfLastExit(): Promise<void> {
   const made = await fetch(`${url}dairy/operator/v1/keys`, { method: 'POST', headers, body });
   await signInAgain({ key: (await made.json() as { secret: string }).secret, rollup: 'dairy' });
   await follow('Validators');
-  await sees('Its exit would stop the chain.');
+  await sees('Its exit can stop the chain.');
   await signInAgain({ key: hostKey! });
 }
 

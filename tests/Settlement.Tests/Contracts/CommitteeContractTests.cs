@@ -99,7 +99,7 @@ public sealed class CommitteeContractTests(Anvil anvil)
     }
 
     [Fact]
-    public async Task The_committee_shrinks_with_the_set_down_to_the_floor_and_grows_again()
+    public async Task A_chain_without_a_checkpoint_gets_no_committee_below_the_floor()
     {
         TestRollup rollup = await TestRollup.StartAsync(anvil, committee: 5, change: p => p with { MinCommittee = 3 });
         List<int> sizes = [];
@@ -116,6 +116,25 @@ public sealed class CommitteeContractTests(Anvil anvil)
         // The smaller committee's checkpoint is posted, and proven with its quorum.
         await rollup.ProposeInAsync(16);
         await rollup.SendAsync(rollup.SubmitProof(1, rollup.Tip, null, await rollup.ProofAsync(1)));
+    }
+
+    [Theory]
+    [InlineData(3, new[] { 0, 0, 0, 0 })]
+    [InlineData(4, new[] { 3, 2, 1, 0 })]
+    public async Task From_version_4_on_a_running_chain_outlasts_every_exit_but_the_last(int version, int[] expected)
+    {
+        TestRollup rollup =
+            await TestRollup.StartAsync(anvil, change: p => p with { MinCommittee = 4 }, version: version);
+        await rollup.ProposeInAsync(0);
+        await rollup.ProveTipAsync();
+        List<int> sizes = [];
+        for (ulong epoch = 1; epoch <= 4; epoch++)
+        {
+            await rollup.SendAsync(RollupCalls.RequestExit(Anvil.AddressOf(rollup.ValidatorKeys[(int)epoch - 1])));
+            sizes.Add(Drawn(await rollup.SetUpAtAsync(epoch * 4)).Sum(committee => committee.Members.Length));
+        }
+
+        Assert.Equal(expected, sizes);
     }
 
     [Fact]

@@ -1,5 +1,6 @@
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Contracts;
+using Cloud.Settlement.Proving;
 using Cloud.Settlement.Tests.Support;
 
 namespace Cloud.Settlement.Tests.Contracts;
@@ -60,6 +61,23 @@ public sealed class StallTests(Anvil anvil)
         Assert.Null(await rollup.ErrorOfAsync(RollupCalls.Close()));
 
         await rollup.GovernAsync(RollupCalls.Query("overrule", Anvil.AddressOf(rollup.ProverKeys[2])));
+        await anvil.WaitAsync(Day - 100);
+        Assert.Equal("ChainAlive", await rollup.ErrorOfAsync(RollupCalls.Close()));
+        await anvil.WaitAsync(100);
+        Assert.Null(await rollup.ErrorOfAsync(RollupCalls.Close()));
+    }
+
+    [Fact]
+    public async Task A_prover_that_lifts_its_veto_late_leaves_the_chain_a_challenge_period_for_a_new_proof()
+    {
+        TestRollup rollup =
+            await TestRollup.StartAsync(anvil, committee: 1, change: p => p with { ChallengePeriod = Day });
+        await rollup.ProposeInAsync(0);
+        await rollup.ProveTipAsync();
+        await rollup.VetoAsync(2, 1);
+        await anvil.WaitAsync(rollup.Parameters.CloseDelay);
+        await rollup.SendAsync(ProofCalls.LiftVeto(), key: rollup.ProverKeys[2]);
+
         await anvil.WaitAsync(Day - 100);
         Assert.Equal("ChainAlive", await rollup.ErrorOfAsync(RollupCalls.Close()));
         await anvil.WaitAsync(100);
