@@ -32,6 +32,8 @@ abstract contract CheckpointChain is CommitteeChecks, InboxChecks, Attestations 
 
     uint256 internal constant FIELD_MASK = (1 << 40) - 1;
     uint256 internal constant CLOSED = 1 << 200;
+    /// The tips until the first checkpoint. They never return, because no checkpoint has that slot.
+    uint256 internal constant NOT_STARTED = FIELD_MASK << 160;
 
     /// Makes the checkpoint below a pending one the tip.
     function _removeFrom(uint256 number, uint256 tips_, Checkpoint calldata parent) internal {

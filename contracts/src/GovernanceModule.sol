@@ -56,9 +56,8 @@ contract GovernanceModule is Module, Authority {
         _ring[0] = _hash(0, 0, 0, 0);
         _placesInUse = _ringSize;
         _createdIn = uint64(block.number);
-        // Without a pending checkpoint this field means nothing: it only spares the first propose the price of a new
-        // storage slot.
-        _tips = 1 << 160;
+        // This also spares the first propose the price of a new storage slot.
+        _tips = NOT_STARTED;
         _verifier = p.verifier;
         _standby = p.standby;
         _guardian = p.guardian;

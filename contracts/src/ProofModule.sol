@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 pragma solidity 0.8.37;
 
+import {Math} from "@openzeppelin/contracts/utils/math/Math.sol";
 import {Challenges} from "./Challenges.sol";
 import {Checkpoint} from "./Checkpoint.sol";
 import {IProofVerifier} from "./IProofVerifier.sol";
@@ -411,10 +412,11 @@ contract ProofModule is Module, Challenges {
     function _checkOver(uint256 delay) private view {
         (, uint256 since) = _unvetoed();
         // Provers may have stopped under a veto, so they get time for a proof when the last one is lifted.
-        uint256 earliest = since == 0 ? _exitsResumedAt + _terms[Term.ChallengePeriod] : _reopenedUntil;
+        uint256 grace = Math.max(_terms[Term.ChallengePeriod], _provingTime);
+        uint256 earliest = since == 0 ? _exitsResumedAt + grace : _reopenedUntil;
         if (since == 0) since = _proven >> 80;
         if (since == 0) since = _genesisTime;
-        uint256 closable = since + delay < earliest ? earliest : since + delay;
+        uint256 closable = Math.max(since + delay, earliest);
         if (block.timestamp < closable) revert ChainAlive(since, closable);
     }
 

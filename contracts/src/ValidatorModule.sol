@@ -155,7 +155,7 @@ contract ValidatorModule is Module, Stakes, Authority {
         _epochsSetUp = epoch + 1;
         _applyChanges(epoch);
         // The floor only holds the start back. Later one member's exit or slashing would stop the chain.
-        if (_set.length < (_tips & FIELD_MASK == 0 && _proven == 0 ? _terms[Term.MinCommittee] : 1)) return;
+        if (_set.length < (_tips == NOT_STARTED ? _terms[Term.MinCommittee] : 1)) return;
         for (uint256 drawn = epoch; drawn <= epoch + _committeeLag; ++drawn) {
             if (_committees[drawn] != 0) continue;
             _draw(drawn);

@@ -15,6 +15,7 @@ import {VM} from "./IVm.sol";
 /// so that one run passes each of them.
 abstract contract Deployment is Campaign {
     uint64 internal constant CHAIN_ID = 4242;
+    uint32 internal constant FLOOR = 3;
     /// Times and periods are seconds; windows are slots, except for the proof window's epochs.
     uint64 internal constant GENESIS = 1_000_000;
     uint32 internal constant SLOT = 12;
@@ -175,7 +176,7 @@ abstract contract Deployment is Campaign {
         p.slotDuration = SLOT;
         p.epochSlots = EPOCH_SLOTS;
         p.committeeSize = 4;
-        p.minCommittee = 3;
+        p.minCommittee = FLOOR;
         p.committeeLag = 2;
         p.churnLimit = 2;
         p.inclusionWindow = 2;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 pragma solidity 0.8.37;
 
+import {Math} from "@openzeppelin/contracts/utils/math/Math.sol";
 import {Attestations} from "../src/Attestations.sol";
 import {AttestedVerifier} from "../src/AttestedVerifier.sol";
 import {GovernanceModule} from "../src/GovernanceModule.sol";
@@ -157,7 +158,7 @@ abstract contract ProofActions is ProofModel {
         _check(block.timestamp >= _reopenedUntil, "the chain ended while an overruled proof could be challenged");
         _check(_isVetoed() || block.timestamp >= _provenAt + CLOSE_DELAY, "a chain ended that had proofs");
         _check(
-            _isVetoed() || block.timestamp >= _exitsResumedAt + _terms[Term.ChallengePeriod],
+            _isVetoed() || block.timestamp >= _exitsResumedAt + Math.max(_terms[Term.ChallengePeriod], PROVING_TIME),
             "a chain ended right after its veto was lifted"
         );
         _check(!_isVetoed() || block.timestamp >= _vetoClosesAt(), "a chain ended under a young veto");

@@ -28,8 +28,6 @@ abstract contract ValidatorActions is Deployment {
     uint256 internal constant VALIDATORS = 6;
     uint256 internal constant DISHONEST = 0;
     uint256 internal constant VALIDATOR_KEYS = 100;
-    /// The deployment's minCommittee.
-    uint256 internal constant FLOOR = 3;
 
     Validator[VALIDATORS] internal _validators;
     mapping(uint256 => Committee) internal _committees;

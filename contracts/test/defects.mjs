@@ -118,8 +118,8 @@ const defects = [
   {
     name: 'The chain can end while an overruled proof can be challenged',
     contract: 'ProofModule',
-    text: 'since + delay < earliest',
-    replacement: 'block.timestamp >= _reopenedUntil && $&',
+    text: 'Math.max(since + delay, earliest)',
+    replacement: 'block.timestamp < _reopenedUntil ? since + delay : $&',
     rule: /ended while an overruled proof/,
   },
   {

@@ -30,7 +30,7 @@ public abstract record ValidatorOutcome
             ValidatorRefusal.IsNotInSetYet => $"{Validator.Address} is not in the set yet",
             ValidatorRefusal.CannotLeave => $"{Validator.Address} cannot leave: {Validator.Describe()}",
             ValidatorRefusal.WouldStopChain =>
-                $"the exit of {Validator.Address} can stop the chain: fewer validators than min-committee would stay",
+                $"the exit of {Validator.Address} can stop the chain: too few validators would stay",
             ValidatorRefusal.IsNotAllowed =>
                 $"neither the payer {Payer} nor the validator {Validator.Address} is on the rollup's allow-list",
             ValidatorRefusal.IsReplayed =>

@@ -138,6 +138,17 @@ public sealed class CommitteeContractTests(Anvil anvil)
     }
 
     [Fact]
+    public async Task A_prune_of_all_checkpoints_does_not_bring_the_floor_back()
+    {
+        TestRollup rollup = await TestRollup.StartAsync(anvil, change: p => p with { MinCommittee = 4 });
+        await rollup.ProposeInAsync(1);
+        await rollup.SendAsync(RollupCalls.RequestExit(Anvil.AddressOf(rollup.ValidatorKeys[0])));
+        await rollup.GoToSlotAsync(8);
+        await rollup.SendAsync(RollupCalls.Prune());
+        Assert.Equal([3, 3], Drawn(await rollup.SetUpAsync()).Select(committee => committee.Members.Length));
+    }
+
+    [Fact]
     public async Task Who_joins_in_an_epoch_is_not_drawn_in_it()
     {
         TestRollup rollup = await TestRollup.StartAsync(anvil);

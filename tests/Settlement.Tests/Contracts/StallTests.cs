@@ -67,18 +67,20 @@ public sealed class StallTests(Anvil anvil)
         Assert.Null(await rollup.ErrorOfAsync(RollupCalls.Close()));
     }
 
-    [Fact]
-    public async Task A_prover_that_lifts_its_veto_late_leaves_the_chain_a_challenge_period_for_a_new_proof()
+    [Theory]
+    [InlineData(Day)]
+    [InlineData(600UL)]
+    public async Task A_prover_that_lifts_its_veto_late_leaves_the_chain_time_for_a_new_proof(ulong period)
     {
         TestRollup rollup =
-            await TestRollup.StartAsync(anvil, committee: 1, change: p => p with { ChallengePeriod = Day });
+            await TestRollup.StartAsync(anvil, committee: 1, change: p => p with { ChallengePeriod = period });
         await rollup.ProposeInAsync(0);
         await rollup.ProveTipAsync();
         await rollup.VetoAsync(2, 1);
         await anvil.WaitAsync(rollup.Parameters.CloseDelay);
         await rollup.SendAsync(ProofCalls.LiftVeto(), key: rollup.ProverKeys[2]);
 
-        await anvil.WaitAsync(Day - 100);
+        await anvil.WaitAsync(Math.Max(period, rollup.Parameters.ProvingTime) - 100);
         Assert.Equal("ChainAlive", await rollup.ErrorOfAsync(RollupCalls.Close()));
         await anvil.WaitAsync(100);
         Assert.Null(await rollup.ErrorOfAsync(RollupCalls.Close()));
