@@ -42,6 +42,7 @@ internal sealed class Errands(Run run, PublicL1 l1, Site site, CloudCommand clou
         Item.Fees => CollectFeesAsync(),
         Item.Governance => ExecuteChangeAsync(),
         Item.JoinAndExit => ReplaceValidatorAsync(),
+        Item.ExitBelowFloor => ShrinkCommitteeAsync(),
         Item.HostedValidator => HostValidatorAsync(),
         Item.HostedFollower => HostFollowerAsync(),
         _ => Task.CompletedTask,
@@ -159,6 +160,29 @@ internal sealed class Errands(Run run, PublicL1 l1, Site site, CloudCommand clou
         await cloud.TryAsync(CloudCommand.Owner, "validator", "exit", $"{leaver}", "--data", site.Origin);
     }
 
+    /// <summary>A validator leaves a set that is at its floor. Ends when L1 has a slot of the others alone.</summary>
+    private async Task ShrinkCommitteeAsync()
+    {
+        L1Account user = await OpenAccountAsync(26);
+        await UntilAsync(async () => await site.Gateways[0].Node.ReadTipAsync("checkpointed", run.Token) > 0);
+
+        // A fault can cut the command short before or after L1 has the exit.
+        string[] exit = ["validator", "exit", $"{site.Deployment.Genesis.Validators[0]}", "--force"];
+        await UntilAsync(async () => await FindSmallerAsync() is not null
+            || await cloud.TryAsync(CloudCommand.Owner, [.. exit, "--data", site.Origin]));
+        ulong? first = null;
+        await UntilAsync(async () => (first ??= await FindSmallerAsync()) is not null
+            && (await site.Gateways[0].Node.ListAsync("slots", run.Token))
+                .Exists(slot => (ulong)slot["slot"]! >= first && $"{slot["result"]}" == "checkpoint-mined"));
+        run.Say("L1 has a slot of a committee below the floor");
+
+        Task UntilAsync(Func<Task<bool>> holds) => KeepAwakeUntilAsync(user, holds);
+
+        async Task<ulong?> FindSmallerAsync() =>
+            await site.Gateways[0].Node.GetAsync("committee", run.Token) is var committee
+            && (int)committee["size"]! < run.Scenario.Validators ? (ulong)committee["firstSlot"]! : null;
+    }
+
     /// <summary>One call has a host join. The validator proposes a slot, exits, and serves its last seat.</summary>
     private async Task HostValidatorAsync()
     {
@@ -188,15 +212,17 @@ internal sealed class Errands(Run run, PublicL1 l1, Site site, CloudCommand clou
         async Task<bool> ShowsAsync(string words) =>
             (await site.AskHostAsync(host, HttpMethod.Get, ""))?.Contains(words, StringComparison.Ordinal) == true;
 
-        async Task UntilAsync(Func<Task<bool>> holds)
+        Task UntilAsync(Func<Task<bool>> holds) => KeepAwakeUntilAsync(customer, holds);
+    }
+
+    /// <summary>Asks once in each slot. A resting chain builds a slot only for a reason, such as a deposit.</summary>
+    private async Task KeepAwakeUntilAsync(L1Account sender, Func<Task<bool>> holds)
+    {
+        for (; !await run.UntilAsync(0, holds); await run.WaitAsync(1))
         {
-            for (; !await run.UntilAsync(0, holds); await run.WaitAsync(1))
+            if (run.Has(Item.Resting))
             {
-                // A resting chain builds a slot only for a reason.
-                if (run.Has(Item.Resting))
-                {
-                    await customer.SendAsync(site.Rollup, RollupCalls.Deposit(customer.Key.Address, 100_000, []), 1);
-                }
+                await sender.SendAsync(site.Rollup, RollupCalls.Deposit(sender.Key.Address, 100_000, []), 1);
             }
         }
     }

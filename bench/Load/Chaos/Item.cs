@@ -38,6 +38,7 @@ internal enum Item
     Tokens,
     Governance,
     JoinAndExit,
+    ExitBelowFloor,
     HostedValidator,
     HostedFollower,
     Fees,

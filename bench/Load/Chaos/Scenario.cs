@@ -69,6 +69,10 @@ internal sealed record Scenario(int Seed, ImmutableSortedSet<Item> Items)
         // The keeper sends the vault one message in an hour, so a seed cannot wait until it repeats a lost one.
         (Fees, 0.15, static it => !it.Has(DisplacedDeposit)),
         (NoFinality, 0.1, null),
+
+        // A committee of three bears no faulty key, and the other exits would be refused at this floor.
+        (ExitBelowFloor, 0.2, static it =>
+            !it.Items.Overlaps([TwinMember, WrongBody, Restore, JoinAndExit, HostedValidator])),
     ];
 
     /// <summary>The bugs to plant after the faults, one at a time.</summary>

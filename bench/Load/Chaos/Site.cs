@@ -104,6 +104,7 @@ internal sealed class Site(Run run, PublicL1 l1, CloudCommand cloud) : IAsyncDis
             .. run.Scenario.Blocks > 0 ? (string[])["--chunk", "1s", "--max-gas", "6"] : ["--chunk", "3s"],
             .. run.Has(Item.SecondProver) ? (string[])["--second-prover", $"{SecondKey.Address}"] : [],
             .. run.Has(Item.HostedValidator) ? (string[])["--open-registration"] : [],
+            .. run.Has(Item.ExitBelowFloor) ? (string[])["--min-committee", $"{validators}"] : [],
             .. run.Has(Item.Fees) ? (string[])["--fee-recipient", $"{FeeRecipient}"] : [],
             .. run.Has(Item.Resting) ? (string[])["--longest-rest", "1h"] : [],
             .. provers.SelectMany(static prover => (string[])["--prover", $"{prover}"]),
