@@ -35,6 +35,7 @@ internal sealed partial class NodeSync(
     public IEnumerable<DutyLoop> Loops() =>
     [
         DutyLoop.Once("sync", SyncAsync),
+        DutyLoop.Once("judge-old-promises", JudgeOldPromisesAsync),
         DutyLoop.Once("watch-signatures", CheckSignaturesAsync),
         DutyLoop.Once("watch-contradiction", token => WatchAsync(replica.Contradicted, token)),
         DutyLoop.Once("watch-divergence", token => WatchAsync(replica.Diverged, token)),
@@ -60,6 +61,14 @@ internal sealed partial class NodeSync(
         }
 
         await (forgotten?.CheckAsync(l1.View.State, token) ?? Task.CompletedTask).ConfigureAwait(false);
+    }
+
+    private async Task JudgeOldPromisesAsync(CancellationToken token)
+    {
+        if (await replica.JudgeOldPromisesAsync(token).ConfigureAwait(false) is > 0 and var broken)
+        {
+            LogBroken(broken);
+        }
     }
 
     private async Task WatchAsync(Task<Contradiction> found, CancellationToken stoppingToken) =>

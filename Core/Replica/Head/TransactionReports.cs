@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Cloud.Execution.Pool;
+using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Messages;
@@ -39,6 +40,10 @@ internal sealed class TransactionReports(
             ? new TransactionReport(hash, StoredStatus(view, new BlockId(number, found.Block.Hash)), [])
             : null;
     }
+
+    /// <summary>The status of a settled block's transactions, also where the block is pruned.</summary>
+    internal TransactionStatus StatusOf(BlockHeader block) =>
+        StoredStatus(current.Value, new BlockId(block.Number, block.ComputeHash()));
 
     internal ProofMaterial? FindProof(in Hash256 hash)
     {

@@ -189,7 +189,8 @@ public sealed partial class ReplicaNode
 
         // Recovery.
         _promises = new LostPromises(
-            storage, _tree, _turns, _journal, statuses, _histories, _reports, Pool, _ingress, _view);
+            timetable.Consensus, storage, _tree, _turns, _journal, statuses, _histories, _reports, Pool, _ingress,
+            _view);
 
         _driver = new ReplicaDriver(
             genesis, timetable, _turns, _journal, Events, _tree, _view, inbox, _proofs, _checkpoints, _engine, Pool,

@@ -88,6 +88,19 @@ public sealed partial class ReplicaNode
         return broken;
     }
 
+    /// <summary>Reports the lost promises of the blocks below a snapshot, once those blocks are back.</summary>
+    /// <returns>How many were broken.</returns>
+    internal async Task<int> JudgeOldPromisesAsync(CancellationToken cancellationToken)
+    {
+        await Synced.WaitAsync(cancellationToken);
+        while (View.LacksOldBlocks)
+        {
+            await Task.Delay(Genesis.Timing.Slot, _time, cancellationToken);
+        }
+
+        return await _promises.ReportAsync([], []);
+    }
+
     /// <summary>How far the node has followed L1.</summary>
     /// <returns>The newest L1 block that it has handled, and whether it lacks the blocks of a checkpoint.</returns>
     public Task<(ulong L1Block, bool LacksCheckpoint)> FindL1ProgressAsync() =>

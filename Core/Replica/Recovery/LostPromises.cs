@@ -1,8 +1,8 @@
 using Cloud.Execution.Inclusion;
 using Cloud.Execution.Pool;
 using Cloud.Protocol.Blocks;
-using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Time;
 using Cloud.Protocol.Transactions;
 using Cloud.Replica.Chain;
 using Cloud.Replica.Chains;
@@ -16,6 +16,7 @@ namespace Cloud.Replica.Recovery;
 
 /// <summary>Finds promises that the node's data no longer holds, and reports each as broken.</summary>
 internal sealed class LostPromises(
+    ConsensusTimetable timetable,
     IChainStorage storage,
     BlockTree tree,
     TurnQueue turns,
@@ -35,7 +36,7 @@ internal sealed class LostPromises(
     private const int SpareEntries = 50_000;
 
     // What the log had at the start and the journal had not. L1 or peers may still bring it back.
-    private readonly Dictionary<Hash256, ulong> _missing = [];
+    private readonly Dictionary<Hash256, PromisedBlock> _missing = [];
     private PromiseLog? _log;
     private bool _isWriteDue;
 
@@ -44,18 +45,21 @@ internal sealed class LostPromises(
     internal int Start(string file)
     {
         _log = new PromiseLog(file);
-        foreach ((Hash256 hash, ulong block) in _log.Read())
+        foreach ((Hash256 hash, PromisedBlock block) in _log.Read())
         {
-            // A crash can come between the journal's record of a broken promise and the log's.
-            if (histories.Find(in hash).Last is not ({ Broken: not null } or { Status: TransactionStatus.Dropped })
-                && !IsKept(in hash, block))
+            if (IsReported(in hash, block))
+            {
+                Log(in hash, BlockOf(in hash));
+            }
+            else if (!(BlockOf(in hash) is { } actual && block.IsKeptBy(actual)))
             {
                 _missing.Add(hash, block);
             }
         }
 
         histories.Added = Record;
-        return _missing.Count;
+        turns.Afterwards(_log.Write);
+        return _missing.Values.Count(block => !IsBelowSnapshot(block));
     }
 
     public void Dispose() => _log?.Dispose();
@@ -66,7 +70,7 @@ internal sealed class LostPromises(
     /// <returns>How many promises were broken.</returns>
     internal async Task<int> ReportAsync(List<NodeRecord> salvaged, IEnumerable<Block> reverted)
     {
-        Dictionary<Hash256, ulong> missing = await turns.AskAsync(_ => new Dictionary<Hash256, ulong>(_missing));
+        Dictionary<Hash256, PromisedBlock> missing = await turns.AskAsync(_ => _missing.ToDictionary());
         int broken = 0;
         foreach (Promise[] some in ListPromises(salvaged, reverted, missing).Chunk(TurnSize))
         {
@@ -96,7 +100,7 @@ internal sealed class LostPromises(
     /// <summary>Journals a drop, unless the node knows the transaction. Called in turns only.</summary>
     internal bool Recall(Hash256 hash, string reason, DateTimeOffset now)
     {
-        if (statuses.Find(in hash) is not null || storage.TryFindTransaction(in hash, out _))
+        if (statuses.Find(in hash) is not null || _missing.ContainsKey(hash) || FindSettled(in hash) is not null)
         {
             return false;
         }
@@ -112,16 +116,15 @@ internal sealed class LostPromises(
         journal.Record(new NodeRecord.PromiseLost(now, hash));
         BreakReason reason = new BreakReason.DataLost { WasInBlock = wasInBlock };
         journal.Raise(
-            statuses.Find(in hash) is null && storage.TryFindTransaction(in hash, out _)
-                && reports.Find(in hash) is { } settled
-                ? [new StatusChange(hash, settled.Status, reason, now)]
+            statuses.Find(in hash) is null && FindSettled(in hash) is { } block
+                ? [new StatusChange(hash, reports.Find(in hash)?.Status ?? reports.StatusOf(block), reason, now)]
                 : statuses.Lost(in hash, reason, now),
             now);
     }
 
     /// <summary>Lazily, so that only one turn's transactions are in memory.</summary>
     private static IEnumerable<Promise> ListPromises(
-        List<NodeRecord> salvaged, IEnumerable<Block> reverted, Dictionary<Hash256, ulong> missing)
+        List<NodeRecord> salvaged, IEnumerable<Block> reverted, Dictionary<Hash256, PromisedBlock> missing)
     {
         Dictionary<Hash256, InclusionTerms> terms = [];
         foreach (NodeRecord.Submitted submitted in salvaged.OfType<NodeRecord.Submitted>())
@@ -135,38 +138,28 @@ internal sealed class LostPromises(
             {
                 missing.Remove(transaction.Hash);
                 InclusionTerms its = terms.GetValueOrDefault(transaction.Hash);
-                yield return new(transaction.Hash, block.Header.Number, transaction.Raw, its, block.Header.Timestamp);
-            }
-        }
-
-        Dictionary<(Hash256 Transaction, ulong Block), ulong?> times = [];
-        foreach (ChunkHeader chunk in salvaged.OfType<NodeRecord.Executed>().Select(static one => one.Proposal.Header))
-        {
-            foreach (Hash256 hash in chunk.Transactions)
-            {
-                times[(hash, chunk.Block.Number)] = chunk.Block.Timestamp;
+                yield return new(transaction.Hash, PromisedBlock.Of(block.Header), transaction.Raw, its);
             }
         }
 
         foreach (NodeRecord.Submitted submitted in salvaged.OfType<NodeRecord.Submitted>())
         {
-            if (missing.Remove(submitted.Hash, out ulong block))
+            if (missing.Remove(submitted.Hash, out PromisedBlock block))
             {
-                ulong? time = times.GetValueOrDefault((submitted.Hash, block));
-                yield return new(submitted.Hash, block, submitted.Raw, submitted.Terms, time);
+                yield return new(submitted.Hash, block, submitted.Raw, submitted.Terms);
             }
         }
 
-        foreach ((Hash256 hash, ulong block) in missing)
+        foreach ((Hash256 hash, PromisedBlock block) in missing)
         {
-            yield return new(hash, block, default, default, times.GetValueOrDefault((hash, block)));
+            yield return new(hash, block, default, default);
         }
     }
 
     private bool Report(Promise promise, DateTimeOffset now)
     {
         Hash256 hash = promise.Transaction;
-        _missing.Remove(hash);
+        bool isHidden = IsBelowSnapshot(promise.Block);
         if (BlockOf(in hash) is null
             && !promise.Raw.IsEmpty
             && (promise.Terms.Anchor is not { } anchor || view.Value.FindAnchor(in anchor) is not null)
@@ -175,32 +168,78 @@ internal sealed class LostPromises(
             _ = ingress.HandleSubmission(added, promise.Terms, isOwn: true, now);
         }
 
-        // After a roll-back or a prune, a block of a later slot has the promised number.
-        if (IsKept(in hash, promise.Block) && !(view.Value.FindHeader(promise.Block)?.Timestamp > promise.Time))
+        PromisedBlock? block = BlockOf(in hash);
+        if (block is null && isHidden)
         {
             return false;
         }
 
-        Break(hash, now, wasInBlock: promise.Block != PromiseLog.Accepted);
+        _missing.Remove(hash);
+        if (block is { } actual && promise.Block.IsKeptBy(actual))
+        {
+            return false;
+        }
+
+        Break(hash, now, wasInBlock: promise.Block != PromisedBlock.Accepted);
         return true;
     }
 
-    /// <summary>Blocks below a snapshot are proven, and cannot be searched until the history is back.</summary>
-    private bool IsKept(in Hash256 hash, ulong promised) => BlockOf(in hash) is { } block
-        ? promised == PromiseLog.Accepted || block == promised
-        : promised != PromiseLog.Accepted && promised < storage.Oldest;
+    /// <summary>Such a block cannot be searched until the history is back.</summary>
+    private bool IsBelowSnapshot(PromisedBlock block) => block.Number > 0 && block.Number < storage.MissingBlocks;
 
-    private ulong? BlockOf(in Hash256 hash) => statuses.BlockOf(in hash)
-        ?? (storage.TryFindTransaction(in hash, out Execution.Blocks.TransactionPlace place)
-            ? place.BlockNumber
-            : null);
+    /// <summary>A crash can come between the journal's record of a promise's end and the log's.</summary>
+    private bool IsReported(in Hash256 hash, PromisedBlock promised) =>
+        histories.Find(in hash) is { Last: { Broken: not null } or { Status: TransactionStatus.Dropped } } history
+        && history.ToSteps().Any(step => promised.Fits(TimeOf(step.Status)));
+
+    /// <summary>Where a transaction is now; null if it is dropped or unknown.</summary>
+    private PromisedBlock? BlockOf(in Hash256 hash) =>
+        statuses.Find(in hash)?.Status is { } status ? BlockOf(status)
+        : FindSettled(in hash) is { } header ? PromisedBlock.Of(header)
+        : null;
+
+    private PromisedBlock? BlockOf(TransactionStatus status) =>
+        statuses.BlockOf(status) is { } number ? PromisedBlock.Of(number, TimeOf(status)) : null;
+
+    /// <summary>A settled or parked block loses its statuses at once, and reaches the storage later.</summary>
+    private BlockHeader? FindSettled(in Hash256 hash)
+    {
+        foreach (ulong number in tree.Index.Find(in hash))
+        {
+            int depth = (int)((long)number - (long)tree.Chain[0].Number);
+            if (tree.Chain.ElementAtOrDefault(depth)?.Proposal?.Header is { } chunk
+                && chunk.Transactions.Contains(hash))
+            {
+                return chunk.Block;
+            }
+        }
+
+        return storage.TryFindTransaction(in hash, out Execution.Blocks.TransactionPlace place)
+            ? storage.TryGetHeader(place.BlockNumber)
+            : null;
+    }
+
+    /// <summary>The timestamp of the block that a status promises; null if it promises none.</summary>
+    private ulong? TimeOf(TransactionStatus status) =>
+        status is TransactionStatus.Preconfirmed open ? timetable.ChunkTimestamp(open.Slot, open.Chunk)
+        : TransactionStatuses.SealedPlaceOf(status) is { } place ? timetable.ChunkTimestamp(place.Slot, place.Chunk)
+        : null;
+
+    /// <summary>A lost promise stays in the log until it is reported, because the node may restart before.</summary>
+    private void Log(in Hash256 hash, PromisedBlock? now)
+    {
+        bool isLost = _missing.TryGetValue(hash, out PromisedBlock lost) && !(now is { } at && lost.IsKeptBy(at));
+        _log!.Add(in hash, isLost ? lost : now ?? PromisedBlock.Released);
+    }
 
     private void Record(StatusChange change)
     {
-        if (change.Status is TransactionStatus.Pending or TransactionStatus.Preconfirmed
+        bool isLoss = change.Broken is BreakReason.DataLost;
+        if (isLoss || change.Status is TransactionStatus.Pending or TransactionStatus.Preconfirmed
             or TransactionStatus.Proposed or TransactionStatus.Dropped)
         {
-            _log!.Add(change.Transaction, statuses.BlockOf(change.Status) ?? PromiseLog.Released);
+            // A loss can come with the status of a settled block, which names no slot.
+            Log(change.Transaction, isLoss ? BlockOf(change.Transaction) : BlockOf(change.Status));
             if (!_isWriteDue)
             {
                 _isWriteDue = true;
@@ -221,13 +260,13 @@ internal sealed class LostPromises(
             {
                 foreach (Transaction transaction in storage.TryGetBlock(parked.Block.Number)!.Transactions)
                 {
-                    _log.Add(transaction.Hash, parked.Block.Number);
+                    _log.Add(transaction.Hash, PromisedBlock.Of(parked.Outline.Header.Block));
                 }
             }
 
-            foreach ((Hash256 hash, ulong block) in statuses.Blocks.Concat(_missing))
+            foreach (Hash256 hash in statuses.Hashes.Concat(_missing.Keys))
             {
-                _log.Add(in hash, block);
+                Log(in hash, BlockOf(in hash));
             }
 
             _log.Replace();
@@ -236,6 +275,6 @@ internal sealed class LostPromises(
 
     private long CountParked() => tree.Parked.Sum(static parked => (long)parked.Transactions);
 
-    /// <summary>A transaction with its promised block, and with its bytes and time where they are known.</summary>
-    private sealed record Promise(Hash256 Transaction, ulong Block, Bytes Raw, InclusionTerms Terms, ulong? Time);
+    /// <summary>A transaction with its promised block, and with its bytes where they are known.</summary>
+    private sealed record Promise(Hash256 Transaction, PromisedBlock Block, Bytes Raw, InclusionTerms Terms);
 }

@@ -9,16 +9,10 @@ namespace Cloud.Replica.Recovery;
 /// <summary>A second record of what users were told, in case the journal loses it. Not thread-safe.</summary>
 /// <remarks>
 /// It is written after the journal's flush and never flushed itself, so no transaction waits for it. An entry has a
-/// transaction's hash, a block number and a CRC-32C. A transaction's newest entry counts; a damaged one is skipped.
+/// transaction's hash, its block and a CRC-32C. A transaction's newest entry counts; a damaged one is skipped.
 /// </remarks>
 internal sealed class PromiseLog : IDisposable
 {
-    /// <summary>The block number of a transaction that is in the mempool.</summary>
-    internal const ulong Accepted = 0;
-
-    /// <summary>The block number of a transaction that was evicted.</summary>
-    internal const ulong Released = ulong.MaxValue;
-
     private const int CheckedLength = Hash256.Length + sizeof(ulong);
     private const int EntryLength = CheckedLength + sizeof(uint);
 
@@ -37,21 +31,21 @@ internal sealed class PromiseLog : IDisposable
     /// <summary>Entries in the file.</summary>
     internal long Count { get; private set; }
 
-    /// <summary>The block that each transaction was last promised, or <see cref="Accepted"/>.</summary>
-    internal Dictionary<Hash256, ulong> Read()
+    /// <summary>The block that each transaction was last promised, except for the dropped ones.</summary>
+    internal Dictionary<Hash256, PromisedBlock> Read()
     {
         byte[] entries = new byte[Count * EntryLength];
         Guard(() => RandomAccess.Read(_handle!, entries, 0));
-        Dictionary<Hash256, ulong> promises = [];
+        Dictionary<Hash256, PromisedBlock> promises = [];
         for (int at = 0; at < entries.Length; at += EntryLength)
         {
             ReadOnlySpan<byte> entry = entries.AsSpan(at, EntryLength);
             if (BinaryPrimitives.ReadUInt32LittleEndian(entry[CheckedLength..]) == Crc32C.Of(entry[..CheckedLength]))
             {
                 Hash256 hash = new(entry[..Hash256.Length]);
-                ulong block = BinaryPrimitives.ReadUInt64LittleEndian(entry[Hash256.Length..]);
+                PromisedBlock block = new(BinaryPrimitives.ReadUInt64LittleEndian(entry[Hash256.Length..]));
                 promises[hash] = block;
-                if (block == Released)
+                if (block == PromisedBlock.Released)
                 {
                     promises.Remove(hash);
                 }
@@ -61,11 +55,11 @@ internal sealed class PromiseLog : IDisposable
         return promises;
     }
 
-    internal void Add(in Hash256 transaction, ulong block)
+    internal void Add(in Hash256 transaction, PromisedBlock block)
     {
         Span<byte> entry = _unwritten.GetSpan(EntryLength);
         transaction.CopyTo(entry);
-        BinaryPrimitives.WriteUInt64LittleEndian(entry[Hash256.Length..], block);
+        BinaryPrimitives.WriteUInt64LittleEndian(entry[Hash256.Length..], block.Bits);
         BinaryPrimitives.WriteUInt32LittleEndian(entry[CheckedLength..], Crc32C.Of(entry[..CheckedLength]));
         _unwritten.Advance(EntryLength);
     }

@@ -39,12 +39,8 @@ public sealed class TransactionStatuses
     public (TransactionStatus Status, DateTimeOffset Since)? Find(in Hash256 transaction) =>
         _entries.TryGetValue(transaction, out Entry entry) ? (entry.Status, entry.Since) : null;
 
-    /// <summary>The block of each transaction that is not dropped; 0 for one in the pool.</summary>
-    internal IEnumerable<KeyValuePair<Hash256, ulong>> Blocks =>
-        from entry in _entries
-        let block = BlockOf(entry.Value.Status)
-        where block is not null
-        select KeyValuePair.Create(entry.Key, block.GetValueOrDefault());
+    /// <summary>The transactions that have a status here.</summary>
+    internal IEnumerable<Hash256> Hashes => _entries.Keys;
 
     /// <summary>A transaction's block; 0 while it is in the pool, null where it is dropped or unknown.</summary>
     internal ulong? BlockOf(in Hash256 transaction) =>
@@ -55,13 +51,19 @@ public sealed class TransactionStatuses
     {
         TransactionStatus.Dropped => null,
         TransactionStatus.Preconfirmed open => _open.GetValueOrDefault((open.Slot, open.Chunk))?.BlockNumber ?? 0,
-        TransactionStatus.Proposed proposed => proposed.Place.Block.Number,
-        TransactionStatus.Attested attested => attested.Place.Block.Number,
-        TransactionStatus.Locked locked => locked.Place.Block.Number,
-        TransactionStatus.Checkpointed checkpointed => checkpointed.Place.Block.Number,
-        TransactionStatus.Proven proven => proven.Place.Block.Number,
-        TransactionStatus.Finalized finalized => finalized.Place.Block.Number,
-        _ => 0,
+        _ => SealedPlaceOf(status)?.Block.Number ?? 0,
+    };
+
+    /// <summary>The place that a status above preconfirmed names; null for the others.</summary>
+    internal static TransactionPlace? SealedPlaceOf(TransactionStatus status) => status switch
+    {
+        TransactionStatus.Proposed proposed => proposed.Place,
+        TransactionStatus.Attested attested => attested.Place,
+        TransactionStatus.Locked locked => locked.Place,
+        TransactionStatus.Checkpointed checkpointed => checkpointed.Place,
+        TransactionStatus.Proven proven => proven.Place,
+        TransactionStatus.Finalized finalized => finalized.Place,
+        _ => null,
     };
 
     /// <summary>An earlier status, which the node has lost, does not hold. What is unknown now is dropped.</summary>

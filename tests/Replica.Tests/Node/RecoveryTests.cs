@@ -84,6 +84,89 @@ public sealed class RecoveryTests : IDisposable
             node.HistoryOf(hash).Count(static step => step.Broken is BreakReason.DataLost);
     });
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_lost_promise_is_reported_once_although_a_later_slot_gives_the_same_block_number(bool restarts) =>
+        VirtualRun.Run(_time, async () =>
+    {
+        TestNode node = await OpenAsync();
+        Hash256 hash = await node.SubmitAsync(_rollup.Send(_rollup.Accounts[0], 0));
+        long accepted = node.Journal.NextSequence;
+        await node.BuildAsync(1, 0);
+        await node.Node.DisposeAsync();
+
+        node = await OpenAsync(await CutAsync(node.Journal, accepted));
+        await node.Node.L1MovedAsync(NodeRollup.L1(100, 2));
+        ChunkHeader later = (await node.BuildAsync(3, 0)).Header;
+        Assert.Equal((1UL, hash), (later.Block.Number, Assert.Single(later.Transactions)));
+        await node.Node.CertificateArrivedAsync(_rollup.Certify(later));
+        node = restarts ? await RestartAsync(node) : node;
+        Assert.Equal(1, await node.Node.SyncAsync(100, [], TimeSpan.Zero));
+        Assert.IsType<BreakReason.DataLost>(node.HistoryOf(hash)[^1].Broken);
+
+        await using ReplicaNode last = (await RestartAsync(node)).Node;
+        Assert.Equal(0, await last.SyncAsync(100, [], TimeSpan.Zero));
+    });
+
+    [Fact]
+    public void The_report_of_one_broken_promise_does_not_cover_the_next_one() => VirtualRun.Run(_time, async () =>
+    {
+        TestNode node = await OpenAsync();
+        await node.Node.L1MovedAsync(NodeRollup.L1(100, 0));
+        await node.SubmitAsync(_rollup.Send(_rollup.Accounts[0], 0));
+        for (ulong slot = 1; slot <= 2; slot++)
+        {
+            long before = node.Journal.NextSequence;
+            Assert.Single((await node.BuildAsync(slot, 0)).Header.Transactions);
+            await node.Node.DisposeAsync();
+            node = await OpenAsync(await CutAsync(node.Journal, before));
+            Assert.Equal(1, await node.Node.SyncAsync(100, [], TimeSpan.Zero));
+        }
+
+        await node.Node.DisposeAsync();
+    });
+
+    [Theory]
+    [InlineData(1, 0)]
+    [InlineData(2, 1)]
+    public void A_promise_of_format_4_is_judged_by_its_block_number(ulong number, int broken) =>
+        VirtualRun.Run(_time, async () =>
+    {
+        TestNode first = await SettleAsync(await OpenAsync());
+        await first.Node.DisposeAsync();
+        byte[] entry = [.. _rollup.Send(_rollup.Accounts[0], 0).Hash.ToArray(), .. BitConverter.GetBytes(number)];
+        File.WriteAllBytes(PromiseFile, [.. entry, .. BitConverter.GetBytes(Crc32C.Of(entry))]);
+
+        foreach (int expected in (int[])[broken, 0])
+        {
+            await using ReplicaNode node = (await OpenAsync(first.Journal, first.Storage)).Node;
+            Assert.Equal(expected, await node.SyncAsync(102, [], TimeSpan.Zero));
+        }
+    });
+
+    [Fact]
+    public void A_settled_block_that_waits_for_the_disk_keeps_its_promises() => VirtualRun.Run(_time, async () =>
+    {
+        TestNode first = await OpenAsync();
+        await first.SubmitAsync(_rollup.Send(_rollup.Accounts[0], 0));
+        await first.BuildAsync(1, 0, isLast: true);
+        RollupChange landed = new RollupChange.CheckpointLanded(1, first.Checkpoint(1), AttestationVerdict.Valid);
+        await first.Node.L1MovedAsync(NodeRollup.L1(100, 14, "", landed));
+        await first.Node.DisposeAsync();
+
+        HeldWork work = new();
+        await using ReplicaNode node =
+            (await TestNode.OpenAsync(_rollup, _time, journal: first.Journal, options: Options, work: work)).Node;
+        await Task.Delay(TimeSpan.FromMilliseconds(1), _time);
+        work.HoldSecond();
+        await node.L1MovedAsync(NodeRollup.L1(101, 16));
+        int missing = await node.BeginSyncAsync(PromiseFile);
+        Assert.True(work.IsHolding);
+        work.Release();
+        Assert.Equal(0, missing);
+    });
+
     [Fact]
     public void Reverted_blocks_come_oldest_first_and_are_not_kept_in_memory() => VirtualRun.Run(_time, async () =>
     {
@@ -355,6 +438,12 @@ public sealed class RecoveryTests : IDisposable
         TestNode node = await TestNode.OpenAsync(_rollup, _time, storage, journal, options: Options);
         await node.Node.BeginSyncAsync(PromiseFile);
         return node;
+    }
+
+    private async Task<TestNode> RestartAsync(TestNode node)
+    {
+        await node.Node.DisposeAsync();
+        return await OpenAsync(node.Journal, node.Storage);
     }
 
     private async Task<TestNode> SettleAsync(TestNode node)

@@ -2,9 +2,11 @@ using Cloud.Execution.Blocks;
 using Cloud.Execution.State;
 using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Messages;
+using Cloud.Protocol.Primitives;
 using Cloud.Replica.Chain;
 using Cloud.Replica.Chains;
 using Cloud.Replica.Node;
+using Cloud.Replica.Recovery;
 using Cloud.Replica.Views;
 using Cloud.Settlement.L1Events;
 using Cloud.Simulation.Doubles;
@@ -61,25 +63,40 @@ public sealed class StoredHistoryTests : IDisposable
             (refusal.Rule, refusal.Remedy));
     });
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(2)]
+    public void A_promise_below_a_snapshot_is_judged_when_the_history_is_back(int keptBlocks) =>
+        VirtualRun.Run(_time, async () =>
+    {
+        List<BlockView> chain = await LoseOldBlocksAsync();
+        (Hash256 kept, Hash256 lost) = (chain[1].Transactions[0].Hash, NodeRollup.Digest("lost"));
+        Hash256 moved = chain[2].Transactions[0].Hash;
+        string file = Path.Combine(_folder.Path, "promises");
+        using (PromiseLog log = new(file))
+        {
+            Array.ForEach([kept, lost, moved], hash => log.Add(hash, PromisedBlock.Of(chain[1].Header)));
+            log.Write();
+        }
+
+        using DiskChainStorage storage = DiskChainStorage.Open(_folder.Path, State, keptBlocks: keptBlocks);
+        await using ReplicaNode node = (await TestNode.OpenAsync(_rollup, _time, storage)).Node;
+        Assert.Equal(0, await node.BeginSyncAsync(file));
+        Task<int> later = node.JudgeOldPromisesAsync(CancellationToken.None);
+        await node.L1MovedAsync(NodeRollup.L1(200, 20));
+        Assert.Equal(0, await node.SyncAsync(200, [], TimeSpan.Zero));
+
+        Restore(storage, [.. chain]);
+        Assert.Equal(2, await later);
+        Assert.IsNotType<Replica.Statuses.TransactionStatus.Dropped>(node.FindReport(moved)!.Status);
+        Assert.IsType<BreakReason.DataLost>(Assert.Single(node.FindReport(lost)!.History).Broken);
+    });
+
     [Fact]
     public void Blocks_that_an_earlier_release_deleted_are_read_again_once_they_lead_to_the_kept_ones() =>
         VirtualRun.Run(_time, async () =>
     {
-        List<BlockView> chain;
-        using (DiskChainStorage whole = DiskChainStorage.Open(_folder.Path, State))
-        {
-            TestNode node = await GrowAsync(whole);
-            chain = [.. Enumerable.Range(0, (int)Blocks + 1).Select(
-                number => node.Node.View.FindBlock((ulong)number)!)];
-            node.Node.Abort();
-        }
-
-        Directory.Delete(Path.Combine(_folder.Path, "blocks"), recursive: true);
-        using (BlockStore kept = BlockStore.Open(Path.Combine(_folder.Path, "blocks"), LmdbSyncMode.None))
-        {
-            chain[3..].ForEach(block => kept.Append(new Block(block.Header, block.Transactions), block.Receipts));
-        }
-
+        List<BlockView> chain = await LoseOldBlocksAsync();
         using (DiskChainStorage storage = DiskChainStorage.Open(_folder.Path, State))
         {
             // The third is of a fork that L1 dropped later.
@@ -102,10 +119,6 @@ public sealed class StoredHistoryTests : IDisposable
                 Assert.Equal(new TransactionPlace(block.Number, 0), place);
             }
         }
-
-        static void Restore(DiskChainStorage storage, params BlockView[] blocks) =>
-            Array.ForEach(
-                blocks, block => storage.Restore(new Block(block.Header, block.Transactions), block.Receipts));
     });
 
     [Fact]
@@ -163,5 +176,29 @@ public sealed class StoredHistoryTests : IDisposable
         await node.Node.L1MovedAsync(NodeRollup.L1(102, 16));
         Assert.Equal(Blocks, storage.Head!.Number);
         return node;
+    }
+
+    private static void Restore(DiskChainStorage storage, params BlockView[] blocks) =>
+        Array.ForEach(blocks, block => storage.Restore(new Block(block.Header, block.Transactions), block.Receipts));
+
+    /// <summary>Leaves a folder without the blocks below 3, and returns the whole chain.</summary>
+    private async Task<List<BlockView>> LoseOldBlocksAsync()
+    {
+        List<BlockView> chain;
+        using (DiskChainStorage whole = DiskChainStorage.Open(_folder.Path, State))
+        {
+            TestNode node = await GrowAsync(whole);
+            chain = [.. Enumerable.Range(0, (int)Blocks + 1).Select(
+                number => node.Node.View.FindBlock((ulong)number)!)];
+            node.Node.Abort();
+        }
+
+        Directory.Delete(Path.Combine(_folder.Path, "blocks"), recursive: true);
+        using (BlockStore kept = BlockStore.Open(Path.Combine(_folder.Path, "blocks"), LmdbSyncMode.None))
+        {
+            chain[3..].ForEach(block => kept.Append(new Block(block.Header, block.Transactions), block.Receipts));
+        }
+
+        return chain;
     }
 }
