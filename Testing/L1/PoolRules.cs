@@ -104,7 +104,8 @@ internal sealed class PoolRules(UInt256 maxFee)
 
         if (transaction.HasBlobs)
         {
-            ulong next = nonce + (ulong)account.Count;
+            // A reorganisation can give back a nonce below the pooled ones.
+            ulong next = nonce + (ulong)account.Keys.TakeWhile((pooled, i) => pooled == nonce + (ulong)i).Count();
             return transaction.Nonce != next ? $"nonce too high: tx nonce {transaction.Nonce}, gapped nonce {next}"
                 : account.Count >= MaxBlobTransactions ? $"account limit exceeded: pooled {account.Count} txs"
                 : null;

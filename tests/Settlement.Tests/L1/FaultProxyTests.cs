@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.JsonRpc;
@@ -72,6 +73,24 @@ public sealed class FaultProxyTests : IAsyncLifetime
         }
 
         Assert.IsType<SendOutcome.PoolFull>(await SendAsync(16, blobs: true));
+    }
+
+    [Fact]
+    public async Task A_gap_that_a_reorganisation_leaves_below_a_blob_transaction_can_be_filled()
+    {
+        for (ulong nonce = 0; nonce < 2; nonce++)
+        {
+            Assert.IsType<SendOutcome.Accepted>(await SendAsync(nonce, blobs: true));
+            await _anvil.AskAsync("evm_mine");
+        }
+
+        await _anvil.AskAsync("anvil_reorg", 2, new JsonArray());
+        await _proxy.ReinjectAsync(Cancel);
+        Assert.IsType<SendOutcome.NonceGap>(await SendAsync(2, blobs: true));
+        Assert.IsType<SendOutcome.Accepted>(await SendAsync(0, blobs: true, tip: 2));
+        Assert.IsType<SendOutcome.Accepted>(await SendAsync(2, blobs: true));
+        await _anvil.AskAsync("evm_mine");
+        Assert.Equal(3UL, (await _client.GetNonceAsync(Anvil.AddressOf(Key), BlockTag.Latest, Cancel)).Require());
     }
 
     [Fact]
