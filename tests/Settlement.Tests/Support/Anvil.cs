@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Cloud.Protocol.Crypto;
@@ -10,11 +11,12 @@ using Cloud.Testing.L1;
 
 namespace Cloud.Settlement.Tests.Support;
 
-/// <summary>A real L1 execution layer on a free loopback port. Each transaction is mined at once. Time goes only forward.</summary>
+/// <summary>A real L1 execution layer on a free loopback port. Each transaction is mined at once.</summary>
 public sealed class Anvil : IAsyncLifetime
 {
     public const ulong ChainId = AnvilProcess.ChainId;
 
+    private readonly ConcurrentDictionary<string, bool> _users = [];
     private string[] _arguments = [];
     private AnvilProcess? _process;
     private HttpJsonRpc? _rpc;
@@ -26,15 +28,19 @@ public sealed class Anvil : IAsyncLifetime
 
     public static Address Rich { get; } = AddressOf(RichKey);
 
-    public Uri Address => Process.Address;
+    public Uri Address => Use(_process).Address;
 
-    public IJsonRpc Rpc => _rpc ?? throw NotStarted;
+    public IJsonRpc Rpc => Use(_rpc);
 
-    public L1Client Client => _client ?? throw NotStarted;
+    public L1Client Client => Use(_client);
 
-    private AnvilProcess Process => _process ?? throw NotStarted;
+    /// <summary>The rollups that earlier tests have deployed on this chain.</summary>
+    internal SharedRollups Rollups => field ??= new SharedRollups(this);
 
-    private static InvalidOperationException NotStarted => new("Anvil is not started.");
+    /// <summary>Whether the running test has yet to use the chain, and so loses nothing if it goes back.</summary>
+    internal bool IsUnused => !_users.ContainsKey(RunningTest);
+
+    private static string RunningTest => TestContext.Current.Test?.UniqueID ?? "";
 
     /// <summary>One with more command-line arguments.</summary>
     public static async Task<Anvil> StartAsync(params string[] arguments)
@@ -166,5 +172,12 @@ public sealed class Anvil : IAsyncLifetime
     {
         CallOutcome outcome = (await Client.CallAsync(call, BlockTag.Latest, TestContext.Current.CancellationToken)).Require();
         return Assert.IsType<CallOutcome.Returned>(outcome).Data;
+    }
+
+    private T Use<T>(T? part)
+        where T : class
+    {
+        _users[RunningTest] = true;
+        return part ?? throw new InvalidOperationException("Anvil is not started.");
     }
 }

@@ -16,15 +16,16 @@ public sealed class TestRollup
     public const ulong L2ChainId = 4242;
     public const int Newest = (int)RollupCalls.Version;
 
+    private static readonly byte[][] Provers = [Key("prover 0"), Key("prover 1"), Key("prover 2")];
+
     private readonly Dictionary<Address, byte[]> _keys = [];
     private readonly Dictionary<ulong, Committee> _committees = [];
 
-    private TestRollup(Anvil anvil, RollupParameters parameters, Address rollup, byte[][] provers)
+    private TestRollup(Anvil anvil, RollupParameters parameters, Address rollup)
     {
         Anvil = anvil;
         Parameters = parameters;
         Address = rollup;
-        ProverKeys = provers;
         Context = new SigningContext(L2ChainId, rollup);
         Domains = new SigningDomains(Context);
         Records.Add(CheckpointRecord.Genesis(parameters.GenesisHash));
@@ -40,7 +41,7 @@ public sealed class TestRollup
 
     public SigningDomains Domains { get; }
 
-    public byte[][] ProverKeys { get; }
+    public byte[][] ProverKeys { get; } = [.. Provers];
 
     public List<byte[]> ValidatorKeys { get; } = [];
 
@@ -59,66 +60,60 @@ public sealed class TestRollup
     /// <summary>Whether calls go through a contract that takes them in a form of its own.</summary>
     public bool IsWrapped { get; set; }
 
+    /// <summary>The parameters before a test's change.</summary>
+    private RollupParameters Usual { get; init; } = null!;
+
     public static byte[] Key(string name) => Keccak256.Hash(System.Text.Encoding.UTF8.GetBytes(name)).ToArray();
 
-    /// <summary>Deploys with a committee, before genesis. Earlier versions are the released contracts.</summary>
-    public static async Task<TestRollup> DeployAsync(
+    /// <summary>A rollup with a committee, before genesis. Earlier versions are the released contracts.</summary>
+    /// <remarks>The tests of a class share it where they can: see <see cref="SharedRollups"/>.</remarks>
+    public static Task<TestRollup> DeployAsync(
         Anvil anvil, uint committee = 4, uint validators = 0, Func<RollupParameters, RollupParameters>? change = null, int version = Newest,
         Func<RollupParameters, Address, Hash256>? genesisHash = null, Func<Address, Task<Address>>? treasury = null)
     {
-        byte[][] provers = [Key("prover 0"), Key("prover 1"), Key("prover 2")];
-        AbiTuple addresses = new();
-        foreach (byte[] prover in provers)
-        {
-            addresses.Add(Anvil.AddressOf(prover));
-        }
+        uint keys = validators == 0 ? committee : validators;
+        return genesisHash is null && treasury is null ? anvil.Rollups.TakeAsync(Fits, Deploy) : Deploy();
 
-        byte[] arguments = new AbiTuple().AddArray(addresses).Add((UInt256)2).Add(0UL).Add(0UL).Encode();
-        Bytes code = ContractArtifact.Of((ulong)version, "AttestedVerifier").CreationCode;
-        L1Receipt verifier = await anvil.SendAsync(null, (byte[])[.. code.Span, .. arguments]);
-        ulong now = (await anvil.HeadAsync()).Timestamp;
-        const uint Slot = 1000;
-        const uint Epoch = 4;
-        RollupParameters parameters = new()
-        {
-            ChainId = L2ChainId,
-            GenesisTime = now + 100_000,
-            SlotDuration = Slot,
-            EpochSlots = Epoch,
-            CommitteeSize = committee,
-            RingSize = 16,
-            ExitDelay = RollupParameters.MinExitDelay(Slot, Epoch, 2, 1),
-            Verifier = verifier.ContractAddress!.Value,
-            Registrar = Anvil.Rich,
-            Owner = Anvil.Rich,
-            ChallengePeriod = 0,
-        };
-        parameters = change?.Invoke(parameters) ?? parameters;
-        TestRollup rollup;
-        if (version < 3)
-        {
-            L1Receipt receipt = await anvil.SendAsync(null, ReleasedContracts.CreationData(version, parameters));
-            Assert.True(receipt.Succeeded);
-            rollup = new(anvil, parameters, receipt.ContractAddress!.Value, provers) { Version = version };
-        }
-        else
-        {
-            // Block 0 names the rollup's address, which follows from the factory's.
-            RollupContracts contracts = await DeployPartsAsync(
-                anvil, parameters, RollupPart.RollupFactory, new(Anvil.ChainId) { Version = (ulong)version });
-            Hash256 block0 = genesisHash?.Invoke(parameters, contracts.Rollup) ?? parameters.GenesisHash;
-            parameters = parameters with { GenesisHash = block0 };
-            contracts = contracts with { Treasury = treasury is null ? default : await treasury(contracts.Rollup) };
-            contracts = await DeployPartsAsync(anvil, parameters, RollupPart.Rollup, contracts);
-            rollup = new(anvil, parameters, contracts.Rollup, provers) { Contracts = contracts, Version = version };
-        }
+        RollupParameters Change(RollupParameters usual) => change?.Invoke(usual) ?? usual;
 
-        for (int i = 0; i < (validators == 0 ? committee : validators); i++)
-        {
-            await rollup.RegisterAsync(Key($"validator {i}"));
-        }
+        bool Fits(TestRollup other) => other.Version == version && other.ValidatorKeys.Count == keys
+            && other.Parameters == Change(other.Usual with { CommitteeSize = committee });
 
-        return rollup;
+        async Task<TestRollup> Deploy()
+        {
+            RollupParameters usual = await DeployVerifierAsync(anvil, version) with { CommitteeSize = committee };
+            RollupParameters parameters = Change(usual);
+            TestRollup rollup;
+            if (version < 3)
+            {
+                L1Receipt receipt = await anvil.SendAsync(null, ReleasedContracts.CreationData(version, parameters));
+                Assert.True(receipt.Succeeded);
+                rollup = new(anvil, parameters, receipt.ContractAddress!.Value) { Version = version, Usual = usual };
+            }
+            else
+            {
+                // Block 0 names the rollup's address, which follows from the factory's.
+                RollupContracts contracts = await DeployPartsAsync(
+                    anvil, parameters, RollupPart.RollupFactory, new(Anvil.ChainId) { Version = (ulong)version });
+                Hash256 block0 = genesisHash?.Invoke(parameters, contracts.Rollup) ?? parameters.GenesisHash;
+                parameters = parameters with { GenesisHash = block0 };
+                contracts = contracts with { Treasury = treasury is null ? default : await treasury(contracts.Rollup) };
+                contracts = await DeployPartsAsync(anvil, parameters, RollupPart.Rollup, contracts);
+                rollup = new(anvil, parameters, contracts.Rollup)
+                {
+                    Contracts = contracts,
+                    Version = version,
+                    Usual = usual,
+                };
+            }
+
+            for (int i = 0; i < keys; i++)
+            {
+                await rollup.RegisterAsync(Key($"validator {i}"));
+            }
+
+            return rollup;
+        }
     }
 
     /// <summary>Deploys the contracts of a rollup in their order, up to and including one.</summary>
@@ -153,9 +148,16 @@ public sealed class TestRollup
         Address to = withdrawer ?? Anvil.Rich;
         Signature signature = Secp256k1.Sign(key, Keccak256.Hash(RollupDigests.Registration(L2ChainId, Address, to)));
         L1Receipt receipt = await SendAsync(RollupCalls.Register(to, CompactSignature.From(signature)), Parameters.Stake);
-        _keys[Anvil.AddressOf(key)] = key;
-        ValidatorKeys.Add(key);
+        AddValidator(key);
         return receipt;
+    }
+
+    /// <summary>Another handle of a rollup that has had only its registrations.</summary>
+    internal TestRollup Copy()
+    {
+        TestRollup copy = new(Anvil, Parameters, Address) { Contracts = Contracts, Version = Version, Usual = Usual };
+        ValidatorKeys.ForEach(copy.AddValidator);
+        return copy;
     }
 
     public byte[] KeyOf(Address validator) => _keys[validator];
@@ -378,6 +380,41 @@ public sealed class TestRollup
             ? RollupCalls.SubmitProof(to, last, next, proof)
             : RollupCalls.SubmitProof(
                 to, last, next, proof, CommitteeOf(last.Slot), Attest(last.Slot, last.PayloadHash, signers));
+
+    /// <summary>Deploys a verifier for two of three provers, and returns the usual parameters with it.</summary>
+    private static async Task<RollupParameters> DeployVerifierAsync(Anvil anvil, int version)
+    {
+        AbiTuple addresses = new();
+        foreach (byte[] prover in Provers)
+        {
+            addresses.Add(Anvil.AddressOf(prover));
+        }
+
+        byte[] arguments = new AbiTuple().AddArray(addresses).Add((UInt256)2).Add(0UL).Add(0UL).Encode();
+        Bytes code = ContractArtifact.Of((ulong)version, "AttestedVerifier").CreationCode;
+        L1Receipt verifier = await anvil.SendAsync(null, (byte[])[.. code.Span, .. arguments]);
+        const uint Slot = 1000;
+        const uint Epoch = 4;
+        return new()
+        {
+            ChainId = L2ChainId,
+            GenesisTime = (await anvil.HeadAsync()).Timestamp + 100_000,
+            SlotDuration = Slot,
+            EpochSlots = Epoch,
+            RingSize = 16,
+            ExitDelay = RollupParameters.MinExitDelay(Slot, Epoch, 2, 1),
+            Verifier = verifier.ContractAddress!.Value,
+            Registrar = Anvil.Rich,
+            Owner = Anvil.Rich,
+            ChallengePeriod = 0,
+        };
+    }
+
+    private void AddValidator(byte[] key)
+    {
+        _keys[Anvil.AddressOf(key)] = key;
+        ValidatorKeys.Add(key);
+    }
 
     private L1Call CallOf(Bytes data, UInt256 value, BlobSidecar? sidecar, byte[]? key) =>
         new(Address, data, Anvil.AddressOf(key ?? Anvil.RichKey), value, sidecar?.VersionedHashes ?? []);
