@@ -41,7 +41,8 @@ contract PublicationFund {
     /// @param committee Its members in the order drawn; not looked at for a checkpoint that was posted with its lock.
     function claim(uint256 number, Checkpoint calldata checkpoint, bytes32 seed, address[] calldata committee) external {
         bytes32 kept = keccak256(abi.encode(checkpoint));
-        if (rollup.provenHash(number) != kept) revert NotProven(number);
+        // The rollup keeps a hash for number zero too, which nobody has posted.
+        if (number == 0 || rollup.provenHash(number) != kept) revert NotProven(number);
         if (_rewarded[kept]) revert AlreadyRewarded(number);
         _rewarded[kept] = true;
         uint256 amount = reward;

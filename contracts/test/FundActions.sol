@@ -52,11 +52,10 @@ abstract contract FundActions is RepaymentActions {
 
     function claimReward(bytes32 seed) external action(seed) {
         uint256 number = _recent((_oneIn(4) ? _pending : _proven) + 1, 4);
-        if (number == 0) return;
         uint256 before = _fund.balance;
         (bool done, ) = _collect(STRANGER, _fund, _rewardCall(number));
         if (!done) return;
-        _check(number <= _proven, "a checkpoint was rewarded that is not proven");
+        _check(number != 0 && number <= _proven, "a checkpoint was rewarded that is not proven");
         _check(!_rewarded[_chain[number].id], "a checkpoint was rewarded twice");
         _rewarded[_chain[number].id] = true;
         bool isLate = _cameLate[_chain[number].id] && _chain[number].blobs == Blobs.Locked;

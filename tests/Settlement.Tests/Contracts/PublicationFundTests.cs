@@ -31,6 +31,7 @@ public sealed class PublicationFundTests(Anvil anvil, ITestOutputHelper output)
         Assert.Equal("FundEmpty(balance: 0, reward: 400000)", await ErrorAsync(Claim(1)));
 
         await anvil.SendAsync(fund, default, Reward * 3);
+        Assert.Equal("NotProven(number: 0)", await ErrorAsync(Claim(0)));
         await anvil.AskAsync("anvil_setCode", Anvil.AddressOf(stranger).ToString(), "0x60006000fd");
         Assert.Equal("RewardRefused", (await ErrorAsync(Claim(1))).Split('(')[0]);
         await anvil.AskAsync("anvil_setCode", Anvil.AddressOf(stranger).ToString(), "0x");
