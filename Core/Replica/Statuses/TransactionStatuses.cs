@@ -207,9 +207,10 @@ public sealed class TransactionStatuses
         }
 
         TransactionStatus status = new TransactionStatus.Preconfirmed(flashblock.Slot, flashblock.Chunk, flashblock.Index, flashblock.Hash);
-        foreach (Bytes transaction in flashblock.Diff.Transactions)
+        Hash256[] hashes = [.. flashblock.Diff.Transactions.Select(static body => Keccak256.Hash(body.Span))];
+        open.Show(flashblock, hashes);
+        foreach (Hash256 hash in hashes)
         {
-            Hash256 hash = Keccak256.Hash(transaction.Span);
             if (Raise(hash, status, now))
             {
                 open.Transactions.Add(hash);
@@ -354,12 +355,9 @@ public sealed class TransactionStatuses
             _landings[chunk.Block.Hash] = proof!.Value;
         }
 
-        if (reached.Tip == Tip.Proposed && _open.TryGetValue((chunk.Slot, chunk.Index), out OpenChunk? reopened))
+        if (reached.Tip == Tip.Proposed)
         {
-            // From the first difference on, a transaction may have another result than the one that was attested.
-            int same = reopened.Promised.AsSpan().CommonPrefixLength(chunk.Transactions.AsSpan());
-            BreakReason moved = new BreakReason.FlashblockAbandoned(chunk.Slot, chunk.Index, null);
-            Break(reopened.Promised.Skip(same), (chunk.Slot, chunk.Index), moved, now);
+            BreakMoved(chunk, now);
         }
 
         TransactionPlace place = PlaceOf(chunk);
@@ -449,6 +447,16 @@ public sealed class TransactionStatuses
         return true;
     }
 
+    /// <summary>Breaks the open promises that a sealed chunk would otherwise take over with another result.</summary>
+    private void BreakMoved(ChainChunk chunk, DateTimeOffset now)
+    {
+        foreach (((ulong Slot, uint Chunk) key, OpenChunk open) in _open)
+        {
+            BreakReason reason = new BreakReason.FlashblockAbandoned(key.Slot, key.Chunk, null);
+            Break(key == (chunk.Slot, chunk.Index) ? open.FindMoved(chunk) : chunk.Transactions, key, reason, now);
+        }
+    }
+
     /// <summary>A sealed chunk settles what was promised for its place and for heights up to its own.</summary>
     private void CloseThrough(ChainChunk chunk, DateTimeOffset now)
     {
@@ -534,14 +542,4 @@ public sealed class TransactionStatuses
     }
 
     private readonly record struct Entry(TransactionStatus Status, DateTimeOffset Since);
-
-    private sealed class OpenChunk(ulong blockNumber)
-    {
-        internal ulong BlockNumber => blockNumber;
-
-        internal List<Hash256> Transactions { get; } = [];
-
-        /// <summary>The order of the sealed version that was taken back; empty if there was none.</summary>
-        internal ImmutableArray<Hash256> Promised { get; set; } = [];
-    }
 }

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Messages;
@@ -99,7 +100,7 @@ public sealed class TransactionStatusesTests
     [Fact]
     public void A_flashblock_preconfirms_and_a_chunk_sealed_without_its_transaction_breaks_that()
     {
-        TestFlashblocks flashblocks = new(_d.Rollup, 1, 0, 1);
+        TestFlashblocks flashblocks = new(_d.Rollup, 1, 0, 1, _d.Rollup.Header(1, 0).Block.ParentHash);
         byte[] kept = [1];
         byte[] lost = [2];
         _changes.AddRange(_statuses.Preconfirmed(flashblocks.Next(kept).Payload, Now));
@@ -121,7 +122,7 @@ public sealed class TransactionStatusesTests
     public void Another_version_of_a_chunk_breaks_its_attested_promises_from_the_first_difference(
         byte[] order, int broken)
     {
-        TestFlashblocks flashblocks = new(_d.Rollup, 1, 0, 1);
+        TestFlashblocks flashblocks = new(_d.Rollup, 1, 0, 1, _d.Rollup.Header(1, 0).Block.ParentHash);
         ImmutableArray<Flashblock> shown = [.. ((byte[][])[[1], [2], [3]]).Select(body => flashblocks.Next(body))];
         Assert.All(shown, one => Assert.NotEmpty(_statuses.Preconfirmed(one.Payload, Now)));
         _statuses.Attested(new(default, 1, default, 0, 2, default, SignerSet.Of([])), shown, Now);
@@ -134,10 +135,46 @@ public sealed class TransactionStatusesTests
             broken,
             _statuses.Apply(new ChainEffect.Reached(Tip.Proposed, [ChunkOf(order)], []), Now)
                 .Count(static change => change.Broken is not null));
+    }
 
-        ChainChunk ChunkOf(byte[] bodies) => ChainChunk.Of(new ChunkHeader(
-            1, default, 0, false, default, _d.Rollup.Header(1, 0).Block,
-            [.. bodies.Select(static body => Keccak256.Hash([body]))]));
+    [Theory]
+    [InlineData(new byte[] { 1, 2, 3, 4 }, true, 0)]
+    [InlineData(new byte[] { 1, 3, 2 }, true, 2)]
+    [InlineData(new byte[] { 1, 2, 3 }, false, 3)]
+    public void A_chunk_that_is_sealed_in_another_order_or_on_another_parent_breaks_its_preconfirmations(
+        byte[] order, bool hasSameParent, int broken)
+    {
+        Hash256 parent = hasSameParent ? _d.Rollup.Header(1, 0).Block.ParentHash : TestRollup.Digest("another");
+        TestFlashblocks flashblocks = new(_d.Rollup, 1, 0, 1, parent);
+        Flashblock[] shown = [.. ((byte[][])[[1], [2], [3]]).Select(body => flashblocks.Next(body))];
+
+        // A replay can bring flashblocks again.
+        Array.ForEach([.. shown[..2], .. shown, shown[1]], one => _statuses.Preconfirmed(one.Payload, Now));
+        Assert.Equal(
+            broken,
+            _statuses.Apply(new ChainEffect.Reached(Tip.Proposed, [ChunkOf(order)], []), Now)
+                .Count(static change => change.Broken is not null));
+    }
+
+    [Theory]
+    [InlineData(1, false)]
+    [InlineData(1, true)]
+    [InlineData(2, false)]
+    public void A_transaction_that_is_sealed_in_another_chunk_has_its_promise_broken_first(ulong block, bool isAttested)
+    {
+        Flashblock shown = new TestFlashblocks(_d.Rollup, 1, 0, block).Next([1]);
+        _statuses.Preconfirmed(shown.Payload, Now);
+        if (isAttested)
+        {
+            _statuses.Attested(new(default, 1, default, 0, 0, default, SignerSet.Of([])), [shown], Now);
+        }
+
+        BlockHeader first = _d.Rollup.Header(3, 0).Block with { Number = 1 };
+        ChunkHeader later = new(3, default, 0, false, default, first, [Keccak256.Hash([1])]);
+        Assert.Collection(
+            _statuses.Apply(new ChainEffect.Reached(Tip.Proposed, [ChainChunk.Of(later)], []), Now),
+            static change => Assert.Equal(new BreakReason.FlashblockAbandoned(1, 0, null), change.Broken),
+            static change => Assert.Equal(3UL, Assert.IsType<TransactionStatus.Proposed>(change.Status).Place.Slot));
     }
 
     [Fact]
@@ -201,6 +238,10 @@ public sealed class TransactionStatusesTests
         Assert.Equal(2, statuses.Count);
         Assert.Equal(0, statuses.PendingCount);
     }
+
+    private ChainChunk ChunkOf(byte[] bodies) => ChainChunk.Of(new ChunkHeader(
+        1, default, 0, false, default, _d.Rollup.Header(1, 0).Block,
+        [.. bodies.Select(static body => Keccak256.Hash([body]))]));
 
     private TransactionStatus? Follow(Hash256 transaction)
     {
