@@ -103,14 +103,29 @@ internal sealed class NodeRepair : IAlarmListener, IDisposable
 
     /// <summary>The replica has caught up with L1.</summary>
     /// <inheritdoc cref="RepairLog.Finish" path="/param"/>
-    internal void Finish(DateTimeOffset obsoleteBefore)
+    /// <returns>See <see cref="RepairLog.Unjudged"/>.</returns>
+    internal ImmutableArray<(string Folder, ulong JudgedFrom)> Finish(DateTimeOffset obsoleteBefore, ulong judgedFrom)
     {
         lock (_gate)
         {
             if (!_isOver)
             {
-                _log.Finish(obsoleteBefore);
+                _log.Finish(obsoleteBefore, judgedFrom);
                 Replaced = [];
+            }
+
+            return _log.Unjudged;
+        }
+    }
+
+    /// <inheritdoc cref="RepairLog.FinishJudging"/>
+    internal void FinishJudging()
+    {
+        lock (_gate)
+        {
+            if (!_isOver)
+            {
+                _log.FinishJudging();
             }
         }
     }

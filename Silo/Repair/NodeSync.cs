@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cloud.Duties;
 using Cloud.Replica.Node;
 using Cloud.Replica.Views;
@@ -30,6 +31,9 @@ internal sealed partial class NodeSync(
 {
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan StableAfter = TimeSpan.FromMinutes(10);
+
+    private readonly TaskCompletionSource<ImmutableArray<(string Folder, ulong JudgedFrom)>> _unjudged =
+        new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <inheritdoc/>
     public IEnumerable<DutyLoop> Loops() =>
@@ -65,10 +69,13 @@ internal sealed partial class NodeSync(
 
     private async Task JudgeOldPromisesAsync(CancellationToken token)
     {
-        if (await replica.JudgeOldPromisesAsync(token).ConfigureAwait(false) is > 0 and var broken)
+        ImmutableArray<(string, ulong)> setAside = await _unjudged.Task.WaitAsync(token).ConfigureAwait(false);
+        if (await replica.JudgeOldPromisesAsync(setAside, token).ConfigureAwait(false) is > 0 and var broken)
         {
             LogBroken(broken);
         }
+
+        repair.FinishJudging();
     }
 
     private async Task WatchAsync(Task<Contradiction> found, CancellationToken stoppingToken) =>
@@ -93,6 +100,9 @@ internal sealed partial class NodeSync(
             await RecallInboxAsync(l1.View).ConfigureAwait(false);
             WatcherView seen = l1.View;
             string[] setAside = [.. repair.Replaced.Select(static replaced => replaced.Folder)];
+
+            // Read first: if the history returns meanwhile, a promise is reported twice and not never.
+            ulong judgedFrom = replica.Disk!.MissingBlocks;
             int broken = await replica.SyncRevisedAsync(
                     seen.Head.Number, setAside, old => redrawn.Revise(old, seen), peerTimeout, stoppingToken)
                 .ConfigureAwait(false);
@@ -102,9 +112,10 @@ internal sealed partial class NodeSync(
             }
 
             ReplicaView view = replica.View;
-            repair.Finish(replica.Disk!.MissingBlocks == 0 && view.FindHeader(view.Tips.Checkpointed.Number) is { } last
+            DateTimeOffset obsolete = !view.LacksOldBlocks && view.FindHeader(view.Tips.Checkpointed.Number) is { } last
                 ? DateTimeOffset.FromUnixTimeSeconds((long)last.Timestamp)
-                : DateTimeOffset.MinValue);
+                : DateTimeOffset.MinValue;
+            _unjudged.SetResult(repair.Finish(obsolete, judgedFrom));
             await Task.Delay(StableAfter, time, stoppingToken).ConfigureAwait(false);
             repair.ForgetStarts();
         }

@@ -60,6 +60,12 @@ public sealed class RepairLog
         where entry.Stage == Stage.Rebuilding && entry.Folders.Contains(ReplicaFolder.Name)
         select (Path.Combine(FolderOf(entry), ReplicaFolder.Name), entry.Cause)];
 
+    /// <summary>The former folders whose blocks below a number are not compared with the chain yet.</summary>
+    internal ImmutableArray<(string Folder, ulong JudgedFrom)> Unjudged => [..
+        from entry in _entries
+        where entry.JudgedFrom > 0 && entry.Folders.Contains(ReplicaFolder.Name)
+        select (Path.Combine(FolderOf(entry), ReplicaFolder.Name), entry.JudgedFrom)];
+
     /// <summary>When the node last stopped for a repair of its replica; null for never.</summary>
     internal DateTimeOffset? ReplicaRepairedAt =>
         _entries.LastOrDefault(static entry => entry.Folders.Contains(ReplicaFolder.Name))?.At;
@@ -123,16 +129,29 @@ public sealed class RepairLog
 
     /// <summary>Ends the running repairs, and deletes what earlier ones have set aside if it is obsolete.</summary>
     /// <param name="obsoleteBefore">The node has all blocks, and L1 one of this time: no older lock is open.</param>
-    internal void Finish(DateTimeOffset obsoleteBefore)
+    /// <param name="judgedFrom">The first block that the sync could compare with the former folders.</param>
+    internal void Finish(DateTimeOffset obsoleteBefore, ulong judgedFrom)
     {
-        string[] kept =
-            [.. _entries.Where(entry => entry.Stage != Stage.Done || entry.At >= obsoleteBefore).Select(FolderOf)];
+        string[] kept = [..
+            from entry in _entries
+            where entry.Stage != Stage.Done || entry.JudgedFrom > 0 || entry.At >= obsoleteBefore
+            select FolderOf(entry)];
         if (_entries.Any(static entry => entry.Stage == Stage.Rebuilding))
         {
-            Save([.. _entries.Select(static one => one.Stage == Stage.Due ? one : one with { Stage = Stage.Done })]);
+            Save([.. _entries.Select(one =>
+                one.Stage == Stage.Rebuilding ? one with { Stage = Stage.Done, JudgedFrom = judgedFrom } : one)]);
             Guard(() => Array.ForEach(
                 [.. Directory.GetDirectories(Path.GetDirectoryName(_file)!).Except(kept)],
                 static old => Directory.Delete(old, recursive: true)));
+        }
+    }
+
+    /// <summary>Records that the lost promises of all <see cref="Unjudged"/> folders are reported.</summary>
+    internal void FinishJudging()
+    {
+        if (_entries.Any(static entry => entry.JudgedFrom > 0))
+        {
+            Save([.. _entries.Select(static entry => entry with { JudgedFrom = 0 })]);
         }
     }
 
@@ -161,5 +180,5 @@ public sealed class RepairLog
     }
 
     private sealed record Entry(
-        int Number, DateTimeOffset At, string Cause, ImmutableArray<string> Folders, Stage Stage);
+        int Number, DateTimeOffset At, string Cause, ImmutableArray<string> Folders, Stage Stage, ulong JudgedFrom = 0);
 }

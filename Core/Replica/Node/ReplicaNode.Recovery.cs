@@ -89,8 +89,11 @@ public sealed partial class ReplicaNode
     }
 
     /// <summary>Reports the lost promises of the blocks below a snapshot, once those blocks are back.</summary>
+    /// <param name="setAside">Former folders of this replica, each with the first block that is judged already.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
     /// <returns>How many were broken.</returns>
-    internal async Task<int> JudgeOldPromisesAsync(CancellationToken cancellationToken)
+    internal async Task<int> JudgeOldPromisesAsync(
+        IReadOnlyList<(string Folder, ulong JudgedFrom)> setAside, CancellationToken cancellationToken)
     {
         await Synced.WaitAsync(cancellationToken);
         while (View.LacksOldBlocks)
@@ -98,7 +101,9 @@ public sealed partial class ReplicaNode
             await Task.Delay(Genesis.Timing.Slot, _time, cancellationToken);
         }
 
-        return await _promises.ReportAsync([], []);
+        return await _promises.ReportAsync(
+            [.. setAside.SelectMany(static old => Salvage.ReadJournal(old.Folder)).OfType<NodeRecord.Submitted>()],
+            setAside.SelectMany(old => Salvage.ReadRevertedBlocks(old.Folder, View, old.JudgedFrom)));
     }
 
     /// <summary>How far the node has followed L1.</summary>

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cloud.Execution.Inclusion;
 using Cloud.Execution.Pool;
 using Cloud.Protocol.Blocks;
@@ -31,7 +32,7 @@ internal sealed class LostPromises(
     // A turn recovers the senders of so many transactions at most.
     private const int TurnSize = 256;
 
-    // A transaction has up to three entries, so the log is rewritten when about half of it is obsolete.
+    // A transaction has three entries, or four with an order. So the log is rewritten when a third or more is obsolete.
     private const int EntriesPerStatus = 6;
     private const int SpareEntries = 50_000;
 
@@ -41,7 +42,7 @@ internal sealed class LostPromises(
     private bool _isWriteDue;
 
     /// <summary>Compares a log with the replayed journal, and writes to it from now on. Called in a turn.</summary>
-    /// <returns>How many promises are missing.</returns>
+    /// <returns>How many promises are missing, without those of blocks below a snapshot.</returns>
     internal int Start(string file)
     {
         _log = new PromiseLog(file);
@@ -59,7 +60,7 @@ internal sealed class LostPromises(
 
         histories.Added = Record;
         turns.Afterwards(_log.Write);
-        return _missing.Values.Count(block => !IsBelowSnapshot(block));
+        return _missing.Values.Count(block => block.Number == 0 || block.Number >= storage.MissingBlocks);
     }
 
     public void Dispose() => _log?.Dispose();
@@ -159,7 +160,9 @@ internal sealed class LostPromises(
     private bool Report(Promise promise, DateTimeOffset now)
     {
         Hash256 hash = promise.Transaction;
-        bool isHidden = IsBelowSnapshot(promise.Block);
+
+        // Such blocks cannot be searched until the history is back, and any of them can keep a promise of no block.
+        bool isHidden = promise.Block.Number < storage.MissingBlocks;
         if (BlockOf(in hash) is null
             && !promise.Raw.IsEmpty
             && (promise.Terms.Anchor is not { } anchor || view.Value.FindAnchor(in anchor) is not null)
@@ -180,17 +183,18 @@ internal sealed class LostPromises(
             return false;
         }
 
-        Break(hash, now, wasInBlock: promise.Block != PromisedBlock.Accepted);
+        Break(hash, now, wasInBlock: promise.Block.Number > 0);
         return true;
     }
 
-    /// <summary>Such a block cannot be searched until the history is back.</summary>
-    private bool IsBelowSnapshot(PromisedBlock block) => block.Number > 0 && block.Number < storage.MissingBlocks;
-
     /// <summary>A crash can come between the journal's record of a promise's end and the log's.</summary>
-    private bool IsReported(in Hash256 hash, PromisedBlock promised) =>
-        histories.Find(in hash) is { Last: { Broken: not null } or { Status: TransactionStatus.Dropped } } history
-        && history.ToSteps().Any(step => promised.Fits(TimeOf(step.Status)));
+    /// <remarks>A promise without a stamp counts as made by the last step.</remarks>
+    private bool IsReported(in Hash256 hash, PromisedBlock promised)
+    {
+        ImmutableArray<StatusEntry> steps = histories.Find(in hash).ToSteps();
+        return steps.SkipWhile((step, at) => !(promised.IsOf(TimeOf(step.Status)) ?? at == steps.Length - 1))
+            .Any(static step => step is { Broken: not null } or { Status: TransactionStatus.Dropped });
+    }
 
     /// <summary>Where a transaction is now; null if it is dropped or unknown.</summary>
     private PromisedBlock? BlockOf(in Hash256 hash) =>
@@ -219,9 +223,10 @@ internal sealed class LostPromises(
             : null;
     }
 
-    /// <summary>The timestamp of the block that a status promises; null if it promises none.</summary>
+    /// <summary>The latest timestamp of a block that keeps a status's promise; null if it promises none.</summary>
     private ulong? TimeOf(TransactionStatus status) =>
-        status is TransactionStatus.Preconfirmed open ? timetable.ChunkTimestamp(open.Slot, open.Chunk)
+        status is TransactionStatus.Ordered order ? timetable.ChunkTimestamp(order.List.Header.Round.Slot + 1, 0) - 1
+        : status is TransactionStatus.Preconfirmed open ? timetable.ChunkTimestamp(open.Slot, open.Chunk)
         : TransactionStatuses.SealedPlaceOf(status) is { } place ? timetable.ChunkTimestamp(place.Slot, place.Chunk)
         : null;
 
@@ -235,8 +240,8 @@ internal sealed class LostPromises(
     private void Record(StatusChange change)
     {
         bool isLoss = change.Broken is BreakReason.DataLost;
-        if (isLoss || change.Status is TransactionStatus.Pending or TransactionStatus.Preconfirmed
-            or TransactionStatus.Proposed or TransactionStatus.Dropped)
+        if (change.Broken is not null || change.Status is TransactionStatus.Pending or TransactionStatus.Ordered
+            or TransactionStatus.Preconfirmed or TransactionStatus.Proposed or TransactionStatus.Dropped)
         {
             // A loss can come with the status of a settled block, which names no slot.
             Log(change.Transaction, isLoss ? BlockOf(change.Transaction) : BlockOf(change.Status));

@@ -6,6 +6,7 @@ namespace Cloud.Replica.Recovery;
 /// <remarks>
 /// A number alone does not name a block: when a chunk is lost, one of a later slot gets its number. So the 24 bits
 /// above the number's 40 hold a stamp of the block's time, which repeats after 194 days. Format 4 wrote no stamp.
+/// The status <c>ordered</c> promises a slot and no block. It has the number 0, and the stamp of the slot's end.
 /// </remarks>
 internal readonly record struct PromisedBlock(ulong Bits)
 {
@@ -30,12 +31,13 @@ internal readonly record struct PromisedBlock(ulong Bits)
     /// <param name="time">Its timestamp in seconds; null for the mempool, whose number is 0.</param>
     internal static PromisedBlock Of(ulong number, ulong? time) => new(number | (StampOf(time) << NumberBits));
 
-    /// <summary>Whether the block can have this timestamp. Without a stamp it can have any.</summary>
-    internal bool Fits(ulong? time) => Stamp == 0 || Stamp == StampOf(time);
+    /// <summary>Whether the stamp is of this timestamp; null without a stamp.</summary>
+    internal bool? IsOf(ulong? time) => Stamp == 0 ? null : Stamp == StampOf(time);
 
     /// <summary>Whether the promise holds for a transaction that is in another one's block.</summary>
-    internal bool IsKeptBy(PromisedBlock actual) =>
-        this == Accepted || (Number == actual.Number && (Stamp == actual.Stamp || Stamp == 0));
+    internal bool IsKeptBy(PromisedBlock actual) => Number > 0
+        ? Number == actual.Number && (Stamp == actual.Stamp || Stamp == 0)
+        : this == Accepted || (actual.Stamp != 0 && (Stamp + Stamps - actual.Stamp) % Stamps < Stamps / 2);
 
     private static ulong StampOf(ulong? time) => (time % Stamps) + 1 ?? 0;
 }

@@ -39,23 +39,26 @@ internal static class Salvage
 
     /// <summary>The settled blocks that the rebuilt chain does not have, oldest first.</summary>
     /// <remarks>They are read one at a time, because a revocation takes weeks of blocks back.</remarks>
-    internal static IEnumerable<Block> ReadRevertedBlocks(string folder, ReplicaView view)
+    /// <param name="folder">The former folder.</param>
+    /// <param name="view">The rebuilt chain. Blocks below its snapshot are left out until it has their headers.</param>
+    /// <param name="end">The number of the first block to leave out, from 1.</param>
+    internal static IEnumerable<Block> ReadRevertedBlocks(string folder, ReplicaView view, ulong end = ulong.MaxValue)
     {
         string blocks = ReplicaFolder.BlocksOf(folder);
-        if (FindReverted(blocks, view) is not { } first)
+        if (FindReverted(blocks, view, end) is not { } first)
         {
             yield break;
         }
 
         using BlockStore store = BlockStore.OpenReadOnly(blocks);
-        for (ulong number = first; store.TryGetBlock(number) is { } block; number++)
+        for (ulong number = first; number < end && store.TryGetBlock(number) is { } block; number++)
         {
             yield return block;
         }
     }
 
     /// <summary>The number from which all blocks of a store are intact and reverted; null for none.</summary>
-    private static ulong? FindReverted(string blocks, ReplicaView view)
+    private static ulong? FindReverted(string blocks, ReplicaView view, ulong end)
     {
         ulong? first = null;
         try
@@ -64,9 +67,8 @@ internal static class Salvage
             {
                 LmdbEnvironment.CheckPages(blocks, StorageRemedy.Rebuild, long.MaxValue);
                 using BlockStore store = BlockStore.OpenReadOnly(blocks);
-                for (ulong number = store.Head ?? 0;
-                    number > view.Oldest && store.TryGetBlock(number) is { } block
-                        && view.FindHeader(number)?.ComputeHash() != block.Hash;
+                for (ulong number = Math.Min(store.Head ?? 0, end - 1);
+                    number > 0 && store.TryGetBlock(number) is { } block && IsReverted(block);
                     number--)
                 {
                     first = number;
@@ -80,5 +82,9 @@ internal static class Salvage
         }
 
         return first;
+
+        bool IsReverted(Block block) => view.FindHeader(block.Header.Number) is { } present
+            ? present.ComputeHash() != block.Hash
+            : block.Header.Number > view.Latest.Number;
     }
 }

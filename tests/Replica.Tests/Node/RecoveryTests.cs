@@ -1,11 +1,14 @@
 using System.Collections.Immutable;
 using Cloud.Execution.Blocks;
 using Cloud.Execution.State;
+using Cloud.Protocol.Batches;
 using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Checkpoints;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Tests.Support;
+using Cloud.Protocol.Transactions;
 using Cloud.Replica.Chain;
 using Cloud.Replica.Chains;
 using Cloud.Replica.Journaling;
@@ -125,6 +128,64 @@ public sealed class RecoveryTests : IDisposable
         }
 
         await node.Node.DisposeAsync();
+    });
+
+    [Fact]
+    public void A_preconfirmation_is_broken_if_L1_brings_its_transaction_in_a_later_slot() =>
+        VirtualRun.Run(_time, async () =>
+    {
+        (TestNode gone, TestNode next, TestNode node) =
+            (await TestNode.OpenAsync(_rollup, _time), await TestNode.OpenAsync(_rollup, _time), await OpenAsync());
+        Transaction sent = _rollup.Send(_rollup.Accounts[0], 0);
+        await Task.WhenAll(gone.SubmitAsync(sent), next.SubmitAsync(sent));
+        await gone.BuildAsync(1, 0);
+        await node.Node.FlashblockArrivedAsync(NodeRollup.Valid(gone.Emitted[0]));
+        ChunkHeader later = (await next.BuildAsync(2, 0, isLast: true)).Header;
+        Assert.IsType<TransactionStatus.Preconfirmed>(node.StatusOf(sent.Hash));
+
+        byte[] promises = File.ReadAllBytes(PromiseFile);
+        node.Node.Connect(new FixedSource(_rollup.Propose(later, [sent.Raw])));
+        RollupChange landed = new RollupChange.CheckpointLanded(1, next.Checkpoint(2), AttestationVerdict.Valid);
+        await node.Node.L1MovedAsync(NodeRollup.L1(100, 26, "", landed));
+        await Task.Delay(TimeSpan.FromMilliseconds(1), _time);
+        Assert.IsType<TransactionStatus.Checkpointed>(node.StatusOf(sent.Hash));
+        Assert.Single(node.HistoryOf(sent.Hash), static step => step.Broken is BreakReason.FlashblockAbandoned);
+
+        // A power cut can take the newest entries of the log, and the report is not made again.
+        await node.Node.DisposeAsync();
+        File.WriteAllBytes(PromiseFile, promises);
+        await using ReplicaNode restarted = (await OpenAsync(node.Journal, node.Storage)).Node;
+        Assert.Equal(0, await restarted.SyncAsync(100, [], TimeSpan.Zero));
+    });
+
+    [Theory]
+    [InlineData(false, 1)]
+    [InlineData(true, 0)]
+    public void An_order_that_the_journal_has_lost_is_reported_unless_it_comes_back(bool comesBack, int broken) =>
+        VirtualRun.Run(_time, async () =>
+    {
+        TestBatches batches = new();
+        NodeRollup rollup = new() { Genesis = _rollup.Genesis with { Batches = batches.Rules } };
+        (BatchRound round, Transaction sent) = (new(3, 0), rollup.Send(rollup.Accounts[0], 0));
+        ulong expiry = batches.Rules.ExpiryOf(round, rollup.Timetable.Consensus);
+        Batch batch = new(batches.Rollup.Context, round, batches.Members[0], expiry, [sent.Raw], [], 21_000);
+        Batch list = BatchList.Make(
+            batch.Context, round, batches.Members[0], expiry, null, [batches.Certify(batch)], static _ => true).Batch;
+        await Task.Delay(rollup.Timetable.Consensus.FrameStart(3) - _time.GetUtcNow(), _time);
+        TestNode first = await TestNode.OpenAsync(rollup, _time, options: Options);
+        await first.Node.BeginSyncAsync(PromiseFile);
+        await first.Node.BatchCertifiedAsync(batch, batches.Certify(batch));
+        long stored = first.Journal.NextSequence;
+        await first.Node.BatchCertifiedAsync(list, batches.Certify(list));
+        Assert.IsType<TransactionStatus.Ordered>(first.StatusOf(sent.Hash));
+        await first.Node.DisposeAsync();
+
+        IJournal cut = await CutAsync(first.Journal, stored);
+        await using ReplicaNode node = (await TestNode.OpenAsync(rollup, _time, journal: cut, options: Options)).Node;
+        await node.BeginSyncAsync(PromiseFile);
+        await (comesBack ? node.BatchCertifiedAsync(list, batches.Certify(list)) : Task.CompletedTask);
+        await node.L1MovedAsync(NodeRollup.L1(100, 24));
+        Assert.Equal(broken, await node.SyncAsync(100, [], TimeSpan.Zero));
     });
 
     [Theory]
@@ -286,7 +347,7 @@ public sealed class RecoveryTests : IDisposable
         VirtualRun.Run(_time, async () =>
     {
         TestNode first = await OpenAsync();
-        Protocol.Transactions.Transaction sent = _rollup.Send(_rollup.Accounts[0], 0);
+        Transaction sent = _rollup.Send(_rollup.Accounts[0], 0);
         (Hash256 dropped, TransactionStatus.Dropped replaced) = (sent.Hash, new("it was replaced"));
         await first.Node.ReportDroppedAsync(sent.Raw.Memory, default, replaced.Reason);
         await first.Node.DisposeAsync();
@@ -309,7 +370,7 @@ public sealed class RecoveryTests : IDisposable
         VirtualRun.Run(_time, async () =>
     {
         TestNode first = await OpenAsync();
-        Protocol.Transactions.Transaction sent = _rollup.Send(_rollup.Accounts[0], 0);
+        Transaction sent = _rollup.Send(_rollup.Accounts[0], 0);
         await first.Node.ReportDroppedAsync(sent.Raw.Memory, default, "it has expired");
         await first.Node.DisposeAsync();
         string aside = Path.Combine(_folder.Path, "aside");

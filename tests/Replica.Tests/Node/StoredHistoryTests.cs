@@ -3,6 +3,7 @@ using Cloud.Execution.State;
 using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Transactions;
 using Cloud.Replica.Chain;
 using Cloud.Replica.Chains;
 using Cloud.Replica.Node;
@@ -82,7 +83,7 @@ public sealed class StoredHistoryTests : IDisposable
         using DiskChainStorage storage = DiskChainStorage.Open(_folder.Path, State, keptBlocks: keptBlocks);
         await using ReplicaNode node = (await TestNode.OpenAsync(_rollup, _time, storage)).Node;
         Assert.Equal(0, await node.BeginSyncAsync(file));
-        Task<int> later = node.JudgeOldPromisesAsync(CancellationToken.None);
+        Task<int> later = node.JudgeOldPromisesAsync([], CancellationToken.None);
         await node.L1MovedAsync(NodeRollup.L1(200, 20));
         Assert.Equal(0, await node.SyncAsync(200, [], TimeSpan.Zero));
 
@@ -90,6 +91,61 @@ public sealed class StoredHistoryTests : IDisposable
         Assert.Equal(2, await later);
         Assert.IsNotType<Replica.Statuses.TransactionStatus.Dropped>(node.FindReport(moved)!.Status);
         Assert.IsType<BreakReason.DataLost>(Assert.Single(node.FindReport(lost)!.History).Broken);
+    });
+
+    [Fact]
+    public void An_accepted_transaction_is_not_lost_while_a_block_below_a_snapshot_may_have_it() =>
+        VirtualRun.Run(_time, async () =>
+    {
+        List<BlockView> chain = await LoseOldBlocksAsync();
+        (Hash256 included, Hash256 lost) = (chain[1].Transactions[0].Hash, NodeRollup.Digest("lost"));
+        string file = Path.Combine(_folder.Path, "promises");
+        using (PromiseLog log = new(file))
+        {
+            Array.ForEach([included, lost], hash => log.Add(hash, PromisedBlock.Accepted));
+            log.Write();
+        }
+
+        using DiskChainStorage storage = DiskChainStorage.Open(_folder.Path, State);
+        await using ReplicaNode node = await SyncAsync(storage, file, []);
+        Restore(storage, [.. chain]);
+        Assert.Equal(1, await node.JudgeOldPromisesAsync([], CancellationToken.None));
+        Assert.IsNotType<Replica.Statuses.TransactionStatus.Dropped>(node.FindReport(included)!.Status);
+        Assert.IsType<Replica.Statuses.TransactionStatus.Dropped>(node.FindReport(lost)!.Status);
+    });
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(2)]
+    public void Each_block_of_a_former_chain_is_reported_once_also_below_a_snapshot(int keptBlocks) =>
+        VirtualRun.Run(_time, async () =>
+    {
+        List<BlockView> chain = await LoseOldBlocksAsync();
+        string aside = Path.Combine(_folder.Path, "aside");
+        Transaction[] former = [.. Enumerable.Range(0, 3).Select(i => _rollup.Send(_rollup.Accounts[1], (ulong)i))];
+        using (BlockStore store = BlockStore.Open(ReplicaFolder.BlocksOf(aside), LmdbSyncMode.None))
+        {
+            // It leaves the present chain after block 1, and ends above the snapshot.
+            chain[..2].ForEach(block => store.Append(new Block(block.Header, block.Transactions), block.Receipts));
+            BlockHeader header = chain[1].Header;
+            foreach (Transaction transaction in former)
+            {
+                header = header with
+                {
+                    Number = header.Number + 1,
+                    ParentHash = header.ComputeHash(),
+                    TransactionsRoot = Block.TransactionsRootOf([transaction]),
+                };
+                store.Append(new Block(header, [transaction]), chain[1].Receipts);
+            }
+        }
+
+        using DiskChainStorage storage = DiskChainStorage.Open(_folder.Path, State, keptBlocks: keptBlocks);
+        ulong missing = storage.MissingBlocks;
+        await using ReplicaNode node = await SyncAsync(storage, Path.Combine(_folder.Path, "promises"), [aside], 2);
+        Restore(storage, [.. chain]);
+        Assert.Equal(1, await node.JudgeOldPromisesAsync([(aside, missing)], CancellationToken.None));
+        Assert.All(former, one => Assert.Single(node.FindReport(one.Hash)!.History, step => step.Broken is not null));
     });
 
     [Fact]
@@ -175,6 +231,16 @@ public sealed class StoredHistoryTests : IDisposable
             NodeRollup.L1(101, 14, "", new RollupChange.CheckpointLanded(1, checkpoint, AttestationVerdict.Valid)));
         await node.Node.L1MovedAsync(NodeRollup.L1(102, 16));
         Assert.Equal(Blocks, storage.Head!.Number);
+        return node;
+    }
+
+    /// <summary>Starts a node, which must report so many promises at once.</summary>
+    private async Task<ReplicaNode> SyncAsync(IChainStorage storage, string promises, string[] aside, int broken = 0)
+    {
+        ReplicaNode node = (await TestNode.OpenAsync(_rollup, _time, storage)).Node;
+        await node.BeginSyncAsync(promises);
+        await node.L1MovedAsync(NodeRollup.L1(200, 20));
+        Assert.Equal(broken, await node.SyncAsync(200, aside, TimeSpan.Zero));
         return node;
     }
 
