@@ -106,6 +106,7 @@ public static class RebuiltRollup
             Rollup = deployment.Genesis.Rollup,
             GenesisHash = genesisHash,
             DeploymentBlock = deployment.DeploymentBlock,
+            EpochSlots = (ulong)deployment.Genesis.Committee.SlotsPerEpoch,
         };
     }
 

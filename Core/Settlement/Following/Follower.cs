@@ -284,7 +284,7 @@ public sealed class Follower
             && await _reader.ReadProvenAsync(first, token).ConfigureAwait(false) is not CheckpointReading.Unavailable);
 
     /// <summary>The committee and the attestations of a checkpoint in <see cref="Chain"/>.</summary>
-    /// <remarks>A restart forgets attestations, and L1's state has fewer committees than a proof window.</remarks>
+    /// <remarks>A restart forgets attestations, and a proof window can have more epochs than L1's state.</remarks>
     /// <exception cref="IOException">One of them cannot be had at present.</exception>
     internal async Task<(Committee Committee, BlobAttestations Attestations)> ReadCertificateAsync(
         ulong number, ulong epoch, CancellationToken cancellationToken)

@@ -35,7 +35,7 @@ internal sealed class HistoryReader(StoredWatcher watcher) : IWatchSteps
         List<WatchStep> steps = [];
         foreach ((L1Block header, ImmutableArray<L1Log> logs, _) in page ?? [])
         {
-            (WatchedBlock block, string? fault) = WatchedBlock.Of(header, logs, _state);
+            (WatchedBlock block, string? fault) = WatchedBlock.Of(header, logs, _state, watcher.Options.EpochSlots);
             if (fault is not null)
             {
                 watcher.ForgetEarlier();

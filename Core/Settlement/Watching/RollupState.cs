@@ -15,7 +15,7 @@ public sealed record RollupState
     private const int CommitteesKept = 65;
 
     /// <summary>
-    /// The same while none is. A locked checkpoint can come until its proof window ends, 600 epochs by default.
+    /// The same while none is. A locked checkpoint can come until its proof window ends, 168 epochs by default.
     /// </summary>
     private const int MostCommitteesKept = 1024;
 
@@ -146,13 +146,7 @@ public sealed record RollupState
                 : (this with { Checkpoints = Below(pruned.ProvenNumber + 1), IsReserved = false }, null),
             RollupEvent.EpochProven proven => At(proven.To) is null
                 ? (this, $"checkpoint {proven.To} is proven, which is not pending")
-                : (this with
-                {
-                    Checkpoints = Checkpoints.RemoveRange(0, (int)(proven.To - Proven.Number)),
-
-                    // Two for each proof of an epoch, so that a late backlog still finds its committees.
-                    Committees = Newest(Committees, Math.Max(CommitteesKept, Committees.Count - 2)),
-                }, null),
+                : (this with { Checkpoints = Checkpoints.RemoveRange(0, (int)(proven.To - Proven.Number)) }, null),
             RollupEvent.CommitteeDrawn drawn => Draw(drawn),
             RollupEvent.DepositQueued queued => Queue(queued, block, log),
             RollupEvent.EquivocationProven proven => (this with
@@ -178,6 +172,14 @@ public sealed record RollupState
     internal RollupState ForgetProvenMessages() =>
         Math.Min(Proven.Record.DepositCount, Inbox.Count) is var proven && proven > Inbox.Forgotten + ProvenMessagesKept
             ? this with { Inbox = Inbox.Forget(proven - ProvenMessagesKept) }
+            : this;
+
+    /// <summary>Forgets old committees. A checkpoint that can still be posted or proven is of a later epoch.</summary>
+    /// <param name="epochSlots">The slots of an epoch; null forgets none.</param>
+    internal RollupState ForgetProvenCommittees(ulong? epochSlots) =>
+        Committees.Keys.Take(Committees.Count - CommitteesKept)
+            .TakeWhile(epoch => epoch < Proven.Record.Slot / epochSlots).Count() is > 0 and var old
+            ? this with { Committees = Newest(Committees, Committees.Count - old) }
             : this;
 
     /// <summary>The contract tells the fault first and then what it cost.</summary>

@@ -215,7 +215,7 @@ public sealed class RollupWatcher : IWatchSteps
                     _client.Endpoint, $"an event of {foreign.Address} was given for {_options.Rollup}");
             }
 
-            (WatchedBlock watched, string? fault) = WatchedBlock.Of(header, [.. inBlock], state);
+            (WatchedBlock watched, string? fault) = WatchedBlock.Of(header, [.. inBlock], state, _options.EpochSlots);
             if (fault is not null)
             {
                 _isContradicted = true;
@@ -437,7 +437,8 @@ public sealed class RollupWatcher : IWatchSteps
                 return failure;
             }
 
-            (WatchedBlock watched, string? fault) = WatchedBlock.Of(header, own, added.LastOrDefault()?.After ?? State);
+            (WatchedBlock watched, string? fault) =
+                WatchedBlock.Of(header, own, added.LastOrDefault()?.After ?? State, _options.EpochSlots);
             if (fault is not null)
             {
                 return await BlameAsync(head, $"in block {number} {fault}", cancellationToken).ConfigureAwait(false);

@@ -233,7 +233,7 @@ internal sealed class WatchLog(RecordStore store, WatcherOptions options)
         foreach ((_, byte[] value) in store.Read(Blocks, point.Next, last, Page))
         {
             (L1Block header, ImmutableArray<L1Log> logs, ulong ordinal) = WatchCodec.DecodeBlock(value);
-            (WatchedBlock block, string? fault) = WatchedBlock.Of(header, logs, point.State);
+            (WatchedBlock block, string? fault) = WatchedBlock.Of(header, logs, point.State, options.EpochSlots);
             if (fault is not null || ordinal != point.Ordinal + (logs.IsEmpty ? 0UL : 1UL))
             {
                 throw store.Damaged($"A stored L1 block before block {header.Number} is missing.");

@@ -13,10 +13,10 @@ public sealed record WatchedBlock(L1Block Header, ImmutableArray<(RollupEvent Ev
 {
     /// <summary>Applies a block's logs. The fault says what is impossible about one of them.</summary>
     internal static (WatchedBlock Block, string? Fault) Of(
-        L1Block header, ImmutableArray<L1Log> logs, RollupState before)
+        L1Block header, ImmutableArray<L1Log> logs, RollupState before, ulong? epochSlots = null)
     {
         // Before the events, so that the state after the block has the messages of each checkpoint posted in it.
-        RollupState state = before.ForgetProvenMessages();
+        RollupState state = before.ForgetProvenMessages().ForgetProvenCommittees(epochSlots);
         ImmutableArray<(RollupEvent Event, L1Log Log)> events = [.. logs.Select(log => (RollupEvent.Read(log), log))];
         foreach ((RollupEvent read, L1Log log) in events)
         {

@@ -26,6 +26,9 @@ public sealed record WatcherOptions
     /// <summary>The deepest reorganisation that is followed, in L1 blocks, 2 or more. Blocks further down are taken as they are.</summary>
     public int ReorgDepth { get; init; } = 96;
 
+    /// <summary>The slots of an epoch, from 1. Without it the state keeps proven epochs' committees too.</summary>
+    internal ulong? EpochSlots { get; init; }
+
     /// <summary>Blocks with events between two stored snapshots of the contract's state, from 1.</summary>
     internal ulong SnapshotInterval { get; init; } = 256;
 

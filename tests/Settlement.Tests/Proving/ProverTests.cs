@@ -160,16 +160,17 @@ public sealed class ProverTests(Anvil anvil) : IClassFixture<Anvil>
     [Fact]
     public async Task An_epoch_is_proven_after_a_restart_when_its_state_is_on_disk_and_its_committee_long_past()
     {
-        const uint Epochs = 66;
-        using ProvingScene scene = await StartAsync(anvil, proofWindow: Epochs + 2);
+        const uint Epochs = 1026;
+        using ProvingScene scene = await StartAsync(
+            anvil, change: static usual => usual.WithProofWindow(Epochs + 2) with { CloseDelay = 4 * CloseDelay });
         await scene.PostEpochAsync();
         await scene.PostEpochAsync(1);
-        for (ulong epoch = 3; epoch <= Epochs; epoch++)
+        for (ulong epoch = 3; epoch <= Epochs; epoch += 3)
         {
             await scene.Rollup.SetUpAtAsync(epoch * EpochSlots);
         }
 
-        // The proof of epoch 0 drops the two oldest committees.
+        // Each step has drawn three committees, and L1's state keeps 1,024.
         await anvil.AskAsync("anvil_mine", 70);
         await ProveAfterRestartAsync(submitter: 0, other: 1);
         Prover restarted = await ProveAfterRestartAsync(submitter: 1, other: 0);
