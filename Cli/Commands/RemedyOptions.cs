@@ -24,7 +24,7 @@ internal sealed class RemedyOptions
 
     private readonly Option<TimeSpan?> _delay = new("--standby-delay")
     {
-        Description = "Time without a proof after which the standby can take over (default: 3d)",
+        Description = "Time without a proof after which the standby can take over (default: 2d)",
         CustomParser = OptionValues.Duration,
     };
 

@@ -20,9 +20,13 @@ internal sealed record PublicPeriods(TimeSpan ProofWindow, TimeSpan CloseDelay, 
         rules.HasRemedies ? Present : new(TimeSpan.FromDays(2), TimeSpan.FromDays(14), TimeSpan.FromDays(1));
 
     /// <summary>Seconds without a proof after which a standby takes over, where nobody has chosen them.</summary>
+    /// <remarks>
+    /// A chain counts as stalled when a proof is two days late. With a longer delay, a prover that always came in
+    /// between would hold the owner's changes back for ever, also the one that replaces it.
+    /// </remarks>
     internal static ulong StandbyDelayOf(RollupParameters parameters, bool isPublic)
     {
-        ulong wanted = isPublic ? (ulong)TimeSpan.FromDays(3).TotalSeconds : 0;
+        ulong wanted = isPublic ? (ulong)TimeSpan.FromDays(2).TotalSeconds : 0;
         return (parameters with { StandbyDelay = wanted }).HasValidStandbyDelay
             ? wanted
             : (parameters.ProvingTime + parameters.ProofTime) / 2;

@@ -41,7 +41,23 @@ public sealed class PublicPeriodTests(Anvil anvil) : IClassFixture<Anvil>
             isInTime ? "TimelockUnexpectedOperationState" : null, await owner.ErrorAsync(owner.Execution(change)));
     }
 
-    private Task<TestRollup> StartAsync(int version)
+    [Fact]
+    public async Task The_standby_can_take_over_before_a_late_prover_holds_the_owners_changes_back()
+    {
+        TestProvers standby = await TestProvers.DeployAsync(anvil, "standby");
+        TestRollup rollup = await StartAsync(TestRollup.Newest, standby.Verifier);
+        await rollup.SendAsync(RollupCalls.Deposit(Anvil.Rich, 30_000, []), 1UL);
+        await rollup.ProposeInAsync(0);
+
+        await anvil.GoToAsync(rollup.Parameters.GenesisTime + (49 * Hour));
+        Assert.True(await rollup.IsAsync("usersCanLeave"));
+        Assert.Null(await rollup.ErrorOfAsync(await standby.ProofAsync(rollup)));
+
+        await anvil.WaitAsync(rollup.Parameters.ProvingTime);
+        Assert.False(await rollup.IsAsync("usersCanLeave"));
+    }
+
+    private Task<TestRollup> StartAsync(int version, Address standby = default)
     {
         RollupPlan plan = RollupPlan.On(TimeSpan.FromSeconds(12)) with { CommitteeSize = 1, Version = (ulong)version };
         return TestRollup.StartAsync(anvil, committee: 1, change: Public, version: version);
@@ -53,6 +69,7 @@ public sealed class PublicPeriodTests(Anvil anvil) : IClassFixture<Anvil>
             Stake = given.Stake,
             Registrar = given.Registrar,
             Owner = given.Owner,
+            Standby = standby,
         };
     }
 }

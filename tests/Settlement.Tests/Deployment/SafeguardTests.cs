@@ -52,7 +52,7 @@ public sealed class SafeguardTests
     {
         Assert.Empty(Mainnet.Check());
         RollupParameters p = ParametersOf(Mainnet);
-        Assert.Equal((7 * Day, 3 * Day), (p.ProofTime, p.StandbyDelay));
+        Assert.Equal((7 * Day, 2 * Day), (p.ProofTime, p.StandbyDelay));
         Assert.InRange(Mainnet.SecondsToReact()!.Value, 7 * Day, 8 * Day);
         Assert.Equal(4 * Hour, (ulong)p.CallWindow * p.SlotDuration);
         Assert.Equal(
