@@ -114,7 +114,10 @@ internal static class VetoCommand
         if (outcome is SenderOutcome.NotSent { RevertData: { } reason }
             && ContractArtifact.Rollup.Explain(reason) is { } error)
         {
-            terminal.Fail($"{Explain(error.Name)}: {error}", "nothing was sent to L1");
+            string keep = error.Name == "AlreadyVetoed"
+                ? "; if the prover has cast it for missing data, delete the file hold in its data folder to keep it"
+                : "";
+            terminal.Fail($"{Explain(error.Name)}: {error}", $"nothing was sent to L1{keep}");
             return ExitCode.Unusable;
         }
 

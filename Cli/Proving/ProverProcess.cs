@@ -135,8 +135,9 @@ internal static class ProverProcess
         L1Sender? sender = settings.PayerVariable is { } variable
             ? new L1Sender(client, Loaded(LocalSigner.FromEnvironment(variable, Environment.GetEnvironmentVariable), "--payer-env"), chainId, SubmitLimit, Rest, time)
             : settings.Shares is null ? own : null;
-        ProverAccount? account =
-            hasVetoes ? new ProverAccount(new ProofReader(client, rollup), own, genesis.Timing.L1Slot, time) : null;
+        ProverAccount? account = hasVetoes
+            ? new(new ProofReader(client, rollup), own, genesis.Timing.L1Slot, time) { Folder = settings.Data.FullName }
+            : null;
         ProverOptions options = new()
         {
             ChainId = chainId,

@@ -123,7 +123,7 @@ internal sealed class NodeDuties(NodeParts node, SiloOptions silo, IL1Signer kee
             RebuiltRollup.Follow(deployment, watcher, node.Blobs, node.Followed, node.Replica.Senders, node.Time);
         Func<bool> isPublisher = node.IsPublisher(services);
         return new L1Duties(
-            node.Proving.OpenProver(follower, _senders, node.Clock, isPublisher, node.Time),
+            node.Proving.OpenProver(follower, node.Options.DataFolder, _senders, node.Clock, isPublisher, node.Time),
             new Keeper(_senders.Keeper, deployment.Genesis.Rollup, node.Clock),
             node.Replica,
             OpenEvidence(services),

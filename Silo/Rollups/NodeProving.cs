@@ -63,7 +63,12 @@ internal sealed class NodeProving(RollupDeployment deployment, IL1Signer? own, I
     }
 
     public Prover OpenProver(
-        Follower follower, NodeSenders senders, RollupClock clock, Func<bool> isPublisher, TimeProvider time)
+        Follower follower,
+        string folder,
+        NodeSenders senders,
+        RollupClock clock,
+        Func<bool> isPublisher,
+        TimeProvider time)
     {
         L1Sender sender = senders.ProverWith(Key!);
         ProverOptions options = new()
@@ -79,6 +84,7 @@ internal sealed class NodeProving(RollupDeployment deployment, IL1Signer? own, I
         ProverAccount account = new(new ProofReader(client, options.Rollup), sender, L1BlockTime, time)
         {
             IsStandby = () => !isPublisher(),
+            Folder = folder,
         };
         return new Prover(follower, Key!, null, sender, options, HasVetoes ? account : null);
     }

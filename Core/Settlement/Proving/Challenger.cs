@@ -8,10 +8,11 @@ using static System.FormattableString;
 namespace Cloud.Settlement.Proving;
 
 /// <summary>Vetoes a proof of a checkpoint at which a prover's follower has stopped. Not thread-safe.</summary>
-/// <remarks>It stores nothing: after a restart the follower stops at the same checkpoint. It lifts no veto.</remarks>
+/// <remarks>It stores no verdict: after a restart the follower stops at the same checkpoint.</remarks>
 /// <param name="account">This prover on L1.</param>
 /// <param name="rollup">The rollup contract.</param>
-internal sealed class Challenger(ProverAccount account, Address rollup)
+/// <param name="hold">Is told of a veto without a verdict; null if none is to be lifted.</param>
+internal sealed class Challenger(ProverAccount account, Address rollup, Hold? hold)
 {
     private (PostedCheckpoint Checkpoint, ulong Since)? _halted;
     private (Hash256 Head, HaltCause Cause, string? Warning)? _checked;
@@ -67,8 +68,15 @@ internal sealed class Challenger(ProverAccount account, Address rollup)
         CancellationToken cancellationToken)
     {
         ulong now = view.Head.Timestamp;
-        StandingVeto? own = (await account.Reader.ReadVetoesAsync(cancellationToken).ConfigureAwait(false))
-            .FirstOrDefault(veto => veto.Prover == account.Sender.Address);
+        StandingVeto? own = await account.FindVetoAsync(cancellationToken).ConfigureAwait(false);
+        if (halt.Cause == HaltCause.Refuted)
+        {
+            hold?.Forget();
+        }
+
+        // A key has one veto. If a hold moved another kind, its lift would end both.
+        bool isHold = hold is not null && halt.Cause != HaltCause.Refuted
+            && await hold.FindAsync(cancellationToken).ConfigureAwait(false) == own;
         AcceptedProof proof = await ReadProofAsync(halt.Checkpoint.Number, cancellationToken).ConfigureAwait(false);
 
         // All later states build on a false one. Missing data of an old checkpoint is only this prover's trouble.
@@ -94,6 +102,11 @@ internal sealed class Challenger(ProverAccount account, Address rollup)
         L1Request request = new(rollup, ProofCalls.VetoAt(proof.From, name, terms.Rules));
         SenderOutcome outcome = await account.Sender.SendAsync(request, cancellationToken).ConfigureAwait(false);
         sent.Add(new ProverTransaction(ProverAction.Veto, proof.To, outcome));
+        if (sent[^1].IsMined && isHold)
+        {
+            await hold!.MarkAsync(proof.From, cancellationToken).ConfigureAwait(false);
+        }
+
         return sent[^1].IsMined
             ? Invariant($"Its veto stops payouts from checkpoint {proof.From} on.")
             : $"Its veto has failed, and must be on L1 before {Text(proof.PayableAt)}.";

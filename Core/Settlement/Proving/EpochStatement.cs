@@ -25,7 +25,18 @@ public sealed record EpochStatement(ulong Proven, ulong To, CheckpointRecord Las
     /// <param name="clock">The contract's time.</param>
     /// <param name="timestamp">The newest L1 block's timestamp: an epoch is proven when no checkpoint can be added to it any more.</param>
     /// <returns>The statement; null where no epoch is complete, or its checkpoints are not all followed.</returns>
-    public static EpochStatement? Of(ulong l1ChainId, in Address rollup, IReadOnlyList<FollowedCheckpoint> chain, ulong proven, RollupClock clock, ulong timestamp)
+    public static EpochStatement? Of(ulong l1ChainId, in Address rollup, IReadOnlyList<FollowedCheckpoint> chain, ulong proven, RollupClock clock, ulong timestamp) =>
+        Of(l1ChainId, rollup, chain, proven, clock, timestamp, overdue: null);
+
+    /// <summary>The same for a range that must have some messages.</summary>
+    internal static EpochStatement? Of(
+        ulong l1ChainId,
+        in Address rollup,
+        IReadOnlyList<FollowedCheckpoint> chain,
+        ulong proven,
+        RollupClock clock,
+        ulong timestamp,
+        OverdueMessages? overdue)
     {
         ArgumentNullException.ThrowIfNull(chain);
         int from = 0;
@@ -34,7 +45,7 @@ public sealed record EpochStatement(ulong Proven, ulong To, CheckpointRecord Las
             from++;
         }
 
-        if (from + 1 >= chain.Count || ProofRange.FindEnd(chain, from, clock, timestamp) is not { } to)
+        if (from + 1 >= chain.Count || ProofRange.FindEnd(chain, from, clock, timestamp, overdue) is not { } to)
         {
             return null;
         }

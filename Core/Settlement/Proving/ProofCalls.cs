@@ -32,6 +32,10 @@ public static class ProofCalls
         ? new AbiTuple().Add(number).Add(checkpoint).EncodeCall(ContractArtifact.Rollup.Selector("vetoAt").Span)
         : Veto(number);
 
+    /// <summary>Takes the caller's veto back if the proven tip has this hash. From contract version 4 on.</summary>
+    internal static Bytes LiftVetoAt(in Hash256 provenTip) =>
+        new AbiTuple().Add(provenTip).EncodeCall(ContractArtifact.Rollup.Selector("liftVetoAt").Span);
+
     /// <summary>Takes back the proofs under a veto, given the last checkpoint below them.</summary>
     internal static Bytes Revoke(CheckpointRecord last) =>
         new AbiTuple().Add(last.Encode()).EncodeCall(ContractArtifact.Rollup.Selector("revokeProofs").Span);

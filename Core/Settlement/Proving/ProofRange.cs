@@ -6,7 +6,8 @@ namespace Cloud.Settlement.Proving;
 /// <summary>Where the next proof ends. All provers must find the same place from the same L1 block.</summary>
 /// <remarks>
 /// A proof covers an epoch, and the rest of a batch that begins in it. A quiet chain posts batches, and a proof of it
-/// covers several epochs, unless a message from L1 or a withdrawal waits for it.
+/// covers several epochs, unless a message from L1 or a withdrawal waits for it. After a long stall it takes further
+/// epochs, until it leaves no overdue message behind.
 /// </remarks>
 public static class ProofRange
 {
@@ -20,7 +21,13 @@ public static class ProofRange
     /// <param name="from">The place of the proven one, which is not the last.</param>
     /// <param name="clock">The contract's time.</param>
     /// <param name="timestamp">That of the newest L1 block.</param>
-    internal static int? FindEnd(IReadOnlyList<FollowedCheckpoint> chain, int from, RollupClock clock, ulong timestamp)
+    /// <param name="overdue">The messages that it must have; null for none.</param>
+    internal static int? FindEnd(
+        IReadOnlyList<FollowedCheckpoint> chain,
+        int from,
+        RollupClock clock,
+        ulong timestamp,
+        OverdueMessages? overdue = null)
     {
         // A follower that has stopped inside a batch still proves what came before it.
         int count = chain.Count;
@@ -57,7 +64,7 @@ public static class ProofRange
             bool isQuiet = chain[to - 1].Posted.Record.IsInsideBatch
                 && chain[to].Posted.Record.DepositCount == chain[from].Posted.Record.DepositCount
                 && !(heedsWithdrawals && hasWithdrawals);
-            if (!isQuiet || epoch == last)
+            if ((!isQuiet || epoch >= last) && overdue?.AreLeftBy(chain[to].Posted.Record) != true)
             {
                 return to;
             }

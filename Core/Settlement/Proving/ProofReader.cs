@@ -3,6 +3,7 @@ using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Contracts;
 using Cloud.Settlement.Governance;
 using Cloud.Settlement.L1;
+using Cloud.Settlement.Watching;
 
 namespace Cloud.Settlement.Proving;
 
@@ -97,6 +98,13 @@ public sealed class ProofReader(IL1Client client, Address rollup)
     public async Task<ulong?> FindEndAsync(CancellationToken cancellationToken = default) => Decode<ulong?>(
         await CallAsync(rollup, RollupCalls.Query("ended"), cancellationToken).ConfigureAwait(false),
         static (ref reader) => reader.Boolean() ? reader.UInt64() : null);
+
+    /// <summary>Reads the close delay in seconds, and the Unix time of the last revocation or 0.</summary>
+    internal async Task<(ulong CloseDelay, ulong RevokedAt)> ReadCloseDelayAsync(CancellationToken token) => (
+        Decode(
+            await CallAsync(rollup, RollupCalls.Query("closeDelay"), token).ConfigureAwait(false),
+            static (ref reader) => reader.UInt64()),
+        (await Revocations.ReadAsync(client, rollup, token).ConfigureAwait(false)).OrThrow().LastTime);
 
     /// <summary>The hash of the last checkpoint of the proof that covers a checkpoint; null for none.</summary>
     internal async Task<Hash256?> FindProofEndAsync(ulong number, CancellationToken token) =>

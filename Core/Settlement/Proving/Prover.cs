@@ -8,6 +8,7 @@ using Cloud.Settlement.Following;
 using Cloud.Settlement.Keys;
 using Cloud.Settlement.L1;
 using Cloud.Settlement.Publishing;
+using Cloud.Settlement.Rollups;
 using Cloud.Settlement.Watching;
 
 namespace Cloud.Settlement.Proving;
@@ -26,6 +27,7 @@ public sealed class Prover
     private readonly L1Sender? _sender;
     private readonly ProverOptions _options;
     private readonly ProverAccount? _account;
+    private readonly Hold? _hold;
     private readonly Challenger? _challenger;
     private readonly Confirmer? _confirmer;
     private readonly Objector? _objector;
@@ -71,7 +73,8 @@ public sealed class Prover
         Terms = new ProvingTerms(options.Verifier, options.Provers, options.Threshold, 0, 0);
         if (account is not null)
         {
-            _challenger = new Challenger(account, options.Rollup);
+            _hold = account.Folder is { } folder ? new Hold(account, options.Rollup, folder) : null;
+            _challenger = new Challenger(account, options.Rollup, _hold);
             _confirmer = new Confirmer(follower, account, sender ?? account.Sender, options, Endorse);
             _objector = new Objector(account, options);
         }
@@ -101,7 +104,9 @@ public sealed class Prover
         FollowerHalt? unprovable = disputed is null && _follower is { Progress.L1Behind: 0, Halt: { } halt }
             && Objector.Concerns(halt) ? halt : null;
         bool mayEndorse = disputed is null && _follower.Progress.IsCaughtUp && _follower.IsTipExecuted;
-        EpochStatement? statement = mayEndorse ? FindStatement(view) : null;
+        bool mayProve = mayEndorse
+            || (disputed is null && _follower is { Progress.L1Behind: 0, IsTipExecuted: true, Halt: not null });
+        EpochStatement? statement = mayProve ? FindStatement(view) : null;
         List<ProverTransaction> sent = [];
         try
         {
@@ -109,7 +114,7 @@ public sealed class Prover
                 || (IsRegistered ? _confirmer?.HasWork(view) == true : proven != _provenAtTerms);
             uint? window = Terms.ProofWindow;
             await RefreshTermsAsync(view, hasWork, cancellationToken).ConfigureAwait(false);
-            statement = mayEndorse && Terms.ProofWindow != window ? FindStatement(view) : statement;
+            statement = mayProve && Terms.ProofWindow != window ? FindStatement(view) : statement;
             if (disputed is not null && Terms.MayVeto(_key.Address) && _challenger is not null)
             {
                 step = step with
@@ -130,6 +135,12 @@ public sealed class Prover
                 await _objector.StepAsync(unprovable, view, Terms, sent, cancellationToken).ConfigureAwait(false);
             }
 
+            if (mayEndorse && _hold is not null && Terms.Rules.HasNamedVetoes && !AwaitsMend(proven, view))
+            {
+                await _hold.LiftAsync(view, _follower, sent, cancellationToken).ConfigureAwait(false);
+            }
+
+            statement = await CoverOverdueAsync(statement, view, cancellationToken).ConfigureAwait(false);
             if (statement is not null && !AwaitsMend(statement.To, view))
             {
                 ProvingTerms[] verifiers = [.. Terms.OpenTo(_key.Address)];
@@ -162,13 +173,38 @@ public sealed class Prover
         && one.MendedIn > view.FinalizedNumber && one.MendedIn + L1Depth.Settled > view.Head.Number);
 
     /// <summary>The proof window sets the range, so all provers must take the one that L1 has now.</summary>
-    private EpochStatement? FindStatement(WatcherView view) => EpochStatement.Of(
-        _options.ChainId,
-        _options.Rollup,
-        _follower.Chain,
-        view.State.Proven.Number,
-        _options.Clock with { ProofWindow = Terms.ProofWindow ?? _options.Clock.ProofWindow },
-        view.Head.Timestamp);
+    private EpochStatement? FindStatement(WatcherView view, OverdueMessages? overdue = null)
+    {
+        EpochStatement? found = EpochStatement.Of(
+            _options.ChainId,
+            _options.Rollup,
+            _follower.Chain,
+            view.State.Proven.Number,
+            _options.Clock with { ProofWindow = Terms.ProofWindow ?? _options.Clock.ProofWindow },
+            view.Head.Timestamp,
+            overdue);
+
+        // A checkpoint that waits for its data may belong to the range of the last posting below it, but to no other.
+        FollowedCheckpoint? last = _follower.Chain.LastOrDefault(static one => !one.Posted.Record.IsInsideBatch);
+        return _follower.Progress.IsCaughtUp || found?.To < last?.Posted.Number ? found : null;
+    }
+
+    /// <summary>The close delay outlasts the proof window, so L1 is asked only about a message that is older.</summary>
+    private async Task<EpochStatement?> CoverOverdueAsync(
+        EpochStatement? usual, WatcherView view, CancellationToken token)
+    {
+        RollupClock clock = _options.Clock;
+        ulong window = (ulong)clock.ProofWindow * clock.EpochSlots * clock.SlotDuration;
+        if (usual is null || _account is null || !OverdueMessages.Of(view, clock, window, 0).AreLeftBy(usual.Last))
+        {
+            return usual;
+        }
+
+        (ulong delay, ulong revokedAt) = await _account.Reader.ReadCloseDelayAsync(token).ConfigureAwait(false);
+
+        // The contract is more lenient for some hours, and a proof in those puts the chain's closing off.
+        return FindStatement(view, OverdueMessages.Of(view, clock, delay, revokedAt)) ?? usual;
+    }
 
     /// <summary>A prover reads them before it acts. A key that no verifier knows uses the slow poll.</summary>
     private async Task RefreshTermsAsync(WatcherView view, bool hasWork, CancellationToken cancellationToken)

@@ -14,9 +14,17 @@ public sealed record ProverAccount(ProofReader Reader, L1Sender Sender, TimeSpan
     /// <summary>Whether another process may be acting with the same key, so that this one lets it go first.</summary>
     public Func<bool> IsStandby { get; init; } = static () => false;
 
+    /// <summary>The data folder, which records a <see cref="Hold"/>; null to lift no veto.</summary>
+    internal string? Folder { get; init; }
+
     /// <summary>How long a prover waits for each one that is ahead of it to send a transaction.</summary>
     internal TimeSpan Turn => L1BlockTime * TurnBlocks;
 
     /// <summary>How long it waits before any approval, proof or confirmation.</summary>
     internal TimeSpan Delay => IsStandby() ? Turn : TimeSpan.Zero;
+
+    /// <summary>The veto of this key, whoever has cast it; null for none.</summary>
+    internal async Task<StandingVeto?> FindVetoAsync(CancellationToken token) =>
+        (await Reader.ReadVetoesAsync(token).ConfigureAwait(false))
+        .FirstOrDefault(veto => veto.Prover == Sender.Address);
 }

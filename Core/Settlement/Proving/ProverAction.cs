@@ -14,4 +14,7 @@ public enum ProverAction
 
     /// <summary>It says that it cannot prove a checkpoint, so that the lock of a rival can remove that.</summary>
     Objection,
+
+    /// <summary>It takes back a veto that it has cast for lack of data, since it has now checked all proofs.</summary>
+    Lift,
 }

@@ -3,7 +3,7 @@ using static System.FormattableString;
 
 namespace Cloud.Settlement.Proving;
 
-/// <summary>An approval, a confirmation, a veto or an objection that a prover has tried to send.</summary>
+/// <summary>A transaction besides a proof that a prover has tried to send.</summary>
 /// <param name="Action">Which of them.</param>
 /// <param name="To">Number of the last checkpoint of the proof that it is about, or of the one objected to.</param>
 /// <param name="Outcome">What became of it.</param>
@@ -12,7 +12,12 @@ public sealed record ProverTransaction(ProverAction Action, ulong To, SenderOutc
     /// <summary>Whether it is on L1 and has succeeded.</summary>
     public bool IsMined => Outcome is SenderOutcome.Mined;
 
-    private string Subject => Action == ProverAction.Objection ? "to" : "of the proof up to";
+    private string Subject => Action switch
+    {
+        ProverAction.Objection => "to",
+        ProverAction.Lift => "of its veto, after checking up to",
+        _ => "of the proof up to",
+    };
 
     /// <summary>A line for the log.</summary>
     /// <returns>What was sent and what became of it.</returns>

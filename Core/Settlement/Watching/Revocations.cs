@@ -16,6 +16,9 @@ internal sealed class Revocations(ImmutableArray<(ulong Kept, ulong Block, ulong
 {
     private static readonly L1Result<Revocations> None = new L1Result<Revocations>.Ok(new([]));
 
+    /// <summary>The Unix time of the last one; 0 for none.</summary>
+    internal ulong LastTime => all.IsEmpty ? 0 : all[^1].Time;
+
     /// <summary>Asks the contract at L1's newest block. Only one before version 4 may give no list.</summary>
     internal static async Task<L1Result<Revocations>> ReadAsync(
         IL1Client client, Address rollup, CancellationToken token)

@@ -78,6 +78,49 @@ public sealed class ProverTests(Anvil anvil) : IClassFixture<Anvil>
     }
 
     [Fact]
+    public async Task After_a_long_stall_a_proof_goes_on_until_it_has_the_messages_that_the_contract_demands()
+    {
+        using ProvingScene scene = await StartAsync(anvil);
+        await scene.Rollup.SendAsync(RollupCalls.Deposit(Anvil.Rich, 50_000, []), 1);
+        const ulong Resumed = 300 * EpochSlots;
+        await scene.Rollup.SetUpAtAsync(Resumed);
+        await scene.PostAsync(scene.Build(Resumed));
+        await scene.Rollup.SetUpAtAsync(Resumed + EpochSlots);
+        Bytes early = scene.Rollup.SubmitProof(1, scene.Rollup.Tip, null, await scene.Rollup.ProofAsync(1));
+        Assert.Equal("MessageOverdue", await scene.Rollup.ErrorOfAsync(early));
+        Prover first = scene.Open(0);
+        await StepAsync(first);
+
+        await scene.PostAsync(scene.Build(Resumed + EpochSlots, first.Follower.View!.State.Inbox), deposits: 1);
+        await scene.Rollup.SetUpAtAsync(Resumed + (2 * EpochSlots));
+        await StepAsync(scene.Open(1));
+        await StepAsync(first);
+        scene.PassTurn();
+        await StepAsync(first);
+        Assert.Equal(2UL, (await scene.Rollup.TipsAsync()).ProvenNumber);
+    }
+
+    [Fact]
+    public async Task A_checkpoint_without_data_holds_back_no_epoch_that_has_ended_below_it()
+    {
+        using ProvingScene scene = await StartAsync(anvil, proofWindow: 4);
+        await scene.PostEpochAsync();
+        await scene.PostAsync(scene.Build(EpochSlots));
+        (scene.WithholdsBlobs, scene.LastBlockWithBlobs) = (true, (await anvil.HeadAsync()).Number);
+        await scene.PostAsync(scene.Build(EpochSlots + 1));
+        await scene.Rollup.SetUpAtAsync(2 * EpochSlots);
+
+        Prover first = scene.Open(0);
+        await StepAsync(scene.Open(1));
+        Assert.IsType<SenderOutcome.Mined>((await StepAsync(first)).Submitted);
+        Assert.Equal(1UL, (await scene.Rollup.TipsAsync()).ProvenNumber);
+
+        // Provers that have the data end the next proof elsewhere.
+        Assert.Null((await StepAsync(first)).Statement);
+        Assert.Equal(HaltCause.DataMissing, first.Follower.Halt?.Cause);
+    }
+
+    [Fact]
     public async Task A_prover_submits_when_the_one_ahead_of_it_lets_its_turn_pass()
     {
         using ProvingScene scene = await StartAsync(anvil);

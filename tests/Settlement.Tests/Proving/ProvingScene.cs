@@ -72,6 +72,9 @@ internal sealed class ProvingScene : IDisposable
 
     public bool WithholdsBlobs { get; set; }
 
+    /// <summary>The last L1 block whose blobs <see cref="WithholdsBlobs"/> spares.</summary>
+    public ulong LastBlockWithBlobs { get; set; }
+
     /// <summary>Of the newest checkpoint that <see cref="PostAsync"/> has posted.</summary>
     public BlobSidecar? LastBlobs { get; private set; }
 
@@ -229,7 +232,7 @@ internal sealed class ProvingScene : IDisposable
         BeaconBlobSource beacon =
             new(new BeaconOptions { Endpoint = L1.Address, BlockId = BeaconBlockId.Number }, TimeProvider.System);
         _running[name] = [world, watcher, beacon];
-        WithholdingSource blobs = new(beacon) { Withholds = WithholdsBlobs };
+        WithholdingSource blobs = new(beacon) { Withholds = WithholdsBlobs, After = LastBlockWithBlobs };
         Follower follower = new(
             watcher,
             new CheckpointReader(watcher.Client, blobs, Rollup.Domains, EpochSlots),
@@ -261,6 +264,7 @@ internal sealed class ProvingScene : IDisposable
         ProverAccount account = new(reader ?? new ProofReader(L1.Client, Rollup.Address), sender, L1BlockTime, _time)
         {
             IsStandby = () => isStandby,
+            Folder = Directory.CreateDirectory(PathOf(name)).FullName,
         };
         FileBlobStore? shares = sharesFolder ? new FileBlobStore(PathOf("shares")) : null;
         return new Prover(follower, TestKeys.Signer(name), shares, sender, options, account);

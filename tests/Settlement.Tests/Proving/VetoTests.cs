@@ -110,6 +110,54 @@ public sealed class VetoTests(Anvil anvil) : IClassFixture<Anvil>
     }
 
     [Fact]
+    public async Task A_veto_for_missing_data_is_lifted_once_all_proofs_are_checked_and_one_by_hand_stays()
+    {
+        using ProvingScene scene = await StartAsync(anvil);
+        await scene.PostAsync(scene.Build(0));
+        await scene.ProveBlindlyAsync();
+        scene.WithholdsBlobs = true;
+        Prover honest = scene.Open(2);
+        await StepAsync(honest);
+        await anvil.GoToAsync((await scene.ProofOfAsync(1)).PayableAt - (Period / 10));
+        await StepAsync(honest);
+        await StepAsync(scene.Open(2));
+        await AssertVetoAsync(scene, from: 1);
+
+        scene.WithholdsBlobs = false;
+        await StepAsync(scene.Open(2));
+        Assert.Empty(await scene.Reader.ReadVetoesAsync(Cancel));
+
+        await scene.WaitAsync(1);
+        await scene.Rollup.SendAsync(ProofCalls.Veto(1), key: scene.Rollup.ProverKeys[2]);
+        await StepAsync(scene.Open(2));
+        await AssertVetoAsync(scene, from: 1);
+    }
+
+    [Fact]
+    public async Task A_veto_for_missing_data_stays_if_a_later_proof_turns_out_false()
+    {
+        using ProvingScene scene = await StartAsync(anvil);
+        await scene.PostAsync(scene.Build(0));
+        await scene.ProveBlindlyAsync();
+        await scene.PostAsync(WithRoot(scene.Build(1), Keccak256.Hash([1])));
+        await scene.ProveBlindlyAsync();
+        scene.WithholdsBlobs = true;
+        Prover honest = scene.Open(2);
+        await StepAsync(honest);
+        await anvil.GoToAsync((await scene.ProofOfAsync(1)).PayableAt - (Period / 10));
+        await StepAsync(honest);
+
+        scene.WithholdsBlobs = false;
+        honest = scene.Open(2);
+        Assert.Empty((await StepAsync(honest)).Sent);
+        Assert.Equal(HaltCause.Refuted, honest.Follower.Halt?.Cause);
+        await AssertVetoAsync(scene, from: 1);
+
+        // So a release that accepted the checkpoint would not lift it either.
+        Assert.Empty(Directory.GetFiles(scene.PathOf("prover 2")));
+    }
+
+    [Fact]
     public async Task Data_that_is_missing_for_a_moment_or_only_of_an_old_proof_is_no_reason_for_a_veto()
     {
         using ProvingScene scene = await StartAsync(anvil);

@@ -12,6 +12,11 @@ internal sealed class WithholdingSource(IBlobSource inner) : IBlobSource
 
     public bool Withholds { get; set; }
 
+    /// <summary>The last L1 block whose blobs are given out in any case.</summary>
+    public ulong After { get; init; }
+
     public async Task<BlobReading> ReadAsync(L1BlockRef block, ulong timestamp, ImmutableArray<Hash256> versionedHashes, CancellationToken cancellationToken = default) =>
-        Withholds ? new BlobReading.Unavailable(Message) : await inner.ReadAsync(block, timestamp, versionedHashes, cancellationToken);
+        Withholds && block.Number > After
+            ? new BlobReading.Unavailable(Message)
+            : await inner.ReadAsync(block, timestamp, versionedHashes, cancellationToken);
 }
