@@ -8,10 +8,10 @@ import {L2StandardBridge} from "../src/L2StandardBridge.sol";
 import {MessagePasser} from "../src/MessagePasser.sol";
 import {ProofModule} from "../src/ProofModule.sol";
 import {StandardBridge} from "../src/StandardBridge.sol";
-import {BridgeModel} from "./BridgeModel.sol";
+import {ExitActions} from "./ExitActions.sol";
 
 /// Users bridge ether and tokens in both directions, and get back what the L2 never saw.
-contract BridgeHandler is BridgeModel {
+contract BridgeHandler is ExitActions {
     /// The messages to the L2 that it has consumed.
     uint256 private _consumed;
     bool private _isClosed;
@@ -30,6 +30,9 @@ contract BridgeHandler is BridgeModel {
             else if (choice == 10) _intrude();
             else if (_slot() > 90 && _try(_rollup, abi.encodeCall(ProofModule.close, ()))) _isClosed = true;
         }
+
+        if (_isClosed || _oneIn(8)) _claimTokens(_isClosed);
+        if (_oneIn(4)) _withdrawFees();
     }
 
     function _bridgeIn() private {

@@ -13,6 +13,8 @@ interface IVm {
     function prank(address sender, address origin) external;
     function deal(address account, uint256 balance) external;
     function etch(address account, bytes calldata code) external;
+    function load(address account, bytes32 slot) external view returns (bytes32);
+    function store(address account, bytes32 slot, bytes32 value) external;
     function warp(uint256 time) external;
     function roll(uint256 number) external;
     function fee(uint256 baseFee) external;

@@ -21,6 +21,20 @@ library Tries {
         return abi.encodePacked(hex"e2a0", _path(key), hex"01");
     }
 
+    /// A storage leaf with a value above 0.
+    function valueLeaf(bytes32 key, uint256 value) internal pure returns (bytes memory) {
+        bytes memory item = number(value);
+        if (item.length > 1) item = abi.encodePacked(uint8(0x80 + item.length), item);
+        return list(abi.encodePacked(hex"a0", _path(key), item));
+    }
+
+    /// A branch with one leaf, which is the proof of that leaf too.
+    function single(bytes32 key, bytes memory leaf) internal pure returns (bytes[] memory) {
+        bytes32[16] memory children;
+        children[nibbleOf(key)] = keccak256(leaf);
+        return proof(branch(children), leaf);
+    }
+
     function accountLeaf(address account, uint256 balance, bytes32 storageRoot) internal pure returns (bytes memory) {
         bytes memory record = list(
             abi.encodePacked(hex"80", number(balance), hex"a0", storageRoot, hex"a0", keccak256(""))

@@ -45,6 +45,6 @@ test('the handler calls every function that writes, but for the listed gaps', ()
 });
 
 test('a gap that is not listed is found, and so is a listed one that the handler calls', () => {
-  assert.deepEqual(compareWriters({ ...gaps, FeeVault: [], Rollup: ['mend'] }),
-    { missing: ['FeeVault.withdraw'], stale: ['Rollup.mend'] });
+  assert.deepEqual(compareWriters({ ...gaps, RollupCreator: [], Rollup: ['mend'] }),
+    { missing: ['RollupCreator.create'], stale: ['Rollup.mend'] });
 });

@@ -31,7 +31,7 @@ const required = [
   'closes after overrule rejected', 'ejections', 'seats taken', 'rings grown', 'portals upgraded',
   'refills', 'surpluses paid', 'rewards', 'validators repaid', 'provers repaid',
   'bridge deposits', 'bridge deposits returned', 'bridge withdrawals', 'bridge claims collected',
-  'bridge deposits refunded',
+  'bridge deposits refunded', 'tokens claimed', 'fees withdrawn',
   'recoveries', 'recoveries by the standby', 'recoveries by the owner', 'recoveries by the council',
   'recoveries in the short period', 'recoveries by a revocation', 'no second revocation',
 ];

@@ -5,10 +5,6 @@ import { contracts } from './campaign.mjs';
 
 /** What the handler does not call, by contract. The tests in tests/Settlement.Tests/Contracts do. */
 export const gaps = {
-  // The model's L2 collects no fees.
-  FeeVault: ['withdraw'],
-  // The bridges' rollup has no proven state to claim tokens under.
-  L1StandardBridge: ['claimTokens'],
   // Only the factory calls it, once.
   RollupCreator: ['create'],
   // They are the library's, and return a constant.
