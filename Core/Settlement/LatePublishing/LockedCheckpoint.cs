@@ -62,9 +62,12 @@ public sealed record LockedCheckpoint(LockCertificate Lock, ImmutableArray<Bytes
         CheckpointRecord record = new(Header.Hash, default, Header.Slot, 0);
         return BlobFrame.IsBatch(Blobs[0].Span) ? "its blobs are those of a batch"
             : AttestationCheck.Find(domains, committee, record, Blobs[0].Span) is { } fault ? $"the attestations in its blobs are bad: {fault.GetType().Name}"
-            : Lock.Data is { } named && !AreBlobsOf(named.Blobs) ? "its blobs are not those that its lock names"
-            : null;
+            : CheckBlobs();
     }
+
+    /// <summary>Holds the blobs against the lock. Null where they fit, or where it names none.</summary>
+    internal string? CheckBlobs() =>
+        Lock.Data is { } named && !AreBlobsOf(named.Blobs) ? "its blobs are not those that its lock names" : null;
 
     /// <summary>What L1 calls its blobs. A lock of contract version 2 does not name them.</summary>
     internal LockedBlobs HashBlobs() =>

@@ -36,6 +36,12 @@ internal sealed class LockedCheckpointPoster(ContractCaller caller, IL1Signer ke
     /// <summary>Posts the data of a checkpoint that L1 has under a number with a wrong body.</summary>
     public async Task<ContractCallOutcome> MendAsync(ulong number, LockedCheckpoint right, CancellationToken token)
     {
+        // The contract takes any blobs as a mend.
+        if (right.CheckBlobs() is { } other)
+        {
+            return new ContractCallOutcome.Refused("", other);
+        }
+
         PostingCall call = new(right, parts => RepairCalls.Mend(number, parts));
 
         // Nothing is posted ahead for a checkpoint that L1 has removed since.

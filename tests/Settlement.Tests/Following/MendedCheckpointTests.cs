@@ -151,6 +151,20 @@ public sealed class MendedCheckpointTests(Anvil anvil) : IClassFixture<Anvil>, I
     }
 
     [Fact]
+    public async Task A_mend_with_other_blobs_than_its_lock_names_is_refused_before_it_costs_anything()
+    {
+        LockedCheckpoint locked = Lock(await PostWrongAsync(transfers: 1));
+        LockedCheckpoint other = locked with { Blobs = BlobsOf(await PackAsync(2, transfers: 1)) };
+        LockedCheckpointPoster poster = new(await OpenCallerAsync(), Key);
+        ulong nonce = await NonceAsync();
+
+        Assert.Equal(
+            new ContractCallOutcome.Refused("", "its blobs are not those that its lock names"),
+            await poster.MendAsync(1, other, _limit.Token));
+        Assert.Equal(nonce, await NonceAsync());
+    }
+
+    [Fact]
     public async Task A_mend_cannot_change_the_attestations_that_a_proof_needs()
     {
         CheckpointData wrong = await PostWrongAsync(transfers: 1);
