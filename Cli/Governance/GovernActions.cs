@@ -1,4 +1,5 @@
 using Cloud.Cli.Funds;
+using Cloud.Deployment.Plans;
 using Cloud.Deployment.Upgrades;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Contracts;
@@ -77,6 +78,7 @@ internal sealed class GovernActions(Terminal terminal, RollupOnL1 rollup, Govern
         return action with
         {
             Creations = missing,
+            Risks = RisksOf(change),
             Rehearse = missing.Length > 0 ? token => SimulateAsync(asRun, token) : null,
         };
     }
@@ -190,6 +192,18 @@ internal sealed class GovernActions(Terminal terminal, RollupOnL1 rollup, Govern
 
     public Checked<GovernAction> Unpause() =>
         new GovernAction("the end of the pause", state.Calls.Unpause(), Guardian, "Payouts go on.");
+
+    private static string[] RisksOf(GovernedChange change) => change switch
+    {
+        GovernedChange.SetVerifier { Provers: { } set } when set.FirstThreshold == set.First.Length =>
+            [ProverRisks.NoSpare],
+        GovernedChange.UpgradeCore or GovernedChange.UpgradePortal =>
+        [
+            "the storage layout of this code is not checked, and another layout can pay a withdrawal twice; cloud "
+            + "govern upgrade installs code whose layout the build has checked",
+        ],
+        _ => [],
+    };
 
     private static Refusal NotScheduled(Hash256 id) => new($"no change {id} is scheduled", SeeList);
 

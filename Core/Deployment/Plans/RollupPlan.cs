@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Committees;
+using Cloud.Protocol.Deposits;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
 using Cloud.Replica.Genesis;
@@ -222,6 +223,13 @@ public sealed record RollupPlan
         if (Batches is null && (BatchInterval is not null || BatchScheme is not null))
         {
             faults.Add("An interval and signatures of batches need --ingest certified.");
+        }
+
+        // A block has twice the target. A deposit that does not fit fails, and still counts as consumed.
+        if (IsOnPublicL1 && Capacity.MegagasPerSecond * 2e6 * Chunk.TotalSeconds < DepositLimits.Default.Gas)
+        {
+            faults.Add($"A block needs {DepositLimits.Default.Gas} gas, or a stranger's deposits can make a user's "
+                + "fail. Raise the gas target or the length of a chunk.");
         }
 
         if (ProofWindow < 1)

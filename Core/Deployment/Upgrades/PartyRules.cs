@@ -28,17 +28,21 @@ internal static class PartyRules
         GuardingParties planned = Apply(before, standby, waiting);
         GuardingParties last = Apply(before, standby, [.. waiting, .. change.Parts()]);
 
-        // The standby cannot be changed while it has taken over, nor by the council.
-        bool weakens = last.IsStandbyWeaker && !planned.IsStandbyWeaker
-            && state is { IsTakenOver: false, CouncilMayAct: false };
-
         // Provers may be chosen from the standby when no others are left, so that is only a risk.
         bool isMend = change.Parts().All(static part => part is GovernedChange.SetVerifier);
+
+        // Changes that wait must not block a mend after a take-over or by the council.
+        string? later = state.IsTakenOver || state.CouncilMayAct ? null
+            : last.IsStandbyWeaker && !planned.IsStandbyWeaker
+                ? $"{GuardingParties.WeakerStandby} Schedule a standby that has some first."
+            : FindAdded(planned, last);
         ProverSet? next = change.Parts().OfType<GovernedChange.SetVerifier>().Any() ? after.Proving : details.Provers;
         return (
-            (isMend ? after with { Reserve = null } : after).Faults().Except(before.Faults()).FirstOrDefault()
-                ?? (weakens ? $"{GuardingParties.WeakerStandby} Schedule a standby that has some first." : null),
+            FindAdded(before, after) ?? later,
             [.. after.Risks().Except(before.Risks()), .. RisksOfGroups(details.Provers, next)]);
+
+        string? FindAdded(GuardingParties from, GuardingParties to) =>
+            (isMend ? to with { Reserve = null } : to).Faults().Except(from.Faults()).FirstOrDefault();
     }
 
     private static GuardingParties Apply(GuardingParties parties, Address standby, IEnumerable<GovernedChange> parts)

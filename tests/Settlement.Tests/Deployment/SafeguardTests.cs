@@ -154,6 +154,25 @@ public sealed class SafeguardTests
             new(null!, Second, new([First], 1), [], true)).Fault;
     }
 
+    [Fact]
+    public void A_council_that_waits_cannot_become_the_owner_too()
+    {
+        GovernedChange council = new GovernedChange.SetCouncil(Third);
+        (string? fault, _) = PartyRules.Check(
+            new GovernedChange.SetOwner(Third),
+            new() { Calls = null!, Scheduled = [new(default, null!, default, 0, [council])] },
+            new(null!, Second, new([First], 1), [], true));
+        Assert.Contains("is the owner", fault, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_block_without_room_for_the_deposits_of_a_slot_is_refused()
+    {
+        RollupPlan plan = Mainnet with { Chunk = TimeSpan.FromSeconds(1), Capacity = new() { MegagasPerSecond = 3 } };
+        Assert.Contains("A block needs 8000000 gas", Assert.Single(plan.Check()), StringComparison.Ordinal);
+        Assert.Empty((plan with { Capacity = new() { MegagasPerSecond = 4 } }).Check());
+    }
+
     [Theory]
     [MemberData(nameof(Faults))]
     public void What_the_contracts_would_refuse_is_named_by_the_plan(string fault) =>

@@ -50,7 +50,8 @@ public sealed class GovernCommandTests(Anvil anvil) : IClassFixture<Anvil>
         ulong block = (await anvil.HeadAsync()).Number;
         (int code, string output, string errors) =
             await RunAsync($"schedule provers --prover {Owner} --calldata --json", key: []);
-        Assert.Equal((0, "", block), (code, errors, (await anvil.HeadAsync()).Number));
+        Assert.Equal((0, block), (code, (await anvil.HeadAsync()).Number));
+        Assert.Matches("^warning: every prover is needed.*\n$", errors);
         JsonElement printed = JsonElement.Parse(output);
         foreach (JsonElement one in printed.GetProperty("transactions").EnumerateArray())
         {
@@ -78,6 +79,16 @@ public sealed class GovernCommandTests(Anvil anvil) : IClassFixture<Anvil>
 
         _rollup = await TestRollup.DeployAsync(anvil, committee: 1, version: 2);
         await RefusedAsync("schedule renounce", "of a version without governance");
+    }
+
+    [Fact]
+    public async Task Code_that_the_build_has_not_checked_is_scheduled_with_a_warning_of_its_layout()
+    {
+        await StartAsync();
+        Address portal = await Upgrades.DeployPortalAsync(_rollup, _rollup.Parameters);
+        (int code, _, string errors) = await RunAsync($"schedule portal {portal} --calldata", key: []);
+        Assert.Equal(0, code);
+        Assert.StartsWith("warning: the storage layout of this code is not checked", errors, StringComparison.Ordinal);
     }
 
     [Fact]
