@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Cloud.Protocol.Checkpoints;
+using Cloud.Protocol.Deposits;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Time;
 using Cloud.Replica.Genesis;
@@ -66,11 +67,12 @@ public sealed record RollupCapacity
         };
 
     /// <summary>The same with the gas target of second provers, unless somebody has chosen one.</summary>
-    /// <remarks>A block has twice the target, and needs room for the 8 Mgas of a slot's deposits.</remarks>
-    internal RollupCapacity ForSecondProvers(TimeSpan chunk) => this with
-    {
-        MegagasPerSecond = _megagas ?? Math.Max(SecondProverMegagas, (int)Math.Ceiling(4 / chunk.TotalSeconds)),
-    };
+    internal RollupCapacity ForSecondProvers(TimeSpan chunk) =>
+        this with { MegagasPerSecond = _megagas ?? Math.Max(SecondProverMegagas, LeastMegagas(chunk)) };
+
+    /// <summary>The lowest target whose blocks, of twice the target, have room for a slot's deposits.</summary>
+    internal static int LeastMegagas(TimeSpan chunk) =>
+        (int)Math.Ceiling(DepositLimits.Default.Gas / 2e6 / chunk.TotalSeconds);
 
     /// <summary>Gives a genesis its limits.</summary>
     /// <param name="genesis">The genesis, with its timing and its committee.</param>

@@ -225,8 +225,8 @@ public sealed record RollupPlan
             faults.Add("An interval and signatures of batches need --ingest certified.");
         }
 
-        // A block has twice the target. A deposit that does not fit fails, and still counts as consumed.
-        if (IsOnPublicL1 && Capacity.MegagasPerSecond * 2e6 * Chunk.TotalSeconds < DepositLimits.Default.Gas)
+        // A deposit that does not fit fails, and still counts as consumed.
+        if (IsOnPublicL1 && Capacity.MegagasPerSecond < RollupCapacity.LeastMegagas(Chunk))
         {
             faults.Add($"A block needs {DepositLimits.Default.Gas} gas, or a stranger's deposits can make a user's "
                 + "fail. Raise the gas target or the length of a chunk.");
