@@ -80,6 +80,9 @@ internal sealed class CodeUpgrade(RunningCode running, GovernanceState state, Pr
             : !state.Rules.HasRemedies && provers is null
                 ? ($"the verifier {Former.Verifier} lists no provers, and the new code needs a new verifier",
                     "schedule the provers first")
+            : !state.Rules.HasRemedies && running.AwaitsValidators
+                ? ($"the rollup waits for its first {Former.MinCommittee} validators, and the new code would start "
+                    + "it with fewer", "register them first")
             : usesDelay && !next.HasValidStandbyDelay
                 ? ($"the standby delay is {Period(next.StandbyDelay)}",
                     $"give more than proving takes, {Period(next.ProvingTime)}, and less than the proof window, "

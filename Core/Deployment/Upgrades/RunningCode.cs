@@ -19,6 +19,9 @@ internal sealed record RunningCode(
     internal static UInt256 CodeSlot { get; } =
         UInt256.FromBigEndian(Keccak256.Hash("eip1967.proxy.implementation"u8).ToArray()) - UInt256.One;
 
+    /// <summary>Whether it has no checkpoint yet, and fewer validators than its smallest committee.</summary>
+    internal bool AwaitsValidators { get; init; }
+
     private static ImmutableArray<RollupPart> Modules { get; } =
         [.. RollupContracts.Order.Where(static part => part is >= RollupPart.ValidatorModule and < RollupPart.Core)];
 
@@ -79,8 +82,12 @@ internal sealed record RunningCode(
             ShortChallengePeriod = Term(RollupTerm.ShortChallengePeriod),
             StandbyDelay = state.Rules.HasRemedies ? Term(RollupTerm.StandbyDelay) : 0,
         };
+        ulong validators = await views.NumberAsync("activeCount").ConfigureAwait(false);
         return views.Result(new RunningCode(
-            parameters, contracts, new AbiReader(judge.Span).Hash(), tips?.PendingNumber - tips?.ProvenNumber ?? 0));
+            parameters, contracts, new AbiReader(judge.Span).Hash(), tips?.PendingNumber - tips?.ProvenNumber ?? 0)
+        {
+            AwaitsValidators = tips?.PendingNumber == 0 && validators < parameters.MinCommittee,
+        });
 
         Task<Bytes> WordAsync(string function) => views.CallAsync(RollupCalls.Query(function));
 

@@ -158,10 +158,19 @@ public sealed class UpgradeCommandTests(Anvil anvil) : IClassFixture<Anvil>
         await new GovernTerminal(_rollup, TestRollup.Key("standby")).RefusedAsync(Upgrade, "is not the owner");
     }
 
-    private async Task StartAsync()
+    [Fact]
+    public async Task A_rollup_that_waits_for_its_smallest_committee_is_not_upgraded()
+    {
+        await StartAsync(committee: 2);
+        await _owner.RefusedAsync(Upgrade, "waits for its first 2 validators");
+    }
+
+    private async Task StartAsync(uint committee = 1)
     {
         _rollup = await TestRollup.DeployAsync(
-            anvil, 1, change: p => p with { Owner = Owner, MaxPause = 0 }, version: 3);
+            anvil, committee, validators: 1,
+            change: p => p with { Owner = Owner, MaxPause = 0, MinCommittee = committee },
+            version: 3);
         _governing = await Governing.OfAsync(_rollup);
         _owner = new GovernTerminal(_rollup, await _governing.FundAsync(OwnerKey));
     }
