@@ -111,9 +111,26 @@ public sealed class GovernorTests(Anvil anvil)
         Assert.Equal(NotAllowed, await owner.ErrorAsync(owner.Calls.Schedule(left.Call, default, delay), Other));
     }
 
-    private async Task<(Governing Owner, ulong Delay)> StartAsync()
+    [Theory]
+    [InlineData(3)]
+    [InlineData(4)]
+    public async Task A_stranger_chooses_the_order_of_two_changes_unless_they_go_together(int version)
     {
-        TestRollup rollup = await TestRollup.DeployAsync(anvil, committee: 1);
+        (Governing owner, _) = await StartAsync(version);
+        byte[] stranger = await owner.FundAsync(OtherKey);
+        GovernedChange meantLast = new GovernedChange.SetGuardian(Anvil.Rich);
+        ScheduledChange first = await owner.ScheduleAsync(Change);
+        await owner.SendAsync(await owner.PrepareAsync(meantLast), stranger);
+        await owner.SendAsync(owner.Execution(first), stranger);
+        Assert.Equal(Other, (await owner.StateAsync()).Guardian);
+
+        await owner.SendAsync(await owner.PrepareAsync(new GovernedChange.Together([Change, meantLast])), stranger);
+        Assert.Equal(Anvil.Rich, (await owner.StateAsync()).Guardian);
+    }
+
+    private async Task<(Governing Owner, ulong Delay)> StartAsync(int version = TestRollup.Newest)
+    {
+        TestRollup rollup = await TestRollup.DeployAsync(anvil, committee: 1, version: version);
         return (await Governing.OfAsync(rollup), rollup.Parameters.GovernanceDelay);
     }
 }

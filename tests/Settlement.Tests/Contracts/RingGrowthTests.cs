@@ -62,6 +62,16 @@ public sealed class RingGrowthTests(Anvil anvil)
         Assert.Equal(4UL, await rollup.NumberAsync("proofWindow"));
     }
 
+    [Theory]
+    [InlineData(3, "WrongCode")]
+    [InlineData(4, null)]
+    public async Task Only_from_version_4_can_the_proof_window_outgrow_the_ring(int version, string? error)
+    {
+        TestRollup rollup = await TestRollup.DeployAsync(anvil, committee: 1, version: version);
+        Address code = await Upgrades.DeployCoreAsync(rollup, rollup.Parameters.WithProofWindow(10), version);
+        Assert.Equal(error, await rollup.GovernorErrorAsync(Upgrade(code, version < 4 ? default : Grow(16))));
+    }
+
     private static Bytes Grow(ulong formerSize) => RollupCalls.Query("growRing", formerSize);
 
     private static Bytes Upgrade(Address code, Bytes firstCall) =>
