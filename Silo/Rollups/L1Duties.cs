@@ -127,7 +127,7 @@ public sealed partial class L1Duties : HostedDuties
 
         _proving.Observe(step, Followed.L1Block, _prover.Follower.View?.State.Pending.Number);
         _keeper.Learn(step.Events);
-        _outputs?.Learn(_prover.Follower);
+        _outputs?.Learn(_prover.Follower, step.Events);
     }
 
     private async Task KeepUpAsync(WatcherView view, CancellationToken cancellationToken)

@@ -22,6 +22,9 @@ public sealed record L1Request(Address? To, Bytes Data, UInt256 Value = default)
     /// </summary>
     public string Name { get; init; } = "";
 
+    /// <summary>Gets the hash of each transaction that is signed for it. Nothing is sent until it returns.</summary>
+    internal Action<Hash256>? Signed { get; init; }
+
     /// <summary>The request as a call, for a simulation.</summary>
     /// <param name="from">Who would pay.</param>
     /// <returns>The call.</returns>

@@ -37,7 +37,7 @@ internal sealed class PendingRequest(
 
     private LaneItem? Item => journal.Find(manager.Address, _id);
 
-    private IEnumerable<Hash256> Hashes => (Item?.Attempts ?? []).Select(attempt => attempt.Hash).OfType<Hash256>();
+    private IEnumerable<Hash256> Hashes => HashesOf(Item);
 
     /// <summary>Asks for the receipts of what was signed. A node that does not answer now may answer later.</summary>
     public async Task<SenderOutcome?> FindReceiptAsync(CancellationToken cancellationToken)
@@ -134,6 +134,11 @@ internal sealed class PendingRequest(
             (next, taken) = lost.LostAt == Reported ? (next, null) : (lost with { LostAt = Reported }, taken);
         }
 
+        foreach (Hash256 signed in HashesOf(next).Except(Hashes))
+        {
+            request.Signed?.Invoke(signed);
+        }
+
         _takenNonce ??= taken;
         journal.Store(manager.Address, _id, next);
         return Task.FromResult(true);
@@ -147,6 +152,9 @@ internal sealed class PendingRequest(
 
     /// <inheritdoc/>
     public bool Accepts(L1Receipt receipt) => true;
+
+    private static IEnumerable<Hash256> HashesOf(LaneItem? item) =>
+        (item?.Attempts ?? []).Select(static attempt => attempt.Hash).OfType<Hash256>();
 
     /// <summary>Uses up a lower nonce whose transaction a reorganisation or the mempool has lost.</summary>
     /// <remarks>

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cloud.Execution.State;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Messages;
@@ -11,15 +12,22 @@ using Cloud.Settlement.Watching;
 
 namespace Cloud.Settlement.Withdrawals;
 
-/// <summary>Tells the portal of the withdrawals in each proven state, as long as somebody has the state: afterwards users need nobody for their money. Anybody may run one. One thread may tick while another calls <see cref="Learn"/>.</summary>
+/// <summary>Tells the portal of the withdrawals in each proven state, after which users need nobody's help.</summary>
+/// <remarks>Anybody may run one. One thread may tick while another calls <see cref="Learn(Follower)"/>.</remarks>
 public sealed class OutputProposer
 {
+    // More proofs than the default challenge period has, within which a veto can make any of them the last good one.
+    private const int MaxProofEnds = 256;
+
     private readonly L1Sender _sender;
     private readonly Address _portal;
     private readonly Lock _gate = new();
 
     // A state may be gone when its proof lands, so what an output needs is taken at once.
     private readonly SortedDictionary<ulong, (CheckpointRecord Record, CheckpointHeader Header, AccountProof Proof)> _ahead = [];
+
+    // The last checkpoints of the proofs that may still need an output.
+    private readonly SortedSet<ulong> _ends = [];
     private Hash256 _told = Keccak256.OfEmptyRlpString;
     private ulong _done;
     private ulong _toldBlock;
@@ -37,12 +45,28 @@ public sealed class OutputProposer
 
     /// <summary>Keeps what outputs will need of the states that a follower has.</summary>
     /// <param name="follower">Has rebuilt checkpoints from L1. Call it after each of its steps, on their thread.</param>
-    public void Learn(Follower follower)
+    public void Learn(Follower follower) => Learn(follower, []);
+
+    /// <summary>The same with the step's events, so that a proof gets its output although the next has come.</summary>
+    /// <remarks>A veto of the next one would otherwise hold the withdrawals of both.</remarks>
+    internal void Learn(Follower follower, ImmutableArray<FollowerEvent> events)
     {
         ArgumentNullException.ThrowIfNull(follower);
-        if (follower.View is not null)
+        lock (_gate)
         {
-            lock (_gate)
+            _ends.UnionWith(events.OfType<FollowerEvent.Proven>().Select(static proof => proof.Number));
+            while (_ends.Count > MaxProofEnds)
+            {
+                _ends.Remove(_ends.Min);
+            }
+
+            foreach (FollowerEvent.Followed late in events.OfType<FollowerEvent.Followed>()
+                .Where(one => _ends.Contains(one.Checkpoint.Posted.Number)))
+            {
+                _ = TryKeep(late.Checkpoint);
+            }
+
+            if (follower.View is not null)
             {
                 LookAhead(follower);
             }
@@ -67,13 +91,16 @@ public sealed class OutputProposer
     public async Task<(ulong Number, SenderOutcome Outcome)?> TickAsync(WatcherView view, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(view);
-        ulong number = view.State.Proven.Number;
-        await CheckToldAsync(number, cancellationToken).ConfigureAwait(false);
+        ulong tip = view.State.Proven.Number;
+        await CheckToldAsync(tip, cancellationToken).ConfigureAwait(false);
+        ulong number;
         (CheckpointRecord Record, CheckpointHeader Header, AccountProof Proof) proven;
         lock (_gate)
         {
-            if (number == _done || !_ahead.TryGetValue(number, out proven)
-                || proven.Record != view.State.Proven.Record || proven.Proof.StorageRoot == _told)
+            number = _ends.FirstOrDefault(
+                end => end < tip && _ahead.TryGetValue(end, out var kept) && kept.Proof.StorageRoot != _told, tip);
+            if (!_ahead.TryGetValue(number, out proven) || proven.Proof.StorageRoot == _told
+                || (number == tip && (number == _done || proven.Record != view.State.Proven.Record)))
             {
                 return null;
             }
@@ -83,21 +110,25 @@ public sealed class OutputProposer
         SenderOutcome outcome = await _sender.SendAsync(new L1Request(_portal, data), cancellationToken).ConfigureAwait(false);
 
         // Refused: somebody has proposed it, or L1 went back; the next proven checkpoint tries again.
-        if (outcome is SenderOutcome.Mined or SenderOutcome.NotSent { RevertData: not null })
+        lock (_gate)
         {
-            _done = number;
-        }
+            if (outcome is SenderOutcome.Mined or SenderOutcome.NotSent { RevertData: not null })
+            {
+                _done = number;
+                _ends.RemoveWhere(end => end <= number);
+            }
 
-        if (outcome is SenderOutcome.Mined)
-        {
-            lock (_gate)
+            if (outcome is SenderOutcome.Mined)
             {
                 (_told, _toldBlock) = (proven.Proof.StorageRoot, proven.Header.FirstBlock + proven.Header.Chunks - 1);
-                _checked = number;
+                _checked = tip;
             }
         }
 
-        return (number, outcome);
+        // A process that has not had the duty knows many proofs whose outputs others have proposed.
+        return number < tip && outcome is SenderOutcome.NotSent { RevertData: not null }
+            ? await TickAsync(view, cancellationToken).ConfigureAwait(false)
+            : (number, outcome);
     }
 
     /// <summary>Once for each proof: an output can be replaced during a veto that is lifted later.</summary>
@@ -123,7 +154,7 @@ public sealed class OutputProposer
     private void LookAhead(Follower follower)
     {
         ulong first = follower.Chain[0].Posted.Number;
-        while (_ahead.Count > 0 && _ahead.First().Key is var old && old < first)
+        foreach (ulong old in _ahead.Keys.TakeWhile(number => number < first).Except(_ends).ToArray())
         {
             _ahead.Remove(old);
         }
@@ -131,14 +162,24 @@ public sealed class OutputProposer
         // A proof costs more the further its state is below the disk's head, and is refused beyond a distance.
         foreach (FollowedCheckpoint one in follower.Chain.Reverse())
         {
-            (ulong number, CheckpointRecord record) = (one.Posted.Number, one.Posted.Record);
-            if (number < follower.View!.State.Proven.Number || _ahead.GetValueOrDefault(number).Record == record
-                || one.Header is null || one.State?.TryProve(Withdrawal.MessagePasser, []) is not { } proof)
+            if (one.Posted.Number < follower.View!.State.Proven.Number || !TryKeep(one))
             {
                 break;
             }
-
-            _ahead[number] = (record, one.Header, proof);
         }
+    }
+
+    /// <returns>False if it is kept already, or its state is gone.</returns>
+    private bool TryKeep(FollowedCheckpoint one)
+    {
+        (ulong number, CheckpointRecord record) = (one.Posted.Number, one.Posted.Record);
+        if (_ahead.GetValueOrDefault(number).Record == record || one.Header is null
+            || one.State?.TryProve(Withdrawal.MessagePasser, []) is not { } proof)
+        {
+            return false;
+        }
+
+        _ahead[number] = (record, one.Header, proof);
+        return true;
     }
 }

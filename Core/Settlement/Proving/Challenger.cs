@@ -3,6 +3,7 @@ using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Following;
 using Cloud.Settlement.Publishing;
 using Cloud.Settlement.Watching;
+using Cloud.Storage;
 using static System.FormattableString;
 
 namespace Cloud.Settlement.Proving;
@@ -99,17 +100,29 @@ internal sealed class Challenger(ProverAccount account, Address rollup, Hold? ho
         }
 
         Hash256 name = await ReadNameAsync(proof, view, cancellationToken).ConfigureAwait(false);
-        L1Request request = new(rollup, ProofCalls.VetoAt(proof.From, name, terms.Rules));
+        string unmarked = "";
+        L1Request request = new(rollup, ProofCalls.VetoAt(proof.From, name, terms.Rules))
+        {
+            Signed = isHold ? Mark : null,
+        };
         SenderOutcome outcome = await account.Sender.SendAsync(request, cancellationToken).ConfigureAwait(false);
         sent.Add(new ProverTransaction(ProverAction.Veto, proof.To, outcome));
-        if (sent[^1].IsMined && isHold)
-        {
-            await hold!.MarkAsync(proof.From, cancellationToken).ConfigureAwait(false);
-        }
-
         return sent[^1].IsMined
-            ? Invariant($"Its veto stops payouts from checkpoint {proof.From} on.")
+            ? Invariant($"Its veto stops payouts from checkpoint {proof.From} on.{unmarked}")
             : $"Its veto has failed, and must be on L1 before {Text(proof.PayableAt)}.";
+
+        // A payout cannot be undone, so the veto goes out whatever the disk does.
+        void Mark(Hash256 transaction)
+        {
+            try
+            {
+                hold!.Mark(proof.From, transaction);
+            }
+            catch (StorageException failure)
+            {
+                unmarked = $" It needs a lift by hand, since {failure.File} cannot be written: {failure.Rule}";
+            }
+        }
     }
 
     /// <summary>Bisects for the first later proof whose challenge period runs; null for none.</summary>

@@ -13,52 +13,53 @@ namespace Cloud.Settlement.Proving;
 /// <summary>A veto that a prover has cast only because it could not check a proof in time. Not thread-safe.</summary>
 /// <remarks>
 /// L1 does not say why a veto was cast, and one by hand may be against a bug that this program shares. So a file names
-/// the hold, and any other veto stays. Losing the file therefore costs only a lift by hand.
+/// the hold's transactions before they are sent, and any other veto stays.
 /// </remarks>
 /// <param name="account">This prover on L1.</param>
 /// <param name="rollup">The rollup contract.</param>
 /// <param name="folder">Has the file.</param>
 internal sealed class Hold(ProverAccount account, Address rollup, string folder)
 {
+    // Each higher bid is another transaction, and any of them can be the one that is mined.
+    private const int KeptBids = 256;
+
     private readonly string _file = Path.Combine(folder, "hold");
     private L1Block? _checkedAt;
 
-    // The first checkpoint of a hold that is mined and not in the file yet. An endpoint may show it late.
-    private ulong? _cast;
+    private string[] Lines =>
+        File.Exists(_file) ? DurableFile.Read(_file).Split('\n', StringSplitOptions.RemoveEmptyEntries) : [];
 
-    /// <summary>Makes the veto that this prover has just had mined the hold.</summary>
+    /// <summary>Records a veto that is signed and not sent yet.</summary>
     /// <param name="from">The first checkpoint of its proof.</param>
-    /// <param name="token">Ends the wait.</param>
-    public Task MarkAsync(ulong from, CancellationToken token)
+    /// <param name="transaction">Its hash.</param>
+    public void Mark(ulong from, Hash256 transaction)
     {
-        _cast = from;
-        return FindAsync(token);
+        IEnumerable<string> lines = Lines.Union([$"{StartOf(from)}{transaction}"]).TakeLast(KeptBids);
+        DurableFile.Write(_file, Encoding.ASCII.GetBytes(string.Concat(lines.Select(static line => $"{line}\n"))));
     }
 
     /// <summary>Lets the veto stay, since the prover has a verdict by now.</summary>
-    public void Forget()
-    {
-        _cast = null;
-        File.Delete(_file);
-    }
+    public void Forget() => File.Delete(_file);
 
     /// <summary>The key's veto if it is the hold; null otherwise.</summary>
     public async Task<StandingVeto?> FindAsync(CancellationToken token)
     {
-        if ((_cast is null && !File.Exists(_file))
-            || await account.FindVetoAsync(token).ConfigureAwait(false) is not { } veto)
+        if (!File.Exists(_file) || await account.FindVetoAsync(token).ConfigureAwait(false) is not { } veto)
         {
             return null;
         }
 
-        string text = Invariant($"{rollup} {veto.Prover} {veto.From} {veto.CastAt}\n");
-        if (veto.From == _cast)
+        string start = StartOf(veto.From);
+        foreach (string line in Lines.Where(line => line.StartsWith(start, StringComparison.Ordinal)).Reverse())
         {
-            DurableFile.Write(_file, Encoding.ASCII.GetBytes(text));
-            _cast = null;
+            if (Hash256.TryParse(line[start.Length..].Trim(), null, out Hash256 transaction)
+                && await FindTimeAsync(transaction, token).ConfigureAwait(false) == veto.CastAt)
+            {
+                return veto;
+            }
         }
 
-        return File.Exists(_file) && DurableFile.Read(_file) == text ? veto : null;
+        return null;
     }
 
     /// <summary>Lifts the hold once the prover has executed every checkpoint whose payouts it stops.</summary>
@@ -87,5 +88,18 @@ internal sealed class Hold(ProverAccount account, Address rollup, string folder)
             SenderOutcome outcome = await account.Sender.SendAsync(lift, token).ConfigureAwait(false);
             sent.Add(new ProverTransaction(ProverAction.Lift, proven.Number, outcome));
         }
+    }
+
+    private static string StartOf(ulong from) => Invariant($"{from} ");
+
+    /// <summary>The timestamp of the L1 block in which a transaction has succeeded; null for none.</summary>
+    private async Task<ulong?> FindTimeAsync(Hash256 transaction, CancellationToken token)
+    {
+        IL1Client client = account.Sender.Client;
+        return (await client.GetReceiptAsync(transaction, token).ConfigureAwait(false)).OrThrow()
+            is { Succeeded: true } receipt
+            ? (await client.GetBlockAsync(BlockTag.Of(receipt.BlockNumber), token).ConfigureAwait(false))
+                .OrThrow()?.Timestamp
+            : null;
     }
 }

@@ -26,6 +26,7 @@ using Cloud.Settlement.Rollups;
 using Cloud.Settlement.Tests.Support;
 using Cloud.Settlement.Transactions;
 using Cloud.Settlement.Watching;
+using Cloud.Settlement.Withdrawals;
 using Cloud.Silo.Rollups;
 using Microsoft.Extensions.Time.Testing;
 
@@ -249,9 +250,7 @@ internal sealed class ProvingScene : IDisposable
                 MaxGasInMemory = 0,
             },
             TimeProvider.System);
-        L1Sender sender = new(
-            L1.Client, TestKeys.Signer(name), Anvil.ChainId, TimeSpan.FromMinutes(2), TimeSpan.FromMilliseconds(2),
-            TimeProvider.System);
+        L1Sender sender = SenderOf(name);
         ProverOptions options = new()
         {
             ChainId = Anvil.ChainId,
@@ -269,6 +268,10 @@ internal sealed class ProvingScene : IDisposable
         FileBlobStore? shares = sharesFolder ? new FileBlobStore(PathOf("shares")) : null;
         return new Prover(follower, TestKeys.Signer(name), shares, sender, options, account);
     }
+
+    public L1Sender SenderOf(string name) => new(
+        L1.Client, TestKeys.Signer(name), Anvil.ChainId, TimeSpan.FromMinutes(2), TimeSpan.FromMilliseconds(2),
+        TimeProvider.System);
 
     /// <summary>Gives a new prover a snapshot of the newest checkpoint, which another one executes.</summary>
     public async Task InstallSnapshotAsync(int prover, int source)
@@ -390,7 +393,13 @@ internal sealed class ProvingScene : IDisposable
             TimeSpan.FromSeconds(6)),
         Fees = new FeeRules(1_000_000, 1_000, 2, 50),
         Committee = new CommitteeRules((int)EpochSlots, 1, 2, 2),
-        Accounts = [.. TestChain.Rich.Select(address => new GenesisAccount(address, TestChain.Riches, 0, default))],
+        Accounts =
+        [
+            .. TestChain.Rich.Select(address => new GenesisAccount(address, TestChain.Riches, 0, default)),
+
+            // As if somebody had withdrawn, so that a state needs an output.
+            new(Withdrawal.MessagePasser, 0, 1, Storage: ImmutableDictionary<UInt256, UInt256>.Empty.Add(1, 1)),
+        ],
     };
 
     private void Stop(string name)

@@ -3,10 +3,12 @@ using Cloud.Protocol.Primitives;
 using Cloud.Replica.Chains;
 using Cloud.Replica.Genesis;
 using Cloud.Settlement.Blobs;
+using Cloud.Settlement.Contracts;
 using Cloud.Settlement.Following;
 using Cloud.Settlement.L1;
 using Cloud.Settlement.Proving;
 using Cloud.Settlement.Tests.Support;
+using Cloud.Settlement.Withdrawals;
 using static Cloud.Settlement.Tests.Proving.ProvingScene;
 
 namespace Cloud.Settlement.Tests.Proving;
@@ -131,6 +133,59 @@ public sealed class VetoTests(Anvil anvil) : IClassFixture<Anvil>
         await scene.Rollup.SendAsync(ProofCalls.Veto(1), key: scene.Rollup.ProverKeys[2]);
         await StepAsync(scene.Open(2));
         await AssertVetoAsync(scene, from: 1);
+    }
+
+    [Fact]
+    public async Task A_veto_for_missing_data_is_lifted_although_it_was_mined_while_the_prover_was_down()
+    {
+        using ProvingScene scene = await StartAsync(anvil);
+        await scene.PostAsync(scene.Build(0));
+        await scene.ProveBlindlyAsync();
+        scene.WithholdsBlobs = true;
+        Prover honest = scene.Open(2);
+        await StepAsync(honest);
+        await anvil.GoToAsync((await scene.ProofOfAsync(1)).PayableAt - (Period / 10));
+
+        await anvil.AskAsync("evm_setAutomine", false);
+        using CancellationTokenSource crash = CancellationTokenSource.CreateLinkedTokenSource(Cancel);
+        Task<ProverStep> vetoing = honest.StepAsync(crash.Token);
+        while ((await anvil.AskAsync("txpool_status")).GetProperty("pending").GetString() == "0x0")
+        {
+            Assert.False(vetoing.IsCompleted);
+        }
+
+        await crash.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => vetoing);
+        await scene.WaitAsync(60);
+        await anvil.AskAsync("evm_setAutomine", true);
+        await AssertVetoAsync(scene, from: 1);
+
+        scene.WithholdsBlobs = false;
+        await StepAsync(scene.Open(2));
+        Assert.Empty(await scene.Reader.ReadVetoesAsync(Cancel));
+    }
+
+    [Fact]
+    public async Task The_last_proof_below_a_veto_gets_its_output_although_the_next_one_came_at_once()
+    {
+        using ProvingScene scene = await StartAsync(anvil);
+        for (ulong slot = 0; slot < 2; slot++)
+        {
+            await scene.PostAsync(scene.Build(slot));
+            await scene.ProveBlindlyAsync();
+        }
+
+        await scene.Rollup.SendAsync(ProofCalls.Veto(2), key: scene.Rollup.ProverKeys[2]);
+        Address portal = scene.Rollup.Contracts.Addresses[RollupPart.Portal];
+        OutputProposer keeper = new(scene.SenderOf("prover 3"), in portal);
+        Follower follower = scene.Open(3).Follower;
+        while (follower is { View: null } or { Tip.Posted.Number: < 2 })
+        {
+            keeper.Learn(follower, await follower.StepAsync(Cancel));
+        }
+
+        await keeper.TickAsync(follower.View, Cancel);
+        Assert.True((await new PortalReader(anvil.Client, portal).HasOutputAsync(1, Cancel)).Require());
     }
 
     [Fact]
