@@ -2,7 +2,7 @@ using static System.FormattableString;
 
 namespace Cloud.Protocol.Proposing;
 
-/// <summary>Why a slot is neither built nor attested on a rollup that runs ahead of L1.</summary>
+/// <summary>Why a slot is neither built nor attested until L1 goes on.</summary>
 public abstract record RunAheadStop
 {
     private RunAheadStop()

@@ -2,7 +2,7 @@ using Cloud.Execution.Pool;
 using Cloud.Execution.Prefetching;
 using Cloud.Execution.Verification;
 using Cloud.Protocol.Deposits;
-using Cloud.Protocol.Proposing;
+using Cloud.Protocol.Locks;
 using Cloud.Protocol.Time;
 using Cloud.Replica.Batches;
 using Cloud.Replica.Chains;
@@ -113,16 +113,18 @@ public sealed partial class ReplicaNode
 
         _verifier = new ChunkVerifier(Senders, time, _work.MaxThreads) { Prefetcher = _prefetcher };
         PoolFollower poolFollower = new(Pool, genesis, Rules, timetable, _journal, _turns, terms);
-        RunAheadRule? runAhead =
-            genesis.Backlog is { } bounds && options.Chain.Late is not null ? new(bounds, consensus) : null;
-        ForcedInclusion? forced =
-            (runAhead?.Bounds.ForcedAfter ?? options.ForcedAfter) is { } slots ? new(consensus, slots) : null;
+        BacklogRules? backlog = options.Chain.Late is null ? null : genesis.Backlog;
+
+        // Without a backlog a lock can be posted late too, so it must obey the same rules for L1's messages.
+        BacklogRules? bounds = backlog ?? (options.ForcedAfter is { } slots ? new(ulong.MaxValue, slots) : null);
+        ForcedInclusion? forced = bounds is null ? null : new(consensus, bounds.ForcedAfter);
         L1Inbox inbox = new(options.DepositDepth, consensus.Timing.L1Slot, forced);
         PendingChunks pending = _pending = new(_tree, inbox, storage, Rules, _verifier, _journal);
         _proofs = new ProofBook();
         _attested = new AttestedFlashblocks(_proofs);
         _view = new CurrentView(storage, _tree, pending, inbox, _journal);
-        RunAhead = runAhead is null ? null : new RunAheadGuard(runAhead, consensus, _tree, _view, inbox, time);
+        _postable = bounds is null ? null : new(new(bounds, consensus), consensus, _tree, _view, inbox, time);
+        RunAhead = backlog is null ? null : _postable;
         _reports = new TransactionReports(_view, _histories, _proofs, storage, Pool);
 
         // Attestation has its own lane, so that the quorum does not wait for an import.
@@ -143,8 +145,8 @@ public sealed partial class ReplicaNode
         }
 
         _own = new OwnChunks(
-            _tree, pending, inbox, _checkpoints, storage, Rules, _fees, timetable, options, genesis.Context, RunAhead,
-            _order, _running);
+            _tree, pending, inbox, _checkpoints, storage, Rules, _fees, timetable, options, genesis.Context, _postable,
+            runsAhead: RunAhead is not null, _order, _running);
         _termFile = options.TermPath is { } termFile ? new TermFile(termFile) : null;
         _terms = new OwnTerms(_journal, _termFile);
         JournalCompaction compaction = new(

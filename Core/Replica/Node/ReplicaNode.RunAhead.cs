@@ -6,6 +6,9 @@ namespace Cloud.Replica.Node;
 // How far the node lets the chain run ahead of L1.
 public sealed partial class ReplicaNode
 {
+    // Also without a backlog; null where the contract forces no message.
+    private readonly RunAheadGuard? _postable;
+
     /// <summary>The backlog and its bounds; null where at most two slots may be missing from L1.</summary>
     public RunAheadGuard? RunAhead { get; }
 
@@ -15,7 +18,7 @@ public sealed partial class ReplicaNode
     public Task<RunAheadStop?> CheckRunAheadAsync(CheckpointHeader header)
     {
         ArgumentNullException.ThrowIfNull(header);
-        return RunAhead is { } guard
+        return _postable is { } guard
             ? _turns.AskAsync(_ => guard.CheckProposed(header))
             : Task.FromResult<RunAheadStop?>(null);
     }

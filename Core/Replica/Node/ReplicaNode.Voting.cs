@@ -113,7 +113,7 @@ public sealed partial class ReplicaNode
                 ? null
                 : "it replaces a certified chunk",
             _ when CountUnlockedBefore(header) > OwnChunks.MaxUnlockedSlots => "too many slots below it lack a lock",
-            _ => RunAhead?.CheckProposed(header)?.Cause,
+            _ => _postable?.CheckProposed(header)?.Cause,
         };
 
     private int CountUnlockedBefore(CheckpointHeader header) => _tree.Chain

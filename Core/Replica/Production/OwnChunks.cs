@@ -22,7 +22,8 @@ internal sealed class OwnChunks(
     Timetable timetable,
     ReplicaOptions options,
     SigningContext context,
-    RunAheadGuard? runAhead,
+    RunAheadGuard? postable,
+    bool runsAhead,
     AcceptedOrder? order,
     RunningSlot running)
 {
@@ -186,7 +187,7 @@ internal sealed class OwnChunks(
         running.Own = running.Own?.Slot == slot ? null : running.Own;
         ParentChoice choice = FindParent(slot, isSealable, now);
         return choice is ParentChoice.Chosen chosen
-            && runAhead?.CheckOwn(slot, chosen.Slot, pending.FindParent(chosen.Block.Hash)?.InHash) is { } stop
+            && postable?.CheckOwn(slot, chosen.Slot, pending.FindParent(chosen.Block.Hash)?.InHash) is { } stop
                 ? new ParentChoice.WaitsForL1(stop)
                 : choice;
     }
@@ -206,10 +207,10 @@ internal sealed class OwnChunks(
         }
 
         // Where the chain runs ahead of L1, a lock is as good as L1.
-        int limit = runAhead is not null ? MaxUnlockedSlots
+        int limit = runsAhead ? MaxUnlockedSlots
             : timetable.Consensus.Timing.Profile == TimingProfile.Sequential ? 0 : 1;
         ulong locked = tree.Tips.Tips.Locked.Number;
-        int openSlots = runAhead is null
+        int openSlots = !runsAhead
             ? tree.Tips.UnpublishedSlots
             : tree.Chain.Where(block => block.Number > locked).Select(static block => block.Slot).Distinct().Count();
         if (openSlots > limit)

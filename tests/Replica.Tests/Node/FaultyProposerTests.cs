@@ -52,15 +52,8 @@ public sealed class FaultyProposerTests
     public void A_chunk_that_leaves_out_a_due_message_is_neither_sealed_nor_built_on_nor_adopted(bool hasBacklog) =>
         VirtualRun.Run(_time, async () =>
         {
-            NodeRollup rollup =
-                new() { Genesis = _rollup.Genesis with { Backlog = hasBacklog ? new BacklogRules(6, 8) : null } };
-            ReplicaOptions options = new()
-            {
-                Chain = new ChainOptions { Late = new LateInclusion(32, 30) },
-                ForcedAfter = hasBacklog ? null : 8,
-            };
-            TestNode proposer = await TestNode.OpenAsync(rollup, _time, options: options);
-            TestNode member = await TestNode.OpenAsync(rollup, _time, options: options);
+            TestNode proposer = await OpenWithForcedInclusionAsync(hasBacklog);
+            TestNode member = await OpenWithForcedInclusionAsync(hasBacklog);
             ChunkProposal parent = await proposer.BuildAsync(20, 0, isLast: true);
             await member.Node.ChunkArrivedAsync(NodeRollup.Valid(parent));
             ChunkProposal censoring = await BuildAndShowAsync(proposer, member, slot: 21);
@@ -71,6 +64,30 @@ public sealed class FaultyProposerTests
             Assert.IsType<ParentChoice.ChunkOpen>(await member.Node.ChooseParentAsync(22));
             await member.Voting.ImportAsync([censoring]);
             Assert.Equal(20UL, member.Node.View.Latest.Slot);
+        });
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_slot_that_may_owe_a_message_from_unseen_L1_blocks_is_neither_built_nor_voted_for(bool hasBacklog) =>
+        VirtualRun.Run(_time, async () =>
+        {
+            TestNode node = await OpenWithForcedInclusionAsync(hasBacklog);
+            await node.Node.L1MovedAsync(Block(100, Inbox.Empty));
+            await node.BuildAsync(20, 0, isLast: true);
+            Assert.IsType<ParentChoice.WaitsForL1>(await node.Node.ChooseParentAsync(21));
+
+            await node.BuildAsync(21, 0, isLast: true);
+            CheckpointHeader parent = node.Checkpoint(20);
+            Proposal both =
+                Proposal.Of(new ViewId(21, 0), null, [parent, node.Checkpoint(21, parent.Hash)], isLast: true);
+            string? fault = await node.Voting.FindFaultAsync(both, 0);
+            Assert.Contains("has seen no L1 block", fault, StringComparison.Ordinal);
+
+            await node.Node.L1MovedAsync(Block(101, Inbox.Empty));
+            await node.Node.L1MovedAsync(Block(102, Inbox.Empty));
+            await node.Node.L1MovedAsync(Block(103, Inbox.Empty));
+            Assert.Null(await node.Voting.FindFaultAsync(both, 0));
         });
 
     [Fact]
@@ -325,6 +342,15 @@ public sealed class FaultyProposerTests
 
     private static async Task<ViewId?> FindOpenAsync(TestNode node) =>
         (await node.Voting.FindStandingAsync(maySeal: true)).Open;
+
+    private Task<TestNode> OpenWithForcedInclusionAsync(bool hasBacklog) => TestNode.OpenAsync(
+        new NodeRollup { Genesis = _rollup.Genesis with { Backlog = hasBacklog ? new BacklogRules(6, 8) : null } },
+        _time,
+        options: new ReplicaOptions
+        {
+            Chain = new ChainOptions { Late = new LateInclusion(32, 30) },
+            ForcedAfter = hasBacklog ? null : 8,
+        });
 
     /// <summary>The same block under a list without its transactions.</summary>
     private ChunkProposal Emptied(ChunkHeader built) => _rollup.Propose(
