@@ -81,7 +81,11 @@ public sealed partial class ReplicaNode
             },
             cancellationToken);
         _production.IsSynced = true;
+
+        // A node without peers gets lost certificates back too, from its tallies.
+        limit = _time.GetUtcNow() + Genesis.Timing.Slot;
         await Task.Delay(peerTimeout, _time, cancellationToken);
+        await UntilAsync(now => now > limit || !_promises.LacksCertificates(), cancellationToken);
         int broken = await _promises.ReportAsync(
             salvaged, setAside.SelectMany(folder => Salvage.ReadRevertedBlocks(folder, View)));
         _syncing?.TrySetResult();

@@ -32,8 +32,8 @@ internal sealed class LostPromises(
     // A turn recovers the senders of so many transactions at most.
     private const int TurnSize = 256;
 
-    // A transaction has three entries, or four with an order. So the log is rewritten when a third or more is obsolete.
-    private const int EntriesPerStatus = 6;
+    // A transaction has up to seven entries. So the log is rewritten when about a third or more is obsolete.
+    private const int EntriesPerStatus = 10;
     private const int SpareEntries = 50_000;
 
     // What the log had at the start and the journal had not. L1 or peers may still bring it back.
@@ -62,6 +62,10 @@ internal sealed class LostPromises(
         turns.Afterwards(_log.Write);
         return _missing.Values.Count(block => block.Number == 0 || block.Number >= storage.MissingBlocks);
     }
+
+    /// <summary>Whether a transaction is in its promised block with a lower status. Called in turns only.</summary>
+    internal bool LacksCertificates() =>
+        _missing.Any(promise => BlockOf(promise.Key) is { } actual && promise.Value.LacksOnlyRankIn(actual));
 
     public void Dispose() => _log?.Dispose();
 
@@ -203,7 +207,7 @@ internal sealed class LostPromises(
         : null;
 
     private PromisedBlock? BlockOf(TransactionStatus status) =>
-        statuses.BlockOf(status) is { } number ? PromisedBlock.Of(number, TimeOf(status)) : null;
+        statuses.BlockOf(status) is { } number ? PromisedBlock.Of(number, TimeOf(status), status) : null;
 
     /// <summary>A settled or parked block loses its statuses at once, and reaches the storage later.</summary>
     private BlockHeader? FindSettled(in Hash256 hash)
@@ -241,7 +245,8 @@ internal sealed class LostPromises(
     {
         bool isLoss = change.Broken is BreakReason.DataLost;
         if (change.Broken is not null || change.Status is TransactionStatus.Pending or TransactionStatus.Ordered
-            or TransactionStatus.Preconfirmed or TransactionStatus.Proposed or TransactionStatus.Dropped)
+            or TransactionStatus.Preconfirmed or TransactionStatus.Proposed or TransactionStatus.Attested
+            or TransactionStatus.Locked or TransactionStatus.Dropped)
         {
             // A loss can come with the status of a settled block, which names no slot.
             Log(change.Transaction, isLoss ? BlockOf(change.Transaction) : BlockOf(change.Status));

@@ -67,7 +67,8 @@ public sealed class RecoveryTests : IDisposable
         {
             File.WriteAllBytes(PromiseFile, promises);
             TestNode node = await OpenAsync(await CutAsync(first.Journal, length));
-            Hash256[] lost = [.. hashes.Where(hash => node.Node.View.FindTransaction(hash) is null)];
+            Hash256[] lost =
+                [.. hashes.Where(hash => node.Node.FindReport(hash)?.Status is not TransactionStatus.Proposed)];
             await node.Node.L1MovedAsync(NodeRollup.L1(100, 2));
             Assert.Equal(lost.Length, await node.Node.SyncAsync(100, [], TimeSpan.Zero));
             Assert.Equal(lost, hashes.Where(hash => Breaks(node, hash) == 1));
@@ -107,6 +108,32 @@ public sealed class RecoveryTests : IDisposable
         node = restarts ? await RestartAsync(node) : node;
         Assert.Equal(1, await node.Node.SyncAsync(100, [], TimeSpan.Zero));
         Assert.IsType<BreakReason.DataLost>(node.HistoryOf(hash)[^1].Broken);
+
+        await using ReplicaNode last = (await RestartAsync(node)).Node;
+        Assert.Equal(0, await last.SyncAsync(100, [], TimeSpan.Zero));
+    });
+
+    [Theory]
+    [InlineData(false, 1)]
+    [InlineData(true, 0)]
+    public void A_certificate_that_the_journal_has_lost_is_reported_unless_it_comes_back(bool comesBack, int broken) =>
+        VirtualRun.Run(_time, async () =>
+    {
+        TestNode node = await OpenAsync();
+        Hash256 hash = await node.SubmitAsync(_rollup.Send(_rollup.Accounts[0], 0));
+        ChunkHeader chunk = (await node.BuildAsync(1, 0)).Header;
+        long built = node.Journal.NextSequence;
+        await node.Node.CertificateArrivedAsync(_rollup.Certify(chunk));
+        await node.Node.DisposeAsync();
+
+        node = await OpenAsync(await CutAsync(node.Journal, built));
+        await node.Node.L1MovedAsync(NodeRollup.L1(100, 2));
+        Task<int> sync = node.Node.SyncAsync(100, [], TimeSpan.Zero);
+        await Task.Delay(TimeSpan.FromSeconds(1), _time);
+        Assert.False(node.Node.Synced.IsCompleted);
+        await (comesBack ? node.Node.CertificateArrivedAsync(_rollup.Certify(chunk)) : Task.CompletedTask);
+        Assert.Equal(broken, await sync);
+        Assert.Equal(comesBack, node.StatusOf(hash) is TransactionStatus.Attested);
 
         await using ReplicaNode last = (await RestartAsync(node)).Node;
         Assert.Equal(0, await last.SyncAsync(100, [], TimeSpan.Zero));
