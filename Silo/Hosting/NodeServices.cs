@@ -80,6 +80,12 @@ internal sealed class NodeServices(NodeParts node, NodeRole role, SiloOptions si
             node.Alarms,
             node.Time,
             services.GetRequiredService<ILogger<HistoryBackfill>>()));
+        services.AddDuties(services => new HistoryHorizon(
+            node.Deployment,
+            node.Replica.Disk!,
+            services.GetRequiredService<RollupL1>().Watcher,
+            node.Time,
+            services.GetRequiredService<ILogger<HistoryHorizon>>()));
         services.AddSingleton(new StatusFolder(Path.Combine(node.Options.DataFolder, "status")));
         if (node.Options.BlobStore is { } archive)
         {

@@ -280,15 +280,15 @@ public sealed class RollupHost : IAsyncDisposable
     {
         string folder = _options.DataFolder;
         Action<string> say = _options.Progress ?? (static _ => { });
-        NodeSnapshots? snapshots = HasSnapshots(silo) ? new(silo, _peering.Clients, Deployment, L1Client, Clock) : null;
+        NodeSnapshots snapshots = new(silo, _peering.Clients, Deployment, L1Client, Clock);
         RollupNodeOptions options = NodeOptionsOf(silo, prover).WithPeers(_peering, Deployment.Genesis.Timing);
         NodeRepair repair = _repair = new(folder, Clock, say);
         Own(repair.Dispose);
         Node = await repair.OpenAsync(async () =>
         {
-            if (snapshots is not null && !isNew)
+            if (!isNew)
             {
-                await snapshots.InstallAsync(folder, say, token).ConfigureAwait(false);
+                await snapshots.InstallAsync(folder, repair.FormerReplicas, say, token).ConfigureAwait(false);
             }
 
             // The host opens it later, when damage could no longer be repaired within this start.
@@ -310,7 +310,7 @@ public sealed class RollupHost : IAsyncDisposable
         services.AddDuties(all => ActivatorUtilities.CreateInstance<NodeSync>(all, repair, peerTimeout));
         services.AddLoops(all =>
             [DutyLoop.Once("show-rebuild", token => RebuildProgress.ShowAsync(all.GetRequiredService<RollupL1>(), Replica, say, token))]);
-        if (snapshots is not null && silo.SnapshotInterval > TimeSpan.Zero)
+        if (HasSnapshots(silo) && silo.SnapshotInterval > TimeSpan.Zero)
         {
             services.AddLoops(all => [snapshots.Schedule(
                 Replica.Disk!,

@@ -128,6 +128,7 @@ public sealed class RollupNode : IAsyncDisposable
                 LongestRest = options.LongestRest,
                 BlockHistory = options.BlockHistory,
                 State = new WorldStateOptions { HistoryBlocks = options.StateHistory },
+                HoldsHistory = true,
                 RequiresJournal = true,
                 Pool = new PoolOptions { MaxBacklog = RollupCapacity.BacklogOf(genesis) },
                 Feed = role.Feed,

@@ -45,6 +45,9 @@ internal sealed class NodeRepair : IAlarmListener, IDisposable
     /// <inheritdoc cref="RepairLog.Replaced"/>
     internal ImmutableArray<(string Folder, string Cause)> Replaced { get; private set; } = [];
 
+    /// <summary>The folders of <see cref="Replaced"/>, newest first, for a node that is being opened.</summary>
+    internal IEnumerable<string> FormerReplicas => _log.Replaced.Select(static former => former.Folder).Reverse();
+
     /// <summary>Its length counts the starts since a process last ended gracefully or ran for a while.</summary>
     private string StartsFile => Path.Combine(_dataFolder, "starts");
 
@@ -119,13 +122,13 @@ internal sealed class NodeRepair : IAlarmListener, IDisposable
     }
 
     /// <inheritdoc cref="RepairLog.FinishJudging"/>
-    internal void FinishJudging()
+    internal void FinishJudging(DateTimeOffset obsoleteBefore)
     {
         lock (_gate)
         {
             if (!_isOver)
             {
-                _log.FinishJudging();
+                _log.FinishJudging(obsoleteBefore);
             }
         }
     }
@@ -188,8 +191,9 @@ internal sealed class NodeRepair : IAlarmListener, IDisposable
 
     private void OnDamage(StorageException damage)
     {
-        // These are built again while the chain goes on.
-        if (SelfRepairing.Any(name => StorageDamage.IsIn(Path.Combine(_dataFolder, name), damage.File)))
+        // These are built again while the chain goes on, or were set aside for their damage.
+        if (SelfRepairing.Append(RepairLog.FolderName)
+            .Any(name => StorageDamage.IsIn(Path.Combine(_dataFolder, name), damage.File)))
         {
             return;
         }

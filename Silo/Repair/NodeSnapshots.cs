@@ -31,14 +31,24 @@ internal sealed class NodeSnapshots(
     internal static LogArchive[] LogsOf(SiloOptions silo, IReadOnlyList<PeerClient> peers) =>
         [.. SourcesOf(silo, peers).Select(static source => new LogArchive(source))];
 
-    /// <summary>Fills the folders that the node lacks. Without a good snapshot it executes L1's history.</summary>
+    /// <summary>Fills the folders that the node lacks. Without a good snapshot it takes its own old state.</summary>
+    /// <remarks>Without that too, the node executes L1's history.</remarks>
     /// <exception cref="RollupStartException">
     /// The store, L1 or the disk fails, or there is neither a snapshot nor that history: the next start may succeed.
     /// </exception>
-    internal async Task InstallAsync(string dataFolder, Action<string> say, CancellationToken cancellationToken)
+    internal async Task InstallAsync(
+        string dataFolder, IEnumerable<string> setAside, Action<string> say, CancellationToken cancellationToken)
     {
-        if (Directory.Exists(Path.Combine(dataFolder, ReplicaFolder.Name))
-            && Directory.Exists(Path.Combine(dataFolder, ReplicaFolder.FollowerName)))
+        bool hasReplica = Directory.Exists(Path.Combine(dataFolder, ReplicaFolder.Name));
+        bool hasFollower = Directory.Exists(Path.Combine(dataFolder, ReplicaFolder.FollowerName));
+        if (hasReplica && hasFollower)
+        {
+            return;
+        }
+
+        // Damage sets one folder aside, and L1 both. Only then are an archive's old states worth keeping.
+        if (silo.Archive && !hasReplica && !hasFollower
+            && await TakeOwnStateAsync(isArchive: true).ConfigureAwait(false))
         {
             return;
         }
@@ -73,8 +83,13 @@ internal sealed class NodeSnapshots(
             }
         }
 
-        // Folders that begin at block 0 would keep every later start from trying a snapshot.
         string why = string.Join(' ', faults);
+        if (await TakeOwnStateAsync(isArchive: false, why).ConfigureAwait(false) || faults.Count == 0)
+        {
+            return;
+        }
+
+        // Folders that begin at block 0 would keep every later start from trying a snapshot.
         if (!await HasHistoryAsync(dataFolder, cancellationToken).ConfigureAwait(false))
         {
             throw new RollupStartException(
@@ -83,6 +98,19 @@ internal sealed class NodeSnapshots(
         }
 
         say($"{why} The node executes the chain from block 0.");
+
+        async Task<bool> TakeOwnStateAsync(bool isArchive, string cause = "")
+        {
+            using StoredWatcher? watcher = OpenWatcher(dataFolder);
+            if (watcher is null || await new OwnState(dataFolder, watcher, say) { IsArchive = isArchive }
+                .TryInstallAsync(setAside, cancellationToken).ConfigureAwait(false) is not { } own)
+            {
+                return false;
+            }
+
+            say(Invariant($"{cause} The node begins with its own state of the proven checkpoint {own}.").TrimStart());
+            return true;
+        }
     }
 
     /// <summary>The loop that writes a snapshot whenever the store's newest is older than the interval.</summary>
@@ -127,12 +155,14 @@ internal sealed class NodeSnapshots(
             return true;
         }
 
-        string folder = Path.Combine(dataFolder, StoredWatcher.FolderName);
-        using StoredWatcher? watcher = Directory.Exists(folder)
-            ? StoredWatcher.Open(folder, client, RebuiltRollup.WatcherOptionsOf(deployment))
-            : null;
+        using StoredWatcher? watcher = OpenWatcher(dataFolder);
         return watcher is { HasDeployment: true };
     }
+
+    private StoredWatcher? OpenWatcher(string dataFolder) =>
+        Path.Combine(dataFolder, StoredWatcher.FolderName) is var folder && Directory.Exists(folder)
+            ? StoredWatcher.Open(folder, client, RebuiltRollup.WatcherOptionsOf(deployment))
+            : null;
 
     private bool IsDue(ImmutableArray<SnapshotManifest> snapshots) =>
         snapshots.IsEmpty || (time.GetUtcNow() - snapshots[0].CreatedAt).Duration() >= silo.SnapshotInterval;

@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using Cloud.Duties;
 using Cloud.Replica.Node;
-using Cloud.Replica.Views;
 using Cloud.Settlement.L1;
 using Cloud.Settlement.L1Events;
 using Cloud.Settlement.Rollups;
@@ -34,6 +33,11 @@ internal sealed partial class NodeSync(
 
     private readonly TaskCompletionSource<ImmutableArray<(string Folder, ulong JudgedFrom)>> _unjudged =
         new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    private DateTimeOffset ObsoleteBefore =>
+        replica.View is { LacksOldBlocks: false } view && view.FindHeader(view.Tips.Checkpointed.Number) is { } last
+            ? DateTimeOffset.FromUnixTimeSeconds((long)last.Timestamp)
+            : DateTimeOffset.MinValue;
 
     /// <inheritdoc/>
     public IEnumerable<DutyLoop> Loops() =>
@@ -75,7 +79,7 @@ internal sealed partial class NodeSync(
             LogBroken(broken);
         }
 
-        repair.FinishJudging();
+        repair.FinishJudging(ObsoleteBefore);
     }
 
     private async Task WatchAsync(Task<Contradiction> found, CancellationToken stoppingToken) =>
@@ -97,7 +101,7 @@ internal sealed partial class NodeSync(
                 return;
             }
 
-            await RecallInboxAsync(l1.View).ConfigureAwait(false);
+            _ = await RecallInboxAsync(l1.View).ConfigureAwait(false);
             WatcherView seen = l1.View;
             string[] setAside = [.. repair.Replaced.Select(static replaced => replaced.Folder)];
 
@@ -111,11 +115,7 @@ internal sealed partial class NodeSync(
                 LogBroken(broken);
             }
 
-            ReplicaView view = replica.View;
-            DateTimeOffset obsolete = !view.LacksOldBlocks && view.FindHeader(view.Tips.Checkpointed.Number) is { } last
-                ? DateTimeOffset.FromUnixTimeSeconds((long)last.Timestamp)
-                : DateTimeOffset.MinValue;
-            _unjudged.SetResult(repair.Finish(obsolete, judgedFrom));
+            _unjudged.SetResult(repair.Finish(ObsoleteBefore, judgedFrom));
             await Task.Delay(StableAfter, time, stoppingToken).ConfigureAwait(false);
             repair.ForgetStarts();
         }
@@ -127,11 +127,11 @@ internal sealed partial class NodeSync(
     }
 
     /// <summary>The replica learns the inbox from L1's next block, which an outage can hold back for long.</summary>
-    private Task RecallInboxAsync(WatcherView view)
+    private Task<bool> RecallInboxAsync(WatcherView view)
     {
         L1Block head = view.Head;
         DateTimeOffset at = DateTimeOffset.FromUnixTimeSeconds((long)head.Timestamp);
-        return replica.Genesis.Backlog is null ? Task.CompletedTask : replica.RecallInboxAsync(
+        return replica.RecallInboxAsync(
             new L1Update.Block(new(head.Number, head.Hash), head.ParentHash, at, []) { Inbox = view.State.Inbox });
     }
 

@@ -130,28 +130,27 @@ public sealed class RepairLog
     /// <summary>Ends the running repairs, and deletes what earlier ones have set aside if it is obsolete.</summary>
     /// <param name="obsoleteBefore">The node has all blocks, and L1 one of this time: no older lock is open.</param>
     /// <param name="judgedFrom">The first block that the sync could compare with the former folders.</param>
-    internal void Finish(DateTimeOffset obsoleteBefore, ulong judgedFrom)
+    internal void Finish(DateTimeOffset obsoleteBefore, ulong judgedFrom) => Advance(
+        one => one.Stage == Stage.Rebuilding ? one with { Stage = Stage.Done, JudgedFrom = judgedFrom } : one,
+        obsoleteBefore);
+
+    /// <summary>The same once the lost promises of all <see cref="Unjudged"/> folders are reported.</summary>
+    internal void FinishJudging(DateTimeOffset obsoleteBefore) =>
+        Advance(static one => one with { JudgedFrom = 0 }, obsoleteBefore);
+
+    /// <summary>What an entry that changes has set aside stays, so that somebody can look at it.</summary>
+    private void Advance(Func<Entry, Entry> change, DateTimeOffset obsoleteBefore)
     {
         string[] kept = [..
             from entry in _entries
             where entry.Stage != Stage.Done || entry.JudgedFrom > 0 || entry.At >= obsoleteBefore
             select FolderOf(entry)];
-        if (_entries.Any(static entry => entry.Stage == Stage.Rebuilding))
+        if (_entries.Any(entry => change(entry) != entry))
         {
-            Save([.. _entries.Select(one =>
-                one.Stage == Stage.Rebuilding ? one with { Stage = Stage.Done, JudgedFrom = judgedFrom } : one)]);
+            Save([.. _entries.Select(change)]);
             Guard(() => Array.ForEach(
                 [.. Directory.GetDirectories(Path.GetDirectoryName(_file)!).Except(kept)],
                 static old => Directory.Delete(old, recursive: true)));
-        }
-    }
-
-    /// <summary>Records that the lost promises of all <see cref="Unjudged"/> folders are reported.</summary>
-    internal void FinishJudging()
-    {
-        if (_entries.Any(static entry => entry.JudgedFrom > 0))
-        {
-            Save([.. _entries.Select(static entry => entry with { JudgedFrom = 0 })]);
         }
     }
 

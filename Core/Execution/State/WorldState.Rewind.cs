@@ -28,13 +28,13 @@ public sealed partial class WorldState
 
     /// <summary>Undoes the flattened blocks above one of the history, and discards all layers in memory.</summary>
     /// <remarks>It takes several commits. After an interruption the head is between the two, without a hash.</remarks>
-    /// <param name="number">The block: the settled one or a later one.</param>
+    /// <param name="number">The block; not below the one that <see cref="Settle"/> has named.</param>
     /// <param name="hash">Its hash.</param>
     /// <param name="token">Ends it between two commits.</param>
     /// <exception cref="StorageException">The disk cannot be written, or the history is damaged.</exception>
     internal void Rewind(ulong number, Hash256 hash, CancellationToken token)
     {
-        ArgumentOutOfRangeException.ThrowIfLessThan(number, Math.Max(OldestBlock, Settled.BlockNumber));
+        ArgumentOutOfRangeException.ThrowIfLessThan(number, Math.Max(OldestBlock, _settled?.BlockNumber ?? 0));
         try
         {
             while (_head.BlockNumber > number)

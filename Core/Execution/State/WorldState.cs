@@ -70,6 +70,9 @@ public sealed partial class WorldState : IDisposable
 
     internal DiskState Disk { get; }
 
+    /// <inheritdoc cref="WorldStateOptions.HistoryBlocks"/>
+    internal int HistoryBlocks => _options.HistoryBlocks;
+
     /// <summary>A block that stays in the history however old it gets; null for none.</summary>
     internal ulong? PinnedBlock { get; set; }
 

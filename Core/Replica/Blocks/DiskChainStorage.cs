@@ -19,6 +19,7 @@ public sealed class DiskChainStorage : IChainStorage
     private readonly BlockHistory _history;
     private readonly ulong _keptBlocks;
     private readonly ConditionalWeakTable<StateLayer, StateLayer> _unchanged = [];
+    private ulong _keepsFrom = ulong.MaxValue;
 
     private DiskChainStorage(string directory, WorldState world, BlockHistory history, int keptBlocks)
     {
@@ -40,6 +41,17 @@ public sealed class DiskChainStorage : IChainStorage
 
     /// <summary>How many blocks, from block 0 on, are not even here as headers; see <see cref="Restore"/>.</summary>
     public ulong MissingBlocks => _history.Missing;
+
+    /// <summary>From this block on, blocks and states are not pruned however old they get. Thread-safe.</summary>
+    internal ulong KeepsFrom
+    {
+        get => Volatile.Read(ref _keepsFrom);
+        set => Volatile.Write(ref _keepsFrom, value);
+    }
+
+    /// <summary>Whether the settings alone would have pruned the block of <see cref="KeepsFrom"/>.</summary>
+    internal bool KeepsMoreThanAsked => Head is { Number: var head } && head - Math.Min(KeepsFrom, head) is var kept
+        && (kept > (ulong)_world.HistoryBlocks || (_keptBlocks > 0 && kept > _keptBlocks));
 
     internal WorldState World => _world;
 
@@ -149,6 +161,7 @@ public sealed class DiskChainStorage : IChainStorage
         }
 
         ExecutedBlock last = next[^1];
+        _world.PinnedBlock = KeepsFrom;
         if (!_world.TryFlatten(((WorldStateLayer)last.State).Layer, last.Hash))
         {
             throw new InvalidOperationException(
@@ -158,7 +171,7 @@ public sealed class DiskChainStorage : IChainStorage
         Head = last.Header;
         ulong newest = Math.Min(last.Number, settled);
         ulong expired = _keptBlocks > 0 && newest > _keptBlocks ? newest - _keptBlocks : 0;
-        _history.Maintain(expired, next.Length);
+        _history.Maintain(Math.Min(expired, KeepsFrom), next.Length);
     }
 
     /// <summary>Takes one of the <see cref="MissingBlocks"/>. They can be read once all are there.</summary>

@@ -118,6 +118,7 @@ public sealed partial class ReplicaNode : IBuildingReplica, IVotingReplica, IImp
 
         options = WithBacklog(options, genesis);
         DiskChainStorage? ownStorage = services.Storage is null ? DiskChainStorage.Open(ReplicaFolder.ChainOf(options.DataFolder), options.State, options.BlockHistory) : null;
+        ownStorage?.KeepsFrom = options.HoldsHistory ? 0 : ulong.MaxValue;
         IChainStorage storage = services.Storage ?? ownStorage!;
         Journal? ownJournal = null;
         ReplicaNode? node = null;

@@ -71,6 +71,9 @@ public sealed record ReplicaOptions
     /// <summary>The contract's deadline of forced inclusion in slots, for a genesis without a backlog.</summary>
     public ulong? ForcedAfter { get; init; }
 
+    /// <summary>Whether nothing is pruned until the owner sets the storage's <c>KeepsFrom</c>.</summary>
+    internal bool HoldsHistory { get; init; }
+
     /// <summary>How long after its attestation deadline a chunk is still re-executed, for those who catch up.</summary>
     public TimeSpan ExecutionPatience { get; init; } = TimeSpan.FromSeconds(30);
 

@@ -67,7 +67,7 @@ public sealed class SnapshotWriter(
 
     private static SnapshotException Pruned(ulong block, Exception? cause = null) => new(
         $"The node has pruned block {block} or its state, which ends the newest proven checkpoint.",
-        "Raise Silo:StateHistory and Silo:BlockHistory, so that they reach back to the last final proof.",
+        "Let the node run until the next proof is final, and try again.",
         cause);
 
     private async Task<SnapshotManifest?> CreateAsync(

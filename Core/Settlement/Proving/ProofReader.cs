@@ -124,11 +124,8 @@ public sealed class ProofReader(IL1Client client, Address rollup)
         while (await FindProofAsync(number, token).ConfigureAwait(false) is { IsVetoed: false } proof
             && proof.PayableAt <= now && proof.From <= number && number <= proof.To)
         {
-            // An earlier proof can be open while this one pays, but for no longer than a challenge period.
             found ??= proof;
-            if (proof.From <= known + 1
-                || now - proof.PayableAt
-                    >= (_known ?? await ReadTermsAsync(token).ConfigureAwait(false)).ChallengePeriod)
+            if (proof.From <= known + 1 || await HasOutlastedEarlierAsync(proof, now, token).ConfigureAwait(false))
             {
                 return found;
             }
@@ -137,6 +134,32 @@ public sealed class ProofReader(IL1Client client, Address rollup)
         }
 
         return null;
+    }
+
+    /// <summary>The newest checkpoint, up to a proven one, that no veto can take back; 0 for none.</summary>
+    /// <inheritdoc cref="FindBeyondVetoAsync" path="/param"/>
+    internal async Task<ulong> FindLastBeyondVetoAsync(ulong number, ulong known, ulong now, CancellationToken token)
+    {
+        ulong last = number;
+        while (number > known)
+        {
+            AcceptedProof proof = await FindProofAsync(number, token).ConfigureAwait(false) is { } found
+                && found.From <= number && number <= found.To
+                    ? found
+                    : throw new IOException($"L1 has no proof of checkpoint {number}, though its events show one.");
+            if (proof.IsVetoed || proof.PayableAt > now)
+            {
+                last = proof.From - 1;
+            }
+            else if (await HasOutlastedEarlierAsync(proof, now, token).ConfigureAwait(false))
+            {
+                break;
+            }
+
+            number = proof.From - 1;
+        }
+
+        return last;
     }
 
     /// <summary>The places of the provers that have approved a statement on L1.</summary>
@@ -157,6 +180,10 @@ public sealed class ProofReader(IL1Client client, Address rollup)
         T value = decode(ref reader);
         return reader.Failed ? throw new IOException(Malformed) : value;
     }
+
+    /// <summary>An earlier proof can be open while this one pays, but for no longer than a challenge period.</summary>
+    private async Task<bool> HasOutlastedEarlierAsync(AcceptedProof paying, ulong now, CancellationToken token) =>
+        now - paying.PayableAt >= (_known ?? await ReadTermsAsync(token).ConfigureAwait(false)).ChallengePeriod;
 
     /// <summary>Returns null if the call reverts.</summary>
     private async Task<Bytes?> CallAsync(Address contract, Bytes data, CancellationToken token)

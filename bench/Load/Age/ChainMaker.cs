@@ -80,7 +80,7 @@ internal static class ChainMaker
 
         PostedCheckpoint last = watcher.FindCheckpoint((ulong)size.Checkpoints)!.Posted;
         new FollowerBookmarks(watcher).Add([new(last, checkpoints[^1], end.Head, end.Hashes[^1], null)], end.Hashes);
-        await SnapshotInstaller.WriteJournalAsync(replica, last, checkpoints[^1]);
+        await StartFolders.WriteJournalAsync(replica, last, checkpoints[^1]);
         chain.Save(size, checkpoints, end.Withdrawal);
     }
 

@@ -78,6 +78,10 @@ internal sealed class L1Faults(Run run, PublicL1 l1, Site site, Mishaps mishaps)
         await l1.FundAsync(Site.IdleProver.Address);
         (Address rollup, ulong next) = (site.Deployment.Genesis.Rollup, 1);
         ProofReader reader = new(l1.Client, rollup);
+
+        // The first proof stays, so that the chain goes back to a state that is not genesis. After some 20 checkpoints
+        // a node that prunes has lost the state of block 0, and must go back to a later one of its own.
+        ulong kept = run.Has(Item.Pruning) ? 22UL : 1;
         await run.RequireAsync(Check.Errands, 2 * Verdict.ProofSlots, "a proof is vetoed", async () =>
         {
             if (await reader.FindProofAsync(next, run.Token) is not { } proof)
@@ -85,9 +89,8 @@ internal sealed class L1Faults(Run run, PublicL1 l1, Site site, Mishaps mishaps)
                 return false;
             }
 
-            // The first proof stays, so that the chain goes back to a state that is not genesis.
             next = proof.To + 1;
-            return proof.From > 1 && await new L1Account(l1, Site.IdleProver)
+            return proof.From > kept && await new L1Account(l1, Site.IdleProver)
                 .TransactAsync(run, rollup, ProofCalls.Veto(proof.From)) is { Succeeded: true };
         });
         await run.RequireAsync(

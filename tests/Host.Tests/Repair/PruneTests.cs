@@ -36,9 +36,9 @@ public sealed class PruneTests(ITestOutputHelper output) : IDisposable
             await l1.Chain.GiveAsync(prover, 0, TestContext.Current.CancellationToken);
             await SettleAsync(host, account: 0);
         });
-        Skip(TimeSpan.FromMinutes(12));
+        StoppedChain.Skip(_folder, TimeSpan.FromMinutes(12));
         await RunAsync((host, _) => SettleAsync(host, account: 1));
-        Skip(TimeSpan.FromMinutes(10));
+        StoppedChain.Skip(_folder, TimeSpan.FromMinutes(10));
         await Assert.ThrowsAsync<StorageException>(
             () => RunAsync(static (host, _) => StoppedChain.UntilAsync(static () => false, host)));
         Assert.NotNull(RepairLog.FindDue(_folder));
@@ -76,12 +76,6 @@ public sealed class PruneTests(ITestOutputHelper output) : IDisposable
     {
         Hash256 sent = await SendAsync(host, account);
         await StoppedChain.UntilAsync(() => host.Replica.Disk!.TryFindTransaction(sent, out _), host);
-    }
-
-    private void Skip(TimeSpan time)
-    {
-        string clock = Path.Combine(_folder, "clock");
-        File.WriteAllBytes(clock, BitConverter.GetBytes(BitConverter.ToInt64(File.ReadAllBytes(clock)) + time.Ticks));
     }
 
     private async Task RunAsync(Func<RollupHost, DevNetL1, Task> act)

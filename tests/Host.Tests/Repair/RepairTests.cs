@@ -188,11 +188,9 @@ public sealed class RepairTests(StoppedChain chain, ITestOutputHelper output)
     public async Task A_node_that_was_down_for_longer_than_the_proof_window_reports_what_was_pruned_and_goes_on()
     {
         string folder = chain.Copy("outage");
-        string clock = Path.Combine(folder, "clock");
-        long stopped = BitConverter.ToInt64(File.ReadAllBytes(clock));
 
         // The proof window is 20 minutes.
-        File.WriteAllBytes(clock, BitConverter.GetBytes(stopped + (30 * TimeSpan.TicksPerMinute)));
+        StoppedChain.Skip(folder, TimeSpan.FromMinutes(30));
 
         List<string> said = await StoppedChain.RunAsync(folder, async host =>
         {

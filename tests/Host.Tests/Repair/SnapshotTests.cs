@@ -173,11 +173,11 @@ public sealed class SnapshotTests(StoppedChain chain) : IAsyncDisposable
         string empty = Directory.CreateDirectory(Path.Combine(folder, "empty")).FullName;
         List<string> said = [];
         await new NodeSnapshots(mistyped, [], deployment, l1.Client, TimeProvider.System)
-            .InstallAsync(empty, said.Add, Token);
+            .InstallAsync(empty, [], said.Add, Token);
         Assert.EndsWith("from block 0.", Assert.Single(said), StringComparison.Ordinal);
         await Assert.ThrowsAsync<RollupStartException>(() =>
             new NodeSnapshots(mistyped, [], expired, l1.Client, TimeProvider.System)
-                .InstallAsync(empty, said.Add, Token));
+                .InstallAsync(empty, [], said.Add, Token));
         Assert.Empty(Directory.GetFileSystemEntries(empty));
 
         // An archive without any blob: a follower is at the snapshot, and asks for the next checkpoint's.

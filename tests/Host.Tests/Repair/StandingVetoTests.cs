@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Transactions;
 using Cloud.Replica.Statuses;
 using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Keys;
@@ -25,6 +26,7 @@ public sealed class StandingVetoTests : IDisposable
         Realistic.ShortPlan with
         {
             CommitteeSize = 1,
+            Chunk = TimeSpan.FromSeconds(1),
             ProofWindow = 10,
             CloseDelay = TimeSpan.Zero,
             WithdrawalDelay = TimeSpan.FromSeconds(60),
@@ -33,21 +35,23 @@ public sealed class StandingVetoTests : IDisposable
         throughInbox: false);
 
     private readonly string _folder = Directory.CreateTempSubdirectory("veto-").FullName;
+    private ulong _nonce;
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
-    [Fact]
+    [Theory]
+    [InlineData(true, "starting from the snapshot")]
+    [InlineData(false, "The node begins with its own state")]
     [Trait("Category", "Long")]
-    public async Task The_node_goes_back_to_a_snapshot_reports_what_was_final_and_has_it_proven_again()
+    public async Task The_node_goes_back_to_an_old_state_reports_what_was_final_and_has_it_proven_again(
+        bool hasSnapshots, string start)
     {
         Hash256 lost = default;
-        Dictionary<string, string?> settings = new()
-        {
-            ["Silo:Snapshots"] = Path.Combine(_folder, "snapshots"),
-            ["Silo:SnapshotInterval"] = "20s",
-        };
+        Dictionary<string, string?> settings = hasSnapshots
+            ? new() { ["Silo:Snapshots"] = Path.Combine(_folder, "snapshots"), ["Silo:SnapshotInterval"] = "20s" }
+            : OwnStateTests.ShortHistory;
         List<string> said = await StoppedChain.RunAsync(
             _folder,
             async host =>
@@ -55,8 +59,11 @@ public sealed class StandingVetoTests : IDisposable
                 if (lost.IsZero)
                 {
                     await StoppedChain.UntilAsync(() => host.Replica.View.Tips.Finalized.Number > 4, host);
+                    await SendUntilAsync(host, () => hasSnapshots || host.Replica.View.OldestState > 0);
                     await VetoNewestProofAsync(host);
                     lost = await StoppedChain.ProbeAsync(host, static status => status is TransactionStatus.Finalized);
+                    ulong vetoed = host.Replica.View.Latest.Number;
+                    await SendUntilAsync(host, () => host.Replica.View.Latest.Number > vetoed + 80);
                     await StoppedChain.UntilAsync(static () => false, host);
                 }
 
@@ -72,7 +79,7 @@ public sealed class StandingVetoTests : IDisposable
             settings,
             plan: Plan);
 
-        Assert.Contains(said, line => line.StartsWith("starting from the snapshot", StringComparison.Ordinal));
+        Assert.Contains(said, line => line.StartsWith(start, StringComparison.Ordinal));
         Assert.DoesNotContain(said, line => line.Contains("from block 0", StringComparison.Ordinal));
     }
 
@@ -93,6 +100,25 @@ public sealed class StandingVetoTests : IDisposable
         Assert.All(booked, one => Assert.Equal(
             watcher.FindCheckpoint(one.GetProperty("number").GetUInt64())?.Posted.Record.Slot,
             one.GetProperty("slot").GetUInt64()));
+    }
+
+    /// <summary>An idle chain has one block in a slot, too few to outgrow a short history.</summary>
+    private Task SendUntilAsync(RollupHost host, Func<bool> holds)
+    {
+        ulong? sentAt = null;
+        return StoppedChain.UntilAsync(
+            () =>
+            {
+                if (sentAt != host.Replica.View.Latest.Number)
+                {
+                    sentAt = host.Replica.View.Latest.Number;
+                    TransactionFields transfer = StoppedChain.FieldsOf(host, _nonce++, StoppedChain.Receiver, []);
+                    _ = host.Replica.SubmitAsync(StoppedChain.Sender.Sign(transfer).Raw.Memory);
+                }
+
+                return holds();
+            },
+            host);
     }
 
     private async Task VetoNewestProofAsync(RollupHost host)

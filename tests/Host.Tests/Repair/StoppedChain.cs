@@ -105,6 +105,13 @@ public sealed class StoppedChain : IAsyncLifetime
         return copy;
     }
 
+    /// <summary>Lets time pass for a stopped node and its L1.</summary>
+    internal static void Skip(string folder, TimeSpan time)
+    {
+        string clock = Path.Combine(folder, "clock");
+        File.WriteAllBytes(clock, BitConverter.GetBytes(BitConverter.ToInt64(File.ReadAllBytes(clock)) + time.Ticks));
+    }
+
     /// <summary>Runs a node until a check passes, and restarts it for each repair as the program does.</summary>
     /// <returns>What the node has printed.</returns>
     internal static async Task<List<string>> RunAsync(
@@ -264,7 +271,7 @@ public sealed class StoppedChain : IAsyncLifetime
     private static Account AccountOf(IStateReader state, Address address) =>
         state.TryGetAccount(address, out Account account) ? account : default;
 
-    private static TransactionFields FieldsOf(RollupHost host, ulong nonce, Address? to, byte[] data) => new()
+    internal static TransactionFields FieldsOf(RollupHost host, ulong nonce, Address? to, byte[] data) => new()
     {
         ChainId = host.ChainId,
         Nonce = nonce,
