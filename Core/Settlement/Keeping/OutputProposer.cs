@@ -7,6 +7,7 @@ using Cloud.Settlement.Contracts;
 using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Following;
 using Cloud.Settlement.L1;
+using Cloud.Settlement.Proving;
 using Cloud.Settlement.Publishing;
 using Cloud.Settlement.Watching;
 
@@ -32,6 +33,7 @@ public sealed class OutputProposer
     private ulong _done;
     private ulong _toldBlock;
     private ulong _checked;
+    private L1Block? _vetoedAt;
 
     /// <summary>Makes one that takes it that the portal knows nothing.</summary>
     /// <param name="sender">Who pays.</param>
@@ -91,6 +93,11 @@ public sealed class OutputProposer
     public async Task<(ulong Number, SenderOutcome Outcome)?> TickAsync(WatcherView view, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(view);
+        if (!SlowPoll.IsDue(_vetoedAt, view.Head))
+        {
+            return null;
+        }
+
         ulong tip = view.State.Proven.Number;
         await CheckToldAsync(tip, cancellationToken).ConfigureAwait(false);
         ulong number;
@@ -108,6 +115,14 @@ public sealed class OutputProposer
 
         Bytes data = PortalCalls.ProposeOutput(number, proven.Record, proven.Header, proven.Proof.Nodes);
         SenderOutcome outcome = await _sender.SendAsync(new L1Request(_portal, data), cancellationToken).ConfigureAwait(false);
+
+        // A veto can be lifted, and no later proof may come.
+        if (outcome is SenderOutcome.NotSent { RevertData: { } error }
+            && ContractArtifact.Portal.Explain(error)?.Name == "OutputVetoed")
+        {
+            _vetoedAt = view.Head;
+            return (number, outcome);
+        }
 
         // Refused: somebody has proposed it, or L1 went back; the next proven checkpoint tries again.
         lock (_gate)

@@ -44,6 +44,13 @@ internal sealed class Challenger(ProverAccount account, Address rollup, Hold? ho
 
         int before = sent.Count;
         string action = await ActAsync(halt, view, terms, sent, cancellationToken).ConfigureAwait(false);
+
+        // After the veto, which must not depend on the disk.
+        if (halt.Cause == HaltCause.Refuted)
+        {
+            hold?.Forget();
+        }
+
         string finding = halt.Cause switch
         {
             HaltCause.Refuted => "which this prover refutes",
@@ -70,10 +77,6 @@ internal sealed class Challenger(ProverAccount account, Address rollup, Hold? ho
     {
         ulong now = view.Head.Timestamp;
         StandingVeto? own = await account.FindVetoAsync(cancellationToken).ConfigureAwait(false);
-        if (halt.Cause == HaltCause.Refuted)
-        {
-            hold?.Forget();
-        }
 
         // A key has one veto. If a hold moved another kind, its lift would end both.
         bool isHold = hold is not null && halt.Cause != HaltCause.Refuted

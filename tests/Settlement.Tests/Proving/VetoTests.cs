@@ -165,8 +165,10 @@ public sealed class VetoTests(Anvil anvil) : IClassFixture<Anvil>
         Assert.Empty(await scene.Reader.ReadVetoesAsync(Cancel));
     }
 
-    [Fact]
-    public async Task The_last_proof_below_a_veto_gets_its_output_although_the_next_one_came_at_once()
+    [Theory]
+    [InlineData(2)]
+    [InlineData(1)]
+    public async Task A_proof_gets_its_output_although_the_next_is_vetoed_or_once_its_own_veto_is_lifted(ulong vetoed)
     {
         using ProvingScene scene = await StartAsync(anvil);
         for (ulong slot = 0; slot < 2; slot++)
@@ -175,7 +177,7 @@ public sealed class VetoTests(Anvil anvil) : IClassFixture<Anvil>
             await scene.ProveBlindlyAsync();
         }
 
-        await scene.Rollup.SendAsync(ProofCalls.Veto(2), key: scene.Rollup.ProverKeys[2]);
+        await scene.Rollup.SendAsync(ProofCalls.Veto(vetoed), key: scene.Rollup.ProverKeys[2]);
         Address portal = scene.Rollup.Contracts.Addresses[RollupPart.Portal];
         OutputProposer keeper = new(scene.SenderOf("prover 3"), in portal);
         Follower follower = scene.Open(3).Follower;
@@ -185,6 +187,14 @@ public sealed class VetoTests(Anvil anvil) : IClassFixture<Anvil>
         }
 
         await keeper.TickAsync(follower.View, Cancel);
+        if (vetoed == 1)
+        {
+            await scene.Rollup.SendAsync(RollupCalls.Query("liftVeto"), key: scene.Rollup.ProverKeys[2]);
+            await scene.WaitAsync(600);
+            await follower.StepAsync(Cancel);
+            await keeper.TickAsync(follower, Cancel);
+        }
+
         Assert.True((await new PortalReader(anvil.Client, portal).HasOutputAsync(1, Cancel)).Require());
     }
 
