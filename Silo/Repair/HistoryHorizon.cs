@@ -1,7 +1,6 @@
 using Cloud.Duties;
 using Cloud.Replica.Chains;
 using Cloud.Replica.Snapshots;
-using Cloud.Settlement.Proving;
 using Cloud.Settlement.Watching;
 using Cloud.Silo.Rollups;
 using Microsoft.Extensions.Logging;
@@ -22,7 +21,6 @@ internal sealed partial class HistoryHorizon(
     TimeProvider time,
     ILogger<HistoryHorizon> logger) : IDutyService
 {
-    private readonly ProofReader _proofs = new(watcher.Client, deployment.Genesis.Rollup);
     private ulong _safe;
 
     private TimeSpan Epoch => deployment.Genesis.Timing.Slot * deployment.Genesis.Committee.SlotsPerEpoch;
@@ -45,12 +43,10 @@ internal sealed partial class HistoryHorizon(
             return;
         }
 
-        ulong final = StartPoint.FindLastFinal(watcher);
         try
         {
-            _safe = deployment.Rules.HasVetoes
-                ? await _proofs.FindLastBeyondVetoAsync(final, _safe, view.Head.Timestamp, token).ConfigureAwait(false)
-                : final;
+            _safe = await StartPoint.FindLastSafeAsync(deployment, watcher, _safe, view.Head.Timestamp, token)
+                .ConfigureAwait(false);
         }
         catch (IOException failure)
         {

@@ -31,8 +31,8 @@ internal sealed class NodeSnapshots(
     internal static LogArchive[] LogsOf(SiloOptions silo, IReadOnlyList<PeerClient> peers) =>
         [.. SourcesOf(silo, peers).Select(static source => new LogArchive(source))];
 
-    /// <summary>Fills the folders that the node lacks. Without a good snapshot it takes its own old state.</summary>
-    /// <remarks>Without that too, the node executes L1's history.</remarks>
+    /// <summary>Fills the folders that the node lacks from its own old state, or else from a snapshot.</summary>
+    /// <remarks>A snapshot can be of any age. Without either, the node executes L1's history.</remarks>
     /// <exception cref="RollupStartException">
     /// The store, L1 or the disk fails, or there is neither a snapshot nor that history: the next start may succeed.
     /// </exception>
@@ -47,9 +47,10 @@ internal sealed class NodeSnapshots(
         }
 
         // Damage sets one folder aside, and L1 both. Only then are an archive's old states worth keeping.
-        if (silo.Archive && !hasReplica && !hasFollower
-            && await TakeOwnStateAsync(isArchive: true).ConfigureAwait(false))
+        if ((!silo.Archive || (!hasReplica && !hasFollower))
+            && await TakeOwnStateAsync(dataFolder, setAside, say, cancellationToken).ConfigureAwait(false) is { } own)
         {
+            say(Invariant($"The node begins with its own state of the proven checkpoint {own}."));
             return;
         }
 
@@ -83,13 +84,13 @@ internal sealed class NodeSnapshots(
             }
         }
 
-        string why = string.Join(' ', faults);
-        if (await TakeOwnStateAsync(isArchive: false, why).ConfigureAwait(false) || faults.Count == 0)
+        if (faults.Count == 0)
         {
             return;
         }
 
         // Folders that begin at block 0 would keep every later start from trying a snapshot.
+        string why = string.Join(' ', faults);
         if (!await HasHistoryAsync(dataFolder, cancellationToken).ConfigureAwait(false))
         {
             throw new RollupStartException(
@@ -98,19 +99,6 @@ internal sealed class NodeSnapshots(
         }
 
         say($"{why} The node executes the chain from block 0.");
-
-        async Task<bool> TakeOwnStateAsync(bool isArchive, string cause = "")
-        {
-            using StoredWatcher? watcher = OpenWatcher(dataFolder);
-            if (watcher is null || await new OwnState(dataFolder, watcher, say) { IsArchive = isArchive }
-                .TryInstallAsync(setAside, cancellationToken).ConfigureAwait(false) is not { } own)
-            {
-                return false;
-            }
-
-            say(Invariant($"{cause} The node begins with its own state of the proven checkpoint {own}.").TrimStart());
-            return true;
-        }
     }
 
     /// <summary>The loop that writes a snapshot whenever the store's newest is older than the interval.</summary>
@@ -157,6 +145,36 @@ internal sealed class NodeSnapshots(
 
         using StoredWatcher? watcher = OpenWatcher(dataFolder);
         return watcher is { HasDeployment: true };
+    }
+
+    private async Task<ulong?> TakeOwnStateAsync(
+        string dataFolder, IEnumerable<string> setAside, Action<string> say, CancellationToken token)
+    {
+        using StoredWatcher? watcher = OpenWatcher(dataFolder);
+        if (watcher is null)
+        {
+            return null;
+        }
+
+        OwnState own = new(dataFolder, watcher, say)
+        {
+            ArchiveUpTo = silo.Archive ? await FindSafeAsync(watcher, say, token).ConfigureAwait(false) : null,
+        };
+        return await own.TryInstallAsync(setAside, token).ConfigureAwait(false);
+    }
+
+    private async Task<ulong> FindSafeAsync(StoredWatcher watcher, Action<string> say, CancellationToken token)
+    {
+        try
+        {
+            ulong now = (ulong)time.GetUtcNow().ToUnixTimeSeconds();
+            return await StartPoint.FindLastSafeAsync(deployment, watcher, 0, now, token).ConfigureAwait(false);
+        }
+        catch (IOException failure)
+        {
+            say($"L1 does not say which proofs a veto can take back, so the newest is taken: {failure.Message}");
+            return StartPoint.FindLastFinal(watcher);
+        }
     }
 
     private StoredWatcher? OpenWatcher(string dataFolder) =>

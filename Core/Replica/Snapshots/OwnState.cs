@@ -22,8 +22,10 @@ internal sealed class OwnState(string dataFolder, StoredWatcher watcher, Action<
 
     private readonly StartFolders _folders = StartFolders.OfNode(dataFolder);
 
-    /// <summary>Whether the new replica keeps all old states, and so can begin at the newest checkpoint.</summary>
-    internal bool IsArchive { get; init; }
+    /// <summary>For a replica that keeps all old states: the checkpoint to go back to. Null for others.</summary>
+    internal ulong? ArchiveUpTo { get; init; }
+
+    private bool IsArchive => ArchiveUpTo is not null;
 
     /// <summary>Does it, unless the chain is so short that the history still begins with block 0.</summary>
     /// <param name="setAside">Former folders of the replica, newest first.</param>
@@ -74,7 +76,7 @@ internal sealed class OwnState(string dataFolder, StoredWatcher watcher, Action<
 
         LmdbEnvironment.CheckPages(blocks, StorageRemedy.Rebuild, long.MaxValue);
         using BlockStore store = BlockStore.OpenReadOnly(blocks);
-        IEnumerable<StartPoint> kept = StartPoint.DownFrom(watcher, StartPoint.FindLastFinal(watcher))
+        IEnumerable<StartPoint> kept = StartPoint.DownFrom(watcher, ArchiveUpTo ?? StartPoint.FindLastFinal(watcher))
             .SkipWhile(one => one.LastBlock > world.Flattened.BlockNumber)
             .TakeWhile(one => one.LastBlock >= world.OldestBlock);
         foreach (StartPoint start in IsArchive ? kept : kept.Reverse())
