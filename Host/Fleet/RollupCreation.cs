@@ -46,6 +46,23 @@ internal sealed class RollupCreation(string folder, CreationRecord record, Fleet
             ? plan with { KeyFunds = UInt256.Parse(record.KeyFundsWei) }
             : throw new RollupStartException(fault.Why, "Start the host with its former timing options.");
 
+    /// <summary>The wei that it still needs once the payer's transactions below a nonce are mined.</summary>
+    /// <exception cref="IOException">L1 does not answer, or the folder cannot be read.</exception>
+    internal async Task<UInt256> ReadOwedAsync(ulong nonce, CancellationToken token)
+    {
+        // The journal is read first, because it is deleted once the deployment is saved.
+        int paid = SendJournal.CountBelow(
+            Path.Combine(folder, DeploymentRecord.JournalFileName), options.Rollup.Payer.Address, nonce);
+        if (RollupDeployment.Load(folder) is not null)
+        {
+            return default;
+        }
+
+        DeploymentQuote rest =
+            (await DeploymentQuote.ReadAsync(l1, ReadPlan(), folder, paid, token).ConfigureAwait(false)).OrThrow();
+        return rest.Value + rest.Fees;
+    }
+
     /// <summary>Starts it in the background.</summary>
     /// <param name="earlier">The creations before it. It sends nothing until they have ended.</param>
     /// <param name="adopt">Makes the deployed folder a rollup of the fleet.</param>

@@ -202,22 +202,27 @@ internal sealed partial class RollupFleet
 
     private async Task<FleetChange?> RefuseUnfundedAsync(CreationBudget budget, CancellationToken token)
     {
-        // The balance is read last: a step that is mined in between then counts twice, and never not at all.
+        // Before the block, since an order that is mined after it says that it owes nothing.
+        (string Folder, StakeOrder? Order)[] guests =
+            [.. All.Where(static one => one.IsGuest).Select(static one => (one.Folder, StakeOrder.Load(one.Folder)))];
+
+        // Of one block, so that a step is either in the balance or owed. A creation learns of its receipts later.
+        L1Client l1 = FreshL1;
+        BlockTag block = BlockTag.Of((await l1.GetBlockAsync(BlockTag.Latest, token).ConfigureAwait(false))
+            .OrThrow()?.Number ?? throw new IOException("L1 has no newest block."));
+        ulong nonce = (await l1.GetNonceAsync(Payer, block, token).ConfigureAwait(false)).OrThrow();
+        UInt256 balance = (await l1.GetBalanceAsync(Payer, block, token).ConfigureAwait(false)).OrThrow();
         UInt256 owed = default;
         foreach (RollupCreation other in _creations)
         {
-            DeploymentQuote rest = await QuoteAsync(other.ReadPlan(), other.Folder, token).ConfigureAwait(false);
-            owed += rest.Value + rest.Fees;
+            owed += await other.ReadOwedAsync(nonce, token).ConfigureAwait(false);
         }
 
-        foreach (HostedRollup guest in All.Where(static one => one.IsGuest))
+        foreach ((string folder, StakeOrder? order) in guests)
         {
-            owed += StakeOrder.Load(guest.Folder) is { Failure: null, IsMined: false } order
-                ? order.Budget.Needed
-                : default;
+            owed += order?.FindOwed(folder, Payer, nonce) ?? default;
         }
 
-        UInt256 balance = (await ReadPayerBalanceAsync(token).ConfigureAwait(false)).OrThrow();
         return balance >= owed + budget.Needed ? null : new FleetChange.Refused(
             $"The host's payer {Payer} has {EtherAmount.Text(balance)} on L1. This rollup needs "
             + $"{EtherAmount.Text(budget.Needed)}, and those before it need {EtherAmount.Text(owed)}.",

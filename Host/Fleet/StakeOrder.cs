@@ -21,7 +21,8 @@ internal sealed record StakeOrder(Address Withdrawer, UInt256 Stake, CreationBud
 
     // A fixed limit, because the contract is a stranger's. It is twice what a registration needs under Amsterdam.
     private const ulong RegistrationGas = 1_100_000;
-    private const ulong FundingGas = 3 * 205_000;
+    private const ulong FundedKeys = 3;
+    private const ulong FundingGas = FundedKeys * 205_000;
 
     /// <summary>Whether L1's newest block had the registration at the last poll.</summary>
     public bool IsMined { get; init; }
@@ -33,6 +34,14 @@ internal sealed record StakeOrder(Address Withdrawer, UInt256 Stake, CreationBud
     internal static StakeOrder? Load(string folder) => FleetFile.Load<StakeOrder>(folder, FileName);
 
     internal void Save(string folder) => FleetFile.Save(folder, FileName, this);
+
+    /// <summary>The wei that it still needs once the payer's transactions below a nonce are mined.</summary>
+    /// <exception cref="Storage.StorageException">The journal is damaged.</exception>
+    internal UInt256 FindOwed(string folder, Address payer, ulong nonce) =>
+        Failure is null && !IsMined
+        && (ulong)SendJournal.CountBelow(Path.Combine(folder, JournalFile), payer, nonce) is <= FundedKeys and var paid
+            ? Budget.Needed - (Budget.KeyFunds * paid)
+            : default;
 
     /// <summary>Its transactions. The registration is last, so that no seat is without gas.</summary>
     internal async Task<L1Request[]> StepsAsync(RollupDeployment deployment, RollupKeys keys, CancellationToken token)

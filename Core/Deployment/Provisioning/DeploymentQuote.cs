@@ -32,8 +32,13 @@ public sealed record DeploymentQuote(L1Fork Fork, UInt256 GasPrice, ImmutableArr
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <returns>The quote, or why L1 gave none.</returns>
     /// <exception cref="Storage.StorageException">The record of an unfinished deployment cannot be read.</exception>
-    public static async Task<L1Result<DeploymentQuote>> ReadAsync(
-        IL1Client client, RollupPlan plan, string dataFolder, CancellationToken cancellationToken = default)
+    public static Task<L1Result<DeploymentQuote>> ReadAsync(
+        IL1Client client, RollupPlan plan, string dataFolder, CancellationToken cancellationToken = default) =>
+        ReadAsync(client, plan, dataFolder, paid: null, cancellationToken);
+
+    /// <summary>The same after a number of the payer's transactions; null for those that the folder records.</summary>
+    internal static async Task<L1Result<DeploymentQuote>> ReadAsync(
+        IL1Client client, RollupPlan plan, string dataFolder, int? paid, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(client);
         ArgumentNullException.ThrowIfNull(plan);
@@ -52,7 +57,10 @@ public sealed record DeploymentQuote(L1Fork Fork, UInt256 GasPrice, ImmutableArr
         DeploymentGas gas = DeploymentGas.Of(head.Fork);
         plan = plan.Resuming(dataFolder);
         ImmutableArray<DeploymentStep> steps = DeploymentStep.Of(plan.For(l1ChainId));
-        int done = DeploymentRecord.Load(dataFolder)?.MinedSteps ?? 0;
+        int done = paid is { } count
+            ? steps.Index().Where(static step => step.Item is not DeploymentStep.Deposit).Take(count)
+                .Select(static step => step.Index + 1).LastOrDefault()
+            : DeploymentRecord.Load(dataFolder)?.MinedSteps ?? 0;
 
         // A deployment needs no blobs, so an endpoint that does not name their price is no obstacle.
         UInt256 blobFee = (await client.GetBlobBaseFeeAsync(cancellationToken).ConfigureAwait(false))

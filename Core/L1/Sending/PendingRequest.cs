@@ -18,7 +18,7 @@ internal sealed class PendingRequest(
     TimeProvider time) : ILaneOwner
 {
     /// <summary>As <see cref="LaneItem.LostAt"/>: the loss of the nonce was reported to the caller.</summary>
-    private const ulong Reported = 0;
+    internal const ulong Reported = 0;
 
     private readonly Hash256 _id = SendJournal.IdOf(request);
     private Hash256? _steppedAt;

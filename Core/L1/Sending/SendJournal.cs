@@ -49,6 +49,12 @@ public sealed class SendJournal
         return journal;
     }
 
+    /// <summary>How many requests of a key in a file have used a nonce below one. It needs no turn.</summary>
+    /// <exception cref="StorageException">The file cannot be read, or is damaged.</exception>
+    internal static int CountBelow(string file, Address key, ulong nonce) =>
+        Open(file)._items.Count(entry => entry.Key.Key == key && entry.Value.Nonce < nonce
+            && entry.Value is { MayBeSent: true, LostAt: not PendingRequest.Reported });
+
     /// <summary>Identifies a request by what it does. A name tells equal ones apart.</summary>
     internal static Hash256 IdOf(L1Request request)
     {

@@ -1,7 +1,9 @@
 using System.Net;
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using Cloud.Host.Fleet;
 using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Deployment;
 using Cloud.Settlement.L1;
 using Cloud.Settlement.Withdrawals;
 using Cloud.Testing;
@@ -151,6 +153,21 @@ public sealed class CreationRefusalTests : IAsyncLifetime
         await RefusedAsync("cannot be read", api.SendAsync(HttpMethod.Put, $"{HostApi.Rollups}/removed", noBackup));
         string kept = Assert.Single(Directory.GetDirectories(Path.Combine(_folder, RollupFleet.RemovedFolder)));
         Assert.True(File.Exists(Path.Combine(kept, "keys.json")));
+    }
+
+    [Fact]
+    public async Task A_step_that_is_mined_is_not_owed_although_its_creation_has_not_seen_that_yet()
+    {
+        using HostApi api = new(_fleet.Address);
+        await api.BeginAsync(new { name = "bakery", committee = 1 });
+        await HostApi.UntilAsync(() => SaysAsync(api, "bakery", "drawing the first committees"));
+        string file = Path.Combine(_folder, RollupFleet.CreatingFolder, "bakery", DeploymentRecord.FileName);
+        JsonNode record = JsonNode.Parse(await File.ReadAllTextAsync(file, _token))!;
+        record["minedSteps"] = 0;
+        await File.WriteAllTextAsync(file, record.ToJsonString(), _token);
+
+        Assert.Equal(HttpStatusCode.Accepted, (await api.BeginAsync(new { name = "brewery", committee = 1 })).Status);
+        await RefusedAsync("those before it need", api.BeginAsync(new { name = "dairy" }));
     }
 
     [Fact]
