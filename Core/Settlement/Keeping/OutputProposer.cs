@@ -32,8 +32,8 @@ public sealed class OutputProposer
     private Hash256 _told = Keccak256.OfEmptyRlpString;
     private ulong _done;
     private ulong _toldBlock;
-    private ulong _checked;
-    private L1Block? _vetoedAt;
+    private (ulong Proven, L1Block? Head) _checked;
+    private L1Block? _refusedAt;
 
     /// <summary>Makes one that takes it that the portal knows nothing.</summary>
     /// <param name="sender">Who pays.</param>
@@ -93,13 +93,13 @@ public sealed class OutputProposer
     public async Task<(ulong Number, SenderOutcome Outcome)?> TickAsync(WatcherView view, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(view);
-        if (!SlowPoll.IsDue(_vetoedAt, view.Head))
+        if (!SlowPoll.IsDue(_refusedAt, view.Head))
         {
             return null;
         }
 
         ulong tip = view.State.Proven.Number;
-        await CheckToldAsync(tip, cancellationToken).ConfigureAwait(false);
+        await CheckToldAsync(view, cancellationToken).ConfigureAwait(false);
         ulong number;
         (CheckpointRecord Record, CheckpointHeader Header, AccountProof Proof) proven;
         lock (_gate)
@@ -116,15 +116,16 @@ public sealed class OutputProposer
         Bytes data = PortalCalls.ProposeOutput(number, proven.Record, proven.Header, proven.Proof.Nodes);
         SenderOutcome outcome = await _sender.SendAsync(new L1Request(_portal, data), cancellationToken).ConfigureAwait(false);
 
-        // A veto can be lifted, and no later proof may come.
+        // A veto can be lifted, a reorganisation can bring the proof back, and no later proof may come.
         if (outcome is SenderOutcome.NotSent { RevertData: { } error }
-            && ContractArtifact.Portal.Explain(error)?.Name == "OutputVetoed")
+            && ContractArtifact.Portal.Explain(error)?.Name is var name
+            && (name == "OutputVetoed" || (name == "CheckpointNotProven" && number == tip)))
         {
-            _vetoedAt = view.Head;
+            _refusedAt = view.Head;
             return (number, outcome);
         }
 
-        // Refused: somebody has proposed it, or L1 went back; the next proven checkpoint tries again.
+        // Refused: somebody has proposed it, or a later one; the next proven checkpoint tries again.
         lock (_gate)
         {
             if (outcome is SenderOutcome.Mined or SenderOutcome.NotSent { RevertData: not null })
@@ -136,7 +137,7 @@ public sealed class OutputProposer
             if (outcome is SenderOutcome.Mined)
             {
                 (_told, _toldBlock) = (proven.Proof.StorageRoot, proven.Header.FirstBlock + proven.Header.Chunks - 1);
-                _checked = tip;
+                _checked = (tip, view.Head);
             }
         }
 
@@ -146,22 +147,23 @@ public sealed class OutputProposer
             : (number, outcome);
     }
 
-    /// <summary>Once for each proof: an output can be replaced during a veto that is lifted later.</summary>
-    private async Task CheckToldAsync(ulong proven, CancellationToken cancellationToken)
+    /// <summary>A reorganisation can remove an output, and so can another one during a veto that is lifted.</summary>
+    private async Task CheckToldAsync(WatcherView view, CancellationToken cancellationToken)
     {
-        if (_toldBlock == 0 || proven == _checked)
+        ulong proven = view.State.Proven.Number;
+        if (_toldBlock == 0 || (proven == _checked.Proven && !SlowPoll.IsDue(_checked.Head, view.Head)))
         {
             return;
         }
 
-        _checked = proven;
+        _checked = (proven, view.Head);
         PortalReader portal = new(_sender.Client, _portal);
         if (await portal.HasOutputAsync(_toldBlock, cancellationToken).ConfigureAwait(false)
             is L1Result<bool>.Ok { Value: false })
         {
             lock (_gate)
             {
-                (_told, _toldBlock) = (Keccak256.OfEmptyRlpString, 0);
+                (_told, _toldBlock, _done) = (Keccak256.OfEmptyRlpString, 0, 0);
             }
         }
     }

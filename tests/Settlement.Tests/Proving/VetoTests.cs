@@ -198,6 +198,35 @@ public sealed class VetoTests(Anvil anvil) : IClassFixture<Anvil>
         Assert.True((await new PortalReader(anvil.Client, portal).HasOutputAsync(1, Cancel)).Require());
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task An_output_follows_a_proof_that_a_reorganisation_has_moved_although_no_other_comes(bool isMined)
+    {
+        using ProvingScene scene = await StartAsync(anvil);
+        await scene.PostAsync(scene.Build(0));
+        ulong before = (await anvil.HeadAsync()).Number;
+        await scene.ProveBlindlyAsync();
+        Address portal = scene.Rollup.Contracts.Addresses[RollupPart.Portal];
+        OutputProposer keeper = new(scene.SenderOf("prover 3"), in portal);
+        Prover reader = scene.Open(3);
+        await StepAsync(reader);
+        if (isMined)
+        {
+            await keeper.TickAsync(reader.Follower, Cancel);
+        }
+
+        await anvil.AskAsync("anvil_rollback", (await anvil.HeadAsync()).Number - before);
+        anvil.ForgetNonce();
+        await keeper.TickAsync(reader.Follower, Cancel);
+        await scene.ProveBlindlyAsync();
+        await anvil.AskAsync("anvil_mine", 70);
+        await StepAsync(reader);
+        await keeper.TickAsync(reader.Follower, Cancel);
+
+        Assert.True((await new PortalReader(anvil.Client, portal).HasOutputAsync(1, Cancel)).Require());
+    }
+
     [Fact]
     public async Task A_veto_for_missing_data_stays_if_a_later_proof_turns_out_false()
     {
