@@ -19,7 +19,7 @@ internal sealed class L1Follower(Residents residents, IL1 l1, RollupSettings rol
     {
         await foreach (L1Update update in l1.FollowAsync(replica.Node.View.L1Head, cancellationToken))
         {
-            await replica.Node.L1MovedAsync(update);
+            await replica.Node.FollowL1Async(update, cancellationToken);
             if (update is L1Update.Block block)
             {
                 _time = block.Timestamp;

@@ -76,6 +76,9 @@ public sealed partial class ChainTips
     /// <summary>Whether a checkpoint is on L1 whose chunks are not here.</summary>
     public bool IsBehindL1 => _waiting is not null;
 
+    /// <summary>How many proven checkpoints wait for their execution.</summary>
+    internal int ProvenAhead => _landed.All.Count(one => one.Number >= _waiting?.Number && one.ProvenIn is not null);
+
     /// <summary>Checkpoints on L1 above the settled ones, in order.</summary>
     public IReadOnlyList<LandedCheckpoint> Landed => _landed.All;
 

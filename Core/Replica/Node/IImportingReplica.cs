@@ -26,7 +26,8 @@ internal interface IImportingReplica : IReplicaReader
 
     Task BatchCertifiedAsync(Batch batch, BatchCertificate certificate);
 
-    Task<ChainOutcome> L1MovedAsync(L1Update update);
+    /// <summary>Takes an update. In a replay it completes when execution has come near enough for the next.</summary>
+    Task FollowL1Async(L1Update update, CancellationToken cancellationToken);
 
     Task<LockCoverage?> FindLockCoverageAsync();
 }

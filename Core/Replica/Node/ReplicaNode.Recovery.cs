@@ -5,12 +5,16 @@ using Cloud.Protocol.Tallies;
 using Cloud.Protocol.Validation;
 using Cloud.Replica.Journaling;
 using Cloud.Replica.Recovery;
+using Cloud.Settlement.L1Events;
 
 namespace Cloud.Replica.Node;
 
 // What a node does between its start and its first block, and how it learns that it cannot go on.
 public sealed partial class ReplicaNode
 {
+    // Each input walks the unsettled checkpoints, so a replay that read all of L1 first would take quadratic time.
+    private const int MaxProvenAhead = 256;
+
     private static readonly TimeSpan SyncPoll = TimeSpan.FromMilliseconds(20);
 
     private volatile TaskCompletionSource? _syncing;
@@ -67,23 +71,12 @@ public sealed partial class ReplicaNode
         List<NodeRecord> salvaged = [.. setAside.SelectMany(Salvage.ReadJournal).SelectMany(revise)];
         ulong locked = await RestoreAsync(l1Head, salvaged, cancellationToken);
 
-        // The wait ends early only if the head stands still, as it does behind an expired lock.
-        (ulong head, DateTimeOffset limit) = (ulong.MaxValue, default);
-        await UntilAsync(
-            now =>
-            {
-                if (_tree.Head.Number != head || _lane.IsRunning || _storeLane.IsRunning)
-                {
-                    (head, limit) = (_tree.Head.Number, now + Genesis.Timing.Slot);
-                }
-
-                return head >= locked || now > limit;
-            },
-            cancellationToken);
+        // The head stands still behind an expired lock.
+        await UntilOrStillAsync(() => _tree.Head.Number >= locked, cancellationToken);
         _production.IsSynced = true;
 
         // A node without peers gets lost certificates back too, from its tallies.
-        limit = _time.GetUtcNow() + Genesis.Timing.Slot;
+        DateTimeOffset limit = _time.GetUtcNow() + Genesis.Timing.Slot;
         await Task.Delay(peerTimeout, _time, cancellationToken);
         await UntilAsync(now => now > limit || !_promises.LacksCertificates(), cancellationToken);
         int broken = await _promises.ReportAsync(
@@ -114,6 +107,21 @@ public sealed partial class ReplicaNode
     /// <returns>The newest L1 block that it has handled, and whether it lacks the blocks of a checkpoint.</returns>
     public Task<(ulong L1Block, bool LacksCheckpoint)> FindL1ProgressAsync() =>
         _turns.AskAsync(_ => (_tree.Tips.L1Head?.Number ?? 0, _tree.Tips.IsBehindL1));
+
+    async Task IImportingReplica.FollowL1Async(L1Update update, CancellationToken cancellationToken)
+    {
+        bool mustWait = await _turns.AskAsync(now =>
+        {
+            _ = _driver.HandleL1(update, now);
+            return update is L1Update.Finalized && !IsNear();
+        });
+        if (mustWait)
+        {
+            await UntilOrStillAsync(IsNear, cancellationToken);
+        }
+
+        bool IsNear() => _tree.Tips.ProvenAhead <= MaxProvenAhead;
+    }
 
     /// <summary>Once the node has L1's chain, takes the certificates and chunks above it from an old journal.</summary>
     /// <inheritdoc cref="RestoreLocks" path="/returns"/>
@@ -148,6 +156,23 @@ public sealed partial class ReplicaNode
         {
             await Task.Delay(SyncPoll, _time, cancellationToken);
         }
+    }
+
+    /// <summary>Waits for a condition, but no longer than a slot in which nothing is executed or stored.</summary>
+    private Task UntilOrStillAsync(Func<bool> holds, CancellationToken cancellationToken)
+    {
+        (ulong head, DateTimeOffset limit) = (ulong.MaxValue, default);
+        return UntilAsync(
+            now =>
+            {
+                if (_tree.Head.Number != head || _lane.IsRunning || _storeLane.IsRunning)
+                {
+                    (head, limit) = (_tree.Head.Number, now + Genesis.Timing.Slot);
+                }
+
+                return holds() || now > limit;
+            },
+            cancellationToken);
     }
 
     /// <summary>Validators sign nothing that skips their lock, and a lone node may have its blocks' one copy.</summary>

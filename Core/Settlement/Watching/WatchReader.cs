@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Cloud.Settlement.Contracts;
 using Cloud.Settlement.L1;
 using Cloud.Settlement.L1Events;
 
@@ -45,6 +46,12 @@ internal sealed class WatchReader(StoredWatcher watcher, L1BlockRef? after) : IW
     public void GoBackTo(L1BlockRef? known) =>
         (Position, _point, _finalized) = (known is { Hash.IsZero: false } ? known : null, null, null);
 
+    /// <summary>A consumer keeps each checkpoint until its proof is final, which a replay must say at once.</summary>
+    private static WatchStep[] StepsOf(WatchedBlock block, L1BlockRef? final) =>
+        block.Header.Number < final?.Number && block.Events.Any(static one => one.Event is RollupEvent.EpochProven)
+            ? [new WatchStep.Added(block), new WatchStep.Finalized(new(block.Header.Number, block.Header.Hash))]
+            : [new WatchStep.Added(block)];
+
     /// <summary>Changes the cursor only after the last read, since each read can find damage.</summary>
     private List<WatchStep> Read(WatchLog log)
     {
@@ -78,7 +85,7 @@ internal sealed class WatchReader(StoredWatcher watcher, L1BlockRef? after) : IW
         {
             point ??= position is { } last ? log.Restore(last.Number) : log.Start;
             (List<WatchedBlock> blocks, LogPoint reached) = log.Replay(point, newest);
-            steps.AddRange(blocks.Select(static block => new WatchStep.Added(block)));
+            steps.AddRange(blocks.SelectMany(block => StepsOf(block, place.Finalized)));
             unread = newest + 1 - reached.Next;
             if (blocks is [.., { Header: var header }])
             {

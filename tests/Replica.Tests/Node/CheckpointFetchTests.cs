@@ -52,6 +52,36 @@ public sealed class CheckpointFetchTests
         Assert.Empty(alarms.Active);
     });
 
+    [Theory]
+    [InlineData(256, 0)]
+    [InlineData(257, 1)]
+    [InlineData(258, 1 + 12)]
+    public void A_replay_reads_on_when_execution_is_near_or_has_stood_for_a_slot(int proven, int seconds) =>
+        VirtualRun.Run(_time, async () =>
+    {
+        await using ReplicaNode node = await OpenAsync(null, async (chunk, token) =>
+        {
+            await Task.Delay(TimeSpan.FromSeconds(1), _time, token);
+            return chunk;
+        });
+
+        // Only checkpoint 1 has data.
+        L1Update.Block block = NodeRollup.L1(101, 26, "", [
+            .. Enumerable.Range(2, proven - 1).Select(static number => Landed((ulong)number)),
+            new RollupChange.EpochProven((ulong)proven)]);
+        DateTimeOffset start = _time.GetUtcNow();
+
+        await ((IImportingReplica)node).FollowL1Async(block, CancellationToken.None);
+        await ((IImportingReplica)node).FollowL1Async(new L1Update.Finalized(block.Id), CancellationToken.None);
+
+        Assert.Equal(seconds, (int)(_time.GetUtcNow() - start).TotalSeconds);
+    });
+
+    private static RollupChange.CheckpointLanded Landed(ulong number) => new(
+        number,
+        new(number, default, firstBlock: number, chunks: 1, default, default, default, default, default, 0, default, 0),
+        AttestationVerdict.Valid);
+
     private async Task<ReplicaNode> OpenAsync(
         AlarmRegistry? alarms, Func<ChunkProposal, CancellationToken, Task<ChunkProposal>> read)
     {
@@ -71,7 +101,7 @@ public sealed class CheckpointFetchTests
     {
         public async Task<ImmutableArray<ChunkProposal>?> ReadCheckpointAsync(
             ulong? number, CheckpointHeader header, CancellationToken cancellationToken) =>
-            [await read(cancellationToken)];
+            number == 1 ? [await read(cancellationToken)] : null;
 
         public Task<ImmutableArray<Validated<ChunkProposal>>> PullChunksAsync(
             ulong slot, uint from, uint through, CancellationToken cancellationToken) =>

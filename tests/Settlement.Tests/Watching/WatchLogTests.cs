@@ -53,6 +53,36 @@ public sealed class WatchLogTests
         Assert.Equal(whole[1], reopened.Restore(1).State.Inbox[1]);
     }
 
+    [Fact]
+    public async Task A_reader_of_old_blocks_is_told_after_each_final_proof_that_it_can_forget_the_checkpoints()
+    {
+        using TemporaryFolder folder = new();
+        using StoredWatcher watcher =
+            StoredWatcher.Open(folder.Path, null!, new WatcherOptions { Rollup = Rollup, GenesisHash = default });
+        watcher.HasLoop = true;
+        (RollupState state, Inbox whole) = (RollupState.Genesis(default), Inbox.Empty);
+        for (ulong number = 1; number <= 5; number++)
+        {
+            L1Block header = new(number, Word(number), Word(number - 1), number, default, 0, 0, 0);
+            WatchedBlock block = WatchedBlock.Of(header, LogsOf(header, ref whole), state).Block;
+            L1BlockRef id = new(number, header.Hash);
+            _ = watcher.Find(log =>
+            {
+                log.Append([new WatchStep.Added(block)], [], new WatchPlace(id, id, new L1BlockRef(3, Word(3))));
+                return log;
+            });
+            state = block.After;
+        }
+
+        ImmutableArray<WatchStep> steps =
+            (await new WatchReader(watcher, null).PollAsync(TestContext.Current.CancellationToken)).Require();
+        Assert.Equal(
+            ["1", "final 1", "2", "final 2", "3", "4", "5", "final 3"],
+            steps.Select(static step => step is WatchStep.Finalized final
+                ? $"final {final.Block.Number}"
+                : $"{((WatchStep.Added)step).Block.Header.Number}"));
+    }
+
     private static Hash256 Word(ulong number) => new(new AbiTuple().Add(number).Encode());
 
     /// <summary>Deposits, a checkpoint that consumes them, and its proof.</summary>
