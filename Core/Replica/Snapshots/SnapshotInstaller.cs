@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Cloud.Settlement.L1;
+using Cloud.Settlement.Proving;
 using Cloud.Silo.Rollups;
 
 namespace Cloud.Replica.Snapshots;
@@ -13,6 +14,9 @@ namespace Cloud.Replica.Snapshots;
 /// <param name="client">L1.</param>
 public sealed class SnapshotInstaller(SnapshotStore store, RollupDeployment deployment, IL1Client client)
 {
+    // A follower needs the blobs from its snapshot on, which beacon nodes keep for 18 days.
+    private static readonly TimeSpan OldestForProver = TimeSpan.FromDays(7);
+
     /// <summary>Told why a snapshot is skipped for an older one; null for nobody.</summary>
     public Action<string>? Skipped { get; init; }
 
@@ -22,10 +26,19 @@ public sealed class SnapshotInstaller(SnapshotStore store, RollupDeployment depl
     /// <summary>Creates those of a node's folders for the replica and the prover that do not exist.</summary>
     /// <param name="dataFolder">The data folder.</param>
     /// <param name="cancellationToken">Ends the work.</param>
-    /// <returns>The snapshot that was used.</returns>
+    /// <returns>The newest snapshot that was used. The prover may begin with an older one.</returns>
     /// <exception cref="SnapshotException">The store has no usable snapshot, or a disk or L1 fails.</exception>
-    public Task<SnapshotManifest> InstallNodeAsync(string dataFolder, CancellationToken cancellationToken = default) =>
-        InstallAsync(StartFolders.OfNode(dataFolder), cancellationToken);
+    public async Task<SnapshotManifest> InstallNodeAsync(
+        string dataFolder, CancellationToken cancellationToken = default)
+    {
+        StartFolders folders = StartFolders.OfNode(dataFolder);
+        SnapshotManifest? older = deployment.Rules.HasVetoes && !Directory.Exists(folders.Follower)
+            ? await TryInstallOlderAsync(folders with { Replica = null }, cancellationToken).ConfigureAwait(false)
+            : null;
+        return older is not null && Directory.Exists(folders.Replica)
+            ? older
+            : await InstallAsync(folders, cancellationToken).ConfigureAwait(false);
+    }
 
     /// <summary>Creates a follower's state folder.</summary>
     /// <param name="folder">The folder, which does not exist.</param>
@@ -34,6 +47,49 @@ public sealed class SnapshotInstaller(SnapshotStore store, RollupDeployment depl
     /// <exception cref="SnapshotException">The store has no usable snapshot, or a disk or L1 fails.</exception>
     public Task<SnapshotManifest> InstallStateAsync(string folder, CancellationToken cancellationToken = default) =>
         InstallAsync(new StartFolders(folder, null), cancellationToken);
+
+    /// <summary>A prover cannot check the proof of its snapshot, and would wait out that proof's period.</summary>
+    /// <returns>Null if the newest snapshot is as good as any.</returns>
+    private async Task<SnapshotManifest?> TryInstallOlderAsync(StartFolders follower, CancellationToken token)
+    {
+        ImmutableArray<SnapshotManifest> snapshots = await store.ListAsync(token).ConfigureAwait(false);
+        try
+        {
+            if (snapshots.Length > 1 && await FindNewestToTrustAsync(snapshots, token).ConfigureAwait(false) is { } one
+                && one != snapshots[0])
+            {
+                await InstallAsync(one, follower, token).ConfigureAwait(false);
+                return one;
+            }
+        }
+        catch (Exception failure) when (failure is InvalidDataException or IOException or UnauthorizedAccessException)
+        {
+            Skipped?.Invoke($"The prover cannot begin with an older snapshot: {failure.Message}");
+        }
+
+        return null;
+    }
+
+    private async Task<SnapshotManifest?> FindNewestToTrustAsync(
+        ImmutableArray<SnapshotManifest> snapshots, CancellationToken token)
+    {
+        ProofReader reader = new(client, deployment.Genesis.Rollup);
+        ulong now = await ReadTimeAsync(BlockTag.Latest).ConfigureAwait(false);
+        foreach (SnapshotManifest one in snapshots)
+        {
+            if ((await reader.FindProofAsync(one.Checkpoint, token).ConfigureAwait(false))?.NeedsNoCheckAt(now) == true)
+            {
+                ulong posted = await ReadTimeAsync(BlockTag.Of(one.PostedIn)).ConfigureAwait(false);
+                return posted + OldestForProver.TotalSeconds >= now ? one : null;
+            }
+        }
+
+        return null;
+
+        async Task<ulong> ReadTimeAsync(BlockTag block) =>
+            (await client.GetBlockAsync(block, token).ConfigureAwait(false)).OrThrow()?.Timestamp
+            ?? throw new IOException("L1 lacks a block.");
+    }
 
     private async Task<SnapshotManifest> InstallAsync(StartFolders folders, CancellationToken token)
     {

@@ -12,4 +12,7 @@ public sealed record AcceptedProof(ulong From, ulong To, ulong PayableAt, Hash25
 {
     /// <summary>Whether all provers have endorsed it, so that the short challenge period applies.</summary>
     public bool IsUnanimous => Statement.IsZero;
+
+    /// <summary>Whether a prover may build on it unchecked, at a time in Unix seconds.</summary>
+    internal bool NeedsNoCheckAt(ulong now) => !IsVetoed && (IsUnanimous || PayableAt <= now);
 }

@@ -81,7 +81,8 @@ internal sealed class Challenger(ProverAccount account, Address rollup, Hold? ho
         // A key has one veto. If a hold moved another kind, its lift would end both.
         bool isHold = hold is not null && halt.Cause != HaltCause.Refuted
             && await hold.FindAsync(cancellationToken).ConfigureAwait(false) == own;
-        AcceptedProof proof = await ReadProofAsync(halt.Checkpoint.Number, cancellationToken).ConfigureAwait(false);
+        AcceptedProof proof =
+            await account.Reader.ReadProofAsync(halt.Checkpoint.Number, cancellationToken).ConfigureAwait(false);
 
         // All later states build on a false one. Missing data of an old checkpoint is only this prover's trouble.
         if (proof.PayableAt <= now && halt.Cause is HaltCause.Refuted or HaltCause.Obstructed)
@@ -136,7 +137,7 @@ internal sealed class Challenger(ProverAccount account, Address rollup, Hold? ho
         for ((ulong low, ulong high) = (over.To + 1, view.State.Proven.Number); low <= high;)
         {
             ulong middle = low + ((high - low) / 2);
-            AcceptedProof proof = await ReadProofAsync(middle, cancellationToken).ConfigureAwait(false);
+            AcceptedProof proof = await account.Reader.ReadProofAsync(middle, cancellationToken).ConfigureAwait(false);
             if (proof.PayableAt > view.Head.Timestamp)
             {
                 (open, high) = (proof, proof.From - 1);
@@ -149,14 +150,6 @@ internal sealed class Challenger(ProverAccount account, Address rollup, Hold? ho
 
         return open;
     }
-
-    /// <summary>As of L1's newest block, because an endpoint may have the state of no other.</summary>
-    private async Task<AcceptedProof> ReadProofAsync(ulong number, CancellationToken token) =>
-        await account.Reader.FindProofAsync(number, token).ConfigureAwait(false) is { } proof
-        && proof.From <= number && number <= proof.To
-            ? proof
-            : throw new IOException(
-                Invariant($"L1 has no proof of checkpoint {number}, though its events show one. Check the endpoint."));
 
     /// <summary>The hash by which a veto names a proof. A newer block can have another chain's in its place.</summary>
     private async Task<Hash256> ReadNameAsync(AcceptedProof proof, WatcherView view, CancellationToken token)

@@ -99,6 +99,14 @@ public sealed class ProofReader(IL1Client client, Address rollup)
         await CallAsync(rollup, RollupCalls.Query("ended"), cancellationToken).ConfigureAwait(false),
         static (ref reader) => reader.Boolean() ? reader.UInt64() : null);
 
+    /// <summary>The proof of a checkpoint that L1's events show as proven.</summary>
+    internal async Task<AcceptedProof> ReadProofAsync(ulong number, CancellationToken token) =>
+        await FindProofAsync(number, token).ConfigureAwait(false) is { } proof
+        && proof.From <= number && number <= proof.To
+            ? proof
+            : throw new IOException(
+                $"L1 has no proof of checkpoint {number}, though its events show one. Check the endpoint.");
+
     /// <summary>Reads the close delay in seconds, and the Unix time of the last revocation or 0.</summary>
     internal async Task<(ulong CloseDelay, ulong RevokedAt)> ReadCloseDelayAsync(CancellationToken token) => (
         Decode(
@@ -143,10 +151,7 @@ public sealed class ProofReader(IL1Client client, Address rollup)
         ulong last = number;
         while (number > known)
         {
-            AcceptedProof proof = await FindProofAsync(number, token).ConfigureAwait(false) is { } found
-                && found.From <= number && number <= found.To
-                    ? found
-                    : throw new IOException($"L1 has no proof of checkpoint {number}, though its events show one.");
+            AcceptedProof proof = await ReadProofAsync(number, token).ConfigureAwait(false);
             if (proof.IsVetoed || proof.PayableAt > now)
             {
                 last = proof.From - 1;

@@ -31,6 +31,7 @@ public sealed class Prover
     private readonly Challenger? _challenger;
     private readonly Confirmer? _confirmer;
     private readonly Objector? _objector;
+    private readonly OriginTrust? _origin;
 
     // For the verifier and for the standby, which can both have this key.
     private Endorsement[] _endorsements = [];
@@ -38,7 +39,6 @@ public sealed class Prover
 
     // Any proof can be a take-over, which a standby prover would otherwise learn of only with the next epoch.
     private ulong _provenAtTerms;
-    private bool _trustsOrigin;
 
     /// <summary>Makes a prover.</summary>
     /// <param name="follower">Its own follower.</param>
@@ -77,6 +77,7 @@ public sealed class Prover
             _challenger = new Challenger(account, options.Rollup, _hold);
             _confirmer = new Confirmer(follower, account, sender ?? account.Sender, options, Endorse);
             _objector = new Objector(account, options);
+            _origin = new OriginTrust(account);
         }
     }
 
@@ -124,8 +125,11 @@ public sealed class Prover
                 };
             }
 
-            if (disputed is null && (IsRegistered || Terms.MayVeto(_key.Address))
-                && await FindDoubtAsync(view, cancellationToken).ConfigureAwait(false) is { } doubt)
+            // A sole prover has made its origin's proof itself, but a former one has not.
+            bool hasPeers = IsRegistered ? Terms.Provers.Length > 1 : Terms.MayVeto(_key.Address);
+            if (disputed is null && hasPeers && _origin is not null
+                && await _origin.FindDoubtAsync(_follower.Origin, view.Head.Timestamp, cancellationToken)
+                    .ConfigureAwait(false) is { } doubt)
             {
                 return step with { Warning = doubt };
             }
@@ -158,6 +162,13 @@ public sealed class Prover
             if (mayEndorse && IsRegistered && _confirmer is not null && !AwaitsMend(proven, view))
             {
                 await _confirmer.StepAsync(view, Terms, sent, cancellationToken).ConfigureAwait(false);
+            }
+
+            // Last, so that a full disk stops no proof.
+            if (mayEndorse && _follower.Origin < proven && proven <= _follower.Tip.Posted.Number
+                && !AwaitsMend(proven, view))
+            {
+                _origin?.Record(view.State.Proven);
             }
         }
         catch (IOException exception)
@@ -218,25 +229,6 @@ public sealed class Prover
             Terms = await _account.Reader.ReadTermsAsync(cancellationToken).ConfigureAwait(false);
             (_termsAt, _provenAtTerms) = (head, view.State.Proven.Number);
         }
-    }
-
-    /// <summary>An endorsement on top of a false snapshot would cut that state's challenge period short.</summary>
-    private async Task<string?> FindDoubtAsync(WatcherView view, CancellationToken cancellationToken)
-    {
-        ulong origin = _follower.Origin;
-        _trustsOrigin = _trustsOrigin || origin == 0;
-
-        // A sole prover has made the proof itself, but a former one has not.
-        if (_trustsOrigin || _account is null || (IsRegistered && Terms.Provers.Length < 2))
-        {
-            return null;
-        }
-
-        AcceptedProof? proof = await _account.Reader.FindProofAsync(origin, cancellationToken).ConfigureAwait(false);
-        _trustsOrigin = proof is { IsVetoed: false } && (proof.IsUnanimous || proof.PayableAt <= view.Head.Timestamp);
-        return _trustsOrigin ? null
-            : $"This prover began with a snapshot of checkpoint {origin}, whose proof is vetoed or in its challenge "
-                + "period. It cannot check that proof, and endorses nothing. Start it from an older snapshot.";
     }
 
     private Endorsement Endorse(EpochStatement statement, ProvingTerms terms) =>

@@ -14,7 +14,7 @@ public sealed record ProverAccount(ProofReader Reader, L1Sender Sender, TimeSpan
     /// <summary>Whether another process may be acting with the same key, so that this one lets it go first.</summary>
     public Func<bool> IsStandby { get; init; } = static () => false;
 
-    /// <summary>The data folder, which records a <see cref="Hold"/>; null to lift no veto.</summary>
+    /// <summary>The data folder, for a <see cref="Hold"/> and the last checked proof; null to keep neither.</summary>
     internal string? Folder { get; init; }
 
     /// <summary>How long a prover waits for each one that is ahead of it to send a transaction.</summary>

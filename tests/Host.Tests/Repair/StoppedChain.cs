@@ -171,9 +171,10 @@ public sealed class StoppedChain : IAsyncLifetime
     }
 
     /// <summary>Sends a transaction of another account, unless it is known, and waits for a status.</summary>
-    internal static async Task<Hash256> ProbeAsync(RollupHost host, Func<TransactionStatus, bool> isReached)
+    internal static async Task<Hash256> ProbeAsync(
+        RollupHost host, Func<TransactionStatus, bool> isReached, ulong nonce = 0)
     {
-        Transaction probe = Prober.Sign(FieldsOf(host, 0, TestAccount.Of(2).Address, []));
+        Transaction probe = Prober.Sign(FieldsOf(host, nonce, TestAccount.Of(2).Address, []));
         await SubmitAsync(host, probe);
         await UntilAsync(() => host.Replica.FindReport(probe.Hash) is { } report && isReached(report.Status), host);
         return probe.Hash;

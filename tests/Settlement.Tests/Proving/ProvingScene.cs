@@ -273,9 +273,15 @@ internal sealed class ProvingScene : IDisposable
         L1.Client, TestKeys.Signer(name), Anvil.ChainId, TimeSpan.FromMinutes(2), TimeSpan.FromMilliseconds(2),
         TimeProvider.System);
 
-    /// <summary>Gives a new prover a snapshot of the newest checkpoint, which another one executes.</summary>
+    /// <summary>Gives a prover a snapshot of the newest checkpoint, which another one executes.</summary>
     public async Task InstallSnapshotAsync(int prover, int source)
     {
+        if (_running.ContainsKey($"prover {prover}"))
+        {
+            Stop($"prover {prover}");
+            Directory.Delete(PathOf($"prover {prover} state"), recursive: true);
+        }
+
         Follower follower = Open(source).Follower;
         while (follower.Tip.Posted.Number < Rollup.TipNumber)
         {

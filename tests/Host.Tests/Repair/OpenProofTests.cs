@@ -1,0 +1,89 @@
+using System.Collections.Immutable;
+using Cloud.Execution.State;
+using Cloud.Replica.Chains;
+using Cloud.Replica.Snapshots;
+using Cloud.Replica.Statuses;
+using Cloud.Settlement.BlobStores;
+using Cloud.Settlement.Deployment;
+using Cloud.Settlement.Following;
+using Cloud.Settlement.L1;
+using Cloud.Settlement.Proving;
+using Cloud.Silo.Hosting;
+using Cloud.Silo.Rollups;
+using Cloud.Testing;
+using Cloud.Tests;
+
+namespace Cloud.Host.Tests.Repair;
+
+/// <summary>The node has one of two provers, and the other one is away. So no proof is unanimous.</summary>
+[Trait("Category", "EndToEnd")]
+[Trait("Time", "Driven")]
+public sealed class OpenProofTests : IDisposable
+{
+    private readonly string _folder = Directory.CreateTempSubdirectory("open-proof-").FullName;
+
+    private static CancellationToken Cancel => TestContext.Current.CancellationToken;
+
+    public void Dispose() => Directory.Delete(_folder, recursive: true);
+
+    [Fact]
+    public async Task A_new_node_serves_from_the_newest_snapshot_and_its_prover_begins_below_the_open_proofs()
+    {
+        RollupKeys keys = RollupKeys.LoadOrCreate(Path.Combine(_folder, RollupKeys.FileName), 1);
+        RollupPlan usual = Realistic.ShortPlan;
+        RollupPlan plan = FundedAccounts.AddTo(
+            usual with
+            {
+                CommitteeSize = 1,
+                Chunk = TimeSpan.FromSeconds(1),
+                Safeguards = usual.Safeguards with
+                {
+                    Provers = [keys.Prover.Address, TestAccount.Of(9).Address],
+                    Threshold = 1,
+                    ChallengePeriod = TimeSpan.FromSeconds(60),
+                },
+            },
+            3,
+            throughInbox: false);
+        (string store, string fresh) = (Path.Combine(_folder, "snapshots"), Path.Combine(_folder, "fresh"));
+        Dictionary<string, string?> settings = new() { ["Silo:Snapshots"] = store, ["Silo:SnapshotInterval"] = "20s" };
+        await StoppedChain.RunAsync(_folder, InstallAsync, settings, plan: plan);
+
+        foreach (string name in (string[])[ReplicaFolder.Name, ReplicaFolder.FollowerName])
+        {
+            Directory.Delete(Path.Combine(_folder, name), recursive: true);
+            Directory.Move(Path.Combine(fresh, name), Path.Combine(_folder, name));
+        }
+
+        Directory.Delete(Path.Combine(_folder, "watcher"), recursive: true);
+        File.Delete(Path.Combine(_folder, "checked"));
+        await StoppedChain.RunAsync(
+            _folder,
+            static host => StoppedChain.ProbeAsync(host, static status => status is TransactionStatus.Proven),
+            plan: plan);
+
+        async Task InstallAsync(RollupHost host)
+        {
+            SnapshotStore snapshots = new(new NamedFolder(store), host.Deployment.Genesis.Rollup);
+            ProofReader reader = new(host.L1Client, host.Deployment.Genesis.Rollup);
+            using PeriodicTimer timer = new(TimeSpan.FromSeconds(1));
+            ImmutableArray<SnapshotManifest> listed = [];
+            while (listed.Length < 2 || !await PaysAsync(listed[^1]))
+            {
+                await timer.WaitForNextTickAsync(Cancel);
+                listed = await snapshots.ListAsync(Cancel);
+            }
+
+            SnapshotManifest used = await new SnapshotInstaller(snapshots, host.Deployment, host.L1Client)
+                .InstallNodeAsync(Directory.CreateDirectory(fresh).FullName, Cancel);
+            using WorldState followed =
+                WorldState.Open(Path.Combine(fresh, ReplicaFolder.FollowerName), new WorldStateOptions());
+            Assert.False(await PaysAsync(used));
+            Assert.True(await PaysAsync(listed.Single(one => one.PostedIn == FollowerOrigin.FirstL1BlockOf(followed))));
+
+            async Task<bool> PaysAsync(SnapshotManifest snapshot) =>
+                (await reader.FindProofAsync(snapshot.Checkpoint, Cancel))!.PayableAt
+                <= (await host.L1Client.GetBlockAsync(BlockTag.Latest, Cancel)).Require()!.Timestamp;
+        }
+    }
+}
