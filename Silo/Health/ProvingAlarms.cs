@@ -62,14 +62,20 @@ internal sealed class ProvingAlarms(AlarmRegistry alarms)
     {
         switch (found)
         {
-            case FollowerEvent.Diverged diverged:
+            case FollowerEvent.Diverged { Cause: HaltCause.Refuted } refuted:
                 Raise(
                     NodeAlarms.StateDiverged,
-                    diverged.Number,
-                    diverged.Cause != HaltCause.Refuted
-                        ? Invariant($"This node cannot execute checkpoint {diverged.Number}: {diverged.Reason}.")
-                        : Invariant($"Executing chunk {diverged.Chunk} of checkpoint {diverged.Number} from L1 ")
-                            + $"gives a different result than the committee signed: {diverged.Reason}.");
+                    refuted.Number,
+                    Invariant($"Executing chunk {refuted.Chunk} of checkpoint {refuted.Number} from L1 ")
+                        + $"gives a different result than the committee signed: {refuted.Reason}.");
+                break;
+            case FollowerEvent.Diverged stuck:
+                Raise(
+                    NodeAlarms.StateDiverged,
+                    stuck.Number,
+                    Invariant($"This node cannot execute checkpoint {stuck.Number}: {stuck.Reason}."),
+                    "That says nothing about the committee. If the node does not repair itself, check its CPU and "
+                        + "disk, delete the folder follower and restart.");
                 break;
             case FollowerEvent.Unreadable unreadable:
                 Raise(
@@ -85,12 +91,12 @@ internal sealed class ProvingAlarms(AlarmRegistry alarms)
         }
     }
 
-    private void Raise(AlarmKind kind, ulong number, string cause)
+    private void Raise(AlarmKind kind, ulong number, string cause, string? remedy = null)
     {
         // Derivation stops at the first bad checkpoint, so a second one has replaced the first.
         ClearUnfollowed();
         _unfollowed = (kind, number);
-        alarms.Raise(kind, cause);
+        alarms.Raise(kind, cause, remedy: remedy);
     }
 
     private void ClearUnfollowed()
