@@ -45,7 +45,9 @@ internal sealed partial class HistoryHorizon(
 
         try
         {
-            _safe = await StartPoint.FindLastSafeAsync(deployment, watcher, _safe, view.Head.Timestamp, token)
+            ulong proven = StartPoint.FindLastFinal(watcher);
+            _safe = await StartPoint
+                .FindLastSafeAsync(deployment, watcher.Client, proven, _safe, view.Head.Timestamp, token)
                 .ConfigureAwait(false);
         }
         catch (IOException failure)

@@ -46,9 +46,9 @@ internal sealed class NodeSnapshots(
             return;
         }
 
-        // Damage sets one folder aside, and L1 both. Only then are an archive's old states worth keeping.
-        if ((!silo.Archive || (!hasReplica && !hasFollower))
-            && await TakeOwnStateAsync(dataFolder, setAside, say, cancellationToken).ConfigureAwait(false) is { } own)
+        List<string> faults = [];
+        if (await TakeOwnStateAsync(dataFolder, setAside, faults, say, cancellationToken).ConfigureAwait(false)
+            is { } own)
         {
             say(Invariant($"The node begins with its own state of the proven checkpoint {own}."));
             return;
@@ -61,7 +61,13 @@ internal sealed class NodeSnapshots(
             return;
         }
 
-        List<string> faults = [];
+        if (silo.Archive && faults is [var unanswered])
+        {
+            throw new RollupStartException(
+                $"{unanswered} A start from a snapshot would lose the archive's old states.",
+                "Check --l1 and start again, or start once without Silo:Archive to give them up.");
+        }
+
         foreach (INamedStore source in SourcesOf(silo, peers))
         {
             PeerUrl? peer = (source as PeerClient)?.Url;
@@ -148,32 +154,33 @@ internal sealed class NodeSnapshots(
     }
 
     private async Task<ulong?> TakeOwnStateAsync(
-        string dataFolder, IEnumerable<string> setAside, Action<string> say, CancellationToken token)
+        string folder, IEnumerable<string> setAside, List<string> faults, Action<string> say, CancellationToken token)
     {
-        using StoredWatcher? watcher = OpenWatcher(dataFolder);
-        if (watcher is null)
+        using StoredWatcher? watcher = OpenWatcher(folder);
+        OwnState own = new(folder, watcher, new ProvenCheckpoints(client, deployment), say)
         {
-            return null;
+            ArchiveUpTo = silo.Archive ? proven => FindSafeAsync(proven, say, token) : null,
+        };
+        ulong? taken = await own.TryInstallAsync(setAside, token).ConfigureAwait(false);
+        if (own.Unanswered is { } failure)
+        {
+            faults.Add(failure.What);
         }
 
-        OwnState own = new(dataFolder, watcher, say)
-        {
-            ArchiveUpTo = silo.Archive ? await FindSafeAsync(watcher, say, token).ConfigureAwait(false) : null,
-        };
-        return await own.TryInstallAsync(setAside, token).ConfigureAwait(false);
+        return taken;
     }
 
-    private async Task<ulong> FindSafeAsync(StoredWatcher watcher, Action<string> say, CancellationToken token)
+    private async Task<ulong> FindSafeAsync(ulong proven, Action<string> say, CancellationToken token)
     {
         try
         {
             ulong now = (ulong)time.GetUtcNow().ToUnixTimeSeconds();
-            return await StartPoint.FindLastSafeAsync(deployment, watcher, 0, now, token).ConfigureAwait(false);
+            return await StartPoint.FindLastSafeAsync(deployment, client, proven, 0, now, token).ConfigureAwait(false);
         }
         catch (IOException failure)
         {
             say($"L1 does not say which proofs a veto can take back, so the newest is taken: {failure.Message}");
-            return StartPoint.FindLastFinal(watcher);
+            return proven;
         }
     }
 

@@ -46,6 +46,19 @@ public sealed class LmdbSalvageTests : IDisposable
     }
 
     [Fact]
+    public void One_record_is_found_unless_it_is_deleted_or_damaged()
+    {
+        byte[] damaged = [.. _whole];
+        damaged[damaged.AsSpan().IndexOf(ValueOf(9)) + 5000] ^= 1;
+        File.WriteAllBytes(_folder.File("data.mdb"), damaged);
+
+        using LmdbSalvage salvage = new(_folder.Path);
+        Assert.Equal(Enumerable.Range(0, Records).Except([Deleted, 9]), Checked(FindEach(salvage, step: 1)));
+        Assert.Equal(BitConverter.GetBytes(255), salvage.FindLastKey("records"));
+        Assert.Null(salvage.FindLastKey("others"));
+    }
+
+    [Fact]
     public void No_damage_gives_a_wrong_record_and_a_flipped_bit_costs_a_scan_one_page_at_most()
     {
         Random random = new(1);
@@ -71,6 +84,13 @@ public sealed class LmdbSalvageTests : IDisposable
         return value;
     }
 
+    private static IEnumerable<(byte[] Key, byte[] Value)> FindEach(LmdbSalvage salvage, int step) =>
+        from number in Enumerable.Range(0, (Records / step) + 1)
+        let key = BitConverter.GetBytes(number * step)
+        let value = salvage.Find("records", key)
+        where value is not null
+        select (key, value);
+
     /// <summary>The numbers of the records that were read, each with its right value.</summary>
     private static int[] Checked(IEnumerable<(byte[] Key, byte[] Value)> records)
     {
@@ -88,6 +108,7 @@ public sealed class LmdbSalvageTests : IDisposable
     {
         File.WriteAllBytes(_folder.File("data.mdb"), file);
         using LmdbSalvage salvage = new(_folder.Path);
+        _ = Checked(FindEach(salvage, step: 20));
         return (Checked(salvage.ReadCommitted("records")), Checked(salvage.ReadAll()));
     }
 }

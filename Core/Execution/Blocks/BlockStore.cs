@@ -7,6 +7,7 @@ using Cloud.Protocol.Rlp;
 using Cloud.Protocol.Transactions;
 using Cloud.Storage;
 using Cloud.Storage.Lmdb;
+using static Cloud.Execution.Blocks.BlockRecords;
 
 namespace Cloud.Execution.Blocks;
 
@@ -14,13 +15,10 @@ namespace Cloud.Execution.Blocks;
 /// One chain of blocks with their receipts on disk, to be found by number, by hash, by transaction and by log. A block is written with all of its index entries in one
 /// transaction, and taken back the same way. Safe for use by several threads.
 /// </summary>
-public sealed class BlockStore : IDisposable
+public sealed class BlockStore : IBlockReader, IDisposable
 {
     private const string Format = "preconf-blocks/2";
     private const int NumberLength = sizeof(ulong);
-
-    // What was stored was checked when it was received.
-    private static readonly TransactionRules Rules = new() { AllowDeposits = true, MaxLength = int.MaxValue };
 
     private readonly LmdbEnvironment _environment;
     private readonly LmdbDatabase _blocks;
@@ -29,11 +27,7 @@ public sealed class BlockStore : IDisposable
     private readonly LmdbDatabase _numbers;
     private readonly TransactionRuns _transactions;
     private readonly TransactionSegments _segments;
-
-    // The header of each pruned block.
     private readonly LmdbDatabase _headers;
-
-    // Headers below the first block of a store that began with a snapshot. BLOCKHASH needs them.
     private readonly LmdbDatabase _ancestors;
 
     // Places of transactions by hash, as formats 1 and 2 of the data folder have them. Nothing is added to it.
@@ -42,8 +36,8 @@ public sealed class BlockStore : IDisposable
     private BlockStore(LmdbEnvironment environment)
     {
         _environment = environment;
-        _blocks = environment.OpenDatabase("blocks");
-        _receipts = environment.OpenDatabase("receipts");
+        _blocks = environment.OpenDatabase(BlockRecords.Blocks);
+        _receipts = environment.OpenDatabase(Receipts);
         _blooms = environment.OpenDatabase("blooms");
         _numbers = environment.OpenDatabase("numbers");
         _transactions = new TransactionRuns(environment.OpenDatabase("transaction runs"));
@@ -51,8 +45,8 @@ public sealed class BlockStore : IDisposable
             _transactions,
             environment.OpenDatabase("transaction segments"),
             environment.OpenDatabase("transaction shards"));
-        _headers = environment.OpenDatabase("headers");
-        _ancestors = environment.OpenDatabase("ancestors");
+        _headers = environment.OpenDatabase(Headers);
+        _ancestors = environment.OpenDatabase(Ancestors);
         _formerTransactions = environment.OpenDatabase("transactions");
     }
 
@@ -329,28 +323,8 @@ public sealed class BlockStore : IDisposable
     /// <summary>Closes the files.</summary>
     public void Dispose() => _environment.Dispose();
 
-    private static byte[] Encode(IReadOnlyList<Receipt> receipts)
-    {
-        using RlpWriter writer = RlpWriter.Rent();
-        int list = writer.BeginList();
-        for (int i = 0; i < receipts.Count; i++)
-        {
-            writer.Write(receipts[i].Encode());
-        }
-
-        writer.EndList(list);
-        return writer.ToArray();
-    }
-
     private static TransactionPlace ReadPlace(ReadOnlySpan<byte> stored) =>
         new(BinaryPrimitives.ReadUInt64BigEndian(stored), BinaryPrimitives.ReadInt32BigEndian(stored[NumberLength..]));
-
-    private static byte[] KeyOf(ulong number)
-    {
-        byte[] key = new byte[NumberLength];
-        BinaryPrimitives.WriteUInt64BigEndian(key, number);
-        return key;
-    }
 
     /// <summary>Encodes a block, and returns the write that appends it.</summary>
     private Action<LmdbWriteTransaction> Appending(Block block, IReadOnlyList<Receipt> receipts)
@@ -435,29 +409,7 @@ public sealed class BlockStore : IDisposable
             return default;
         }
 
-        RlpReader outer = new(stored);
-        ImmutableArray<Receipt>.Builder receipts = ImmutableArray.CreateBuilder<Receipt>();
-        if (!outer.TryReadList(out RlpReader list) || !outer.TryEnd())
-        {
-            throw Damaged(number, outer.Error.ToString());
-        }
-
-        while (!list.IsAtEnd)
-        {
-            if (!list.TryReadString(out ReadOnlySpan<byte> encoded))
-            {
-                break;
-            }
-
-            if (Receipt.TryDecode(encoded, out Receipt? receipt) is { } refusal)
-            {
-                throw Damaged(number, refusal.Message);
-            }
-
-            receipts.Add(receipt!);
-        }
-
-        return list.TryEnd() ? receipts.DrainToImmutable() : throw Damaged(number, list.Error.ToString());
+        return TryDecode(stored, out ImmutableArray<Receipt> read) is { } fault ? throw Damaged(number, fault) : read;
     }
 
     /// <summary>The hash of a block that is there, without decoding its transactions.</summary>

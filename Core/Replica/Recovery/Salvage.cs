@@ -4,9 +4,7 @@ using Cloud.Protocol.Primitives;
 using Cloud.Replica.Chains;
 using Cloud.Replica.Journaling;
 using Cloud.Replica.Views;
-using Cloud.Storage;
 using Cloud.Storage.Journals;
-using Cloud.Storage.Lmdb;
 
 namespace Cloud.Replica.Recovery;
 
@@ -44,44 +42,18 @@ internal static class Salvage
     /// <param name="end">The number of the first block to leave out, from 1.</param>
     internal static IEnumerable<Block> ReadRevertedBlocks(string folder, ReplicaView view, ulong end = ulong.MaxValue)
     {
-        string blocks = ReplicaFolder.BlocksOf(folder);
-        if (FindReverted(blocks, view, end) is not { } first)
+        using SalvagedBlocks store = new(ReplicaFolder.BlocksOf(folder));
+        ulong last = Math.Min(store.Head ?? 0, end - 1);
+        ulong kept = last;
+        while (kept > 0 && store.TryGetBlock(kept) is { } block && IsReverted(block))
         {
-            yield break;
+            kept--;
         }
 
-        using BlockStore store = BlockStore.OpenReadOnly(blocks);
-        for (ulong number = first; number < end && store.TryGetBlock(number) is { } block; number++)
+        for (ulong number = kept + 1; number <= last && store.TryGetBlock(number) is { } block; number++)
         {
             yield return block;
         }
-    }
-
-    /// <summary>The number from which all blocks of a store are intact and reverted; null for none.</summary>
-    private static ulong? FindReverted(string blocks, ReplicaView view, ulong end)
-    {
-        ulong? first = null;
-        try
-        {
-            if (LmdbEnvironment.Exists(blocks))
-            {
-                LmdbEnvironment.CheckPages(blocks, StorageRemedy.Rebuild, long.MaxValue);
-                using BlockStore store = BlockStore.OpenReadOnly(blocks);
-                for (ulong number = Math.Min(store.Head ?? 0, end - 1);
-                    number > 0 && store.TryGetBlock(number) is { } block && IsReverted(block);
-                    number--)
-                {
-                    first = number;
-                }
-            }
-        }
-        catch (StorageException damage) when (damage.Fault is StorageFault.CorruptFile or StorageFault.VersionMismatch)
-        {
-            // This store is why the folder was set aside. Its blocks were on L1, which has given them back.
-            return first;
-        }
-
-        return first;
 
         bool IsReverted(Block block) => view.FindHeader(block.Header.Number) is { } present
             ? present.ComputeHash() != block.Hash

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Cloud.Execution.Blocks;
 using Cloud.Execution.State;
 using Cloud.Replica.Chains;
@@ -14,18 +15,22 @@ namespace Cloud.Replica.Snapshots;
 /// folders are trusted no more than a snapshot.
 /// </remarks>
 /// <param name="dataFolder">The data folder, in which no state is open.</param>
-/// <param name="watcher">The node's watcher, which need not be polled.</param>
+/// <param name="watcher">The node's watcher, which need not be polled; null if it is lost.</param>
+/// <param name="l1">Asked for the checkpoints if the watcher has none that fits.</param>
 /// <param name="skipped">Told why a folder is of no use.</param>
-internal sealed class OwnState(string dataFolder, StoredWatcher watcher, Action<string> skipped)
+internal sealed class OwnState(string dataFolder, StoredWatcher? watcher, ProvenCheckpoints l1, Action<string> skipped)
 {
-    private const int PartLength = 8 << 20;
-
     private readonly StartFolders _folders = StartFolders.OfNode(dataFolder);
 
-    /// <summary>For a replica that keeps all old states: the checkpoint to go back to. Null for others.</summary>
-    internal ulong? ArchiveUpTo { get; init; }
+    /// <summary>For an archive: gives the checkpoint to go back to from a proven one. Null for others.</summary>
+    internal Func<ulong, Task<ulong>>? ArchiveUpTo { get; init; }
+
+    /// <summary>Set if L1 was asked, and has not given all checkpoints. A later start may then find a state.</summary>
+    internal SnapshotException? Unanswered { get; private set; }
 
     private bool IsArchive => ArchiveUpTo is not null;
+
+    private bool CopiesArchive => IsArchive && !Directory.Exists(_folders.Replica);
 
     /// <summary>Does it, unless the chain is so short that the history still begins with block 0.</summary>
     /// <param name="setAside">Former folders of the replica, newest first.</param>
@@ -36,8 +41,10 @@ internal sealed class OwnState(string dataFolder, StoredWatcher watcher, Action<
     {
         foreach (string replica in setAside.Prepend(_folders.Replica!))
         {
-            // The follower has no blocks, and its state may have survived what has damaged the replica's.
-            foreach (string state in (string[])[ReplicaFolder.StateOf(replica), _folders.Follower])
+            // The follower has no blocks, and its state may have survived what has damaged the replica's. But it
+            // lacks an archive's old states.
+            string own = ReplicaFolder.StateOf(replica);
+            foreach (string state in CopiesArchive ? [own] : (string[])[own, _folders.Follower])
             {
                 try
                 {
@@ -68,24 +75,28 @@ internal sealed class OwnState(string dataFolder, StoredWatcher watcher, Action<
         }
 
         LmdbEnvironment.CheckPages(state, StorageRemedy.Rebuild, long.MaxValue);
+        if (CopiesArchive)
+        {
+            // The state root covers one block's records, and the copy would keep the damage of all others.
+            using LmdbEnvironment records = LmdbEnvironment.Open(state, new LmdbOptions { IsReadOnly = true });
+            _ = records.CheckRecords();
+        }
+
         using WorldState world = WorldState.Open(state, new WorldStateOptions { IsReadOnly = true });
         if (world.OldestBlock == 0 && !IsArchive)
         {
             return null;
         }
 
-        LmdbEnvironment.CheckPages(blocks, StorageRemedy.Rebuild, long.MaxValue);
-        using BlockStore store = BlockStore.OpenReadOnly(blocks);
-        IEnumerable<StartPoint> kept = StartPoint.DownFrom(watcher, ArchiveUpTo ?? StartPoint.FindLastFinal(watcher))
-            .SkipWhile(one => one.LastBlock > world.Flattened.BlockNumber)
-            .TakeWhile(one => one.LastBlock >= world.OldestBlock);
-        foreach (StartPoint start in IsArchive ? kept : kept.Reverse())
+        using SalvagedBlocks store = new(blocks);
+        await foreach (StartPoint start in ListAsync(world, token).ConfigureAwait(false))
         {
-            if (SnapshotBlocks.Read(store, start.LastBlock) is { } last && last.Block.Hash == start.Header.BlockHash)
+            if (SnapshotBlocks.Read(store, start.LastBlock) is { } last && last.BelongTo(start.Header.BlockHash))
             {
-                IAsyncEnumerable<byte[]> parts = world.Export(start.LastBlock, PartLength).ToAsyncEnumerable()
+                IAsyncEnumerable<byte[]> parts = world.Export(start.LastBlock, SnapshotWriter.UsualPartLength)
+                    .ToAsyncEnumerable()
                     .Select(part => token.IsCancellationRequested ? throw new OperationCanceledException(token) : part);
-                StartFolders folders = _folders with { Archive = IsArchive ? state : null };
+                StartFolders folders = _folders with { Archive = CopiesArchive ? state : null };
                 await folders.CreateAsync(start.Posted, start.Header, last, parts).ConfigureAwait(false);
                 return start;
             }
@@ -93,5 +104,49 @@ internal sealed class OwnState(string dataFolder, StoredWatcher watcher, Action<
 
         skipped($"The state in {state} has no checkpoint with a final proof in its history.");
         return null;
+    }
+
+    /// <summary>The checkpoints in a state's history, best first: by the watcher, and then by L1.</summary>
+    private IAsyncEnumerable<StartPoint> ListAsync(WorldState world, CancellationToken token)
+    {
+        IEnumerable<StartPoint> stored =
+            watcher is null ? [] : StartPoint.DownFrom(watcher, StartPoint.FindLastFinal(watcher));
+        return Within(stored.ToAsyncEnumerable()).Concat(Within(AskL1Async(token)));
+
+        IAsyncEnumerable<StartPoint> Within(IAsyncEnumerable<StartPoint> newestFirst)
+        {
+            IAsyncEnumerable<StartPoint> kept = newestFirst
+                .SkipWhile(one => one.LastBlock > world.Flattened.BlockNumber)
+                .TakeWhile(one => one.LastBlock >= world.OldestBlock);
+            ulong? safe = null;
+            return ArchiveUpTo is null ? kept.Reverse() : kept.SkipWhile(async (one, _) =>
+                one.Posted.Number > (safe ??= await ArchiveUpTo(one.Posted.Number).ConfigureAwait(false)));
+        }
+    }
+
+    /// <summary>Ends where L1 fails, since a newer checkpoint is better than none.</summary>
+    private async IAsyncEnumerable<StartPoint> AskL1Async([EnumeratorCancellation] CancellationToken token)
+    {
+        IAsyncEnumerator<StartPoint> proven = l1.ListAsync(watcher, token).GetAsyncEnumerator(token);
+        await using (proven.ConfigureAwait(false))
+        {
+            while (await TryMoveAsync().ConfigureAwait(false))
+            {
+                yield return proven.Current;
+            }
+        }
+
+        async Task<bool> TryMoveAsync()
+        {
+            try
+            {
+                return await proven.MoveNextAsync().ConfigureAwait(false);
+            }
+            catch (SnapshotException failure)
+            {
+                Unanswered = failure;
+                return false;
+            }
+        }
     }
 }

@@ -158,7 +158,5 @@ internal sealed class ProvenCheckpoints(IL1Client client, RollupDeployment deplo
 
     /// <summary>A checkpoint with its header, and the L1 block of its proof.</summary>
     internal sealed record Proven(PostedCheckpoint Posted, CheckpointHeader Header, ulong ProvenIn)
-    {
-        internal ulong LastBlock => Header.FirstBlock + Header.Chunks - 1;
-    }
+        : StartPoint(Posted, Header);
 }

@@ -17,13 +17,13 @@ internal sealed record SnapshotBlocks(
     // With the block itself, 256.
     private const ulong MaxAncestors = 255;
 
-    private static readonly TransactionRules Rules = new() { AllowDeposits = true, MaxLength = int.MaxValue };
+    private static readonly TransactionRules Rules = BlockRecords.Rules;
 
     /// <summary>The hashes of the ancestors and of the block, oldest first.</summary>
     internal ImmutableArray<Hash256> Hashes => [.. Ancestors.Select(static header => header.ComputeHash()), Block.Hash];
 
     /// <summary>Reads them from a store; null where it lacks any of them.</summary>
-    internal static SnapshotBlocks? Read(BlockStore store, ulong number)
+    internal static SnapshotBlocks? Read(IBlockReader store, ulong number)
     {
         List<BlockHeader?> ancestors = [];
         for (ulong at = number - Math.Min(number, MaxAncestors); at < number; at++)
@@ -54,16 +54,18 @@ internal sealed record SnapshotBlocks(
             throw new InvalidDataException("its blocks are malformed", malformed);
         }
 
-        BlockHeader header = read.Block.Header;
-        IEnumerable<Hash256> parents = read.Ancestors.Append(header).Skip(1).Select(static child => child.ParentHash);
-        return read.Block.Hash == blockHash
-            && Block.TransactionsRootOf(read.Block.Transactions) == header.TransactionsRoot
-            && Block.ReceiptsRootOf(read.Receipts) == header.ReceiptsRoot
-            && (ulong)read.Ancestors.Length == Math.Min(header.Number, MaxAncestors)
-            && parents.SequenceEqual(read.Hashes.SkipLast(1))
-                ? read
-                : throw new InvalidDataException("its blocks are not those that L1 has proven");
+        return read.BelongTo(blockHash)
+            ? read
+            : throw new InvalidDataException("its blocks are not those that L1 has proven");
     }
+
+    /// <summary>Whether the hash of a block commits to all of them.</summary>
+    internal bool BelongTo(Hash256 blockHash) => Block.Hash == blockHash
+        && Block.TransactionsRootOf(Block.Transactions) == Block.Header.TransactionsRoot
+        && Block.ReceiptsRootOf(Receipts) == Block.Header.ReceiptsRoot
+        && (ulong)Ancestors.Length == Math.Min(Block.Header.Number, MaxAncestors)
+        && Ancestors.Append(Block.Header).Skip(1).Select(static child => child.ParentHash)
+            .SequenceEqual(Hashes.SkipLast(1));
 
     internal byte[] Encode() => RecordFields.Encode(writer =>
     {

@@ -18,11 +18,13 @@ namespace Cloud.Replica.Snapshots;
 public sealed class SnapshotWriter(
     SnapshotStore store, RollupDeployment deployment, IL1Client client, TimeProvider time)
 {
+    internal const int UsualPartLength = 8 << 20;
+
     // A reader that began with the older one can finish while the newer one is written.
     private const int Kept = 2;
 
     /// <summary>About how long a part is, in bytes. One part at a time is in memory.</summary>
-    public int PartLength { get; init; } = 8 << 20;
+    public int PartLength { get; init; } = UsualPartLength;
 
     /// <summary>Told when the node lacks L1's older events, so that the store gets the snapshot without them.</summary>
     public Action<string>? Warned { get; init; }

@@ -75,6 +75,9 @@ internal sealed record StartFolders(string Follower, string? Replica)
                 {
                     using WorldState copy = WorldState.Open(ReplicaFolder.StateOf(newReplica), new WorldStateOptions());
                     copy.Rewind(blocks.Block.Header.Number, blocks.Block.Hash, CancellationToken.None);
+
+                    // The parts say nothing about the copy's branches, and a wrong one may be why the node repairs.
+                    copy.Verify();
                 }
 
                 await WriteJournalAsync(newReplica, posted, header).ConfigureAwait(false);

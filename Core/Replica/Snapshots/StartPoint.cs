@@ -1,16 +1,17 @@
 using Cloud.Protocol.Messages;
 using Cloud.Settlement.Following;
+using Cloud.Settlement.L1;
 using Cloud.Settlement.Proving;
 using Cloud.Settlement.Watching;
 using Cloud.Silo.Rollups;
 
 namespace Cloud.Replica.Snapshots;
 
-/// <summary>A checkpoint at which a node can begin, by what its watcher has stored.</summary>
+/// <summary>A proven checkpoint at which a node can begin.</summary>
 /// <remarks>It is the last one that was posted in its L1 block, because a node follows L1 from the next on.</remarks>
 /// <param name="Posted">The checkpoint.</param>
 /// <param name="Header">Its header.</param>
-internal sealed record StartPoint(PostedCheckpoint Posted, CheckpointHeader Header)
+internal record StartPoint(PostedCheckpoint Posted, CheckpointHeader Header)
 {
     internal ulong LastBlock => Header.FirstBlock + Header.Chunks - 1;
 
@@ -20,19 +21,19 @@ internal sealed record StartPoint(PostedCheckpoint Posted, CheckpointHeader Head
             ? log.RestoreFinal(Math.Min(final, newest))
             : null)?.Proven.Number ?? 0;
 
-    /// <summary>The number of the newest of those that no veto can take back either.</summary>
+    /// <summary>The number of the newest checkpoint, up to a proven one, that no veto can take back.</summary>
     /// <param name="deployment">The rollup.</param>
-    /// <param name="watcher">The node's watcher.</param>
+    /// <param name="client">L1.</param>
+    /// <param name="proven">That checkpoint.</param>
     /// <param name="known">An earlier result, or 0.</param>
     /// <param name="now">L1's time, in Unix seconds.</param>
     /// <param name="token">Ends the wait.</param>
     /// <exception cref="IOException">L1 does not answer.</exception>
     internal static Task<ulong> FindLastSafeAsync(
-        RollupDeployment deployment, StoredWatcher watcher, ulong known, ulong now, CancellationToken token) =>
+        RollupDeployment deployment, IL1Client client, ulong proven, ulong known, ulong now, CancellationToken token) =>
         deployment.Rules.HasVetoes
-            ? new ProofReader(watcher.Client, deployment.Genesis.Rollup)
-                .FindLastBeyondVetoAsync(FindLastFinal(watcher), known, now, token)
-            : Task.FromResult(FindLastFinal(watcher));
+            ? new ProofReader(client, deployment.Genesis.Rollup).FindLastBeyondVetoAsync(proven, known, now, token)
+            : Task.FromResult(proven);
 
     /// <summary>Lists them from a proven checkpoint down, as far as the watcher's events go.</summary>
     internal static IEnumerable<StartPoint> DownFrom(StoredWatcher watcher, ulong number)

@@ -27,7 +27,7 @@ internal sealed class LmdbPages
     internal const int OverflowNode = 1;
     internal const int TreeNode = 2;
     private const int IntegerKeys = 8;
-    private const int MaxDepth = 32;
+    internal const int MaxDepth = 32;
 
     /// <summary>Bounds the memory that a damaged number of the last page can ask for.</summary>
     private const ulong MaxUnwrittenPages = 1 << 20;

@@ -9,6 +9,8 @@ namespace Cloud.Storage.Lmdb;
 /// <remarks>It does not use LMDB, which trusts its pages. A missing file has no records.</remarks>
 public sealed class LmdbSalvage : IDisposable
 {
+    private const ulong NoPage = ulong.MaxValue;
+
     private readonly string _path;
     private readonly SafeFileHandle? _file;
     private readonly long _length;
@@ -30,6 +32,11 @@ public sealed class LmdbSalvage : IDisposable
 
     private ulong Pages => (ulong)(_length / _pageSize);
 
+    private ulong MainRoot => new[] { Read(0, MetaLength), Read(_pageSize, MetaLength) }
+        .OfType<byte[]>().Where(IsMeta).MaxBy(static page => U64(page, TransactionAt)) is { } meta
+        ? U64(meta, MainTreeAt + RootAt)
+        : NoPage;
+
     /// <summary>Checks whether the damage is in records only.</summary>
     /// <returns>False if a damaged page may lead <see cref="ReadCommitted"/> to replaced or deleted records.</returns>
     public bool HasIntactPages() => _file is not null && FindDamage(_path, long.MaxValue) is null;
@@ -40,15 +47,21 @@ public sealed class LmdbSalvage : IDisposable
     public IEnumerable<(byte[] Key, byte[] Value)> ReadCommitted(string database)
     {
         byte[] name = Encoding.UTF8.GetBytes(database);
-        byte[]? meta = new[] { Read(0, MetaLength), Read(_pageSize, MetaLength) }
-            .OfType<byte[]>().Where(IsMeta).MaxBy(static page => U64(page, TransactionAt));
-        return meta is null ? [] : Intact(
-            LeavesBelow(U64(meta, MainTreeAt + RootAt))
-                .SelectMany(NodesOf)
-                .Where(node => node is { Flags: TreeNode, Size: TreeLength, Data.Length: >= TreeLength }
-                    && node.Key.Span.SequenceEqual(name))
-                .SelectMany(node => LeavesBelow(U64(node.Data.Span, RootAt))));
+        return Intact(LeavesBelow(MainRoot).SelectMany(NodesOf).SelectMany(node => LeavesBelow(RootOf(node, name))));
     }
+
+    /// <summary>Reads one record as of the last commit, and only the pages that lead to it.</summary>
+    /// <param name="database">The database's name.</param>
+    /// <param name="key">The key.</param>
+    /// <returns>Its value, current if <see cref="HasIntactPages"/>; null if it is missing or damaged.</returns>
+    public byte[]? Find(string database, byte[] key) =>
+        Descend(RootOf(database), key) is { } node && node.Key.Span.SequenceEqual(key) ? ValueOf(node) : null;
+
+    /// <summary>Finds the highest key of a database as of the last commit.</summary>
+    /// <param name="database">The database's name.</param>
+    /// <returns>Null if it is empty, or if that record is damaged.</returns>
+    public byte[]? FindLastKey(string database) =>
+        Descend(RootOf(database), null) is { } node && ValueOf(node) is not null ? node.Key.ToArray() : null;
 
     /// <summary>Reads every page, also the free ones. It suits records that never change.</summary>
     /// <returns>The intact records of all databases in no order, with replaced and deleted ones.</returns>
@@ -68,6 +81,39 @@ public sealed class LmdbSalvage : IDisposable
                 yield return new Node(U32(page, at), U16(page, at + 4), page.AsMemory(key..data), page.AsMemory(data));
             }
         }
+    }
+
+    private static ulong RootOf(Node? node, byte[] name) =>
+        node is { Flags: TreeNode, Size: TreeLength, Data.Length: >= TreeLength } tree
+        && tree.Key.Span.SequenceEqual(name)
+            ? U64(tree.Data.Span, RootAt)
+            : NoPage;
+
+    private ulong RootOf(string database)
+    {
+        byte[] name = Encoding.UTF8.GetBytes(database);
+        return RootOf(Descend(MainRoot, name), name);
+    }
+
+    /// <summary>The node of a leaf that has a key, if any does; with null for the key, the last of all.</summary>
+    private Node? Descend(ulong number, byte[]? key)
+    {
+        for (int depth = 0; depth < MaxDepth && ReadPage(number) is { } page; depth++)
+        {
+            // LMDB ignores the key of a branch's first node.
+            bool isBranch = U16(page, 10) == BranchPage;
+            Node? found = NodesOf(page)
+                .Where((node, i) => key is null || (isBranch && i == 0) || node.Key.Span.SequenceCompareTo(key) <= 0)
+                .Cast<Node?>().LastOrDefault();
+            if (!isBranch)
+            {
+                return U16(page, 10) == LeafPage ? found : null;
+            }
+
+            number = found?.Child ?? NoPage;
+        }
+
+        return null;
     }
 
     private IEnumerable<byte[]> AllLeaves()
@@ -100,7 +146,7 @@ public sealed class LmdbSalvage : IDisposable
             {
                 foreach (Node child in NodesOf(page))
                 {
-                    waiting.Push(child.Size | ((ulong)child.Flags << 32));
+                    waiting.Push(child.Child);
                 }
             }
         }
@@ -110,12 +156,17 @@ public sealed class LmdbSalvage : IDisposable
     {
         foreach (Node node in leaves.SelectMany(NodesOf))
         {
-            if (StoredOf(node) is { } stored && RecordChecksums.IsIntact(node.Key.Span, stored, 0, int.MaxValue))
+            if (ValueOf(node) is { } value)
             {
-                yield return (node.Key.ToArray(), RecordChecksums.ValueOf(stored).ToArray());
+                yield return (node.Key.ToArray(), value);
             }
         }
     }
+
+    private byte[]? ValueOf(Node node) =>
+        StoredOf(node) is { } stored && RecordChecksums.IsIntact(node.Key.Span, stored, 0, int.MaxValue)
+            ? RecordChecksums.ValueOf(stored).ToArray()
+            : null;
 
     private byte[]? StoredOf(Node node) => node switch
     {
@@ -143,5 +194,9 @@ public sealed class LmdbSalvage : IDisposable
     }
 
     /// <summary>An MDB_node. Its data runs to the end of the page.</summary>
-    private readonly record struct Node(uint Size, int Flags, ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> Data);
+    private readonly record struct Node(uint Size, int Flags, ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> Data)
+    {
+        /// <summary>The page that a node of a branch leads to.</summary>
+        internal ulong Child => Size | ((ulong)Flags << 32);
+    }
 }

@@ -1,8 +1,11 @@
+using Cloud.Protocol.Crypto;
 using Cloud.Replica.Chain;
+using Cloud.Replica.Chains;
 using Cloud.Replica.Statuses;
 using Cloud.Replica.Views;
 using Cloud.Silo.Hosting;
 using Cloud.Silo.Repair;
+using Microsoft.Win32.SafeHandles;
 
 namespace Cloud.Host.Tests.Repair;
 
@@ -17,6 +20,8 @@ public sealed class OwnStateTests(StoppedChain chain)
     internal static Dictionary<string, string?> ShortHistory =>
         new() { ["Silo:StateHistory"] = "64", ["Silo:BlockHistory"] = "64" };
 
+    private static Dictionary<string, string?> Archive => new() { ["Silo:Archive"] = "true" };
+
     [Fact]
     public async Task A_repair_begins_with_a_proven_state_of_the_node_and_not_with_block_0()
     {
@@ -26,15 +31,51 @@ public sealed class OwnStateTests(StoppedChain chain)
             static host => StoppedChain.UntilAsync(() => host.Replica.View is { Oldest: > 0, OldestState: > 0 }, host),
             ShortHistory);
 
-        // The replica's state gives a new follower, and then a new replica from the folder that is set aside.
-        foreach (string lost in (string[])["follower", "replica/journal", "replica/journal"])
+        // The replica's state gives a new follower, and then new replicas. The last one has the follower's state.
+        Action[] mishaps =
+        [
+            () => Lose(folder, "follower"),
+            () => DamageFreeList(FileOf(folder, ReplicaFolder.BlocksOf)),
+            () => Lose(folder, "replica/journal", "watcher"),
+            () => File.WriteAllBytes(FileOf(folder, ReplicaFolder.StateOf), [1]),
+        ];
+        foreach ((int round, Action mishap) in mishaps.Index())
         {
-            Directory.Delete(Path.Combine(folder, lost), recursive: true);
-            List<string> said = await StoppedChain.RunAsync(folder, ProvesAgainAsync, ShortHistory);
-            Assert.Single(said, line => line.StartsWith(Begins, StringComparison.Ordinal));
+            mishap();
+            List<string> said =
+                await StoppedChain.RunAsync(folder, host => ProvesAgainAsync(host, (ulong)round), ShortHistory);
+            Assert.True(
+                said.Count(line => line.StartsWith(Begins, StringComparison.Ordinal)) == 1,
+                $"Mishap {round}: {string.Join('\n', said)}");
         }
 
         Assert.Single(Directory.GetDirectories(Path.Combine(folder, RepairLog.FolderName)));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_damaged_archive_begins_at_block_0_only_if_it_has_lost_a_state(bool isStateIntact)
+    {
+        string folder = chain.Copy($"damaged-archive-{isStateIntact}");
+        Lose(folder, "replica/journal", "watcher");
+        if (!isStateIntact)
+        {
+            // Only the history has the first balance of the sender, which no proven state needs.
+            string file = FileOf(folder, ReplicaFolder.StateOf);
+            byte[] stored = await File.ReadAllBytesAsync(file, TestContext.Current.CancellationToken);
+            byte[] key = [.. Keccak256.Hash(StoppedChain.Sender.Address.ToArray()).ToArray(), .. new byte[7]];
+            for (Memory<byte> rest = stored; rest.Span.IndexOf(key) is >= 0 and var at; rest = rest[(at + 1)..])
+            {
+                rest.Span[at + key.Length + 1] ^= 1;
+            }
+
+            await File.WriteAllBytesAsync(file, stored, TestContext.Current.CancellationToken);
+        }
+
+        List<string> said = await StoppedChain.RunAsync(folder, HasOldStatesAsync, Archive);
+        Assert.Equal(isStateIntact, said.Exists(line => line.StartsWith(Begins, StringComparison.Ordinal)));
+        Assert.Equal(!isStateIntact, said.Exists(line => line.Contains("from block 0", StringComparison.Ordinal)));
     }
 
     [Fact]
@@ -51,29 +92,50 @@ public sealed class OwnStateTests(StoppedChain chain)
                         static step => step.Broken is BreakReason.DataLost) == true,
                     host);
                 await StoppedChain.ProbeAsync(host, static status => status is TransactionStatus.Proven);
-                await StoppedChain.UntilAsync(() => !host.Replica.View.LacksOldBlocks, host);
-                ReplicaView view = host.Replica.View;
-                ulong created = view.FindTransaction(chain.First)!.Block.Number;
-                Assert.Equal(
-                    [0UL, 1],
-                    new[] { created - 1, created }
-                        .Select(block => view.FindState(block)!.GetStorage(StoppedChain.Contract, 0).U0));
+                await HasOldStatesAsync(host);
             },
-            new() { ["Silo:Archive"] = "true" });
+            Archive);
         Assert.Single(said, line => line.StartsWith(Begins, StringComparison.Ordinal));
     }
 
-    private static async Task ProvesAgainAsync(RollupHost host)
+    private static string FileOf(string folder, Func<string, string> storeOf) =>
+        Path.Combine(storeOf(Path.Combine(folder, ReplicaFolder.Name)), "data.mdb");
+
+    private static void Lose(string folder, params string[] names) =>
+        Array.ForEach(names, name => Directory.Delete(Path.Combine(folder, name), recursive: true));
+
+    /// <summary>Both meta pages then name a root of the free pages that the file does not have.</summary>
+    private static void DamageFreeList(string file)
+    {
+        const int FreeRootAt = 80;
+        using SafeFileHandle handle = File.OpenHandle(file, FileMode.Open, FileAccess.Write);
+        RandomAccess.Write(handle, BitConverter.GetBytes(1L << 40), FreeRootAt);
+        RandomAccess.Write(handle, BitConverter.GetBytes(1L << 40), Environment.SystemPageSize + FreeRootAt);
+    }
+
+    private static async Task ProvesAgainAsync(RollupHost host, ulong nonce)
     {
         await StoppedChain.UntilAsync(() => host.Replica.Synced.IsCompleted, host);
         ulong built = host.Replica.View.Latest.Number;
         await StoppedChain.UntilAsync(() => host.Replica.View.Tips.Proven.Number > built, host);
-        await StoppedChain.ProbeAsync(host, static status => status is not TransactionStatus.Pending);
+        await StoppedChain.ProbeAsync(host, static status => status is not TransactionStatus.Pending, nonce);
         Assert.True(host.Replica.View.OldestState > 0);
 
         // The old folders are judged within a slot after the old blocks are back.
         await StoppedChain.UntilAsync(() => !host.Replica.View.LacksOldBlocks, host);
         ulong? slot = host.Replica.View.CheckpointedSlot;
         await StoppedChain.UntilAsync(() => host.Replica.View.CheckpointedSlot > slot + 1, host);
+    }
+
+    private async Task HasOldStatesAsync(RollupHost host)
+    {
+        await StoppedChain.UntilAsync(
+            () => host.Replica.Synced.IsCompleted && !host.Replica.View.LacksOldBlocks, host);
+        ReplicaView view = host.Replica.View;
+        ulong created = view.FindTransaction(chain.First)!.Block.Number;
+        Assert.Equal(
+            [0UL, 1],
+            new[] { created - 1, created }
+                .Select(block => view.FindState(block)!.GetStorage(StoppedChain.Contract, 0).U0));
     }
 }
