@@ -117,9 +117,10 @@ public sealed class OutputProposer
         SenderOutcome outcome = await _sender.SendAsync(new L1Request(_portal, data), cancellationToken).ConfigureAwait(false);
 
         // A veto can be lifted, a reorganisation can bring the proof back, and no later proof may come.
-        if (outcome is SenderOutcome.NotSent { RevertData: { } error }
-            && ContractArtifact.Portal.Explain(error)?.Name is var name
-            && (name == "OutputVetoed" || (name == "CheckpointNotProven" && number == tip)))
+        string? refusal = outcome is SenderOutcome.NotSent { RevertData: { } error }
+            ? ContractArtifact.Portal.Explain(error)?.Name
+            : null;
+        if (refusal == "OutputVetoed" || (refusal == "CheckpointNotProven" && number == tip))
         {
             _refusedAt = view.Head;
             return (number, outcome);
@@ -134,10 +135,10 @@ public sealed class OutputProposer
                 _ends.RemoveWhere(end => end <= number);
             }
 
-            if (outcome is SenderOutcome.Mined)
+            _told = outcome is SenderOutcome.Mined ? proven.Proof.StorageRoot : _told;
+            if (outcome is SenderOutcome.Mined || refusal == "OutputNotNewer")
             {
-                (_told, _toldBlock) = (proven.Proof.StorageRoot, proven.Header.FirstBlock + proven.Header.Chunks - 1);
-                _checked = (tip, view.Head);
+                (_toldBlock, _checked) = (proven.Header.FirstBlock + proven.Header.Chunks - 1, (tip, view.Head));
             }
         }
 

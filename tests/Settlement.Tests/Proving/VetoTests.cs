@@ -199,9 +199,10 @@ public sealed class VetoTests(Anvil anvil) : IClassFixture<Anvil>
     }
 
     [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task An_output_follows_a_proof_that_a_reorganisation_has_moved_although_no_other_comes(bool isMined)
+    [InlineData("nobody")]
+    [InlineData("this keeper")]
+    [InlineData("another keeper")]
+    public async Task An_output_follows_a_proof_that_a_reorganisation_has_moved_although_no_other_comes(string minedBy)
     {
         using ProvingScene scene = await StartAsync(anvil);
         await scene.PostAsync(scene.Build(0));
@@ -211,7 +212,12 @@ public sealed class VetoTests(Anvil anvil) : IClassFixture<Anvil>
         OutputProposer keeper = new(scene.SenderOf("prover 3"), in portal);
         Prover reader = scene.Open(3);
         await StepAsync(reader);
-        if (isMined)
+        if (minedBy is "another keeper")
+        {
+            await new OutputProposer(scene.SenderOf("prover 2"), in portal).TickAsync(reader.Follower, Cancel);
+        }
+
+        if (minedBy is not "nobody")
         {
             await keeper.TickAsync(reader.Follower, Cancel);
         }
