@@ -61,7 +61,7 @@ internal sealed class NodeSnapshots(
             return;
         }
 
-        if (silo.Archive && faults is [var unanswered])
+        if (silo.Archive && !hasReplica && faults is [var unanswered])
         {
             throw new RollupStartException(
                 $"{unanswered} A start from a snapshot would lose the archive's old states.",
