@@ -15,6 +15,9 @@ public static class PublicationLane
     /// <summary>Blocks after which blobs count as outbid. The first may have been built before they arrived.</summary>
     private const ulong OutbidBlocks = 2;
 
+    /// <summary>Blocks after which a bid is replaced anyway: a pool announces a transaction only once.</summary>
+    private const ulong StuckBlocks = 8;
+
     /// <summary>Blocks for which a pool may have no room for a transaction before the operator is told.</summary>
     private const ulong NoRoomBlocks = 8;
 
@@ -299,15 +302,16 @@ public static class PublicationLane
         /// </summary>
         private bool IsInLine(LaneItem item) => item.Nonce < view.PendingNonce && Items.Exists(earlier => earlier.Inclusion?.BlockNumber == view.Head.Number);
 
-        /// <summary>Whether it covers the base fees, and still waits because others tip more.</summary>
+        /// <summary>Whether it covers the base fees, and still waits: others tip more, or no builder has it.</summary>
         /// <remarks>Blobs have their own scarce room in a block, which the market's tip says nothing about.</remarks>
         private bool IsOutbid(LaneItem item)
         {
             bool isBehindOwn = Items.Exists(earlier => earlier.Inclusion is not { } mined || mined.BlockNumber == view.Head.Number);
             bool blobsCompete = item.Job.Blobs > 0 && view.Head.BlobGasUsed > 0
                 && view.Head.Number >= item.Last.DecidedAt + OutbidBlocks;
+            bool isStuck = item.Nonce == view.Nonce && view.Head.Number >= item.Last.DecidedAt + StuckBlocks;
             return item.Last.SentAt is not null && !isBehindOwn
-                && (blobsCompete || item.Last.Fees.Tip < policy.Unforced(item.Job).TipFor(view.Market));
+                && (blobsCompete || isStuck || item.Last.Fees.Tip < policy.Unforced(item.Job).TipFor(view.Market));
         }
 
         /// <summary>Bids never fall. One that is raised by choice leaves the fee caps and funds for another.</summary>

@@ -149,6 +149,8 @@ internal sealed class PublicL1 : IAsyncDisposable
             _lastBaseFee = fee;
         }
 
+        // Anvil also drops what follows a key's blobs that do not fit the block. The providers still call those known,
+        // like a node whose announcement no builder has got.
         await AskAsync("evm_mine", time);
     }
 

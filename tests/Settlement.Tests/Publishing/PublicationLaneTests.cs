@@ -115,6 +115,15 @@ public sealed class PublicationLaneTests
         Assert.Equal(((ulong[])[1, 2, 2, 4, 4, 4, 4, 4, 4, 4]).Select(Gwei), tips);
     }
 
+    [Theory]
+    [InlineData(107, 7, false)]
+    [InlineData(108, 7, true)]
+    [InlineData(108, 6, false)]
+    public void What_a_pool_holds_and_no_block_takes_is_replaced_after_eight_blocks_if_it_is_next(
+        ulong head, ulong nonce, bool isReplaced) => Assert.Equal(
+        [isReplaced ? new LaneAction.Sign(7) : new LaneAction.Send(7)],
+        Decide(Pending(), View(head: head, nonce: nonce)).Actions);
+
     [Fact]
     public void Outbidding_needs_a_transaction_in_the_mempool_and_leaves_room_and_funds_for_a_cancel()
     {
