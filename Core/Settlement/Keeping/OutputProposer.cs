@@ -138,7 +138,9 @@ public sealed class OutputProposer
             _told = outcome is SenderOutcome.Mined ? proven.Proof.StorageRoot : _told;
             if (outcome is SenderOutcome.Mined || refusal == "OutputNotNewer")
             {
-                (_toldBlock, _checked) = (proven.Header.FirstBlock + proven.Header.Chunks - 1, (tip, view.Head));
+                // A refusal of an older output says nothing about the one that this keeper has proposed.
+                ulong block = proven.Header.FirstBlock + proven.Header.Chunks - 1;
+                (_toldBlock, _checked) = (refusal is null ? block : Math.Max(block, _toldBlock), (tip, view.Head));
             }
         }
 
