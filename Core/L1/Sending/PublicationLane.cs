@@ -290,6 +290,19 @@ public static class PublicationLane
                 return;
             }
 
+            // Blobs without a deadline are never cancelled for waiting, so the room for a cancel would be no way out.
+            if (isDue && IsOutbid(item) && IsStuck(item) && item.Job is { Deadline: ulong.MaxValue, Blobs: > 0 })
+            {
+                UInt256 needed = NeededAbove(item, item.HighestFees) ?? default;
+                if (needed <= view.Balance)
+                {
+                    Replace(item, last.IsCancel);
+                    return;
+                }
+
+                Actions.Add(new LaneAction.Alarm(new LaneAlarm.Unfunded(state.Publisher, view.Balance, needed)));
+            }
+
             Items.Add(item);
             if (last.SentAt is null || (isDue && !IsInLine(item)))
             {
@@ -309,14 +322,24 @@ public static class PublicationLane
             bool isBehindOwn = Items.Exists(earlier => earlier.Inclusion is not { } mined || mined.BlockNumber == view.Head.Number);
             bool blobsCompete = item.Job.Blobs > 0 && view.Head.BlobGasUsed > 0
                 && view.Head.Number >= item.Last.DecidedAt + OutbidBlocks;
-            bool isStuck = item.Nonce == view.Nonce && view.Head.Number >= item.Last.DecidedAt + StuckBlocks;
             return item.Last.SentAt is not null && !isBehindOwn
-                && (blobsCompete || isStuck || item.Last.Fees.Tip < policy.Unforced(item.Job).TipFor(view.Market));
+                && (blobsCompete || IsStuck(item)
+                    || item.Last.Fees.Tip < policy.Unforced(item.Job).TipFor(view.Market));
         }
+
+        private bool IsStuck(LaneItem item) =>
+            item.Nonce == view.Nonce && view.Head.Number >= item.Last.DecidedAt + StuckBlocks;
 
         /// <summary>Bids never fall. One that is raised by choice leaves the fee caps and funds for another.</summary>
         private bool CanAfford(LaneItem item, FeeBid higher) =>
-            ReplacementFor(item, higher, policy) is { } next && MaxCost(item.Job, next) <= view.Balance;
+            NeededAbove(item, higher) is { } needed && needed <= view.Balance;
+
+        /// <summary>The balance that a pool wants for a bid's replacement; null if the caps allow none.</summary>
+        private UInt256? NeededAbove(LaneItem item, FeeBid bid) =>
+            ReplacementFor(item, bid, policy) is { } next ? MaxCost(item.Job, next) + CommittedBeside(item) : null;
+
+        private UInt256 CommittedBeside(LaneItem item) =>
+            Committed(Items.Concat(state.Items.Where(other => other.Nonce > item.Nonce)));
 
         /// <summary>A bid that cannot be replaced gets room for a spike at once, up to the ceilings.</summary>
         /// <remarks>
@@ -357,8 +380,7 @@ public static class PublicationLane
 
         private void Attempt(LaneItem item, FeeBid fees, bool isCancel)
         {
-            UInt256 others = Committed(Items.Concat(state.Items.Where(other => other.Nonce > item.Nonce)));
-            LaneAttempt attempt = new(WithRoom(item.Job, fees, others), isCancel, view.Head.Number);
+            LaneAttempt attempt = new(WithRoom(item.Job, fees, CommittedBeside(item)), isCancel, view.Head.Number);
             Items.Add(item with { Attempts = item.Attempts.Add(attempt) });
             Actions.Add(new LaneAction.Sign(item.Nonce));
         }

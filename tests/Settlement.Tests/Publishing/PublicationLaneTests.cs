@@ -125,6 +125,37 @@ public sealed class PublicationLaneTests
         Decide(Pending(), View(head: head, nonce: nonce)).Actions);
 
     [Fact]
+    public void Stuck_blobs_without_a_deadline_take_the_room_of_their_cancel_and_then_raise_an_alarm()
+    {
+        MarketFees busy = Cheap with { Tip = Gwei(3) };
+        LaneState state = Decide(Empty, View(waiting: [Job with { Deadline = ulong.MaxValue }], market: busy)).State;
+        state = PublicationLane.Signed(state, 7, First);
+        (state, _) = PublicationLane.Sent(state, 7, First, 100, new SendOutcome.Accepted(First));
+        LaneDecision poor = Decide(state, View(head: 108, market: busy, balance: UInt256.One));
+        Assert.IsType<LaneAlarm.Unfunded>(Assert.Single(poor.Actions.OfType<LaneAction.Alarm>()).Reason);
+        Assert.Single(poor.State.Items[0].Attempts);
+
+        state = PublicationLane.Signed(Decide(state, View(head: 108, market: busy)).State, 7, Second);
+        (state, _) = PublicationLane.Sent(state, 7, Second, 108, new SendOutcome.Accepted(Second));
+        Assert.Equal(Gwei(6), state.Items[0].Last.Fees.Tip);
+        LaneAlarm alarm = new LaneAlarm.FeeCeiling(5, busy) { MaxTip = Policy.MaxTip };
+        Assert.Equal(
+            [new LaneAction.Alarm(alarm), new LaneAction.Send(7)],
+            Decide(state, View(head: 116, market: busy)).Actions);
+    }
+
+    [Fact]
+    public void A_bid_is_raised_by_choice_only_if_its_cancel_fits_beside_the_others_in_flight()
+    {
+        LaneState both = PublicationLane.Signed(Decide(Pending(), View(waiting: [Job, Next])).State, 8, Second);
+        UInt256 needed = PublicationLane.MaxCost(Job, Policy.Suggest(Cheap).Doubled().Doubled())
+            + PublicationLane.MaxCost(Next, Policy.Suggest(Cheap));
+
+        Assert.Contains(new LaneAction.Sign(7), Decide(both, View(head: 108, balance: needed)).Actions);
+        Assert.Contains(new LaneAction.Send(7), Decide(both, View(head: 108, balance: needed - UInt256.One)).Actions);
+    }
+
+    [Fact]
     public void Outbidding_needs_a_transaction_in_the_mempool_and_leaves_room_and_funds_for_a_cancel()
     {
         LaneView view = View(head: 105);
