@@ -54,12 +54,13 @@ internal static class InspectCommand
 
         L1Client client = new(rpc);
         L1Failure? failure;
-        if (!(await client.GetBlockAsync(BlockTag.Latest, cancellationToken).ConfigureAwait(false)).TryGet(out L1Block? head, out failure))
+        if (!(await client.GetHeadAsync(cancellationToken).ConfigureAwait(false))
+            .TryGet(out L1Block? head, out failure))
         {
             return L1Options.Fail(terminal, failure);
         }
 
-        ulong newest = head?.Number ?? 0;
+        ulong newest = head.Number;
         ulong from = deployment?.DeploymentBlock ?? (newest > SearchedBlocks ? newest - SearchedBlocks : 0);
         if (!(await RollupInspection.ReadAsync(client, contract, checkpoints, from, cancellationToken).ConfigureAwait(false)).TryGet(out RollupInspection? found, out failure))
         {

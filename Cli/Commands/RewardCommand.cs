@@ -157,13 +157,13 @@ internal static class RewardCommand
             CancellationToken cancellationToken)
         {
             (L1Client client, Address contract) = (found.L1.Client, found.Address);
-            if (!(await client.GetBlockAsync(BlockTag.Latest, cancellationToken).ConfigureAwait(false))
+            if (!(await client.GetHeadAsync(cancellationToken).ConfigureAwait(false))
                 .TryGet(out L1Block? head, out L1Failure? failure))
             {
                 return L1Options.Fail(terminal, failure);
             }
 
-            ulong newest = head?.Number ?? 0;
+            ulong newest = head.Number;
             ulong from = Math.Max(deploymentBlock, newest - Math.Min(newest, SearchedBlocks));
             if (!(await new ProvenCheckpointReader(client, contract, found.Deployed.Clock).ReadAsync(from, cancellationToken: cancellationToken).ConfigureAwait(false)).TryGet(out ImmutableArray<ProvenCheckpoint> proven, out failure))
             {

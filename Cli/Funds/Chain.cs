@@ -60,8 +60,7 @@ internal sealed class Chain
 
     /// <summary>The newest block.</summary>
     public async Task<L1Block> HeadAsync(CancellationToken cancellationToken) =>
-        Require(await Client.GetBlockAsync(BlockTag.Latest, cancellationToken).ConfigureAwait(false))
-            ?? throw Unanswered(new L1Failure.BadReply(Rpc.Endpoint, "eth_getBlockByNumber", "it has no block"));
+        Require(await Client.GetHeadAsync(cancellationToken).ConfigureAwait(false));
 
     /// <summary>The word that a view function returns; zero where the call fails or there is no contract.</summary>
     public async Task<UInt256> ReadAsync(Address contract, Bytes data, CancellationToken cancellationToken) =>

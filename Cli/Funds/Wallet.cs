@@ -53,9 +53,8 @@ internal sealed class Wallet(Chain chain, IL1Signer key, TimeProvider time)
             return new Refusal($"{chain.Name} rejects {purpose}: {failure}", $"it was not sent; {remedy}");
         }
 
-        L1Block? head = chain.Require(
-            await chain.Client.GetBlockAsync(BlockTag.Latest, cancellationToken).ConfigureAwait(false));
-        UInt256 least = call.Value + ((head?.BaseFeePerGas ?? default) * gas);
+        L1Block head = await chain.HeadAsync(cancellationToken).ConfigureAwait(false);
+        UInt256 least = call.Value + (head.BaseFeePerGas * gas);
         if (await CheckFundsAsync($"{purpose} with its gas", least, cancellationToken).ConfigureAwait(false) is { } low)
         {
             return low;

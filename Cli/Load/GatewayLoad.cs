@@ -71,12 +71,13 @@ internal sealed class GatewayLoad : ILoadWatch
 
         if (!(await _client.GetChainIdAsync(cancellationToken).ConfigureAwait(false)).TryGet(out _chainId, out L1Failure? failure)
             || !(await _client.GetPriorityFeeAsync(cancellationToken).ConfigureAwait(false)).TryGet(out _tip, out failure)
-            || !(await _client.GetBlockAsync(BlockTag.Latest, cancellationToken).ConfigureAwait(false)).TryGet(out L1Block? head, out failure))
+            || !(await _client.GetHeadAsync(cancellationToken).ConfigureAwait(false))
+                .TryGet(out L1Block? head, out failure))
         {
             return (null, Chain.AboutL2(failure.Message), GatewayClient.UnreachableRemedy);
         }
 
-        _maxFee = _tip + ((head?.BaseFeePerGas ?? 0UL) * 10UL);
+        _maxFee = _tip + (head.BaseFeePerGas * 10UL);
         LoadAccount[] senders = new LoadAccount[_settings.Senders];
         for (int i = 0; i < senders.Length; i++)
         {

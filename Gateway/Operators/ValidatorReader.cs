@@ -57,8 +57,8 @@ internal sealed class ValidatorReader(
 
     /// <summary>The route rejects an exit below the floor, but the contract accepts it from a wallet.</summary>
     private async Task<string[]> WarnOfExitAsync(CancellationToken token) =>
-        !(await l1.GetBlockAsync(BlockTag.Latest, token)).TryGet(out L1Block? head, out L1Failure? failure)
-        || !(await ValidatorSetSize.ReadAsync(l1, rollup, head?.Number ?? 0, MaxValidators, token))
+        !(await l1.GetHeadAsync(token)).TryGet(out L1Block? head, out L1Failure? failure)
+        || !(await ValidatorSetSize.ReadAsync(l1, rollup, head.Number, MaxValidators, token))
             .TryGet(out ValidatorSetSize? size, out failure)
             ? [$"It is not known whether its exit can stop the chain: {failure.Message}"]
             : size.HasSpare ? [] : ["Its exit can stop the chain. Register another validator first."];

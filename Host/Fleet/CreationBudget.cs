@@ -10,7 +10,9 @@ namespace Cloud.Host.Fleet;
 /// <param name="Needed">Wei that the payer must have at the start.</param>
 internal sealed record CreationBudget(UInt256 KeyFunds, UInt256 FeeCap, UInt256 Needed)
 {
-    private const ulong Keys = 3;
+    /// <summary>How many keys of a node get ETH.</summary>
+    internal const ulong Keys = 3;
+
     private const ulong Gwei = 1_000_000_000;
 
     /// <summary>A key that starts with less than this much gas is soon reported as underfunded.</summary>

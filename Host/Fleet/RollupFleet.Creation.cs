@@ -208,8 +208,7 @@ internal sealed partial class RollupFleet
 
         // Of one block, so that a step is either in the balance or owed. A creation learns of its receipts later.
         L1Client l1 = FreshL1;
-        BlockTag block = BlockTag.Of((await l1.GetBlockAsync(BlockTag.Latest, token).ConfigureAwait(false))
-            .OrThrow()?.Number ?? throw new IOException("L1 has no newest block."));
+        BlockTag block = BlockTag.Of((await l1.GetHeadAsync(token).ConfigureAwait(false)).OrThrow().Number);
         ulong nonce = (await l1.GetNonceAsync(Payer, block, token).ConfigureAwait(false)).OrThrow();
         UInt256 balance = (await l1.GetBalanceAsync(Payer, block, token).ConfigureAwait(false)).OrThrow();
         UInt256 owed = default;

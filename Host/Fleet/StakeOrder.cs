@@ -21,8 +21,7 @@ internal sealed record StakeOrder(Address Withdrawer, UInt256 Stake, CreationBud
 
     // A fixed limit, because the contract is a stranger's. It is twice what a registration needs under Amsterdam.
     private const ulong RegistrationGas = 1_100_000;
-    private const ulong FundedKeys = 3;
-    private const ulong FundingGas = FundedKeys * 205_000;
+    private const ulong FundingGas = CreationBudget.Keys * 205_000;
 
     /// <summary>Whether L1's newest block had the registration at the last poll.</summary>
     public bool IsMined { get; init; }
@@ -39,7 +38,8 @@ internal sealed record StakeOrder(Address Withdrawer, UInt256 Stake, CreationBud
     /// <exception cref="Storage.StorageException">The journal is damaged.</exception>
     internal UInt256 FindOwed(string folder, Address payer, ulong nonce) =>
         Failure is null && !IsMined
-        && (ulong)SendJournal.CountBelow(Path.Combine(folder, JournalFile), payer, nonce) is <= FundedKeys and var paid
+        && (ulong)SendJournal.CountBelow(Path.Combine(folder, JournalFile), payer, nonce)
+            is <= CreationBudget.Keys and var paid
             ? Budget.Needed - (Budget.KeyFunds * paid)
             : default;
 

@@ -23,14 +23,15 @@ internal sealed class L1Check(IL1Client client)
             : throw new RollupStartException($"L1 does not answer: {failure.Message}", "Start the L1 node, or correct --l1; without --l1 a local L1 is started.");
 
     internal async Task<DateTimeOffset> HeadTimeAsync(CancellationToken cancellationToken) =>
-        (await client.GetBlockAsync(BlockTag.Latest, cancellationToken).ConfigureAwait(false)).TryGet(out L1Block? head, out L1Failure? failure) && head is not null
+        (await client.GetHeadAsync(cancellationToken).ConfigureAwait(false))
+            .TryGet(out L1Block? head, out L1Failure? failure)
             ? DateTimeOffset.FromUnixTimeSeconds((long)head.Timestamp)
-            : throw new RollupStartException($"L1 gives no newest block: {failure?.Message}", "Wait until the L1 node is in sync, then start again.");
+            : throw new RollupStartException(
+                $"L1 gives no newest block: {failure.Message}", "Wait until the L1 node is in sync, then start again.");
 
     /// <summary>The time of L1's newest block; null if L1 does not give one.</summary>
     internal async Task<DateTimeOffset?> FindHeadTimeAsync(CancellationToken cancellationToken) =>
-        (await client.GetBlockAsync(BlockTag.Latest, cancellationToken).ConfigureAwait(false))
-            .TryGet(out L1Block? head, out _) && head is not null
+        (await client.GetHeadAsync(cancellationToken).ConfigureAwait(false)).TryGet(out L1Block? head, out _)
             ? DateTimeOffset.FromUnixTimeSeconds((long)head.Timestamp)
             : null;
 

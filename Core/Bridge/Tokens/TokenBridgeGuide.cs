@@ -188,11 +188,10 @@ public sealed class TokenBridgeGuide
 
         if (isOnL1 && code.IsEmpty && deployer.IsEmpty)
         {
-            L1Result<L1Block?> newest =
-                await chain.GetBlockAsync(BlockTag.Latest, cancellationToken).ConfigureAwait(false);
+            L1Result<L1Block> newest = await chain.GetHeadAsync(cancellationToken).ConfigureAwait(false);
 
             // The deployer's transaction is signed with 100,000 gas, less than a new account costs under Amsterdam.
-            if (!newest.TryGet(out L1Block? head, out failure) || head?.Fork > L1Fork.Osaka)
+            if (!newest.TryGet(out L1Block? head, out failure) || head.Fork > L1Fork.Osaka)
             {
                 return new L1Result<TokenBridgeStep?>.Failed(failure ?? new L1Failure.Unavailable(
                     $"L1 lacks the CREATE2 deployer {TokenBridge.Deployer}, which cannot be created under Amsterdam's "
@@ -210,12 +209,13 @@ public sealed class TokenBridgeGuide
 
     private async Task<L1Result<TokenBridgeStep>> FindOpeningAsync(CancellationToken cancellationToken)
     {
-        if (!(await _l2.GetBlockAsync(BlockTag.Latest, cancellationToken).ConfigureAwait(false)).TryGet(out L1Block? head, out L1Failure? failure))
+        if (!(await _l2.GetHeadAsync(cancellationToken).ConfigureAwait(false))
+            .TryGet(out L1Block? head, out L1Failure? failure))
         {
             return new L1Result<TokenBridgeStep>.Failed(failure);
         }
 
-        for (ulong from = 0; from <= head?.Number; from += BlocksPerQuestion)
+        for (ulong from = 0; from <= head.Number; from += BlocksPerQuestion)
         {
             LogFilter filter = new(Withdrawal.MessagePasser, from, Math.Min(head.Number, from + BlocksPerQuestion - 1));
             if (!(await _l2.GetLogsAsync(filter, cancellationToken).ConfigureAwait(false)).TryGet(out ImmutableArray<L1Log> logs, out failure))

@@ -54,8 +54,8 @@ public sealed class PortalReader
                     : new WithdrawalStage.Waiting { IsVetoed = waits.IsVetoed }));
         }
 
-        return (await _l1.GetBlockAsync(BlockTag.Latest, cancellationToken).ConfigureAwait(false))
-            .Map<WithdrawalStage>(head => new L1Result<WithdrawalStage>.Ok(waits.StageAt(head?.Timestamp ?? 0)));
+        return (await _l1.GetHeadAsync(cancellationToken).ConfigureAwait(false))
+            .Map<WithdrawalStage>(head => new L1Result<WithdrawalStage>.Ok(waits.StageAt(head.Timestamp)));
     }
 
     /// <summary>An output as the portal keeps it.</summary>
@@ -71,10 +71,12 @@ public sealed class PortalReader
                 : new L1Result<(Hash256, ulong)?>.Ok(root is { } hash && block is { } number ? (ToHash(hash), (ulong)number) : null);
     }
 
-    /// <summary>Whether an output below every veto has the withdrawals of an L2 block.</summary>
-    internal async Task<L1Result<bool>> HasOutputAsync(ulong block, CancellationToken cancellationToken) =>
-        (await AskAsync("getL2OutputIndexAfter", new AbiTuple().Add(block), 0, cancellationToken).ConfigureAwait(false))
-            .Map<bool>(static index => new L1Result<bool>.Ok(index is not null));
+    /// <summary>The newest output below every veto, as <see cref="FindOutputAsync"/> gives it; null for none.</summary>
+    internal async Task<L1Result<(Hash256 Root, ulong Block)?>> FindNewestOutputAsync(CancellationToken token) =>
+        !(await CountOutputsAsync(token).ConfigureAwait(false)).TryGet(out ulong count, out L1Failure? failure)
+            ? new L1Result<(Hash256, ulong)?>.Failed(failure)
+            : count == 0 ? new L1Result<(Hash256, ulong)?>.Ok(null)
+            : await FindOutputAsync(count - 1, token).ConfigureAwait(false);
 
     /// <summary>How many outputs the portal has.</summary>
     internal async Task<L1Result<ulong>> CountOutputsAsync(CancellationToken cancellationToken) =>

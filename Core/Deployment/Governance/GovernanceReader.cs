@@ -17,11 +17,10 @@ public sealed class GovernanceReader(IL1Client client, Address rollup)
     /// <returns>The state; null for contract versions 1 and 2, which never change.</returns>
     public async Task<L1Result<GovernanceState?>> ReadAsync(CancellationToken cancellationToken = default)
     {
-        _ = (await client.GetBlockAsync(BlockTag.Latest, cancellationToken).ConfigureAwait(false))
-            .TryGet(out L1Block? head, out L1Failure? failure);
-        if (head is null)
+        if (!(await client.GetHeadAsync(cancellationToken).ConfigureAwait(false))
+            .TryGet(out L1Block? head, out L1Failure? failure))
         {
-            return new L1Result<GovernanceState?>.Failed(failure ?? new L1Failure.Unavailable("L1 has no block."));
+            return new L1Result<GovernanceState?>.Failed(failure);
         }
 
         PinnedViews views = new(client, rollup, BlockTag.Of(head.Number), cancellationToken);

@@ -42,16 +42,14 @@ public sealed record DeploymentQuote(L1Fork Fork, UInt256 GasPrice, ImmutableArr
     {
         ArgumentNullException.ThrowIfNull(client);
         ArgumentNullException.ThrowIfNull(plan);
-        if (!(await client.GetBlockAsync(BlockTag.Latest, cancellationToken).ConfigureAwait(false))
+        if (!(await client.GetHeadAsync(cancellationToken).ConfigureAwait(false))
                 .TryGet(out L1Block? head, out L1Failure? failure)
             || !(await client.GetPriorityFeeAsync(cancellationToken).ConfigureAwait(false))
                 .TryGet(out UInt256 tip, out failure)
             || !(await client.GetChainIdAsync(cancellationToken).ConfigureAwait(false))
-                .TryGet(out ulong l1ChainId, out failure)
-            || head is null)
+                .TryGet(out ulong l1ChainId, out failure))
         {
-            return new L1Result<DeploymentQuote>.Failed(
-                failure ?? new L1Failure.Unavailable("L1 has no newest block. Wait until the node is in sync."));
+            return new L1Result<DeploymentQuote>.Failed(failure);
         }
 
         DeploymentGas gas = DeploymentGas.Of(head.Fork);

@@ -328,9 +328,8 @@ internal sealed class DeploymentRun(
     /// <summary>As late as possible, and with two L1 blocks for each step up to the last registration.</summary>
     private async Task<SenderOutcome.NotSent?> FixGenesisAsync(CancellationToken cancellationToken)
     {
-        L1Result<L1Block?> newest =
-            await client.GetBlockAsync(BlockTag.Latest, cancellationToken).ConfigureAwait(false);
-        if (!newest.TryGet(out L1Block? head, out L1Failure? failure) || head is null)
+        if (!(await client.GetHeadAsync(cancellationToken).ConfigureAwait(false))
+            .TryGet(out L1Block? head, out L1Failure? failure))
         {
             return NoBlock(failure);
         }
@@ -389,8 +388,7 @@ internal sealed class DeploymentRun(
     }
 
     private async Task<bool> IsDrawnAsync(CancellationToken cancellationToken) =>
-        await client.GetBlockAsync(BlockTag.Latest, cancellationToken).ConfigureAwait(false)
-            is L1Result<L1Block?>.Ok { Value: { } head }
+        await client.GetHeadAsync(cancellationToken).ConfigureAwait(false) is L1Result<L1Block>.Ok { Value: var head }
         && RollupClock.Of(Parameters).EpochAt(head.Timestamp) is { } epoch
         && await client.CallAsync(
             new L1Call(Contracts.Rollup, RollupCalls.Query("committees", epoch)), BlockTag.Latest, cancellationToken)

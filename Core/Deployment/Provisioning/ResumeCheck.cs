@@ -46,14 +46,14 @@ internal sealed class ResumeCheck(IL1Client client, string folder, DeploymentRec
 
         if (!(await client.GetReceiptAsync(record.LastMined, cancellationToken).ConfigureAwait(false))
                 .TryGet(out L1Receipt? receipt, out L1Failure? failure)
-            || !(await client.GetBlockAsync(BlockTag.Latest, cancellationToken).ConfigureAwait(false))
+            || !(await client.GetHeadAsync(cancellationToken).ConfigureAwait(false))
                 .TryGet(out L1Block? head, out failure))
         {
             return new(
                 $"{Begun} cannot be resumed: {failure.Message}", "Check that L1 can be reached, then try again.");
         }
 
-        if (receipt is null || head is null)
+        if (receipt is null)
         {
             return new(
                 $"{Begun} has mined transaction {record.LastMined}, which {client.Endpoint} does not know.",

@@ -275,7 +275,7 @@ public sealed class RollupProvisioner
         (ulong newest, long seenAt) = (0, _time.GetTimestamp());
         while (true)
         {
-            _ = (await _client.GetBlockAsync(BlockTag.Latest, cancellationToken).ConfigureAwait(false))
+            _ = (await _client.GetHeadAsync(cancellationToken).ConfigureAwait(false))
                 .TryGet(out L1Block? head, out L1Failure? failure);
             if (head?.Timestamp >= (ulong)genesis.ToUnixTimeSeconds())
             {

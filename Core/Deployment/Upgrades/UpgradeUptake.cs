@@ -21,7 +21,7 @@ internal static class UpgradeUptake
     internal static async Task<L1Result<RollupDeployment?>> FindAsync(
         IL1Client client, RollupDeployment known, TimeProvider time, CancellationToken token)
     {
-        _ = (await client.GetBlockAsync(BlockTag.Latest, token).ConfigureAwait(false))
+        _ = (await client.GetHeadAsync(token).ConfigureAwait(false))
             .TryGet(out L1Block? head, out L1Failure? failure);
         if (head is null || time.GetUtcNow() - GovernanceText.Instant(head.Timestamp) > OldestHead)
         {

@@ -38,7 +38,7 @@ internal sealed record ValidatorDuties(RegisteredValidator Validator, DateTimeOf
 
         try
         {
-            L1Block head = Known(await client.GetBlockAsync(BlockTag.Latest, token).ConfigureAwait(false));
+            L1Block head = (await client.GetHeadAsync(token).ConfigureAwait(false)).OrThrow();
             DateTimeOffset? end = earlier?.Validator == validator
                 ? earlier.End
                 : await FindEndAsync(client, rollup, validator, head, token).ConfigureAwait(false);

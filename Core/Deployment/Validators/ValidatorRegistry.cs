@@ -159,12 +159,13 @@ public sealed class ValidatorRegistry(IL1Client client, L1Sender payer, Address 
         }
 
         if (!(await FindAsync(validator, cancellationToken).ConfigureAwait(false)).TryGet(out RegisteredValidator? found, out L1Failure? failure)
-            || !(await client.GetBlockAsync(BlockTag.Latest, cancellationToken).ConfigureAwait(false)).TryGet(out L1Block? head, out failure))
+            || !(await client.GetHeadAsync(cancellationToken).ConfigureAwait(false))
+                .TryGet(out L1Block? head, out failure))
         {
             return new ValidatorOutcome.Unknown(failure);
         }
 
-        ValidatorRefusal? refusal = check(found, DateTimeOffset.FromUnixTimeSeconds((long)(head?.Timestamp ?? 0)));
+        ValidatorRefusal? refusal = check(found, DateTimeOffset.FromUnixTimeSeconds((long)head.Timestamp));
         if (refusal is null && needsSpare)
         {
             if (!(await ValidatorSetSize.ReadAsync(client, rollup, head?.Number ?? 0, cancellationToken)

@@ -96,8 +96,7 @@ internal sealed class ProvenCheckpoints(IL1Client client, RollupDeployment deplo
     internal async Task<List<SnapshotManifest>> FindFallbacksAsync(SnapshotManifest[] all, CancellationToken token)
     {
         Revocations revoked = Require(await Revocations.ReadAsync(client, Rollup, token).ConfigureAwait(false));
-        ulong now = Require(await client.GetBlockAsync(BlockTag.Latest, token).ConfigureAwait(false))?.Timestamp
-            ?? throw new IOException("L1 has no newest block.");
+        ulong now = Require(await client.GetHeadAsync(token).ConfigureAwait(false)).Timestamp;
         ProofReader reader = new(client, Rollup);
         List<SnapshotManifest> found = [];
         foreach (SnapshotManifest one in all.Where(one => revoked.FindKeptBelow(one.Checkpoint, one.ProvenIn) is null))

@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using Cloud.Execution.Blocks;
 using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Transactions;
 using Cloud.Storage.Records;
 
 namespace Cloud.Replica.Snapshots;
@@ -17,7 +16,6 @@ internal sealed record SnapshotBlocks(
     // With the block itself, 256.
     private const ulong MaxAncestors = 255;
 
-    private static readonly TransactionRules Rules = BlockRecords.Rules;
 
     /// <summary>The hashes of the ancestors and of the block, oldest first.</summary>
     internal ImmutableArray<Hash256> Hashes => [.. Ancestors.Select(static header => header.ComputeHash()), Block.Hash];
@@ -46,7 +44,8 @@ internal sealed record SnapshotBlocks(
         {
             read = RecordFields.Decode(part, static reader => new SnapshotBlocks(
                 ReadAll(reader, static rlp => BlockHeader.TryDecode(rlp, out BlockHeader? one) is null ? one : null),
-                ReadOne(reader, static bytes => Block.TryDecode(bytes, Rules, out Block? one) is null ? one : null),
+                ReadOne(reader, static bytes =>
+                    Block.TryDecode(bytes, BlockRecords.Rules, out Block? one) is null ? one : null),
                 ReadAll(reader, static bytes => Receipt.TryDecode(bytes, out Receipt? one) is null ? one : null)));
         }
         catch (Exception malformed) when (malformed is EndOfStreamException or FormatException)

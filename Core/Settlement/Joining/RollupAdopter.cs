@@ -211,7 +211,7 @@ public sealed class RollupAdopter(IL1Client l1)
         // An L1 node may have expired the block of an old deployment.
         _ = (await l1.GetBlockAsync(BlockTag.Of(deployment.DeploymentBlock), token).ConfigureAwait(false))
             .TryGet(out L1Block? first, out _);
-        ulong head = (await l1.GetBlockAsync(BlockTag.Latest, token).ConfigureAwait(false)).OrThrow()?.Number ?? 0;
+        ulong head = (await l1.GetHeadAsync(token).ConfigureAwait(false)).OrThrow().Number;
         Address? portal =
             (await WithdrawalGuide.FindPortalAsync(l1, genesis.Rollup, token).ConfigureAwait(false)).OrThrow();
         RollupClock clock = new(

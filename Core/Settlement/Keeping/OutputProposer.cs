@@ -25,17 +25,18 @@ public sealed class OutputProposer
     private readonly Lock _gate = new();
 
     // A state may be gone when its proof lands, so what an output needs is taken at once.
-    private readonly SortedDictionary<ulong, (CheckpointRecord Record, CheckpointHeader Header, AccountProof Proof)> _ahead = [];
+    private readonly SortedDictionary<ulong, Draft> _ahead = [];
 
     // The last checkpoints of the proofs that may still need an output.
     private readonly SortedSet<ulong> _ends = [];
-    private Hash256 _told = Keccak256.OfEmptyRlpString;
-    private ulong _done;
-    private ulong _toldBlock;
-    private (ulong Proven, L1Block? Head) _checked;
-    private L1Block? _refusedAt;
 
-    /// <summary>Makes one that takes it that the portal knows nothing.</summary>
+    // The portal keeps only an output's root. This is what stands behind the newest one that was seen there.
+    private Draft? _newest;
+
+    // The last look that left nothing to do, and the newest checkpoint that it had.
+    private (CheckpointRecord Record, L1Block Head)? _looked;
+
+    /// <summary>Makes one.</summary>
     /// <param name="sender">Who pays.</param>
     /// <param name="portal">The portal of the rollup.</param>
     public OutputProposer(L1Sender sender, in Address portal)
@@ -93,81 +94,58 @@ public sealed class OutputProposer
     public async Task<(ulong Number, SenderOutcome Outcome)?> TickAsync(WatcherView view, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(view);
-        if (!SlowPoll.IsDue(_refusedAt, view.Head))
+        Draft[] drafts = ListDrafts(view.State.Proven);
+
+        // A reorganisation or a lifted veto can remove an output or a refusal, although no later proof comes.
+        if (drafts is not [.., var last]
+            || (_looked is var (record, head) && record == last.Record && !SlowPoll.IsDue(head, view.Head))
+            || !(await new PortalReader(_sender.Client, _portal).FindNewestOutputAsync(cancellationToken)
+                .ConfigureAwait(false)).TryGet(out (Hash256 Root, ulong Block)? newest, out _))
         {
             return null;
         }
 
-        ulong tip = view.State.Proven.Number;
-        await CheckToldAsync(view, cancellationToken).ConfigureAwait(false);
-        ulong number;
-        (CheckpointRecord Record, CheckpointHeader Header, AccountProof Proof) proven;
-        lock (_gate)
+        _newest = drafts.Append(_newest).FirstOrDefault(draft => draft?.Root == newest?.Root);
+        (ulong, SenderOutcome)? result = null;
+        foreach (Draft draft in drafts.Where(draft => !(draft.LastBlock <= newest?.Block)
+            && draft.Proof.StorageRoot != _newest?.Proof.StorageRoot))
         {
-            number = _ends.FirstOrDefault(
-                end => end < tip && _ahead.TryGetValue(end, out var kept) && kept.Proof.StorageRoot != _told, tip);
-            if (!_ahead.TryGetValue(number, out proven) || proven.Proof.StorageRoot == _told
-                || (number == tip && (number == _done || proven.Record != view.State.Proven.Record)))
+            Bytes data = PortalCalls.ProposeOutput(draft.Number, draft.Record, draft.Header, draft.Proof.Nodes);
+            SenderOutcome outcome =
+                await _sender.SendAsync(new L1Request(_portal, data), cancellationToken).ConfigureAwait(false);
+            result = (draft.Number, outcome);
+            if (outcome is not SenderOutcome.NotSent { RevertData: { } error })
             {
-                return null;
-            }
-        }
-
-        Bytes data = PortalCalls.ProposeOutput(number, proven.Record, proven.Header, proven.Proof.Nodes);
-        SenderOutcome outcome = await _sender.SendAsync(new L1Request(_portal, data), cancellationToken).ConfigureAwait(false);
-
-        // A veto can be lifted, a reorganisation can bring the proof back, and no later proof may come.
-        string? refusal = outcome is SenderOutcome.NotSent { RevertData: { } error }
-            ? ContractArtifact.Portal.Explain(error)?.Name
-            : null;
-        if (refusal == "OutputVetoed" || (refusal == "CheckpointNotProven" && number == tip))
-        {
-            _refusedAt = view.Head;
-            return (number, outcome);
-        }
-
-        // Refused: somebody has proposed it, or a later one; the next proven checkpoint tries again.
-        lock (_gate)
-        {
-            if (outcome is SenderOutcome.Mined or SenderOutcome.NotSent { RevertData: not null })
-            {
-                _done = number;
-                _ends.RemoveWhere(end => end <= number);
+                _newest = outcome is SenderOutcome.Mined ? draft : _newest;
+                return result;
             }
 
-            _told = outcome is SenderOutcome.Mined ? proven.Proof.StorageRoot : _told;
-            if (outcome is SenderOutcome.Mined || refusal == "OutputNotNewer")
+            // An older proof is given up, since the next output has its withdrawals too. Under a veto none comes.
+            if (draft == last || ContractArtifact.Portal.Explain(error)?.Name == "OutputVetoed")
             {
-                // A refusal of an older output says nothing about the one that this keeper has proposed.
-                ulong block = proven.Header.FirstBlock + proven.Header.Chunks - 1;
-                (_toldBlock, _checked) = (refusal is null ? block : Math.Max(block, _toldBlock), (tip, view.Head));
+                break;
             }
-        }
 
-        // A process that has not had the duty knows many proofs whose outputs others have proposed.
-        return number < tip && outcome is SenderOutcome.NotSent { RevertData: not null }
-            ? await TickAsync(view, cancellationToken).ConfigureAwait(false)
-            : (number, outcome);
-    }
-
-    /// <summary>A reorganisation can remove an output, and so can another one during a veto that is lifted.</summary>
-    private async Task CheckToldAsync(WatcherView view, CancellationToken cancellationToken)
-    {
-        ulong proven = view.State.Proven.Number;
-        if (_toldBlock == 0 || (proven == _checked.Proven && !SlowPoll.IsDue(_checked.Head, view.Head)))
-        {
-            return;
-        }
-
-        _checked = (proven, view.Head);
-        PortalReader portal = new(_sender.Client, _portal);
-        if (await portal.HasOutputAsync(_toldBlock, cancellationToken).ConfigureAwait(false)
-            is L1Result<bool>.Ok { Value: false })
-        {
             lock (_gate)
             {
-                (_told, _toldBlock, _done) = (Keccak256.OfEmptyRlpString, 0, 0);
+                _ends.Remove(draft.Number);
             }
+        }
+
+        _looked = (last.Record, view.Head);
+        return result;
+    }
+
+    /// <summary>The proven states that have withdrawals, oldest first.</summary>
+    private Draft[] ListDrafts(PostedCheckpoint tip)
+    {
+        lock (_gate)
+        {
+            return
+            [
+                .. _ahead.Values.Where(draft => draft.Proof.StorageRoot != Keccak256.OfEmptyRlpString
+                    && (draft.Number < tip.Number ? _ends.Contains(draft.Number) : draft.Record == tip.Record)),
+            ];
         }
     }
 
@@ -193,13 +171,22 @@ public sealed class OutputProposer
     private bool TryKeep(FollowedCheckpoint one)
     {
         (ulong number, CheckpointRecord record) = (one.Posted.Number, one.Posted.Record);
-        if (_ahead.GetValueOrDefault(number).Record == record || one.Header is null
+        if (_ahead.GetValueOrDefault(number)?.Record == record || one.Header is null
             || one.State?.TryProve(Withdrawal.MessagePasser, []) is not { } proof)
         {
             return false;
         }
 
-        _ahead[number] = (record, one.Header, proof);
+        _ahead[number] = new Draft(number, record, one.Header, proof);
         return true;
+    }
+
+    /// <summary>What the output of a checkpoint is made of.</summary>
+    private sealed record Draft(ulong Number, CheckpointRecord Record, CheckpointHeader Header, AccountProof Proof)
+    {
+        public ulong LastBlock => Header.FirstBlock + Header.Chunks - 1;
+
+        public Hash256 Root =>
+            new WithdrawalOutput(0, LastBlock, Header.StateRoot, Proof.StorageRoot, Header.BlockHash).Root;
     }
 }

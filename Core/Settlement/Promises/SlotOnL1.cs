@@ -117,10 +117,10 @@ public sealed class SlotOnL1
     private async Task<L1Failure?> WatchAsync(
         IL1Client client, Address rollup, ulong? deploymentBlock, CancellationToken token)
     {
-        if (!(await client.GetBlockAsync(BlockTag.Latest, token).ConfigureAwait(false))
-            .TryGet(out L1Block? head, out L1Failure? failure) || head is null)
+        if (!(await client.GetHeadAsync(token).ConfigureAwait(false))
+            .TryGet(out L1Block? head, out L1Failure? failure))
         {
-            return failure ?? new L1Failure.Unavailable("L1 has no newest block. Wait until the node is in sync.");
+            return failure;
         }
 
         RollupClock clock = Deployed.Clock;

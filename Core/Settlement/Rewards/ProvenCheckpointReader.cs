@@ -24,12 +24,14 @@ public sealed class ProvenCheckpointReader(IL1Client client, Address rollup, Rol
     /// <returns>The checkpoints, oldest first; those are left out whose events are older than the first block.</returns>
     public async Task<L1Result<ImmutableArray<ProvenCheckpoint>>> ReadAsync(ulong searchFrom, ulong above = 0, CancellationToken cancellationToken = default)
     {
-        if (!(await client.GetBlockAsync(BlockTag.Latest, cancellationToken).ConfigureAwait(false)).TryGet(out L1Block? head, out L1Failure? failure))
+        if (!(await client.GetHeadAsync(cancellationToken).ConfigureAwait(false))
+            .TryGet(out L1Block? head, out L1Failure? failure))
         {
             return new L1Result<ImmutableArray<ProvenCheckpoint>>.Failed(failure);
         }
 
-        await foreach (L1Result<ImmutableArray<L1Log>> range in LogSearch.BackwardsAsync(client, rollup, searchFrom, head?.Number ?? 0, cancellationToken).ConfigureAwait(false))
+        await foreach (L1Result<ImmutableArray<L1Log>> range in LogSearch
+            .BackwardsAsync(client, rollup, searchFrom, head.Number, cancellationToken).ConfigureAwait(false))
         {
             if (!range.TryGet(out ImmutableArray<L1Log> logs, out failure))
             {

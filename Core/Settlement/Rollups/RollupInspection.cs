@@ -99,7 +99,7 @@ public sealed record RollupInspection(
         [.. Names, .. rules.TakesLocks ? NamesOfVersion2 : [], .. rules.IsGoverned ? NamesOfVersion3 : []];
 
     private static async Task<L1Block> HeadAsync(IL1Client client, CancellationToken cancellationToken) =>
-        Require(await client.GetBlockAsync(BlockTag.Latest, cancellationToken).ConfigureAwait(false)) ?? throw new Unreadable(new L1Failure.BadReply(client.Endpoint, "eth_getBlockByNumber", "there is no newest block"));
+        Require(await client.GetHeadAsync(cancellationToken).ConfigureAwait(false));
 
     private static L1Failure.WrongVersion Wrong(Address rollup) => new(rollup, RollupCalls.Version, null);
 

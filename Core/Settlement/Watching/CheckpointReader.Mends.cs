@@ -93,10 +93,8 @@ public sealed partial class CheckpointReader
     private async Task<L1Result<ulong>> FindHeadAsync(CancellationToken token) =>
         _watcher?.Find(static log => log.Place) is { } place
             ? new L1Result<ulong>.Ok(place.Position.Number)
-            : (await client.GetBlockAsync(BlockTag.Latest, token).ConfigureAwait(false)).Map<ulong>(static head =>
-                head is null
-                    ? new L1Result<ulong>.Failed(new L1Failure.Unavailable("L1 does not give its newest block."))
-                    : new L1Result<ulong>.Ok(head.Number));
+            : (await client.GetHeadAsync(token).ConfigureAwait(false))
+                .Map<ulong>(static head => new L1Result<ulong>.Ok(head.Number));
 
     private async Task<BlobReading> ReadMendAsync(
         PostedCheckpoint posted, RollupEvent.CheckpointMended mend, L1Log log, CancellationToken token)

@@ -68,8 +68,9 @@ public sealed class OpenProofTests : IDisposable
             ProofReader reader = new(host.L1Client, host.Deployment.Genesis.Rollup);
             using PeriodicTimer timer = new(TimeSpan.FromSeconds(1));
             ImmutableArray<SnapshotManifest> listed = [];
-            while (listed.Length < 2 || !await PaysAsync(listed[^1]))
+            for (int seconds = 0; listed.Length < 2 || !await PaysAsync(listed[^1]); seconds++)
             {
+                Assert.True(seconds < 600, $"None of {listed.Length} snapshots is past its challenge period.");
                 await timer.WaitForNextTickAsync(Cancel);
                 listed = await snapshots.ListAsync(Cancel);
             }

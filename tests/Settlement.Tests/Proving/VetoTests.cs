@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Chains;
@@ -195,7 +196,31 @@ public sealed class VetoTests(Anvil anvil) : IClassFixture<Anvil>
             await keeper.TickAsync(follower, Cancel);
         }
 
-        Assert.True((await new PortalReader(anvil.Client, portal).HasOutputAsync(1, Cancel)).Require());
+        Assert.NotNull((await new PortalReader(anvil.Client, portal).FindNewestOutputAsync(Cancel)).Require());
+    }
+
+    [Fact]
+    public async Task A_proof_without_new_withdrawals_gets_no_output_whoever_has_proposed_the_last_one()
+    {
+        using ProvingScene scene = await StartAsync(anvil);
+        Address portal = scene.Rollup.Contracts.Addresses[RollupPart.Portal];
+        OutputProposer[] keepers =
+            [new(scene.SenderOf("prover 2"), in portal), new(scene.SenderOf("prover 3"), in portal)];
+        Follower follower = scene.Open(3).Follower;
+        for (ulong slot = 0; slot < 3; slot++)
+        {
+            await scene.PostAsync(scene.Build(slot));
+            await scene.ProveBlindlyAsync();
+            while (follower.View?.State.Proven.Number != slot + 1 || follower.Tip.Posted.Number <= slot)
+            {
+                ImmutableArray<FollowerEvent> events = await follower.StepAsync(Cancel);
+                Array.ForEach(keepers, keeper => keeper.Learn(follower, events));
+            }
+
+            Assert.Equal(slot == 0, await keepers[slot % 2].TickAsync(follower.View, Cancel) is not null);
+        }
+
+        Assert.Equal(1UL, (await new PortalReader(anvil.Client, portal).CountOutputsAsync(Cancel)).Require());
     }
 
     [Theory]
@@ -230,7 +255,7 @@ public sealed class VetoTests(Anvil anvil) : IClassFixture<Anvil>
         await StepAsync(reader);
         await keeper.TickAsync(reader.Follower, Cancel);
 
-        Assert.True((await new PortalReader(anvil.Client, portal).HasOutputAsync(1, Cancel)).Require());
+        Assert.NotNull((await new PortalReader(anvil.Client, portal).FindNewestOutputAsync(Cancel)).Require());
     }
 
     [Fact]
