@@ -74,7 +74,8 @@ internal sealed partial class NodeSync(
     private async Task JudgeOldPromisesAsync(CancellationToken token)
     {
         ImmutableArray<(string, ulong)> setAside = await _unjudged.Task.WaitAsync(token).ConfigureAwait(false);
-        if (await replica.JudgeOldPromisesAsync(setAside, token).ConfigureAwait(false) is > 0 and var broken)
+        if (await replica.JudgeOldPromisesAsync(setAside, LogUnreadable, token).ConfigureAwait(false)
+            is > 0 and var broken)
         {
             LogBroken(broken);
         }
@@ -108,7 +109,12 @@ internal sealed partial class NodeSync(
             // Read first: if the history returns meanwhile, a promise is reported twice and not never.
             ulong judgedFrom = replica.Disk!.MissingBlocks;
             int broken = await replica.SyncRevisedAsync(
-                    seen.Head.Number, setAside, old => redrawn.Revise(old, seen), peerTimeout, stoppingToken)
+                    seen.Head.Number,
+                    setAside,
+                    old => redrawn.Revise(old, seen),
+                    peerTimeout,
+                    LogUnreadable,
+                    stoppingToken)
                 .ConfigureAwait(false);
             if (broken > 0)
             {
@@ -137,4 +143,8 @@ internal sealed partial class NodeSync(
 
     [LoggerMessage(1, LogLevel.Warning, "The node has lost {Count} promises, and has reported each as broken")]
     private partial void LogBroken(int count);
+
+    [LoggerMessage(2, LogLevel.Error,
+        "{Folder} has {Count} unreadable blocks that the chain may have lost. Their promises cannot be reported")]
+    private partial void LogUnreadable(string folder, ulong count);
 }

@@ -54,8 +54,8 @@ public sealed class LmdbSalvageTests : IDisposable
 
         using LmdbSalvage salvage = new(_folder.Path);
         Assert.Equal(Enumerable.Range(0, Records).Except([Deleted, 9]), Checked(FindEach(salvage, step: 1)));
-        Assert.Equal(BitConverter.GetBytes(255), salvage.FindLastKey("records"));
-        Assert.Null(salvage.FindLastKey("others"));
+        Assert.Equal([BitConverter.GetBytes(0), BitConverter.GetBytes(255)], salvage.FindOuterKeys("records"));
+        Assert.Empty(salvage.FindOuterKeys("others"));
     }
 
     [Fact]

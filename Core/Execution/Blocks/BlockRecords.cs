@@ -12,6 +12,9 @@ internal static class BlockRecords
     internal const string Blocks = "blocks";
     internal const string Receipts = "receipts";
 
+    /// <summary>The number of each block by its hash.</summary>
+    internal const string Numbers = "numbers";
+
     /// <summary>The header of each pruned block.</summary>
     internal const string Headers = "headers";
 

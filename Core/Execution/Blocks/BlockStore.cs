@@ -39,7 +39,7 @@ public sealed class BlockStore : IBlockReader, IDisposable
         _blocks = environment.OpenDatabase(BlockRecords.Blocks);
         _receipts = environment.OpenDatabase(Receipts);
         _blooms = environment.OpenDatabase("blooms");
-        _numbers = environment.OpenDatabase("numbers");
+        _numbers = environment.OpenDatabase(Numbers);
         _transactions = new TransactionRuns(environment.OpenDatabase("transaction runs"));
         _segments = new TransactionSegments(
             _transactions,

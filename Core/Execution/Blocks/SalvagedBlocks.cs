@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Collections.Immutable;
 using Cloud.Protocol.Blocks;
+using Cloud.Protocol.Primitives;
 using Cloud.Storage.Lmdb;
 using static Cloud.Execution.Blocks.BlockRecords;
 
@@ -16,11 +17,19 @@ internal sealed class SalvagedBlocks(string directory) : IBlockReader, IDisposab
 {
     private readonly LmdbSalvage _file = new(directory);
 
-    /// <summary>The number of the newest whole block; null for none.</summary>
-    public ulong? Head =>
-        _file.FindLastKey(BlockRecords.Blocks) is { Length: sizeof(ulong) } key
-            ? BinaryPrimitives.ReadUInt64BigEndian(key)
+    /// <summary>The numbers of the oldest and the newest block of which the body or the receipts are intact.</summary>
+    public (ulong First, ulong Last)? Range =>
+        _file.FindOuterKeys(BlockRecords.Blocks).Concat(_file.FindOuterKeys(Receipts))
+            .Where(static key => key.Length == sizeof(ulong))
+            .Select(static key => BinaryPrimitives.ReadUInt64BigEndian(key))
+            .Order().ToArray() is [var first, .., var last]
+            ? (first, last)
             : null;
+
+    /// <summary>Whether the store has a block, by the index of hashes or else by the block's own record.</summary>
+    public bool Has(ulong number, in Hash256 hash) =>
+        _file.Find(Numbers, Hash256.AsSpan(in hash).ToArray()) is not null
+        || TryGetHeader(number)?.ComputeHash() == hash;
 
     public BlockHeader? TryGetHeader(ulong number) =>
         (_file.Find(Headers, KeyOf(number)) ?? _file.Find(Ancestors, KeyOf(number))) is { } stored

@@ -31,7 +31,7 @@ internal sealed class BlockHistory : IDisposable
     /// <summary>Opens the stores in a folder.</summary>
     internal BlockHistory(string directory, LmdbSyncMode syncMode)
     {
-        _earlierFolder = Path.Combine(directory, "earlier-blocks");
+        _earlierFolder = Path.Combine(directory, ReplicaFolder.EarlierBlocksName);
         _syncMode = syncMode;
         _main = new Part(BlockStore.Open(Path.Combine(directory, "blocks"), syncMode));
         _parts = [_main];

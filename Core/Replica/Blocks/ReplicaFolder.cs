@@ -9,11 +9,16 @@ public static class ReplicaFolder
     /// <summary>The folder of the state that the prover derives from L1, in a data folder.</summary>
     public const string FollowerName = "follower";
 
+    /// <summary>The folder of the blocks before a snapshot, as far as they are restored.</summary>
+    internal const string EarlierBlocksName = "earlier-blocks";
+
     internal static string ChainOf(string replica) => Path.Combine(replica, "chain");
 
     internal static string JournalOf(string replica) => Path.Combine(replica, "journal");
 
     internal static string BlocksOf(string replica) => Path.Combine(ChainOf(replica), "blocks");
+
+    internal static string EarlierBlocksOf(string replica) => Path.Combine(ChainOf(replica), EarlierBlocksName);
 
     internal static string StateOf(string replica) => Path.Combine(ChainOf(replica), "state");
 }

@@ -57,7 +57,7 @@ public sealed partial class ReplicaNode
         IReadOnlyList<string> setAside,
         TimeSpan peerTimeout,
         CancellationToken cancellationToken = default) =>
-        SyncRevisedAsync(l1Head, setAside, revise: static same => [same], peerTimeout, cancellationToken);
+        SyncRevisedAsync(l1Head, setAside, revise: static same => [same], peerTimeout, null, cancellationToken);
 
     /// <summary>The same, where the caller replaces the old journals' records that L1 has made void.</summary>
     internal async Task<int> SyncRevisedAsync(
@@ -65,6 +65,7 @@ public sealed partial class ReplicaNode
         IReadOnlyList<string> setAside,
         Func<NodeRecord, IEnumerable<NodeRecord>> revise,
         TimeSpan peerTimeout,
+        Action<string, ulong>? unreadable,
         CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(setAside);
@@ -80,17 +81,20 @@ public sealed partial class ReplicaNode
         await Task.Delay(peerTimeout, _time, cancellationToken);
         await UntilAsync(now => now > limit || !_promises.LacksCertificates(), cancellationToken);
         int broken = await _promises.ReportAsync(
-            salvaged, setAside.SelectMany(folder => Salvage.ReadRevertedBlocks(folder, View)));
+            salvaged, setAside.SelectMany(folder => Salvage.ReadRevertedBlocks(folder, View, unreadable: unreadable)));
         _syncing?.TrySetResult();
         return broken;
     }
 
     /// <summary>Reports the lost promises of the blocks below a snapshot, once those blocks are back.</summary>
     /// <param name="setAside">Former folders of this replica, each with the first block that is judged already.</param>
+    /// <param name="unreadable">Told a folder and the number of its blocks that are too damaged to judge.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <returns>How many were broken.</returns>
     internal async Task<int> JudgeOldPromisesAsync(
-        IReadOnlyList<(string Folder, ulong JudgedFrom)> setAside, CancellationToken cancellationToken)
+        IReadOnlyList<(string Folder, ulong JudgedFrom)> setAside,
+        Action<string, ulong>? unreadable,
+        CancellationToken cancellationToken)
     {
         await Synced.WaitAsync(cancellationToken);
         while (View.LacksOldBlocks)
@@ -100,7 +104,7 @@ public sealed partial class ReplicaNode
 
         return await _promises.ReportAsync(
             [.. setAside.SelectMany(static old => Salvage.ReadJournal(old.Folder)).OfType<NodeRecord.Submitted>()],
-            setAside.SelectMany(old => Salvage.ReadRevertedBlocks(old.Folder, View, old.JudgedFrom)));
+            setAside.SelectMany(old => Salvage.ReadRevertedBlocks(old.Folder, View, old.JudgedFrom, unreadable)));
     }
 
     /// <summary>How far the node has followed L1.</summary>

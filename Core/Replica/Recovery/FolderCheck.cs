@@ -111,7 +111,7 @@ public sealed record FolderCheck(string Store, string Found, string? Remedy)
             return Invariant($"{found}, with the state root of block {world.Flattened.BlockNumber}");
         }
 
-        if (name is "blocks" or "earlier-blocks")
+        if (name is "blocks" or ReplicaFolder.EarlierBlocksName)
         {
             using BlockStore blocks = BlockStore.OpenReadOnly(folder);
             blocks.Verify(cancellationToken);

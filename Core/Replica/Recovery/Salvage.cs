@@ -40,23 +40,55 @@ internal static class Salvage
     /// <param name="folder">The former folder.</param>
     /// <param name="view">The rebuilt chain. Blocks below its snapshot are left out until it has their headers.</param>
     /// <param name="end">The number of the first block to leave out, from 1.</param>
-    internal static IEnumerable<Block> ReadRevertedBlocks(string folder, ReplicaView view, ulong end = ulong.MaxValue)
+    /// <param name="unreadable">Told the folder and the number of blocks that are left out as damaged, if any.</param>
+    internal static IEnumerable<Block> ReadRevertedBlocks(
+        string folder, ReplicaView view, ulong end = ulong.MaxValue, Action<string, ulong>? unreadable = null)
     {
-        using SalvagedBlocks store = new(ReplicaFolder.BlocksOf(folder));
-        ulong last = Math.Min(store.Head ?? 0, end - 1);
+        using SalvagedBlocks earlier = new(ReplicaFolder.EarlierBlocksOf(folder));
+        using SalvagedBlocks main = new(ReplicaFolder.BlocksOf(folder));
+
+        // Blocks before a snapshot were shown only once they led to it. Until then they may be of a dead fork.
+        bool wasShown = earlier.Range is (_, var top)
+            && (main.TryGetHeader(top + 1)?.ParentHash ?? main.TryGetHeader(top)?.ComputeHash()) is { } parent
+            && earlier.Has(top, parent);
+        foreach (Block block in ((SalvagedBlocks[])(wasShown ? [earlier, main] : [main]))
+            .SelectMany(store => ReadReverted(store, view, end, count => unreadable?.Invoke(folder, count))))
+        {
+            yield return block;
+        }
+    }
+
+    private static IEnumerable<Block> ReadReverted(
+        SalvagedBlocks store, ReplicaView view, ulong end, Action<ulong> unreadable)
+    {
+        (ulong first, ulong last) = store.Range ?? default;
+        last = Math.Min(last, end - 1);
         ulong kept = last;
-        while (kept > 0 && store.TryGetBlock(kept) is { } block && IsReverted(block))
+        while (kept >= Math.Max(first, 1) && MayBeReverted(kept))
         {
             kept--;
         }
 
-        for (ulong number = kept + 1; number <= last && store.TryGetBlock(number) is { } block; number++)
+        ulong lost = 0;
+        for (ulong number = kept + 1; number <= last; number++)
         {
-            yield return block;
+            if (store.TryGetBlock(number) is { } block)
+            {
+                yield return block;
+            }
+            else
+            {
+                lost++;
+            }
         }
 
-        bool IsReverted(Block block) => view.FindHeader(block.Header.Number) is { } present
-            ? present.ComputeHash() != block.Hash
-            : block.Header.Number > view.Latest.Number;
+        if (lost > 0)
+        {
+            unreadable(lost);
+        }
+
+        bool MayBeReverted(ulong number) => view.FindHeader(number) is { } present
+            ? !store.Has(number, present.ComputeHash())
+            : number > view.Latest.Number;
     }
 }

@@ -57,11 +57,12 @@ public sealed class LmdbSalvage : IDisposable
     public byte[]? Find(string database, byte[] key) =>
         Descend(RootOf(database), key) is { } node && node.Key.Span.SequenceEqual(key) ? ValueOf(node) : null;
 
-    /// <summary>Finds the highest key of a database as of the last commit.</summary>
+    /// <summary>Finds the lowest and the highest key of a database's intact records, as of the last commit.</summary>
     /// <param name="database">The database's name.</param>
-    /// <returns>Null if it is empty, or if that record is damaged.</returns>
-    public byte[]? FindLastKey(string database) =>
-        Descend(RootOf(database), null) is { } node && ValueOf(node) is not null ? node.Key.ToArray() : null;
+    /// <returns>Both keys; none if no record is intact.</returns>
+    public IEnumerable<byte[]> FindOuterKeys(string database) => ((bool[])[true, false]).SelectMany(fromFirst =>
+        LeavesBelow(RootOf(database), fromFirst).SelectMany(page => fromFirst ? NodesOf(page) : NodesOf(page).Reverse())
+            .Where(node => ValueOf(node) is not null).Take(1).Select(static node => node.Key.ToArray()));
 
     /// <summary>Reads every page, also the free ones. It suits records that never change.</summary>
     /// <returns>The intact records of all databases in no order, with replaced and deleted ones.</returns>
@@ -95,15 +96,15 @@ public sealed class LmdbSalvage : IDisposable
         return RootOf(Descend(MainRoot, name), name);
     }
 
-    /// <summary>The node of a leaf that has a key, if any does; with null for the key, the last of all.</summary>
-    private Node? Descend(ulong number, byte[]? key)
+    /// <summary>The node of a leaf that has a key, if any does.</summary>
+    private Node? Descend(ulong number, byte[] key)
     {
         for (int depth = 0; depth < MaxDepth && ReadPage(number) is { } page; depth++)
         {
             // LMDB ignores the key of a branch's first node.
             bool isBranch = U16(page, 10) == BranchPage;
             Node? found = NodesOf(page)
-                .Where((node, i) => key is null || (isBranch && i == 0) || node.Key.Span.SequenceCompareTo(key) <= 0)
+                .Where((node, i) => (isBranch && i == 0) || node.Key.Span.SequenceCompareTo(key) <= 0)
                 .Cast<Node?>().LastOrDefault();
             if (!isBranch)
             {
@@ -127,7 +128,8 @@ public sealed class LmdbSalvage : IDisposable
         }
     }
 
-    private IEnumerable<byte[]> LeavesBelow(ulong root)
+    /// <summary>The leaves of a tree, from the last one unless told otherwise.</summary>
+    private IEnumerable<byte[]> LeavesBelow(ulong root, bool fromFirst = false)
     {
         HashSet<ulong> seen = [];
         Stack<ulong> waiting = new([root]);
@@ -144,7 +146,7 @@ public sealed class LmdbSalvage : IDisposable
             }
             else if (U16(page, 10) == BranchPage)
             {
-                foreach (Node child in NodesOf(page))
+                foreach (Node child in fromFirst ? NodesOf(page).Reverse() : NodesOf(page))
                 {
                     waiting.Push(child.Child);
                 }

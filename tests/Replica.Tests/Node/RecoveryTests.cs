@@ -259,14 +259,7 @@ public sealed class RecoveryTests : IDisposable
     public void Reverted_blocks_come_oldest_first_and_are_not_kept_in_memory() => VirtualRun.Run(_time, async () =>
     {
         await using ReplicaNode node = (await OpenAsync()).Node;
-        using (BlockStore store = BlockStore.Open(ReplicaFolder.BlocksOf(_folder.Path), LmdbSyncMode.None))
-        {
-            for (BlockHeader header = node.View.FindHeader(0)!; header.Number <= 3;)
-            {
-                store.Append(new Block(header, []), []);
-                header = header with { Number = header.Number + 1, ParentHash = header.ComputeHash() };
-            }
-        }
+        StoreThreeBlocks(node.View.FindHeader(0)!);
 
         IEnumerable<Block> reverted = Salvage.ReadRevertedBlocks(_folder.Path, node.View);
         Assert.Equal([1UL, 2, 3], reverted.Select(static block => block.Header.Number));
@@ -276,6 +269,49 @@ public sealed class RecoveryTests : IDisposable
         Assert.True(read.MoveNext());
         GC.Collect();
         Assert.False(first.IsAlive);
+    });
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(3)]
+    public void A_damaged_block_is_counted_and_hides_no_other(ulong damaged) => VirtualRun.Run(_time, async () =>
+    {
+        await using ReplicaNode node = (await OpenAsync()).Node;
+        StoreThreeBlocks(node.View.FindHeader(0)!);
+        string file = Path.Combine(ReplicaFolder.BlocksOf(_folder.Path), "data.mdb");
+        byte[] bytes = File.ReadAllBytes(file);
+        for (int at; (at = bytes.AsSpan().IndexOf(MarkOf(damaged))) >= 0;)
+        {
+            bytes[at] = 0;
+        }
+
+        File.WriteAllBytes(file, bytes);
+        ulong lost = 0;
+
+        IEnumerable<Block> reverted =
+            Salvage.ReadRevertedBlocks(_folder.Path, node.View, unreadable: (_, count) => lost += count);
+
+        Assert.Equal(((ulong[])[1, 2, 3]).Except([damaged]), reverted.Select(static block => block.Header.Number));
+        Assert.Equal(1UL, lost);
+    });
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Blocks_before_a_snapshot_count_if_they_led_to_it(bool isLinked) => VirtualRun.Run(_time, async () =>
+    {
+        await using ReplicaNode node = (await OpenAsync()).Node;
+        BlockHeader next = StoreThreeBlocks(node.View.FindHeader(0)!);
+        Directory.Move(ReplicaFolder.BlocksOf(_folder.Path), ReplicaFolder.EarlierBlocksOf(_folder.Path));
+        using (BlockStore main = BlockStore.Open(ReplicaFolder.BlocksOf(_folder.Path), LmdbSyncMode.None))
+        {
+            main.Append(new Block(isLinked ? next : next with { ParentHash = default }, []), []);
+        }
+
+        Assert.Equal(
+            isLinked ? [1UL, 2, 3, 4] : [4UL],
+            Salvage.ReadRevertedBlocks(_folder.Path, node.View).Select(static block => block.Header.Number));
     });
 
     [Fact]
@@ -503,6 +539,26 @@ public sealed class RecoveryTests : IDisposable
         });
         Assert.Equal(StorageFault.CorruptFile, damage.Fault);
     });
+
+    private static byte[] MarkOf(ulong block) => System.Text.Encoding.ASCII.GetBytes($"block {block}");
+
+    /// <returns>The header of the next block.</returns>
+    private BlockHeader StoreThreeBlocks(BlockHeader header)
+    {
+        using BlockStore store = BlockStore.Open(ReplicaFolder.BlocksOf(_folder.Path), LmdbSyncMode.None);
+        while (header.Number <= 3)
+        {
+            store.Append(new Block(header, []), []);
+            header = header with
+            {
+                Number = header.Number + 1,
+                ParentHash = header.ComputeHash(),
+                ExtraData = new Bytes(MarkOf(header.Number + 1)),
+            };
+        }
+
+        return header;
+    }
 
     private static async Task WriteAsync(IJournal journal, string replica)
     {

@@ -83,7 +83,7 @@ public sealed class StoredHistoryTests : IDisposable
         using DiskChainStorage storage = DiskChainStorage.Open(_folder.Path, State, keptBlocks: keptBlocks);
         await using ReplicaNode node = (await TestNode.OpenAsync(_rollup, _time, storage)).Node;
         Assert.Equal(0, await node.BeginSyncAsync(file));
-        Task<int> later = node.JudgeOldPromisesAsync([], CancellationToken.None);
+        Task<int> later = node.JudgeOldPromisesAsync([], null, CancellationToken.None);
         await node.L1MovedAsync(NodeRollup.L1(200, 20));
         Assert.Equal(0, await node.SyncAsync(200, [], TimeSpan.Zero));
 
@@ -109,7 +109,7 @@ public sealed class StoredHistoryTests : IDisposable
         using DiskChainStorage storage = DiskChainStorage.Open(_folder.Path, State);
         await using ReplicaNode node = await SyncAsync(storage, file, []);
         Restore(storage, [.. chain]);
-        Assert.Equal(1, await node.JudgeOldPromisesAsync([], CancellationToken.None));
+        Assert.Equal(1, await node.JudgeOldPromisesAsync([], null, CancellationToken.None));
         Assert.IsNotType<Replica.Statuses.TransactionStatus.Dropped>(node.FindReport(included)!.Status);
         Assert.IsType<Replica.Statuses.TransactionStatus.Dropped>(node.FindReport(lost)!.Status);
     });
@@ -144,7 +144,7 @@ public sealed class StoredHistoryTests : IDisposable
         ulong missing = storage.MissingBlocks;
         await using ReplicaNode node = await SyncAsync(storage, Path.Combine(_folder.Path, "promises"), [aside], 2);
         Restore(storage, [.. chain]);
-        Assert.Equal(1, await node.JudgeOldPromisesAsync([(aside, missing)], CancellationToken.None));
+        Assert.Equal(1, await node.JudgeOldPromisesAsync([(aside, missing)], null, CancellationToken.None));
         Assert.All(former, one => Assert.Single(node.FindReport(one.Hash)!.History, step => step.Broken is not null));
     });
 
