@@ -135,6 +135,7 @@ internal sealed class SettlementBook
         LaneAlarm.Unfunded unfunded => unfunded.Publisher,
         LaneAlarm.LowRunway low => low.Publisher,
         LaneAlarm.WrongKind wrong => wrong.Publisher,
+        LaneAlarm.NotMined notMined => notMined.Publisher,
         LaneAlarm.NotSigned notSigned => notSigned.Publisher,
         _ => null,
     };

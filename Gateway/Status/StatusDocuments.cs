@@ -148,7 +148,7 @@ internal static class StatusDocuments
     /// <summary>An alarm of a publisher.</summary>
     public static AlarmDocument? Of(LaneAlarm alarm) => alarm switch
     {
-        LaneAlarm.FeeCeiling => new AlarmDocument("fee-ceiling", alarm.Message),
+        LaneAlarm.FeeCeiling or LaneAlarm.NotMined => new AlarmDocument("fee-ceiling", alarm.Message),
         LaneAlarm.Unfunded or LaneAlarm.LowRunway => new AlarmDocument("unfunded", alarm.Message),
         LaneAlarm.WrongKind => new AlarmDocument("wrong-kind", alarm.Message),
         _ => new AlarmDocument("refused", alarm.Message),

@@ -91,6 +91,9 @@ public sealed class L1FaultProxy : IAsyncDisposable
     /// <summary>The block at which it stands still, like a node without its consensus client; null for none.</summary>
     public ulong? NewestBlock { get; set; }
 
+    /// <summary>While true its mempool takes transactions and passes none on, like a node without peers.</summary>
+    public bool IsMute { get; set; }
+
     /// <summary>Starts a proxy.</summary>
     /// <param name="options">How it behaves.</param>
     /// <param name="cancellationToken">Ends the start.</param>
@@ -131,7 +134,7 @@ public sealed class L1FaultProxy : IAsyncDisposable
         await _poolTurn.WaitAsync(cancellationToken).ConfigureAwait(false);
         try
         {
-            foreach (PooledTransaction transaction in _pool.Pooled.ToArray())
+            foreach (PooledTransaction transaction in IsMute ? [] : _pool.Pooled.ToArray())
             {
                 ulong nonce = (await _node.GetNonceAsync(transaction.Sender, BlockTag.Latest, cancellationToken).ConfigureAwait(false)).Require();
                 if (transaction.Nonce < nonce)
@@ -268,7 +271,7 @@ public sealed class L1FaultProxy : IAsyncDisposable
             case "eth_getTransactionByHash" when limits.IndexedBlocks is { } indexed && Hex.TryDecode(request["params"]![0]!.GetValue<string>(), out byte[] hash):
                 ulong head = (await _node.GetBlockAsync(BlockTag.Latest, cancellationToken).ConfigureAwait(false)).Require()!.Number;
                 bool isOld = (await _node.GetReceiptAsync(new Hash256(hash), cancellationToken).ConfigureAwait(false)).Require() is { } receipt && receipt.BlockNumber + indexed <= head;
-                return isOld ? new JsonObject { ["jsonrpc"] = "2.0", ["id"] = request["id"]!.DeepClone(), ["result"] = null }.ToJsonString() : null;
+                return isOld ? Result(request, null) : null;
             default:
                 return null;
         }
@@ -297,12 +300,7 @@ public sealed class L1FaultProxy : IAsyncDisposable
         {
             return method == "eth_config"
                 ? Error(request, -32601, "the method eth_config does not exist")
-                : new JsonObject
-                {
-                    ["jsonrpc"] = "2.0",
-                    ["id"] = request["id"]!.DeepClone(),
-                    ["result"] = price.ToQuantity(),
-                }.ToJsonString();
+                : Result(request, price.ToQuantity());
         }
 
         if (method == "eth_sendRawTransaction"
@@ -325,12 +323,12 @@ public sealed class L1FaultProxy : IAsyncDisposable
 
         if (fault == L1Fault.DropTransaction)
         {
-            return new JsonObject { ["jsonrpc"] = "2.0", ["id"] = request["id"]!.DeepClone(), ["result"] = transaction.Hash.ToString() }.ToJsonString();
+            return Result(request, transaction.Hash.ToString());
         }
 
         if (!_options.PoolRules)
         {
-            return await PassAsync(body, cancellationToken).ConfigureAwait(false);
+            return await PassOnAsync().ConfigureAwait(false);
         }
 
         await _poolTurn.WaitAsync(cancellationToken).ConfigureAwait(false);
@@ -342,7 +340,7 @@ public sealed class L1FaultProxy : IAsyncDisposable
                 return Error(request, -32000, refusal);
             }
 
-            string reply = await PassAsync(body, cancellationToken).ConfigureAwait(false);
+            string reply = await PassOnAsync().ConfigureAwait(false);
             if (JsonNode.Parse(reply) is JsonObject answer && answer.ContainsKey("result"))
             {
                 _pool.Add(transaction);
@@ -355,6 +353,9 @@ public sealed class L1FaultProxy : IAsyncDisposable
         {
             _poolTurn.Release();
         }
+
+        Task<string> PassOnAsync() =>
+            IsMute ? Task.FromResult(Result(request, transaction.Hash.ToString())) : PassAsync(body, cancellationToken);
     }
 
     private async Task<string> PassAsync(string body, CancellationToken cancellationToken)
@@ -363,6 +364,9 @@ public sealed class L1FaultProxy : IAsyncDisposable
         using HttpResponseMessage response = await _http.PostAsync(_options.Target, content, cancellationToken).ConfigureAwait(false);
         return await response.Content.ReadAsStringAsync(cancellationToken).ConfigureAwait(false);
     }
+
+    private static string Result(JsonObject request, JsonNode? result) =>
+        new JsonObject { ["jsonrpc"] = "2.0", ["id"] = request["id"]!.DeepClone(), ["result"] = result }.ToJsonString();
 
     private static string Error(JsonObject request, long code, string message) => new JsonObject
     {

@@ -90,6 +90,12 @@ public interface IL1Client
     /// <param name="cancellationToken">Ends the wait.</param>
     Task<L1Result<SendOutcome>> SendAsync(ReadOnlyMemory<byte> raw, CancellationToken cancellationToken = default);
 
+    /// <summary>Offers signed transactions to the endpoints that are not in use, whatever they answer.</summary>
+    /// <param name="raws">Their network forms, in nonce order.</param>
+    /// <param name="cancellationToken">Ends the uploads.</param>
+    Task SendToOthersAsync(IReadOnlyList<Bytes> raws, CancellationToken cancellationToken = default) =>
+        Task.CompletedTask;
+
     /// <summary>A mined transaction's receipt.</summary>
     /// <param name="transaction">Its hash.</param>
     /// <param name="cancellationToken">Ends the wait.</param>

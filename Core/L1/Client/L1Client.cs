@@ -132,6 +132,13 @@ public sealed class L1Client : IL1Client
     }
 
     /// <inheritdoc/>
+    public Task SendToOthersAsync(IReadOnlyList<Bytes> raws, CancellationToken cancellationToken = default) =>
+        _rpc.TellOthersAsync(
+            "eth_sendRawTransaction",
+            raws.Select(static raw => new JsonArray(Hex.Encode(raw.Span))),
+            cancellationToken);
+
+    /// <inheritdoc/>
     public Task<L1Result<L1Receipt?>> GetReceiptAsync(Hash256 transaction, CancellationToken cancellationToken = default) =>
         AskOptionalAsync("eth_getTransactionReceipt", [transaction.ToString()], Json.Receipt, cancellationToken);
 

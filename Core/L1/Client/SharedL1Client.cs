@@ -75,6 +75,10 @@ public sealed class SharedL1Client(L1Client client, TimeSpan freshness, TimeProv
     public Task<L1Result<SendOutcome>> SendAsync(ReadOnlyMemory<byte> raw, CancellationToken cancellationToken = default) => client.SendAsync(raw, cancellationToken);
 
     /// <inheritdoc/>
+    public Task SendToOthersAsync(IReadOnlyList<Bytes> raws, CancellationToken cancellationToken = default) =>
+        client.SendToOthersAsync(raws, cancellationToken);
+
+    /// <inheritdoc/>
     public Task<L1Result<L1Receipt?>> GetReceiptAsync(Hash256 transaction, CancellationToken cancellationToken = default) => client.GetReceiptAsync(transaction, cancellationToken);
 
     /// <inheritdoc/>

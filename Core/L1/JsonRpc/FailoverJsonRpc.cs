@@ -127,6 +127,36 @@ public sealed class FailoverJsonRpc : IJsonRpc, IDisposable
     }
 
     /// <inheritdoc/>
+    /// <remarks>It waits for two seconds at most. A slow server goes on after that, until a call times out.</remarks>
+    public async Task TellOthersAsync(
+        string method, IEnumerable<JsonArray> calls, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(calls);
+        Task told = Task.WhenAll(_ranking.StandIns(_last).Select(TellAsync));
+        using CancellationTokenSource patience = new(Patience, TimeProvider.System);
+        try
+        {
+            await told.WaitAsync(patience.Token).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+        {
+            // A spare server must not hold up the caller.
+        }
+
+        async Task TellAsync(RpcServer server)
+        {
+            foreach (JsonArray parameters in calls)
+            {
+                if (await server.AskAsync(new RpcQuestion(method, parameters), cancellationToken).ConfigureAwait(false)
+                    is L1Result<JsonElement>.Failed { Failure.IsTransient: true })
+                {
+                    return;
+                }
+            }
+        }
+    }
+
+    /// <inheritdoc/>
     public void Distrust()
     {
         if (_last is { } last && _servers.Length > 1)

@@ -44,6 +44,13 @@ public interface IJsonRpc
         string except, string method, JsonArray parameters, CancellationToken cancellationToken = default) =>
         Task.FromResult<IReadOnlyList<(string, JsonElement)>>([]);
 
+    /// <summary>Gives calls to the servers that are not in use. Their answers count for nothing.</summary>
+    /// <param name="method">Name of the method.</param>
+    /// <param name="calls">The parameters of each call. Every server gets the calls in this order.</param>
+    /// <param name="cancellationToken">Ends the calls.</param>
+    Task TellOthersAsync(string method, IEnumerable<JsonArray> calls, CancellationToken cancellationToken = default) =>
+        Task.CompletedTask;
+
     /// <summary>Says that the last answer cannot be true. A single server has nobody to take its place and does nothing.</summary>
     void Distrust()
     {

@@ -84,7 +84,7 @@ public sealed class L1Sender
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <returns>Gas; without an answer of L1, which the next transaction will report, as much as any may have.</returns>
     public async Task<ulong> GetMostGasAsync(CancellationToken cancellationToken = default) =>
-        (await ReadHeadAsync(cancellationToken).ConfigureAwait(false)).TryGet(out L1Block? head, out _)
+        (await _client.GetHeadAsync(cancellationToken).ConfigureAwait(false)).TryGet(out L1Block? head, out _)
         && (await _market.ReadAsync(head, hasBlobs: false, Policy.L1BlockTime, cancellationToken).ConfigureAwait(false))
             .TryGet(out MarketFees market, out _)
         && Bounds.Suggest(market).FeeCap is { IsZero: false } feeCap
@@ -128,7 +128,8 @@ public sealed class L1Sender
     internal Task<SenderOutcome.NotSent?> SettleBeforeAsync(L1Request request, CancellationToken cancellationToken) =>
         Journal.InTurnAsync(async () =>
         {
-            SenderOutcome.NotSent? refusal = await FinishOtherAsync(request, cancellationToken).ConfigureAwait(false);
+            SenderOutcome.NotSent? refusal =
+                await FinishOtherAsync(request, replaces: false, cancellationToken).ConfigureAwait(false);
 
             // The journal lacks what another process has sent, such as this one before a restart.
             return refusal is not null || Journal.Unfinished is not null
@@ -151,7 +152,7 @@ public sealed class L1Sender
             cancellationToken);
 
     private async Task<SenderOutcome> SendInTurnAsync(L1Request request, CancellationToken cancellationToken) =>
-        await FinishOtherAsync(request, cancellationToken).ConfigureAwait(false)
+        await FinishOtherAsync(request, replaces: OwnsKey, cancellationToken).ConfigureAwait(false)
         ?? (SendsAlone && Journal.Find(Address, SendJournal.IdOf(request)) is not { MayBeSent: true }
             ? await AwaitPendingAsync(_timeout, cancellationToken).ConfigureAwait(false)
             : null)
@@ -178,11 +179,12 @@ public sealed class L1Sender
         }
     }
 
-    private async Task<SenderOutcome.NotSent?> FinishOtherAsync(L1Request request, CancellationToken cancellationToken)
+    private async Task<SenderOutcome.NotSent?> FinishOtherAsync(
+        L1Request request, bool replaces, CancellationToken cancellationToken)
     {
         if (Journal.Unfinished is { } earlier && SendJournal.IdOf(earlier) != SendJournal.IdOf(request))
         {
-            if (OwnsKey)
+            if (replaces)
             {
                 Journal.Store(Address, SendJournal.IdOf(earlier), null);
             }
@@ -211,7 +213,8 @@ public sealed class L1Sender
         while (true)
         {
             SenderOutcome? outcome = await pending.FindReceiptAsync(cancellationToken).ConfigureAwait(false)
-                ?? await pending.StepAsync(await ReadHeadAsync(cancellationToken).ConfigureAwait(false), cancellationToken)
+                ?? await pending.StepAsync(
+                        await _client.GetHeadAsync(cancellationToken).ConfigureAwait(false), cancellationToken)
                     .ConfigureAwait(false);
             if (outcome is not null)
             {
@@ -235,11 +238,4 @@ public sealed class L1Sender
             await Task.Delay(_poll, _time, cancellationToken).ConfigureAwait(false);
         }
     }
-
-    private async Task<L1Result<L1Block>> ReadHeadAsync(CancellationToken cancellationToken) =>
-        (await _client.GetBlockAsync(BlockTag.Latest, cancellationToken).ConfigureAwait(false))
-            .Map<L1Block>(head => head is not null
-                ? new L1Result<L1Block>.Ok(head)
-                : new L1Result<L1Block>.Failed(
-                    new L1Failure.Unavailable("L1 has no newest block. Wait until the node is in sync.")));
 }

@@ -26,6 +26,19 @@ public abstract record LaneAlarm
             : $"Posting slot {Slot} costs more than allowed: base fee {Market.BaseFee} wei, blob base fee {Market.BlobBaseFee} wei. Raise Silo:CheckpointMaxGwei or Silo:CheckpointMaxBlobGwei, or wait.";
     }
 
+    /// <summary>A transaction pays the base fees, no block takes it, and no higher bid is possible.</summary>
+    /// <param name="Publisher">The key.</param>
+    /// <param name="Nonce">The transaction's nonce, which is the key's next one.</param>
+    public sealed record NotMined(Address Publisher, ulong Nonce) : LaneAlarm
+    {
+        /// <inheritdoc/>
+        public override string Message =>
+            $"No block takes nonce {Nonce} of {Publisher}, although it pays the base fees, and the fee caps or the "
+            + "balance allow no higher bid. If L1's blocks have room, no endpoint passes it on: put another first in "
+            + "--l1. If they are full, send ETH to the key, or raise Silo:MaxTipGwei, Silo:CheckpointMaxGwei and "
+            + "Silo:CheckpointMaxBlobGwei.";
+    }
+
     /// <summary>The key cannot pay for the next publication.</summary>
     /// <param name="Publisher">The key.</param>
     /// <param name="Balance">Its balance in wei.</param>

@@ -282,25 +282,18 @@ public static class PublicationLane
                 return;
             }
 
-            if (isDue && IsOutbid(item)
-                && ReplacementFor(item, item.HighestFees, policy.Unforced(item.Job)) is { } higher
-                && CanAfford(item, higher))
+            if (isDue && IsOutbid(item))
             {
-                Attempt(item, higher, last.IsCancel);
-                return;
-            }
-
-            // Blobs without a deadline are never cancelled for waiting, so the room for a cancel would be no way out.
-            if (isDue && IsOutbid(item) && IsStuck(item) && item.Job is { Deadline: ulong.MaxValue, Blobs: > 0 })
-            {
-                UInt256 needed = NeededAbove(item, item.HighestFees) ?? default;
-                if (needed <= view.Balance)
+                if (Raise(item) is { } higher)
                 {
-                    Replace(item, last.IsCancel);
+                    Attempt(item, higher, last.IsCancel);
                     return;
                 }
 
-                Actions.Add(new LaneAction.Alarm(new LaneAlarm.Unfunded(state.Publisher, view.Balance, needed)));
+                if (IsStuck(item))
+                {
+                    Actions.Add(new LaneAction.Alarm(new LaneAlarm.NotMined(state.Publisher, item.Nonce)));
+                }
             }
 
             Items.Add(item);
@@ -330,13 +323,19 @@ public static class PublicationLane
         private bool IsStuck(LaneItem item) =>
             item.Nonce == view.Nonce && view.Head.Number >= item.Last.DecidedAt + StuckBlocks;
 
-        /// <summary>Bids never fall. One that is raised by choice leaves the fee caps and funds for another.</summary>
-        private bool CanAfford(LaneItem item, FeeBid higher) =>
-            NeededAbove(item, higher) is { } needed && needed <= view.Balance;
-
-        /// <summary>The balance that a pool wants for a bid's replacement; null if the caps allow none.</summary>
-        private UInt256? NeededAbove(LaneItem item, FeeBid bid) =>
-            ReplacementFor(item, bid, policy) is { } next ? MaxCost(item.Job, next) + CommittedBeside(item) : null;
+        /// <summary>A higher bid that the base fees do not force; null if the caps or the balance allow none.</summary>
+        /// <remarks>
+        /// Bids never fall, so it leaves room for a cancel. A stuck one takes that room if waiting brings no cancel:
+        /// it is one already, or has blobs and no deadline.
+        /// </remarks>
+        private FeeBid? Raise(LaneItem item)
+        {
+            bool takesRoom = IsStuck(item)
+                && (item.Last.IsCancel || item.Job is { Deadline: ulong.MaxValue, Blobs: > 0 });
+            FeeBid? higher = ReplacementFor(item, item.HighestFees, takesRoom ? policy : policy.Unforced(item.Job));
+            FeeBid? last = takesRoom || higher is null ? higher : ReplacementFor(item, higher.Value, policy);
+            return last is { } most && MaxCost(item.Job, most) + CommittedBeside(item) <= view.Balance ? higher : null;
+        }
 
         private UInt256 CommittedBeside(LaneItem item) =>
             Committed(Items.Concat(state.Items.Where(other => other.Nonce > item.Nonce)));

@@ -53,6 +53,7 @@ internal sealed class TransactionManager(IL1Client client, IL1Signer signer, ulo
             goesOn = await run.ExecuteAsync(decision.Actions[i]).ConfigureAwait(false);
         }
 
+        await client.SendToOthersAsync(run.ForOthers, cancellationToken).ConfigureAwait(false);
         return new LaneStep([.. run.Alarms], run.Failure);
     }
 
@@ -77,8 +78,9 @@ internal sealed class TransactionManager(IL1Client client, IL1Signer signer, ulo
 
         var signed = empty.With(signature);
         Sending?.Invoke(new SentTransaction(Address, nonce, signed.Hash));
-        return !(await client.SendAsync(signed.Raw.Memory, token).ConfigureAwait(false))
-                .TryGet(out SendOutcome? outcome, out L1Failure? failure) ? failure.Message
+        L1Result<SendOutcome> result = await client.SendAsync(signed.Raw.Memory, token).ConfigureAwait(false);
+        await client.SendToOthersAsync([signed.Raw], token).ConfigureAwait(false);
+        return !result.TryGet(out SendOutcome? outcome, out L1Failure? failure) ? failure.Message
             : outcome is SendOutcome.Accepted or SendOutcome.AlreadyKnown ? null
             : $"The mempool refuses an empty one: {(outcome as SendOutcome.Refused)?.Reason ?? outcome.GetType().Name}";
     }
@@ -141,6 +143,9 @@ internal sealed class TransactionManager(IL1Client client, IL1Signer signer, ulo
     {
         public List<LaneAlarm> Alarms { get; } = [];
 
+        /// <summary>What the other endpoints get too. They come last, so that a slow one delays no nonce.</summary>
+        public List<Bytes> ForOthers { get; } = [];
+
         public L1Failure? Failure { get; private set; }
 
         private LaneState Lane => owner.LaneOf(signer.Address);
@@ -199,7 +204,8 @@ internal sealed class TransactionManager(IL1Client client, IL1Signer signer, ulo
             }
 
             sending?.Invoke(new SentTransaction(signer.Address, item.Nonce, hash));
-            L1Result<SendOutcome> result = await SendRawAsync(transaction).ConfigureAwait(false);
+            Bytes raw = transaction.With(item.Last.Signature).Raw;
+            L1Result<SendOutcome> result = await client.SendAsync(raw.Memory, cancellationToken).ConfigureAwait(false);
 
             // Nodes word a bad proof in many ways. The signature does not cover the proofs, so the hash stays the same.
             if (result is L1Result<SendOutcome>.Ok { Value: SendOutcome.Refused }
@@ -207,7 +213,15 @@ internal sealed class TransactionManager(IL1Client client, IL1Signer signer, ulo
                 && transaction.Sidecar is { } refused
                 && await BlobSidecarBuilder.CorrectAsync(refused, cancellationToken).ConfigureAwait(false) is { } right)
             {
-                result = await SendRawAsync(transaction with { Sidecar = right }).ConfigureAwait(false);
+                raw = (transaction with { Sidecar = right }).With(item.Last.Signature).Raw;
+                result = await client.SendAsync(raw.Memory, cancellationToken).ConfigureAwait(false);
+            }
+
+            // The endpoint in use may pass nothing on. But if it rejects a new transaction, the caller may pay anew.
+            if (result is L1Result<SendOutcome>.Ok { Value: SendOutcome.Accepted or SendOutcome.AlreadyKnown }
+                || item.Attempts[0].DecidedAt != view.Head.Number)
+            {
+                ForOthers.Add(raw);
             }
 
             if (!result.TryGet(out SendOutcome? outcome, out L1Failure? failure))
@@ -225,9 +239,6 @@ internal sealed class TransactionManager(IL1Client client, IL1Signer signer, ulo
             }
 
             return await owner.StoreAsync(new LaneDecision(after, [])).ConfigureAwait(false);
-
-            Task<L1Result<SendOutcome>> SendRawAsync(L1Transaction unsigned) =>
-                client.SendAsync(unsigned.With(item.Last.Signature).Raw.Memory, cancellationToken);
         }
 
         private async Task<L1Transaction?> TransactionOfAsync(LaneItem item)

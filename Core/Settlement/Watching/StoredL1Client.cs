@@ -122,6 +122,9 @@ internal sealed class StoredL1Client(IL1Client l1, StoredWatcher watcher) : IL1C
         ReadOnlyMemory<byte> raw, CancellationToken cancellationToken = default) =>
         l1.SendAsync(raw, cancellationToken);
 
+    public Task SendToOthersAsync(IReadOnlyList<Bytes> raws, CancellationToken cancellationToken = default) =>
+        l1.SendToOthersAsync(raws, cancellationToken);
+
     public Task<L1Result<L1Receipt?>> GetReceiptAsync(
         Hash256 transaction, CancellationToken cancellationToken = default) =>
         l1.GetReceiptAsync(transaction, cancellationToken);

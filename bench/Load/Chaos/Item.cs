@@ -61,6 +61,7 @@ internal enum Item
     FeeSpike,
     DisplacedDeposit,
     StaleEndpoint,
+    MuteEndpoint,
     FlakyEndpoint,
     ProviderLimits,
     UnknownFork,

@@ -19,6 +19,7 @@ internal sealed class L1Faults(Run run, PublicL1 l1, Site site, Mishaps mishaps)
         Item.FeeSpike => SpikeAsync(random),
         Item.DisplacedDeposit => DisplaceDepositAsync(random),
         Item.StaleEndpoint => GoStaleAsync(),
+        Item.MuteEndpoint => GoMuteAsync(),
         Item.FlakyEndpoint => mishaps.LastAsync(
             "the providers fail one request in five",
             random,
@@ -51,6 +52,14 @@ internal sealed class L1Faults(Run run, PublicL1 l1, Site site, Mishaps mishaps)
         L1FaultProxy first = l1.Providers[0];
         first.NewestBlock = await l1.HeightAsync();
         run.Say($"the first provider stays at block {first.NewestBlock}");
+    }
+
+    /// <summary>This fault has no end either.</summary>
+    private Task GoMuteAsync()
+    {
+        l1.Providers[0].IsMute = true;
+        run.Say("the first provider takes transactions, and passes none on");
+        return Task.CompletedTask;
     }
 
     /// <summary>L1 loses a deposit that the rollup may have executed. The keeper replaces it if no user does.</summary>

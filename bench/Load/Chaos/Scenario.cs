@@ -73,6 +73,9 @@ internal sealed record Scenario(int Seed, ImmutableSortedSet<Item> Items)
         // A committee of three bears no faulty key, and the other exits would be refused at this floor.
         (ExitBelowFloor, 0.2, static it =>
             !it.Items.Overlaps([TwinMember, WrongBody, Restore, JoinAndExit, HostedValidator])),
+
+        // A node stops asking a stale endpoint, and so would not meet this one.
+        (MuteEndpoint, 0.2, static it => !it.Has(StaleEndpoint)),
     ];
 
     /// <summary>The bugs to plant after the faults, one at a time.</summary>

@@ -12,6 +12,10 @@ internal sealed class CrashingRpc(IJsonRpc inner, KillSwitch kill) : IJsonRpc
 
     public void Distrust() => inner.Distrust();
 
+    public Task TellOthersAsync(
+        string method, IEnumerable<JsonArray> calls, CancellationToken cancellationToken = default) =>
+        inner.TellOthersAsync(method, calls, cancellationToken);
+
     public async Task<L1Result<JsonElement>> CallAsync(string method, JsonArray parameters, CancellationToken cancellationToken = default)
     {
         if (method != "eth_sendRawTransaction")

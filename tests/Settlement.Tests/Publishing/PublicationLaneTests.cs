@@ -132,16 +132,28 @@ public sealed class PublicationLaneTests
         state = PublicationLane.Signed(state, 7, First);
         (state, _) = PublicationLane.Sent(state, 7, First, 100, new SendOutcome.Accepted(First));
         LaneDecision poor = Decide(state, View(head: 108, market: busy, balance: UInt256.One));
-        Assert.IsType<LaneAlarm.Unfunded>(Assert.Single(poor.Actions.OfType<LaneAction.Alarm>()).Reason);
+        LaneAction[] stuck = [new LaneAction.Alarm(new LaneAlarm.NotMined(state.Publisher, 7)), new LaneAction.Send(7)];
+        Assert.Equal(stuck, poor.Actions);
         Assert.Single(poor.State.Items[0].Attempts);
 
         state = PublicationLane.Signed(Decide(state, View(head: 108, market: busy)).State, 7, Second);
         (state, _) = PublicationLane.Sent(state, 7, Second, 108, new SendOutcome.Accepted(Second));
         Assert.Equal(Gwei(6), state.Items[0].Last.Fees.Tip);
-        LaneAlarm alarm = new LaneAlarm.FeeCeiling(5, busy) { MaxTip = Policy.MaxTip };
+        Assert.Equal(stuck, Decide(state, View(head: 116, market: busy)).Actions);
+    }
+
+    [Fact]
+    public void A_stuck_cancel_is_raised_up_to_the_caps_and_then_raises_an_alarm()
+    {
+        LaneItem item = Pending().Items[0];
+        LaneAttempt cancel = item.Last with { IsCancel = true, Fees = item.Last.Fees with { Tip = Gwei(4) } };
+
+        Assert.Equal([new LaneAction.Sign(7)], Decide(With(cancel), View(head: 108)).Actions);
         Assert.Equal(
-            [new LaneAction.Alarm(alarm), new LaneAction.Send(7)],
-            Decide(state, View(head: 116, market: busy)).Actions);
+            [new LaneAction.Alarm(new LaneAlarm.NotMined(Empty.Publisher, 7)), new LaneAction.Send(7)],
+            Decide(With(cancel with { Fees = cancel.Fees.Doubled() }), View(head: 108)).Actions);
+
+        LaneState With(LaneAttempt attempt) => Empty with { Items = [item with { Attempts = [attempt] }] };
     }
 
     [Fact]

@@ -36,6 +36,24 @@ public sealed class PublisherTests(ITestOutputHelper output)
     }
 
     [Fact]
+    public async Task A_checkpoint_that_the_first_endpoint_keeps_to_itself_lands_through_the_second_at_the_same_price()
+    {
+        await using PublisherWorld world = await PublisherWorld.StartAsync(1, 0);
+        world.Proxies[0].IsMute = true;
+        await world.MineAsync(world.StartOf(1));
+        CheckpointHeader header = await world.EnqueueAsync(1, default);
+        await world.TickAsync();
+        for (int block = 0; block < 2; block++)
+        {
+            await world.MineAsync();
+            await world.TickAsync();
+        }
+
+        Assert.Equal(header.Hash, world.Watcher.State.Pending.Record.PayloadHash);
+        Assert.Single(Assert.Single((await world.LedgerAsync()).Lanes.SelectMany(lane => lane.Items)).Attempts);
+    }
+
+    [Fact]
     public async Task Without_finality_a_deep_publication_frees_its_place_in_the_queue()
     {
         await using PublisherWorld world = await PublisherWorld.StartAsync(1, 0);

@@ -329,6 +329,44 @@ public sealed class L1SenderTests : IAsyncLifetime
         await AssertPaidAsync(times: 0);
     }
 
+    [Fact]
+    public async Task A_spare_endpoint_gets_a_transaction_past_a_higher_bid_that_the_first_keeps_to_itself()
+    {
+        _proxy.IsMute = true;
+        Assert.IsType<SenderOutcome.NotMined>(await Sender(ownsKey: true).SendAsync(Payment, Cancel));
+        _l1.HasSpare = true;
+
+        SenderOutcome outcome = await Sender(ownsKey: true, ceiling: 21 * Gwei).SendAsync(Payment, Cancel);
+
+        Assert.IsType<SenderOutcome.Mined>(outcome);
+        await AssertPaidAsync(times: 1);
+    }
+
+    [Fact]
+    public async Task The_owner_of_a_key_is_settled_only_once_it_has_finished_a_request_that_timed_out()
+    {
+        L1Sender owner = Sender(ownsKey: true);
+        L1Request next = Payment with { Value = 1UL };
+        _proxy.IsMute = true;
+        Assert.IsType<SenderOutcome.NotMined>(await owner.SendAsync(Payment, Cancel));
+        Assert.NotNull(await owner.SettleBeforeAsync(next, Cancel));
+
+        _l1.HasSpare = true;
+
+        Assert.Null(await owner.SettleBeforeAsync(next, Cancel));
+        await AssertPaidAsync(times: 1);
+    }
+
+    [Fact]
+    public async Task A_transaction_that_is_reported_as_not_sent_has_reached_no_spare_endpoint()
+    {
+        _l1.HasSpare = true;
+        _proxy.Expect(Send, L1Fault.Underprice);
+
+        Assert.IsType<SenderOutcome.NotSent>(await Sender().SendAsync(Payment, Cancel));
+        await AssertPaidAsync(times: 0);
+    }
+
     [Theory]
     [InlineData(21_000, false, L1Fork.Amsterdam, 21_000)]
     [InlineData(100_000, false, L1Fork.Osaka, 147_100)]
@@ -383,6 +421,13 @@ public sealed class L1SenderTests : IAsyncLifetime
 
         /// <summary>Whether it mines nothing, like an L2 without transactions.</summary>
         public bool Rests { get; set; }
+
+        /// <summary>Whether the node itself is a second endpoint, behind the proxy.</summary>
+        public bool HasSpare { get; set; }
+
+        public Task TellOthersAsync(
+            string method, IEnumerable<JsonArray> calls, CancellationToken cancellationToken = default) =>
+            Task.WhenAll(calls.Where(_ => HasSpare).Select(one => anvil.Rpc.CallAsync(method, one, cancellationToken)));
 
         public void Spike(int afterBlocks, int blocks) => _spike = (afterBlocks, afterBlocks + blocks);
 
