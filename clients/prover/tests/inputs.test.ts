@@ -20,7 +20,7 @@ import { parseOptions } from '../dist/start/options.js';
 import { restoreSnapshot } from '../dist/start/snapshot.js';
 import { Store } from '../dist/state/store.js';
 import { genesis, temporaryFolder, vectors, viewOf } from './fixtures.js';
-import { launch, root, serve } from './processes.js';
+import { launch, root, serve, until } from './processes.js';
 
 test('RLP that is not canonical is rejected', () => {
   for (const bytes of ['0x', '0xc1', '0xc0c0', '0xc28101', '0xc100', '0xf80101', '0xc3010203', '0xc1c0', '0xff01']) {
@@ -80,6 +80,20 @@ test('a bid rises only after a mempool has taken it or found it too low', async 
     await (['', 'already known'].includes(answer) ? sent : assert.rejects(sent));
   }
   assert.deepEqual(tips, [1, 1, 1, 1.5, 1.5, 2.25, 2.25, 3.375]);
+});
+
+test('a bid reaches every endpoint of the chain, although the first one takes it and a spare hangs', async (t) => {
+  const pools: string[][] = [[], [], [], []];
+  const urls = await Promise.all(['mute', 'hung', 'foreign', 'good'].map((sort, i) => serve(t, (body) => {
+    const { method, params } = JSON.parse(body) as { method: string; params: string[] };
+    if (method === 'eth_sendRawTransaction') pools[i]!.push(params[0]!);
+    if (sort === 'hung') return new Promise(() => undefined);
+    return { result: method === 'eth_getBalance' ? hashOf() : sort === 'foreign' ? '0x2' : '0x1' };
+  })));
+  const sender = new Sender(new Endpoints(urls, 1n), new Wallet(hashOf()), 1n, 10n ** 12n);
+  await sender.offer({ kind: 'veto', subject: 'one', to: genesis.rollup, data: '0x' }, viewOf([]).head);
+  await until(() => 'the bid in the last pool', () => pools[3]!.length > 0);
+  assert.deepEqual(pools, [pools[3], [], [], pools[0]]);
 });
 
 test('a snapshot of another rollup is named and skipped, and without a usable one nothing starts', async (t) => {

@@ -39,7 +39,7 @@ function blockOf(raw: RawBlock, id: number | string): L1Block {
   return { number: Number(raw.number), hash, parentHash, time: Number(raw.timestamp), baseFee: BigInt(baseFeePerGas) };
 }
 
-/** L1's endpoints, best first. A call goes to the one in use, and to the others if that fails. */
+/** L1's endpoints, best first. A call goes to the next one only if one fails. A transaction goes to all. */
 export class Endpoints {
   private readonly servers: Server[];
   private readonly checked = new Set<Server>();
@@ -55,10 +55,14 @@ export class Endpoints {
 
   async call<T>(method: string, ...params: unknown[]): Promise<T> {
     const errors: unknown[] = [];
-    for (const index of this.servers.map((_, i) => (this.inUse + i) % this.servers.length)) {
+    const order = this.servers.map((_, i) => (this.inUse + i) % this.servers.length);
+    const ask = (index: number): Promise<T> => this.ask(this.servers[index]!, method, params);
+    for (const index of order) {
       try {
-        const result = await this.ask<T>(this.servers[index]!, method, params);
+        const result = await ask(index);
         if (errors.some((error) => !(error instanceof Refused))) this.inUse = index;
+        // This endpoint may pass nothing on. The rest must not hold up the sender, which bids again if it has to.
+        if (method === 'eth_sendRawTransaction') void Promise.allSettled(order.slice(errors.length + 1).map(ask));
         return result;
       } catch (error) {
         if (isRevert(error)) throw error;
