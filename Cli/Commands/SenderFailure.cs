@@ -17,7 +17,10 @@ internal static class SenderFailure
                     "only its fee is paid; repeat the command, which gives the reason if it still holds");
                 return ExitCode.Wrong;
             case SenderOutcome.NotMined slow:
-                terminal.Fail($"transaction {slow.Hash} was not mined on L1 within {slow.After.TotalSeconds:F0} s", "it may still be: look it up before you send another one");
+                terminal.Fail(
+                    $"transaction {slow.Hash} was not mined on L1 within {slow.After.TotalSeconds:F0} s"
+                        + (slow.Obstacle is null ? "" : $". {slow.Obstacle}"),
+                    "it may still be: look it up before you send another one");
                 return ExitCode.Wrong;
             case SenderOutcome.NotSent unsent:
                 terminal.Fail(unsent.Message, "nothing was sent to L1; correct it and try again");

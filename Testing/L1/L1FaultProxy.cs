@@ -303,6 +303,14 @@ public sealed class L1FaultProxy : IAsyncDisposable
                 : Result(request, price.ToQuantity());
         }
 
+        if (IsMute && method == "eth_getTransactionCount" && request["params"] is JsonArray { Count: 2 } query
+            && query[1]!.GetValue<string>() == BlockTag.Pending.Text)
+        {
+            Address account = Protocol.Primitives.Address.Parse(query[0]!.GetValue<string>());
+            UInt256 next = await CountPooledAsync(account, cancellationToken).ConfigureAwait(false);
+            return Result(request, next.ToQuantity());
+        }
+
         if (method == "eth_sendRawTransaction"
             && request["params"] is JsonArray { Count: 1 } parameters
             && Hex.TryDecode(parameters[0]!.GetValue<string>(), out byte[] raw)
@@ -312,6 +320,26 @@ public sealed class L1FaultProxy : IAsyncDisposable
         }
 
         return await PassAsync(body, cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>An account's next nonce, with the transactions that the node has never got.</summary>
+    private async Task<ulong> CountPooledAsync(Address account, CancellationToken token)
+    {
+        await _poolTurn.WaitAsync(token).ConfigureAwait(false);
+        try
+        {
+            ulong next = (await _node.GetNonceAsync(account, BlockTag.Pending, token).ConfigureAwait(false)).Require();
+            while (_pool.Pooled.Any(pooled => pooled.Sender == account && pooled.Nonce == next))
+            {
+                next++;
+            }
+
+            return next;
+        }
+        finally
+        {
+            _poolTurn.Release();
+        }
     }
 
     private async Task<string> SendAsync(PooledTransaction transaction, JsonObject request, string body, L1Fault fault, CancellationToken cancellationToken)

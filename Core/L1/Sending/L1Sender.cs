@@ -173,8 +173,7 @@ public sealed class L1Sender
 
             if (pending <= mined || _time.GetElapsedTime(begin) >= limit)
             {
-                return pending <= mined ? null : new SenderOutcome.NotSent(
-                    $"The earlier transaction of {Address} with nonce {mined} is not mined yet. Try again when it is.");
+                return pending <= mined ? null : new SenderOutcome.NotSent(SendRefusals.WaitsFor(Address, mined));
             }
         }
     }
@@ -203,7 +202,8 @@ public sealed class L1Sender
     }
 
     private SenderOutcome.NotSent Behind(SenderOutcome.NotMined slow) =>
-        new($"The earlier transaction {slow.Hash} of {Address} is not mined yet. Try again when it is.");
+        new($"The earlier transaction {slow.Hash} of {Address} is not mined yet. "
+            + (slow.Obstacle ?? "Try again when it is."));
 
     private async Task<SenderOutcome> RunAsync(L1Request request, CancellationToken cancellationToken)
     {
@@ -232,7 +232,7 @@ public sealed class L1Sender
                     + (pending.Obstacle ?? "L1 has made no block with it, and has named no reason.");
                 Alarms?.Raise(AlarmKind.L1TransactionStuck, cause, Address.ToString());
                 Journal.Turn.TimedOut = request.Name.Length == 0 ? this : Journal.Turn.TimedOut;
-                return new SenderOutcome.NotMined(pending.NewestHash, _timeout);
+                return new SenderOutcome.NotMined(pending.NewestHash, _timeout) { Obstacle = pending.Obstacle };
             }
 
             await Task.Delay(_poll, _time, cancellationToken).ConfigureAwait(false);

@@ -94,7 +94,8 @@ internal sealed class PendingRequest(
         SenderOutcome.NotSent? alarmed =
             step.Alarms.Select(alarm => SendRefusals.Of(alarm, request, view, policy)).FirstOrDefault();
         Obstacle = step.Failure?.Message ?? await CloseGapAsync(view, cancellationToken).ConfigureAwait(false)
-            ?? alarmed?.Message;
+            ?? alarmed?.Message
+            ?? (!mayRest && view.Nonce < Item?.Nonce ? SendRefusals.WaitsFor(manager.Address, view.Nonce) : null);
         _steppedAt = step.Failure is null && (isNew || Item is not null) ? head.Hash : null;
         if (_takenNonce is { } nonce)
         {

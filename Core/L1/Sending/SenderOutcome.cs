@@ -16,7 +16,7 @@ public abstract record SenderOutcome
     {
         Mined mined => $"mined in {mined.Receipt.TransactionHash}.",
         Reverted reverted => $"transaction {reverted.Receipt.TransactionHash} reverted.",
-        NotMined slow => $"transaction {slow.Hash} was not mined in time.",
+        NotMined slow => $"transaction {slow.Hash} was not mined in time. {slow.Obstacle}".TrimEnd(),
         NotSent { RevertData: { } data } when ContractArtifact.Rollup.Explain(data) is { } error =>
             $"the contract rejects it with {error}.",
         NotSent unsent => unsent.Message,
@@ -34,7 +34,11 @@ public abstract record SenderOutcome
     /// <summary>Sent, but not mined in time; it may still be.</summary>
     /// <param name="Hash">Its hash.</param>
     /// <param name="After">How long it was waited for.</param>
-    public sealed record NotMined(Hash256 Hash, TimeSpan After) : SenderOutcome;
+    public sealed record NotMined(Hash256 Hash, TimeSpan After) : SenderOutcome
+    {
+        /// <summary>What holds it up, in full sentences; null if it only waits in the mempool.</summary>
+        public string? Obstacle { get; internal init; }
+    }
 
     /// <summary>Never sent.</summary>
     /// <param name="Message">Why, and what to do.</param>

@@ -343,6 +343,21 @@ public sealed class L1SenderTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_sender_that_shares_its_key_names_the_transaction_that_it_waits_for_and_leaves_it_alone()
+    {
+        _proxy.IsMute = true;
+        Assert.IsType<SenderOutcome.NotMined>(await Sender().SendAsync(Payment, Cancel));
+        _l1.HasSpare = true;
+
+        string said = Assert.IsType<SenderOutcome.NotMined>(await Sender().SendAsync(Payment, Cancel)).Describe();
+
+        Assert.Contains("with nonce 0 is not mined yet", said, StringComparison.Ordinal);
+        Assert.Contains("put another first", said, StringComparison.Ordinal);
+        _proxy.IsMute = false;
+        await AssertPaidAsync(times: 2);
+    }
+
+    [Fact]
     public async Task The_owner_of_a_key_is_settled_only_once_it_has_finished_a_request_that_timed_out()
     {
         L1Sender owner = Sender(ownsKey: true);
