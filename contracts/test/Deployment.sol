@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 pragma solidity 0.8.37;
 
+import {Create2} from "@openzeppelin/contracts/utils/Create2.sol";
 import {GovernanceModule} from "../src/GovernanceModule.sol";
 import {IProofVerifier} from "../src/IProofVerifier.sol";
 import {Links} from "../src/Links.sol";
@@ -45,6 +46,7 @@ abstract contract Deployment is Campaign {
     address internal _portal;
     address internal _governor;
     address internal _factory;
+    address internal _creator;
     /// The first code, and two with a ring twice as large. The last one has a proof window of one epoch more.
     address[3] internal _coreCodes;
     /// This release's code, and that of version 3. They must read each other's storage.
@@ -65,6 +67,7 @@ abstract contract Deployment is Campaign {
         for (uint256 i; i < NO_VERIFIER; ++i) _verifiers[i] = _deployVerifier(i);
         Parameters memory p = _parameters();
         _factory = _deploy("RollupFactory", "");
+        _creator = Create2.computeAddress(bytes32(block.chainid), keccak256(_code(_pathOf("RollupCreator"))), _factory);
         _rollup = RollupFactory(_factory).rollup();
         _portalCodes[0] = _deploy("Portal", abi.encode(_rollup, WITHDRAWAL_DELAY));
         _portalCodes[1] = _create("released/Portal.3.json", abi.encode(_rollup, WITHDRAWAL_DELAY));

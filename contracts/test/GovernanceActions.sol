@@ -2,6 +2,8 @@
 pragma solidity 0.8.37;
 
 import {IAccessControl} from "@openzeppelin/contracts/access/IAccessControl.sol";
+import {IERC1155Receiver} from "@openzeppelin/contracts/token/ERC1155/IERC1155Receiver.sol";
+import {IERC721Receiver} from "@openzeppelin/contracts/token/ERC721/IERC721Receiver.sol";
 import {GovernanceModule} from "../src/GovernanceModule.sol";
 import {Governor} from "../src/Governor.sol";
 import {IProofVerifier} from "../src/IProofVerifier.sol";
@@ -9,6 +11,7 @@ import {Parameters} from "../src/Parameters.sol";
 import {Portal} from "../src/Portal.sol";
 import {ProofModule} from "../src/ProofModule.sol";
 import {Rollup} from "../src/Rollup.sol";
+import {RollupCreator} from "../src/RollupCreator.sol";
 import {RollupFactory} from "../src/RollupFactory.sol";
 import {Term} from "../src/Term.sol";
 import {Changes} from "./Changes.sol";
@@ -70,8 +73,10 @@ abstract contract GovernanceActions is Changes {
 
     /// Calls a function that only another contract may call, or nobody.
     function intrude(bytes32 seed) external action(seed) {
-        (address to, bytes memory data) = _intrusion(_roll(12));
+        (address to, bytes memory data) = _intrusion(_roll(13));
         _check(!_tryAs(_oneIn(2) ? STRANGER : GUARDIAN, to, 0, data), "a function of the contracts' own was called");
+        // The governor accepts these from anybody. The checks after each action find what one has changed.
+        _tryAs(STRANGER, _governor, 0, _tokenHook(_roll(3)));
     }
 
     /// The owner makes room for an overrule, schedules it, and waits for it.
@@ -196,9 +201,17 @@ abstract contract GovernanceActions is Changes {
         if (choice == 8) return (_governor, abi.encodeCall(IAccessControl.renounceRole, (role, OWNER)));
         if (choice == 9) return (_rollup, abi.encodeCall(GovernanceModule.publishGenesis, (role, "")));
         if (choice == 10) return (_portal, abi.encodeCall(Portal.deleteVetoedOutputs, ()));
+        if (choice == 11) return (_creator, abi.encodeCall(RollupCreator.create, (hex"00")));
         return (
             _governor,
             abi.encodeCall(Governor.executeBatch, (new address[](0), new uint256[](0), new bytes[](0), 0, 0))
         );
+    }
+
+    function _tokenHook(uint256 choice) private pure returns (bytes memory) {
+        uint256[] memory one = new uint256[](1);
+        if (choice == 0) return abi.encodeCall(IERC721Receiver.onERC721Received, (STRANGER, OWNER, 1, ""));
+        if (choice == 1) return abi.encodeCall(IERC1155Receiver.onERC1155Received, (STRANGER, OWNER, 1, 1, ""));
+        return abi.encodeCall(IERC1155Receiver.onERC1155BatchReceived, (STRANGER, OWNER, one, one, ""));
     }
 }

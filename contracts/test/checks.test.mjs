@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import solc from 'solc';
 import { describeEnums, describeLayout, findMoved } from '../layouts.mjs';
 import { contracts } from './campaign.mjs';
-import { compareWriters, gaps } from './writers.mjs';
+import { findUncalled, readHandler } from './writers.mjs';
 
 const read = (file) => readFileSync(join(contracts, file.startsWith('@') ? 'node_modules' : 'src', file), 'utf8');
 const released = JSON.parse(readFileSync(join(contracts, 'released', 'layouts.3.json'), 'utf8'));
@@ -40,11 +40,10 @@ test('a term in front of the released ones is refused', () => {
   assert.deepEqual(findMoved(terms, describeEnums(read('Term.sol').replace('Stake,', 'First, Stake,'))), terms);
 });
 
-test('the handler calls every function that writes, but for the listed gaps', () => {
-  assert.deepEqual(compareWriters(), { missing: [], stale: [] });
+test('the handler calls every function that writes', () => {
+  assert.deepEqual(findUncalled(readHandler()), []);
 });
 
-test('a gap that is not listed is found, and so is a listed one that the handler calls', () => {
-  assert.deepEqual(compareWriters({ ...gaps, RollupCreator: [], Rollup: ['mend'] }),
-    { missing: ['RollupCreator.create'], stale: ['Rollup.mend'] });
+test('a function that the handler does not call is found', () => {
+  assert.deepEqual(findUncalled(readHandler().replaceAll('RollupCreator.create', '')), ['RollupCreator.create']);
 });

@@ -1,7 +1,7 @@
 // Runs the contracts' invariant tests. Exits with 0 only if all invariants hold and the runs reached every deep state.
 import { parseArgs } from 'node:util';
 import { compileTests, depth, fail, runCampaign } from './campaign.mjs';
-import { compareWriters } from './writers.mjs';
+import { findUncalled, readHandler } from './writers.mjs';
 
 const usage = `Usage: node contracts/test/run.mjs [--calls N] [--seed N] [--jobs N]
 
@@ -84,13 +84,9 @@ async function runBatches() {
   }
 }
 
-const { missing, stale } = compareWriters();
-if (missing.length > 0) {
-  fail(`the handler never calls: ${missing.join(', ')}; add an action, or name the gap in writers.mjs`);
-}
-
-if (stale.length > 0) {
-  fail(`these are no gaps: ${stale.join(', ')}; remove them from writers.mjs`);
+const uncalled = findUncalled(readHandler());
+if (uncalled.length > 0) {
+  fail(`the handler never calls: ${uncalled.join(', ')}; add an action`);
 }
 
 await compileTests();
