@@ -33,7 +33,7 @@ internal sealed class ReplicaHealthCheck(ReplicaNode node, DrainState drain, Tim
             : node.Completion.IsCompleted ? HealthCheckResult.Unhealthy("The node is closed.", data: data)
             : view.IsDegraded ? HealthCheckResult.Degraded("Flashblocks of the newest chunk are missing: pending shows the newest sealed block.", data: data)
             : age > ((timing.Slot * PatienceSlots) + Rest).TotalSeconds ? HealthCheckResult.Degraded(
-                string.Create(CultureInfo.InvariantCulture, $"No chunk was executed here for {age:F0} s; the newest one is {PatienceSlots} slots old."), data: data)
+                string.Create(CultureInfo.InvariantCulture, $"No chunk was executed here for {age:F0} s."), data: data)
             : HealthCheckResult.Healthy(data: data));
     }
 }

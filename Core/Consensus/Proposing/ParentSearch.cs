@@ -47,15 +47,16 @@ internal sealed partial class ParentSearch(
         }
 
         LocalBudgets budgets = rollup.Timetable.Budgets;
-        DateTimeOffset patience = frame + budgets.Init + budgets.Propagation;
+        DateTimeOffset patience = frame + rollup.Timetable.LimitWait(budgets.Init + budgets.Propagation);
+        TimeSpan fetchTime = rollup.Timetable.LimitWait(Times.Timing.Chunk);
         bool isHeldUp = false;
         while (isWanted())
         {
             switch (await replica.Node.ChooseParentAsync(slot))
             {
-                // An attested chunk is being fetched for adoption. It gets a chunk's time, since nobody may have it.
+                // An attested chunk is being fetched for adoption. The wait is short, since nobody may have it.
                 case ParentChoice.Chosen when pulse.Now?.Missed.Any() == true
-                    && time.GetUtcNow() - (_missesSince ??= time.GetUtcNow()) < Times.Timing.Chunk:
+                    && time.GetUtcNow() - (_missesSince ??= time.GetUtcNow()) < fetchTime:
                     break;
                 case ParentChoice.Chosen chosen when pulse.Now is { } now
                     && MayBegin(key, now, chosen, isPatient: time.GetUtcNow() < patience):

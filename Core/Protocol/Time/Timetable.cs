@@ -167,6 +167,15 @@ public sealed class Timetable
         return NextChunk.Stop.Instance;
     }
 
+    /// <summary>Cuts a proposer's wait for what may never come to half of the time in which a slot can begin.</summary>
+    /// <remarks>The next proposer waits for the same, so a wait that takes a whole slot would stop the chain.</remarks>
+    internal TimeSpan LimitWait(TimeSpan wanted)
+    {
+        long lastWindowEnd = _firstOffset + (ChunksPerSlot * Consensus.Timing.Chunk.Ticks);
+        long latestStart = Math.Min(_startOffset, lastWindowEnd - Budgets.MinChunk.Ticks);
+        return TimeSpan.FromTicks(Math.Min(wanted.Ticks, (latestStart - Consensus.FrameOffset) / 2));
+    }
+
     /// <summary>The flashblocks of a chunk.</summary>
     /// <param name="start">When building starts.</param>
     /// <param name="deadline">When the chunk is sealed.</param>
