@@ -366,10 +366,11 @@ internal sealed class VotingRules(Address self, VotingState stored, Situation no
         // Rule 11: a skipped slot may be a restart that others still wait for, and they count only final proposals.
         bool mayRestart = view.Index == 0 && (view == now.Undecided || !HasWaited());
 
-        // Rule 8: a proposal without a chunk ends the slot, and closes all slots before it.
+        // Rule 8: a proposal without a chunk ends the slot, and closes all slots before it. A proposer whose
+        // skips came too late makes one too, or the next proposer would have to ask for skips in its turn.
         Proposal empty = Proposal.Empty(view, now.Tip?.View, mayRestart ? FindBase() : now.Head);
         return view.Index == 0 && MustPass() ? empty
-            : now.Built == slot && IsUnfinished && !IsSealing(slot) ? draft ?? empty
+            : now.Built == slot && (IsUnfinished || now.Waiting == slot) && !IsSealing(slot) ? draft ?? empty
             : null;
     }
 

@@ -1,5 +1,6 @@
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Time;
+using Cloud.Simulation.Peering;
 using Cloud.Simulation.Pipeline;
 using Cloud.Simulation.Tests.Support;
 
@@ -53,5 +54,30 @@ public sealed class ShortSlotScenarios
             Chunk = TimeSpan.FromSeconds(3),
             L1Slot = TimeSpan.FromSeconds(12),
             Budgets = LocalBudgets.Network with { FlashblockInterval = TimeSpan.FromSeconds(1) },
+        });
+
+    [Fact]
+    public void A_missed_slot_does_not_stop_operators_whose_skips_take_longer_than_a_chunk() => PipelineTest.Run(
+        async pipeline =>
+        {
+            pipeline.Load(2);
+            pipeline.RefuseToSign = static (_, duty) => duty is { Slot: Lost, Kind: MessageKind.Flashblock };
+
+            // A proposer needs no skip for a slot of its own installation.
+            Assert.Distinct(new[] { Lost, Lost + 1, Lost + 2 }.Select(pipeline.ProposerHome));
+            await pipeline.UntilSlot(Lost + 5);
+            Assert.Contains(pipeline.Landed(), static landed => landed.Header.Slot == Lost + 2);
+        },
+        OneChunk.On(new PeerLayout { Latency = TimeSpan.FromSeconds(1.3) }) with
+        {
+            Profile = TimingProfile.Pipelined,
+            Slot = TimeSpan.FromSeconds(48),
+            Chunk = TimeSpan.FromSeconds(2),
+            L1Slot = TimeSpan.FromSeconds(12),
+            Budgets = LocalBudgets.Cluster with
+            {
+                Propagation = LocalBudgets.Network.Propagation,
+                FlashblockInterval = TimeSpan.FromSeconds(1),
+            },
         });
 }
