@@ -89,8 +89,9 @@ internal sealed partial class Agreement(
 
     private async Task<Situation> ObserveAsync(bool isBeat)
     {
-        // Read before the chain, so that a sync which ends in between does not vouch for an old anchor.
+        // Read before the chain: a sync or a slot that ends in between must not vouch for an older chain.
         bool isSyncing = !replica.Node.Synced.IsCompleted;
+        ulong? built = pulse.Built;
 
         // Only contract version 3 takes a checkpoint without any signature of its proposer.
         ChainStanding chain = await replica.Node.FindStandingAsync(rollup.LocksNameBlobs);
@@ -112,7 +113,7 @@ internal sealed partial class Agreement(
             // Until then the journal that was set aside may still bring the certificates back.
             RepairedBefore = isSyncing ? 0 : options.RepairedBefore,
             IsOwnKey = keys.IsOwn,
-            Built = pulse.Built,
+            Built = built,
             Waiting = pulse.Waiting,
         };
         (Hash256, Hash256, bool) seen = (chain.Ground.Hash, now.Head, chain.LapsedBefore > chain.Unposted);

@@ -333,6 +333,22 @@ public sealed class VotingRulesTests
         Assert.Equal(now.Chain.Ground.Hash, _rollup.Decide(VotingState.New, now, isProposer: true).Vote?.Head);
     }
 
+    [Theory]
+    [InlineData(9UL, true)]
+    [InlineData(8UL, false)]
+    public void A_proposer_that_has_built_nothing_closes_its_slot_if_it_has_waited_in_it(ulong waited, bool proposes)
+    {
+        Situation now = _rollup.Start with
+        {
+            Building = 9,
+            OverdueBefore = 9,
+            Built = 9,
+            Waiting = waited,
+            Skips = _rollup.SkipsOf(3),
+        };
+        Assert.Equal(proposes, _rollup.Decide(VotingState.New, now, isProposer: true).Vote is { Checkpoints: [] });
+    }
+
     [Fact]
     public void A_member_cannot_take_its_skip_back_by_a_later_one()
     {

@@ -66,7 +66,7 @@ public sealed class ShortSlotScenarios
             // A proposer needs no skip for a slot of its own installation.
             Assert.Distinct(new[] { Lost, Lost + 1, Lost + 2 }.Select(pipeline.ProposerHome));
             await pipeline.UntilSlot(Lost + 5);
-            Assert.Contains(pipeline.Landed(), static landed => landed.Header.Slot == Lost + 2);
+            Assert.Equal(Lost + 2, pipeline.Landed().First(static landed => landed.Header.Slot >= Lost).Header.Slot);
         },
         OneChunk.On(new PeerLayout { Latency = TimeSpan.FromSeconds(1.3) }) with
         {
