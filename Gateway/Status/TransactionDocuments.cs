@@ -213,7 +213,7 @@ internal sealed class TransactionDocuments(
         ReplicaView view = node.View;
         return incidents.BrokenOf(hash) is [.., { Now: TransactionState.Dropped } last]
             && view.FindPrunedTransaction(in hash) is null
-            && (view.Oldest == 0 || view.FindHeader(view.Oldest)?.Timestamp <= (ulong)last.At.ToUnixTimeSeconds())
+            && view.CanSearchSince(last.At)
                 ? [new StatusEntry(TransactionStatus.Dropped.Lost, last.At, new BreakReason.DataLost())]
                 : [];
     }

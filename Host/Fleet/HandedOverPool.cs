@@ -119,7 +119,12 @@ internal sealed record HandedOverPool(ulong Block, IReadOnlyList<PooledTransacti
             }
         }
 
-        // The old drops come first, since the node remembers only the newest.
+        // A block that the former host has not seen may have a transaction that would be reported as dropped here.
+        while (!IsExpired() && replica.View.MissingBlocks > Block + 1)
+        {
+            await WaitAsync($"the blocks after block {Block} are still being restored").ConfigureAwait(false);
+        }
+
         await replica
             .RecallDroppedAsync(Dropped.Select(static drop => KeyValuePair.Create(Hash256.Parse(drop.Key), drop.Value)))
             .ConfigureAwait(false);

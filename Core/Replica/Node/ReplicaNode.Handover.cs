@@ -27,7 +27,8 @@ public sealed partial class ReplicaNode
 
     /// <summary>Takes over those of the former host, unless this node knows them.</summary>
     /// <returns>Completes when they are durable.</returns>
-    public Task RecallDroppedAsync(IEnumerable<KeyValuePair<Hash256, string>> drops) => _promises.RecallAsync(drops);
+    public Task RecallDroppedAsync(IEnumerable<KeyValuePair<Hash256, string>> drops) =>
+        _promises.RecallAsync([.. drops]);
 
     bool IBuildingReplica.TryBeginSlot(ulong slot) => Gate.TryBegin(slot);
 

@@ -86,7 +86,7 @@ public sealed partial class ReplicaNode
         return broken;
     }
 
-    /// <summary>Reports the lost promises of the blocks below a snapshot, once those blocks are back.</summary>
+    /// <summary>Reports the lost promises and the drops from before a snapshot, once its blocks are back.</summary>
     /// <param name="setAside">Former folders of this replica, each with the first block that is judged already.</param>
     /// <param name="unreadable">Told a folder and the number of its blocks that are too damaged to judge.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
@@ -103,7 +103,8 @@ public sealed partial class ReplicaNode
         }
 
         return await _promises.ReportAsync(
-            [.. setAside.SelectMany(static old => Salvage.ReadJournal(old.Folder)).OfType<NodeRecord.Submitted>()],
+            [.. setAside.SelectMany(static old => Salvage.ReadJournal(old.Folder))
+                .Where(static record => record is NodeRecord.Submitted or NodeRecord.Dropped)],
             setAside.SelectMany(old => Salvage.ReadRevertedBlocks(old.Folder, View, old.JudgedFrom, unreadable)));
     }
 

@@ -82,21 +82,20 @@ internal sealed class LostPromises(
             broken += await turns.AskAsync(now => some.Count(promise => Report(promise, now)));
         }
 
-        // What was dropped before a snapshot may be in one of the blocks that cannot be searched.
-        ulong oldest = view.Value is { Oldest: > 0 } pruned
-            ? pruned.FindHeader(pruned.Oldest)?.Timestamp ?? ulong.MaxValue
-            : 0;
-        await RecallAsync(salvaged.OfType<NodeRecord.Dropped>()
-            .Where(drop => (ulong)drop.At.ToUnixTimeSeconds() > oldest)
+        // What was dropped before a snapshot may have been sent again, and be in a block that is not back yet.
+        await RecallAsync([.. salvaged.OfType<NodeRecord.Dropped>()
+            .Where(drop => view.Value.CanSearchSince(drop.At))
             .Reverse().DistinctBy(static drop => drop.Transaction).Reverse()
-            .Select(static drop => KeyValuePair.Create(drop.Transaction, drop.Reason)));
+            .Select(static drop => KeyValuePair.Create(drop.Transaction, drop.Reason))]);
         return broken;
     }
 
-    /// <summary>Takes over the drops of an earlier folder, with their reasons. Not called in a turn.</summary>
-    internal async Task RecallAsync(IEnumerable<KeyValuePair<Hash256, string>> drops)
+    /// <summary>Takes over the newest drops of an earlier folder that displace none. Not called in a turn.</summary>
+    internal async Task RecallAsync(KeyValuePair<Hash256, string>[] drops)
     {
-        foreach (KeyValuePair<Hash256, string>[] some in drops.Chunk(TurnSize))
+        KeyValuePair<Hash256, string>[] fitting = await turns.AskAsync(
+            _ => drops.Where(drop => statuses.Find(drop.Key) is null).TakeLast(statuses.RoomForDrops).ToArray());
+        foreach (KeyValuePair<Hash256, string>[] some in fitting.Chunk(TurnSize))
         {
             await turns.AskAsync(now => some.Count(drop => Recall(drop.Key, drop.Value, now)));
         }

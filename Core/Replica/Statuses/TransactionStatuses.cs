@@ -120,6 +120,9 @@ public sealed class TransactionStatuses
         return (StatusOutcome.Accepted.Instance, SetDropped(in transaction, reason, now));
     }
 
+    /// <summary>How many more drops are remembered before the oldest is forgotten.</summary>
+    internal int RoomForDrops => _options.MaxDropped - _dropped.Count;
+
     /// <summary>Gives a transaction the status dropped, also one that has none.</summary>
     internal ImmutableArray<StatusChange> SetDropped(in Hash256 transaction, string reason, DateTimeOffset now)
     {

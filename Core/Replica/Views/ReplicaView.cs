@@ -180,7 +180,10 @@ public sealed class ReplicaView
     public ulong Oldest => _storage.Oldest;
 
     /// <summary>Whether the blocks before a snapshot are not restored yet, so that an unknown hash may be in them.</summary>
-    public bool LacksOldBlocks => _storage.MissingBlocks > 0;
+    public bool LacksOldBlocks => MissingBlocks > 0;
+
+    /// <summary>How many blocks, from block 0 on, are not restored yet after a start from a snapshot.</summary>
+    public ulong MissingBlocks => _storage.MissingBlocks;
 
     /// <summary>The oldest block whose state can be read.</summary>
     public ulong OldestState => _storage.OldestState;
@@ -191,6 +194,10 @@ public sealed class ReplicaView
     /// <returns>False where logs that match can be pruned.</returns>
     public bool HasLogs(LogFilter filter, ulong from) => from >= Oldest
         || (filter?.Addresses is [var only] && only == Withdrawal.MessagePasser && FindHeader(from) is not null);
+
+    /// <summary>Whether a search by hash covers every block from a time on. Pruned blocks keep their index.</summary>
+    internal bool CanSearchSince(DateTimeOffset time) =>
+        MissingBlocks is not (> 0 and var first) || FindHeader(first)?.Timestamp < (ulong)time.ToUnixTimeSeconds();
 
     /// <summary>The height of a block that is older than <see cref="Oldest"/>.</summary>
     /// <param name="hash">The block.</param>

@@ -7,10 +7,12 @@ using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
 using Cloud.Protocol.Transactions;
+using Cloud.Replica.Chains;
 using Cloud.Replica.Genesis;
 using Cloud.Replica.Node;
 using Cloud.Replica.Statuses;
 using Cloud.Silo.Health;
+using Cloud.Simulation.Doubles;
 using Cloud.Simulation.Tests.Support;
 using Cloud.Storage;
 using Cloud.Storage.Journals;
@@ -66,6 +68,31 @@ public sealed class HandedOverPoolTests : IDisposable
         Assert.Equal(former.FindReport(dropped.Hash)!.Status, next.FindReport(dropped.Hash)?.Status);
     }
 
+    [Theory]
+    [InlineData(1, false)]
+    [InlineData(2, true)]
+    public async Task Nothing_is_dropped_while_a_block_that_the_former_host_has_not_seen_is_missing(
+        ulong missingBlocks, bool waits)
+    {
+        using MemoryChainStorage storage = new() { MissingBlocks = missingBlocks };
+        await using ReplicaNode next = await OpenAsync("next", storage: storage);
+        Hash256 dropped = Transfer(0).Hash;
+        HandedOverPool pool = new(0, []) { Dropped = { [$"{dropped}"] = "it has expired" } };
+        List<string> lines = [];
+
+        await pool.SubmitAsync(next, _folder, RestoreHistory, new InstantTime(), Cancel);
+
+        Assert.Equal(waits, lines.Any(static line => line.EndsWith("still being restored", StringComparison.Ordinal)));
+        Assert.IsType<TransactionStatus.Dropped>(next.FindReport(dropped)?.Status);
+
+        void RestoreHistory(string line)
+        {
+            Assert.Null(next.FindReport(dropped));
+            lines.Add(line);
+            storage.MissingBlocks = 0;
+        }
+    }
+
     [Fact]
     public async Task Each_transaction_is_offered_although_the_time_is_over()
     {
@@ -109,7 +136,7 @@ public sealed class HandedOverPoolTests : IDisposable
         To = Sender,
     }.Sign(Key);
 
-    private async Task<ReplicaNode> OpenAsync(string name, IJournal? journal = null)
+    private async Task<ReplicaNode> OpenAsync(string name, IJournal? journal = null, IChainStorage? storage = null)
     {
         TimeSpan block = TimeSpan.FromSeconds(2);
         GenesisConfig genesis = new()
@@ -126,6 +153,7 @@ public sealed class HandedOverPoolTests : IDisposable
             DataFolder = Path.Combine(_folder, name),
             Pool = new PoolOptions { Lifetime = TimeSpan.FromMinutes(5) },
         };
-        return await ReplicaNode.OpenAsync(genesis, options, new ReplicaServices { Journal = journal });
+        ReplicaServices services = new() { Journal = journal, Storage = storage };
+        return await ReplicaNode.OpenAsync(genesis, options, services);
     }
 }

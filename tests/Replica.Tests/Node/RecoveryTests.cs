@@ -395,7 +395,7 @@ public sealed class RecoveryTests : IDisposable
 
         // The files are written on other threads, which the virtual clock must not wait for.
         string aside = Path.Combine(_folder.Path, "aside");
-        Assert.True(Task.Run(() => WriteAsync(first.Journal, aside)).Wait(TimeSpan.FromMinutes(1)));
+        first.CopyJournalTo(aside);
         TestNode second = await TestNode.OpenAsync(_rollup, _time, options: options);
         await using ReplicaNode node = second.Node;
         await node.BeginSyncAsync(PromiseFile);
@@ -416,7 +416,7 @@ public sealed class RecoveryTests : IDisposable
         await first.Node.DisposeAsync();
 
         string aside = Path.Combine(_folder.Path, "aside");
-        Assert.True(Task.Run(() => WriteAsync(first.Journal, aside)).Wait(TimeSpan.FromMinutes(1)));
+        first.CopyJournalTo(aside);
         TestNode second = await OpenAsync();
         await second.Node.L1MovedAsync(NodeRollup.L1(100, 2));
         await second.Node.SyncAsync(100, [aside], TimeSpan.Zero);
@@ -429,32 +429,18 @@ public sealed class RecoveryTests : IDisposable
     });
 
     [Fact]
-    public void A_drop_is_not_recalled_where_an_unsearchable_block_may_have_the_transaction() =>
-        VirtualRun.Run(_time, async () =>
+    public void Drops_of_a_former_folder_displace_none_of_the_newer_ones() => VirtualRun.Run(_time, async () =>
     {
-        TestNode first = await OpenAsync();
-        Transaction sent = _rollup.Send(_rollup.Accounts[0], 0);
-        await first.Node.ReportDroppedAsync(sent.Raw.Memory, default, "it has expired");
-        await first.Node.DisposeAsync();
-        string aside = Path.Combine(_folder.Path, "aside");
-        Assert.True(Task.Run(() => WriteAsync(first.Journal, aside)).Wait(TimeSpan.FromMinutes(1)));
+        TestNode test = await TestNode.OpenAsync(
+            _rollup, _time, options: Options with { Statuses = new StatusOptions { MaxDropped = 2 } });
+        await using ReplicaNode node = test.Node;
+        Transaction own = _rollup.Send(_rollup.Accounts[0], 0);
+        await node.ReportDroppedAsync(own.Raw.Memory, default, "it was replaced");
+        Hash256[] former = [NodeRollup.Digest("oldest"), NodeRollup.Digest("old")];
 
-        using DiskChainStorage storage = DiskChainStorage.Open(
-            Path.Combine(_folder.Path, "chain"), new() { SyncMode = LmdbSyncMode.None }, keptBlocks: 1);
-        TestNode second = await OpenAsync(storage: storage);
-        await using ReplicaNode node = second.Node;
-        for (uint index = 0; index < 4; index++)
-        {
-            await second.BuildAsync(1, index, isLast: index == 3);
-        }
+        await node.RecallDroppedAsync(former.Select(static hash => KeyValuePair.Create(hash, "it has expired")));
 
-        RollupChange landed = new RollupChange.CheckpointLanded(1, second.Checkpoint(1), AttestationVerdict.Valid);
-        await node.L1MovedAsync(NodeRollup.L1(100, 14, "", landed));
-        await node.L1MovedAsync(NodeRollup.L1(101, 16));
-        await node.SyncAsync(101, [aside], TimeSpan.Zero);
-
-        Assert.NotEqual(0UL, storage.Oldest);
-        Assert.Null(node.FindReport(sent.Hash));
+        Assert.Equal([own.Hash, former[1]], former.Prepend(own.Hash).Where(hash => node.FindReport(hash) is not null));
     });
 
     [Fact]
@@ -473,7 +459,7 @@ public sealed class RecoveryTests : IDisposable
         await first.Node.LockArrivedAsync(new LockCertificate(_rollup.Genesis.Context, waiting, signers));
         await first.Node.DisposeAsync();
         string aside = Path.Combine(_folder.Path, "aside");
-        Assert.True(Task.Run(() => WriteAsync(first.Journal, aside)).Wait(TimeSpan.FromMinutes(1)));
+        first.CopyJournalTo(aside);
 
         await using ReplicaNode node = (await TestNode.OpenAsync(_rollup, _time, options: options)).Node;
         node.Connect(new FixedSource(chunk));
@@ -496,7 +482,7 @@ public sealed class RecoveryTests : IDisposable
         CheckpointHeader checkpoint = first.Checkpoint(1);
         await first.Node.DisposeAsync();
         string aside = Path.Combine(_folder.Path, "aside");
-        Assert.True(Task.Run(() => WriteAsync(first.Journal, aside)).Wait(TimeSpan.FromMinutes(1)));
+        first.CopyJournalTo(aside);
 
         TestNode second = await TestNode.OpenAsync(_rollup, _time, options: options);
         await using ReplicaNode node = second.Node;
@@ -558,12 +544,6 @@ public sealed class RecoveryTests : IDisposable
         }
 
         return header;
-    }
-
-    private static async Task WriteAsync(IJournal journal, string replica)
-    {
-        await using Journal files = Journal.Open(ReplicaFolder.JournalOf(replica), new JournalOptions(), out _);
-        await files.AppendAllAsync([.. journal.Read().Select(static record => record.Content)]);
     }
 
     private static async Task<MemoryJournal> CutAsync(IJournal journal, long length)

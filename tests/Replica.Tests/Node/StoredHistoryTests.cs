@@ -21,6 +21,7 @@ public sealed class StoredHistoryTests : IDisposable
     private const ulong Blocks = 6;
     private static readonly ReplicaOptions Options = new() { Chain = new ChainOptions { SettleDepth = 1 } };
     private static readonly WorldStateOptions State = new() { SyncMode = LmdbSyncMode.None };
+    private static readonly Replica.Statuses.TransactionStatus.Dropped Expired = new("it has expired");
 
     private readonly NodeRollup _rollup = new();
     private readonly ManualTime _time = new(NodeRollup.Start);
@@ -112,6 +113,43 @@ public sealed class StoredHistoryTests : IDisposable
         Assert.Equal(1, await node.JudgeOldPromisesAsync([], null, CancellationToken.None));
         Assert.IsNotType<Replica.Statuses.TransactionStatus.Dropped>(node.FindReport(included)!.Status);
         Assert.IsType<Replica.Statuses.TransactionStatus.Dropped>(node.FindReport(lost)!.Status);
+    });
+
+    [Fact]
+    public void A_node_that_prunes_recalls_an_old_drop_unless_a_pruned_block_has_the_transaction() =>
+        VirtualRun.Run(_time, async () =>
+    {
+        Transaction included = _rollup.Send(_rollup.Accounts[0], 0);
+        Transaction expired = _rollup.Send(_rollup.Accounts[1], 0);
+        string aside = await DropInFormerFolderAsync(included, expired);
+        using DiskChainStorage storage = DiskChainStorage.Open(_folder.Path, State, keptBlocks: 1);
+        (await GrowAsync(storage)).Node.Abort();
+
+        await using ReplicaNode node = await SyncAsync(storage, Path.Combine(_folder.Path, "promises"), [aside]);
+
+        Assert.Equal(1UL, node.View.FindPrunedTransaction(included.Hash));
+        Assert.Null(node.FindReport(included.Hash));
+        Assert.Equal(Expired, node.FindReport(expired.Hash)?.Status);
+    });
+
+    [Fact]
+    public void A_drop_below_a_snapshot_is_recalled_when_the_history_shows_that_no_block_has_the_transaction() =>
+        VirtualRun.Run(_time, async () =>
+    {
+        Transaction included = _rollup.Send(_rollup.Accounts[0], 0);
+        Transaction expired = _rollup.Send(_rollup.Accounts[1], 0);
+        string aside = await DropInFormerFolderAsync(included, expired);
+        List<BlockView> chain = await LoseOldBlocksAsync();
+        using DiskChainStorage storage = DiskChainStorage.Open(_folder.Path, State);
+        ulong missing = storage.MissingBlocks;
+        await using ReplicaNode node = await SyncAsync(storage, Path.Combine(_folder.Path, "promises"), [aside]);
+        Assert.All([included, expired], one => Assert.Null(node.FindReport(one.Hash)));
+
+        Restore(storage, [.. chain]);
+        Assert.Equal(0, await node.JudgeOldPromisesAsync([(aside, missing)], null, CancellationToken.None));
+
+        Assert.IsNotType<Replica.Statuses.TransactionStatus.Dropped>(node.FindReport(included.Hash)!.Status);
+        Assert.Equal(Expired, node.FindReport(expired.Hash)?.Status);
     });
 
     [Theory]
@@ -232,6 +270,21 @@ public sealed class StoredHistoryTests : IDisposable
         await node.Node.L1MovedAsync(NodeRollup.L1(102, 16));
         Assert.Equal(Blocks, storage.Head!.Number);
         return node;
+    }
+
+    /// <summary>Returns a replica's folder whose journal says that the transactions have expired.</summary>
+    private async Task<string> DropInFormerFolderAsync(params Transaction[] transactions)
+    {
+        TestNode former = await TestNode.OpenAsync(_rollup, _time);
+        foreach (Transaction transaction in transactions)
+        {
+            await former.Node.ReportDroppedAsync(transaction.Raw.Memory, default, Expired.Reason);
+        }
+
+        await former.Node.DisposeAsync();
+        string aside = Path.Combine(_folder.Path, "aside");
+        former.CopyJournalTo(aside);
+        return aside;
     }
 
     /// <summary>Starts a node, which must report so many promises at once.</summary>

@@ -128,6 +128,14 @@ internal sealed class TestNode : IFlashblockPublisher
     public Task PassAsync(ulong slot, Hash256 head = default) =>
         AgreeAsync(Proposal.Empty(new ViewId(slot, 0), null, head));
 
+    /// <summary>Writes the journal into a replica's folder, on a thread outside of the virtual run.</summary>
+    public void CopyJournalTo(string replica) => Assert.True(Task.Run(async () =>
+    {
+        await using Journal files =
+            Cloud.Storage.Journals.Journal.Open(ReplicaFolder.JournalOf(replica), new JournalOptions(), out _);
+        await files.AppendAllAsync([.. Journal.Read().Select(static record => record.Content)]);
+    }).Wait(TimeSpan.FromMinutes(1)));
+
     public TransactionStatus StatusOf(Hash256 hash) => Node.FindReport(in hash)!.Status;
 
     public List<ReplicaEvent> Events()

@@ -41,6 +41,10 @@ public sealed class MemoryChainStorage(int historyBlocks = 256) : IChainStorage
     }
 
     /// <inheritdoc/>
+    /// <remarks>A test sets it. No block is hidden for that.</remarks>
+    public ulong MissingBlocks { get; set; }
+
+    /// <inheritdoc/>
     public BlockHeader Initialize(GenesisConfig genesis)
     {
         ArgumentNullException.ThrowIfNull(genesis);
