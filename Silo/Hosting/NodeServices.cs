@@ -84,8 +84,7 @@ internal sealed class NodeServices(NodeParts node, NodeRole role, SiloOptions si
             node.Deployment,
             node.Replica.Disk!,
             services.GetRequiredService<RollupL1>().Watcher,
-            node.Time,
-            services.GetRequiredService<ILogger<HistoryHorizon>>()));
+            node.Time));
         services.AddSingleton(new StatusFolder(Path.Combine(node.Options.DataFolder, "status")));
         if (node.Options.BlobStore is { } archive)
         {

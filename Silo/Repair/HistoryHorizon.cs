@@ -1,9 +1,9 @@
 using Cloud.Duties;
 using Cloud.Replica.Chains;
 using Cloud.Replica.Snapshots;
+using Cloud.Settlement.Alarms;
 using Cloud.Settlement.Watching;
 using Cloud.Silo.Rollups;
-using Microsoft.Extensions.Logging;
 
 namespace Cloud.Silo.Repair;
 
@@ -13,21 +13,21 @@ namespace Cloud.Silo.Repair;
 /// <param name="storage">The replica's storage.</param>
 /// <param name="watcher">The node's watcher.</param>
 /// <param name="time">The clock.</param>
-/// <param name="logger">The log.</param>
-internal sealed partial class HistoryHorizon(
-    RollupDeployment deployment,
-    DiskChainStorage storage,
-    StoredWatcher watcher,
-    TimeProvider time,
-    ILogger<HistoryHorizon> logger) : IDutyService
+internal sealed class HistoryHorizon(
+    RollupDeployment deployment, DiskChainStorage storage, StoredWatcher watcher, TimeProvider time) : IDutyService
 {
+    private static readonly AlarmKind Stalled = new(
+        "pruning-stalled",
+        AlarmSeverity.Degraded,
+        "The log has the cause under release-history. Check L1, and the free disk space until it answers.");
+
     private ulong _safe;
 
     private TimeSpan Epoch => deployment.Genesis.Timing.Slot * deployment.Genesis.Committee.SlotsPerEpoch;
 
     /// <inheritdoc/>
     public IEnumerable<DutyLoop> Loops() =>
-        [DutyLoop.Every("release-history", Epoch, time, StepAsync) with { Timeout = null }];
+        [DutyLoop.Every("release-history", Epoch, time, StepAsync) with { Alarm = Stalled, Timeout = null }];
 
     private async Task StepAsync(CancellationToken token)
     {
@@ -43,22 +43,10 @@ internal sealed partial class HistoryHorizon(
             return;
         }
 
-        try
-        {
-            ulong proven = StartPoint.FindLastFinal(watcher);
-            _safe = await StartPoint
-                .FindLastSafeAsync(deployment, watcher.Client, proven, _safe, view.Head.Timestamp, token)
-                .ConfigureAwait(false);
-        }
-        catch (IOException failure)
-        {
-            LogUnread(failure.Message);
-            return;
-        }
-
+        ulong proven = StartPoint.FindLastFinal(watcher);
+        _safe = await StartPoint
+            .FindLastSafeAsync(deployment, watcher.Client, proven, _safe, view.Head.Timestamp, token)
+            .ConfigureAwait(false);
         storage.KeepsFrom = StartPoint.DownFrom(watcher, _safe).FirstOrDefault()?.LastBlock ?? 0;
     }
-
-    [LoggerMessage(1, LogLevel.Information, "Old states are kept for longer, because L1 gives no proofs: {Cause}")]
-    private partial void LogUnread(string cause);
 }
