@@ -65,7 +65,7 @@ internal sealed class Hold(ProverAccount account, Address rollup, string folder)
     /// <summary>Lifts the hold once the prover has executed every checkpoint whose payouts it stops.</summary>
     /// <param name="view">L1.</param>
     /// <param name="follower">Has caught up with that view.</param>
-    /// <param name="sent">Gets the lift.</param>
+    /// <param name="sent">Gets the lift, or why it is not sent.</param>
     /// <param name="token">Ends the wait.</param>
     public async Task LiftAsync(
         WatcherView view, Follower follower, List<ProverTransaction> sent, CancellationToken token)
@@ -79,11 +79,17 @@ internal sealed class Hold(ProverAccount account, Address rollup, string folder)
         // L1 rejects it once it has a proof that this view lacks, however long the lift has waited.
         L1Request lift = new(rollup, ProofCalls.LiftVetoAt(proven.Record.Hash()));
         _checkedAt = view.Head;
+        if (await FindAsync(token).ConfigureAwait(false) is not { } hold || hold.From <= follower.Origin)
+        {
+            return;
+        }
 
         // A veto by hand that is still in the mempool would be mined first, and lifted too.
-        if (await FindAsync(token).ConfigureAwait(false) is { } hold && hold.From > follower.Origin
-            && await account.Sender.SettleBeforeAsync(lift, token).ConfigureAwait(false) is null
-            && await FindAsync(token).ConfigureAwait(false) == hold)
+        if (await account.Sender.SettleBeforeAsync(lift, token).ConfigureAwait(false) is { } refusal)
+        {
+            sent.Add(new ProverTransaction(ProverAction.Lift, proven.Number, refusal));
+        }
+        else if (await FindAsync(token).ConfigureAwait(false) == hold)
         {
             SenderOutcome outcome = await account.Sender.SendAsync(lift, token).ConfigureAwait(false);
             sent.Add(new ProverTransaction(ProverAction.Lift, proven.Number, outcome));

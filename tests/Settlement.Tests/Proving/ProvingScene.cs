@@ -73,6 +73,9 @@ internal sealed class ProvingScene : IDisposable
 
     public bool WithholdsBlobs { get; set; }
 
+    /// <summary>Whether the provers that are opened next give up at once on a transaction that is not mined.</summary>
+    public bool IsImpatient { get; set; }
+
     /// <summary>The last L1 block whose blobs <see cref="WithholdsBlobs"/> spares.</summary>
     public ulong LastBlockWithBlobs { get; set; }
 
@@ -270,8 +273,8 @@ internal sealed class ProvingScene : IDisposable
     }
 
     public L1Sender SenderOf(string name) => new(
-        L1.Client, TestKeys.Signer(name), Anvil.ChainId, TimeSpan.FromMinutes(2), TimeSpan.FromMilliseconds(2),
-        TimeProvider.System);
+        L1.Client, TestKeys.Signer(name), Anvil.ChainId, TimeSpan.FromMilliseconds(IsImpatient ? 1 : 120_000),
+        TimeSpan.FromMilliseconds(2), TimeProvider.System);
 
     /// <summary>Gives a prover a snapshot of the newest checkpoint, which another one executes.</summary>
     public async Task InstallSnapshotAsync(int prover, int source)

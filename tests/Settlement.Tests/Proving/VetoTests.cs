@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Text.Json.Nodes;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Chains;
@@ -134,6 +135,35 @@ public sealed class VetoTests(Anvil anvil) : IClassFixture<Anvil>
         await scene.Rollup.SendAsync(ProofCalls.Veto(1), key: scene.Rollup.ProverKeys[2]);
         await StepAsync(scene.Open(2));
         await AssertVetoAsync(scene, from: 1);
+    }
+
+    [Fact]
+    public async Task A_lift_that_waits_for_another_transaction_of_the_key_says_so_and_follows_it()
+    {
+        using ProvingScene scene = await StartAsync(anvil);
+        await scene.PostAsync(scene.Build(0));
+        await scene.ProveBlindlyAsync();
+        scene.WithholdsBlobs = true;
+        Prover honest = scene.Open(2);
+        await StepAsync(honest);
+        await anvil.GoToAsync((await scene.ProofOfAsync(1)).PayableAt - (Period / 10));
+        await StepAsync(honest);
+
+        string key = $"{Anvil.AddressOf(scene.Rollup.ProverKeys[2])}";
+        await anvil.AskAsync("anvil_impersonateAccount", key);
+        await anvil.AskAsync("evm_setAutomine", false);
+        await anvil.AskAsync("eth_sendTransaction", new JsonObject { ["from"] = key, ["to"] = key });
+        (scene.WithholdsBlobs, scene.IsImpatient) = (false, true);
+        ProverStep waiting = await StepAsync(scene.Open(2));
+        scene.IsImpatient = false;
+        await scene.WaitAsync(1);
+        await anvil.AskAsync("evm_setAutomine", true);
+
+        ProverTransaction lift = Assert.Single(waiting.Sent, static sent => sent.Action == ProverAction.Lift);
+        Assert.Contains("is not mined yet", $"{lift}", StringComparison.Ordinal);
+        await AssertVetoAsync(scene, from: 1);
+        await StepAsync(scene.Open(2));
+        Assert.Empty(await scene.Reader.ReadVetoesAsync(Cancel));
     }
 
     [Fact]
