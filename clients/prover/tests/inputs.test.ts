@@ -84,16 +84,24 @@ test('a bid rises only after a mempool has taken it or found it too low', async 
 
 test('a bid reaches every endpoint of the chain, although the first one takes it and a spare hangs', async (t) => {
   const pools: string[][] = [[], [], [], []];
+  const warnings = t.mock.method(console, 'error', () => undefined).mock;
+  let giveUp = (): void => undefined;
+  const hung = new Promise<object>((resolve) => giveUp = () => resolve({ error: { message: 'too busy' } }));
   const urls = await Promise.all(['mute', 'hung', 'foreign', 'good'].map((sort, i) => serve(t, (body) => {
     const { method, params } = JSON.parse(body) as { method: string; params: string[] };
     if (method === 'eth_sendRawTransaction') pools[i]!.push(params[0]!);
-    if (sort === 'hung') return new Promise(() => undefined);
+    if (sort === 'hung') return hung;
     return { result: method === 'eth_getBalance' ? hashOf() : sort === 'foreign' ? '0x2' : '0x1' };
   })));
   const sender = new Sender(new Endpoints(urls, 1n), new Wallet(hashOf()), 1n, 10n ** 12n);
   await sender.offer({ kind: 'veto', subject: 'one', to: genesis.rollup, data: '0x' }, viewOf([]).head);
   await until(() => 'the bid in the last pool', () => pools[3]!.length > 0);
   assert.deepEqual(pools, [pools[3], [], [], pools[0]]);
+  giveUp();
+  await until(() => 'a warning for each spare that lacks the bid', () => warnings.callCount() === 2);
+  const said = warnings.calls.map((call) => String(call.arguments[0])).join('\n');
+  assert.match(said, /spare L1 endpoint has not taken .* is on chain 2/);
+  assert.match(said, /spare L1 endpoint has not taken .*too busy/);
 });
 
 test('a snapshot of another rollup is named and skipped, and without a usable one nothing starts', async (t) => {

@@ -1,6 +1,7 @@
 import { quantity, type Hex } from '../base/bytes.js';
-import { demand } from '../base/errors.js';
+import { demand, describe } from '../base/errors.js';
 import { Refused, Server } from '../base/http.js';
+import { warn } from '../base/log.js';
 
 export interface L1Block {
   number: number;
@@ -33,6 +34,13 @@ const mostLagSeconds = 60;
 
 export const isRevert = (error: unknown): boolean => error instanceof Refused && /revert/i.test(error.message);
 
+/** Whether an endpoint refuses a transaction only because it has that one, or a block has its nonce. */
+export const isKnown = (error: unknown): boolean => /already ?(known|imported)|nonce too low/i.test(describe(error));
+
+function warnOfSpare(error: unknown): void {
+  if (!isKnown(error)) warn(`a spare L1 endpoint has not taken the transaction: ${describe(error)}`);
+}
+
 function blockOf(raw: RawBlock, id: number | string): L1Block {
   demand(raw !== null, `L1 has no block ${id}`);
   const { hash, parentHash, baseFeePerGas = '0' } = raw;
@@ -62,7 +70,8 @@ export class Endpoints {
         const result = await ask(index);
         if (errors.some((error) => !(error instanceof Refused))) this.inUse = index;
         // This endpoint may pass nothing on. The rest must not hold up the sender, which bids again if it has to.
-        if (method === 'eth_sendRawTransaction') void Promise.allSettled(order.slice(errors.length + 1).map(ask));
+        const spares = method === 'eth_sendRawTransaction' ? order.slice(errors.length + 1) : [];
+        for (const spare of spares) ask(spare).catch(warnOfSpare);
         return result;
       } catch (error) {
         if (isRevert(error)) throw error;

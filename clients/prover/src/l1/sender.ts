@@ -3,7 +3,7 @@ import { fromHex, max, min, quantity, type Hex } from '../base/bytes.js';
 import { hashOf } from '../base/crypto.js';
 import { describe } from '../base/errors.js';
 import { info } from '../base/log.js';
-import type { Endpoints, L1Block } from './endpoints.js';
+import { isKnown, type Endpoints, type L1Block } from './endpoints.js';
 
 export interface Call {
   kind: 'endorsement' | 'confirmation' | 'objection' | 'veto' | 'lift' | 'cancel';
@@ -116,7 +116,7 @@ export class Sender {
       info(`sent the ${call.kind} of ${call.subject} in ${hash}`);
     } catch (error) {
       if (tooLow.test(describe(error))) this.pending.toBeat = bid;
-      if (!/already ?(known|imported)|nonce too low/i.test(describe(error))) throw error;
+      if (!isKnown(error)) throw error;
     }
     this.pending.toBeat = bid;
     this.pending.replaceAt = head.number + blocksPerBid;
