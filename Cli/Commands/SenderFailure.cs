@@ -18,8 +18,7 @@ internal static class SenderFailure
                 return ExitCode.Wrong;
             case SenderOutcome.NotMined slow:
                 terminal.Fail(
-                    $"transaction {slow.Hash} was not mined on L1 within {slow.After.TotalSeconds:F0} s"
-                        + (slow.Obstacle is null ? "" : $". {slow.Obstacle}"),
+                    slow.Explain($"transaction {slow.Hash} was not mined on L1 within {slow.After.TotalSeconds:F0} s"),
                     "it may still be: look it up before you send another one");
                 return ExitCode.Wrong;
             case SenderOutcome.NotSent unsent:

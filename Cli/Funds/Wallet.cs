@@ -78,8 +78,8 @@ internal sealed class Wallet(Chain chain, IL1Signer key, TimeProvider time)
                     ExitCode.Wrong);
             case SenderOutcome.NotMined slow:
                 return new Refusal(
-                    $"{purpose}, transaction {slow.Hash}, is in no block of {chain.Name} after {slow.After}"
-                        + (slow.Obstacle is null ? "" : $". {slow.Obstacle}"),
+                    slow.Explain(
+                        $"{purpose}, transaction {slow.Hash}, is in no block of {chain.Name} after {slow.After}"),
                     "it can still be included: look it up before you send another one",
                     ExitCode.Wrong);
             case SenderOutcome.NotSent { IsNonceTaken: true }:

@@ -46,7 +46,7 @@ internal sealed class ProvingAlarms(AlarmRegistry alarms)
         string? fault = step.Problem ?? step.Submitted switch
         {
             SenderOutcome.NotSent unsent => unsent.Message,
-            SenderOutcome.NotMined slow => $"Transaction {slow.Hash} was not mined in time.",
+            SenderOutcome.NotMined slow => slow.Explain($"Transaction {slow.Hash} was not mined in time", "."),
             SenderOutcome.Reverted reverted => $"Transaction {reverted.Receipt.TransactionHash} reverted.",
             _ => step.Events.OfType<FollowerEvent.Waiting>()
                 .FirstOrDefault(static waiting => waiting.Cause == HaltCause.LocalFault)?.Message,

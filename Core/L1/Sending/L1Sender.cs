@@ -202,8 +202,8 @@ public sealed class L1Sender
     }
 
     private SenderOutcome.NotSent Behind(SenderOutcome.NotMined slow) =>
-        new($"The earlier transaction {slow.Hash} of {Address} is not mined yet. "
-            + (slow.Obstacle ?? "Try again when it is."));
+        new(slow.Explain(
+            $"The earlier transaction {slow.Hash} of {Address} is not mined yet", ". Try again when it is."));
 
     private async Task<SenderOutcome> RunAsync(L1Request request, CancellationToken cancellationToken)
     {

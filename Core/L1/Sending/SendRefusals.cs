@@ -94,7 +94,7 @@ internal static class SendRefusals
     /// <summary>For a sender that shares its key, and so may not replace an earlier transaction.</summary>
     public static string WaitsFor(Address key, ulong nonce) =>
         $"The earlier transaction of {key} with nonce {nonce} is not mined yet. Try again when it is. "
-        + "If it pays enough, the L1 endpoint passes nothing on: put another first.";
+        + "If L1 makes blocks and the key can pay for it, the L1 endpoint may pass nothing on: put another first.";
 
     private static bool Says(string reason, string words) => reason.Contains(words, StringComparison.OrdinalIgnoreCase);
 }

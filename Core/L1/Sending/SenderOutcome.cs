@@ -16,7 +16,7 @@ public abstract record SenderOutcome
     {
         Mined mined => $"mined in {mined.Receipt.TransactionHash}.",
         Reverted reverted => $"transaction {reverted.Receipt.TransactionHash} reverted.",
-        NotMined slow => $"transaction {slow.Hash} was not mined in time. {slow.Obstacle}".TrimEnd(),
+        NotMined slow => slow.Explain($"transaction {slow.Hash} was not mined in time", "."),
         NotSent { RevertData: { } data } when ContractArtifact.Rollup.Explain(data) is { } error =>
             $"the contract rejects it with {error}.",
         NotSent unsent => unsent.Message,
@@ -38,6 +38,12 @@ public abstract record SenderOutcome
     {
         /// <summary>What holds it up, in full sentences; null if it only waits in the mempool.</summary>
         public string? Obstacle { get; internal init; }
+
+        /// <summary>Adds the obstacle to a sentence.</summary>
+        /// <param name="sentence">Says that the transaction is not mined, without a full stop.</param>
+        /// <param name="otherwise">Follows the sentence if there is no obstacle.</param>
+        internal string Explain(string sentence, string otherwise = "") =>
+            sentence + (Obstacle is null ? otherwise : $". {Obstacle}");
     }
 
     /// <summary>Never sent.</summary>
