@@ -77,6 +77,10 @@ internal sealed partial class ParentSearch(
                     isHeldUp = true;
                     LogWaitsForL1(logger, slot, waits.Stop.Cause);
                     break;
+                case ParentChoice.NotSynced behind when !isHeldUp && time.GetUtcNow() >= patience:
+                    isHeldUp = true;
+                    LogNotSynced(logger, slot, behind.Reason);
+                    break;
                 default:
                     break;
             }
@@ -143,4 +147,7 @@ internal sealed partial class ParentSearch(
 
     [LoggerMessage(5, LogLevel.Warning, "Slot {Slot} waits for a quorum to decide or skip the slots from {Undecided}")]
     private static partial void LogUndecided(ILogger logger, ulong slot, ulong undecided);
+
+    [LoggerMessage(6, LogLevel.Warning, "Slot {Slot} waits for the replica: {Reason}")]
+    private static partial void LogNotSynced(ILogger logger, ulong slot, string reason);
 }
