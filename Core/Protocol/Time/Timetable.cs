@@ -138,8 +138,7 @@ public sealed class Timetable
     {
         ArgumentOutOfRangeException.ThrowIfNegative(subSlot);
         ArgumentOutOfRangeException.ThrowIfGreaterThanOrEqual(subSlot, ChunksPerSlot);
-        long start = _firstOffset + (subSlot * Consensus.Timing.Chunk.Ticks);
-        return new TimeWindow(Consensus.At(slot, start), Consensus.At(slot, start + Consensus.Timing.Chunk.Ticks));
+        return new TimeWindow(Consensus.At(slot, OffsetOf(subSlot)), Consensus.At(slot, OffsetOf(subSlot + 1)));
     }
 
     /// <summary>The first window in which a proposer can still build a chunk worth while.</summary>
@@ -171,8 +170,7 @@ public sealed class Timetable
     /// <remarks>The next proposer waits for the same, so a wait that takes a whole slot would stop the chain.</remarks>
     internal TimeSpan LimitWait(TimeSpan wanted)
     {
-        long lastWindowEnd = _firstOffset + (ChunksPerSlot * Consensus.Timing.Chunk.Ticks);
-        long latestStart = Math.Min(_startOffset, lastWindowEnd - Budgets.MinChunk.Ticks);
+        long latestStart = Math.Min(_startOffset, OffsetOf(ChunksPerSlot) - Budgets.MinChunk.Ticks);
         return TimeSpan.FromTicks(Math.Min(wanted.Ticks, (latestStart - Consensus.FrameOffset) / 2));
     }
 
@@ -183,6 +181,9 @@ public sealed class Timetable
     /// <returns>Their closing times.</returns>
     public FlashblockSchedule Flashblocks(DateTimeOffset start, DateTimeOffset deadline, bool isFirstOfSlot = false) =>
         new(start, deadline, Budgets.FlashblockInterval, isFirstOfSlot && Consensus.Timing.Profile == TimingProfile.Continuous ? Budgets.FlashblockInterval / 2 : null);
+
+    /// <summary>When a window begins and the one before it ends, in ticks from the slot's start.</summary>
+    private long OffsetOf(int subSlot) => _firstOffset + (subSlot * Consensus.Timing.Chunk.Ticks);
 
     private static void RefuseRanges(LocalBudgets budgets, ImmutableArray<TimetableRefusal>.Builder refusals)
     {
