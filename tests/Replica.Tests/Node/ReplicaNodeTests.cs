@@ -624,6 +624,22 @@ public sealed class ReplicaNodeTests
     });
 
     [Fact]
+    public void An_empty_proposal_that_passes_an_attested_chunk_breaks_its_promises_aloud() =>
+        VirtualRun.Run(_time, async () =>
+    {
+        TestNode node = await TestNode.OpenAsync(_rollup, _time);
+        Hash256 hash = await node.SubmitAsync(_rollup.Send(_rollup.Accounts[0], 0));
+        ChunkProposal chunk = await node.BuildAsync(1, 0, isLast: true);
+        await node.Node.CertificateArrivedAsync(_rollup.Certify(chunk.Header));
+        Assert.IsType<TransactionStatus.Attested>(node.StatusOf(hash));
+
+        await node.PassAsync(2);
+
+        Assert.IsType<TransactionStatus.Pending>(node.StatusOf(hash));
+        Assert.Single(node.HistoryOf(hash), static step => step.Broken is not null);
+    });
+
+    [Fact]
     public void A_refused_signature_ends_the_build_and_nothing_is_shown() => VirtualRun.Run(_time, async () =>
     {
         TestNode node = await TestNode.OpenAsync(_rollup, _time);
