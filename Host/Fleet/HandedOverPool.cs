@@ -36,7 +36,8 @@ internal sealed record HandedOverPool(ulong Block, IReadOnlyList<PooledTransacti
     /// <exception cref="StorageException">The folder's file is damaged.</exception>
     public static HandedOverPool Of(ReplicaNode? replica, string folder)
     {
-        HandedOverPool earlier = Load(folder) ?? new HandedOverPool(0, []);
+        HandedOverPool? left = Load(folder);
+        HandedOverPool earlier = left ?? new HandedOverPool(0, []);
         if (replica is null)
         {
             return earlier;
@@ -63,7 +64,9 @@ internal sealed record HandedOverPool(ulong Block, IReadOnlyList<PooledTransacti
             dropped[hash.ToString()] = reason;
         }
 
-        ulong block = Math.Max(earlier.Block, replica.View.Tips.Checkpointed.Number);
+        ulong block = left is not null && left.MayBeInMissingBlocks(replica)
+            ? left.Block
+            : Math.Max(earlier.Block, replica.View.Tips.Checkpointed.Number);
         return new HandedOverPool(block, transactions) { Dropped = dropped };
     }
 
@@ -96,8 +99,8 @@ internal sealed record HandedOverPool(ulong Block, IReadOnlyList<PooledTransacti
     /// <summary>Submits the transactions once the chain is rebuilt from L1, and deletes the folder's file.</summary>
     /// <returns>How many the mempool accepted.</returns>
     /// <remarks>
-    /// Each is offered at least once. One that is held up is reported as dropped once the mempool's lifetime has passed
-    /// since the rebuild last moved.
+    /// Each is offered at least once before the file goes. One that is held up is reported as dropped once the
+    /// mempool's lifetime has passed since the rebuild last moved.
     /// </remarks>
     public async Task<int> SubmitAsync(
         ReplicaNode replica, string folder, Action<string>? say, TimeProvider time, CancellationToken cancellationToken)
@@ -119,9 +122,14 @@ internal sealed record HandedOverPool(ulong Block, IReadOnlyList<PooledTransacti
             }
         }
 
-        // A block that the former host has not seen may have a transaction that would be reported as dropped here.
-        while (!IsExpired() && replica.View.MissingBlocks > Block + 1)
+        while (MayBeInMissingBlocks(replica))
         {
+            if (IsExpired())
+            {
+                say?.Invoke($"handed-over transactions stay in {FileName} until the next start: blocks are missing");
+                return 0;
+            }
+
             await WaitAsync($"the blocks after block {Block} are still being restored").ConfigureAwait(false);
         }
 
@@ -130,7 +138,9 @@ internal sealed record HandedOverPool(ulong Block, IReadOnlyList<PooledTransacti
             .ConfigureAwait(false);
 
         // What such a chain refuses may be valid on the state that the former host had.
-        string behind = IsExpired() ? $"; after a move the chain has stayed below block {Block}" : "";
+        string behind = IsExpired() && replica.View.Latest.Number < Block
+            ? $"; after a move the chain has stayed below block {Block}"
+            : "";
         int accepted = 0;
         foreach (PooledTransaction transaction in Transactions)
         {
@@ -181,6 +191,9 @@ internal sealed record HandedOverPool(ulong Block, IReadOnlyList<PooledTransacti
             ObjectDisposedException.ThrowIf(replica.Completion.IsCompleted, replica);
         }
     }
+
+    /// <summary>Whether the replica lacks a block that the former host has not seen. No drop is sure then.</summary>
+    private bool MayBeInMissingBlocks(ReplicaNode replica) => replica.View.MissingBlocks > Block + 1;
 
     /// <summary>The former host has accepted it, so neither congestion nor a full backlog may turn it away.</summary>
     private static string? FindDelay(SubmitOutcome outcome) => outcome switch

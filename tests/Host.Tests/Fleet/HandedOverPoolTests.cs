@@ -94,6 +94,21 @@ public sealed class HandedOverPoolTests : IDisposable
     }
 
     [Fact]
+    public async Task The_file_stays_and_nothing_is_dropped_if_those_blocks_do_not_come_back()
+    {
+        using MemoryChainStorage storage = new() { MissingBlocks = 2 };
+        await using ReplicaNode next = await OpenAsync("next", storage: storage);
+        Hash256 dropped = Transfer(0).Hash;
+        HandedOverPool pool = new(0, []) { Dropped = { [$"{dropped}"] = "it has expired" } };
+        DurableFile.Write(File, pool.Encode());
+
+        await pool.SubmitAsync(next, _folder, null, new InstantTime(), Cancel);
+
+        Assert.Null(next.FindReport(dropped));
+        Assert.Equal(pool.Dropped, HandedOverPool.Of(next, _folder).Dropped);
+    }
+
+    [Fact]
     public async Task Each_transaction_is_offered_although_the_time_is_over()
     {
         await using ReplicaNode next = await OpenAsync("next");
