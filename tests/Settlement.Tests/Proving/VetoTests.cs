@@ -117,12 +117,7 @@ public sealed class VetoTests(Anvil anvil) : IClassFixture<Anvil>
     public async Task A_veto_for_missing_data_is_lifted_once_all_proofs_are_checked_and_one_by_hand_stays()
     {
         using ProvingScene scene = await StartAsync(anvil);
-        await scene.PostAsync(scene.Build(0));
-        await scene.ProveBlindlyAsync();
-        scene.WithholdsBlobs = true;
-        Prover honest = scene.Open(2);
-        await StepAsync(honest);
-        await anvil.GoToAsync((await scene.ProofOfAsync(1)).PayableAt - (Period / 10));
+        Prover honest = await WithholdUntilAHoldIsDueAsync(scene);
         await StepAsync(honest);
         await StepAsync(scene.Open(2));
         await AssertVetoAsync(scene, from: 1);
@@ -141,12 +136,7 @@ public sealed class VetoTests(Anvil anvil) : IClassFixture<Anvil>
     public async Task A_lift_that_waits_for_another_transaction_of_the_key_says_so_and_follows_it()
     {
         using ProvingScene scene = await StartAsync(anvil);
-        await scene.PostAsync(scene.Build(0));
-        await scene.ProveBlindlyAsync();
-        scene.WithholdsBlobs = true;
-        Prover honest = scene.Open(2);
-        await StepAsync(honest);
-        await anvil.GoToAsync((await scene.ProofOfAsync(1)).PayableAt - (Period / 10));
+        Prover honest = await WithholdUntilAHoldIsDueAsync(scene);
         await StepAsync(honest);
 
         string key = $"{Anvil.AddressOf(scene.Rollup.ProverKeys[2])}";
@@ -170,12 +160,7 @@ public sealed class VetoTests(Anvil anvil) : IClassFixture<Anvil>
     public async Task A_veto_for_missing_data_is_lifted_although_it_was_mined_while_the_prover_was_down()
     {
         using ProvingScene scene = await StartAsync(anvil);
-        await scene.PostAsync(scene.Build(0));
-        await scene.ProveBlindlyAsync();
-        scene.WithholdsBlobs = true;
-        Prover honest = scene.Open(2);
-        await StepAsync(honest);
-        await anvil.GoToAsync((await scene.ProofOfAsync(1)).PayableAt - (Period / 10));
+        Prover honest = await WithholdUntilAHoldIsDueAsync(scene);
 
         await anvil.AskAsync("evm_setAutomine", false);
         using CancellationTokenSource crash = CancellationTokenSource.CreateLinkedTokenSource(Cancel);
@@ -406,5 +391,17 @@ public sealed class VetoTests(Anvil anvil) : IClassFixture<Anvil>
     {
         StandingVeto veto = Assert.Single(await scene.Reader.ReadVetoesAsync(Cancel));
         Assert.Equal((AddressOf(2), from), (veto.Prover, veto.From));
+    }
+
+    /// <summary>Returns the honest prover, which lacks the blobs of a proof that is nearly payable.</summary>
+    private async Task<Prover> WithholdUntilAHoldIsDueAsync(ProvingScene scene)
+    {
+        await scene.PostAsync(scene.Build(0));
+        await scene.ProveBlindlyAsync();
+        scene.WithholdsBlobs = true;
+        Prover honest = scene.Open(2);
+        await StepAsync(honest);
+        await anvil.GoToAsync((await scene.ProofOfAsync(1)).PayableAt - (Period / 10));
+        return honest;
     }
 }
