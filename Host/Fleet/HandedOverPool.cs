@@ -36,8 +36,7 @@ internal sealed record HandedOverPool(ulong Block, IReadOnlyList<PooledTransacti
     /// <exception cref="StorageException">The folder's file is damaged.</exception>
     public static HandedOverPool Of(ReplicaNode? replica, string folder)
     {
-        HandedOverPool? left = Load(folder);
-        HandedOverPool earlier = left ?? new HandedOverPool(0, []);
+        HandedOverPool earlier = Load(folder) ?? new HandedOverPool(0, []);
         if (replica is null)
         {
             return earlier;
@@ -64,9 +63,7 @@ internal sealed record HandedOverPool(ulong Block, IReadOnlyList<PooledTransacti
             dropped[hash.ToString()] = reason;
         }
 
-        ulong block = left is not null && left.MayBeInMissingBlocks(replica)
-            ? left.Block
-            : Math.Max(earlier.Block, replica.View.Tips.Checkpointed.Number);
+        ulong block = Math.Max(earlier.Block, replica.View.Tips.Checkpointed.Number);
         return new HandedOverPool(block, transactions) { Dropped = dropped };
     }
 
@@ -99,8 +96,8 @@ internal sealed record HandedOverPool(ulong Block, IReadOnlyList<PooledTransacti
     /// <summary>Submits the transactions once the chain is rebuilt from L1, and deletes the folder's file.</summary>
     /// <returns>How many the mempool accepted.</returns>
     /// <remarks>
-    /// Each is offered at least once before the file goes. One that is held up is reported as dropped once the
-    /// mempool's lifetime has passed since the rebuild last moved.
+    /// Each is offered at least once. One that is held up is reported as dropped once the mempool's lifetime has passed
+    /// since the rebuild last moved.
     /// </remarks>
     public async Task<int> SubmitAsync(
         ReplicaNode replica, string folder, Action<string>? say, TimeProvider time, CancellationToken cancellationToken)
@@ -122,15 +119,25 @@ internal sealed record HandedOverPool(ulong Block, IReadOnlyList<PooledTransacti
             }
         }
 
-        while (MayBeInMissingBlocks(replica))
+        // The blocks that the former host has not seen may have a transaction. No drop is sure until they are back.
+        if (LacksUnseenBlocks())
         {
-            if (IsExpired())
+            int taken = 0;
+            foreach (PooledTransaction transaction in Transactions)
             {
-                say?.Invoke($"handed-over transactions stay in {FileName} until the next start: blocks are missing");
-                return 0;
+                taken += await OfferAsync(transaction).ConfigureAwait(false) is SubmitOutcome.Accepted ? 1 : 0;
             }
 
-            await WaitAsync($"the blocks after block {Block} are still being restored").ConfigureAwait(false);
+            while (LacksUnseenBlocks())
+            {
+                if (IsExpired())
+                {
+                    say?.Invoke($"{FileName} stays for the next start: the blocks after block {Block} are missing");
+                    return taken;
+                }
+
+                await WaitAsync($"the blocks after block {Block} are still being restored").ConfigureAwait(false);
+            }
         }
 
         await replica
@@ -144,15 +151,11 @@ internal sealed record HandedOverPool(ulong Block, IReadOnlyList<PooledTransacti
         int accepted = 0;
         foreach (PooledTransaction transaction in Transactions)
         {
-            InclusionTerms terms = new(
-                transaction.Anchor is { } bytes ? new Hash256(bytes) : null,
-                transaction.Conditions is { } conditions ? Conditions.Decode(conditions) : null);
-
-            SubmitOutcome outcome = await OfferAsync(transaction.Raw, terms).ConfigureAwait(false);
+            SubmitOutcome outcome = await OfferAsync(transaction).ConfigureAwait(false);
             while (FindDelay(outcome) is { } why && !IsExpired())
             {
                 await WaitAsync(why).ConfigureAwait(false);
-                outcome = await OfferAsync(transaction.Raw, terms).ConfigureAwait(false);
+                outcome = await OfferAsync(transaction).ConfigureAwait(false);
             }
 
             string? reason = outcome switch
@@ -164,7 +167,8 @@ internal sealed record HandedOverPool(ulong Block, IReadOnlyList<PooledTransacti
             };
             if (reason is not null)
             {
-                await replica.ReportDroppedAsync(transaction.Raw, terms, reason + behind).ConfigureAwait(false);
+                await replica.ReportDroppedAsync(transaction.Raw, TermsOf(transaction), reason + behind)
+                    .ConfigureAwait(false);
             }
 
             accepted += outcome is SubmitOutcome.Accepted ? 1 : 0;
@@ -175,8 +179,10 @@ internal sealed record HandedOverPool(ulong Block, IReadOnlyList<PooledTransacti
 
         bool IsExpired() => time.GetElapsedTime(begin) > replica.Options.Pool.Lifetime;
 
-        Task<SubmitOutcome> OfferAsync(byte[] raw, InclusionTerms inclusion) =>
-            replica.TakeOverAsync(raw, inclusion).WaitAsync(cancellationToken);
+        bool LacksUnseenBlocks() => replica.View.MissingBlocks > Block + 1;
+
+        Task<SubmitOutcome> OfferAsync(PooledTransaction one) =>
+            replica.TakeOverAsync(one.Raw, TermsOf(one)).WaitAsync(cancellationToken);
 
         async Task WaitAsync(string why)
         {
@@ -192,8 +198,9 @@ internal sealed record HandedOverPool(ulong Block, IReadOnlyList<PooledTransacti
         }
     }
 
-    /// <summary>Whether the replica lacks a block that the former host has not seen. No drop is sure then.</summary>
-    private bool MayBeInMissingBlocks(ReplicaNode replica) => replica.View.MissingBlocks > Block + 1;
+    private static InclusionTerms TermsOf(PooledTransaction transaction) => new(
+        transaction.Anchor is { } bytes ? new Hash256(bytes) : null,
+        transaction.Conditions is { } conditions ? Conditions.Decode(conditions) : null);
 
     /// <summary>The former host has accepted it, so neither congestion nor a full backlog may turn it away.</summary>
     private static string? FindDelay(SubmitOutcome outcome) => outcome switch

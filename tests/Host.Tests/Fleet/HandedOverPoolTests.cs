@@ -77,16 +77,20 @@ public sealed class HandedOverPoolTests : IDisposable
         using MemoryChainStorage storage = new() { MissingBlocks = missingBlocks };
         await using ReplicaNode next = await OpenAsync("next", storage: storage);
         Hash256 dropped = Transfer(0).Hash;
-        HandedOverPool pool = new(0, []) { Dropped = { [$"{dropped}"] = "it has expired" } };
+        Transaction valid = Transfer(1);
+        HandedOverPool pool =
+            new(0, [new(valid.Raw.ToArray(), null)]) { Dropped = { [$"{dropped}"] = "it has expired" } };
         List<string> lines = [];
 
         await pool.SubmitAsync(next, _folder, RestoreHistory, new InstantTime(), Cancel);
 
         Assert.Equal(waits, lines.Any(static line => line.EndsWith("still being restored", StringComparison.Ordinal)));
         Assert.IsType<TransactionStatus.Dropped>(next.FindReport(dropped)?.Status);
+        Assert.IsType<TransactionStatus.Pending>(next.FindReport(valid.Hash)?.Status);
 
         void RestoreHistory(string line)
         {
+            Assert.IsType<TransactionStatus.Pending>(next.FindReport(valid.Hash)?.Status);
             Assert.Null(next.FindReport(dropped));
             lines.Add(line);
             storage.MissingBlocks = 0;
