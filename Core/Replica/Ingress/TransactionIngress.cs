@@ -235,7 +235,7 @@ internal sealed class TransactionIngress(
     {
         Hash256 hash = transaction.Hash;
         if (statuses.Find(in hash) is not null || view.Value.FindTransaction(hash) is not null
-            || pool.TryGet(in hash, out _))
+            || view.Value.FindPrunedTransaction(in hash) is not null || pool.TryGet(in hash, out _))
         {
             return false;
         }

@@ -133,6 +133,19 @@ public sealed class StoredHistoryTests : IDisposable
     });
 
     [Fact]
+    public void A_handed_over_transaction_of_a_pruned_block_is_not_dropped() => VirtualRun.Run(_time, async () =>
+    {
+        using DiskChainStorage storage = DiskChainStorage.Open(_folder.Path, State, keptBlocks: 1);
+        await using ReplicaNode node = (await GrowAsync(storage)).Node;
+        Transaction included = _rollup.Send(_rollup.Accounts[0], 0);
+        Assert.Equal(1UL, node.View.FindPrunedTransaction(included.Hash));
+
+        await node.ReportDroppedAsync(included.Raw.Memory, default, "nonce too low");
+
+        Assert.Null(node.FindReport(included.Hash));
+    });
+
+    [Fact]
     public void A_drop_below_a_snapshot_is_recalled_when_the_history_shows_that_no_block_has_the_transaction() =>
         VirtualRun.Run(_time, async () =>
     {
