@@ -155,8 +155,19 @@ public sealed class StoppedChain : IAsyncLifetime
         while (!holds())
         {
             await (host?.Replica.Completion is { IsCompleted: true } stopped ? stopped : Task.CompletedTask);
-            await timer.WaitForNextTickAsync(limit.Token);
+            if (limit.IsCancellationRequested)
+            {
+                throw new TimeoutException(host is null ? null : Describe(host.Replica));
+            }
+
+            await timer.WaitForNextTickAsync(TestContext.Current.CancellationToken);
         }
+
+        static string Describe(ReplicaNode node) =>
+            $"The node is at block {node.View.Latest.Number}. Stored: {node.Disk?.Head?.Number}, checkpointed: "
+            + $"{node.View.Tips.Checkpointed.Number}, proven: {node.View.Tips.Proven.Number}, finalized: "
+            + $"{node.View.Tips.Finalized.Number}. It may prune up to {node.Disk?.KeepsFrom}, and has blocks from "
+            + $"{node.View.Oldest} and states from {node.View.OldestState}.";
     }
 
     /// <summary>Submits a transaction, again while a full backlog makes the node reject it.</summary>
