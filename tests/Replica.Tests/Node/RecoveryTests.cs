@@ -393,7 +393,6 @@ public sealed class RecoveryTests : IDisposable
         await first.Node.DisposeAsync();
         await Task.Delay(TimeSpan.FromMinutes(5), _time);
 
-        // The files are written on other threads, which the virtual clock must not wait for.
         string aside = Path.Combine(_folder.Path, "aside");
         first.CopyJournalTo(aside);
         TestNode second = await TestNode.OpenAsync(_rollup, _time, options: options);

@@ -624,7 +624,7 @@ public sealed class ReplicaNodeTests
     });
 
     [Fact]
-    public void An_empty_proposal_that_passes_an_attested_chunk_breaks_its_promises_aloud() =>
+    public void An_empty_proposal_that_passes_an_attested_chunk_reports_its_promises_as_broken() =>
         VirtualRun.Run(_time, async () =>
     {
         TestNode node = await TestNode.OpenAsync(_rollup, _time);

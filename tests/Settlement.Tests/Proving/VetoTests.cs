@@ -139,7 +139,7 @@ public sealed class VetoTests(Anvil anvil) : IClassFixture<Anvil>
         Prover honest = await WithholdUntilAHoldIsDueAsync(scene);
         await StepAsync(honest);
 
-        string key = $"{Anvil.AddressOf(scene.Rollup.ProverKeys[2])}";
+        string key = $"{AddressOf(2)}";
         await anvil.AskAsync("anvil_impersonateAccount", key);
         await anvil.AskAsync("evm_setAutomine", false);
         await anvil.AskAsync("eth_sendTransaction", new JsonObject { ["from"] = key, ["to"] = key });
