@@ -16,7 +16,13 @@ internal sealed class Errands(Run run, PublicL1 l1, Site site, CloudCommand clou
     /// <summary>The term that the owner changes, in basis points.</summary>
     private const ulong NewReward = 700;
 
+    /// <summary>A join takes 10 slots. One key of five is then passed over 62 times in one seed of a million.</summary>
+    private const int DrawSlots = 72;
+
     private static readonly Address MessagePasser = Address.Parse("0x4200000000000000000000000000000000000016");
+
+    private volatile string? _hostedValidator;
+    private volatile bool _hasHostedSlot;
 
     private string[] Where => ["--rollup", $"{site.Rollup}", "--url", $"{site.Gateways[0].Node.Api}"];
 
@@ -47,6 +53,25 @@ internal sealed class Errands(Run run, PublicL1 l1, Site site, CloudCommand clou
         Item.HostedFollower => HostFollowerAsync(),
         _ => Task.CompletedTask,
     };
+
+    /// <summary>Waits for what luck decides, so that the time for the errands measures only the product.</summary>
+    internal async Task AwaitDrawAsync()
+    {
+        if (!run.Has(Item.HostedValidator))
+        {
+            return;
+        }
+
+        // A slot from before this wait may have been lost to a fault.
+        ulong? first = null;
+        await run.RequireAsync(Check.Errands, DrawSlots, "the hosted validator is drawn as a proposer", async () =>
+        {
+            List<JsonNode> slots = await site.Gateways[0].Node.ListAsync("slots", run.Token);
+            first ??= slots.Max(static slot => (ulong?)slot["slot"]);
+            return _hasHostedSlot
+                || slots.Exists(slot => $"{slot["proposer"]}" == _hostedValidator && (ulong)slot["slot"]! >= first);
+        });
+    }
 
     /// <summary>Ends when L1 has checkpoints with all of them. Forced ones with a value fail on the L2.</summary>
     private async Task SendMessagesAsync(Item item, int account, Func<Address, ulong, Bytes> call, UInt256 value)
@@ -198,9 +223,10 @@ internal sealed class Errands(Run run, PublicL1 l1, Site site, CloudCommand clou
         await UntilAsync(async () =>
             File.Exists(keys) || await site.AskHostAsync(host, HttpMethod.Post, "/join?wait=false", terms) is not null);
 
-        string validator = $"{RollupKeys.LoadOrCreate(keys, 0).Signers[0].Address}";
+        string validator = _hostedValidator = $"{RollupKeys.LoadOrCreate(keys, 0).Signers[0].Address}";
         await UntilAsync(async () => (await founder.ListAsync("slots", run.Token)).Exists(
             slot => $"{slot["proposer"]}" == validator && $"{slot["result"]}" == "checkpoint-mined"));
+        _hasHostedSlot = true;
         run.Say($"L1 has a slot of the hosted validator {validator}");
 
         // A fault can cut the command short before or after L1 has the exit.

@@ -10,7 +10,7 @@ internal sealed class Seed : IAsyncDisposable
     private const int LongestFaults = 80;
 
     /// <summary>More than all waits of a seed together. It ends a command that hangs, or never succeeds.</summary>
-    private const int LongestSeed = 300;
+    private const int LongestSeed = 400;
 
     private readonly Run _run;
     private readonly PublicL1 _l1 = new();
@@ -108,6 +108,7 @@ internal sealed class Seed : IAsyncDisposable
 
         Verdict verdict = new(_run, _l1, _site, _users, _promises);
         await verdict.ProveAsync();
+        await _errands.AwaitDrawAsync();
         if (!await _run.UntilAsync(Verdict.ProofSlots, () => Task.FromResult(errands.All(one => one.Done.IsCompleted))))
         {
             IEnumerable<Item> open = errands.Where(one => !one.Done.IsCompleted).Select(one => one.Item);
