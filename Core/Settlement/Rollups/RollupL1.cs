@@ -164,6 +164,11 @@ public sealed partial class RollupL1 : IL1, IDisposable
             return new PackingOutcome.Early("L1 was not read yet");
         }
 
+        if (!publication.IsForLockVote && _options.Calls?.RefuseToSign(view, publication.Header) is { } reserved)
+        {
+            return new PackingOutcome.Refused(reserved);
+        }
+
         RollupState state = publication.IsForLockVote ? StateForLocks(view) : view.State;
         PackingOutcome outcome = await _packer.PackAsync(publication, state, cancellationToken).ConfigureAwait(false);
         if (outcome is PackingOutcome.Packed packed && !await _blobs.KeepAsync(packed.VersionedHashes, packed.Request.Payload.Blobs, cancellationToken).ConfigureAwait(false))

@@ -1,3 +1,4 @@
+using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Rollups;
 
@@ -53,4 +54,11 @@ public sealed class CallRule(RollupClock clock)
                 + (slot < ExpiryOf(call) ? $" until slot {ExpiryOf(call)}" : ", so it goes with its lock")
             : null;
     }
+
+    /// <summary>Why it must not be signed: a reorganisation can bring a call back, and the signature stays.</summary>
+    internal string? RefuseToSign(WatcherView view, CheckpointHeader header) =>
+        Refuse(view.State, header.Slot, header.Hash, header.Parent)
+        ?? (view.RecentStates.Any(state => Refuse(state, header.Slot, header.Hash, header.Parent) is not null)
+            ? "a call for its place has ended in an L1 block that is not final, so it goes with its lock"
+            : null);
 }

@@ -16,6 +16,10 @@ public sealed record WatcherView(RollupState State, ImmutableArray<L1Block> Bloc
     /// <inheritdoc cref="L1Depth.FirmBlock"/>
     internal ulong FirmNumber => L1Depth.FirmBlock(FinalizedNumber, Head.Number);
 
+    /// <summary>The contract before each watched block that a reorganisation can still remove.</summary>
+    internal IEnumerable<RollupState> RecentStates =>
+        Watched.Where(block => block.Header.Number > FirmNumber).Select(static block => block.Before);
+
     private ImmutableArray<WatchedBlock> Watched { get; init; } = [];
 
     /// <summary>The hash of a block on the chain.</summary>

@@ -29,57 +29,46 @@ public sealed class CalledCheckpointTests
         for (int start = 0; start < 2; start++)
         {
             await anvil.AskAsync("evm_mine");
-            using RollupL1 l1 = await OpenAsync();
+            using RollupL1 l1 = await OpenAsync(rollup, folder);
             foreach (ulong slot in (ulong[])[3, 5, 7])
             {
-                PackingOutcome.Refused refused = Assert.IsType<PackingOutcome.Refused>(await PackAsync(l1, slot));
-                Assert.Contains("checkpoint of slot 1 until slot 8", refused.Reason, StringComparison.Ordinal);
+                string reason = Assert.IsType<PackingOutcome.Refused>(await PackAsync(rollup, l1, slot)).Reason;
+                Assert.Contains("checkpoint of slot 1 until slot 8", reason, StringComparison.Ordinal);
             }
 
-            Assert.IsType<PackingOutcome.Packed>(await PackAsync(l1, 1));
+            Assert.IsType<PackingOutcome.Packed>(await PackAsync(rollup, l1, 1));
         }
 
         // Once the call has expired, a rival is packed for its lock.
         await rollup.GoToSlotAsync(8);
-        using RollupL1 later = await OpenAsync();
-        Assert.IsType<PackingOutcome.Packed>(await PackAsync(later, 8, isForLock: true));
-        Assert.IsType<PackingOutcome.Refused>(await PackAsync(later, 8));
+        using RollupL1 later = await OpenAsync(rollup, folder);
+        Assert.IsType<PackingOutcome.Packed>(await PackAsync(rollup, later, 8, isForLock: true));
+        Assert.IsType<PackingOutcome.Refused>(await PackAsync(rollup, later, 8));
+    }
 
-        async Task<RollupL1> OpenAsync()
+    [Fact]
+    public async Task Nothing_that_skips_it_is_signed_while_a_reorganisation_can_bring_the_call_back()
+    {
+        await using Anvil anvil = await Anvil.StartAsync("--slots-in-an-epoch", "2");
+        TestRollup rollup = await TestRollup.StartAsync(anvil, change: p => p with { CallWindow = 2 });
+        await rollup.GoToSlotAsync(2);
+        await rollup.SendAsync(Call(rollup, rollup.Lock(Sample(1).Header)));
+
+        // A faulty proposer ends the call with a checkpoint that the next one would replace.
+        await rollup.ProposeInAsync(5);
+        using TemporaryFolder folder = new();
+        using (RollupL1 l1 = await OpenAsync(rollup, folder))
         {
-            RollupClock clock = RollupClock.Of(rollup.Parameters);
-            RollupL1Options options = new()
-            {
-                Watcher = new WatcherOptions { Rollup = rollup.Address, GenesisHash = default, SnapshotInterval = 1 },
-                Folder = Path.Combine(folder.Path, "watcher"),
-                Context = rollup.Context,
-                Clock = clock,
-                Calls = new CallRule(clock),
-            };
-            BlobArchive blobs = new(new FileBlobStore(Path.Combine(folder.Path, "blobs")), null);
-            RollupL1 l1 = new(anvil.Client, null, blobs, options, TimeProvider.System);
-            ulong head = (await anvil.HeadAsync()).Number;
-            while (l1.View?.Head.Number != head)
-            {
-                await l1.StepAsync(Cancel);
-            }
-
-            return l1;
+            Assert.Null(l1.View!.State.Reservation);
+            string reason = Assert.IsType<PackingOutcome.Refused>(await PackAsync(rollup, l1, 6)).Reason;
+            Assert.Contains("not final", reason, StringComparison.Ordinal);
+            Assert.IsType<PackingOutcome.Packed>(await PackAsync(rollup, l1, 6, isForLock: true));
         }
 
-        Task<PackingOutcome> PackAsync(RollupL1 l1, ulong slot, bool isForLock = false)
-        {
-            CheckpointData data = Sample(slot);
-            CheckpointCertificate? certificate = rollup.Attest(data.Header).ToCertificate(rollup.Context, data.Header);
-            IEnumerable<ChunkProposal> chunks = data.Chunks.Select(
-                chunk => new ChunkProposal(rollup.Context, chunk.Header, default, chunk.Transactions));
-            return l1.PackAsync(
-                new CheckpointPublication(data.Header, certificate, [.. chunks], default, DateTimeOffset.MaxValue)
-                {
-                    IsForLockVote = isForLock,
-                },
-                Cancel);
-        }
+        // This L1 makes a block final below four others.
+        await anvil.AskAsync("anvil_mine", 4);
+        using RollupL1 later = await OpenAsync(rollup, folder);
+        Assert.IsType<PackingOutcome.Packed>(await PackAsync(rollup, later, 6));
     }
 
     [Fact]
@@ -118,6 +107,42 @@ public sealed class CalledCheckpointTests
             await send();
             await world.Anvil.AskAsync("evm_setAutomine", false);
         }
+    }
+
+    private static async Task<RollupL1> OpenAsync(TestRollup rollup, TemporaryFolder folder)
+    {
+        RollupClock clock = RollupClock.Of(rollup.Parameters);
+        RollupL1Options options = new()
+        {
+            Watcher = new WatcherOptions { Rollup = rollup.Address, GenesisHash = default, SnapshotInterval = 1 },
+            Folder = Path.Combine(folder.Path, "watcher"),
+            Context = rollup.Context,
+            Clock = clock,
+            Calls = new CallRule(clock),
+        };
+        BlobArchive blobs = new(new FileBlobStore(Path.Combine(folder.Path, "blobs")), null);
+        RollupL1 l1 = new(rollup.Anvil.Client, null, blobs, options, TimeProvider.System);
+        ulong head = (await rollup.Anvil.HeadAsync()).Number;
+        while (l1.View?.Head.Number != head)
+        {
+            await l1.StepAsync(Cancel);
+        }
+
+        return l1;
+    }
+
+    private static Task<PackingOutcome> PackAsync(TestRollup rollup, RollupL1 l1, ulong slot, bool isForLock = false)
+    {
+        CheckpointData data = Sample(slot);
+        CheckpointCertificate? certificate = rollup.Attest(data.Header).ToCertificate(rollup.Context, data.Header);
+        IEnumerable<ChunkProposal> chunks = data.Chunks.Select(
+            chunk => new ChunkProposal(rollup.Context, chunk.Header, default, chunk.Transactions));
+        return l1.PackAsync(
+            new CheckpointPublication(data.Header, certificate, [.. chunks], default, DateTimeOffset.MaxValue)
+            {
+                IsForLockVote = isForLock,
+            },
+            Cancel);
     }
 
     private static CheckpointData Sample(ulong slot) => SampleCheckpoint.Of(1, 1, 0, slot, default(Hash256));
