@@ -30,13 +30,17 @@ internal sealed record HandedOverPool(ulong Block, IReadOnlyList<PooledTransacti
     /// <summary>The reason of each transaction that was dropped, by its hash. Older files have none.</summary>
     public Dictionary<string, string> Dropped { get; init; } = [];
 
+    /// <summary>The last block that was searched for all of them; null for <see cref="Block"/>.</summary>
+    public ulong? Searched { get; init; }
+
     /// <summary>Takes a node's mempool, and what an earlier move left in its folder.</summary>
     /// <param name="replica">The node; null if it does not run.</param>
     /// <param name="folder">Its data folder.</param>
     /// <exception cref="StorageException">The folder's file is damaged.</exception>
     public static HandedOverPool Of(ReplicaNode? replica, string folder)
     {
-        HandedOverPool earlier = Load(folder) ?? new HandedOverPool(0, []);
+        HandedOverPool? left = Load(folder);
+        HandedOverPool earlier = left ?? new HandedOverPool(0, []);
         if (replica is null)
         {
             return earlier;
@@ -64,7 +68,7 @@ internal sealed record HandedOverPool(ulong Block, IReadOnlyList<PooledTransacti
         }
 
         ulong block = Math.Max(earlier.Block, replica.View.Tips.Checkpointed.Number);
-        return new HandedOverPool(block, transactions) { Dropped = dropped };
+        return new HandedOverPool(block, transactions) { Dropped = dropped, Searched = left?.Searched ?? left?.Block };
     }
 
     /// <summary>Reads a folder's file; null if it has none.</summary>
@@ -97,7 +101,8 @@ internal sealed record HandedOverPool(ulong Block, IReadOnlyList<PooledTransacti
     /// <returns>How many the mempool accepted.</returns>
     /// <remarks>
     /// Each is offered at least once. One that is held up is reported as dropped once the mempool's lifetime has passed
-    /// since the rebuild last moved.
+    /// since the rebuild last moved. A block that the former host has not searched may have a transaction, so reports
+    /// wait until those blocks are back. The alarm <c>history-incomplete</c> says if they are not coming.
     /// </remarks>
     public async Task<int> SubmitAsync(
         ReplicaNode replica, string folder, Action<string>? say, TimeProvider time, CancellationToken cancellationToken)
@@ -119,30 +124,12 @@ internal sealed record HandedOverPool(ulong Block, IReadOnlyList<PooledTransacti
             }
         }
 
-        // The blocks that the former host has not seen may have a transaction. No drop is sure until they are back.
-        if (LacksUnseenBlocks())
+        Queue<Func<Task>> reports = [];
+        if (Dropped.Count > 0)
         {
-            int taken = 0;
-            foreach (PooledTransaction transaction in Transactions)
-            {
-                taken += await OfferAsync(transaction).ConfigureAwait(false) is SubmitOutcome.Accepted ? 1 : 0;
-            }
-
-            while (LacksUnseenBlocks())
-            {
-                if (IsExpired())
-                {
-                    say?.Invoke($"{FileName} stays for the next start: the blocks after block {Block} are missing");
-                    return taken;
-                }
-
-                await WaitAsync($"the blocks after block {Block} are still being restored").ConfigureAwait(false);
-            }
+            reports.Enqueue(() => replica.RecallDroppedAsync(
+                Dropped.Select(static drop => KeyValuePair.Create(Hash256.Parse(drop.Key), drop.Value))));
         }
-
-        await replica
-            .RecallDroppedAsync(Dropped.Select(static drop => KeyValuePair.Create(Hash256.Parse(drop.Key), drop.Value)))
-            .ConfigureAwait(false);
 
         // What such a chain refuses may be valid on the state that the former host had.
         string behind = IsExpired() && replica.View.Latest.Number < Block
@@ -151,10 +138,12 @@ internal sealed record HandedOverPool(ulong Block, IReadOnlyList<PooledTransacti
         int accepted = 0;
         foreach (PooledTransaction transaction in Transactions)
         {
+            await ReportAsync().ConfigureAwait(false);
             SubmitOutcome outcome = await OfferAsync(transaction).ConfigureAwait(false);
             while (FindDelay(outcome) is { } why && !IsExpired())
             {
                 await WaitAsync(why).ConfigureAwait(false);
+                await ReportAsync().ConfigureAwait(false);
                 outcome = await OfferAsync(transaction).ConfigureAwait(false);
             }
 
@@ -167,11 +156,19 @@ internal sealed record HandedOverPool(ulong Block, IReadOnlyList<PooledTransacti
             };
             if (reason is not null)
             {
-                await replica.ReportDroppedAsync(transaction.Raw, TermsOf(transaction), reason + behind)
-                    .ConfigureAwait(false);
+                reports.Enqueue(
+                    () => replica.ReportDroppedAsync(transaction.Raw, TermsOf(transaction), reason + behind));
             }
 
             accepted += outcome is SubmitOutcome.Accepted ? 1 : 0;
+        }
+
+        await ReportAsync().ConfigureAwait(false);
+        while (reports.Count > 0)
+        {
+            await WaitAsync($"the blocks after block {Searched ?? Block} are still being restored")
+                .ConfigureAwait(false);
+            await ReportAsync().ConfigureAwait(false);
         }
 
         File.Delete(Path.Combine(folder, FileName));
@@ -179,7 +176,13 @@ internal sealed record HandedOverPool(ulong Block, IReadOnlyList<PooledTransacti
 
         bool IsExpired() => time.GetElapsedTime(begin) > replica.Options.Pool.Lifetime;
 
-        bool LacksUnseenBlocks() => replica.View.MissingBlocks > Block + 1;
+        async Task ReportAsync()
+        {
+            while (replica.View.MissingBlocks <= (Searched ?? Block) + 1 && reports.TryDequeue(out Func<Task>? report))
+            {
+                await report().ConfigureAwait(false);
+            }
+        }
 
         Task<SubmitOutcome> OfferAsync(PooledTransaction one) =>
             replica.TakeOverAsync(one.Raw, TermsOf(one)).WaitAsync(cancellationToken);

@@ -98,18 +98,59 @@ public sealed class HandedOverPoolTests : IDisposable
     }
 
     [Fact]
-    public async Task The_file_stays_and_nothing_is_dropped_if_those_blocks_do_not_come_back()
+    public async Task Drops_are_reported_when_those_blocks_come_back_after_the_lifetime_of_the_mempool()
     {
         using MemoryChainStorage storage = new() { MissingBlocks = 2 };
         await using ReplicaNode next = await OpenAsync("next", storage: storage);
-        Hash256 dropped = Transfer(0).Hash;
-        HandedOverPool pool = new(0, []) { Dropped = { [$"{dropped}"] = "it has expired" } };
+        (Transaction valid, Transaction lost) = (Transfer(0), Transfer(1));
+        HandedOverPool pool = new(0, [new(valid.Raw.ToArray(), null), new(lost.Raw.ToArray(), lost.Hash.ToArray())]);
         DurableFile.Write(File, pool.Encode());
+        int minutes = 0;
 
-        await pool.SubmitAsync(next, _folder, null, new InstantTime(), Cancel);
+        Assert.Equal(1, await pool.SubmitAsync(next, _folder, RestoreLate, new InstantTime(), Cancel));
 
-        Assert.Null(next.FindReport(dropped));
-        Assert.Equal(pool.Dropped, HandedOverPool.Of(next, _folder).Dropped);
+        Assert.IsType<TransactionStatus.Dropped>(next.FindReport(lost.Hash)?.Status);
+        Assert.Null(HandedOverPool.Load(_folder));
+
+        void RestoreLate(string line)
+        {
+            Assert.Null(next.FindReport(lost.Hash));
+            Assert.NotNull(HandedOverPool.Load(_folder));
+            storage.MissingBlocks = ++minutes > 2 * next.Options.Pool.Lifetime.TotalMinutes ? 0UL : 2;
+        }
+    }
+
+    [Fact]
+    public async Task After_a_second_move_a_drop_waits_for_the_blocks_that_the_first_host_has_not_seen()
+    {
+        Hash256 dropped = Transfer(0).Hash;
+        DurableFile.Write(File, new HandedOverPool(0, []) { Dropped = { [$"{dropped}"] = "it has expired" } }.Encode());
+        await using ReplicaNode second = await OpenAsync("second");
+
+        // The second host has come further, from a snapshot.
+        DurableFile.Write(File, (HandedOverPool.Of(second, _folder) with { Block = 1 }).Encode());
+        using MemoryChainStorage storage = new() { MissingBlocks = 2 };
+        await using ReplicaNode third = await OpenAsync("third", storage: storage);
+
+        await HandedOverPool.Load(_folder)!.SubmitAsync(third, _folder, RestoreHistory, new InstantTime(), Cancel);
+
+        Assert.Equal(0UL, storage.MissingBlocks);
+        Assert.IsType<TransactionStatus.Dropped>(third.FindReport(dropped)?.Status);
+
+        void RestoreHistory(string line)
+        {
+            Assert.Null(third.FindReport(dropped));
+            storage.MissingBlocks = line.EndsWith("still being restored", StringComparison.Ordinal) ? 0UL : 2;
+        }
+    }
+
+    [Fact]
+    public async Task A_host_with_nothing_to_report_does_not_wait_for_old_blocks()
+    {
+        using MemoryChainStorage storage = new() { MissingBlocks = 2 };
+        await using ReplicaNode next = await OpenAsync("next", storage: storage);
+
+        await new HandedOverPool(0, []).SubmitAsync(next, _folder, Assert.Fail, new InstantTime(), Cancel);
     }
 
     [Fact]
