@@ -98,6 +98,23 @@ public sealed class HandedOverPoolTests : IDisposable
     }
 
     [Fact]
+    public async Task The_file_stays_and_nothing_is_dropped_if_the_host_stops_before_those_blocks_are_back()
+    {
+        using MemoryChainStorage storage = new() { MissingBlocks = 2 };
+        await using ReplicaNode next = await OpenAsync("next", storage: storage);
+        Hash256 dropped = Transfer(0).Hash;
+        HandedOverPool pool = new(0, []) { Dropped = { [$"{dropped}"] = "it has expired" } };
+        DurableFile.Write(File, pool.Encode());
+        using CancellationTokenSource stop = CancellationTokenSource.CreateLinkedTokenSource(Cancel);
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(
+            () => pool.SubmitAsync(next, _folder, _ => stop.Cancel(), new InstantTime(), stop.Token));
+
+        Assert.Null(next.FindReport(dropped));
+        Assert.Equal(pool.Dropped, HandedOverPool.Of(next, _folder).Dropped);
+    }
+
+    [Fact]
     public async Task Drops_are_reported_when_those_blocks_come_back_after_the_lifetime_of_the_mempool()
     {
         using MemoryChainStorage storage = new() { MissingBlocks = 2 };
