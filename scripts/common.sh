@@ -137,7 +137,8 @@ install_model_checker() {
 # A browser for the tests of the dashboard, what checks the alert rules, and a database for clusters.
 install_test_tools() {
   local missing=()
-  have chromium || have google-chrome || [ -n "${CHROMIUM:-}" ] || missing+=(chromium fonts-dejavu-core)
+  have chromium-headless-shell || have google-chrome || [ -n "${CHROMIUM:-}" ] \
+    || missing+=(chromium-headless-shell fonts-dejavu-core)
   have promtool || missing+=(prometheus)
   have systemd-analyze || missing+=(systemd)
   [ -d /usr/lib/postgresql ] || missing+=(postgresql)

@@ -101,9 +101,7 @@ public sealed partial class WithdrawalTests : IDisposable
     private static async Task UseBrowserAsync(PreconfCloud cloud, string root, Address token, string mode = "all")
     {
         string dashboard = Path.Combine(root, "dashboard");
-        bool hasBrowser =
-            File.Exists("/usr/bin/chromium") || Environment.GetEnvironmentVariable("CHROMIUM") is not null;
-        if (!hasBrowser || !File.Exists(Path.Combine(dashboard, "dist", "index.html")))
+        if (!Chromium.IsInstalled || !File.Exists(Path.Combine(dashboard, "dist", "index.html")))
         {
             TestContext.Current.AddWarning("The bridge page is not tested: Chromium or the dashboard is missing.");
             return;

@@ -43,7 +43,7 @@ public sealed class MainJobTests : IDisposable
                 blocks[hash.GetString()!] = await ReceiptAsync(host, hash.GetString()!);
             }
 
-            if (HasBrowser)
+            if (Chromium.IsInstalled)
             {
                 // The page is open before the rung is reached: it comes by the event stream, or the browser gives up.
                 await Command.OutputAsync(
@@ -95,8 +95,6 @@ public sealed class MainJobTests : IDisposable
             Assert.Equal((0, ""), await host.EndedAsync());
         }
     }
-
-    private static bool HasBrowser => File.Exists("/usr/bin/chromium") || Environment.GetEnvironmentVariable("CHROMIUM") is not null;
 
     private static Dictionary<string, string?> ClientOf(HostProcess host) => new()
     {

@@ -143,7 +143,7 @@ public sealed class StatusTests : IDisposable
     {
         string root = Checkout.Root;
         Assert.SkipWhen(!Directory.Exists(Path.Combine(root, "dashboard/node_modules")) || !Directory.Exists(Path.Combine(root, "dashboard/dist")), "the dashboard is not built: run ./test.sh once");
-        Assert.SkipWhen(!File.Exists("/usr/bin/chromium") && Environment.GetEnvironmentVariable("CHROMIUM") is null, "no Chromium is installed; name one in CHROMIUM");
+        Assert.SkipUnless(Chromium.IsInstalled, "no Chromium is installed; name one in CHROMIUM");
         _limit.CancelAfter(Limit);
         await using PreconfCloud cloud = await Realistic.StartAsync(
             new PreconfCloudOptions

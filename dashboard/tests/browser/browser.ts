@@ -8,12 +8,16 @@ import { ScenarioApi, serve } from '../scenario/server.js';
 const built = fileURLToPath(new URL('../../dist', import.meta.url));
 const pictures = fileURLToPath(new URL('../../../artifacts/dashboard', import.meta.url));
 
-/** A browser of the system; CHROMIUM names another one. */
-const executable = process.env['CHROMIUM'] ?? ['/usr/bin/chromium', '/usr/bin/chromium-browser', '/usr/bin/google-chrome'].find(existsSync);
+/**
+ * A browser of the system; CHROMIUM names another one. The headless shell comes first, because a full browser without a
+ * window sometimes stops drawing after a change of its viewport, and a screenshot then never returns.
+ */
+const executable = process.env['CHROMIUM'] ?? ['chromium-headless-shell', 'chromium', 'chromium-browser', 'google-chrome']
+  .map((name) => `/usr/bin/${name}`).find(existsSync);
 
 export async function launch(): Promise<Browser> {
   if (executable === undefined) {
-    throw new Error('No Chromium is installed: apt-get install chromium, or name one in CHROMIUM.');
+    throw new Error('No Chromium is installed: apt-get install chromium-headless-shell, or name one in CHROMIUM.');
   }
   const args = ['--no-sandbox', '--disable-gpu', '--force-color-profile=srgb'];
   return chromium.launch({ executablePath: executable, args });

@@ -273,7 +273,8 @@ try {
   await page.getByRole('row', { name: 'admin' }).first().waitFor();
   assert.deepEqual(complaints, []);
 } catch (error) {
-  await page.screenshot({ path: `${folder}/failure.png`, fullPage: true });
+  // The screenshot can fail for the same cause, and must not hide it.
+  await page.screenshot({ path: `${folder}/failure.png`, timeout: 10_000 }).catch(console.error);
   throw error;
 } finally {
   await browser.close();

@@ -1,20 +1,15 @@
-import { existsSync } from 'node:fs';
 import { mkdir } from 'node:fs/promises';
-import { chromium } from 'playwright-core';
+import { launch } from '../browser/browser.js';
 
 /** Looks at a running gateway's dashboard as a user would: `ladder.ts URL HASH FOLDER`. Exit code 0 where the transaction's ladder reaches checkpointed before its eyes, and no page complains. */
 const [url, hash, folder] = process.argv.slice(2);
 if (url === undefined || hash === undefined || folder === undefined) {
   throw new Error('Give URL, HASH and FOLDER.');
 }
-const executable = process.env['CHROMIUM'] ?? ['/usr/bin/chromium', '/usr/bin/chromium-browser', '/usr/bin/google-chrome'].find(existsSync);
-if (executable === undefined) {
-  throw new Error('No Chromium is installed: apt-get install chromium, or name one in CHROMIUM.');
-}
 const patience = 120_000;
 const complaints: string[] = [];
 await mkdir(folder, { recursive: true });
-const browser = await chromium.launch({ executablePath: executable, args: ['--no-sandbox', '--disable-gpu', '--force-color-profile=srgb'] });
+const browser = await launch();
 try {
   const page = await (await browser.newContext({ viewport: { width: 1280, height: 900 }, reducedMotion: 'reduce' })).newPage();
   page.setDefaultTimeout(patience);

@@ -18,9 +18,7 @@ public sealed class ConsoleTests : IDisposable
         CancellationToken token = TestContext.Current.CancellationToken;
         string dashboard = Path.Combine(Checkout.Root, "dashboard");
         Assert.SkipUnless(File.Exists(Path.Combine(dashboard, "dist", "console.html")), "the dashboard is not built");
-        Assert.SkipUnless(
-            File.Exists("/usr/bin/chromium") || Environment.GetEnvironmentVariable("CHROMIUM") is not null,
-            "Chromium is not installed");
+        Assert.SkipUnless(Chromium.IsInstalled, "Chromium is not installed");
         await using LocalL1 l1 =
             await Realistic.StartL1Async(Path.Combine(_folder, "l1"), DateTimeOffset.UtcNow, token);
         await l1.RunAsync(TimeSpan.FromSeconds(1), token);
