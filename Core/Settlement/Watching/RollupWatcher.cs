@@ -168,13 +168,13 @@ public sealed class RollupWatcher : IWatchSteps
             Origin = new LogPoint(_next, _base, 0);
         }
 
-        // What lies deep enough is read in ranges; the rest has a parent hash for each block.
-        ulong depth = (ulong)_options.ReorgDepth / 2;
+        // What no reorganisation reaches is read in ranges; the rest has a parent hash and a state for each block.
+        ulong depth = (ulong)_options.ReorgDepth;
         ulong firm = head.Number > depth ? head.Number - depth : 0;
         Behind = head.Number > _next ? head.Number - _next : 0;
 
         // With room to spare: L1 may grow by a block between two calls for ever.
-        if (_next > firm || firm == 0 || Behind < depth + (depth / 2))
+        if (_next > firm || firm == 0 || Behind < depth + (depth / 4))
         {
             return await StartTrackingAsync(_next, cancellationToken).ConfigureAwait(false);
         }

@@ -59,7 +59,7 @@ public sealed class ProverProcessTests(Anvil anvil) : IClassFixture<Anvil>
         {
             // It reads the prune in one range with the checkpoint, which it therefore never follows.
             Directory.Delete(Path.Combine(scene.PathOf("process 2"), "watcher"), recursive: true);
-            await anvil.AskAsync("anvil_mine", 70);
+            await anvil.AskAsync("anvil_mine", 130);
         }
 
         (int code, string text) = await RunAsync(2, scene.ArgumentsOf(2, until: 1));

@@ -49,13 +49,16 @@ public sealed class CalledCheckpointTests
     [Fact]
     public async Task Nothing_that_skips_it_is_signed_while_a_reorganisation_can_bring_the_call_back()
     {
-        await using Anvil anvil = await Anvil.StartAsync("--slots-in-an-epoch", "2");
+        // As on Ethereum at worst, a block is final below 94 others.
+        await using Anvil anvil = await Anvil.StartAsync("--slots-in-an-epoch", "47");
         TestRollup rollup = await TestRollup.StartAsync(anvil, change: p => p with { CallWindow = 2 });
+        await anvil.AskAsync("anvil_mine", 200, 0);
         await rollup.GoToSlotAsync(2);
         await rollup.SendAsync(Call(rollup, rollup.Lock(Sample(1).Header)));
 
         // A faulty proposer ends the call with a checkpoint that the next one would replace.
         await rollup.ProposeInAsync(5);
+        await anvil.AskAsync("anvil_mine", 93, 0);
         using TemporaryFolder folder = new();
         using (RollupL1 l1 = await OpenAsync(rollup, folder))
         {
@@ -65,8 +68,7 @@ public sealed class CalledCheckpointTests
             Assert.IsType<PackingOutcome.Packed>(await PackAsync(rollup, l1, 6, isForLock: true));
         }
 
-        // This L1 makes a block final below four others.
-        await anvil.AskAsync("anvil_mine", 4);
+        await anvil.AskAsync("evm_mine");
         using RollupL1 later = await OpenAsync(rollup, folder);
         Assert.IsType<PackingOutcome.Packed>(await PackAsync(rollup, later, 6));
     }
