@@ -4,6 +4,7 @@ using Cloud.Gateway.Status;
 using Cloud.Grains.Interfaces;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Node;
+using Cloud.Replica.Recovery;
 using Cloud.Settlement.L1;
 using Cloud.Settlement.Rollups;
 using Cloud.Settlement.Work;
@@ -28,6 +29,7 @@ internal sealed class HostedRollup(string name, RollupHostOptions options, Semap
     : IAsyncDisposable
 {
     private const int DrainSlots = 10;
+    private const string Force = "--force removes it at once, and loses what is not on L1.";
 
     /// <summary>What the mempool still has after so many slots of a drain is handed over.</summary>
     private const int MempoolSlots = 4;
@@ -99,23 +101,15 @@ internal sealed class HostedRollup(string name, RollupHostOptions options, Semap
     internal async Task<FleetChange> DrainAsync(
         Func<SlotHold?, Task<FleetChange>> drained, CancellationToken cancellationToken)
     {
-        const string Force = "--force removes it at once, and loses what is not on L1.";
-        long asked = TimeProvider.System.GetTimestamp();
-        while (_state is HostedState.Starting && !_life.IsCompleted)
+        if (await RefuseUnreportedAsync(awaitsStart: true, cancellationToken).ConfigureAwait(false) is { } early)
         {
-            if (TimeProvider.System.GetElapsedTime(asked) > StartPatience)
-            {
-                return new FleetChange.Refused(
-                    $"The rollup {name} is still being started; it was not removed.", $"Try again later. {Force}");
-            }
-
-            await Task.Delay(DrainPoll, cancellationToken).ConfigureAwait(false);
+            return early;
         }
 
         if (_state is not HostedState.Running running)
         {
-            // Without a chain in its folder it has promised nothing here.
-            return HasChain
+            // A repair sets the chain aside, and leaves the log of promises.
+            return HasChain || File.Exists(Path.Combine(Folder, RollupHost.PromiseFile))
                 ? new FleetChange.Refused($"The rollup {name} does not run, so it cannot be drained.", Force)
                 : await drained(null).ConfigureAwait(false);
         }
@@ -163,6 +157,36 @@ internal sealed class HostedRollup(string name, RollupHostOptions options, Semap
 
             return false;
         }
+    }
+
+    /// <summary>Waits until it has reported the promises that it has lost. The next host could not do that.</summary>
+    /// <param name="awaitsStart">Whether to wait for its start too.</param>
+    /// <param name="token">Gives up.</param>
+    /// <returns>Null if it has, or if it does not run.</returns>
+    internal async Task<FleetChange?> RefuseUnreportedAsync(bool awaitsStart, CancellationToken token)
+    {
+        long asked = TimeProvider.System.GetTimestamp();
+        while (!_life.IsCompleted && ((awaitsStart && _state is HostedState.Starting)
+            || (_state is HostedState.Running && Replica!.LostPromiseReports != LostPromiseReports.Complete)))
+        {
+            if (_state is HostedState.Running && Replica!.LostPromiseReports == LostPromiseReports.AwaitHistory)
+            {
+                return new FleetChange.Refused(
+                    $"The rollup {name} needs its old blocks to report the promises that it may have lost, and "
+                    + $"{Replica.View.MissingBlocks} are still missing; it was not removed.",
+                    $"Try again later. The alarm history-incomplete says if their restore is stuck. {Force}");
+            }
+
+            if (TimeProvider.System.GetElapsedTime(asked) > StartPatience)
+            {
+                return new FleetChange.Refused(
+                    $"The rollup {name} is still being started; it was not removed.", $"Try again later. {Force}");
+            }
+
+            await Task.Delay(DrainPoll, token).ConfigureAwait(false);
+        }
+
+        return null;
     }
 
     /// <summary>Stops it. What is in its folder stays.</summary>

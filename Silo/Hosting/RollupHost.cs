@@ -37,6 +37,9 @@ namespace Cloud.Silo.Hosting;
 /// <summary>A process that runs a rollup: silo, replica, publisher, keeper, prover, follower and gateway, over its L1.</summary>
 public sealed class RollupHost : IAsyncDisposable
 {
+    /// <summary>The log of promises in a data folder.</summary>
+    internal const string PromiseFile = "promises";
+
     /// <summary>How long a start waits for the replica to catch up with L1.</summary>
     private static readonly TimeSpan SyncPatience = TimeSpan.FromSeconds(15);
 
@@ -298,7 +301,7 @@ public sealed class RollupHost : IAsyncDisposable
         }).ConfigureAwait(false);
         Own(() => Node.DisposeAsync());
         repair.Attach(Replica, Alarms);
-        bool lacksPromises = await Replica.BeginSyncAsync(Path.Combine(folder, "promises")).ConfigureAwait(false) > 0;
+        bool lacksPromises = await Replica.BeginSyncAsync(Path.Combine(folder, PromiseFile)).ConfigureAwait(false) > 0;
         bool hasPeers = silo.IsClustered || !_peering.Clients.IsEmpty;
         TimeSpan peerTimeout = hasPeers && lacksPromises ? Deployment.Genesis.Timing.Slot : TimeSpan.Zero;
         services.AddSingleton<RedrawnCommittees>();

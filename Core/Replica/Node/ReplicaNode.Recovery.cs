@@ -18,9 +18,13 @@ public sealed partial class ReplicaNode
     private static readonly TimeSpan SyncPoll = TimeSpan.FromMilliseconds(20);
 
     private volatile TaskCompletionSource? _syncing;
+    private volatile LostPromiseReports _lostPromiseReports;
 
     /// <summary>Completes once the node has L1's chain and has reported the promises that it has lost.</summary>
     public Task Synced => _syncing?.Task ?? Task.CompletedTask;
+
+    /// <summary>How far it has reported the promises that it had lost at its start.</summary>
+    internal LostPromiseReports LostPromiseReports => _lostPromiseReports;
 
     /// <summary>Completes if L1 removes settled blocks. Only a rebuild helps then.</summary>
     public Task<Contradiction> Contradicted => _engine.Contradicted;
@@ -41,7 +45,7 @@ public sealed partial class ReplicaNode
     /// <exception cref="Storage.StorageException">The file cannot be used.</exception>
     public Task<int> BeginSyncAsync(string promiseFile)
     {
-        _production.IsSynced = false;
+        (_production.IsSynced, _lostPromiseReports) = (false, LostPromiseReports.AwaitSync);
         _syncing = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         return _turns.AskAsync(_ => _promises.Start(promiseFile));
     }
@@ -97,15 +101,19 @@ public sealed partial class ReplicaNode
         CancellationToken cancellationToken)
     {
         await Synced.WaitAsync(cancellationToken);
-        while (View.LacksOldBlocks)
+        bool needsHistory = setAside.Count > 0 || await _turns.AskAsync(_ => _promises.HasMissing);
+        while (needsHistory && View.LacksOldBlocks)
         {
+            _lostPromiseReports = LostPromiseReports.AwaitHistory;
             await Task.Delay(Genesis.Timing.Slot, _time, cancellationToken);
         }
 
-        return await _promises.ReportAsync(
+        int broken = await _promises.ReportAsync(
             [.. setAside.SelectMany(static old => Salvage.ReadJournal(old.Folder))
                 .Where(static record => record is NodeRecord.Submitted or NodeRecord.Dropped)],
             setAside.SelectMany(old => Salvage.ReadRevertedBlocks(old.Folder, View, old.JudgedFrom, unreadable)));
+        _lostPromiseReports = LostPromiseReports.Complete;
+        return broken;
     }
 
     /// <summary>How far the node has followed L1.</summary>

@@ -41,6 +41,9 @@ internal sealed class LostPromises(
     private PromiseLog? _log;
     private bool _isWriteDue;
 
+    /// <summary>Whether a promise of the log is neither kept nor reported. Read in turns only.</summary>
+    internal bool HasMissing => _missing.Count > 0;
+
     /// <summary>Compares a log with the replayed journal, and writes to it from now on. Called in a turn.</summary>
     /// <returns>How many promises are missing, without those of blocks below a snapshot.</returns>
     internal int Start(string file)

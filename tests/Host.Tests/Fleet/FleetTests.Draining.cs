@@ -95,6 +95,20 @@ public sealed partial class FleetTests
         };
     }
 
+    [Fact]
+    public async Task A_rollup_that_does_not_run_is_kept_if_a_repair_has_left_only_its_log_of_promises()
+    {
+        string folder = Directory.CreateDirectory(Path.Combine(_folder, "repaired")).FullName;
+        using SemaphoreSlim starts = new(1);
+        await using HostedRollup stopped = new("bakery", Repair.StoppedChain.OptionsOf(folder), starts);
+        FleetChange done = new FleetChange.Done("bakery");
+        Assert.Equal(done, await stopped.DrainAsync(_ => Task.FromResult(done), _token));
+
+        await File.WriteAllBytesAsync(Path.Combine(folder, RollupHost.PromiseFile), [], _token);
+
+        Assert.IsType<FleetChange.Refused>(await stopped.DrainAsync(_ => Task.FromResult(done), _token));
+    }
+
     /// <summary>Makes the silo one of a cluster in this process, with one LMDB file for a database.</summary>
     private void ShareStorage(ISiloBuilder silo, int primaryPort)
     {

@@ -2,7 +2,10 @@ using System.Security.Cryptography;
 using System.Text.Json.Nodes;
 using Cloud.Execution.Pool;
 using Cloud.Execution.State;
+using Cloud.Host.Fleet;
+using Cloud.Protocol.Crypto;
 using Cloud.Replica.Chains;
+using Cloud.Replica.Recovery;
 using Cloud.Replica.Snapshots;
 using Cloud.Replica.Statuses;
 using Cloud.Settlement.Alarms;
@@ -98,6 +101,11 @@ public sealed class SnapshotTests(StoppedChain chain) : IAsyncDisposable
             },
             new() { ["Silo:Snapshots"] = $"{store}-older" },
             ExpiringBelow(deployment.DeploymentBlock + 1));
+        await AHostKeepsARollupThatCannotJudgeAnOldPromiseAsync(StoppedChain.OptionsOf(folder) with
+        {
+            Overrides = new Dictionary<string, string?> { ["Silo:Snapshots"] = $"{store}-older" },
+            L1Route = ExpiringBelow(deployment.DeploymentBlock + 1),
+        });
 
         // L1 has by now expired every checkpoint before the snapshot's.
         await StoppedChain.RunAsync(
@@ -272,6 +280,23 @@ public sealed class SnapshotTests(StoppedChain chain) : IAsyncDisposable
         Assert.Equal(peer.Replica.View.FindHeader(newest), restarted.Replica.View.FindHeader(newest));
         Assert.Single(said, line => line.StartsWith("starting from the snapshot", StringComparison.Ordinal));
         Assert.False(File.Exists(Path.Combine(folder, "keys.json")));
+    }
+
+    private async Task AHostKeepsARollupThatCannotJudgeAnOldPromiseAsync(RollupHostOptions options)
+    {
+        using (PromiseLog log = new(Path.Combine(options.DataFolder, RollupHost.PromiseFile)))
+        {
+            _ = log.Read();
+            log.Add(Keccak256.Hash("accepted before the snapshot"u8), PromisedBlock.Accepted);
+            log.Write();
+        }
+
+        using SemaphoreSlim starts = new(1);
+        await using HostedRollup hosted = new("bakery", options, starts);
+        hosted.Start();
+        FleetChange change =
+            await hosted.DrainAsync(static _ => Task.FromResult<FleetChange>(new FleetChange.Done("bakery")), Token);
+        Assert.Contains("needs its old blocks", $"{change}", StringComparison.Ordinal);
     }
 
     private static Alarm? HistoryAlarmOf(RollupHost host) =>

@@ -270,7 +270,7 @@ public sealed class StoppedChain : IAsyncLifetime
             broken.Contains(promise.Hash) || node.View.FindTransaction(promise.Hash)?.Block.Number == promise.Block);
     }
 
-    private static RollupHostOptions OptionsOf(string folder) => new()
+    internal static RollupHostOptions OptionsOf(string folder) => new()
     {
         DataFolder = folder,
         Plan = Plan,

@@ -87,11 +87,26 @@ public sealed class StoredHistoryTests : IDisposable
         Task<int> later = node.JudgeOldPromisesAsync([], null, CancellationToken.None);
         await node.L1MovedAsync(NodeRollup.L1(200, 20));
         Assert.Equal(0, await node.SyncAsync(200, [], TimeSpan.Zero));
+        Assert.NotEqual(LostPromiseReports.Complete, node.LostPromiseReports);
 
         Restore(storage, [.. chain]);
         Assert.Equal(2, await later);
+        Assert.Equal(LostPromiseReports.Complete, node.LostPromiseReports);
         Assert.IsNotType<Replica.Statuses.TransactionStatus.Dropped>(node.FindReport(moved)!.Status);
         Assert.IsType<BreakReason.DataLost>(Assert.Single(node.FindReport(lost)!.History).Broken);
+    });
+
+    [Fact]
+    public void A_node_that_has_lost_no_promise_owes_no_report_while_its_history_is_missing() =>
+        VirtualRun.Run(_time, async () =>
+    {
+        await LoseOldBlocksAsync();
+        using DiskChainStorage storage = DiskChainStorage.Open(_folder.Path, State);
+        await using ReplicaNode node = await SyncAsync(storage, Path.Combine(_folder.Path, "promises"), []);
+
+        Assert.Equal(0, await node.JudgeOldPromisesAsync([], null, CancellationToken.None));
+
+        Assert.Equal((true, LostPromiseReports.Complete), (node.View.LacksOldBlocks, node.LostPromiseReports));
     });
 
     [Fact]
