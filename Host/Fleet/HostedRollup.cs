@@ -12,6 +12,7 @@ using Cloud.Silo.Health;
 using Cloud.Silo.Hosting;
 using Cloud.Silo.Keys;
 using Cloud.Silo.Operating;
+using Cloud.Silo.Repair;
 using Cloud.Silo.Rollups;
 using Cloud.Silo.Tenants;
 using Cloud.Storage;
@@ -101,7 +102,7 @@ internal sealed class HostedRollup(string name, RollupHostOptions options, Semap
     internal async Task<FleetChange> DrainAsync(
         Func<SlotHold?, Task<FleetChange>> drained, CancellationToken cancellationToken)
     {
-        if (await RefuseUnreportedAsync(awaitsStart: true, cancellationToken).ConfigureAwait(false) is { } early)
+        if (await AwaitReportsAsync(cancellationToken).ConfigureAwait(false) is { } early)
         {
             return early;
         }
@@ -159,14 +160,28 @@ internal sealed class HostedRollup(string name, RollupHostOptions options, Semap
         }
     }
 
-    /// <summary>Waits until it has reported the promises that it has lost. The next host could not do that.</summary>
-    /// <param name="awaitsStart">Whether to wait for its start too.</param>
-    /// <param name="token">Gives up.</param>
-    /// <returns>Null if it has, or if it does not run.</returns>
-    internal async Task<FleetChange?> RefuseUnreportedAsync(bool awaitsStart, CancellationToken token)
+    /// <summary>For a node that leaves without a drain. Null unless a repair may have promises left to report.</summary>
+    internal FleetChange? RefuseInRepair() => RepairLog.IsOpen(Folder)
+        ? new FleetChange.Refused(
+            $"The node {name} is in a repair, and has not reported the promises that it may have lost; it was not "
+            + "removed.",
+            $"Try again later, or run cloud doctor on it. {Force}")
+        : null;
+
+    /// <summary>Stops it. What is in its folder stays.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        await _ended.CancelAsync().ConfigureAwait(false);
+        await _life.ConfigureAwait(false);
+        _ended.Dispose();
+    }
+
+    /// <summary>Waits for its start, and for its reports of lost promises, which no other host can make.</summary>
+    /// <returns>Why it must stay; null if it has reported, or does not run.</returns>
+    private async Task<FleetChange?> AwaitReportsAsync(CancellationToken token)
     {
         long asked = TimeProvider.System.GetTimestamp();
-        while (!_life.IsCompleted && ((awaitsStart && _state is HostedState.Starting)
+        while (!_life.IsCompleted && (_state is HostedState.Starting
             || (_state is HostedState.Running && Replica!.LostPromiseReports != LostPromiseReports.Complete)))
         {
             if (_state is HostedState.Running && Replica!.LostPromiseReports == LostPromiseReports.AwaitHistory)
@@ -187,14 +202,6 @@ internal sealed class HostedRollup(string name, RollupHostOptions options, Semap
         }
 
         return null;
-    }
-
-    /// <summary>Stops it. What is in its folder stays.</summary>
-    public async ValueTask DisposeAsync()
-    {
-        await _ended.CancelAsync().ConfigureAwait(false);
-        await _life.ConfigureAwait(false);
-        _ended.Dispose();
     }
 
     /// <summary>False if the node stops first.</summary>

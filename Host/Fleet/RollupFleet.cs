@@ -183,7 +183,7 @@ internal sealed partial class RollupFleet : IAsyncDisposable
         if (Find(name) is { IsGuest: true } guest)
         {
             return await RefuseSeatedAsync(guest, cancellationToken).ConfigureAwait(false)
-                ?? await guest.RefuseUnreportedAsync(awaitsStart: false, cancellationToken).ConfigureAwait(false)
+                ?? guest.RefuseInRepair()
                 ?? await TakeOutAsync(guest, isDrained: true, cancellationToken).ConfigureAwait(false);
         }
 

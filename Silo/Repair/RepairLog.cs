@@ -76,6 +76,10 @@ public sealed class RepairLog
     public static DateTimeOffset? FindDue(string dataFolder) =>
         new RepairLog(dataFolder)._entries.LastOrDefault(static entry => entry.Stage == Stage.Due)?.At;
 
+    /// <summary>Whether a data folder has a repair that is due, or whose lost promises are not all reported.</summary>
+    internal static bool IsOpen(string dataFolder) => new RepairLog(dataFolder)._entries.Any(static entry =>
+        entry.Folders.Contains(ReplicaFolder.Name) && (entry.Stage != Stage.Done || entry.JudgedFrom > 0));
+
     internal bool Has(string cause) => _entries.Any(entry => entry.Cause == cause);
 
     /// <summary>Records that folders are to be rebuilt.</summary>

@@ -1,9 +1,11 @@
 using System.Net;
 using Cloud.Grains.Publishing;
 using Cloud.Host.Fleet;
+using Cloud.Replica.Chains;
 using Cloud.Settlement.Deployment;
 using Cloud.Silo;
 using Cloud.Silo.Hosting;
+using Cloud.Silo.Repair;
 using Cloud.Silo.Rollups;
 using Cloud.Silo.States;
 using Cloud.Testing.L1;
@@ -107,6 +109,24 @@ public sealed partial class FleetTests
         await File.WriteAllBytesAsync(Path.Combine(folder, RollupHost.PromiseFile), [], _token);
 
         Assert.IsType<FleetChange.Refused>(await stopped.DrainAsync(_ => Task.FromResult(done), _token));
+    }
+
+    [Fact]
+    public async Task A_node_that_leaves_without_a_drain_is_kept_until_its_repair_has_judged_the_old_blocks()
+    {
+        string folder = Directory.CreateDirectory(Path.Combine(_folder, "guest")).FullName;
+        using SemaphoreSlim starts = new(1);
+        await using HostedRollup guest = new("guest", Repair.StoppedChain.OptionsOf(folder), starts);
+        RepairLog log = new(folder);
+        Assert.Null(guest.RefuseInRepair());
+
+        Assert.True(log.TryRequest("A file is damaged.", [ReplicaFolder.Name], DateTimeOffset.UnixEpoch));
+        Assert.NotNull(guest.RefuseInRepair());
+        log.SetAside(DateTimeOffset.UnixEpoch, static _ => { });
+        log.Finish(DateTimeOffset.UnixEpoch, judgedFrom: 5);
+        Assert.NotNull(guest.RefuseInRepair());
+        log.FinishJudging(DateTimeOffset.UnixEpoch);
+        Assert.Null(guest.RefuseInRepair());
     }
 
     /// <summary>Makes the silo one of a cluster in this process, with one LMDB file for a database.</summary>
