@@ -6,9 +6,7 @@ using Cloud.Execution.State;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Chains;
 using Cloud.Settlement.BlobStores;
-using Cloud.Settlement.Contracts;
 using Cloud.Settlement.Following;
-using Cloud.Settlement.L1;
 using Cloud.Settlement.Withdrawals;
 using Cloud.Silo.Rollups;
 using Cloud.Storage;
@@ -38,13 +36,17 @@ internal static class ClaimCommand
             Description = "Pay the account's withdrawals of ETH that their receiver rejects to this address",
             CustomParser = OptionValues.Receiver,
         };
-        Option<bool> wait = new("--wait") { Description = "Wait until the withdrawals in flight are paid" };
+        Option<bool> wait = new("--wait")
+        {
+            Description = "Wait until the notice of the chain's end is over, and the withdrawals in flight are paid",
+        };
         Option<bool> json = CommonOptions.Json();
         Command command = new(
             "claim",
             "Pays out an account's balance on L1 after the chain has ended, refunds deposits that never reached the "
                 + "L2, and pays its withdrawals in flight. Ends the chain first if no proof has arrived for the "
-                + "deployment's close delay, or if it has not gone on after a veto. The last state is rebuilt from L1 "
+                + "deployment's close delay, or if it has not gone on after a veto. From contract version 4 on it "
+                + "announces the end, and the provers get some hours for a proof. The last state is rebuilt from L1 "
                 + "and blobs; the data folder needs only the two files of cloud fetch. The account's key comes from "
                 + $"--keystore or {L1Options.PayerVariable}. Exit code 1: the chain goes on; 2: nothing could be "
                 + "done.")
@@ -107,7 +109,8 @@ internal static class ClaimCommand
                 return unknown.Report(terminal);
             }
 
-            if (await EndAsync(session, cancellationToken).ConfigureAwait(false) is { } refusal)
+            if (await ChainEnding.EndAsync(session, arguments.GetValue(wait), cancellationToken).ConfigureAwait(false)
+                is { } refusal)
             {
                 return refusal.Report(terminal);
             }
@@ -168,31 +171,6 @@ internal static class ClaimCommand
         {
             result.AddError($"--blobs: {exception.Rule} {exception.Remedy}");
             return null;
-        }
-    }
-
-    /// <summary>Ends the chain where that is due; a refusal where it goes on.</summary>
-    private static async Task<Refusal?> EndAsync(BridgeSession session, CancellationToken cancellationToken)
-    {
-        L1Call close = new(session.Rollup.Address, RollupCalls.Close(), session.Account);
-        Simulation simulation = await session.L1.SimulateAsync(close, cancellationToken).ConfigureAwait(false);
-        switch (FailureReason.Decode(simulation.Output))
-        {
-            case { Name: "ChainClosed" }:
-                return null;
-            case { Name: "ChainAlive" } error:
-                string from = long.TryParse(error.Values[1].Value, out long closable)
-                    ? $"{DateTimeOffset.FromUnixTimeSeconds(closable):u}"
-                    : "a later time";
-                return new Refusal(
-                    "the chain goes on: its last proof, or its veto, is not old enough",
-                    $"withdraw with {Launcher.Cli} withdraw; "
-                        + $"without another proof the chain can be ended from {from} on",
-                    ExitCode.Wrong);
-            default:
-                return (await session.On(session.L1)
-                    .SendAsync("the transaction that ends the chain", close, "try again", cancellationToken)
-                    .ConfigureAwait(false)).TryGet(out _, out Refusal? refusal) ? null : refusal;
         }
     }
 }

@@ -49,7 +49,7 @@ internal static class DeployCommand
         Option<int?> epochSlots = new("--epoch-slots") { Description = "Slots per epoch, 1 to 1024; one proof covers an epoch (default: those of --max-backlog; 4 on a development chain)", CustomParser = result => OptionValues.Number(result, PlanRanges.EpochSlots) };
         Option<int?> proofWindow = new("--proof-window") { Description = "Proof window: how many epochs after its end an epoch can still be proven (default: those of 7 days)", CustomParser = result => OptionValues.Number(result, PlanRanges.ProofWindow) };
         Option<TimeSpan?> withdrawalDelay = new("--withdrawal-delay") { Description = "Time from a withdrawal's proof on L1 to its payment (default: 60m)", CustomParser = OptionValues.Duration };
-        Option<TimeSpan?> closeDelay = new("--close-delay") { Description = "Time without a proof after which anyone may end the chain; at least the proof window plus one epoch (default: 17d)", CustomParser = OptionValues.Duration };
+        Option<TimeSpan?> closeDelay = new("--close-delay") { Description = "Time without a proof after which anyone may begin to end the chain; at least the proof window plus one epoch (default: 17d)", CustomParser = OptionValues.Duration };
         Option<int?> withholding = new("--withholding-penalty") { Description = "Share of stake that a proposer loses for passing by a locked checkpoint that was called for on L1, in basis points; 0 for none (default: 1700)", CustomParser = result => OptionValues.Number(result, PlanRanges.Penalty) };
         Option<Address[]> fund = new("--fund")
         {

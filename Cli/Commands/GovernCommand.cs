@@ -30,7 +30,19 @@ internal static class GovernCommand
             static (_, all, _) => Task.FromResult(all.Pause())),
         new GovernOptions(terminal).Sending(
             "unpause", "Ends a pause early, by the guardian.", static (_, all, _) => Task.FromResult(all.Unpause())),
+        LimitSeats(terminal),
     };
+
+    private static Command LimitSeats(Terminal terminal)
+    {
+        Argument<int?> count = ScheduleCommand.SeatCount();
+        Command command = new GovernOptions(terminal).Sending(
+            "limit-seats",
+            "Takes the sending key off the allow-list at once, and leaves it a number of validators to register.",
+            (typed, all, _) => Task.FromResult(all.LimitSeats((ulong)typed.GetValue(count)!.Value)));
+        command.Arguments.Add(count);
+        return command;
+    }
 
     private static Command Show(Terminal terminal)
     {

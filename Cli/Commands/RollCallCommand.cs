@@ -39,7 +39,9 @@ internal sealed class RollCallCommand
 
     /// <summary>Makes <c>report</c>.</summary>
     public static Command Report(Terminal terminal) => new RollCallCommand(terminal, Step.Report).Create(
-        "report", "Reports a validator absent, with the signature of another active one.");
+        "report",
+        "Reports a validator absent, with the other active validators whose keys are here. From contract version 4 "
+            + "on, a third of the active ones must do so within one absence window.");
 
     /// <summary>Makes <c>answer</c>.</summary>
     public static Command Answer(Terminal terminal) => new RollCallCommand(terminal, Step.Answer).Create(
@@ -57,6 +59,9 @@ internal sealed class RollCallCommand
             "AlreadyReported" => (
                 "the validator is reported already, or has answered within the last window",
                 $"that window ends at {GovernanceText.Time(nextStep)}"),
+            "AlreadyCounted" => (
+                "every validator whose key is here has reported it already",
+                "a third of the active validators must report it, so ask the other operators"),
             "MayStillAnswer" => ("the validator can still answer", $"try again at {GovernanceText.Time(nextStep)}"),
             "AtTheFloor" => (
                 "the removal would leave fewer validators than min-committee", "register another validator first"),
@@ -105,17 +110,21 @@ internal sealed class RollCallCommand
 
         Address validator = arguments.GetValue(_validator)!.Value;
         using HttpClient? http = _keys.Connect(arguments);
-        IL1Signer? key = null;
+        IL1Signer[] keys = [];
         if (http is null
-            || (_step != Step.Remove && (key = await FindKeyAsync(arguments, rollup, validator, http, token)) is null)
+            || (_step != Step.Remove && (keys = await FindKeysAsync(arguments, rollup, validator, http, token)) is [])
             || await L1Options.OpenAsync(_terminal, rollup.L1.Client, payer, token) is not { } paying)
         {
             return ExitCode.Unusable;
         }
 
         RollCallSender sender = new(paying, rollup.L1.Client, rollup.Address, chainId);
-        ContractCallOutcome outcome =
-            await (key is null ? sender.RemoveAsync(validator, token) : sender.SignAsync(validator, key, token));
+        ContractCallOutcome outcome = await (_step switch
+        {
+            Step.Report => sender.ReportAsync(validator, keys, token),
+            Step.Answer => sender.SignAsync(validator, keys[0], token),
+            _ => sender.RemoveAsync(validator, token),
+        });
         if (outcome is ContractCallOutcome.Delayed delayed)
         {
             return new Refusal(delayed.Reason, "check L1 and the keys, then try again", ExitCode.Wrong)
@@ -140,7 +149,8 @@ internal sealed class RollCallCommand
         else
         {
             string result = _step == Step.Remove ? "leaves the set in the next epoch"
-                : removableAt is null ? "has answered"
+                : _step == Step.Answer ? "has answered"
+                : removableAt is null ? "the report is counted; more validators must report it, up to a third"
                 : $"reported absent; without an answer it can be removed from {removableAt} on";
             _terminal.Say($"{validator}: {result}, by L1 transaction {transaction}");
         }
@@ -148,30 +158,35 @@ internal sealed class RollCallCommand
         return ExitCode.Right;
     }
 
-    /// <summary>The validator's own key for an answer, another active one's for a report.</summary>
-    /// <returns>Null after an error was reported.</returns>
-    private async Task<IL1Signer?> FindKeyAsync(
+    /// <summary>The validator's own key for an answer, those of the other active ones for a report.</summary>
+    /// <returns>None after an error was reported.</returns>
+    private async Task<IL1Signer[]> FindKeysAsync(
         ParseResult arguments, RollupOnL1 rollup, Address validator, HttpClient http, CancellationToken token)
     {
         if (await _keys.ReadAsync(arguments, http, [], token) is not { } keys)
         {
-            return null;
+            return [];
         }
 
+        List<IL1Signer> active = [];
         foreach (IL1Signer key in keys.Where(key => key.Address == validator == (_step == Step.Answer)))
         {
             if (rollup.L1.Require(await RegisteredValidator.ReadAsync(
                 rollup.L1.Client, rollup.Address, key.Address, token)).Status == RegistrationStatus.Active)
             {
-                return key;
+                active.Add(key);
             }
         }
 
-        _terminal.Fail(
-            _step == Step.Answer
-                ? $"{validator} is not active, or its key is not here"
-                : "no key of another active validator is here",
-            "nothing was sent; name the key with --key, or with --signer and --address");
-        return null;
+        if (active.Count == 0)
+        {
+            _terminal.Fail(
+                _step == Step.Answer
+                    ? $"{validator} is not active, or its key is not here"
+                    : "no key of another active validator is here",
+                "nothing was sent; name the key with --key, or with --signer and --address");
+        }
+
+        return [.. active];
     }
 }

@@ -19,6 +19,14 @@ internal sealed class ScheduleCommand(Terminal terminal, bool byCouncil)
     public static Command CreateForCouncil(Terminal terminal) =>
         new ScheduleCommand(terminal, byCouncil: true).ForCouncil();
 
+    /// <summary>Makes the argument for a payer's seats.</summary>
+    public static Argument<int?> SeatCount() => new("count")
+    {
+        Description = "How many more validators it may register; 0 for none",
+        Arity = ArgumentArity.ExactlyOne,
+        CustomParser = static result => OptionValues.Number(result, 0, int.MaxValue),
+    };
+
     private Command ForOwner() => new(
         "schedule", "Schedules a change, by the owner. Anyone can execute it after the governance delay.")
     {
@@ -40,7 +48,7 @@ internal sealed class ScheduleCommand(Terminal terminal, bool byCouncil)
             static account => new GovernedChange.SetAdmitted(account, IsAdmitted: true)),
         ForAccount(
             "disallow",
-            "Takes an account off the allow-list. Registered validators stay.",
+            "Takes an account off the allow-list, with its seats. Registered validators stay.",
             static account => new GovernedChange.SetAdmitted(account, IsAdmitted: false)),
         ForAccount("guardian", "Replaces the guardian.", static account => new GovernedChange.SetGuardian(account)),
         Form("no-guardian", "Removes the guardian.", static _ => new GovernedChange.SetGuardian(default)),
@@ -95,12 +103,7 @@ internal sealed class ScheduleCommand(Terminal terminal, bool byCouncil)
     private Command Seats()
     {
         Argument<Address?> payer = Account("payer", "Who pays the stakes");
-        Argument<int?> count = new("count")
-        {
-            Description = "How many more validators it may register; 0 for none",
-            Arity = ArgumentArity.ExactlyOne,
-            CustomParser = static result => OptionValues.Number(result, 0, int.MaxValue),
-        };
+        Argument<int?> count = SeatCount();
         return Form(
             "seats",
             "Lets a payer register a number of validators, and takes it off the allow-list, which has no limit.",

@@ -24,6 +24,9 @@ internal sealed record GovernAction(string Purpose, L1Call? Call, (string Title,
     /// <summary>Whether <see cref="Call"/> fails before the creations.</summary>
     public bool NeedsCreations { get; init; }
 
+    /// <summary>Whether it applies to whoever sends it, so that it cannot be simulated without a key.</summary>
+    public bool DependsOnSender { get; init; }
+
     /// <summary>The change that it is about; null for none.</summary>
     public Hash256? Id { get; init; }
 }

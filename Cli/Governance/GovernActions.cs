@@ -193,6 +193,18 @@ internal sealed class GovernActions(Terminal terminal, RollupOnL1 rollup, Govern
     public Checked<GovernAction> Unpause() =>
         new GovernAction("the end of the pause", state.Calls.Unpause(), Guardian, "Payouts go on.");
 
+    /// <summary>Lowers the seats of the sending key, which needs no owner and no delay.</summary>
+    public Checked<GovernAction> LimitSeats(ulong seats) => !state.Rules.HasRemedies
+        ? new Refusal(
+            $"contracts of version {state.Rules.Version} have no seats",
+            "nothing was sent; run cloud govern upgrade first")
+        : new GovernAction(
+            "the limit", state.Calls.LimitSeats(seats), null, $"The sender can register {seats} more validators.")
+        {
+            DependsOnSender = true,
+            Risks = state.Owner.IsZero ? ["the rollup has no owner, so nobody can give these seats back"] : [],
+        };
+
     private static string[] RisksOf(GovernedChange change) => change switch
     {
         GovernedChange.SetVerifier { Provers: { } set } when set.FirstThreshold == set.First.Length =>

@@ -42,6 +42,9 @@ internal static class GovernRefusals
             "BadParameter" when Value(0) == "standbyDelay" => (
                 "the standby delay must be longer than proving takes, and shorter than the proof window",
                 "set the term standby-delay to such a time"),
+            "TooManySeats" => (
+                $"the sender is not on the allow-list, and has only {Value(1)} seats left",
+                "a payer can only lower its seats; the owner raises them with cloud govern schedule seats"),
             "NotPaused" => ("payouts are not paused", "cloud govern show has the end of the last pause"),
             "ForkTooSoon" => (
                 $"the fork at {Time(0)} is closer than a forced withdrawal takes",

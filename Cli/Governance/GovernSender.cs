@@ -20,8 +20,9 @@ internal sealed class GovernSender(Terminal terminal, RollupOnL1 rollup, bool is
             return stranger.Report(terminal);
         }
 
-        if (action is { NeedsCreations: false, Call: { } last }
-            && await rollup.L1.SimulateAsync(last with { From = action.Role?.Account ?? default }, cancellationToken)
+        Address? from = action.Role?.Account ?? key?.Address;
+        if (action is { NeedsCreations: false, Call: { } last } && (from is not null || !action.DependsOnSender)
+            && await rollup.L1.SimulateAsync(last with { From = from ?? default }, cancellationToken)
                 is { Failure: not null } failed)
         {
             return GovernRefusals.Of(action.Purpose, failed).Report(terminal);
@@ -62,7 +63,9 @@ internal sealed class GovernSender(Terminal terminal, RollupOnL1 rollup, bool is
         }
 
         // Not through the console, which would wrap the calldata.
-        string sender = action.Role is var (title, account) ? $"the {title} {account}" : "any account";
+        string sender = action.Role is var (title, account) ? $"the {title} {account}"
+            : action.DependsOnSender ? "the account that it is for"
+            : "any account";
         terminal.Output.WriteLine($"Nothing was sent. Send this from {sender} on chain {rollup.L1ChainId}:");
         foreach ((string purpose, L1Call call) in calls)
         {

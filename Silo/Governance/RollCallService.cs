@@ -76,7 +76,7 @@ internal sealed partial class RollCallService(
         }
     }
 
-    /// <summary>The silo with the duty may lack a key. Then the silo that runs the validator answers for it.</summary>
+    /// <summary>The silo with the duty may lack a key. Then the silo that runs the validator signs for it.</summary>
     private IReadOnlyList<IL1Signer> Answering() => isDuty()
         ? keys()
         : [.. keys().Where(key =>
@@ -101,12 +101,11 @@ internal sealed partial class RollCallService(
             return;
         }
 
-        IReadOnlyList<IL1Signer> here = Answering();
-        HashSet<Address> own = [.. here.Select(static key => key.Address), .. deployed, .. hosted?.Validators ?? []];
+        HashSet<Address> own = [.. keys().Select(static key => key.Address), .. deployed, .. hosted?.Validators ?? []];
         RollCall call = new(sender, client, replica.Genesis.Rollup, _attendance);
         DateTimeOffset due = time.GetUtcNow() + (window / StepsPerWindow);
         foreach ((string step, Address validator, ContractCallOutcome outcome)
-            in await call.StepAsync(here, own, reports && isDuty(), cancellationToken))
+            in await call.StepAsync(Answering(), own, reports, cancellationToken))
         {
             if (outcome is ContractCallOutcome.Delayed delayed)
             {

@@ -48,9 +48,11 @@ abstract contract Challenges is CheckpointChain {
 
     /// Whether an unproven checkpoint has waited for the standby's delay, or for as long as proving takes if a message
     /// has. A proof of a few checkpoints does not begin that anew. A late posting does, if no older checkpoint waits.
+    /// A chain whose end is announced for lack of a proof has no time left to wait.
     function _isStandbyDue() internal view returns (bool) {
         uint256 tips_ = _tips;
         if (address(_standby) == address(0) || tips_ & FIELD_MASK == (tips_ >> 120) & FIELD_MASK) return false;
+        if (_closeAnnouncedAt >= _provenAt() + _closeDelay) return true;
         uint256 since = _genesisTime + ((tips_ >> 160) + 1) * _slotDuration;
         if (since < _caughtUpAt) since = _caughtUpAt;
         uint256 delay = _terms[Term.StandbyDelay];
@@ -60,6 +62,11 @@ abstract contract Challenges is CheckpointChain {
     /// Seconds for which the message after so many could have been proven. A revocation returns weeks of messages.
     function _provableFor(uint256 consumed) internal view returns (uint256) {
         return Math.min(_waitAfter(consumed), block.timestamp - _revokedAt());
+    }
+
+    /// The time of the newest proof or revocation, in seconds since 1970; genesis before the first.
+    function _provenAt() internal view returns (uint256) {
+        return Math.max(_proven >> 80, _genesisTime);
     }
 
     /// The time of the last revocation, in seconds since 1970; zero for none.

@@ -63,7 +63,6 @@ contract GovernanceModule is Module, Authority {
         _guardian = p.guardian;
         _council = p.council;
         _admitted[p.registrar] = true;
-        _admitted[p.owner] = true;
         _terms[Term.Stake] = p.stake;
         _terms[Term.MinCommittee] = p.minCommittee;
         _terms[Term.ChurnLimit] = p.churnLimit;
@@ -147,6 +146,8 @@ contract GovernanceModule is Module, Authority {
     /// validators can be: without the provers they have no power over money.
     function setAdmitted(address account, bool admitted) external onlyThroughRollup staffs {
         _admitted[account] = admitted;
+        // It could have turned its place on the list into any number of seats.
+        delete _seats[account];
         emit AdmissionChanged(account, admitted);
     }
 
@@ -270,6 +271,13 @@ contract GovernanceModule is Module, Authority {
     /// @return createdIn The L1 block in which the rollup was created.
     function genesisFile() external view returns (bytes32 fileHash, uint256 publishedIn, uint256 createdIn) {
         return (_genesisFileHash, _publishedIn, _createdIn);
+    }
+
+    /// @return account The deployer; zero once the code has been upgraded.
+    /// @return isAdmitted Whether it is still on the allow-list.
+    /// @return seats How many more validators it may register without that list.
+    function registrar() external view returns (address account, bool isAdmitted, uint256 seats) {
+        return (_deployer, _admitted[_deployer], _seats[_deployer]);
     }
 
     /// Wei that block 0 gives to accounts, as the deployer declared it. The genesis file shows whether that is true.

@@ -46,8 +46,8 @@ struct Parameters {
     uint32 forcedAfter;
     /// Seconds from a withdrawal's proof to its payment.
     uint64 withdrawalDelay;
-    /// Seconds without a proof, or under a veto, after which anyone may end the chain, so that its users get their
-    /// money without it: at least the time in which a proof can come, and at least the challenge period.
+    /// Seconds without a proof, or under a veto, after which anyone may announce the end of the chain, so that its
+    /// users get their money without it: at least the time in which a proof can come, and the challenge period.
     uint64 closeDelay;
     /// Chunks of a slot, from 1.
     uint32 maxChunks;
@@ -59,7 +59,7 @@ struct Parameters {
     uint32 minCommittee;
     /// Whether anybody may register a validator.
     bool openRegistration;
-    /// The first account on the allow-list, beside the owner: the deployer.
+    /// The first account on the allow-list: the deployer.
     address registrar;
     /// Seconds in which a validator that was reported absent can answer, from 1.
     uint64 absenceWindow;

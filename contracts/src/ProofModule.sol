@@ -23,6 +23,9 @@ contract ProofModule is Module, Challenges {
     }
 
     error ChainAlive(uint256 provenAt, uint256 closable);
+    error NotAnnounced();
+    error AlreadyAnnounced(uint256 announcedAt);
+    error NoticeRunning(uint256 untilTime, uint256 untilBlock);
     error NothingToRevoke();
     error NoSecondRevocation();
     error JustRevoked();
@@ -38,12 +41,15 @@ contract ProofModule is Module, Challenges {
     error RootVetoed(uint256 number);
     error PayoutsPaused(uint256 until);
 
+    event CloseAnnounced(uint256 untilTime, uint256 untilBlock);
     event ChainEnded(uint256 number);
     event EpochProven(uint256 indexed from, uint256 indexed to, bytes32 payloadHash);
     event ProofConfirmed(uint256 indexed to, uint256 payableAt);
     event ProofVetoed(address indexed verifier, uint256 indexed from);
 
     bytes32 private constant WARM = bytes32(uint256(1));
+    /// Seconds between Ethereum's blocks.
+    uint256 private constant L1_BLOCK_TIME = 12;
 
     constructor(Parameters memory p, Links memory links) Module("ProofModule", p, links) {}
 
@@ -178,12 +184,23 @@ contract ProofModule is Module, Challenges {
         _tips = _backTo(number);
     }
 
-    /// Ends the chain for ever, by anyone, when no proof has come for long, or a veto has stood for as long. If the
-    /// vetoed proof can be revoked, that gets as long again. The last state is that of the last proof below every
-    /// veto, and users get their money from the portal.
+    /// Announces the end of the chain, by anyone, when no proof has come for long, or a veto has stood for as long. If
+    /// the vetoed proof can be revoked, that gets as long again. Whatever begins that delay anew cancels the end.
+    function announceClose() external onlyThroughRollup {
+        // A second announcement would put the end off.
+        if (_isCloseAnnounced()) revert AlreadyAnnounced(_closeAnnouncedAt);
+        (_closeAnnouncedAt, _closeAnnouncedIn) = (uint128(block.timestamp), uint128(block.number));
+        (uint256 time, uint256 l1Block) = _noticeEnd();
+        emit CloseAnnounced(time, l1Block);
+    }
+
+    /// Ends the chain for ever, by anyone, after the announcement's notice. The delay before it may have passed while
+    /// L1 stood still, and nobody could prove. The last state is that of the last proof below every veto, and users get
+    /// their money from the portal.
     function close() external onlyThroughRollup {
-        _checkOpen();
-        _checkOver(_isRevocable() ? 2 * _closeDelay : _closeDelay);
+        if (!_isCloseAnnounced()) revert NotAnnounced();
+        (uint256 time, uint256 l1Block) = _noticeEnd();
+        if (block.timestamp < time || block.number < l1Block) revert NoticeRunning(time, l1Block);
         uint256 tips_ = _tips;
         uint256 proven = (tips_ >> 120) & FIELD_MASK;
         if (tips_ & FIELD_MASK != proven) emit ChainPruned(proven, tips_ & FIELD_MASK);
@@ -362,7 +379,7 @@ contract ProofModule is Module, Challenges {
         return _formerRingSize == 0 ? _ringSize : _formerRingSize;
     }
 
-    /// Seconds without a proof after which anyone may end the chain.
+    /// Seconds without a proof after which anyone may announce the end of the chain.
     function closeDelay() external view returns (uint256) {
         return _closeDelay;
     }
@@ -408,15 +425,26 @@ contract ProofModule is Module, Challenges {
         emit VerifierChanged(address(_verifier));
     }
 
+    /// Refuses a chain that has ended, or whose end is not due. An announcement from before it was due is void.
+    function _isCloseAnnounced() private view returns (bool) {
+        _checkOpen();
+        return _closeAnnouncedAt >= _checkOver(_isRevocable() ? 2 * _closeDelay : _closeDelay);
+    }
+
+    /// The nodes get the time of a proof to come back, and as long for the proof. L1 must make blocks for half of it.
+    function _noticeEnd() private view returns (uint256 time, uint256 l1Block) {
+        return (_closeAnnouncedAt + 2 * _provingTime, _closeAnnouncedIn + _provingTime / L1_BLOCK_TIME);
+    }
+
     /// A delay counts from the veto of the lowest proof, or else from the newest proof or revocation.
-    function _checkOver(uint256 delay) private view {
+    /// @return closable When it was over, in seconds since 1970.
+    function _checkOver(uint256 delay) private view returns (uint256 closable) {
         (, uint256 since) = _unvetoed();
         // Provers may have stopped under a veto, so they get time for a proof when the last one is lifted.
         uint256 grace = Math.max(_terms[Term.ChallengePeriod], _provingTime);
         uint256 earliest = since == 0 ? _exitsResumedAt + grace : _reopenedUntil;
-        if (since == 0) since = _proven >> 80;
-        if (since == 0) since = _genesisTime;
-        uint256 closable = Math.max(since + delay, earliest);
+        if (since == 0) since = _provenAt();
+        closable = Math.max(since + delay, earliest);
         if (block.timestamp < closable) revert ChainAlive(since, closable);
     }
 

@@ -34,6 +34,17 @@ abstract contract RollupStorage {
         bool isMissing;
     }
 
+    /// The reports of one absence window against a validator.
+    struct Reports {
+        /// When the first one came, in seconds since 1970.
+        uint40 since;
+        uint32 count;
+        /// Validators that were active then.
+        uint32 active;
+        /// For each witness the `since` under which it has reported.
+        mapping(address => uint256) witnesses;
+    }
+
     struct Change {
         address validator;
         uint64 epoch;
@@ -192,6 +203,10 @@ abstract contract RollupStorage {
     uint256 internal _queuedAtRevocation;
     /// When the council last replaced code or provers, in seconds since 1970; zero for never.
     uint256 internal _mendedAt;
+    mapping(address => Reports) internal _reports;
+    /// When the end of the chain was last announced, in seconds since 1970, and in which L1 block; zeros for never.
+    uint128 internal _closeAnnouncedAt;
+    uint128 internal _closeAnnouncedIn;
     /// Whether this transaction has mended a checkpoint.
     bool internal transient _hasMended;
     /// The size that the ring had before this transaction has moved it; zero in all others.

@@ -103,6 +103,7 @@ abstract contract Router is IRouter, RollupConfig {
             selector == ProofModule.vetoes.selector ||
             selector == ProofModule.revokeProofs.selector ||
             selector == ProofModule.revocations.selector ||
+            selector == ProofModule.announceClose.selector ||
             selector == ProofModule.close.selector ||
             selector == ProofModule.prune.selector ||
             selector == ProofModule.warmRing.selector ||
@@ -135,6 +136,7 @@ abstract contract Router is IRouter, RollupConfig {
             selector == ValidatorModule.mayRegister.selector ||
             selector == ValidatorModule.seatsOf.selector ||
             selector == ValidatorModule.setSeats.selector ||
+            selector == ValidatorModule.limitSeats.selector ||
             selector == ValidatorModule.eject.selector ||
             selector == ValidatorModule.activeCount.selector ||
             selector == ValidatorModule.withdrawStake.selector ||
@@ -173,6 +175,7 @@ abstract contract Router is IRouter, RollupConfig {
             selector == GovernanceModule.initialize.selector ||
             selector == GovernanceModule.publishGenesis.selector ||
             selector == GovernanceModule.genesisFile.selector ||
+            selector == GovernanceModule.registrar.selector ||
             selector == GovernanceModule.setTerm.selector ||
             selector == GovernanceModule.setVerifier.selector ||
             selector == GovernanceModule.setAdmitted.selector ||

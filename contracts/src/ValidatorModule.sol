@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 pragma solidity 0.8.37;
 
+import {Math} from "@openzeppelin/contracts/utils/math/Math.sol";
 import {Authority} from "./Authority.sol";
 import {Links} from "./Links.sol";
 import {Module} from "./Module.sol";
@@ -21,14 +22,17 @@ contract ValidatorModule is Module, Stakes, Authority {
     error NotAdmitted(address payer, address validator);
     error StaleRollCall(uint256 epoch, uint256 currentEpoch);
     error AlreadyReported(address validator, uint256 reportedAt);
+    error AlreadyCounted(address witness, uint256 until);
     error NotReported(address validator);
     error MayStillAnswer(address validator, uint256 removableAt);
     error AtTheFloor(uint256 minCommittee);
     error RegistrationReplayed(address validator);
+    error TooManySeats(uint256 seats, uint256 left);
 
     event ValidatorRegistered(address indexed validator, address indexed withdrawer, uint256 stake);
     event StakeWithdrawn(address indexed validator, address indexed withdrawer, uint256 amount);
     event CommitteeDrawn(uint256 indexed epoch, bytes32 seed, bytes32 commitment, address[] members);
+    event ReportCounted(address indexed validator, address indexed witness, uint256 count);
     event AbsenceReported(address indexed validator, address indexed witness, uint256 removableAt);
     event AbsenceAnswered(address indexed validator);
     event AbsentValidatorRemoved(address indexed validator);
@@ -77,9 +81,9 @@ contract ValidatorModule is Module, Stakes, Authority {
         _beginExit(validator, v);
     }
 
-    /// Reports a validator absent, with the signature of another active validator, or answers such a report, with the
-    /// validator's own signature. Anyone may send it. After an answer nobody can report the validator for one window,
-    /// which bounds the gas that false reports cost it.
+    /// Reports a validator absent, with the signature of another active validator, or answers, with the validator's own
+    /// signature. Anyone may send it. The validator must answer once a third of the active ones have reported it, so
+    /// faulty members alone remove nobody whom an outage keeps from L1.
     /// @param epoch The current one or the one before, so that an old signature shows nothing.
     function rollCall(address validator, uint64 epoch, bytes32 r, bytes32 vs) external onlyThroughRollup {
         uint256 current = _currentEpoch();
@@ -92,11 +96,8 @@ contract ValidatorModule is Module, Stakes, Authority {
             if (!v.isMissing) revert NotReported(validator);
             emit AbsenceAnswered(validator);
         } else {
-            if (_validators[signer].status != Status.Active) revert NotActive(signer);
-            uint256 window = _terms[Term.AbsenceWindow];
-            if (v.isMissing || (v.rollCallAt != 0 && block.timestamp < v.rollCallAt + window))
-                revert AlreadyReported(validator, v.rollCallAt);
-            emit AbsenceReported(validator, signer, block.timestamp + window);
+            if (!_countReport(validator, signer)) return;
+            emit AbsenceReported(validator, signer, block.timestamp + _terms[Term.AbsenceWindow]);
         }
 
         v.isMissing = signer != validator;
@@ -115,10 +116,10 @@ contract ValidatorModule is Module, Stakes, Authority {
         _beginExit(validator, v);
     }
 
-    /// Takes a validator off the allow-list, and begins its exit. It keeps its stake. One that is leaving already is no
-    /// error, or it could make a scheduled change fail that ejects several.
+    /// Takes a validator off the allow-list, with its seats, and begins its exit. It keeps its stake. One that is
+    /// leaving already is no error, or it could make a scheduled change fail that ejects several.
     function eject(address validator) external onlyThroughRollup staffs {
-        delete _admitted[validator];
+        _setSeats(validator, 0);
         Validator storage v = _validators[validator];
         if (v.status == Status.None || v.status == Status.Exiting) return;
         if (v.status == Status.Active) _checkAboveFloor();
@@ -128,9 +129,14 @@ contract ValidatorModule is Module, Stakes, Authority {
 
     /// Lets a payer register so many more validators, and takes it off the allow-list, which has no limit.
     function setSeats(address payer, uint256 seats) external onlyThroughRollup staffs {
-        delete _admitted[payer];
-        _seats[payer] = seats;
-        emit SeatsChanged(payer, seats);
+        _setSeats(payer, seats);
+    }
+
+    /// The same for the caller itself, and only downwards. It needs no delay, so a deployer's key need not stay able to
+    /// register a third of the committee.
+    function limitSeats(uint256 seats) external onlyThroughRollup {
+        if (!_admitted[msg.sender] && seats >= _seats[msg.sender]) revert TooManySeats(seats, _seats[msg.sender]);
+        _setSeats(msg.sender, seats);
     }
 
     /// Releases what is left of the stake once the exit delay is over.
@@ -238,9 +244,33 @@ contract ValidatorModule is Module, Stakes, Authority {
         return _committeeLag;
     }
 
+    /// Adds a report to those of one absence window. Older ones are forgotten, because the validator may have come
+    /// back. After an answer nobody can report it for one window, which bounds its gas.
+    /// @return Whether they are enough. Witnesses that exit after their report do not lower that number.
+    function _countReport(address validator, address witness) private returns (bool) {
+        if (_validators[witness].status != Status.Active) revert NotActive(witness);
+        Validator storage v = _validators[validator];
+        uint256 window = _terms[Term.AbsenceWindow];
+        if (v.isMissing || (v.rollCallAt != 0 && block.timestamp < v.rollCallAt + window))
+            revert AlreadyReported(validator, v.rollCallAt);
+        Reports storage reports = _reports[validator];
+        if (reports.count == 0 || block.timestamp >= reports.since + window)
+            (reports.since, reports.count, reports.active) = (uint40(block.timestamp), 0, uint32(_activeCount));
+        if (reports.witnesses[witness] == reports.since) revert AlreadyCounted(witness, reports.since + window);
+        reports.witnesses[witness] = reports.since;
+        emit ReportCounted(validator, witness, ++reports.count);
+        return 3 * reports.count >= Math.max(reports.active, _activeCount);
+    }
+
     /// Refuses to remove a validator against its will at the floor, so that a few cannot become the quorum.
     function _checkAboveFloor() private view {
         if (_activeCount <= _terms[Term.MinCommittee]) revert AtTheFloor(_terms[Term.MinCommittee]);
+    }
+
+    function _setSeats(address payer, uint256 seats) private {
+        delete _admitted[payer];
+        _seats[payer] = seats;
+        emit SeatsChanged(payer, seats);
     }
 
     function _isAdmitted(address payer, address validator) private view returns (bool) {

@@ -28,11 +28,16 @@ contract BridgeHandler is ExitActions {
             else if (choice < 9) _relayOut();
             else if (choice == 9) _oneIn(2) ? _collectOwed() : _moveTokens();
             else if (choice == 10) _intrude();
-            else if (_slot() > 90 && _try(_rollup, abi.encodeCall(ProofModule.close, ()))) _isClosed = true;
+            else if (_slot() > 90) _close();
         }
 
         if (_isClosed || _oneIn(8)) _claimTokens(_isClosed);
         if (_oneIn(4)) _withdrawFees();
+    }
+
+    function _close() private {
+        if (_try(_rollup, abi.encodeCall(ProofModule.close, ()))) _isClosed = true;
+        else _try(_rollup, abi.encodeCall(ProofModule.announceClose, ()));
     }
 
     function _bridgeIn() private {

@@ -54,7 +54,7 @@ abstract contract Changes is RevocationActions {
     function _apply(Change memory change) internal {
         (Kind kind, uint256 value) = (change.kind, change.value);
         if (kind == Kind.Overrule) _overrule(value);
-        else if (kind == Kind.SetAdmitted) _isStrangerAdmitted = value != 0;
+        else if (kind == Kind.SetAdmitted) (_isStrangerAdmitted, _strangerSeats) = (value != 0, 0);
         else if (kind == Kind.SetSeats) (_isStrangerAdmitted, _strangerSeats) = (false, value);
         else if (kind == Kind.Eject) _checkEjection(value);
         else if (kind == Kind.SetVerifier) _setVerifier(value);

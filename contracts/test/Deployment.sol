@@ -78,6 +78,7 @@ abstract contract Deployment is Campaign {
         bytes memory proxy = _code(_pathOf("UpgradeableProxy"));
         RollupFactory(_factory).create(bytes.concat(proxy, abi.encode(_coreCodes[0], firstCall)));
         _terms[Term.Stake] = p.stake;
+        _terms[Term.AbsenceWindow] = p.absenceWindow;
         _terms[Term.EquivocationPenalty] = p.equivocationPenalty;
         _terms[Term.PublicationPenalty] = p.publicationPenalty;
         _terms[Term.WithholdingPenalty] = p.withholdingPenalty;

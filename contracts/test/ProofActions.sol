@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 pragma solidity 0.8.37;
 
-import {Math} from "@openzeppelin/contracts/utils/math/Math.sol";
 import {Attestations} from "../src/Attestations.sol";
 import {AttestedVerifier} from "../src/AttestedVerifier.sol";
 import {GovernanceModule} from "../src/GovernanceModule.sol";
@@ -9,6 +8,7 @@ import {ProofModule} from "../src/ProofModule.sol";
 import {Revocation} from "../src/Revocation.sol";
 import {Term} from "../src/Term.sol";
 import {ChainActions} from "./ChainActions.sol";
+import {VM} from "./IVm.sol";
 import {ProofModel} from "./ProofModel.sol";
 
 /// Proofs, vetoes, pauses and the end of the chain.
@@ -17,8 +17,9 @@ import {ProofModel} from "./ProofModel.sol";
 abstract contract ProofActions is ProofModel {
     /// The number of the first false checkpoint that is proven.
     uint256 internal _firstFalse;
-    /// The time of the newest proof or revocation.
-    uint256 private _provenAt = GENESIS;
+    /// The block in which the end of the chain was last announced.
+    uint256 private _announcedIn;
+    uint256 internal _pausedUntil;
     /// Whether the last pause is the council's.
     bool private _isHeld;
     /// The slots before which the verifier's provers, and the standby's, sign nothing.
@@ -152,16 +153,21 @@ abstract contract ProofActions is ProofModel {
         _close();
     }
 
+    /// Announces the end, and mostly waits for the notice to be over.
     function _close() internal returns (bool) {
+        if (_try(_rollup, abi.encodeCall(ProofModule.announceClose, ()))) {
+            _check(bytes(_objectionToEndAt(_announcedAt)).length != 0, "a second announcement put the end off");
+            (_announcedAt, _announcedIn) = (block.timestamp, block.number);
+            _checkAnnouncement();
+            _count("announcements");
+            if (!_oneIn(4)) _waitOutNotice(_oneIn(4) ? 1 : 0, _oneIn(4) ? 1 : 0);
+        }
+
         if (!_try(_rollup, abi.encodeCall(ProofModule.close, ()))) return false;
         _check(!_isClosed, "the chain ended twice");
-        _check(block.timestamp >= _reopenedUntil, "the chain ended while an overruled proof could be challenged");
-        _check(_isVetoed() || block.timestamp >= _provenAt + CLOSE_DELAY, "a chain ended that had proofs");
-        _check(
-            _isVetoed() || block.timestamp >= _exitsResumedAt + Math.max(_terms[Term.ChallengePeriod], PROVING_TIME),
-            "a chain ended right after its veto was lifted"
-        );
-        _check(!_isVetoed() || block.timestamp >= _vetoClosesAt(), "a chain ended under a young veto");
+        _check(block.timestamp >= _announcedAt + 2 * PROVING_TIME, "a chain ended without notice");
+        _check(block.number >= _announcedIn + PROVING_TIME / 12, "a chain ended while L1 stood still");
+        _checkAnnouncement();
         if (_isRevocable()) _count("closes in place of a revocation");
         _isClosed = true;
         _pending = _proven;
@@ -169,10 +175,24 @@ abstract contract ProofActions is ProofModel {
         return true;
     }
 
+    /// Stops so many seconds and blocks short of its end.
+    function _waitOutNotice(uint256 secondsShort, uint256 blocksShort) internal {
+        uint256 number = block.number;
+        _warp(block.timestamp + 2 * PROVING_TIME - secondsShort);
+        VM.roll(number + PROVING_TIME / 12 - blocksShort);
+    }
+
+    function _checkAnnouncement() internal view {
+        string memory objection = _objectionToEndAt(_announcedAt);
+        _check(bytes(objection).length == 0, objection);
+    }
+
     function _waitAndClose() internal {
         _warp(block.timestamp + CLOSE_DELAY);
         if (_isVetoed() && block.timestamp < _vetoClosesAt()) _warp(_vetoClosesAt());
-        _check(_isClosed || _close(), "the chain could not be ended");
+        if (_isClosed || _close()) return;
+        _waitOutNotice(0, 0);
+        _check(_close(), "the chain could not be ended");
     }
 
     /// Takes back all vetoes, and the proofs and checkpoints under them.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 pragma solidity 0.8.37;
 
+import {Math} from "@openzeppelin/contracts/utils/math/Math.sol";
 import {Term} from "../src/Term.sol";
 import {BatchActions} from "./BatchActions.sol";
 
@@ -33,13 +34,16 @@ abstract contract ProofModel is BatchActions {
     uint256[6] internal _vetoedAt;
     /// Bitmap of provers.
     uint256 internal _overruled;
-    uint256 internal _pausedUntil;
     /// The end of the challenge period that the last overrule has begun.
     uint256 internal _reopenedUntil;
     /// When a veto or a stall last ended.
     uint256 internal _exitsResumedAt;
     /// Messages that had been queued at the last revocation.
     uint256 internal _queuedAtRevocation;
+    /// The time of the newest proof or revocation.
+    uint256 internal _provenAt = GENESIS;
+    /// When the end of the chain was last announced; zero for never.
+    uint256 internal _announcedAt;
 
     function _mayVeto(uint256 prover) internal view returns (bool) {
         return _isProverOf(_verifier, prover) || (_isTakenOver && _isProverOf(_standby, prover));
@@ -65,6 +69,15 @@ abstract contract ProofModel is BatchActions {
         return _vetoFinalAt() + (_isRevocable() ? CLOSE_DELAY : 0);
     }
 
+    /// The rule that an announcement of the end at that time breaks; empty for none.
+    function _objectionToEndAt(uint256 time) internal view returns (string memory) {
+        if (time < _reopenedUntil) return "the chain ended while an overruled proof could be challenged";
+        if (_isVetoed()) return time < _vetoClosesAt() ? "a chain ended under a young veto" : "";
+        if (time < _provenAt + CLOSE_DELAY) return "a chain ended that had proofs";
+        uint256 grace = Math.max(_terms[Term.ChallengePeriod], PROVING_TIME);
+        return time < _exitsResumedAt + grace ? "a chain ended right after its veto was lifted" : "";
+    }
+
     /// When a veto of the lowest vetoed proof has stood for the close delay; never without a veto.
     function _vetoFinalAt() internal view returns (uint256 time) {
         time = type(uint256).max;
@@ -82,6 +95,7 @@ abstract contract ProofModel is BatchActions {
     /// Whether the oldest unproven checkpoint has waited for the delay, or for the proving time if a message has.
     function _isStandbyDue() internal view returns (bool) {
         if (_standby == NO_VERIFIER || _pending == _proven) return false;
+        if (_announcedAt >= _provenAt + CLOSE_DELAY) return true;
         uint256 since = GENESIS + (_proposalAt(_proven + 1).slot + 1) * SLOT;
         if (since < _caughtUpAt) since = _caughtUpAt;
         uint256 delay = _terms[Term.StandbyDelay];

@@ -40,6 +40,8 @@ abstract contract ValidatorActions is Deployment {
     /// Bitmap of the validators whose stake was ever withdrawn.
     uint256 private _retired;
     mapping(address => uint8) private _indexOf;
+    /// For a validator and a witness: when its last report is too old to count.
+    uint256[VALIDATORS][VALIDATORS] private _reportedUntil;
     /// Wei: stakes that came in, stakes and rewards that went out, and penalties that stay in the rollup.
     uint256 private _staked;
     uint256 private _released;
@@ -79,24 +81,27 @@ abstract contract ValidatorActions is Deployment {
         _withdrawStake(_roll(VALIDATORS));
     }
 
-    /// Reports a validator, answers a report, or removes a validator that has not answered.
+    /// Reports a validator, answers, or removes a validator that has not answered.
     function rollCall(bytes32 seed) external action(seed) {
-        // Most calls are about the same validator, so that a report and its removal meet.
+        // Most calls are about the same validator, so that its reports and its removal meet.
         uint256 v = _oneIn(4) ? _roll(VALIDATORS) : (_epoch() / 16 + 1) % VALIDATORS;
-        address account = _validators[v].account;
+        bytes memory removal = abi.encodeCall(ValidatorModule.removeAbsent, (_validators[v].account));
         if (_oneIn(2) && _canSpareOne()) {
-            if (_try(_rollup, abi.encodeCall(ValidatorModule.removeAbsent, (account)))) _count("absentees removed");
+            if (_try(_rollup, removal)) _count("absentees removed");
         } else {
-            (bytes32 r, bytes32 vs) = _sign(
-                VALIDATOR_KEYS + (_oneIn(3) ? v : _roll(VALIDATORS)),
-                _domain(keccak256("RollCall")),
-                abi.encode(keccak256("RollCall(address validator,uint64 epoch)"), account, _epoch())
-            );
-            bytes memory data = abi.encodeCall(ValidatorModule.rollCall, (account, uint64(_epoch()), r, vs));
-            if (_try(_rollup, data)) _count("roll calls");
+            for (uint256 left = 1 + _roll(4); left != 0; --left) _signRollCall(v, _roll(VALIDATORS));
         }
 
         _checkStake(v);
+    }
+
+    /// The stranger gives up seats, or tries to take more.
+    function limitSeats(bytes32 seed) external action(seed) {
+        uint256 seats = _roll(4);
+        if (!_oneIn(4) || !_tryAs(STRANGER, _rollup, 0, abi.encodeCall(ValidatorModule.limitSeats, (seats)))) return;
+        _check(_isStrangerAdmitted || seats < _strangerSeats, "a payer gave itself seats");
+        (_isStrangerAdmitted, _strangerSeats) = (false, seats);
+        _count("seats given up");
     }
 
     function setUpEpoch(bytes32 seed) external action(seed) {
@@ -193,6 +198,27 @@ abstract contract ValidatorActions is Deployment {
         (_validators[v].deposit, _validators[v].stake) = (value, value);
         _staked += value;
         return true;
+    }
+
+    function _signRollCall(uint256 v, uint256 signer) private {
+        address account = _validators[v].account;
+        (bytes32 r, bytes32 vs) = _sign(
+            VALIDATOR_KEYS + signer,
+            _domain(keccak256("RollCall")),
+            abi.encode(keccak256("RollCall(address validator,uint64 epoch)"), account, _epoch())
+        );
+        if (!_try(_rollup, abi.encodeCall(ValidatorModule.rollCall, (account, uint64(_epoch()), r, vs)))) return;
+        _count("roll calls");
+        if (signer == v) return;
+        _reportedUntil[v][signer] = block.timestamp + _terms[Term.AbsenceWindow];
+        uint256 witnesses;
+        for (uint256 w; w < VALIDATORS; ++w) {
+            if (block.timestamp < _reportedUntil[v][w]) ++witnesses;
+        }
+
+        (bool isMissing, ) = ValidatorModule(_rollup).absence(account);
+        bool areEnough = 3 * witnesses >= ValidatorModule(_rollup).activeCount();
+        _check(!isMissing || areEnough, "less than a third made a validator absent");
     }
 
     function _takeSeat(uint256 v) private {

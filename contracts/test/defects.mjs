@@ -13,7 +13,7 @@ const defects = [
     contract: 'Portal',
     text: 'finalizedWithdrawals[id] = true;',
     replacement: '',
-    rule: /withdrawal was paid twice/,
+    rule: /withdrawal was paid twice|portal forgot a proof or a payment/,
   },
   {
     name: 'The daily share is the whole portal',
@@ -55,7 +55,7 @@ const defects = [
     contract: 'AttestedVerifier',
     text: '>= threshold - secondThreshold',
     replacement: '!= 0',
-    rule: /too few provers/,
+    rule: /too few provers|dropped that provers could prove/,
   },
   {
     name: 'A view-change message denies the very vote that it reports',
@@ -243,6 +243,34 @@ const defects = [
     text: '_portal.deleteVetoedOutputs();',
     replacement: '',
     rule: /revoked output/,
+  },
+  {
+    name: 'One report makes a validator absent',
+    contract: 'ValidatorModule',
+    text: '3 * reports.count >=',
+    replacement: '9 * reports.count >=',
+    rule: /less than a third/,
+  },
+  {
+    name: 'A payer can raise its own seats',
+    contract: 'ValidatorModule',
+    text: 'seats >= _seats[msg.sender]',
+    replacement: 'seats == _seats[msg.sender]',
+    rule: /gave itself seats/,
+  },
+  {
+    name: 'The notice of the end takes no time',
+    contract: 'ProofModule',
+    text: 'block.timestamp < time || ',
+    replacement: '',
+    rule: /without notice/,
+  },
+  {
+    name: 'The notice of the end passes without blocks',
+    contract: 'ProofModule',
+    text: ' || block.number < l1Block',
+    replacement: '',
+    rule: /while L1 stood still/,
   },
 ];
 // The campaign of ./test.sh.

@@ -59,8 +59,18 @@ public sealed class ClaimTests : IDisposable
 
         await l1.AskAsync("evm_increaseTime", [600], limit.Token);
         await l1.AskAsync("evm_mine", [], limit.Token);
+        (code, _, errors) = await CloudProcess.RunAsync(user, "claim", "--data", _folder);
+        Assert.Equal(1, code);
+        Assert.Contains("its end is announced", errors, StringComparison.Ordinal);
+
+        // The notice's time is over, and the command waits for its blocks.
+        await l1.AskAsync("evm_increaseTime", [1200], limit.Token);
+        await l1.AskAsync("evm_mine", [], limit.Token);
         await CloudProcess.RefusedAsync(
-            $"L1 rejects the claim: {token} rejects the call", "--to", user, "claim", "--to", token, "--data", _folder);
+            $"L1 rejects the claim: {token} rejects the call",
+            "--to",
+            user,
+            ["claim", "--wait", "--to", token, "--data", _folder]);
 
         // This claim has only L1 and an archive of blobs, and no file of the operator.
         (string own, string archive) = (Path.Combine(_folder, "own"), Path.Combine(_folder, "blobs"));

@@ -60,6 +60,10 @@ public sealed class ValidatorTests : IDisposable
 
         await CloudProcess.RefusedAsync("belong together", "keystore file", Payer, ["validator", "register", "--address", address, .. where]);
 
+        await CloudProcess.JsonAsync(Payer, ["govern", "limit-seats", "0", .. where]);
+        await CloudProcess.RefusedAsync("allow-list", "seats", Payer, ["validator", "register", .. where]);
+        await CloudProcess.RefusedAsync("0 seats left", "owner", Payer, ["govern", "limit-seats", "1", .. where]);
+
         // Two epochs of four slots: what was asked for in one epoch takes effect in a later one.
         await ReachNextCommitteeAsync(l1, rollup, TimeSpan.FromSeconds(96));
         Assert.Equal("active", Status((await CloudProcess.JsonAsync(Payer, ["validator", "status", validator, .. where]))[0]));

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Cloud.Deployment.Plans;
 using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Contracts;
 using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Governance;
 using Cloud.Settlement.L1;
@@ -15,6 +16,15 @@ namespace Cloud.Deployment.Checklists;
 /// <param name="hasArchive">Whether the node keeps blobs outside its data folder; null without a node.</param>
 internal sealed class Checklist(IL1Client l1, IEnumerable<Uri> endpoints, bool? hasArchive)
 {
+    private static readonly ChecklistItem UnlimitedPayer = new(
+        "payer",
+        false,
+        "the payer of the deployment can register or exit enough validators to stop the chain; "
+            + "run cloud govern limit-seats with its key, and give the validators another withdrawer");
+
+    private static readonly ChecklistItem AnyPayer =
+        new("payer", false, "registration is open, so anybody with enough stake can stop the chain");
+
     /// <summary>The risks of a plan that no item names, for whoever shows both.</summary>
     internal static IEnumerable<string> OtherRisksOf(RollupPlan plan) =>
         plan.Risks().Except([ProverRisks.NoSpare, ProverRisks.OneImplementation, ProverRisks.NoSpareSecond]);
@@ -30,6 +40,7 @@ internal sealed class Checklist(IL1Client l1, IEnumerable<Uri> endpoints, bool? 
             await OwnerAsync(guards.IsRenounced ? default(Address) : plan.Owner, token).ConfigureAwait(false),
             .. Roles(guards.Guardian ?? default, guards.Council ?? default),
             .. Operation(new SeatShare(plan.CommitteeSize, plan.CommitteeSize)),
+            guards.OpenRegistration ? AnyPayer : UnlimitedPayer,
         ];
     }
 
@@ -44,7 +55,8 @@ internal sealed class Checklist(IL1Client l1, IEnumerable<Uri> endpoints, bool? 
             return null;
         }
 
-        ProverSet? set = (await reader.ReadDetailsAsync(state.Block, token).ConfigureAwait(false)).OrThrow().Provers;
+        GovernanceDetails details = (await reader.ReadDetailsAsync(state.Block, token).ConfigureAwait(false)).OrThrow();
+        ProverSet? set = details.Provers;
         return
         [
             .. set is null ? [new("provers", null, "this release does not know the verifier's kind")] : Provers(set),
@@ -52,6 +64,7 @@ internal sealed class Checklist(IL1Client l1, IEnumerable<Uri> endpoints, bool? 
             .. Roles(state.Guardian, state.Council),
             .. Operation(
                 (await SeatShare.ReadAsync(l1, rollup, ownValidators, [], token).ConfigureAwait(false)).OrThrow()),
+            await PayerAsync(state, !details.Terms[RollupTerm.OpenRegistration].IsZero, token).ConfigureAwait(false),
         ];
     }
 
@@ -101,6 +114,36 @@ internal sealed class Checklist(IL1Client l1, IEnumerable<Uri> endpoints, bool? 
             "one L1 endpoint can stop or mislead the node; give --l1 two of different providers"),
         new("seats", seats.IsTolerated, seats.ToString()),
     ];
+
+    private async Task<ChecklistItem> PayerAsync(GovernanceState state, bool isOpen, CancellationToken token)
+    {
+        PinnedViews views = new(l1, state.Calls.Rollup, BlockTag.Of(state.Block), token);
+        (Address payer, bool isAdmitted, UInt256 seats) = state.Rules.HasRemedies
+            ? Read(views.Result(await views.CallAsync(RollupCalls.Query("registrar")).ConfigureAwait(false)).OrThrow())
+            : default;
+        if (isOpen || payer.IsZero)
+        {
+            return isOpen ? AnyPayer : new("payer", null, "L1 names no payer of version 3, or after an upgrade");
+        }
+
+        if (isAdmitted
+            || !(await SeatShare.ReadOfPayerAsync(l1, state.Calls.Rollup, payer, seats, token).ConfigureAwait(false))
+                .OrThrow().IsTolerated)
+        {
+            return UnlimitedPayer;
+        }
+
+        // L1 does not list the validators that wait to join.
+        return views.Result(await views.NumberAsync("pendingChanges").ConfigureAwait(false)).OrThrow() == 0
+            ? new("payer", true, $"the payer {payer} can register {seats} more validators")
+            : new("payer", null, "validators are joining or leaving; check again in the next epoch");
+
+        static (Address, bool, UInt256) Read(Bytes answer)
+        {
+            AbiReader reader = new(answer.Span);
+            return (reader.Address(), reader.UInt64() != 0, reader.UInt256());
+        }
+    }
 
     /// <summary>An owner of null is the payer, and zero is nobody.</summary>
     private async Task<ChecklistItem> OwnerAsync(Address? owner, CancellationToken token) => owner is { IsZero: true }

@@ -93,6 +93,9 @@ public sealed record GovernanceCalls(Address Rollup, Address Governor)
     /// <summary>Ends the pause, by the guardian.</summary>
     public L1Call Unpause() => ToRollup("unpause", new AbiTuple());
 
+    /// <summary>Lowers the number of validators that the sender may still register.</summary>
+    internal L1Call LimitSeats(ulong seats) => ToRollup("limitSeats", new AbiTuple().Add(seats));
+
     internal L1Call ToGovernor(string function, AbiTuple arguments) =>
         new(Governor, arguments.EncodeCall(ContractArtifact.Governor.Selector(function).Span));
 

@@ -50,9 +50,29 @@ internal sealed record SeatShare(int Seats, int Committee)
             : share.IsTolerated ? [] : [$"With this validator, {share}."];
 
     /// <summary>Reads the validator set, and the caller's own validators, which may not be in it yet.</summary>
-    internal static async Task<L1Result<SeatShare>> ReadAsync(
+    internal static Task<L1Result<SeatShare>> ReadAsync(
         IL1Client client, Address rollup, IReadOnlyCollection<Address> own, Address[] joining,
-        CancellationToken cancellationToken)
+        CancellationToken cancellationToken) =>
+        ReadAsync(client, rollup, own, (all, size) => Of(all, own, size, joining), cancellationToken);
+
+    /// <summary>The share of a payer: the validators that it may still register, and those that it can exit.</summary>
+    internal static Task<L1Result<SeatShare>> ReadOfPayerAsync(
+        IL1Client client, Address rollup, Address payer, UInt256 seats, CancellationToken cancellationToken)
+    {
+        return ReadAsync(client, rollup, [], Judge, cancellationToken);
+
+        SeatShare Judge(RegisteredValidator[] all, int size)
+        {
+            int more = (int)(ulong)UInt256.Min(seats, (ulong)size);
+            RegisteredValidator[] active = Array.FindAll(all, static one => one.Status is RegistrationStatus.Active);
+            int held = active.Count(one => one.Withdrawer == payer);
+            return new(Math.Min(held + more, size), Math.Min(active.Length + more, size));
+        }
+    }
+
+    private static async Task<L1Result<SeatShare>> ReadAsync(
+        IL1Client client, Address rollup, IReadOnlyCollection<Address> own,
+        Func<RegisteredValidator[], int, SeatShare> judge, CancellationToken cancellationToken)
     {
         PinnedViews views = new(client, rollup, BlockTag.Latest, cancellationToken);
         ulong count = await views.NumberAsync("validatorCount").ConfigureAwait(false);
@@ -78,6 +98,6 @@ internal sealed record SeatShare(int Seats, int Committee)
 
         views.Expect(!all.Contains(null));
         int size = (int)Math.Min(await views.NumberAsync("committeeSize").ConfigureAwait(false), int.MaxValue);
-        return views.Result(Of(all.OfType<RegisteredValidator>(), own, size, joining));
+        return views.Result(judge([.. all.OfType<RegisteredValidator>()], size));
     }
 }

@@ -87,7 +87,7 @@ public sealed record RollupParameters
     /// <summary>Whether anybody may register a validator.</summary>
     public bool OpenRegistration { get; init; }
 
-    /// <summary>The first account on the allow-list beside the owner; zero for the deployer.</summary>
+    /// <summary>The first account on the allow-list; zero for the deployer.</summary>
     public Address Registrar { get; init; }
 
     /// <summary>Seconds in which a validator that was reported absent can answer.</summary>

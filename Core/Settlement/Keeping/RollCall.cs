@@ -57,7 +57,8 @@ public sealed class RollCall(RollCallSender sender, IL1Client client, Address ro
                 ours.Add((await RegisteredValidator.ReadAsync(client, rollup, validator, cancellationToken)).OrThrow());
             }
 
-            IL1Signer? witness = present.FirstOrDefault(
+            IL1Signer[] witnesses = Array.FindAll(
+                present,
                 key => ours.Exists(our => our.Address == key.Address && our.Status == RegistrationStatus.Active));
             foreach (Address stranger in strangers)
             {
@@ -79,10 +80,10 @@ public sealed class RollCall(RollCallSender sender, IL1Client client, Address ro
                     // It has answered. Only duties that it misses from now on justify the gas of another report.
                     attendance.Forget(stranger);
                 }
-                else if (witness is not null)
+                else if (witnesses.Length > 0)
                 {
-                    steps.Add(("report", stranger, await sender.SignAsync(stranger, witness, cancellationToken)));
-                    if (steps[^1].Outcome is ContractCallOutcome.Mined)
+                    steps.Add(("report", stranger, await sender.ReportAsync(stranger, witnesses, cancellationToken)));
+                    if (await IsReportedAsync(stranger, cancellationToken))
                     {
                         attendance.RecordReport(stranger);
                     }

@@ -53,6 +53,27 @@ public sealed class RollCallSender(L1Sender payer, IL1Client client, Address rol
     public Task<ContractCallOutcome> RemoveAsync(Address validator, CancellationToken cancellationToken = default) =>
         _caller.SendAsync(RollupCalls.Query("removeAbsent", validator), null, cancellationToken);
 
+    /// <summary>Reports a validator with one witness after another, until the contract has enough.</summary>
+    /// <param name="validator">The validator.</param>
+    /// <param name="witnesses">Keys of other active validators, at least one.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    /// <returns>A delay, or else the last report that was mined, or else the last refusal.</returns>
+    internal async Task<ContractCallOutcome> ReportAsync(
+        Address validator, IEnumerable<IL1Signer> witnesses, CancellationToken cancellationToken)
+    {
+        List<ContractCallOutcome> outcomes = [];
+        foreach (IL1Signer witness in witnesses)
+        {
+            outcomes.Add(await SignAsync(validator, witness, cancellationToken).ConfigureAwait(false));
+            if (outcomes[^1] is ContractCallOutcome.Delayed or ContractCallOutcome.Refused { Rule: "AlreadyReported" })
+            {
+                break;
+            }
+        }
+
+        return outcomes.FindLast(static outcome => outcome is not ContractCallOutcome.Refused) ?? outcomes[^1];
+    }
+
     internal static Bytes RollCall(Address validator, ulong epoch, CompactSignature signature) =>
         new AbiTuple().Add(validator).Add(epoch).Add(signature.R).Add(signature.Vs)
             .EncodeCall(ContractArtifact.Rollup.Selector("rollCall").Span);

@@ -78,7 +78,7 @@ public sealed class FirstCustomerTests : IDisposable
         Assert.Contains("1 of 2 second provers", $"{checklist}", StringComparison.Ordinal);
         Assert.Contains("4 of 4 seats", $"{created.GetProperty("warnings")}", StringComparison.Ordinal);
         Assert.EndsWith(
-            "for real money: owner, council, archive, l1-endpoints, seats.",
+            "for real money: owner, council, archive, l1-endpoints, seats, payer.",
             (await api.GetAsync(HostApi.Rollups))[0].GetProperty("warnings")[0].GetString(),
             StringComparison.Ordinal);
         Assert.Equal("bakery", (await api.GetAsync("bakery/api/v1/network")).GetProperty("name").GetString());

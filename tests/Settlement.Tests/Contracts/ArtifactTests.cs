@@ -44,13 +44,14 @@ public sealed partial class ArtifactTests
         ];
         Assert.Equal(
             [
-                "callForCheckpoint", "close", "confirmProof", "deposit", "depositFrom", "depositTransaction", "drop",
-                "eject", "growRing", "initialize", "invalidate", "liftVeto", "liftVetoAt", "mend", "multicall",
-                "overrule", "pause", "postBlobs", "propose", "proposeBatch", "proposeWith", "prune", "publishGenesis",
-                "register", "releasePayouts", "removeAbsent", "requestExit", "revokeProofs", "rollBack", "rollCall",
-                "setAdmitted", "setCouncil", "setFork", "setGuardian", "setSeats", "setStandby", "setTerm", "setUpEpoch",
-                "setVerifier", "slash", "slashEquivocation", "slashWithholding", "submitProof", "unpause",
-                "upgradeCore", "upgradePortal", "veto", "vetoAt", "warmRing", "withdrawStake",
+                "announceClose", "callForCheckpoint", "close", "confirmProof", "deposit", "depositFrom",
+                "depositTransaction", "drop", "eject", "growRing", "initialize", "invalidate", "liftVeto", "liftVetoAt",
+                "limitSeats", "mend", "multicall", "overrule", "pause", "postBlobs", "propose", "proposeBatch",
+                "proposeWith", "prune", "publishGenesis", "register", "releasePayouts", "removeAbsent", "requestExit",
+                "revokeProofs", "rollBack", "rollCall", "setAdmitted", "setCouncil", "setFork", "setGuardian",
+                "setSeats", "setStandby", "setTerm", "setUpEpoch", "setVerifier", "slash", "slashEquivocation",
+                "slashWithholding", "submitProof", "unpause", "upgradeCore", "upgradePortal", "veto", "vetoAt",
+                "warmRing", "withdrawStake",
             ],
             writing);
     }

@@ -156,7 +156,7 @@ public sealed class BridgePaymentTests : IAsyncDisposable
         await OnL1Async(Call("bridgeETHTo(address,uint32,bytes)", Other, 0UL), 30);
         await OnL1Async(Call("bridgeETHTo(address,uint32,bytes)", Other, 0UL), 9);
         await WaitAsync(CloseDelay);
-        await _chains.Rollup.SendAsync(RollupCalls.Close());
+        await _chains.Rollup.CloseAsync();
         ImmutableArray<InboxMessage> inbox = await _chains.ReadInboxAsync();
         Bytes[] payments =
         [

@@ -147,7 +147,7 @@ public sealed class ChallengeTests(Anvil anvil) : IClassFixture<Anvil>
         Assert.Equal($"ChainAlive(provenAt: {castAt}, closable: {closable})", await ErrorAsync(RollupCalls.Close()));
         Assert.Null(await Reader.FindEndAsync(Cancel));
         await anvil.GoToAsync(closable);
-        await _rollup.SendAsync(RollupCalls.Close());
+        await _rollup.CloseAsync();
 
         Assert.Equal(1UL, await Reader.FindEndAsync(Cancel));
         Assert.Equal(_rollup.Records[1].Hash(), new Hash256((await _rollup.QueryAsync("provenHash", 1)).Span));
@@ -165,7 +165,7 @@ public sealed class ChallengeTests(Anvil anvil) : IClassFixture<Anvil>
         await StartAsync(proofs: 1);
         await SendAsync(ProofCalls.Veto(1), prover: 0);
         await WaitAsync(2 * CloseDelay);
-        await _rollup.SendAsync(RollupCalls.Close());
+        await _rollup.CloseAsync();
         Assert.Equal(0UL, await Reader.FindEndAsync(Cancel));
         Assert.Equal(_rollup.Records[0].Hash(), new Hash256((await _rollup.QueryAsync("provenHash", 0)).Span));
     }

@@ -38,7 +38,7 @@ public sealed class CouncilContractTests(Anvil anvil)
         {
             Assert.Equal("OnlyGovernor", await _rollup.ErrorOfAsync(upgrade, Council));
             await anvil.WaitAsync(_rollup.Parameters.CloseDelay);
-            await _rollup.SendAsync(RollupCalls.Close());
+            await _rollup.CloseAsync();
             Assert.Equal("RootVetoed", await _rollup.ErrorOfAsync(payout));
             return;
         }
@@ -81,7 +81,7 @@ public sealed class CouncilContractTests(Anvil anvil)
 
         await ExpectAsync(mayAct: true);
         await anvil.WaitAsync((isVetoed ? 2UL : 1) * _rollup.Parameters.CloseDelay);
-        await _rollup.SendAsync(RollupCalls.Close());
+        await _rollup.CloseAsync();
         await ExpectAsync(mayAct: false);
 
         static Bytes WithOne(string function) => RollupSteps.Call(function, new AbiTuple().Add(Council).Add(1UL));

@@ -105,7 +105,7 @@ public sealed class PortalChallengeTests(Anvil anvil)
         await portal.SendAsync(bad.Propose());
         await portal.AsVerifierAsync(RollupCalls.Query("veto", bad.Number));
         await portal.WaitAsync(2 * TestPortal.CloseDelay);
-        await portal.Rollup.SendAsync(RollupCalls.Close());
+        await portal.Rollup.CloseAsync();
 
         await portal.SendAsync(good.Propose());
         await portal.SendAsync(good.Prove(inFlight, 0));

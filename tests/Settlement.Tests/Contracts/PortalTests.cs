@@ -206,7 +206,7 @@ public sealed class PortalTests(Anvil anvil, ITestOutputHelper output)
         Assert.StartsWith("ChainAlive", (await _rollup.RevertAsync(RollupCalls.Close())).ToString(), StringComparison.Ordinal);
 
         await anvil.GoToAsync((await anvil.HeadAsync()).Timestamp + CloseDelay);
-        await _rollup.SendAsync(RollupCalls.Close());
+        await _rollup.CloseAsync();
         Assert.Equal("ChainClosed(number: 1)", (await _rollup.RevertAsync(RollupCalls.Close())).ToString());
         Assert.Equal("ChainClosed(number: 1)", (await _rollup.RevertAsync(RollupCalls.Deposit(Receiver, 30_000, []))).ToString());
 
@@ -232,7 +232,7 @@ public sealed class PortalTests(Anvil anvil, ITestOutputHelper output)
         CheckpointHeader header = await PostAsync(0, state);
         await ProveAsync(1);
         await anvil.GoToAsync((await anvil.HeadAsync()).Timestamp + CloseDelay);
-        await _rollup.SendAsync(RollupCalls.Close());
+        await _rollup.CloseAsync();
         await SendAsync(PortalCalls.ProposeOutput(1, _rollup.Records[1], header, state.Prove(Withdrawal.MessagePasser)));
         WithdrawalOutput made = new(0, header.FirstBlock + header.Chunks - 1, state.Root, messages.Root, header.BlockHash);
         await SendAsync(PortalCalls.Prove(late, made, messages.Prove(late.Hash)!.Value));

@@ -82,10 +82,10 @@ public sealed class RevocationTests(Anvil anvil)
         good = provesOne ? await portal.ProveStateAsync(11) : good;
         await VetoAsync(portal, await portal.ProveStateAsync(30));
 
-        Assert.Null(await portal.Rollup.ErrorOfAsync(RollupCalls.Close()));
+        Assert.Null(await portal.Rollup.ErrorOfAsync(RollupCalls.AnnounceClose()));
         Assert.Equal("NoSecondRevocation", await portal.Rollup.ErrorOfAsync(ProofCalls.Revoke(good.Record)));
         await portal.WaitAsync(1);
-        await portal.Rollup.SendAsync(RollupCalls.Close());
+        await portal.Rollup.CloseAsync();
         await portal.SendAsync(good.Claim(await portal.AccountAsync("receiver")));
     }
 

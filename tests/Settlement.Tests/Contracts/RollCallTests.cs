@@ -33,7 +33,7 @@ public sealed class RollCallTests(Anvil anvil)
     {
         await StartAsync();
         Assert.Equal("NotReported", await ErrorAsync(Removal(Stranger)));
-        await _rollup.SendAsync(Signed(Stranger, Witness));
+        await ReportAsync(Stranger);
         Assert.Equal("AlreadyReported", await ErrorAsync(Signed(Stranger, Witness)));
         Assert.Equal("MayStillAnswer", await ErrorAsync(Removal(Stranger)));
         await PassWindowAsync();
@@ -57,7 +57,7 @@ public sealed class RollCallTests(Anvil anvil)
         Assert.Equal("NotReported", await ErrorAsync(Signed(Stranger, StrangerKey)));
         Assert.Equal("StaleRollCall", await ErrorAsync(Signed(Stranger, Witness, epoch: 1)));
         await _rollup.GoToSlotAsync(8);
-        await _rollup.SendAsync(Signed(Stranger, Witness, epoch: 1));
+        await ReportAsync(Stranger, epoch: 1);
         Assert.Equal("StaleRollCall", await ErrorAsync(Signed(Stranger, StrangerKey, epoch: 0)));
         await _rollup.SendAsync(Signed(Stranger, StrangerKey, epoch: 2));
         Assert.Equal("AlreadyReported", await ErrorAsync(Signed(Stranger, Witness, epoch: 2)));
@@ -66,12 +66,63 @@ public sealed class RollCallTests(Anvil anvil)
         await _rollup.SendAsync(Signed(Stranger, Witness, epoch: 2));
     }
 
+    [Theory]
+    [InlineData(3)]
+    [InlineData(4)]
+    public async Task Less_than_a_third_remove_nobody_whom_an_outage_keeps_from_L1_from_version_4_on(int version)
+    {
+        await StartAsync(version: version);
+        await _rollup.SendAsync(Signed(All[1], StrangerKey));
+        await PassWindowAsync();
+        Assert.Equal(version == 3 ? null : "NotReported", await _rollup.ErrorOfAsync(Removal(All[1])));
+    }
+
+    [Fact]
+    public async Task Each_witness_counts_once_and_only_within_one_window()
+    {
+        await StartAsync();
+        await _rollup.SendAsync(Signed(All[1], Witness));
+        await _rollup.SendAsync(Signed(All[1], StrangerKey));
+        Assert.Equal("AlreadyCounted", await ErrorAsync(Signed(All[1], StrangerKey)));
+        await PassWindowAsync();
+        ulong epoch = (ulong)await _rollup.NumberAsync("currentEpoch");
+        await _rollup.SendAsync(Signed(All[1], _rollup.ValidatorKeys[2], epoch));
+        await _rollup.SendAsync(Signed(All[1], StrangerKey, epoch));
+        Assert.Equal("NotReported", await ErrorAsync(Removal(All[1])));
+
+        await _rollup.SendAsync(Signed(All[1], Witness, epoch));
+        Assert.Equal("MayStillAnswer", await ErrorAsync(Removal(All[1])));
+    }
+
+    [Fact]
+    public async Task A_witness_that_exits_after_its_report_does_not_make_two_of_seven_a_third()
+    {
+        await StartAsync();
+        await _rollup.SendAsync(Signed(All[1], Witness));
+        await _rollup.SendAsync(RollupCalls.RequestExit(All[0]));
+        await _rollup.SendAsync(Signed(All[1], StrangerKey));
+        Assert.Equal("NotReported", await ErrorAsync(Removal(All[1])));
+    }
+
+    [Fact]
+    public async Task A_node_with_too_few_keys_reports_once_and_removes_when_other_operators_have_reported_too()
+    {
+        await StartAsync();
+        Miss(AttendanceStreaks.Limit, Stranger);
+        Assert.Equal([("report", Stranger)], await StepAsync(keys: 1));
+        Assert.Empty(await StepAsync(keys: 1));
+        await _rollup.SendAsync(Signed(Stranger, _rollup.ValidatorKeys[4]));
+        await _rollup.SendAsync(Signed(Stranger, _rollup.ValidatorKeys[5]));
+        await PassWindowAsync();
+        Assert.Equal([("removal", Stranger)], await StepAsync(keys: 1));
+    }
+
     [Fact]
     public async Task Removals_stop_at_the_floor()
     {
         await StartAsync(floor: 6);
-        await _rollup.SendAsync(Signed(Stranger, Witness));
-        await _rollup.SendAsync(Signed(All[1], Witness));
+        await ReportAsync(Stranger);
+        await ReportAsync(All[1]);
         await PassWindowAsync();
         await _rollup.SendAsync(Removal(Stranger));
         Assert.Equal("AtTheFloor", await ErrorAsync(Removal(All[1])));
@@ -113,8 +164,8 @@ public sealed class RollCallTests(Anvil anvil)
     public async Task A_node_answers_for_its_validator_only_while_that_takes_part()
     {
         await StartAsync();
-        await _rollup.SendAsync(Signed(All[1], StrangerKey));
-        await _rollup.SendAsync(Signed(All[2], StrangerKey));
+        await ReportAsync(All[1]);
+        await ReportAsync(All[2]);
         Miss(AttendanceStreaks.Limit, All[2]);
         Assert.Equal([("answer", All[1])], await StepAsync());
 
@@ -131,7 +182,7 @@ public sealed class RollCallTests(Anvil anvil)
     {
         await StartAsync();
         Miss(AttendanceStreaks.Limit, All[1], Stranger);
-        await _rollup.SendAsync(Signed(All[1], StrangerKey));
+        await ReportAsync(All[1]);
         _attendance.Add([.. All[2..6].Select(member => (member, true))]);
         Assert.Equal([("answer", All[1]), ("report", Stranger)], await StepAsync());
         await _rollup.SendAsync(Signed(Stranger, StrangerKey));
@@ -144,10 +195,14 @@ public sealed class RollCallTests(Anvil anvil)
     private static IL1Signer SignerOf(byte[] key) => ((KeyResult.Loaded)LocalSigner.Create(key)).Signer;
 
     /// <summary>Six validators of one withdrawer, of which the node has five keys, and a stranger.</summary>
-    private async Task StartAsync(uint floor = 4)
+    private async Task StartAsync(uint floor = 4, int version = 4)
     {
         _rollup = await TestRollup.DeployAsync(
-            anvil, committee: 7, validators: 6, p => p with { AbsenceWindow = Window, MinCommittee = floor });
+            anvil,
+            committee: 7,
+            validators: 6,
+            p => p with { AbsenceWindow = Window, MinCommittee = floor },
+            version: version);
         await _rollup.RegisterAsync(StrangerKey, Stranger);
         await _rollup.SetUpAtAsync(0);
         IL1Signer keeper = SignerOf(TestRollup.Key("keeper of the roll call"));
@@ -166,12 +221,21 @@ public sealed class RollCallTests(Anvil anvil)
         }
     }
 
-    private async Task<(string, Address)[]> StepAsync(bool reports = true)
+    private async Task<(string, Address)[]> StepAsync(bool reports = true, int keys = 5)
     {
         IReadOnlyList<(string Step, Address Validator, ContractCallOutcome Outcome)> steps = await _node.StepAsync(
-            [.. _rollup.ValidatorKeys[..5].Select(SignerOf)], All[..5].ToHashSet(), reports, Cancel);
+            [.. _rollup.ValidatorKeys[..keys].Select(SignerOf)], All[..keys].ToHashSet(), reports, Cancel);
         Assert.All(steps, step => Assert.IsType<ContractCallOutcome.Mined>(step.Outcome));
         return [.. steps.Select(step => (step.Step, step.Validator))];
+    }
+
+    /// <summary>With three of the seven validators.</summary>
+    private async Task ReportAsync(Address validator, ulong epoch = 0)
+    {
+        foreach (byte[] witness in _rollup.ValidatorKeys[3..6])
+        {
+            await _rollup.SendAsync(Signed(validator, witness, epoch));
+        }
     }
 
     private Bytes Signed(Address validator, byte[] key, ulong epoch = 0)

@@ -44,6 +44,43 @@ public sealed class SeatContractTests(Anvil anvil)
     }
 
     [Fact]
+    public async Task A_payer_lowers_its_own_seats_at_once_and_cannot_raise_them()
+    {
+        TestRollup rollup = await StartAsync();
+        Assert.Equal("TooManySeats", await rollup.ErrorOfAsync(RollupCalls.Query("limitSeats", 1), Payer));
+        await rollup.GovernAsync(Admit(Payer));
+        await rollup.SendAsync(RollupCalls.Query("limitSeats", 3), key: PayerKey);
+        Assert.Equal("TooManySeats", await rollup.ErrorOfAsync(RollupCalls.Query("limitSeats", 4), Payer));
+        await rollup.SendAsync(RollupCalls.Query("limitSeats", 1), key: PayerKey);
+        await PayAsync(rollup, TestRollup.Key("first"));
+        Assert.Equal("NotAdmitted", await RefusalAsync(rollup, TestRollup.Key("second")));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_payer_does_not_escape_its_removal_by_turning_its_place_into_seats(bool isEjected)
+    {
+        TestRollup rollup = await StartAsync();
+        await rollup.GovernAsync(Admit(Payer));
+        await rollup.SendAsync(RollupCalls.Query("limitSeats", ulong.MaxValue), key: PayerKey);
+        await rollup.GovernAsync(
+            isEjected ? Eject(Payer) : RollupSteps.Call("setAdmitted", new AbiTuple().Add(Payer).Add(0UL)));
+        Assert.Equal("NotAdmitted", await RefusalAsync(rollup, TestRollup.Key("first")));
+    }
+
+    [Theory]
+    [InlineData(3)]
+    [InlineData(4)]
+    public async Task The_owner_registers_no_validator_without_its_delay_from_version_4_on(int version)
+    {
+        TestRollup rollup =
+            await TestRollup.StartAsync(anvil, committee: 1, change: p => p with { Owner = Payer }, version: version);
+        Bytes query = RollupSteps.Call("mayRegister", new AbiTuple().Add(Payer).Add(rollup.Address));
+        Assert.Equal(version == 3 ? 1 : 0, (await anvil.CallAsync(new L1Call(rollup.Address, query))).Span[^1]);
+    }
+
+    [Fact]
     public async Task A_validator_on_the_allow_list_takes_no_seat_of_its_payer()
     {
         TestRollup rollup = await StartAsync();

@@ -1,5 +1,6 @@
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Contracts;
+using Cloud.Settlement.L1;
 using Cloud.Settlement.Proving;
 using Cloud.Settlement.Tests.Support;
 
@@ -58,13 +59,72 @@ public sealed class StallTests(Anvil anvil)
         await rollup.ProveTipAsync();
         await rollup.VetoAsync(2, 1);
         await anvil.WaitAsync(2 * rollup.Parameters.CloseDelay);
-        Assert.Null(await rollup.ErrorOfAsync(RollupCalls.Close()));
+        Assert.Null(await rollup.ErrorOfAsync(RollupCalls.AnnounceClose()));
 
         await rollup.GovernAsync(RollupCalls.Query("overrule", Anvil.AddressOf(rollup.ProverKeys[2])));
         await anvil.WaitAsync(Day - 100);
         Assert.Equal("ChainAlive", await rollup.ErrorOfAsync(RollupCalls.Close()));
         await anvil.WaitAsync(100);
+        Assert.Null(await rollup.ErrorOfAsync(RollupCalls.AnnounceClose()));
+    }
+
+    [Theory]
+    [InlineData(3)]
+    [InlineData(4)]
+    public async Task A_chain_can_prove_after_a_long_halt_of_L1_before_a_stranger_ends_it_from_version_4_on(int version)
+    {
+        TestRollup rollup = await TestRollup.StartAsync(anvil, committee: 1, version: version);
+        await rollup.ProposeInAsync(0);
+        await rollup.ProveTipAsync();
+        await anvil.WaitAsync(rollup.Parameters.CloseDelay);
+        Assert.Equal(version == 3 ? null : "NotAnnounced", await rollup.ErrorOfAsync(RollupCalls.Close()));
+        if (version == 3)
+        {
+            return;
+        }
+
+        await rollup.SendAsync(RollupCalls.AnnounceClose());
+        await rollup.SetUpAsync();
+        await rollup.ProposeInAsync((ulong)await rollup.NumberAsync("currentSlot") + 1);
+        Assert.Equal("NoticeRunning", await rollup.ErrorOfAsync(RollupCalls.Close()));
+        await rollup.ProveTipAsync();
+        await anvil.WaitAsync(2 * rollup.Parameters.ProvingTime);
+        Assert.Equal("ChainAlive", await rollup.ErrorOfAsync(RollupCalls.Close()));
+
+        // The old announcement does not serve the next time.
+        await anvil.WaitAsync(rollup.Parameters.CloseDelay);
+        Assert.Equal("NotAnnounced", await rollup.ErrorOfAsync(RollupCalls.Close()));
+    }
+
+    [Fact]
+    public async Task The_notice_of_the_end_does_not_pass_while_L1_makes_no_blocks()
+    {
+        TestRollup rollup = await TestRollup.StartAsync(anvil, committee: 1);
+        await anvil.GoToAsync(rollup.Parameters.GenesisTime + rollup.Parameters.CloseDelay);
+        await rollup.SendAsync(RollupCalls.AnnounceClose());
+        await anvil.WaitAsync(rollup.Parameters.CloseDelay);
+        Assert.Equal("NoticeRunning", await rollup.ErrorOfAsync(RollupCalls.Close()));
+        await anvil.AskAsync("anvil_mine", rollup.Parameters.ProvingTime / 12, 0);
         Assert.Null(await rollup.ErrorOfAsync(RollupCalls.Close()));
+    }
+
+    [Fact]
+    public async Task Nobody_announces_the_end_early_or_puts_it_off_by_announcing_it_again()
+    {
+        TestRollup rollup = await TestRollup.StartAsync(anvil, committee: 1);
+        Assert.Equal("ChainAlive", await rollup.ErrorOfAsync(RollupCalls.AnnounceClose()));
+        await anvil.GoToAsync(rollup.Parameters.GenesisTime + rollup.Parameters.CloseDelay);
+        L1Log announced = (await rollup.SendAsync(RollupCalls.AnnounceClose())).LogOf("CloseAnnounced");
+        ulong closable = (await anvil.HeadAsync()).Timestamp + (2 * rollup.Parameters.ProvingTime);
+        Assert.Equal(closable, new AbiReader(announced.Data.Span).UInt64());
+
+        await anvil.AskAsync("anvil_mine", rollup.Parameters.ProvingTime / 12, 0);
+        await anvil.GoToAsync(closable - 1);
+        Assert.Equal("AlreadyAnnounced", await rollup.ErrorOfAsync(RollupCalls.AnnounceClose()));
+        Assert.Equal("NoticeRunning", await rollup.ErrorOfAsync(RollupCalls.Close()));
+        await anvil.GoToAsync(closable);
+        await rollup.SendAsync(RollupCalls.Close());
+        Assert.Equal("ChainClosed", await rollup.ErrorOfAsync(RollupCalls.AnnounceClose()));
     }
 
     [Theory]
@@ -83,6 +143,6 @@ public sealed class StallTests(Anvil anvil)
         await anvil.WaitAsync(Math.Max(period, rollup.Parameters.ProvingTime) - 100);
         Assert.Equal("ChainAlive", await rollup.ErrorOfAsync(RollupCalls.Close()));
         await anvil.WaitAsync(100);
-        Assert.Null(await rollup.ErrorOfAsync(RollupCalls.Close()));
+        Assert.Null(await rollup.ErrorOfAsync(RollupCalls.AnnounceClose()));
     }
 }

@@ -168,7 +168,7 @@ public sealed class TokenBridgeTests(ITestOutputHelper output) : IAsyncLifetime
 
         await OnL1Async(_bridge.OnL1, TokenBridge.Send(_token, _tokenOnL2, Other, 40));
         await _chains.L1.GoToAsync((await _chains.L1.HeadAsync()).Timestamp + CloseDelay);
-        await _chains.Rollup.SendAsync(RollupCalls.Close());
+        await _chains.Rollup.CloseAsync();
 
         // The balance is of this token alone, whatever else was sent to its address on the L2.
         Bytes foreign = TokenBridge.Claim(Other, _tokenOnL2, Receiver, last, _chains.Header, account, balance);

@@ -31,7 +31,8 @@ public sealed class AmsterdamTests
         .. Named(
             ContractArtifact.Rollup, "register", "requestExit", "withdrawStake", "setUpEpoch", "warmRing", "deposit",
             "depositTransaction", "propose", "proposeWith", "postBlobs", "multicall", "invalidate", "submitProof",
-            "proposeBatch", "prune", "close", "slashEquivocation", "slash", "callForCheckpoint", "slashWithholding"),
+            "proposeBatch", "prune", "announceClose", "close", "slashEquivocation", "slash", "callForCheckpoint",
+            "slashWithholding"),
         .. Named(
             ContractArtifact.Portal, "proposeOutput", "proveWithdrawalTransaction", "finalizeWithdrawalTransaction",
             "redirectWithdrawal", "claimBalance", "refundDeposit"),
@@ -173,7 +174,7 @@ public sealed class AmsterdamTests
         await OnL1Async(chains, bridge.OnL1, TokenBridge.Send(token, tokenOnL2, Anvil.Rich, 40));
         await chains.L1.GoToAsync((await chains.L1.HeadAsync()).Timestamp + CloseDelay);
         await rollup.SendAsync(RollupCalls.Prune());
-        await rollup.SendAsync(RollupCalls.Close());
+        await rollup.CloseAsync();
         ImmutableArray<InboxMessage> inbox = await chains.ReadInboxAsync();
         await chains.PortalAsync(PortalCalls.ClaimBalance(NewAccount("balance"), last, chains.Header, ofAccount));
         await chains.PortalAsync(PortalCalls.RefundDeposit(NewAccount("refund"), last, inbox[^2]));

@@ -100,7 +100,7 @@ public sealed class FalseRootTests(Anvil anvil) : IClassFixture<Anvil>, IDisposa
         Assert.Equal("RootVetoed", await ErrorAsync(PortalCalls.Deliver(Theft)));
 
         await _scene.WaitAsync(CloseDelay);
-        await Rollup.SendAsync(RollupCalls.Close());
+        await Rollup.CloseAsync();
         Assert.Equal(1UL, await _scene.Reader.FindEndAsync(Cancel));
         Assert.Equal("RootVetoed", await ErrorAsync(PortalCalls.Deliver(Theft)));
         await anvil.AskAsync("anvil_setBalance", User.ToString(), "0x56bc75e2d63100000");

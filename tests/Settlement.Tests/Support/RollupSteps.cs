@@ -69,6 +69,25 @@ internal static class RollupSteps
     public static async Task WaitAsync(this Anvil anvil, ulong seconds) =>
         await anvil.GoToAsync((await anvil.HeadAsync()).Timestamp + seconds);
 
+    /// <summary>Ends a chain whose end is due, after the notice that its version needs.</summary>
+    public static async Task CloseAsync(this TestRollup rollup)
+    {
+        if (await rollup.ErrorOfAsync(RollupCalls.Close()) == "NotAnnounced")
+        {
+            await rollup.GiveNoticeAsync();
+        }
+
+        await rollup.SendAsync(RollupCalls.Close());
+    }
+
+    /// <summary>Announces the end of the chain, and lets the time and the blocks of its notice pass.</summary>
+    public static async Task GiveNoticeAsync(this TestRollup rollup)
+    {
+        await rollup.SendAsync(RollupCalls.AnnounceClose());
+        await rollup.Anvil.AskAsync("anvil_mine", rollup.Parameters.ProvingTime / 12, 0);
+        await rollup.Anvil.WaitAsync(2 * rollup.Parameters.ProvingTime);
+    }
+
     /// <summary>Executes a change as soon as it is ready.</summary>
     public static async Task<L1Receipt> GovernAsync(this TestRollup rollup, Bytes data)
     {

@@ -1,0 +1,71 @@
+using System.Globalization;
+using Cloud.Cli.CommandLine;
+using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Contracts;
+using Cloud.Settlement.L1;
+
+namespace Cloud.Cli.Funds;
+
+/// <summary>Takes the steps that end a chain: the announcement, the wait for its notice, and the close.</summary>
+internal static class ChainEnding
+{
+    /// <summary>Ends the chain where that is due.</summary>
+    /// <param name="session">L1 and the paying key.</param>
+    /// <param name="isPatient">Whether to wait for a notice of more than two minutes.</param>
+    /// <param name="token">Ends the wait.</param>
+    /// <returns>A refusal where the chain goes on.</returns>
+    public static async Task<Refusal?> EndAsync(BridgeSession session, bool isPatient, CancellationToken token)
+    {
+        L1Call close = new(session.Rollup.Address, RollupCalls.Close(), session.Account);
+        if (await ObjectionAsync() is { Name: "NotAnnounced" }
+            && await SendAsync("the announcement of the chain's end", RollupCalls.AnnounceClose()) is { } failed
+
+            // Another user's announcement may have come first.
+            && await ObjectionAsync() is { Name: "NotAnnounced" })
+        {
+            return failed;
+        }
+
+        while (await ObjectionAsync() is { Name: "NoticeRunning" } notice)
+        {
+            // Once its time is over, the notice lacks only blocks.
+            DateTimeOffset next = (await new L1Wait(session).ReadTimeAsync(token)).AddSeconds(1);
+            DateTimeOffset end = TimeOf(notice.Values[0].Value);
+            if ((end < next && !isPatient)
+                || !await L1Wait.UntilAsync(session, end < next ? next : end, isPatient, token))
+            {
+                break;
+            }
+        }
+
+        return await ObjectionAsync() switch
+        {
+            { Name: "ChainClosed" } => null,
+            { Name: "ChainAlive" } error => new Refusal(
+                "the chain goes on: its last proof, or its veto, is not old enough",
+                $"withdraw with {Launcher.Cli} withdraw; "
+                    + $"without another proof the chain can be ended from {TimeOf(error.Values[1].Value):u} on",
+                ExitCode.Wrong),
+            { Name: "NoticeRunning" } error => new Refusal(
+                "the chain goes on for now: its end is announced, and a proof can still cancel it",
+                $"repeat the command from {TimeOf(error.Values[0].Value):u} and L1 block {error.Values[1].Value} on, "
+                    + "or give --wait",
+                ExitCode.Wrong),
+
+            // All users who have waited send it at once.
+            _ => await SendAsync("the transaction that ends the chain", close.Data) is { } late
+                && await ObjectionAsync() is not { Name: "ChainClosed" } ? late : null,
+        };
+
+        async Task<ContractError?> ObjectionAsync() =>
+            FailureReason.Decode((await session.L1.SimulateAsync(close, token)).Output);
+
+        async Task<Refusal?> SendAsync(string what, Bytes data) =>
+            (await session.On(session.L1).SendAsync(what, close with { Data = data }, "try again", token))
+            .TryGet(out _, out Refusal? refusal) ? null : refusal;
+    }
+
+    /// <summary>A time in an error of the contract. One beyond the calendar counts as its last second.</summary>
+    private static DateTimeOffset TimeOf(string seconds) => DateTimeOffset.FromUnixTimeSeconds((long)Math.Min(
+        double.Parse(seconds, CultureInfo.InvariantCulture), DateTimeOffset.MaxValue.ToUnixTimeSeconds()));
+}
