@@ -16,6 +16,10 @@ internal sealed class PublicL1 : IAsyncDisposable
 
     private readonly Stack<IAsyncDisposable> _parts = [];
     private readonly SemaphoreSlim _turn = new(1, 1);
+
+    /// <summary>The accounts that were given ether, each with L1's height then.</summary>
+    private readonly List<(Address Account, ulong Height)> _funded = [];
+
     private AnvilProcess _anvil = null!;
     private HabitsProxy _habits = null!;
     private UInt256? _lastBaseFee;
@@ -103,6 +107,13 @@ internal sealed class PublicL1 : IAsyncDisposable
         async () =>
         {
             await AskAsync("anvil_reorg", await HeightAsync() - from + 1, new JsonArray());
+
+            // These gifts were no transactions, so no mempool brings them back.
+            foreach ((Address account, _) in _funded.Where(gift => gift.Height + 1 >= from))
+            {
+                await GiveAsync(account);
+            }
+
             await ReinjectAsync(token);
         },
         token);
@@ -126,8 +137,13 @@ internal sealed class PublicL1 : IAsyncDisposable
 
     internal Task<ulong> HeightAsync() => _habits.HeightAsync(CancellationToken.None);
 
-    internal Task FundAsync(Address account) =>
-        AskAsync("anvil_setBalance", $"{account}", (L1Account.Ether * 100_000).ToQuantity());
+    internal Task FundAsync(Address account) => InTurnAsync(
+        async () =>
+        {
+            _funded.Add((account, await HeightAsync()));
+            await GiveAsync(account);
+        },
+        CancellationToken.None);
 
     internal Task<JsonElement> AskAsync(string method, params JsonNode?[] parameters) =>
         _anvil.AskAsync(method, new JsonArray(parameters));
@@ -156,6 +172,9 @@ internal sealed class PublicL1 : IAsyncDisposable
 
     private Task ReinjectAsync(CancellationToken token) =>
         Task.WhenAll(Providers.Select(provider => provider.ReinjectAsync(token)));
+
+    private Task<JsonElement> GiveAsync(Address account) =>
+        AskAsync("anvil_setBalance", $"{account}", (L1Account.Ether * 100_000).ToQuantity());
 
     private async Task InTurnAsync(Func<Task> change, CancellationToken token)
     {

@@ -71,8 +71,18 @@ internal sealed class Seed : IAsyncDisposable
             await over.CancelAsync();
             await Task.WhenAll(seed._actors).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
-            // An actor that has failed would otherwise look like a fault of the product.
-            await Task.WhenAll(seed._actors.Where(static actor => actor.IsFaulted));
+            foreach (Task actor in seed._actors.Where(static actor => actor.IsFaulted))
+            {
+                try
+                {
+                    // Any other failure of an actor would look like a fault of the product.
+                    await actor;
+                }
+                catch (SeedEndedException ended)
+                {
+                    run.Fail(ended.Check, ended.Message);
+                }
+            }
         }
     }
 
