@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
+import { fromHex } from '../dist/base/bytes.js';
+import { hashOf } from '../dist/base/crypto.js';
 import { describe, Unavailable } from '../dist/base/errors.js';
 import { blobArchive } from '../dist/l1/blob-sources.js';
 import { Blobs } from '../dist/l1/blobs.js';
@@ -17,7 +19,7 @@ function sample(seed: number) {
 }
 
 /** A reader whose only source is a server of `files`. */
-async function openArchive(t: TestContext) {
+async function openArchive(t: TestContext, answers: Record<string, object> = {}) {
   const files = new Map<string, Buffer>();
   const requests: string[] = [];
   const archive = await serve(t, (_, { url }) => {
@@ -25,13 +27,14 @@ async function openArchive(t: TestContext) {
     return files.get(url!);
   });
   const results = { eth_chainId: '0x1', eth_getLogs: [], eth_getBlockByNumber: { number: '0x1', timestamp: '0x1' } };
-  const l1 = await serve(t, (body) => ({ result: Object.entries(results).find(([name]) => body.includes(name))![1] }));
+  const l1 = await serve(t, (body) => Object.entries(answers).find(([name]) => body.includes(name))?.[1]
+    ?? { result: Object.entries(results).find(([name]) => body.includes(name))![1] });
   const options =
     parseOptions(['--l1', l1, '--rollup', genesis.rollup, '--data', 'data', '--blobs', `${archive}/store/?sig=secret`]);
   const blobs = new Blobs(new Endpoints(options.l1), genesis, [blobArchive(options.blobs!)]);
   t.after(() => blobs.hasher.close());
   const read = (own: string, ahead = '0x') => blobs.ofMend({ origin: proposed(checkpoints[0]!).origin, own, ahead });
-  return { files, requests, read };
+  return { files, requests, read, blobs };
 }
 
 test('--blobs URL reads a store with or without subfolders, and accepts no false blob', async (t) => {
@@ -56,3 +59,16 @@ test('a blob that many mends name is fetched once, and unused ones are evicted',
   for (const { hash, blob } of [...own, own[0]!]) assert.deepEqual(await read(hash, shared.hash), [blob, shared.blob]);
   assert.deepEqual([shared, own[0]!].map(({ path }) => requests.filter((url) => url === path).length), [1, 2]);
 });
+
+for (const index of [{ result: null }, { error: { code: -32000, message: 'transaction indexing is in progress' } }]) {
+  test(`a posting is read from its block when L1's index answers ${JSON.stringify(index)}`, async (t) => {
+    const { blob, hash, path } = sample(1);
+    const { origin } = proposed(checkpoints[0]!);
+    const transactions = [{ hash }, { hash: origin.transaction, input: '0x', blobVersionedHashes: [hash] }];
+    const { files, blobs } =
+      await openArchive(t, { eth_getTransactionByHash: index, eth_getBlockByHash: { result: { transactions } } });
+    files.set(path, blob);
+    const posting = { origin, blobsHash: hashOf(fromHex(hash)) } as Parameters<Blobs['ofPosting']>[0];
+    assert.deepEqual(await blobs.ofPosting(posting), [blob]);
+  });
+}

@@ -56,6 +56,7 @@ class Model {
       eth_chainId: () => '0x1',
       eth_getCode: () => '0x01',
       eth_getTransactionByHash: () => null,
+      eth_getBlockByHash: () => null,
       eth_getBlockByNumber: () => {
         const number = first.startsWith('0x') ? Number(first) : this.number;
         return { number, hash: toHex(word(number)), parentHash: toHex(word(number - 1)), timestamp: 12 * number };

@@ -45,8 +45,7 @@ export class Blobs implements BlobReader {
   ) {}
 
   async ofPosting({ origin, blobsHash }: Entry): Promise<Uint8Array[]> {
-    const transaction = await this.l1.call<{ blobVersionedHashes?: Hex[]; input: Hex } | null>(
-      'eth_getTransactionByHash', origin.transaction);
+    const transaction = await this.l1.transaction(origin.transaction, origin.blockHash);
     if (!transaction) throw new Unavailable(`L1 lacks the transaction ${origin.transaction}`);
     const own = transaction.blobVersionedHashes ?? [];
     const fits = (ahead: Hex[]): boolean => hashOf(Buffer.concat([...own, ...ahead].map(fromHex))) === blobsHash;

@@ -21,6 +21,12 @@ export interface Log {
   logIndex: string;
 }
 
+export interface Transaction {
+  hash: Hex;
+  input: Hex;
+  blobVersionedHashes?: Hex[];
+}
+
 export interface Filter {
   address: Hex;
   topics?: Hex[];
@@ -102,6 +108,16 @@ export class Endpoints {
 
   async block(id: number | 'latest' | 'finalized'): Promise<L1Block> {
     return blockOf(await this.call('eth_getBlockByNumber', typeof id === 'number' ? quantity(id) : id, false), id);
+  }
+
+  /** An endpoint indexes only its newer transactions, and refuses while it writes that index. The block has all. */
+  async transaction(hash: Hex, blockHash: Hex): Promise<Transaction | undefined> {
+    const indexed = await this.call<Transaction | null>('eth_getTransactionByHash', hash).catch((error: unknown) => {
+      if (error instanceof Refused && error.status === 200) return null;
+      throw error;
+    });
+    return indexed ?? (await this.call<{ transactions: Transaction[] } | null>('eth_getBlockByHash', blockHash, true))
+      ?.transactions.find((transaction) => transaction.hash === hash);
   }
 
   /** The first block from a time on. It searches from `last` down, because L1 expires old blocks. */
