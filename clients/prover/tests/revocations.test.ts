@@ -183,3 +183,17 @@ test('a prover whose state is revoked skips a revoked snapshot, and starts anew'
   store.refresh();
   assert.deepEqual([baseOf(restart().settled.ledger).number, store.get('hold')], [0, { prover: zeroAddress }]);
 });
+
+test('the start leaves an endpoint that stands at a block whose state L1 has pruned', async (t) => {
+  const [stale, current] = [new Model(), new Model()];
+  current.number = 1000;
+  const urls = await Promise.all([stale, current].map((model) => serve(t, (body) => {
+    const request = JSON.parse(body) as Request;
+    const isPruned = request.method === 'eth_call' && Number((request.params as unknown[])[1]) < 900;
+    return isPruned ? { error: { message: 'missing trie node' } } : model.answer(request);
+  })));
+  const store = new Store(temporaryFolder(t)).claim();
+  const file = join(root, 'tests/vectors/derivation/genesis.json');
+  const args = ['--l1', urls.join(','), '--rollup', genesis.rollup, '--data', store.folder, '--genesis', file];
+  assert.equal((await establish(parseOptions(args), new Endpoints(urls), store)).rollup, genesis.rollup);
+});

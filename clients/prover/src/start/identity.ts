@@ -79,6 +79,8 @@ export async function establish(options: Options, l1: Endpoints, store: Store): 
   insist(!stored || stored.format === format, `${data} is of a newer release. Upgrade preconf-prover.`);
   insist(!stored || stored.rollup === rollup, `${data} is of the rollup ${stored?.rollup}. Give another --data.`);
   const given = path === undefined ? undefined : fatally('--genesis cannot be read', () => readFileSync(path));
+  // The state at the head of an endpoint that is far behind may be pruned everywhere.
+  await l1.survey();
   const head = await l1.block('latest');
   const contract = new Contract(l1, rollup, head.number);
   await requireVersion(l1, contract);
