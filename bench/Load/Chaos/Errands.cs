@@ -191,12 +191,10 @@ internal sealed class Errands(Run run, PublicL1 l1, Site site, CloudCommand clou
         L1Account user = await OpenAccountAsync(26);
         await UntilAsync(async () => await site.Gateways[0].Node.ReadTipAsync("checkpointed", run.Token) > 0);
 
-        // A fault can cut the command short before or after L1 has the exit.
-        string[] exit = ["validator", "exit", $"{site.Deployment.Genesis.Validators[0]}", "--force"];
-        await UntilAsync(async () => await FindSmallerAsync() is not null
-            || await cloud.TryAsync(CloudCommand.Owner, [.. exit, "--data", site.Origin]));
+        Address leaver = site.Deployment.Genesis.Validators[0];
         ulong? first = null;
-        await UntilAsync(async () => (first ??= await FindSmallerAsync()) is not null
+        await UntilAsync(async () => await ExitAsync(leaver, CloudCommand.Owner, "--force", "--data", site.Origin)
+            && (first ??= await FindSmallerAsync()) is not null
             && (await site.Gateways[0].Node.ListAsync("slots", run.Token))
                 .Exists(slot => (ulong)slot["slot"]! >= first && $"{slot["result"]}" == "checkpoint-mined"));
         run.Say("L1 has a slot of a committee below the floor");
@@ -229,10 +227,9 @@ internal sealed class Errands(Run run, PublicL1 l1, Site site, CloudCommand clou
         _hasHostedSlot = true;
         run.Say($"L1 has a slot of the hosted validator {validator}");
 
-        // A fault can cut the command short before or after L1 has the exit.
-        await UntilAsync(async () => await ShowsAsync("it must sign until") || await ShowsAsync("last seat is over")
-            || await cloud.TryAsync(customer.Key, "validator", "exit", validator, "--rollup", $"{site.Rollup}"));
-        await UntilAsync(() => ShowsAsync("last seat is over"));
+        await UntilAsync(async () =>
+            await ExitAsync(Address.Parse(validator), customer.Key, "--rollup", $"{site.Rollup}")
+            && await ShowsAsync("last seat is over"));
         run.Say("the hosted validator has exited, and its last seat is over");
 
         async Task<bool> ShowsAsync(string words) =>
@@ -240,6 +237,13 @@ internal sealed class Errands(Run run, PublicL1 l1, Site site, CloudCommand clou
 
         Task UntilAsync(Func<Task<bool>> holds) => KeepAwakeUntilAsync(customer, holds);
     }
+
+    /// <summary>Sends an exit that L1 lacks. A fault can cut it short, and a reorganisation can take it back.</summary>
+    /// <returns>Whether L1 has it, or the command has succeeded.</returns>
+    private async Task<bool> ExitAsync(Address validator, TestAccount withdrawer, params string[] options) =>
+        (await RegisteredValidator.ReadAsync(l1.Client, site.Rollup, validator, run.Token)).Require().Status
+            != RegistrationStatus.Active
+        || await cloud.TryAsync(withdrawer, ["validator", "exit", $"{validator}", .. options]);
 
     /// <summary>Asks once in each slot. A resting chain builds a slot only for a reason, such as a deposit.</summary>
     private async Task KeepAwakeUntilAsync(L1Account sender, Func<Task<bool>> holds)
