@@ -36,8 +36,16 @@ page.on('console', (message) => {
 
 const sees = (text: string | RegExp) => page.getByText(text).first().waitFor();
 const press = (name: string) => page.getByRole('button', { name, exact: true }).first().click();
-const follow = (name: string) => page.getByRole('link', { name, exact: true }).click();
 const secret = async () => (await page.locator('[data-secret] code').textContent())!;
+
+/** Clicks a link, and waits until the former page is gone. Two pages can have fields of one name. */
+async function follow(name: string): Promise<void> {
+  const [before, former] = [page.url(), await page.locator('main > div').last().elementHandle()];
+  await page.getByRole('link', { name, exact: true }).click();
+  if (await page.evaluate(() => location.href) !== before) {
+    await former.waitForElementState('hidden');
+  }
+}
 
 async function submit(action: string, values: Record<string, string>): Promise<void> {
   for (const [name, value] of Object.entries(values)) {
