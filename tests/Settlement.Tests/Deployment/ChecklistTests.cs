@@ -43,13 +43,16 @@ public sealed class ChecklistTests(Anvil anvil)
         TestRollup open = await StartAsync(isOpen: true);
         await open.SendAsync(RollupCalls.Query("limitSeats", 0));
         Assert.False(await IsPayerLimitedAsync(open));
+        Assert.StartsWith("registration is open", (await PayerItemAsync(open)).Text, StringComparison.Ordinal);
         Assert.Null(await IsPayerLimitedAsync(await StartAsync(isOpen: false, version: 3)));
     }
 
     private Task<TestRollup> StartAsync(bool isOpen, int version = 4) =>
         TestRollup.StartAsync(anvil, committee: 4, change: p => p with { OpenRegistration = isOpen }, version: version);
 
-    private async Task<bool?> IsPayerLimitedAsync(TestRollup rollup) =>
+    private async Task<bool?> IsPayerLimitedAsync(TestRollup rollup) => (await PayerItemAsync(rollup)).IsMet;
+
+    private async Task<ChecklistItem> PayerItemAsync(TestRollup rollup) =>
         (await new Checklist(anvil.Client, [], null).OfAsync(rollup.Address, [], TestContext.Current.CancellationToken))
-        !.Value.Single(static item => item.Name == "payer").IsMet;
+        !.Value.Single(static item => item.Name == "payer");
 }
