@@ -53,7 +53,7 @@ function blockOf(raw: RawBlock, id: number | string): L1Block {
   return { number: Number(raw.number), hash, parentHash, time: Number(raw.timestamp), baseFee: BigInt(baseFeePerGas) };
 }
 
-/** L1's endpoints, best first. A call goes to the next one only if one fails. A transaction goes to all. */
+/** L1's endpoints, best first. A call goes on only if one fails or lacks the block. A transaction goes to all. */
 export class Endpoints {
   private readonly servers: Server[];
   private readonly checked = new Set<Server>();
@@ -71,9 +71,14 @@ export class Endpoints {
     const errors: unknown[] = [];
     const order = this.servers.map((_, i) => (this.inUse + i) % this.servers.length);
     const ask = (index: number): Promise<T> => this.ask(this.servers[index]!, method, params);
+    let isMissing = false;
     for (const index of order) {
       try {
         const result = await ask(index);
+        if (result === null && method.startsWith('eth_getBlockBy')) {
+          isMissing = true;
+          continue;
+        }
         if (errors.some((error) => !(error instanceof Refused))) this.inUse = index;
         // This endpoint may pass nothing on. The rest must not hold up the sender, which bids again if it has to.
         const spares = method === 'eth_sendRawTransaction' ? order.slice(errors.length + 1) : [];
@@ -84,6 +89,7 @@ export class Endpoints {
         errors.push(error);
       }
     }
+    if (isMissing) return null as T;
     // One endpoint's rate limit must not hide another's "underpriced".
     const refusals = errors.filter((error) => error instanceof Refused);
     throw refusals.find(({ status }) => status === 200) ?? refusals[0] ?? errors[0];
@@ -98,6 +104,8 @@ export class Endpoints {
   /** Goes to the best endpoint that is not behind. One that claims a future time gains nothing. */
   async survey(): Promise<void> {
     if (this.servers.length === 1 || Date.now() < this.surveyedAt + surveyMs) return;
+    // The best endpoint decides the chain, and not the fastest.
+    if (this.chainId === undefined) await this.call('eth_chainId');
     this.surveyedAt = Date.now();
     const heads = await Promise.allSettled(this.servers.map(async (server) =>
       blockOf(await this.ask(server, 'eth_getBlockByNumber', ['latest', false]), 'latest')));
