@@ -160,13 +160,22 @@ internal sealed class HostedRollup(string name, RollupHostOptions options, Semap
         }
     }
 
-    /// <summary>For a node that leaves without a drain. Null unless a repair may have promises left to report.</summary>
-    internal FleetChange? RefuseInRepair() => RepairLog.IsOpen(Folder)
-        ? new FleetChange.Refused(
-            $"The node {name} is in a repair, and has not reported the promises that it may have lost; it was not "
-            + "removed.",
-            $"Try again later, or run cloud doctor on it. {Force}")
-        : null;
+    /// <summary>For a node that leaves without a drain. Null unless it may have lost promises left to report.</summary>
+    internal async Task<FleetChange?> RefuseUnreportedAsync(CancellationToken token)
+    {
+        // A node that has promised nothing need not finish its first sync, which can take hours.
+        if (new FileInfo(Path.Combine(Folder, RollupHost.PromiseFile)) is not { Exists: true, Length: > 0 })
+        {
+            return RefuseInRepair();
+        }
+
+        return await AwaitReportsAsync(token).ConfigureAwait(false)
+            ?? RefuseInRepair()
+            ?? (_state is HostedState.Running ? null : Unreported("does not run"));
+    }
+
+    /// <summary>The part of <see cref="RefuseUnreportedAsync"/> that its folder shows, also after its stop.</summary>
+    internal FleetChange? RefuseInRepair() => RepairLog.IsOpen(Folder) ? Unreported("is in a repair") : null;
 
     /// <summary>Stops it. What is in its folder stays.</summary>
     public async ValueTask DisposeAsync()
@@ -175,6 +184,10 @@ internal sealed class HostedRollup(string name, RollupHostOptions options, Semap
         await _life.ConfigureAwait(false);
         _ended.Dispose();
     }
+
+    private FleetChange.Refused Unreported(string obstacle) => new(
+        $"The node {name} {obstacle}, and has not reported the promises that it may have lost; it was not removed.",
+        $"Try again later, or run cloud doctor on it. {Force}");
 
     /// <summary>Waits for its start, and for its reports of lost promises, which no other host can make.</summary>
     /// <returns>Why it must stay; null if it has reported, or does not run.</returns>

@@ -183,7 +183,7 @@ internal sealed partial class RollupFleet : IAsyncDisposable
         if (Find(name) is { IsGuest: true } guest)
         {
             return await RefuseSeatedAsync(guest, cancellationToken).ConfigureAwait(false)
-                ?? guest.RefuseInRepair()
+                ?? await guest.RefuseUnreportedAsync(cancellationToken).ConfigureAwait(false)
                 ?? await TakeOutAsync(guest, isDrained: true, cancellationToken).ConfigureAwait(false);
         }
 
@@ -249,9 +249,11 @@ internal sealed partial class RollupFleet : IAsyncDisposable
 
             await rollup.DisposeAsync().ConfigureAwait(false);
             _rollups.TryRemove(name, out _);
-            if (isDrained && await RefuseSeatedAsync(rollup, CancellationToken.None).ConfigureAwait(false) is { } busy)
+            if (isDrained && rollup.IsGuest
+                && (await RefuseSeatedAsync(rollup, CancellationToken.None).ConfigureAwait(false)
+                    ?? rollup.RefuseInRepair()) is { } busy)
             {
-                // Its registration began while it stopped.
+                // Its registration or a repair began while it stopped.
                 Host(name, rollup.Folder);
                 return busy;
             }

@@ -1,7 +1,9 @@
 using System.Net;
 using Cloud.Grains.Publishing;
 using Cloud.Host.Fleet;
+using Cloud.Protocol.Primitives;
 using Cloud.Replica.Chains;
+using Cloud.Replica.Recovery;
 using Cloud.Settlement.Deployment;
 using Cloud.Silo;
 using Cloud.Silo.Hosting;
@@ -118,15 +120,30 @@ public sealed partial class FleetTests
         using SemaphoreSlim starts = new(1);
         await using HostedRollup guest = new("guest", Repair.StoppedChain.OptionsOf(folder), starts);
         RepairLog log = new(folder);
-        Assert.Null(guest.RefuseInRepair());
+        Assert.Null(await guest.RefuseUnreportedAsync(_token));
 
         Assert.True(log.TryRequest("A file is damaged.", [ReplicaFolder.Name], DateTimeOffset.UnixEpoch));
-        Assert.NotNull(guest.RefuseInRepair());
+        Assert.NotNull(await guest.RefuseUnreportedAsync(_token));
         log.SetAside(DateTimeOffset.UnixEpoch, static _ => { });
         log.Finish(DateTimeOffset.UnixEpoch, judgedFrom: 5);
-        Assert.NotNull(guest.RefuseInRepair());
+        Assert.NotNull(await guest.RefuseUnreportedAsync(_token));
         log.FinishJudging(DateTimeOffset.UnixEpoch);
-        Assert.Null(guest.RefuseInRepair());
+        Assert.Null(await guest.RefuseUnreportedAsync(_token));
+    }
+
+    [Fact]
+    public async Task A_node_that_leaves_without_a_drain_must_run_to_check_the_promises_that_it_has_shown()
+    {
+        string folder = Directory.CreateDirectory(Path.Combine(_folder, "guest")).FullName;
+        using SemaphoreSlim starts = new(1);
+        await using HostedRollup guest = new("guest", Repair.StoppedChain.OptionsOf(folder), starts);
+        using PromiseLog promises = new(Path.Combine(folder, RollupHost.PromiseFile));
+        Assert.Null(await guest.RefuseUnreportedAsync(_token));
+
+        promises.Add(Hash256.Zero, new PromisedBlock(1));
+        promises.Write();
+
+        Assert.IsType<FleetChange.Refused>(await guest.RefuseUnreportedAsync(_token));
     }
 
     /// <summary>Makes the silo one of a cluster in this process, with one LMDB file for a database.</summary>
