@@ -44,7 +44,7 @@ internal sealed class PeerBatchVotes(
 
         if (await Request(batch) is not { } answers)
         {
-            return NoAnswer;
+            return new BatchVote.Refused(LockedBatchFault.PosterMayNotAsk);
         }
 
         GossipKey position = answers with { Signer = member };

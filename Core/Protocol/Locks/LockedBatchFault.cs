@@ -32,4 +32,7 @@ public enum LockedBatchFault
 
     /// <summary>The member did not answer in time.</summary>
     NoAnswer = 9,
+
+    /// <summary>The poster did not ask: it knows no seat of its own in this slot that has a request left.</summary>
+    PosterMayNotAsk = 10,
 }

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Cloud.Grains.Interfaces.Faults;
+using Cloud.Network.Gossiping;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
@@ -178,6 +179,29 @@ public sealed class PeerScenarios
 
             // A simulated silo has no batch packer, so this is the answer of each validator's own grain.
             Assert.All(votes, static vote => Assert.Equal(new BatchVote.Refused(LockedBatchFault.NoBatches), vote));
+        },
+        Four);
+
+    [Fact]
+    public void A_poster_that_may_not_ask_for_signatures_does_not_blame_the_members() => PipelineTest.Run(
+        async pipeline =>
+        {
+            pipeline.Chain.IsCongested = true;
+            await pipeline.Until(() => pipeline.Replica(0).View.Locks.Length >= 2);
+            HashSet<LockedBatchFault> faults = [];
+
+            // More requests than two slots allow, since a slot can end among them.
+            for (int request = 0; request <= 2 * NoteRules.BatchRequestsPerSlot; request++)
+            {
+                LockedBatch batch = new(
+                    [.. pipeline.Replica(0).View.Locks.Select(held => new LockedBatch.Entry(held.Checkpoint, 0))],
+                    new LockedBlobs([Keccak256.Hash([(byte)request])]));
+                BatchVote[] votes = await Task.WhenAll(
+                    pipeline.Validators.Select(member => pipeline.Network(0).BatchVotes.VoteAsync(member, batch)));
+                faults.UnionWith(votes.Cast<BatchVote.Refused>().Select(static vote => vote.Fault));
+            }
+
+            Assert.Equal([LockedBatchFault.NoBatches, LockedBatchFault.PosterMayNotAsk], faults.Order());
         },
         Four);
 }
