@@ -26,6 +26,11 @@ internal static class ChainEnding
             return failed;
         }
 
+        if (isPatient && await ObjectionAsync() is { Name: "NoticeRunning" } running)
+        {
+            session.Say($"the end of the chain is announced; waiting until {EndOf(running)}");
+        }
+
         while (await ObjectionAsync() is { Name: "NoticeRunning" } notice)
         {
             // Once its time is over, the notice lacks only blocks.
@@ -48,8 +53,7 @@ internal static class ChainEnding
                 ExitCode.Wrong),
             { Name: "NoticeRunning" } error => new Refusal(
                 "the chain goes on for now: its end is announced, and a proof can still cancel it",
-                $"repeat the command from {TimeOf(error.Values[0].Value):u} and L1 block {error.Values[1].Value} on, "
-                    + "or give --wait",
+                $"repeat the command from {EndOf(error)} on, or give --wait",
                 ExitCode.Wrong),
 
             // All users who have waited send it at once.
@@ -64,6 +68,9 @@ internal static class ChainEnding
             (await session.On(session.L1).SendAsync(what, close with { Data = data }, "try again", token))
             .TryGet(out _, out Refusal? refusal) ? null : refusal;
     }
+
+    private static string EndOf(ContractError notice) =>
+        $"{TimeOf(notice.Values[0].Value):u} and L1 block {notice.Values[1].Value}";
 
     /// <summary>A time in an error of the contract. One beyond the calendar counts as its last second.</summary>
     private static DateTimeOffset TimeOf(string seconds) => DateTimeOffset.FromUnixTimeSeconds((long)Math.Min(

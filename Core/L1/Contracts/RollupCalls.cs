@@ -236,7 +236,8 @@ public static class RollupCalls
     public static Bytes Close() => Call("close", new AbiTuple());
 
     /// <summary>Announces the end of the chain, which <see cref="Close"/> needs from version 4 on.</summary>
-    internal static Bytes AnnounceClose() => Call("announceClose", new AbiTuple());
+    /// <returns>Calldata.</returns>
+    public static Bytes AnnounceClose() => Call("announceClose", new AbiTuple());
 
     /// <summary>Prepares places of the ring.</summary>
     /// <param name="from">First place.</param>
