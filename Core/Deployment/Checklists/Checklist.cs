@@ -19,8 +19,8 @@ internal sealed class Checklist(IL1Client l1, IEnumerable<Uri> endpoints, bool? 
     private static readonly ChecklistItem UnlimitedPayer = new(
         "payer",
         false,
-        "the payer of the deployment can register or exit enough validators to stop the chain; "
-            + "run cloud govern limit-seats with its key, and give the validators another withdrawer");
+        "the payer of the deployment can register or exit enough validators to stop the chain; replace its "
+            + "validators by ones with another --withdrawer, then run cloud govern limit-seats with its key");
 
     private static readonly ChecklistItem AnyPayer =
         new("payer", false, "registration is open, so anybody with enough stake can stop the chain");
