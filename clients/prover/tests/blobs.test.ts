@@ -26,7 +26,8 @@ async function openArchive(t: TestContext, answers: Record<string, object> = {})
     requests.push(url!);
     return files.get(url!);
   });
-  const results = { eth_chainId: '0x1', eth_getLogs: [], eth_getBlockByNumber: { number: '0x1', timestamp: '0x1' } };
+  const block = { number: '0x1', timestamp: '0x1' };
+  const results = { eth_chainId: '0x1', eth_getLogs: [], eth_getBlockByNumber: block, eth_getBlockByHash: block };
   const l1 = await serve(t, (body) => Object.entries(answers).find(([name]) => body.includes(name))?.[1]
     ?? { result: Object.entries(results).find(([name]) => body.includes(name))![1] });
   const options =

@@ -29,11 +29,14 @@ test('a block that the first endpoint has expired is read from a spare', async (
     await endpoint(t, { eth_chainId: '0x1', eth_getBlockByHash: block, eth_getBlockByNumber: block }),
   ]);
   assert.deepEqual(await l1.transaction(hash, hash), { hash });
-  assert.equal((await l1.block(7)).number, 7);
+  assert.equal((await l1.blockWithHash(hash)).number, 7);
+
+  // By this failure a reader of logs notices that the endpoint in use is behind.
+  await assert.rejects(l1.block(7), /L1 has no block 7/);
 });
 
 test('a block that no endpoint has is missing', async (t) => {
   const l1 = new Endpoints([await endpoint(t, { eth_chainId: '0x1' }), await endpoint(t, { eth_chainId: '0x1' })]);
   assert.equal(await l1.transaction(hash, hash), undefined);
-  await assert.rejects(l1.block(7), /L1 has no block 7/);
+  await assert.rejects(l1.blockWithHash(hash), /L1 has no block 0x11/);
 });

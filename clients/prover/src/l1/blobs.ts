@@ -67,7 +67,7 @@ export class Blobs implements BlobReader {
   }
 
   private async read(origin: Origin, own: Hex[], ahead: Hex[]): Promise<Uint8Array[]> {
-    const posting = await this.l1.block(origin.block);
+    const posting = await this.l1.blockWithHash(origin.blockHash);
     const blocks = ahead.some((hash) => !this.recent.has(hash)) ? await this.locate(ahead, posting) : undefined;
     for (const hash of this.recent.keys()) {
       if (this.recent.size > mostBlobs && !ahead.includes(hash)) this.recent.delete(hash);
@@ -90,10 +90,10 @@ export class Blobs implements BlobReader {
     const filter = { address: this.genesis.rollup, topics: [topicOf('BlobsPosted')] };
     const blocks = new Map<Hex, L1Block>();
     for await (const { from, logs } of this.l1.logsBefore(filter, posting.number)) {
-      for (const { topics, blockNumber } of logs.reverse()) {
+      for (const { topics, blockHash } of logs.reverse()) {
         const hashes = runs.get(topics[1]!)?.filter((hash) => !blocks.has(hash)) ?? [];
         if (hashes.length === 0) continue;
-        const block = await this.l1.block(Number(blockNumber));
+        const block = await this.l1.blockWithHash(blockHash);
         for (const hash of hashes) blocks.set(hash, block);
       }
       if (ahead.every((hash) => blocks.has(hash)) || (await this.l1.block(from)).time < earliest) break;

@@ -53,7 +53,7 @@ function blockOf(raw: RawBlock, id: number | string): L1Block {
   return { number: Number(raw.number), hash, parentHash, time: Number(raw.timestamp), baseFee: BigInt(baseFeePerGas) };
 }
 
-/** L1's endpoints, best first. A call goes on only if one fails or lacks the block. A transaction goes to all. */
+/** L1's endpoints, best first. A call goes to the next one only if one fails. A transaction goes to all. */
 export class Endpoints {
   private readonly servers: Server[];
   private readonly checked = new Set<Server>();
@@ -71,14 +71,9 @@ export class Endpoints {
     const errors: unknown[] = [];
     const order = this.servers.map((_, i) => (this.inUse + i) % this.servers.length);
     const ask = (index: number): Promise<T> => this.ask(this.servers[index]!, method, params);
-    let isMissing = false;
     for (const index of order) {
       try {
         const result = await ask(index);
-        if (result === null && method.startsWith('eth_getBlockBy')) {
-          isMissing = true;
-          continue;
-        }
         if (errors.some((error) => !(error instanceof Refused))) this.inUse = index;
         // This endpoint may pass nothing on. The rest must not hold up the sender, which bids again if it has to.
         const spares = method === 'eth_sendRawTransaction' ? order.slice(errors.length + 1) : [];
@@ -89,7 +84,6 @@ export class Endpoints {
         errors.push(error);
       }
     }
-    if (isMissing) return null as T;
     // One endpoint's rate limit must not hide another's "underpriced".
     const refusals = errors.filter((error) => error instanceof Refused);
     throw refusals.find(({ status }) => status === 200) ?? refusals[0] ?? errors[0];
@@ -118,13 +112,17 @@ export class Endpoints {
     return blockOf(await this.call('eth_getBlockByNumber', typeof id === 'number' ? quantity(id) : id, false), id);
   }
 
+  async blockWithHash(hash: Hex): Promise<L1Block> {
+    return blockOf(await this.findBlock(hash, false), hash);
+  }
+
   /** An endpoint indexes only its newer transactions, and refuses while it writes that index. The block has all. */
   async transaction(hash: Hex, blockHash: Hex): Promise<Transaction | undefined> {
     const indexed = await this.call<Transaction | null>('eth_getTransactionByHash', hash).catch((error: unknown) => {
       if (error instanceof Refused && error.status === 200) return null;
       throw error;
     });
-    return indexed ?? (await this.call<{ transactions: Transaction[] } | null>('eth_getBlockByHash', blockHash, true))
+    return indexed ?? (await this.findBlock<{ transactions: Transaction[] }>(blockHash, true))
       ?.transactions.find((transaction) => transaction.hash === hash);
   }
 
@@ -167,6 +165,19 @@ export class Endpoints {
       const from = Math.max(last - count + 1, 0);
       yield { from, logs: await this.logs(filter, from, last) };
     }
+  }
+
+  /** Endpoints expire old blocks. A hash names the same block at all of them, so any that has it will do. */
+  private async findBlock<T>(hash: Hex, withTransactions: boolean): Promise<T | null> {
+    const params = [hash, withTransactions];
+    let block = await this.call<T | null>('eth_getBlockByHash', ...params);
+    for (const server of this.servers.filter((_, index) => index !== this.inUse)) {
+      block ??= await this.ask<T | null>(server, 'eth_getBlockByHash', params).catch((error: unknown) => {
+        warn(`a spare L1 endpoint has not shown the block ${hash}: ${describe(error)}`);
+        return null;
+      });
+    }
+    return block;
   }
 
   private async ask<T>(server: Server, method: string, params: unknown[]): Promise<T> {
