@@ -85,5 +85,6 @@ internal static class VotingWaits
         : (now.Chain.Top.NextSlot > first
             ? Invariant($"Slot {first} is neither locked nor on L1: a quorum must sign it off and store its blobs.")
             : Invariant($"This node lacks blocks that the committee has decided, from slot {first} on."))
-        + Invariant($" If that lasts for {VotingRules.Patience} slots with a quorum and L1, its blocks are given up.");
+        + Invariant($" If that lasts for {VotingRules.PatienceIn(now)} slots with a quorum and L1, ")
+        + "its blocks are given up.";
 }

@@ -101,6 +101,8 @@ internal sealed class ClusteredTransport : IGossip, ISyncStatus, IMembership, IH
 
     public bool HasCaughtUp => _hasCaughtUp;
 
+    public bool IsOnlyProcess => false;
+
     public ulong SignFrom => _guard?.SignFrom ?? 0;
 
     public bool HasPeers => _peers.All.Any();

@@ -19,6 +19,8 @@ internal sealed class LocalTransport(LocalReplica replica) : IGossip, ISyncStatu
 
     public bool HasCaughtUp => true;
 
+    public bool IsOnlyProcess => true;
+
     public bool HasPeers => false;
 
     /// <summary>Every client asks this process.</summary>

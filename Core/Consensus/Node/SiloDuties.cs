@@ -89,7 +89,7 @@ internal sealed class SiloDuties : ITransportInbox
             new(residents, _pulse, _source, transport.Handover, chunkTallies, rollup, options, replica, scope);
         _agreement = new Agreement(
             votes, voters, locks, adoptions, new EpochCommittees(rollup, prompt), certificates, residents, keys,
-            _pulse, rollup, options, replica, scope);
+            transport.Sync, _pulse, rollup, options, replica, scope);
         _attester = new SiloAttester(
             residents, certificates, isolated, _pulse, rollup, options, replica, chunkTallies, turns, _requests, alarms,
             scope);

@@ -37,6 +37,8 @@ internal sealed class PeerTransport(
 
     public bool HasCaughtUp => own.Sync.HasCaughtUp && network.HasCaughtUp;
 
+    public bool IsOnlyProcess => own.Sync.IsOnlyProcess;
+
     /// <summary>With peers it is now: clients ask them too, and this node does not hear of it.</summary>
     public DateTimeOffset AwaitedAt => network.Router.HasPeers ? time.GetUtcNow() : own.Sync.AwaitedAt;
 

@@ -48,6 +48,9 @@ internal sealed record Situation(ConsensusTimetable Timetable, ulong SlotsPerEpo
     /// <summary>Whether this installation has a key, so that the key follows the rules.</summary>
     internal Func<Address, bool> IsOwnKey { get; init; } = static _ => false;
 
+    /// <summary>Whether this installation has no other process, not even one that is down.</summary>
+    internal bool IsOnlyProcess { get; init; }
+
     /// <summary>The slot since which the node has seen the same ground, head and lapsed windows (rule 11).</summary>
     internal ulong UnchangedSince { get; init; }
 
@@ -84,6 +87,12 @@ internal sealed record Situation(ConsensusTimetable Timetable, ulong SlotsPerEpo
 
     /// <summary>Whether the node has read L1 up to about the time of its start.</summary>
     internal bool HasReadL1 => Chain.LandsFrom + (ulong)Timetable.Timing.InclusionWindow + 2 >= ListensSince;
+
+    /// <summary>Whether the node lacks decided blocks that only it had to store (rule 11).</summary>
+    /// <remarks>A locked checkpoint is in a blob store too, which may only be away.</remarks>
+    internal bool HasLostOnlyCopy => IsOnlyProcess && !IsSyncing && Chain.Anchor == Chain.Ground
+        && Chain.Unposted is { } first && Chain.Top.NextSlot <= first
+        && CommitteeOf(first) is { } its && its.Members.All(IsOwnKey);
 
     /// <summary>Finds <see cref="FirstAfterStart"/>. It only rises, and a missed slot counts as a new start.</summary>
     /// <remarks>The process has then stood still or had a wrong clock, so another may have signed meanwhile.</remarks>

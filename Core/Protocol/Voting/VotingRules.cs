@@ -19,6 +19,9 @@ internal sealed class VotingRules(Address self, VotingState stored, Situation no
     /// <summary>Slots for which rules 11 and 12 wait before they give anything up: an hour on Ethereum.</summary>
     internal const ulong Patience = 50;
 
+    /// <summary>Rule 11's wait where nobody else can have the blocks: enough to search the node's own stores.</summary>
+    private const ulong LonePatience = 3;
+
     /// <summary>An empty state on a chain that is older than the process counts as restored (rule 12).</summary>
     /// <remarks>A database that was deleted looks like a new key's. A new key has no seat that soon.</remarks>
     private VotingState State { get; } = !stored.IsEmpty || now.Chain.Anchor.NextSlot == 0 ? stored
@@ -146,6 +149,9 @@ internal sealed class VotingRules(Address self, VotingState stored, Situation no
     /// <summary>Whether a key with an empty state signs nothing, because the node has not read enough of L1.</summary>
     internal static bool IsChainAgeUnknown(Situation now) => new VotingRules(default, VotingState.New, now).AwaitsL1;
 
+    /// <summary>Rule 11: the slots for which the committee waits for the lock or the blocks of a checkpoint.</summary>
+    internal static ulong PatienceIn(Situation now) => now.HasLostOnlyCopy ? LonePatience : Patience;
+
     private static IEnumerable<ulong> RunningSlots(Situation now)
     {
         for (ulong slot = Math.Max(now.OverdueBefore, now.Undecided.Slot); slot <= now.Building; slot++)
@@ -239,8 +245,10 @@ internal sealed class VotingRules(Address self, VotingState stored, Situation no
         // A restored key's own checkpoints can no longer land in time.
         ulong before = Chain.LapsedBefore >= State.UnknownBefore ? State.UnknownBefore : 0;
 
-        // Only a key that has forgotten its past stands in for decided views too, which tells the others so.
-        ViewId from = before > now.Undecided.Slot ? default : ViewId.Max(now.Undecided, SkipBook.FirstRemembered);
+        // Only a key that has forgotten its past stands in for decided views too, which tells the others so. They need
+        // to know that for as long as such a slot waits for its lock (rule 11).
+        bool hasForgotten = before > Math.Min(now.Undecided.Slot, Chain.Unposted ?? ulong.MaxValue);
+        ViewId from = hasForgotten ? default : ViewId.Max(now.Undecided, SkipBook.FirstRemembered);
 
         // A repair may have lost the certificate of its commit. It waits like a restored key, and is as faulty as one.
         if (State.Committed is { Duty: var own } && own.Slot < now.RepairedBefore
@@ -258,7 +266,9 @@ internal sealed class VotingRules(Address self, VotingState stored, Situation no
 
         // Nodes take it from a member of the running committee, of the unposted slot's, or of its last slot's.
         bool isTaken = now.IsMember(self, now.Building) || (Chain.Unposted is { } first && now.IsMember(self, first));
-        ulong? last = isTaken && before > now.Undecided.Slot ? before - 1 : FindLastSeat(now.Undecided.Slot, before);
+        ulong? last = isTaken && (hasForgotten || before > now.Undecided.Slot)
+            ? before - 1
+            : FindLastSeat(now.Undecided.Slot, before);
         return last is { } to ? new SkipRange(from, to, SkipKind.StandIn) : null;
     }
 
@@ -336,7 +346,7 @@ internal sealed class VotingRules(Address self, VotingState stored, Situation no
             || HasWaited());
 
     /// <summary>The time counts in final empty proposals, so it stands still while the quorum is away.</summary>
-    private bool HasWaited() => Patience <= (ulong)Chain.Views.All.Count(
+    private bool HasWaited() => PatienceIn(now) <= (ulong)Chain.Views.All.Count(
         known => known is { IsCommit: true, Proposal.Checkpoints: [] } && known.View.Slot > now.UnchangedSince);
 
     /// <summary>The checkpoint that a proposal at index 0 builds on.</summary>

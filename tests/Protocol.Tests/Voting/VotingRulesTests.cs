@@ -294,6 +294,43 @@ public sealed class VotingRulesTests
         Assert.Equal(signsOff, !_rollup.Decide(VotingState.New, now).SignOffs.IsEmpty);
     }
 
+    [Theory]
+    [InlineData("nothing", 3UL)]
+    [InlineData("another silo", 50UL)]
+    [InlineData("another operator", 50UL)]
+    [InlineData("its start", 50UL)]
+    [InlineData("a lock", 50UL)]
+    [InlineData("its blocks", 50UL)]
+    public void The_wait_for_a_slot_is_short_only_if_nobody_can_have_its_blocks(string hope, ulong slots)
+    {
+        ChainStanding.Landmark slot = _rollup.LandmarkOf("1a");
+        Situation now = _closed with
+        {
+            IsOnlyProcess = hope != "another silo",
+            IsOwnKey = key => hope != "another operator" || key != _rollup.Committee.Members[0],
+            IsSyncing = hope == "its start",
+            Chain = _closed.Chain with
+            {
+                Anchor = hope == "a lock" ? slot : default,
+                Top = hope == "its blocks" ? slot : default,
+            },
+        };
+        Assert.Equal(slots, VotingRules.PatienceIn(now));
+    }
+
+    [Theory]
+    [InlineData(1UL, true)]
+    [InlineData(2UL, false)]
+    [InlineData(null, false)]
+    public void A_restored_key_stands_in_for_a_decided_slot_only_while_that_lacks_its_lock(
+        ulong? unposted, bool standsIn)
+    {
+        Situation now = _closed with { Chain = _closed.Chain with { Unposted = unposted, LapsedBefore = 2 } };
+        Assert.Equal(
+            standsIn ? new SkipRange(default, 1, SkipKind.StandIn) : null,
+            _rollup.Decide(VotingState.New with { UnknownBefore = 2 }, now).StandIn);
+    }
+
     [Fact]
     public void A_later_committee_stands_in_50_slots_after_the_first_epoch_and_is_not_taken_for_restored()
     {

@@ -226,6 +226,51 @@ public sealed class HaltScenarios
     }
 
     [Fact]
+    public void A_lone_node_that_loses_a_final_chunk_without_a_lock_does_not_wait_an_hour_for_it() => PipelineTest.Run(
+        static async pipeline =>
+        {
+            await BeginAsync(pipeline);
+            await pipeline.Until(() => pipeline.Replica(0).View.Locks.Any(held => held.Checkpoint.Slot == Slot));
+
+            // The tallies have only the hashes of a chunk's transactions, and nobody sends this one again.
+            await pipeline.Submit(0, SimulatedPipeline.AddressOf(1), new Bytes(new byte[] { 1 }));
+            await pipeline.Until(
+                () => pipeline.Replica(0).View.Views.NewestCommit?.View == new ViewId(Slot + 1, 1));
+            pipeline.Kill(0);
+            pipeline.LoseReplica(0);
+            pipeline.Invariants.ForgetPromises();
+            await pipeline.Restart(0);
+
+            await AssertBuildsAsync(pipeline, slots: 10);
+            Assert.Contains(pipeline.Landed(), static landed => landed.Header.Slot == Slot);
+            Assert.DoesNotContain(pipeline.Landed(), static landed => landed.Header.Slot == Slot + 1);
+        },
+        One);
+
+    [Theory]
+    [InlineData(SimulatedTransport.Local)]
+    [InlineData(SimulatedTransport.Peers)]
+    public void Two_keys_that_are_restored_one_after_the_other_do_not_wait_an_hour_for_a_slot_that_both_forgot(
+        SimulatedTransport transport) => PipelineTest.Run(
+        static async pipeline =>
+        {
+            await BeginAsync(pipeline);
+            pipeline.EndL1Faults();
+            pipeline.RefuseToSign = static (_, duty) => duty == SignOff;
+            await pipeline.UntilSlot(Slot + 1);
+            pipeline.Restores.RestoreKey(pipeline.Validators[0], backup: 0);
+
+            // The others decide all that the first key has forgotten, before L1 has closed those windows.
+            ulong forgotten = pipeline.Restores.UnknownBefore;
+            await pipeline.Until(() => pipeline.Replica(0).View.Views.NewestCommit?.View.Slot >= forgotten);
+            pipeline.Restores.RestoreKey(pipeline.Validators[1], backup: 0);
+            pipeline.RefuseToSign = null;
+
+            await AssertBuildsAsync(pipeline, slots: 12);
+        },
+        Setup.On(transport));
+
+    [Fact]
     public void A_slot_is_attested_but_not_locked_while_L1_is_away() => PipelineTest.Run(
         static async pipeline =>
         {
