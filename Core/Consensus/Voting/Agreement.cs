@@ -38,7 +38,7 @@ internal sealed partial class Agreement(
 {
     private ImmutableHashSet<Hash256> _valid = [];
     private Dictionary<Hash256, DateTimeOffset> _refusedUntil = [];
-    private ((Hash256 Ground, Hash256 Head, bool HasLapsed, ulong Patience) Chain, ulong Since)? _unchanged;
+    private ((Hash256 Ground, Hash256 Head, bool HasLapsed, bool IsSyncing) Chain, ulong Since)? _unchanged;
 
     private ConsensusTimetable Timetable => rollup.Timetable.Consensus;
 
@@ -118,11 +118,11 @@ internal sealed partial class Agreement(
             Built = built,
             Waiting = pulse.Waiting,
         };
+        (Hash256, Hash256, bool, bool) seen =
+            (chain.Ground.Hash, now.Head, chain.LapsedBefore > chain.Unposted, isSyncing);
+        _unchanged = _unchanged?.Chain == seen ? _unchanged : (seen, building);
         ulong first = chain.Closed.Select(static closed => closed.Header.Slot).Append(chain.NeededFrom).Min();
         now = now with { Committees = await epochs.FindAsync(Math.Max(first, now.ExpiredBefore), building, isBeat) };
-        (Hash256, Hash256, bool, ulong) seen =
-            (chain.Ground.Hash, now.Head, chain.LapsedBefore > chain.Unposted, VotingRules.PatienceIn(now));
-        _unchanged = _unchanged?.Chain == seen ? _unchanged : (seen, building);
         ulong overdueBefore = now.FindOverdueBefore(time);
         inbox.Forget(chain, overdueBefore);
         return now with

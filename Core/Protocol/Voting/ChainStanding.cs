@@ -50,6 +50,9 @@ internal sealed record ChainStanding
     /// <summary>The slot of a checkpoint that consumes a deposit which L1 has lost. Only health reads it.</summary>
     internal ulong? AwaitsDeposit { get; init; }
 
+    /// <summary>Whether a decided chunk is here, and waits only for L1 or for its execution.</summary>
+    internal bool IsImporting { get; init; }
+
     /// <summary>Whether L1's tip has a wrong body, which a lock can replace.</summary>
     internal bool HasWrongBody { get; init; }
 

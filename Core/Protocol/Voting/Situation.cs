@@ -51,7 +51,7 @@ internal sealed record Situation(ConsensusTimetable Timetable, ulong SlotsPerEpo
     /// <summary>Whether this installation has no other process, not even one that is down.</summary>
     internal bool IsOnlyProcess { get; init; }
 
-    /// <summary>The slot since which the node has seen the same ground, head and lapsed windows (rule 11).</summary>
+    /// <summary>The slot since which the node has seen the same ground, head, lapsed windows and sync (rule 11).</summary>
     internal ulong UnchangedSince { get; init; }
 
     /// <summary>The newest slot whose proposer is on this node and builds no more; null for none.</summary>
@@ -90,8 +90,8 @@ internal sealed record Situation(ConsensusTimetable Timetable, ulong SlotsPerEpo
 
     /// <summary>Whether the node lacks decided blocks that only it had to store (rule 11).</summary>
     /// <remarks>A locked checkpoint is in a blob store too, which may only be away.</remarks>
-    internal bool HasLostOnlyCopy => IsOnlyProcess && !IsSyncing && Chain.Anchor == Chain.Ground
-        && Chain.Unposted is { } first && Chain.Top.NextSlot <= first
+    internal bool HasLostOnlyCopy => IsOnlyProcess && !IsSyncing && !Chain.IsImporting
+        && Chain.Anchor == Chain.Ground && Chain.Unposted is { } first && Chain.Top.NextSlot <= first
         && CommitteeOf(first) is { } its && its.Members.All(IsOwnKey);
 
     /// <summary>Finds <see cref="FirstAfterStart"/>. It only rises, and a missed slot counts as a new start.</summary>

@@ -19,7 +19,7 @@ internal sealed class VotingRules(Address self, VotingState stored, Situation no
     /// <summary>Slots for which rules 11 and 12 wait before they give anything up: an hour on Ethereum.</summary>
     internal const ulong Patience = 50;
 
-    /// <summary>Rule 11's wait where nobody else can have the blocks: enough to search the node's own stores.</summary>
+    /// <summary>Rule 11's wait for blocks that nobody else had to store. Stores and peers answer in it.</summary>
     private const ulong LonePatience = 3;
 
     /// <summary>An empty state on a chain that is older than the process counts as restored (rule 12).</summary>
@@ -243,12 +243,11 @@ internal sealed class VotingRules(Address self, VotingState stored, Situation no
     private SkipRange? FindStandIn()
     {
         // A restored key's own checkpoints can no longer land in time.
-        ulong before = Chain.LapsedBefore >= State.UnknownBefore ? State.UnknownBefore : 0;
+        ulong forgotten = Chain.LapsedBefore >= State.UnknownBefore ? State.UnknownBefore : 0;
+        ulong before = forgotten;
 
-        // Only a key that has forgotten its past stands in for decided views too, which tells the others so. They need
-        // to know that for as long as such a slot waits for its lock (rule 11).
-        bool hasForgotten = before > Math.Min(now.Undecided.Slot, Chain.Unposted ?? ulong.MaxValue);
-        ViewId from = hasForgotten ? default : ViewId.Max(now.Undecided, SkipBook.FirstRemembered);
+        // Only a key that has forgotten its past stands in for decided views too, which tells the others so.
+        ViewId from = before > now.Undecided.Slot ? default : ViewId.Max(now.Undecided, SkipBook.FirstRemembered);
 
         // A repair may have lost the certificate of its commit. It waits like a restored key, and is as faulty as one.
         if (State.Committed is { Duty: var own } && own.Slot < now.RepairedBefore
@@ -266,10 +265,14 @@ internal sealed class VotingRules(Address self, VotingState stored, Situation no
 
         // Nodes take it from a member of the running committee, of the unposted slot's, or of its last slot's.
         bool isTaken = now.IsMember(self, now.Building) || (Chain.Unposted is { } first && now.IsMember(self, first));
-        ulong? last = isTaken && (hasForgotten || before > now.Undecided.Slot)
-            ? before - 1
-            : FindLastSeat(now.Undecided.Slot, before);
-        return last is { } to ? new SkipRange(from, to, SkipKind.StandIn) : null;
+        ulong? last = isTaken && before > now.Undecided.Slot ? before - 1 : FindLastSeat(now.Undecided.Slot, before);
+        if (last is { } to)
+        {
+            return new SkipRange(from, to, SkipKind.StandIn);
+        }
+
+        // Rule 11: while a forgotten slot waits for its lock, the others count the keys that cannot sign it off.
+        return isTaken && Chain.Unposted < forgotten ? new SkipRange(default, forgotten - 1, SkipKind.StandIn) : null;
     }
 
     // Rule 4: the proposal extends a certified one, and passes only what cannot be final.

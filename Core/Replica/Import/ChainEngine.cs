@@ -310,6 +310,11 @@ internal sealed class ChainEngine
         ? IsUnderWay(work.Header.Block.ParentHash)
         : work.State is ChunkWorkState.Execution or ChunkWorkState.Flashblocks or ChunkWorkState.LateFlashblocks);
 
+    /// <inheritdoc cref="Protocol.Voting.ChainStanding.IsImporting"/>
+    internal bool IsImporting => _chunks.Waiting(
+        static state => state is ChunkWorkState.Deposits or ChunkWorkState.Flashblocks or ChunkWorkState.Execution,
+        static work => work.IsAgreed).Length > 0;
+
     /// <inheritdoc cref="CheckpointFetches.FindFirstChunk"/>
     internal ChunkHeader? FindFetched(CheckpointHeader checkpoint) => _fetches.FindFirstChunk(checkpoint);
 

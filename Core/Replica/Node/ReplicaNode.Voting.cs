@@ -36,6 +36,7 @@ public sealed partial class ReplicaNode
         {
             Open = maySeal && _production.FindSealable() is { Header: var open } ? new(open.Slot, open.Index) : null,
             AwaitsDeposit = _engine.NewestInbox is { } inbox ? _driver.FindAwaitingDeposit(inbox)?.Slot : null,
+            IsImporting = _engine.IsImporting,
         };
     });
 

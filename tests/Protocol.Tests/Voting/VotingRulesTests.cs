@@ -299,6 +299,7 @@ public sealed class VotingRulesTests
     [InlineData("another silo", 50UL)]
     [InlineData("another operator", 50UL)]
     [InlineData("its start", 50UL)]
+    [InlineData("an import", 50UL)]
     [InlineData("a lock", 50UL)]
     [InlineData("its blocks", 50UL)]
     public void The_wait_for_a_slot_is_short_only_if_nobody_can_have_its_blocks(string hope, ulong slots)
@@ -311,6 +312,7 @@ public sealed class VotingRulesTests
             IsSyncing = hope == "its start",
             Chain = _closed.Chain with
             {
+                IsImporting = hope == "an import",
                 Anchor = hope == "a lock" ? slot : default,
                 Top = hope == "its blocks" ? slot : default,
             },
@@ -329,6 +331,24 @@ public sealed class VotingRulesTests
         Assert.Equal(
             standsIn ? new SkipRange(default, 1, SkipKind.StandIn) : null,
             _rollup.Decide(VotingState.New with { UnknownBefore = 2 }, now).StandIn);
+    }
+
+    [Fact]
+    public void A_restored_key_does_not_say_that_it_has_forgotten_the_decided_slots_after_its_restore()
+    {
+        Proposal later = Proposal.Empty(new ViewId(40, 0), _first.View, _first.Head);
+        Situation now = _closed with
+        {
+            Building = 82,
+            OverdueBefore = 82,
+            Committees = _closed.Committees.Add(2, _rollup.Committee),
+            Chain = _closed.Chain with
+            {
+                Views = _closed.Chain.Views.With(SmallRollup.Certify(later, isCommit: true)),
+                LapsedBefore = 70,
+            },
+        };
+        Assert.Equal(2UL, _rollup.Decide(VotingState.New with { UnknownBefore = 3 }, now).StandIn?.To);
     }
 
     [Fact]
