@@ -21,7 +21,7 @@ internal sealed class GossipPool(Func<ulong> neededFrom, TimeProvider time)
     // Each producer's newest batch and list. An honest one waits for no other, so no other is repeated.
     private readonly Dictionary<(Address Producer, uint Kind), GossipKey> _newestOffers = [];
 
-    // The last slot of each member's skips, and of its stand-ins. Those that end far below count nowhere.
+    // The last slot of each member's skips, and of both kinds of stand-ins. Those that end far below count nowhere.
     private readonly Dictionary<(Address Signer, uint Kind), ulong> _newestSkips = [];
 
     /// <summary>Pulsed for each new receipt of a batch.</summary>

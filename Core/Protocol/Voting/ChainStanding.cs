@@ -50,7 +50,7 @@ internal sealed record ChainStanding
     /// <summary>The slot of a checkpoint that consumes a deposit which L1 has lost. Only health reads it.</summary>
     internal ulong? AwaitsDeposit { get; init; }
 
-    /// <summary>Whether a decided chunk is here, and waits only for L1 or for its execution.</summary>
+    /// <summary>Whether a decided chunk is here, and waits only for L1, its execution or a retry of that.</summary>
     internal bool IsImporting { get; init; }
 
     /// <summary>Whether L1's tip has a wrong body, which a lock can replace.</summary>
@@ -71,7 +71,7 @@ internal sealed record ChainStanding
         (Views, Anchor, Ground, Top, Open, Unposted, LapsedBefore, NeededFrom, Chunks.Length)
         == (other.Views, other.Anchor, other.Ground, other.Top, other.Open, other.Unposted, other.LapsedBefore,
             other.NeededFrom, other.Chunks.Length)
-        && (HasWrongBody, LandsFrom) == (other.HasWrongBody, other.LandsFrom)
+        && (HasWrongBody, LandsFrom, IsImporting) == (other.HasWrongBody, other.LandsFrom, other.IsImporting)
         && Begun.SequenceEqual(other.Begun) && Closed.SequenceEqual(other.Closed)
         && RuledOut.SequenceEqual(other.RuledOut);
 

@@ -42,8 +42,8 @@ internal sealed class SkipBook
             ? this
             : new(_ranges.SetItem((member, range.IsStandIn), [.. known.Where(one => !Replaces(range, one)), range]));
 
-        static bool Replaces(SkipRange newer, SkipRange older) =>
-            newer.Covers(older.From, older.To) || (newer.To > older.To && newer.To - older.To >= SlotsKept);
+        static bool Replaces(SkipRange newer, SkipRange older) => newer.Covers(older.From, older.To)
+            || (!older.IsForgotten && newer.To > older.To && newer.To - older.To >= SlotsKept);
     }
 
     /// <summary>Forgets the ranges that end before a slot.</summary>

@@ -12,6 +12,9 @@ internal readonly record struct SkipRange(ViewId From, ulong To, SkipKind Kind)
 
     internal bool IsStandIn => Kind == SkipKind.StandIn;
 
+    /// <summary>Whether its member says that it has forgotten these slots. No other kind of range says that.</summary>
+    internal bool IsForgotten => IsStandIn && From == default;
+
     internal Duty Duty => Duty.Skip(To, IsStandIn);
 
     internal bool Covers(ViewId from, ulong to) => From <= from && To >= to;

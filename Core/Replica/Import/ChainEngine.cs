@@ -311,9 +311,9 @@ internal sealed class ChainEngine
         : work.State is ChunkWorkState.Execution or ChunkWorkState.Flashblocks or ChunkWorkState.LateFlashblocks);
 
     /// <inheritdoc cref="Protocol.Voting.ChainStanding.IsImporting"/>
-    internal bool IsImporting => _chunks.Waiting(
-        static state => state is ChunkWorkState.Deposits or ChunkWorkState.Flashblocks or ChunkWorkState.Execution,
-        static work => work.IsAgreed).Length > 0;
+    internal bool IsImporting => _chunks.ToArray().Any(static work => work.IsAgreed && work
+        is { State: ChunkWorkState.Deposits or ChunkWorkState.Flashblocks or ChunkWorkState.Execution }
+        or { State: ChunkWorkState.Done, Check.Verdict: ChunkVerdict.InternalError });
 
     /// <inheritdoc cref="CheckpointFetches.FindFirstChunk"/>
     internal ChunkHeader? FindFetched(CheckpointHeader checkpoint) => _fetches.FindFirstChunk(checkpoint);

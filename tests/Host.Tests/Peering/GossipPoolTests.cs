@@ -46,8 +46,17 @@ public sealed class GossipPoolTests
         Assert.False(_pool.Wants(SkipFrom(0, to: 0)));
     }
 
-    private static GossipItem SkipFrom(ulong slot, ulong to = 100) => GossipItem.Of(
-        new Skip(new SigningContext(1, default), new SkipRange(new ViewId(slot, 0), to, SkipKind.Bonded), default));
+    [Fact]
+    public void A_later_stand_in_does_not_keep_out_that_of_a_restored_key()
+    {
+        GossipItem later = SkipFrom(12, to: 31, SkipKind.StandIn);
+        Assert.True(_pool.TryAdd(later, later.Subject, DateTimeOffset.MaxValue));
+        Assert.True(_pool.Wants(SkipFrom(0, to: 9, SkipKind.StandIn)));
+        Assert.False(_pool.Wants(SkipFrom(1, to: 9, SkipKind.StandIn)));
+    }
+
+    private static GossipItem SkipFrom(ulong slot, ulong to = 100, SkipKind kind = SkipKind.Bonded) => GossipItem.Of(
+        new Skip(new SigningContext(1, default), new SkipRange(new ViewId(slot, 0), to, kind), default));
 
     private static bool Add(GossipPool pool, ulong from) =>
         pool.TryAdd(SkipFrom(from), SkipFrom(from).Subject, DateTimeOffset.MaxValue);

@@ -352,6 +352,18 @@ public sealed class VotingRulesTests
     }
 
     [Fact]
+    public void A_later_stand_in_does_not_hide_that_a_key_has_forgotten_a_slot()
+    {
+        SkipRange forgotten = new(default, 9, SkipKind.StandIn);
+        SkipRange later = new(new ViewId(12, 0), 31, SkipKind.StandIn);
+        SkipBook book = SkipBook.Empty
+            .With(_rollup.Committee.Members[0], forgotten).With(_rollup.Committee.Members[0], later)
+            .With(_rollup.Committee.Members[1], later).With(_rollup.Committee.Members[1], forgotten);
+        Assert.True(book.IsForgotten(_rollup.Committee, 5));
+        Assert.False(book.IsForgotten(_rollup.Committee, 12));
+    }
+
+    [Fact]
     public void A_later_committee_stands_in_50_slots_after_the_first_epoch_and_is_not_taken_for_restored()
     {
         Situation now = _rollup.Start with
