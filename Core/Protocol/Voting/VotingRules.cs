@@ -239,41 +239,45 @@ internal sealed class VotingRules(Address self, VotingState stored, Situation no
                 ? now.Skips.HasSkipped(proposer, now.Building - 1)
                 : now.CommitteeOf(now.Building - 1)?.Members.Append(proposer).All(now.IsOwnKey) == false));
 
-    // Rule 12.
+    // Rule 12. Only a range from genesis says that the key has forgotten its slots, so that one ends with them.
     private SkipRange? FindStandIn()
     {
         // A restored key's own checkpoints can no longer land in time.
         ulong forgotten = Chain.LapsedBefore >= State.UnknownBefore ? State.UnknownBefore : 0;
-        ulong before = forgotten;
-
-        // Only a key that has forgotten its past stands in for decided views too, which tells the others so.
-        ViewId from = before > now.Undecided.Slot ? default : ViewId.Max(now.Undecided, SkipBook.FirstRemembered);
-
-        // A repair may have lost the certificate of its commit. It waits like a restored key, and is as faulty as one.
-        if (State.Committed is { Duty: var own } && own.Slot < now.RepairedBefore
-            && new ViewId(own.Slot, own.Chunk) >= now.Undecided && Chain.LapsedBefore >= now.RepairedBefore)
+        ulong undecided = now.Undecided.Slot;
+        if (FindStandInsDue() is var due && due > forgotten && FindLastStoodIn(undecided, due) is { } last)
         {
-            before = Math.Max(before, own.Slot + 1);
+            return new SkipRange(ViewId.Max(now.Undecided, SkipBook.FirstRemembered), last, SkipKind.StandIn);
         }
+
+        // Rule 11 counts the keys that cannot sign off, so a decided slot matters too until it has its lock.
+        return FindLastStoodIn(Math.Min(undecided, Chain.Unposted ?? undecided), forgotten) is { } to
+            ? new SkipRange(default, to, SkipKind.StandIn)
+            : null;
+    }
+
+    /// <summary>The slot before which the member stands in, although it remembers what it has signed.</summary>
+    private ulong FindStandInsDue()
+    {
+        // A repair may have lost the certificate of its commit. It waits like a restored key, and is as faulty as one.
+        ulong before = State.Committed is { Duty: var own } && own.Slot < now.RepairedBefore
+            && new ViewId(own.Slot, own.Chunk) >= now.Undecided && Chain.LapsedBefore >= now.RepairedBefore
+            ? own.Slot + 1
+            : 0;
 
         // The committee of an earlier epoch has had its time to answer this node. A chain at rest signs nothing.
-        if ((Chain.Unposted is not null || now.Begun.Any()) && now.ListensSince + Patience <= now.Building
-            && now.IsMember(self, now.Building))
-        {
-            before = Math.Max(before, (now.Building - Patience) / now.SlotsPerEpoch * now.SlotsPerEpoch);
-        }
-
-        // Nodes take it from a member of the running committee, of the unposted slot's, or of its last slot's.
-        bool isTaken = now.IsMember(self, now.Building) || (Chain.Unposted is { } first && now.IsMember(self, first));
-        ulong? last = isTaken && before > now.Undecided.Slot ? before - 1 : FindLastSeat(now.Undecided.Slot, before);
-        if (last is { } to)
-        {
-            return new SkipRange(from, to, SkipKind.StandIn);
-        }
-
-        // Rule 11: while a forgotten slot waits for its lock, the others count the keys that cannot sign it off.
-        return isTaken && Chain.Unposted < forgotten ? new SkipRange(default, forgotten - 1, SkipKind.StandIn) : null;
+        return (Chain.Unposted is not null || now.Begun.Any()) && now.ListensSince + Patience <= now.Building
+            && now.IsMember(self, now.Building)
+            ? Math.Max(before, (now.Building - Patience) / now.SlotsPerEpoch * now.SlotsPerEpoch)
+            : before;
     }
+
+    /// <summary>The newest slot of a range for which nodes take this member's stand-in.</summary>
+    /// <remarks>They take it from a member of the running committee, the unposted slot's, or its last slot's.</remarks>
+    private ulong? FindLastStoodIn(ulong first, ulong before) => before > first
+        && (now.IsMember(self, now.Building) || (Chain.Unposted is { } unposted && now.IsMember(self, unposted)))
+        ? before - 1
+        : FindLastSeat(first, before);
 
     // Rule 4: the proposal extends a certified one, and passes only what cannot be final.
     private bool IsJustified(Proposal offer)

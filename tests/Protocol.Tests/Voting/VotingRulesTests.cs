@@ -352,6 +352,21 @@ public sealed class VotingRulesTests
     }
 
     [Fact]
+    public void A_restored_key_that_stands_in_for_an_old_epoch_does_not_say_that_it_has_forgotten_all_of_it()
+    {
+        Situation now = _rollup.Start with
+        {
+            Building = 82,
+            OverdueBefore = 82,
+            Committees = _rollup.Start.Committees.Add(2, _rollup.Committee),
+            Chain = new ChainStanding { Begun = [20], LapsedBefore = 70 },
+        };
+        Assert.Equal(
+            new SkipRange(SkipBook.FirstRemembered, 31, SkipKind.StandIn),
+            _rollup.Decide(VotingState.New with { UnknownBefore = 10 }, now).StandIn);
+    }
+
+    [Fact]
     public void A_later_stand_in_does_not_hide_that_a_key_has_forgotten_a_slot()
     {
         SkipRange forgotten = new(default, 9, SkipKind.StandIn);
