@@ -66,11 +66,11 @@ public sealed class ClaimTests : IDisposable
         // The notice's time is over, and the command waits for its blocks.
         await l1.AskAsync("evm_increaseTime", [1200], limit.Token);
         await l1.AskAsync("evm_mine", [], limit.Token);
-        await CloudProcess.RefusedAsync(
-            $"L1 rejects the claim: {token} rejects the call",
-            "--to",
-            user,
-            ["claim", "--wait", "--to", token, "--data", _folder]);
+        (code, string said, errors) =
+            await CloudProcess.RunAsync(user, "claim", "--wait", "--to", token, "--data", _folder);
+        Assert.Equal(2, code);
+        Assert.Matches(@"^the end of the chain is announced; waiting until .+ and L1 block \d+\s*$", said);
+        Assert.Matches($@"^error: .*L1 rejects the claim: {token} rejects the call.*\n.*--to.*\n$", errors);
 
         // This claim has only L1 and an archive of blobs, and no file of the operator.
         (string own, string archive) = (Path.Combine(_folder, "own"), Path.Combine(_folder, "blobs"));

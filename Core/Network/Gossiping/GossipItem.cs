@@ -26,8 +26,9 @@ internal sealed record GossipItem(GossipKey Key, Hash256 Subject, object Message
                 (new(GossipTopic.Ballot, it.View.Slot, it.View.Index, commits ? 1u : 0), it.Hash),
             ViewCertificate { Proposal: var it, IsCommit: var commits } =>
                 (new(GossipTopic.ViewCertificate, it.View.Slot, it.View.Index, commits ? 1u : 0), it.Hash),
-            Skip { Range: var it, Context: var context } =>
-                (new(GossipTopic.Skip, it.To, 0, it.IsForgotten ? 2u : it.IsStandIn ? 1u : 0), it.MessageOf(context).Digest),
+            Skip { Range: var it, Context: var context } => (
+                new(GossipTopic.Skip, it.To, 0, it.IsForgotten ? 2u : it.IsStandIn ? 1u : 0),
+                it.MessageOf(context).Digest),
             FlashblockVote it => (new(GossipTopic.FlashblockVote, it.Slot, it.Chunk, it.Index), it.BlockHash),
 
             // By its whole encoding, so that a copy without an optional item does not keep the whole one out.

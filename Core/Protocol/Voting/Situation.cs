@@ -51,7 +51,7 @@ internal sealed record Situation(ConsensusTimetable Timetable, ulong SlotsPerEpo
     /// <summary>Whether this installation has no other process, not even one that is down.</summary>
     internal bool IsOnlyProcess { get; init; }
 
-    /// <summary>The slot since which the node has seen the same ground, head, lapsed windows and sync (rule 11).</summary>
+    /// <summary>The slot since which ground, head, lapsed windows and sync are the same here (rule 11).</summary>
     internal ulong UnchangedSince { get; init; }
 
     /// <summary>The newest slot whose proposer is on this node and builds no more; null for none.</summary>
