@@ -54,7 +54,7 @@ public readonly struct Address : IEquatable<Address>, IComparable<Address>, ISpa
     public override bool Equals([NotNullWhen(true)] object? obj) => obj is Address other && Equals(other);
 
     /// <inheritdoc/>
-    public override int GetHashCode() => HashCode.Combine(_w0, _w1, _w2);
+    public override int GetHashCode() => (int)SeededHash.Of(in this);
 
     /// <inheritdoc/>
     public int CompareTo(Address other) => AsSpan(in this).SequenceCompareTo(AsSpan(in other));

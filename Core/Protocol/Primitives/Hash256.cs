@@ -53,7 +53,7 @@ public readonly struct Hash256 : IEquatable<Hash256>, IComparable<Hash256>, ISpa
     public override bool Equals([NotNullWhen(true)] object? obj) => obj is Hash256 other && Equals(other);
 
     /// <inheritdoc/>
-    public override int GetHashCode() => HashCode.Combine(_w0, _w1, _w2, _w3);
+    public override int GetHashCode() => (int)SeededHash.Of(new UInt256(_w0, _w1, _w2, _w3));
 
     /// <inheritdoc/>
     public int CompareTo(Hash256 other) => AsSpan(in this).SequenceCompareTo(AsSpan(in other));

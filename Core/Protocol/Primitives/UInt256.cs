@@ -135,7 +135,7 @@ public readonly partial struct UInt256 : IEquatable<UInt256>, IComparable<UInt25
     public override bool Equals([NotNullWhen(true)] object? obj) => obj is UInt256 other && Equals(other);
 
     /// <inheritdoc/>
-    public override int GetHashCode() => HashCode.Combine(U0, U1, U2, U3);
+    public override int GetHashCode() => (int)SeededHash.Of(in this);
 
     /// <inheritdoc/>
     public int CompareTo(UInt256 other) =>

@@ -1,11 +1,14 @@
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using System.Security.Cryptography;
-using Cloud.Protocol.Primitives;
 
-namespace Cloud.Execution.Journal;
+namespace Cloud.Protocol.Primitives;
 
-/// <summary>Hashes of table keys. Seeded for each process, since whoever sends transactions chooses the keys. No order ever depends on them.</summary>
+/// <summary>Hashes of table keys. No order ever depends on them.</summary>
+/// <remarks>
+/// Whoever sends transactions chooses the keys, so each process has its own seeds. <see cref="HashCode"/> is no
+/// defence: it folds a 64-bit word into 32 bits before it applies its seed, so keys with equal halves all collide.
+/// </remarks>
 internal static class SeededHash
 {
     private static readonly ulong Seed0 = NewSeed();
