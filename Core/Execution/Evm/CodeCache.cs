@@ -1,8 +1,9 @@
+using Cloud.Duties.Memory;
 using Cloud.Protocol.Primitives;
 
 namespace Cloud.Execution.Evm;
 
-/// <summary>Compiled code by its hash: the least recently used goes when a bound in bytes is passed. Safe for use by several threads.</summary>
+/// <summary>Compiled code by its hash. Past a bound in bytes the least recently used goes. Thread-safe.</summary>
 public sealed class CodeCache
 {
     /// <summary>Default bound: 256 MiB.</summary>
@@ -11,35 +12,24 @@ public sealed class CodeCache
     private readonly Lock _gate = new();
     private readonly Dictionary<Key, LinkedListNode<Entry>> _entries = [];
     private readonly LinkedList<Entry> _byUse = new();
-    private readonly long _maxBytes;
-    private long _bytes;
+    private readonly MemoryShare _memory;
 
     /// <summary>An empty cache.</summary>
-    /// <param name="maxBytes">How much native memory the cached code may take, in bytes; at least 1.</param>
+    /// <param name="maxBytes">How much memory the cached code may take, in bytes; at least 1.</param>
     public CodeCache(long maxBytes = DefaultMaxBytes)
-    {
-        ArgumentOutOfRangeException.ThrowIfLessThan(maxBytes, 1);
-        _maxBytes = maxBytes;
-    }
+        : this(new MemoryShare(maxBytes)) => ArgumentOutOfRangeException.ThrowIfLessThan(maxBytes, 1);
+
+    private CodeCache(MemoryShare memory) => _memory = memory;
 
     /// <summary>The cache of this process: what code compiles to depends on nothing else.</summary>
-    public static CodeCache Shared { get; } = new();
+    public static CodeCache Shared { get; } = new(MemoryBudget.Process[MemoryPart.Code]);
 
-    /// <summary>How much native memory the cached code takes, in bytes.</summary>
-    public long Bytes
-    {
-        get
-        {
-            lock (_gate)
-            {
-                return _bytes;
-            }
-        }
-    }
+    /// <summary>How much memory the cached code takes, in bytes.</summary>
+    public long Bytes => _memory.Used;
 
-    internal CompiledCode Get(in Hash256 codeHash, ReadOnlySpan<byte> code, OpcodeTable opcodes, bool stepwise)
+    internal CompiledCode Get(in Hash256 codeHash, ReadOnlyMemory<byte> code, OpcodeTable opcodes)
     {
-        Key key = new(codeHash, opcodes, stepwise);
+        Key key = new(codeHash, opcodes);
         lock (_gate)
         {
             if (_entries.TryGetValue(key, out LinkedListNode<Entry>? found))
@@ -53,37 +43,47 @@ public sealed class CodeCache
         }
     }
 
-    private CompiledCode Add(Key key, ReadOnlySpan<byte> code)
+    private CompiledCode Add(Key key, ReadOnlyMemory<byte> code)
     {
-        CompiledCode compiled = new(code, key.Opcodes, key.Stepwise) { Grown = () => Count(key) };
-        _entries.Add(key, _byUse.AddFirst(new Entry(key, compiled, 0)));
-        Count(key);
+        CompiledCode compiled = new(code, key.Opcodes) { Grown = grown => Keep(key, grown) };
+        Keep(key, compiled);
         return compiled;
     }
 
-    /// <summary>Takes an entry's present size, and makes room for it.</summary>
-    private void Count(Key key)
+    /// <summary>Counts code at its present size. Code that was evicted, and is translated again, comes back.</summary>
+    private void Keep(Key key, CompiledCode code)
     {
         lock (_gate)
         {
-            if (_entries.TryGetValue(key, out LinkedListNode<Entry>? node))
+            Entry entry = new(key, code, code.Size);
+            long bytes = _memory.Used + entry.Size;
+            if (_entries.TryGetValue(key, out LinkedListNode<Entry>? former))
             {
-                _bytes -= node.Value.Size;
-                node.Value = node.Value with { Size = node.Value.Code.Size };
-                _bytes += node.Value.Size;
+                Remove(former);
             }
 
-            while (_bytes > _maxBytes && _byUse.Last is { } oldest && oldest != _byUse.First)
+            _entries.Add(key, _byUse.AddFirst(entry));
+            for (long limit = _memory.Limit; bytes > limit && _byUse.Count > 1;)
             {
-                // Somebody may be running it: its memory goes when nobody refers to it any more.
-                _byUse.RemoveLast();
-                _entries.Remove(oldest.Value.Key);
-                _bytes -= oldest.Value.Size;
+                Remove(_byUse.Last!);
+            }
+
+            _memory.Resize(bytes);
+
+            void Remove(LinkedListNode<Entry> node)
+            {
+                _byUse.Remove(node);
+                _entries.Remove(node.Value.Key);
+                bytes -= node.Value.Size;
+                if (node.Value.Code != code)
+                {
+                    node.Value.Code.DropTranslation();
+                }
             }
         }
     }
 
-    private readonly record struct Key(Hash256 CodeHash, OpcodeTable Opcodes, bool Stepwise);
+    private readonly record struct Key(Hash256 CodeHash, OpcodeTable Opcodes);
 
     private sealed record Entry(Key Key, CompiledCode Code, long Size);
 }

@@ -16,7 +16,7 @@ namespace Cloud.Execution.Evm;
 /// Operands of PUSH stand in the stream in the machine's byte order. Arithmetic on constants is done here; a PUSH with the instruction that takes its word, a
 /// comparison with the jump that it decides, and SWAP with POP become one instruction. What is charged and checked stays that of the bytecode.
 /// </para>
-/// <para>In stepwise form each instruction is a block of its own, with a trace instruction in front, so that a tracer sees exact gas; the interpreter is the same.</para>
+/// <para>In stepwise form each instruction is a block of its own, with a trace instruction in front, so that a tracer sees exact gas; the interpreter is the same. That form is 16 times as long as the bytecode, so it exists only in pieces.</para>
 /// </remarks>
 internal sealed unsafe class CodeCompiler
 {
@@ -71,17 +71,15 @@ internal sealed unsafe class CodeCompiler
     /// <summary>Translates all of the bytecode.</summary>
     /// <param name="code">Bytecode of any length.</param>
     /// <param name="opcodes">The opcodes of the fork.</param>
-    /// <param name="stepwise">Whether each instruction is reported to a tracer.</param>
     /// <param name="map">A zero for each byte of the code. Those of a JUMPDEST get the offset of its block.</param>
     /// <returns>The stream, valid until the next translation.</returns>
-    public ReadOnlySpan<byte> TranslateWhole(ReadOnlySpan<byte> code, OpcodeTable opcodes, bool stepwise, Span<int> map)
+    public ReadOnlySpan<byte> TranslateWhole(ReadOnlySpan<byte> code, OpcodeTable opcodes, Span<int> map)
     {
         Reserve(code.Length);
         _jumpOperands.Clear();
         OpenBlock();
         Emit(Instruction.BadJump);
         CloseBlock();
-        Form form = stepwise ? Form.Stepwise : Form.Whole;
         bool reachable = true;
         for (int pc = 0; reachable || pc < code.Length;)
         {
@@ -93,7 +91,7 @@ internal sealed unsafe class CodeCompiler
 
             if (reachable)
             {
-                reachable = TranslateBlock(code, ref pc, opcodes.Infos, form) != OpcodeFlow.Ends;
+                reachable = TranslateBlock(code, ref pc, opcodes.Infos, Form.Whole) != OpcodeFlow.Ends;
             }
             else
             {
@@ -115,15 +113,16 @@ internal sealed unsafe class CodeCompiler
     /// <param name="opcodes">The opcodes of the fork.</param>
     /// <param name="pc">Where a block starts.</param>
     /// <param name="piece">Room for <see cref="MaxPieceLength"/> bytes.</param>
+    /// <param name="stepwise">Whether each instruction is reported to a tracer.</param>
     /// <returns>How many instructions it has translated.</returns>
-    public int TranslatePiece(ReadOnlySpan<byte> code, OpcodeTable opcodes, int pc, byte* piece)
+    public int TranslatePiece(ReadOnlySpan<byte> code, OpcodeTable opcodes, int pc, byte* piece, bool stepwise)
     {
         _start = _end = piece;
         _instructions = 0;
         OpcodeFlow flow;
         do
         {
-            flow = TranslateBlock(code, ref pc, opcodes.Infos, Form.Piece);
+            flow = TranslateBlock(code, ref pc, opcodes.Infos, stepwise ? Form.Stepwise : Form.Piece);
         }
         while (flow is OpcodeFlow.Plain or OpcodeFlow.SeesGas && _instructions < MaxInstructions);
 

@@ -1,121 +1,76 @@
-using System.Runtime.InteropServices;
 using Cloud.Protocol.Primitives;
 
 namespace Cloud.Execution.Evm;
 
-/// <summary>Bytecode with its translation, in native memory so that pointers into it stay. Thread-safe.</summary>
+/// <summary>Bytecode, and its translation once that is paid for. Thread-safe.</summary>
 /// <remarks>
 /// Gas pays only for what runs. So long code first runs in pieces, which are translated when they are reached and
 /// then forgotten. It is translated whole once the pieces have cost about as much as that does.
 /// </remarks>
-internal sealed unsafe class CompiledCode : IDisposable
+/// <param name="code">Bytecode of any length. Nobody writes to it.</param>
+/// <param name="opcodes">The opcodes of the fork.</param>
+internal sealed unsafe class CompiledCode(ReadOnlyMemory<byte> code, OpcodeTable opcodes)
 {
     /// <summary>A cold call pays for the translation of so many bytes.</summary>
     public const int PrepaidLength = 1024;
 
+    // About the bytes of this object and of its entry in a cache.
+    private const int Overhead = 384;
+
     private readonly Lock _gate = new();
-    private readonly OpcodeTable _opcodes;
-    private readonly bool _stepwise;
-    private volatile byte* _stream;
+    private Translation? _whole;
     private InstructionStarts? _starts;
 
     // Instructions that are still to run in pieces. A count that a race loses only delays the translation.
-    private int _unpaid;
-
-    /// <summary>Copies the bytecode.</summary>
-    /// <param name="code">Bytecode of any length.</param>
-    /// <param name="opcodes">The opcodes of the fork.</param>
-    /// <param name="stepwise">Whether each instruction is reported to a tracer. Such code never runs in pieces.</param>
-    public CompiledCode(ReadOnlySpan<byte> code, OpcodeTable opcodes, bool stepwise)
-    {
-        (_opcodes, _stepwise) = (opcodes, stepwise);
-        _unpaid = stepwise ? 0 : code.Length - PrepaidLength;
-        Code = (byte*)NativeMemory.Alloc((nuint)code.Length);
-        Length = code.Length;
-        Size = Length + (Length / 8);
-        code.CopyTo(new Span<byte>(Code, Length));
-    }
-
-    ~CompiledCode() => Free();
+    private long _unpaid = code.Length - PrepaidLength;
 
     /// <summary>No code at all: stops at once.</summary>
-    public static CompiledCode Empty { get; } = new([], ForkRules.Cancun.Opcodes, stepwise: false);
+    public static CompiledCode Empty { get; } = new(default, ForkRules.Cancun.Opcodes);
 
-    /// <summary>The bytecode.</summary>
-    public byte* Code { get; private set; }
+    public ReadOnlySpan<byte> Bytecode => code.Span;
 
-    /// <summary>Length of the bytecode.</summary>
-    public int Length { get; }
+    public int Length => code.Length;
 
-    /// <summary>For each position the offset of its block in <see cref="Stream"/>; 0 without a JUMPDEST.</summary>
-    public int* JumpMap { get; private set; }
+    /// <summary>Bytes of memory, on the heap and outside it.</summary>
+    public long Size => Overhead + Length + (Length / 8) + (Volatile.Read(ref _whole)?.Size ?? 0);
 
-    /// <summary>The whole translation. Invalid jumps land at 0; it begins at <see cref="CodeCompiler.Entry"/>.</summary>
-    public byte* Stream => _stream;
+    /// <summary>Called when <see cref="Size"/> has grown.</summary>
+    public Action<CompiledCode>? Grown { get; init; }
 
-    /// <summary>Bytes of memory.</summary>
-    public long Size { get; private set; }
-
-    /// <summary>Told when <see cref="Size"/> has grown.</summary>
-    public Action? Grown { get; init; }
-
-    private ReadOnlySpan<byte> Bytecode => new(Code, Length);
-
-    /// <summary>Whether there is a <see cref="Stream"/> with its map. Makes them if that is paid for.</summary>
-    public bool TryTranslateWhole()
+    /// <summary>The whole translation, which the caller must release; null while it is not paid for.</summary>
+    public Translation? TryRetainWhole()
     {
-        if (_stream is null && _unpaid <= 0)
+        // Only a call's override or a genesis has longer code. It would make each thread's buffer 25 times as long.
+        if (_whole is null && _unpaid <= 0 && Length <= GasSchedule.MaxInitCodeSize)
         {
-            TranslateWhole();
+            lock (_gate)
+            {
+                Volatile.Write(ref _whole, _whole ?? new Translation(Bytecode, opcodes));
+            }
+
+            Grown?.Invoke(this);
         }
 
-        return _stream is not null;
+        return Volatile.Read(ref _whole) is { } whole && whole.TryRetain() ? whole : null;
     }
 
     /// <summary>Translates what runs next into room of <see cref="CodeCompiler.MaxPieceLength"/> bytes.</summary>
-    public void TranslatePiece(int pc, byte* piece) =>
-        _unpaid -= CodeCompiler.OfThread.TranslatePiece(Bytecode, _opcodes, pc, piece);
+    public void TranslatePiece(int pc, byte* piece, bool stepwise) =>
+        _unpaid -= CodeCompiler.OfThread.TranslatePiece(Bytecode, opcodes, pc, piece, stepwise);
 
     public bool IsJumpDestination(in UInt256 position) =>
-        position < (ulong)Length && (Opcode)Code[position.U0] == Opcode.JumpDest
+        position < (ulong)Length && (Opcode)Bytecode[(int)position.U0] == Opcode.JumpDest
         && (_starts ??= new InstructionStarts(Bytecode)).Contains((int)position.U0);
 
-    /// <inheritdoc/>
-    public void Dispose()
+    /// <summary>Frees the translation once no frame runs it. Another one must be paid for in full.</summary>
+    public void DropTranslation()
     {
-        Free();
-        GC.SuppressFinalize(this);
-    }
-
-    private void TranslateWhole()
-    {
+        Translation? whole;
         lock (_gate)
         {
-            if (_stream is not null)
-            {
-                return;
-            }
-
-            JumpMap = (int*)NativeMemory.AllocZeroed((nuint)Length, sizeof(int));
-            ReadOnlySpan<byte> stream =
-                CodeCompiler.OfThread.TranslateWhole(Bytecode, _opcodes, _stepwise, new Span<int>(JumpMap, Length));
-            byte* copy = (byte*)NativeMemory.Alloc((nuint)stream.Length);
-            stream.CopyTo(new Span<byte>(copy, stream.Length));
-            Size += ((long)Length * sizeof(int)) + stream.Length;
-
-            // Last, because other threads read it without the lock.
-            _stream = copy;
+            (whole, _whole, _unpaid) = (_whole, null, Length);
         }
 
-        Grown?.Invoke();
-    }
-
-    private void Free()
-    {
-        NativeMemory.Free(Code);
-        NativeMemory.Free(JumpMap);
-        NativeMemory.Free(_stream);
-        JumpMap = null;
-        Code = _stream = null;
+        whole?.Release();
     }
 }

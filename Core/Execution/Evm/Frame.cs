@@ -13,6 +13,8 @@ internal sealed unsafe class Frame : IDisposable
 
     private ulong _capacity;
     private byte[]? _piece;
+    private Translation? _whole;
+    private bool _isStepwise;
 
     // Registers, saved while a callee runs.
     public byte* Ip;
@@ -49,7 +51,7 @@ internal sealed unsafe class Frame : IDisposable
     /// <summary>Gas at the beginning.</summary>
     public long GasGiven;
 
-    /// <summary>The only code that the frame frees. After an exception it stays until the next call ends.</summary>
+    /// <summary>The only code whose translation the frame drops. After an exception it stays until the next call ends.</summary>
     public CompiledCode? InitCode;
     public required int Depth { get; init; }
 
@@ -71,9 +73,12 @@ internal sealed unsafe class Frame : IDisposable
     public bool IsCreation => Kind >= CallKind.Create;
 
     /// <summary>The first block of <see cref="Code"/>.</summary>
-    public byte* Enter()
+    /// <param name="stepwise">Whether each instruction is reported to a tracer.</param>
+    public byte* Enter(bool stepwise)
     {
-        (CodeLength, MapLength) = ((ulong)Code.Length, 0);
+        // After an exception the frame still has the translation of its last call.
+        ReleaseWhole();
+        (CodeLength, MapLength, _isStepwise) = ((ulong)Code.Length, 0, stepwise);
         return TryUseWhole() ? Stream + CodeCompiler.Entry : PieceAt(0);
     }
 
@@ -90,7 +95,7 @@ internal sealed unsafe class Frame : IDisposable
     {
         _piece ??= GC.AllocateUninitializedArray<byte>(CodeCompiler.MaxPieceLength, pinned: true);
         byte* piece = (byte*)Unsafe.AsPointer(ref _piece[0]);
-        Code.TranslatePiece(pc, piece);
+        Code.TranslatePiece(pc, piece, _isStepwise);
         return piece;
     }
 
@@ -119,7 +124,8 @@ internal sealed unsafe class Frame : IDisposable
     /// <summary>Lets go of what only the finished call needed.</summary>
     public void Release()
     {
-        InitCode?.Dispose();
+        ReleaseWhole();
+        InitCode?.DropTranslation();
         InitCode = null;
         Code = null!;
         Account = null!;
@@ -141,6 +147,7 @@ internal sealed unsafe class Frame : IDisposable
     /// <inheritdoc/>
     public void Dispose()
     {
+        Release();
         NativeMemory.Free(Memory);
         Memory = null;
         _capacity = 0;
@@ -149,14 +156,21 @@ internal sealed unsafe class Frame : IDisposable
 
     private bool TryUseWhole()
     {
-        if (!Code.TryTranslateWhole())
+        _whole ??= _isStepwise ? null : Code.TryRetainWhole();
+        if (_whole is null)
         {
             return false;
         }
 
-        Stream = Code.Stream;
-        JumpMap = Code.JumpMap;
+        Stream = _whole.Stream;
+        JumpMap = _whole.JumpMap;
         MapLength = CodeLength;
         return true;
+    }
+
+    private void ReleaseWhole()
+    {
+        _whole?.Release();
+        _whole = null;
     }
 }

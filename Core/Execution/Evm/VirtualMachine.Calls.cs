@@ -259,9 +259,9 @@ public sealed unsafe partial class VirtualMachine
         return new Outcome(exit, frame.Gas);
     }
 
-    private static void Start(Frame frame, UInt256* stack)
+    private void Start(Frame frame, UInt256* stack)
     {
-        frame.Ip = frame.Enter();
+        frame.Ip = frame.Enter(_stepwise);
         frame.StackBase = frame.Sp = stack;
         frame.ClearMemory();
     }
@@ -401,7 +401,7 @@ public sealed unsafe partial class VirtualMachine
         }
 
         // Init code runs once: it is not worth a place in the cache.
-        frame.Code = frame.InitCode = new CompiledCode(initCode, _rules.Opcodes, _stepwise);
+        frame.Code = frame.InitCode = new CompiledCode(initCode.ToArray(), _rules.Opcodes);
         SlowGas += SlowGasWeights.Slow * SlowGasWeights.OfCode(initCode.Length);
         Start(frame, stack);
         return null;

@@ -192,7 +192,13 @@ public sealed unsafe partial class VirtualMachine
 
     private long CallDataCopy(Frame frame, UInt256* sp, long gas) => Copy(frame, frame.Input, (ulong)frame.InputLength, sp, gas);
 
-    private long CodeCopy(Frame frame, UInt256* sp, long gas) => Copy(frame, frame.Code.Code, frame.CodeLength, sp, gas);
+    private long CodeCopy(Frame frame, UInt256* sp, long gas)
+    {
+        fixed (byte* code = frame.Code.Bytecode)
+        {
+            return Copy(frame, code, frame.CodeLength, sp, gas);
+        }
+    }
 
     private long ReturnDataCopy(Frame frame, UInt256* sp, long gas)
     {
@@ -406,6 +412,7 @@ public sealed unsafe partial class VirtualMachine
     /// <summary>Finds out why a block could not be entered, and tells a tracer about the instruction where there is one.</summary>
     private void BlockRefused(Frame frame, byte* header, UInt256* sp, long gas)
     {
+        Cancellation.ThrowIfCancellationRequested();
         long height = (byte*)sp - (byte*)frame.StackBase;
         _halt = height < Unsafe.ReadUnaligned<ushort>(header + 4) ? HaltReason.StackUnderflow
             : height + Unsafe.ReadUnaligned<ushort>(header + 6) > StackBytes ? HaltReason.StackOverflow

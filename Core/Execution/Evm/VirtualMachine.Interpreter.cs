@@ -531,7 +531,7 @@ public sealed unsafe partial class VirtualMachine
                 EnterBlock:
                     gas -= Unsafe.ReadUnaligned<uint>(ip + 1);
                     long height = (byte*)sp - (byte*)frame.StackBase;
-                    if (gas < 0 || height < Unsafe.ReadUnaligned<ushort>(ip + 5) || height + Unsafe.ReadUnaligned<ushort>(ip + 7) > StackBytes)
+                    if (gas < 0 || height < Unsafe.ReadUnaligned<ushort>(ip + 5) || height + Unsafe.ReadUnaligned<ushort>(ip + 7) > _stackLimit)
                     {
                         BlockRefused(frame, ip + 1, sp, gas);
                         goto Halt;

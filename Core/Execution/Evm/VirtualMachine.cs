@@ -45,6 +45,10 @@ public sealed unsafe partial class VirtualMachine : IDisposable
     private Frame? _callee;
     private HaltReason _halt;
 
+    // Each block of code checks its stack against this. A cancellation makes it negative, which stops the next block
+    // without a second check in the interpreter's loop.
+    private volatile int _stackLimit;
+
     /// <summary>A machine for the rules of one fork.</summary>
     /// <param name="rules">The rules.</param>
     /// <param name="cache">Where compiled code is kept; null for the process's own cache.</param>
@@ -81,6 +85,9 @@ public sealed unsafe partial class VirtualMachine : IDisposable
     /// <summary>Of the transaction, with its frames that failed; see <see cref="SlowGasWeights"/>.</summary>
     internal long SlowGas { get; private set; }
 
+    /// <summary>Ends a running call with an <see cref="OperationCanceledException"/>, at its next jump or call.</summary>
+    internal CancellationToken Cancellation { get; set; }
+
     /// <summary>Sets state and block for the calls that follow.</summary>
     /// <param name="state">The fork to run on.</param>
     /// <param name="block">The block to run in.</param>
@@ -110,6 +117,10 @@ public sealed unsafe partial class VirtualMachine : IDisposable
     public ExecutionResult Execute(in Message message)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(message.Gas);
+        Cancellation.ThrowIfCancellationRequested();
+        _stackLimit = StackBytes;
+        using CancellationTokenRegistration stopping =
+            Cancellation.UnsafeRegister(static machine => ((VirtualMachine)machine!)._stackLimit = -1, this);
         _returnData = null;
         _returnLength = 0;
         using MemoryHandle pinned = message.Input.Pin();
@@ -304,14 +315,9 @@ public sealed unsafe partial class VirtualMachine : IDisposable
             return CompiledCode.Empty;
         }
 
-        if (_stepwise)
-        {
-            return _cache.Get(account.CodeHash, _state.GetCode(account).Span, _rules.Opcodes, stepwise: true);
-        }
-
         if (account.Compiled is null)
         {
-            account.Compiled = _cache.Get(account.CodeHash, _state.GetCode(account).Span, _rules.Opcodes, stepwise: false);
+            account.Compiled = _cache.Get(account.CodeHash, _state.GetCode(account), _rules.Opcodes);
             SlowGas += SlowGasWeights.OfCode(account.Compiled.Length);
         }
 

@@ -38,6 +38,9 @@ public sealed class BlockExecution : IDisposable
     /// <summary>Of all transactions that ran since <see cref="Open"/>; see <see cref="SlowGasWeights"/>.</summary>
     internal ulong SlowGas { get; private set; }
 
+    /// <summary>Ends the calls of the blocks that are opened from now on. The runner is unsound afterwards.</summary>
+    internal CancellationToken Cancellation { get; set; }
+
     // The machine counts gas in signed numbers; no block has as much as that.
     private ulong AvailableGas => _block.GasLimit > GasUsed ? Math.Min(_block.GasLimit - GasUsed, long.MaxValue) : 0;
 
@@ -60,6 +63,7 @@ public sealed class BlockExecution : IDisposable
         }
 
         _machine = machine;
+        _machine.Cancellation = Cancellation;
         _machine.SetBlock(_state, block);
     }
 
@@ -108,6 +112,11 @@ public sealed class BlockExecution : IDisposable
         if (fields.MaxFeePerGas < baseFee)
         {
             return new TransactionResult.Refused(new ExecutionRefusal.FeeCapTooLow(sender, fields.MaxFeePerGas, baseFee));
+        }
+
+        if (fields.CheckInitCode() is { } tooLarge)
+        {
+            return new TransactionResult.Refused(new ExecutionRefusal.Invalid(tooLarge));
         }
 
         TransactionResult result = Run(fields, sender, blobs: null, baseFee, tracer);

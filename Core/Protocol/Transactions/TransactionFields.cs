@@ -80,9 +80,9 @@ public sealed record TransactionFields
             return new TransactionRefusal.FeeOverflow();
         }
 
-        if (To is null && Data.Length > MaxInitCodeLength)
+        if (CheckInitCode() is { } tooLarge)
         {
-            return new TransactionRefusal.InitCodeTooLarge(Data.Length, MaxInitCodeLength);
+            return tooLarge;
         }
 
         if (Type == TransactionType.SetCode && To is null)
@@ -105,6 +105,11 @@ public sealed record TransactionFields
             : GasLimit < gas.Floor ? new TransactionRefusal.FloorGasTooLow(GasLimit, gas.Floor)
             : null;
     }
+
+    /// <summary>The rule of EIP-3860, which holds for calls without a transaction too.</summary>
+    internal TransactionRefusal? CheckInitCode() => To is null && Data.Length > MaxInitCodeLength
+        ? new TransactionRefusal.InitCodeTooLarge(Data.Length, MaxInitCodeLength)
+        : null;
 
     /// <summary>What the sender signs (EIP-155, or keccak256 of the type and the unsigned fields).</summary>
     /// <returns>The digest.</returns>

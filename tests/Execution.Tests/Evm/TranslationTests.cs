@@ -66,6 +66,56 @@ public sealed class TranslationTests : IDisposable
     }
 
     [Fact]
+    public void A_translation_is_freed_when_it_has_left_the_cache_and_no_frame_runs_it()
+    {
+        CodeCache small = new(1);
+        CompiledCode code = small.Get(default, Countdown().Bytes, ForkRules.Osaka.Opcodes);
+        Translation running = code.TryRetainWhole()!;
+
+        small.Get(Hash256.Parse($"0x{1:x64}"), Countdown().Bytes, ForkRules.Osaka.Opcodes);
+        Assert.Null(code.TryRetainWhole());
+        Assert.True(running.TryRetain());
+
+        running.Release();
+        running.Release();
+        Assert.False(running.TryRetain());
+    }
+
+    [Fact]
+    public void A_traced_call_keeps_no_translation_of_long_code()
+    {
+        byte[] code = Lengthen(Countdown());
+
+        _machine.Run(code, input: new byte[10_000], tracer: new StepListener());
+
+        Assert.InRange(_cache.Bytes, code.Length, 2 * code.Length);
+    }
+
+    [Fact]
+    public void Code_that_is_longer_than_init_code_may_be_runs_in_pieces_only()
+    {
+        byte[] code = [.. Countdown().Bytes, .. new byte[GasSchedule.MaxInitCodeSize]];
+
+        Assert.IsType<ExecutionResult.Succeeded>(_machine.Run(code, input: new byte[30_000]));
+
+        Assert.InRange(_cache.Bytes, code.Length, 2 * code.Length);
+    }
+
+    [Fact]
+    public void A_block_does_not_keep_all_the_code_that_it_has_loaded()
+    {
+        byte[] code = Lengthen(Countdown());
+        Address[] contracts = [.. Enumerable.Range(1000, 3000).Select(static at => Address.Parse($"0x{at:x40}"))];
+        Array.ForEach(contracts, contract => _machine.State.Set(contract, 1, default, code));
+        _machine.Journal.Open(_machine.State);
+
+        Assert.All(contracts, contract => Assert.Equal(
+            code.Length, _machine.Journal.GetCode(_machine.Journal.GetAccount(contract)).Length));
+
+        Assert.InRange(contracts.Sum(one => _machine.Journal.GetAccount(one).Code?.Length ?? 0), 1, 64 << 20);
+    }
+
+    [Fact]
     public void Code_in_pieces_jumps_to_the_same_places_as_whole_code()
     {
         Code code = new Code().Op(Opcode.CallDataSize, Opcode.Jump);
@@ -108,6 +158,11 @@ public sealed class TranslationTests : IDisposable
 
     private static byte[] Lengthen(byte[] code) =>
         [.. code, .. Enumerable.Repeat((byte)Opcode.JumpDest, GasSchedule.MaxCodeSize - 1 - code.Length)];
+
+    private sealed class StepListener : Tracer
+    {
+        public override bool WantsSteps => true;
+    }
 
     private sealed class MissingHashes : IBlockHashes
     {

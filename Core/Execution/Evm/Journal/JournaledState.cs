@@ -16,6 +16,9 @@ public sealed partial class JournaledState
     private const int MaxKeptAccounts = 16_384;
     private const int MaxKeptEntries = 1 << 16;
 
+    // 2,600 gas load 24 KiB of code, so a block could otherwise hold ten bytes for each unit of its gas.
+    private const long MaxLoadedCode = 64 << 20;
+
     private readonly List<JournaledAccount> _spare = [];
     private readonly List<JournaledAccount> _dirty = [];
     private readonly List<JournaledAccount> _transient = [];
@@ -30,6 +33,7 @@ public sealed partial class JournaledState
     private int _journalLength;
     private IStateReader _parent = EmptyState.Instance;
     private int _transaction = 1;
+    private long _loadedCode;
 
     /// <summary>An overlay on nothing.</summary>
     public JournaledState()
@@ -76,6 +80,7 @@ public sealed partial class JournaledState
         _dirty.Clear();
         ChangeCount = 0;
         _createdCode.Clear();
+        _loadedCode = 0;
         _transaction = 0;
         BeginTransaction();
     }
@@ -384,6 +389,13 @@ public sealed partial class JournaledState
         if (account.HasCode && !_createdCode.TryGetValue(account.CodeHash, out code))
         {
             code = _parent.GetCode(account.CodeHash);
+            _loadedCode += code.Length;
+        }
+
+        if (_loadedCode > MaxLoadedCode)
+        {
+            _accounts.ForEach(static loaded => loaded.Code = null);
+            _loadedCode = code.Length;
         }
 
         account.Code = code;
