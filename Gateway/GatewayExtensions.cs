@@ -1,4 +1,5 @@
 using Cloud.Duties;
+using Cloud.Duties.Memory;
 using Cloud.Gateway.Addresses;
 using Cloud.Gateway.Eth;
 using Cloud.Gateway.Events;
@@ -45,6 +46,7 @@ public static class GatewayExtensions
     public static IServiceCollection AddGateway(this IServiceCollection services, IConfiguration? configuration = null)
     {
         ArgumentNullException.ThrowIfNull(services);
+        services.AddSingleton(static provider => provider.GetRequiredService<ReplicaNode>().Memory.Open(1));
         AddStreaming(services, configuration);
         services.AddSingleton<ChainMetrics>();
         services.AddSingleton<PositionHeaders>();
@@ -53,6 +55,7 @@ public static class GatewayExtensions
         services.TryAddSingleton<Spans>();
         services.AddSingleton<AdmissionGate>();
         AddSink<TransactionWaiters>(services);
+        services.AddSingleton(static provider => new PushWriter(provider.GetRequiredService<PushOptions>().MaxQueuedBytes));
         AddSink<SubscriptionHub>(services);
         AddSink<PositionGate>(services);
         services.AddDuties<EventPump>();
@@ -158,10 +161,16 @@ public static class GatewayExtensions
 
         // A push to thousands hands each message to the network on the thread that pushes; a hop through the pool for each would cost as much as the sending.
         services.Configure<SocketTransportOptions>(sockets => sockets.UnsafePreferInlineScheduling = true);
+
+        // Kestrel would read 1 MiB ahead for each connection, also while its client reads no answer.
+        services.AddOptions<SocketTransportOptions>().Configure<LimitOptions>(
+            static (sockets, limits) => sockets.MaxReadBufferSize = Math.Max(64 << 10, 2L * limits.MaxHeaderBytes));
         services.Configure<KestrelServerOptions>(server => server.ConfigureEndpointDefaults(endpoint => endpoint.Use(next => connection => SocketTransport.ServeAsync(connection, () => next(connection)))));
         services.TryAddSingleton(TimeProvider.System);
         services.AddMetrics();
         services.AddSingleton<GatewayMetrics>();
+        services.TryAddSingleton(static _ => MemoryBudget.Process.OpenRollup());
+        services.AddSingleton<ClientMemory>();
         services.AddMetricsExport();
         services.AddSingleton(provider => new ClientLimiter(provider.GetRequiredService<TimeProvider>()));
         services.AddSingleton<RateGate>();
@@ -251,6 +260,7 @@ public static class GatewayExtensions
         RpcOptions options = services.GetRequiredService<RpcOptions>();
         TimeProvider time = services.GetRequiredService<TimeProvider>();
         CallGate gate = services.GetRequiredService<CallGate>();
+        ClientMemory memory = services.GetRequiredService<ClientMemory>();
         LogMethods logs = services.GetRequiredService<LogMethods>();
         CallMethods calls = new(chain, gate, options);
         TraceMethods traces = new(chain, calls, gate, options);
@@ -276,14 +286,12 @@ public static class GatewayExtensions
             .. new TokenMethods(chain, indexer).All(),
             .. new FeeMethods(chain, options).All(),
             .. logs.All(),
-            .. new FilterMethods(chain, logs, options, time).All(),
+            .. new FilterMethods(chain, logs, options, memory, time).All(),
             .. new PoolMethods(chain).All(),
             .. new SubmitMethods(
                 chain, waiters, options, time, services.GetRequiredService<AdmissionGate>(),
                 services.GetRequiredService<Spans>()).All(),
-            .. new SubscriptionMethods(
-                services.GetRequiredService<SubscriptionHub>(), options,
-                services.GetRequiredService<PushOptions>().MaxQueuedMessages).All(),
+            .. new SubscriptionMethods(services.GetRequiredService<SubscriptionHub>(), options, memory).All(),
         ];
         return new RpcMethodTable(methods.Select(standing.Guard).Select(provers.Guard), seals.EnterAsync);
     }

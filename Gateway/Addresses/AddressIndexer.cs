@@ -19,7 +19,7 @@ internal sealed partial class AddressIndexer(
     /// <summary>The index's folder inside the node's.</summary>
     public const string FolderName = "addresses";
 
-    // One commit ends at this cost: a block counts 1, and so does each of its transactions.
+    // One commit ends at this cost: a block counts 1, and so does each of its transactions and logs.
     private const int CostPerCommit = 4096;
 
     // Filling in old blocks pauses three times as long as it works, and so takes a quarter of one core.
@@ -187,7 +187,7 @@ internal sealed partial class AddressIndexer(
             }
 
             blocks.Add(block);
-            cost += 1 + block.Transactions.Length;
+            cost += 1 + block.Receipts.Sum(static receipt => 1 + receipt.LogCount);
             if (number == last)
             {
                 break;

@@ -101,7 +101,7 @@ internal sealed class BlockMethods(ChainReader chain)
         for (int i = 0; i < block.Receipts.Length; i++)
         {
             BlockJson.WriteReceipt(writer, block, i, firstLog);
-            firstLog += block.Receipts[i].Logs.Length;
+            firstLog += block.Receipts[i].LogCount;
         }
 
         writer.WriteEndArray();

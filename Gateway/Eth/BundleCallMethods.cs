@@ -142,7 +142,7 @@ internal sealed class BundleCallMethods(ChainReader chain, CallGate gate, RpcOpt
         ulong limit = Math.Min(options.CallGasLimit, block.GasLimit);
         return gas > limit
             ? new(RpcError.Limit(new PoolRefusal.BundleTooLarge(gas, limit).Message))
-            : gate.RunAsync(execution => Run(execution, scene, transactions, call), call.Cancellation);
+            : gate.RunAsync(execution => Run(execution, scene, transactions, call), call);
     }
 
     /// <summary>The state after a block, in the block that follows it.</summary>

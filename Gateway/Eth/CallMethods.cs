@@ -166,7 +166,7 @@ internal sealed class CallMethods(ChainReader chain, CallGate gate, RpcOptions o
                         throw new InvalidOperationException("A simulation is included or refused.");
                 }
             },
-            call.Cancellation);
+            call);
 
     /// <summary>About what the block after a block is like, as far as calls can see.</summary>
     private BlockContext NextAfter(BlockContext block) => block with
@@ -190,7 +190,7 @@ internal sealed class CallMethods(ChainReader chain, CallGate gate, RpcOptions o
 
                 return refusal;
             },
-            call.Cancellation);
+            call);
     }
 
     /// <summary>Searches the gas limit that a call needs.</summary>
@@ -255,5 +255,5 @@ internal sealed class CallMethods(ChainReader chain, CallGate gate, RpcOptions o
                         throw new InvalidOperationException("Not a known result.");
                 }
             },
-            call.Cancellation);
+            call);
 }

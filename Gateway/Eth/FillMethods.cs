@@ -37,7 +37,7 @@ internal sealed class FillMethods(ChainReader chain, CallMethods calls, CallGate
                 Write(call.Result, Transaction.Unsigned(Fill(prepared, gas), prepared.Request.Sender));
                 return null;
             },
-            call.Cancellation);
+            call);
 
     private TransactionFields Fill(PreparedCall prepared, ulong gas)
     {

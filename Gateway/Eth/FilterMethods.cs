@@ -1,22 +1,20 @@
 using System.Collections.Concurrent;
 using System.Security.Cryptography;
 using System.Text.Json;
-using Cloud.Execution.Blocks;
 using Cloud.Gateway.JsonRpc;
-using Cloud.Protocol.Blocks;
+using Cloud.Gateway.Limits;
 using Cloud.Protocol.Primitives;
-using Cloud.Replica.Chains;
-using Cloud.Replica.Events;
-using Cloud.Replica.Views;
 
 namespace Cloud.Gateway.Eth;
 
-/// <summary>Filters that are polled. Each remembers the sequence of the last event that it has told of, and reads on from there.</summary>
+/// <summary>Filters that are polled. A <see cref="PolledFilter"/> knows what is new for one of them.</summary>
 /// <param name="chain">The chain.</param>
 /// <param name="logs">Searches.</param>
 /// <param name="options">Bounds.</param>
+/// <param name="memory">What filters count against.</param>
 /// <param name="time">The clock.</param>
-internal sealed class FilterMethods(ChainReader chain, LogMethods logs, RpcOptions options, TimeProvider time)
+internal sealed class FilterMethods(
+    ChainReader chain, LogMethods logs, RpcOptions options, ClientMemory memory, TimeProvider time)
 {
     private const int PollCost = 5;
     private const int IdBytes = 16;
@@ -25,7 +23,7 @@ internal sealed class FilterMethods(ChainReader chain, LogMethods logs, RpcOptio
 
     private static readonly TimeSpan SweepInterval = TimeSpan.FromSeconds(1);
 
-    private readonly ConcurrentDictionary<string, Filter> _filters = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, PolledFilter> _filters = new(StringComparer.Ordinal);
     private long _sweptAt = time.GetTimestamp();
 
     /// <summary>The methods.</summary>
@@ -33,7 +31,7 @@ internal sealed class FilterMethods(ChainReader chain, LogMethods logs, RpcOptio
     public IEnumerable<RpcMethod> All() =>
     [
         new("eth_newFilter", 1, NewLogFilter),
-        new("eth_newBlockFilter", 0, call => Open(call, new Filter(null, IsBlocks: true, chain.Node.Events.Newest))),
+        new("eth_newBlockFilter", 0, call => Open(call, FilterKind.Blocks)),
         new("eth_newPendingTransactionFilter", 1, NewTransactionFilter),
         new("eth_uninstallFilter", 1, Uninstall),
         new("eth_getFilterChanges", 1, GetChanges) { Cost = PollCost, Duration = RpcDuration.Call },
@@ -50,7 +48,7 @@ internal sealed class FilterMethods(ChainReader chain, LogMethods logs, RpcOptio
         bool isFull = call.Parameters.Boolean(0, false);
         return call.Parameters.Error is { } error
             ? new(error)
-            : Open(call, new Filter(null, IsBlocks: false, chain.Node.Events.Newest) { IsFull = isFull });
+            : Open(call, isFull ? FilterKind.Transactions : FilterKind.TransactionHashes);
     }
 
     private ValueTask<RpcError?> NewLogFilter(RpcCall call)
@@ -64,20 +62,19 @@ internal sealed class FilterMethods(ChainReader chain, LogMethods logs, RpcOptio
         string? malformed = LogFilterReader.TryRead(element, options.MaxFilterItems, out LogQuery query);
         return (malformed ?? query.FollowFault) is { } fault
             ? new(RpcError.InvalidArgument(0, fault))
-            : Open(call, new Filter(query, IsBlocks: false, chain.Node.Events.Newest));
+            : Open(call, FilterKind.Logs, query);
     }
 
-    private ValueTask<RpcError?> Open(RpcCall call, Filter filter)
+    private ValueTask<RpcError?> Open(RpcCall call, FilterKind kind, LogQuery? query = null)
     {
         Sweep();
-        if (_filters.Count >= options.MaxFilters)
+        if (memory.TryKeepFilter(call.Session.Client, query?.Filter.Bytes ?? 0, out string refusal) is not { } share)
         {
-            return new(RpcError.Limit($"too many filters: at most {options.MaxFilters} are kept"));
+            return new(RpcError.Limit(refusal));
         }
 
-        filter.PolledAt = time.GetTimestamp();
         string id = Hex.Encode(RandomNumberGenerator.GetBytes(IdBytes));
-        _filters[id] = filter;
+        _filters[id] = new PolledFilter(chain.Node, kind, query, share) { PolledAt = time.GetTimestamp() };
         call.Result.WriteStringValue(id);
         return default;
     }
@@ -91,13 +88,20 @@ internal sealed class FilterMethods(ChainReader chain, LogMethods logs, RpcOptio
             return;
         }
 
-        foreach ((string id, Filter filter) in _filters)
+        foreach ((string id, PolledFilter filter) in _filters)
         {
             if (time.GetElapsedTime(filter.PolledAt) > options.FilterLifetime)
             {
-                _filters.TryRemove(id, out _);
+                Remove(id);
             }
         }
+    }
+
+    private bool Remove(string id)
+    {
+        _filters.TryRemove(id, out PolledFilter? filter);
+        filter?.Dispose();
+        return filter is not null;
     }
 
     private ValueTask<RpcError?> Uninstall(RpcCall call)
@@ -108,7 +112,7 @@ internal sealed class FilterMethods(ChainReader chain, LogMethods logs, RpcOptio
             return new(error);
         }
 
-        call.Result.WriteBooleanValue(_filters.TryRemove(id, out _));
+        call.Result.WriteBooleanValue(Remove(id));
         return default;
     }
 
@@ -120,7 +124,7 @@ internal sealed class FilterMethods(ChainReader chain, LogMethods logs, RpcOptio
             return new(error);
         }
 
-        if (!_filters.TryGetValue(id, out Filter? filter) || filter.Logs is not { } query)
+        if (!_filters.TryGetValue(id, out PolledFilter? filter) || filter.Logs is not { } query)
         {
             return new(NotFound);
         }
@@ -137,101 +141,14 @@ internal sealed class FilterMethods(ChainReader chain, LogMethods logs, RpcOptio
             return new(error);
         }
 
-        if (!_filters.TryGetValue(id, out Filter? filter))
+        if (!_filters.TryGetValue(id, out PolledFilter? filter) || !filter.TryWriteChanges(call, options))
         {
+            // A filter that would skip some of what has happened is worse than none.
+            Remove(id);
             return new(NotFound);
         }
 
-        lock (filter)
-        {
-            if (chain.Node.Events.Subscribe(filter.Sequence, capacity: 1) is not Subscribing.Subscribed { Subscription: var subscription })
-            {
-                // What came since is not kept any more: a filter that would skip some of it is worse than none.
-                _filters.TryRemove(id, out _);
-                return new(NotFound);
-            }
-
-            using (subscription)
-            {
-                call.Result.WriteStartArray();
-                long sequence = filter.Sequence;
-                while (subscription.Reader.TryRead(out ReplicaEvent? nodeEvent))
-                {
-                    sequence = nodeEvent.Sequence;
-                    Write(call.Result, filter, nodeEvent);
-                }
-
-                call.Result.WriteEndArray();
-
-                // An answer that is too large throws, and must not count as delivered.
-                call.Result.Flush();
-                filter.Sequence = sequence;
-            }
-
-            filter.PolledAt = time.GetTimestamp();
-        }
-
+        filter.PolledAt = time.GetTimestamp();
         return default;
-    }
-
-    private static void Write(Utf8JsonWriter writer, Filter filter, ReplicaEvent nodeEvent)
-    {
-        switch (nodeEvent)
-        {
-            case ReplicaEvent.TransactionAccepted accepted when filter.IsFull:
-                BlockJson.WriteTransaction(writer, accepted.Transaction);
-                break;
-            case ReplicaEvent.TransactionAccepted accepted when filter is { Logs: null, IsBlocks: false }:
-                writer.WriteHash(accepted.Transaction.Hash);
-                break;
-            case ReplicaEvent.TipMoved moved when filter.IsBlocks:
-                foreach (ExecutedBlock block in moved.Added)
-                {
-                    writer.WriteHash(block.Hash);
-                }
-
-                break;
-            case ReplicaEvent.TipMoved moved when filter.Logs is { } query:
-                foreach (ExecutedBlock block in moved.Removed.Where(block => query.Covers(block.Number)))
-                {
-                    WriteLogs(writer, query.Filter, BlockJson.ViewOf(block), isRemoved: true);
-                }
-
-                foreach (ExecutedBlock block in moved.Added.Where(block => query.Covers(block.Number)))
-                {
-                    WriteLogs(writer, query.Filter, BlockJson.ViewOf(block), isRemoved: false);
-                }
-
-                break;
-            default:
-                break;
-        }
-    }
-
-    private static void WriteLogs(Utf8JsonWriter writer, LogFilter filter, BlockView block, bool isRemoved)
-    {
-        int logIndex = 0;
-        for (int i = 0; i < block.Receipts.Length; i++)
-        {
-            foreach (Log log in block.Receipts[i].Logs)
-            {
-                if (filter.Matches(log))
-                {
-                    BlockJson.WriteLog(writer, log, block.Number, block.Hash, block.Header.Timestamp, block.Transactions[i].Hash, i, logIndex, isRemoved);
-                }
-
-                logIndex++;
-            }
-        }
-    }
-
-    private sealed record Filter(LogQuery? Logs, bool IsBlocks, long Start)
-    {
-        public long Sequence { get; set; } = Start;
-
-        /// <summary>Whether pending transactions are given whole.</summary>
-        public bool IsFull { get; init; }
-
-        public long PolledAt { get; set; }
     }
 }

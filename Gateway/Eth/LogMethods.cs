@@ -13,6 +13,9 @@ internal sealed class LogMethods(RpcOptions options)
 {
     private const int LogCost = 20;
 
+    // No log has shorter JSON.
+    private const int LeastLogLength = 300;
+
     /// <summary>The methods.</summary>
     /// <returns>One for each name.</returns>
     public IEnumerable<RpcMethod> All() => [new("eth_getLogs", 1, GetLogs) { Cost = LogCost, Duration = RpcDuration.Call, BlockAt = 0 }];
@@ -91,7 +94,9 @@ internal sealed class LogMethods(RpcOptions options)
             return null;
         }
 
-        LogSearch search = view.FindLogs(filter, from, last, options.MaxLogs, cancellationToken);
+        // A client cannot ask for less than one block, so only the length of the answer limits that.
+        int limit = from == last ? options.MaxResponseBytes / LeastLogLength : options.MaxLogs;
+        LogSearch search = view.FindLogs(filter, from, last, limit, cancellationToken);
 
         // After the search, since blocks can be pruned while it runs.
         if (!view.HasLogs(filter, from) && PrunedErrors.OfBlock(view, from) is { } pruned)
@@ -120,9 +125,12 @@ internal sealed class LogMethods(RpcOptions options)
 
                 writer.WriteEndArray();
                 return null;
+            case LogSearch.TooMany when from == last:
+                return RpcError.TooLarge(options.MaxResponseBytes);
             case LogSearch.TooMany tooMany:
-                string hint = tooMany.NextBlock > from ? $" Try with this block range [0x{from:x}, 0x{tooMany.NextBlock - 1:x}]." : "";
-                return RpcError.Limit($"query returned more than {tooMany.Limit} results.{hint}");
+                ulong fits = Math.Max(tooMany.NextBlock, from + 1) - 1;
+                return RpcError.Limit(
+                    $"query returned more than {limit} results. Try with this block range [0x{from:x}, 0x{fits:x}].");
             default:
                 throw new InvalidOperationException("Not a known result.");
         }

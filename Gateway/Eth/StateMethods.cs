@@ -164,7 +164,7 @@ internal sealed class StateMethods(ChainReader chain, CallGate gate, RpcOptions 
                 WriteProof(call, in address, proof);
                 return null;
             },
-            call.Cancellation);
+            call);
     }
 
     private static void WriteProof(RpcCall call, in Address address, AccountProof proof)

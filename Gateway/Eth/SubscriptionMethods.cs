@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Cloud.Gateway.JsonRpc;
+using Cloud.Gateway.Limits;
 using Cloud.Gateway.Subscriptions;
 using Cloud.Protocol.Primitives;
 
@@ -8,13 +9,16 @@ namespace Cloud.Gateway.Eth;
 /// <summary>eth_subscribe and eth_unsubscribe.</summary>
 /// <param name="hub">The subscriptions.</param>
 /// <param name="options">Bounds.</param>
-/// <param name="maxHeld">Most pushes of a subscription that wait for its response.</param>
-internal sealed class SubscriptionMethods(SubscriptionHub hub, RpcOptions options, int maxHeld)
+/// <param name="memory">What subscriptions count against.</param>
+internal sealed class SubscriptionMethods(SubscriptionHub hub, RpcOptions options, ClientMemory memory)
 {
     private const int SubscribeCost = 10;
 
     // As in go-ethereum.
     private const int MaxHashes = 200;
+
+    // A hash in a set.
+    private const int HashBytes = 64;
 
     /// <summary>The methods.</summary>
     /// <returns>One for each name.</returns>
@@ -75,14 +79,28 @@ internal sealed class SubscriptionMethods(SubscriptionHub hub, RpcOptions option
             return new(fault);
         }
 
+        ClientId client = call.Session.Client;
+        long bytes = (filter?.Filter.Bytes ?? 0) + (HashBytes * (hashes?.Count ?? 0));
+        if (memory.TryKeepFilter(client, bytes, out string refusal) is not { } share)
+        {
+            return new(RpcError.Limit(refusal));
+        }
+
         IPushConnection connection = call.Session.Connection!;
         if (connection.Subscriptions.TryReserve() is not { } id)
         {
+            share.Dispose();
             return new(RpcError.Limit($"too many subscriptions: at most {connection.Subscriptions.Limit} on one connection"));
         }
 
         // It begins before the response, so that a client misses nothing that it causes once it has the id.
-        Subscriber subscriber = new(kind, id, connection, filter, isFull, maxHeld) { Transactions = hashes };
+        Subscriber subscriber = new(kind, id, connection, share, memory.Lease(client))
+        {
+            Client = client.Partition,
+            Query = filter,
+            IsFull = isFull,
+            Transactions = hashes,
+        };
         connection.Subscriptions.Fill(id, hub.Add(subscriber));
         call.Session.AfterResponse.Add(subscriber.Release);
         call.Result.WriteStringValue(id);

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Net.WebSockets;
 using Cloud.Gateway.Http;
+using Cloud.Gateway.Limits;
 using Cloud.Gateway.Metrics;
 using Cloud.Gateway.WebSockets;
 using Microsoft.AspNetCore.Http;
@@ -10,10 +11,11 @@ namespace Cloud.Gateway.Flashblocks;
 /// <summary>The flashblock stream by WebSocket. Query: <c>block_number</c> and <c>flashblock_index</c> to go on after that flashblock, with <c>payload_id</c> where two chunks were built at the height;
 /// <c>compression=brotli</c>; <c>frames=text</c>; <c>end=true</c> for a frame of its own after each chunk; <c>metadata=full</c> for nonces, code, slots and gas;
 /// <c>merge=false</c> for each flashblock as soon as it is shown; <c>format=ssz</c>.</summary>
-internal sealed class FlashblockEndpoint(FlashblockStreams streams, WebSocketDoor door, PushOptions push, PingSweep pings, GatewayMetrics metrics, TimeProvider time, DrainState drain)
+internal sealed class FlashblockEndpoint(
+    FlashblockStreams streams, WebSocketDoor door, PushOptions push, PingSweep pings, GatewayMetrics metrics,
+    TimeProvider time, DrainState drain, ClientMemory memory)
 {
     private const string Kind = "flashblocks";
-    private const int MaxRequest = 1024;
     private const int GoneCode = 4410;
     private const int FullCode = 4429;
 
@@ -28,7 +30,7 @@ internal sealed class FlashblockEndpoint(FlashblockStreams streams, WebSocketDoo
             return;
         }
 
-        if (await door.EnterAsync(context, needsUpgrade: true).ConfigureAwait(false) is not var (_, place))
+        if (await door.EnterAsync(context, needsUpgrade: true).ConfigureAwait(false) is not var (client, place))
         {
             return;
         }
@@ -40,7 +42,7 @@ internal sealed class FlashblockEndpoint(FlashblockStreams streams, WebSocketDoo
             metrics.Connection(Kind, 1);
             try
             {
-                await ServeAsync(socket, direct, query, context.RequestAborted).ConfigureAwait(false);
+                await ServeAsync(socket, direct, client, query, context.RequestAborted).ConfigureAwait(false);
             }
             finally
             {
@@ -129,20 +131,16 @@ internal sealed class FlashblockEndpoint(FlashblockStreams streams, WebSocketDoo
         ulong.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out number)
         || (text.StartsWith("0x", StringComparison.Ordinal) && text.Length > 2 && ulong.TryParse(text.AsSpan(2), NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out number));
 
-    private async Task ServeAsync(WebSocket socket, SocketPipeWriter? direct, Query query, CancellationToken aborted)
+    private async Task ServeAsync(
+        WebSocket socket, SocketPipeWriter? direct, ClientId client, Query query, CancellationToken aborted)
     {
-        await using PushConnection connection = new(socket, direct, Kind, push, 1, metrics, time);
+        await using PushConnection connection = new(socket, direct, Kind, push, 1, memory.Lease(client), metrics, time);
         using IDisposable? pinging = pings.Add(connection, direct);
         using CancellationTokenRegistration draining = drain.Token.UnsafeRegister(
             static state => ((PushConnection)state!).CompleteThenClose(WebSocketCloseStatus.EndpointUnavailable, "the gateway is draining: connect again"), connection);
         FlashblockSubscriber subscriber = new(connection, query.Form, query.IsText, query.WantsEnd);
         using IDisposable? subscription = Subscribe(connection, subscriber, query);
-        using MessageReader reader = new(socket, MaxRequest);
-
-        // Nothing is asked on this stream; reading answers pings and notices the close.
-        while ((await reader.ReadAsync(aborted).ConfigureAwait(false)).Kind == MessageReadingKind.Message)
-        {
-        }
+        await MessageReader.IgnoreAllAsync(socket, aborted).ConfigureAwait(false);
     }
 
     private IDisposable? Subscribe(PushConnection connection, FlashblockSubscriber subscriber, Query query)

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Cloud.Duties.Memory;
 using Cloud.Gateway.Events;
 using Cloud.Gateway.Metrics;
 using Cloud.Protocol.Primitives;
@@ -6,9 +7,12 @@ using Cloud.Protocol.Primitives;
 namespace Cloud.Gateway.Flashblocks;
 
 /// <summary>The newest flashblocks in the order in which they came, and who reads them. Where they come from is another matter. Safe for several threads.</summary>
-internal sealed class FlashblockStream(FlashblockStreamOptions options, GatewayMetrics metrics)
+internal sealed class FlashblockStream(FlashblockStreamOptions options, GatewayMetrics metrics, MemoryShare memory)
 {
     private const string Metric = "flashblocks";
+
+    // A frame keeps its contents, and each form that a reader has asked for.
+    private const int BytesPerJsonByte = 3;
 
     private readonly Queue<StreamedFlashblock> _frames = [];
     private readonly HashSet<Hash256> _known = [];
@@ -45,13 +49,15 @@ internal sealed class FlashblockStream(FlashblockStreamOptions options, GatewayM
             _known.UnionWith(frame.Hashes);
             _frames.Enqueue(frame);
             _bytes += frame.Length;
-            while (_frames.Count > options.MaxFrames || (_bytes > options.MaxFrameBytes && _frames.Count > 1))
+            long maxBytes = Math.Min(options.MaxFrameBytes, memory.Limit / BytesPerJsonByte);
+            while (_frames.Count > options.MaxFrames || (_bytes > maxBytes && _frames.Count > 1))
             {
                 StreamedFlashblock oldest = _frames.Dequeue();
                 _bytes -= oldest.Length;
                 _known.ExceptWith(oldest.Hashes);
             }
 
+            memory.Resize(_bytes * BytesPerJsonByte);
             _newest = frame;
             if (_subscribers.Length > 0)
             {
@@ -77,6 +83,7 @@ internal sealed class FlashblockStream(FlashblockStreamOptions options, GatewayM
             _frames.Clear();
             _known.Clear();
             _bytes = 0;
+            memory.Resize(0);
             _newest = null;
         }
     }

@@ -15,11 +15,15 @@ internal sealed class FrameContents(bool isDetailed)
 {
     private const string Unknown = "0-0";
 
+    // Two transactions can have more logs than a reader's queue takes, and such a frame would close every reader.
+    private const long MaxLogBytes = 2 << 20;
+
     private readonly List<Hash256> _hashes = [];
     private readonly List<KeyValuePair<Hash256, Receipt>> _receipts = [];
     private readonly List<TransactionMetadata> _results = [];
     private readonly Dictionary<Address, UInt256> _balances = [];
     private readonly StateChanges _changes = new();
+    private long _logBytes;
 
     /// <summary>Whether it holds no flashblock.</summary>
     public bool IsEmpty => _hashes.Count == 0;
@@ -38,7 +42,12 @@ internal sealed class FrameContents(bool isDetailed)
         int first = FirstOf(payload, transactions);
         for (int i = first; first >= 0 && i < first + payload.Diff.Transactions.Length; i++)
         {
-            _receipts.Add(KeyValuePair.Create(transactions[i].Hash, receipts[i]));
+            if (_logBytes + receipts[i].LogBytes <= MaxLogBytes)
+            {
+                _logBytes += receipts[i].LogBytes;
+                _receipts.Add(KeyValuePair.Create(transactions[i].Hash, receipts[i]));
+            }
+
             if (isDetailed)
             {
                 ulong before = i == 0 ? 0 : receipts[i - 1].CumulativeGasUsed;

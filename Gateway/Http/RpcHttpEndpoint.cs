@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Globalization;
 using System.IO.Pipelines;
 using Cloud.Gateway.JsonRpc;
@@ -11,7 +10,8 @@ namespace Cloud.Gateway.Http;
 
 /// <summary>JSON-RPC over HTTP: one POST, one request or batch.</summary>
 internal sealed class RpcHttpEndpoint(
-    JsonRpcServer server, RpcOptions options, ClientResolver clients, PositionHeaders positions, KeyCache keys)
+    JsonRpcServer server, RpcOptions options, ClientResolver clients, PositionHeaders positions, KeyCache keys,
+    ClientMemory memory, TimeProvider time)
 {
     private const string Json = "application/json";
 
@@ -49,21 +49,17 @@ internal sealed class RpcHttpEndpoint(
             bound.MaxRequestBodySize = options.MaxRequestBytes;
         }
 
-        byte[]? rented = null;
         try
         {
-            (rented, int length) = await ReadAsync(context.Request.BodyReader, options.MaxRequestBytes, context.RequestAborted).ConfigureAwait(false);
-            if (rented is null)
+            using PooledBuffer output = new(options.MaxResponseBytes, memory.Lease(client));
+            RpcReply reply;
+            using (PooledBuffer request = new(options.MaxRequestBytes, memory.Lease(client)))
             {
-                await WriteErrorAsync(
-                    response,
-                    StatusCodes.Status413PayloadTooLarge,
-                    RpcError.InvalidRequest($"request too large: at most {options.MaxRequestBytes} bytes are allowed")).ConfigureAwait(false);
-                return;
+                await ReadAsync(context.Request.BodyReader, request, context.RequestAborted).ConfigureAwait(false);
+                reply = await server.HandleAsync(request.Written, new RpcSession(client), output, context.RequestAborted)
+                    .ConfigureAwait(false);
             }
 
-            using PooledBuffer output = new(options.MaxResponseBytes);
-            RpcReply reply = await server.HandleAsync(rented.AsMemory(0, length), new RpcSession(client), output, context.RequestAborted).ConfigureAwait(false);
             if (!reply.HasResponse)
             {
                 response.StatusCode = StatusCodes.Status204NoContent;
@@ -77,25 +73,27 @@ internal sealed class RpcHttpEndpoint(
             }
 
             response.ContentType = Json;
-            response.ContentLength = output.Length;
-            await response.BodyWriter.WriteAsync(output.Written, context.RequestAborted).ConfigureAwait(false);
+            await AnswerWriter.WriteAsync(context, output.Written, time).ConfigureAwait(false);
+        }
+        catch (BufferFullException full) when (full.Error == RpcError.NoMemory)
+        {
+            await WriteErrorAsync(response, StatusCodes.Status429TooManyRequests, full.Error).ConfigureAwait(false);
+        }
+        catch (Exception exception) when (exception
+            is BufferFullException or BadHttpRequestException { StatusCode: StatusCodes.Status413PayloadTooLarge })
+        {
+            string tooLarge = $"request too large: at most {options.MaxRequestBytes} bytes are allowed";
+            await WriteErrorAsync(response, StatusCodes.Status413PayloadTooLarge, RpcError.InvalidRequest(tooLarge))
+                .ConfigureAwait(false);
         }
         catch (BadHttpRequestException exception)
         {
-            await WriteErrorAsync(response, exception.StatusCode, RpcError.InvalidRequest(exception.StatusCode == StatusCodes.Status413PayloadTooLarge
-                ? $"request too large: at most {options.MaxRequestBytes} bytes are allowed"
-                : exception.Message)).ConfigureAwait(false);
+            await WriteErrorAsync(response, exception.StatusCode, RpcError.InvalidRequest(exception.Message))
+                .ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (context.RequestAborted.IsCancellationRequested)
         {
             // The client is gone.
-        }
-        finally
-        {
-            if (rented is not null)
-            {
-                ArrayPool<byte>.Shared.Return(rented);
-            }
         }
     }
 
@@ -106,46 +104,25 @@ internal sealed class RpcHttpEndpoint(
             && type.MediaType.Value?.ToLowerInvariant()
                 is Json or "application/json-rpc" or "application/jsonrequest" or "text/plain");
 
-    private static async ValueTask<(byte[]? Bytes, int Length)> ReadAsync(PipeReader reader, int limit, CancellationToken cancellationToken)
+    private static async ValueTask ReadAsync(PipeReader reader, PooledBuffer into, CancellationToken cancellationToken)
     {
-        byte[] bytes = ArrayPool<byte>.Shared.Rent(Math.Min(limit, 4096));
-        int length = 0;
-        try
+        ReadResult result;
+        do
         {
-            while (true)
+            result = await reader.ReadAsync(cancellationToken).ConfigureAwait(false);
+            try
             {
-                ReadResult result = await reader.ReadAsync(cancellationToken).ConfigureAwait(false);
-                ReadOnlySequence<byte> buffer = result.Buffer;
-                if (buffer.Length > limit - length)
+                foreach (ReadOnlyMemory<byte> part in result.Buffer)
                 {
-                    reader.AdvanceTo(buffer.End);
-                    ArrayPool<byte>.Shared.Return(bytes);
-                    return (null, 0);
-                }
-
-                int needed = length + (int)buffer.Length;
-                if (needed > bytes.Length)
-                {
-                    byte[] larger = ArrayPool<byte>.Shared.Rent(Math.Max(needed, Math.Min(limit, bytes.Length * 2)));
-                    bytes.AsSpan(0, length).CopyTo(larger);
-                    ArrayPool<byte>.Shared.Return(bytes);
-                    bytes = larger;
-                }
-
-                buffer.CopyTo(bytes.AsSpan(length));
-                length = needed;
-                reader.AdvanceTo(buffer.End);
-                if (result.IsCompleted)
-                {
-                    return (bytes, length);
+                    into.Write(part.Span);
                 }
             }
+            finally
+            {
+                reader.AdvanceTo(result.Buffer.End);
+            }
         }
-        catch
-        {
-            ArrayPool<byte>.Shared.Return(bytes);
-            throw;
-        }
+        while (!result.IsCompleted);
     }
 
     private static async Task WriteErrorAsync(HttpResponse response, int status, RpcError error)

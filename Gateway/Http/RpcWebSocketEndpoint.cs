@@ -11,7 +11,7 @@ namespace Cloud.Gateway.Http;
 /// <summary>JSON-RPC over a WebSocket: each message is a request or a batch; several may run at once; subscriptions push on the same connection.</summary>
 internal sealed class RpcWebSocketEndpoint(
     JsonRpcServer server, RpcOptions options, PushOptions push, PingSweep pings, WebSocketDoor door, GatewayMetrics metrics, TimeProvider time, DrainState drain,
-    KeyCache keys)
+    KeyCache keys, ClientMemory memory)
 {
     private const string Kind = "rpc";
 
@@ -43,22 +43,23 @@ internal sealed class RpcWebSocketEndpoint(
 
     private async Task ServeAsync(WebSocket socket, SocketPipeWriter? direct, ClientId client, CancellationToken aborted)
     {
-        await using PushConnection connection = new(socket, direct, Kind, push, options.MaxSubscriptions, metrics, time);
+        await using PushConnection connection =
+            new(socket, direct, Kind, push, options.MaxSubscriptions, memory.Lease(client), metrics, time);
         using IDisposable? pinging = pings.Add(connection, direct);
         using CancellationTokenRegistration draining = drain.Token.UnsafeRegister(
             static state => ((PushConnection)state!).CompleteThenClose(WebSocketCloseStatus.EndpointUnavailable, "the gateway is draining: connect again"), connection);
         using CancellationTokenSource stop = CancellationTokenSource.CreateLinkedTokenSource(aborted, connection.Closed);
         using SemaphoreSlim room = new(options.MaxConcurrentPerConnection);
-        using MessageReader reader = new(socket, options.MaxRequestBytes);
         List<Task> running = [];
         while (true)
         {
-            MessageReading reading = await reader.ReadAsync(aborted).ConfigureAwait(false);
-            if (reading.Kind != MessageReadingKind.Message)
+            (PooledBuffer? request, string? refusal) = await MessageReader
+                .ReadAsync(socket, options.MaxRequestBytes, memory.Lease(client), aborted).ConfigureAwait(false);
+            if (request is null)
             {
-                if (reading.Kind == MessageReadingKind.TooLarge)
+                if (refusal is not null)
                 {
-                    connection.BeginClose(WebSocketCloseStatus.MessageTooBig, $"message too large: at most {options.MaxRequestBytes} bytes are allowed");
+                    connection.BeginClose(WebSocketCloseStatus.MessageTooBig, refusal);
                 }
 
                 break;
@@ -71,10 +72,10 @@ internal sealed class RpcWebSocketEndpoint(
             }
             catch (OperationCanceledException)
             {
+                request.Dispose();
                 break;
             }
 
-            byte[] request = reading.Message.ToArray();
             running.RemoveAll(task => task.IsCompleted);
             running.Add(AnswerAsync(request, new RpcSession(client, connection), connection, room, stop.Token));
         }
@@ -83,15 +84,22 @@ internal sealed class RpcWebSocketEndpoint(
         await Task.WhenAll(running).ConfigureAwait(false);
     }
 
-    private async Task AnswerAsync(byte[] request, RpcSession session, PushConnection connection, SemaphoreSlim room, CancellationToken cancellationToken)
+    private async Task AnswerAsync(PooledBuffer request, RpcSession session, PushConnection connection, SemaphoreSlim room, CancellationToken cancellationToken)
     {
         try
         {
-            using PooledBuffer output = new(options.MaxResponseBytes);
-            RpcReply reply = await server.HandleAsync(request, session, output, cancellationToken).ConfigureAwait(false);
-            if (reply.HasResponse)
+            byte[]? answer;
+            using (request)
+            using (PooledBuffer output = new(options.MaxResponseBytes, memory.Lease(session.Client)))
             {
-                connection.TryPush(output.Written.ToArray());
+                RpcReply reply = await server.HandleAsync(request.Written, session, output, cancellationToken)
+                    .ConfigureAwait(false);
+                answer = reply.HasResponse ? output.Written.ToArray() : null;
+            }
+
+            if (answer is not null)
+            {
+                connection.TryPush(answer);
             }
 
             foreach (Action action in session.AfterResponse)

@@ -64,18 +64,17 @@ internal static class BlockJson
     /// <param name="maxInput">Most bytes of its input to write.</param>
     public static void WriteTransaction(Utf8JsonWriter writer, BlockView block, int index, int maxInput = int.MaxValue)
     {
-        Transaction transaction = block.Transactions[index];
         writer.WriteStartObject();
-        writer.WriteHashOrNull("blockHash"u8, block.IsPending ? null : block.Hash);
-        writer.WriteQuantity("blockNumber"u8, block.Number);
-        writer.WriteQuantity("blockTimestamp"u8, block.Header.Timestamp);
-        writer.WriteQuantity("transactionIndex"u8, (ulong)index);
-        WriteTransactionFields(writer, transaction, EffectivePrice(transaction, block.Header.BaseFeePerGas), maxInput);
-        if (transaction.Type == TransactionType.Deposit && block.Receipts[index].DepositNonce is { } nonce)
-        {
-            writer.WriteQuantity("nonce"u8, nonce);
-        }
+        WriteIncludedFields(writer, block, index, maxInput);
+        writer.WriteEndObject();
+    }
 
+    /// <summary>A transaction of a block, with those fields of its receipt that it does not have itself.</summary>
+    public static void WriteTransactionWithReceipt(Utf8JsonWriter writer, BlockView block, int index, int firstLog)
+    {
+        writer.WriteStartObject();
+        WriteIncludedFields(writer, block, index, int.MaxValue);
+        WriteOutcomeFields(writer, block, index, firstLog, hasLogs: true);
         writer.WriteEndObject();
     }
 
@@ -110,33 +109,14 @@ internal static class BlockJson
     {
         Transaction transaction = block.Transactions[index];
         Receipt receipt = block.Receipts[index];
-        ulong before = index == 0 ? 0 : block.Receipts[index - 1].CumulativeGasUsed;
         writer.WriteHash("transactionHash"u8, transaction.Hash);
         writer.WriteQuantity("transactionIndex"u8, (ulong)index);
         writer.WriteHash("blockHash"u8, block.IsPending ? default : block.Hash);
         writer.WriteQuantity("blockNumber"u8, block.Number);
-        bool hasSender = transaction.TryGetSender(out Address sender);
-        writer.WriteAddressOrNull("from"u8, hasSender ? sender : null);
+        writer.WriteAddressOrNull("from"u8, transaction.TryGetSender(out Address sender) ? sender : null);
         writer.WriteAddressOrNull("to"u8, transaction.To);
-        writer.WriteQuantity("cumulativeGasUsed"u8, receipt.CumulativeGasUsed);
-        writer.WriteQuantity("gasUsed"u8, receipt.CumulativeGasUsed - before);
-        ulong nonce = receipt.DepositNonce ?? transaction.Nonce;
-        writer.WriteAddressOrNull(
-            "contractAddress"u8, transaction.To is null && receipt.Succeeded ? Execution.Evm.VirtualMachine.ContractAddress(in sender, nonce) : null);
-        if (hasLogs)
-        {
-            WriteLogs(writer, block, index, firstLog >= 0 ? firstLog : FirstLogOf(block, index));
-            writer.WriteHex("logsBloom"u8, receipt.Bloom.Span);
-        }
-        else
-        {
-            writer.WriteNull("logs"u8);
-            writer.WriteNull("logsBloom"u8);
-        }
-
+        WriteOutcomeFields(writer, block, index, firstLog, hasLogs);
         writer.WriteQuantity("type"u8, (ulong)receipt.Type);
-        writer.WriteQuantity("status"u8, receipt.Succeeded ? 1UL : 0);
-        writer.WriteQuantity("effectiveGasPrice"u8, EffectivePrice(transaction, block.Header.BaseFeePerGas));
         if (receipt.DepositNonce is { } depositNonce)
         {
             writer.WriteQuantity("depositNonce"u8, depositNonce);
@@ -203,7 +183,7 @@ internal static class BlockJson
         int first = 0;
         for (int i = 0; i < index; i++)
         {
-            first += block.Receipts[i].Logs.Length;
+            first += block.Receipts[i].LogCount;
         }
 
         return first;
@@ -219,6 +199,46 @@ internal static class BlockJson
 
     /// <summary>A pending block as readers see it.</summary>
     public static BlockView ViewOf(PendingBlock block) => new(block.Header, block.Hash, block.Transactions, block.Receipts, block.Flashblocks.Length);
+
+    private static void WriteIncludedFields(Utf8JsonWriter writer, BlockView block, int index, int maxInput)
+    {
+        Transaction transaction = block.Transactions[index];
+        writer.WriteHashOrNull("blockHash"u8, block.IsPending ? null : block.Hash);
+        writer.WriteQuantity("blockNumber"u8, block.Number);
+        writer.WriteQuantity("blockTimestamp"u8, block.Header.Timestamp);
+        writer.WriteQuantity("transactionIndex"u8, (ulong)index);
+        WriteTransactionFields(writer, transaction, EffectivePrice(transaction, block.Header.BaseFeePerGas), maxInput);
+        if (transaction.Type == TransactionType.Deposit && block.Receipts[index].DepositNonce is { } nonce)
+        {
+            writer.WriteQuantity("nonce"u8, nonce);
+        }
+    }
+
+    private static void WriteOutcomeFields(Utf8JsonWriter writer, BlockView block, int index, int firstLog, bool hasLogs)
+    {
+        (Transaction transaction, Receipt receipt) = (block.Transactions[index], block.Receipts[index]);
+        ulong before = index == 0 ? 0 : block.Receipts[index - 1].CumulativeGasUsed;
+        writer.WriteQuantity("cumulativeGasUsed"u8, receipt.CumulativeGasUsed);
+        writer.WriteQuantity("gasUsed"u8, receipt.CumulativeGasUsed - before);
+        writer.WriteAddressOrNull(
+            "contractAddress"u8,
+            transaction.To is null && receipt.Succeeded && transaction.TryGetSender(out Address sender)
+                ? Execution.Evm.VirtualMachine.ContractAddress(in sender, receipt.DepositNonce ?? transaction.Nonce)
+                : null);
+        if (hasLogs)
+        {
+            WriteLogs(writer, block, index, firstLog >= 0 ? firstLog : FirstLogOf(block, index));
+            writer.WriteHex("logsBloom"u8, receipt.Bloom.Span);
+        }
+        else
+        {
+            writer.WriteNull("logs"u8);
+            writer.WriteNull("logsBloom"u8);
+        }
+
+        writer.WriteQuantity("status"u8, receipt.Succeeded ? 1UL : 0);
+        writer.WriteQuantity("effectiveGasPrice"u8, EffectivePrice(transaction, block.Header.BaseFeePerGas));
+    }
 
     private static void WriteLogs(Utf8JsonWriter writer, BlockView block, int index, int logIndex)
     {

@@ -3,6 +3,9 @@ namespace Cloud.Gateway.JsonRpc;
 /// <summary>A connection that messages can be pushed on.</summary>
 internal interface IPushConnection
 {
+    /// <summary>Most bytes that may wait for the client.</summary>
+    long MaxQueuedBytes { get; }
+
     /// <summary>Queues a message. Never waits: where the queue is full the connection is closed, and the client told why.</summary>
     /// <param name="message">JSON text. Shared between connections: nobody writes to it.</param>
     /// <returns>False where the connection is closed or closing.</returns>

@@ -1,6 +1,7 @@
 using System.Runtime.InteropServices;
 using System.Text.Json;
 using System.Text.Unicode;
+using Cloud.Duties.Memory;
 using Cloud.Gateway.Limits;
 using Cloud.Gateway.Metrics;
 using Microsoft.Extensions.Logging;
@@ -14,9 +15,13 @@ internal sealed partial class JsonRpcServer
     private const int MaxNameLength = 128;
     private const string UnknownMethod = "unknown";
 
+    // The parser keeps 12 bytes for each value, and a value with its comma can be as short as two.
+    private const int ParsedPerByte = 6;
+
     private readonly RpcMethodTable _methods;
     private readonly RpcOptions _options;
     private readonly RateGate _rates;
+    private readonly ClientMemory _memory;
     private readonly GatewayMetrics _metrics;
     private readonly TimeProvider _time;
     private readonly ILogger<JsonRpcServer> _logger;
@@ -27,11 +32,13 @@ internal sealed partial class JsonRpcServer
 
     /// <summary>Makes a server.</summary>
     public JsonRpcServer(
-        RpcMethodTable methods, RpcOptions options, RateGate rates, GatewayMetrics metrics, TimeProvider time, ILogger<JsonRpcServer> logger)
+        RpcMethodTable methods, RpcOptions options, RateGate rates, ClientMemory memory, GatewayMetrics metrics,
+        TimeProvider time, ILogger<JsonRpcServer> logger)
     {
         _methods = methods;
         _options = options;
         _rates = rates;
+        _memory = memory;
         _metrics = metrics;
         _time = time;
         _logger = logger;
@@ -54,9 +61,13 @@ internal sealed partial class JsonRpcServer
         if (!Utf8.IsValid(request.Span))
         {
             // The parser does not look into strings, and an id is sent back as it came.
-            WriteError(output, default, RpcError.Parse("invalid UTF-8"));
-            _metrics.Answered(UnknownMethod, RpcErrorCode.Parse, TimeSpan.Zero);
-            return new RpcReply(true, null);
+            return RefuseUnread(output, RpcError.Parse("invalid UTF-8"));
+        }
+
+        using MemoryLease? parsed = request.Length > MemoryLease.Free ? _memory.Lease(session.Client) : null;
+        if (parsed?.TryResize((long)ParsedPerByte * request.Length) == false)
+        {
+            return RefuseUnread(output, RpcError.NoMemory);
         }
 
         JsonDocument document;
@@ -70,22 +81,37 @@ internal sealed partial class JsonRpcServer
                 ? $"nested deeper than {_options.MaxDepth}"
                 : IsCutOff(request.Span) ? $"invalid JSON: it is incomplete after {request.Length} bytes"
                 : $"invalid JSON at byte {exception.BytePositionInLine ?? 0} of line {exception.LineNumber ?? 0}";
-            WriteError(output, default, RpcError.Parse(detail));
-            _metrics.Answered(UnknownMethod, RpcErrorCode.Parse, TimeSpan.Zero);
-            return new RpcReply(true, null);
+            return RefuseUnread(output, RpcError.Parse(detail));
+        }
+        catch (InvalidOperationException)
+        {
+            // The parser reads every name, to find those that come twice.
+            return RefuseUnread(output, RpcError.Parse("a field's name has half of a surrogate pair"));
         }
 
         using (document)
         {
             using Utf8JsonWriter writer = new(output, RpcJson.WriterOptions);
             JsonElement root = document.RootElement;
-            if (root.ValueKind == JsonValueKind.Array)
+            try
             {
-                return await HandleBatchAsync(root, session, output, writer, cancellationToken).ConfigureAwait(false);
-            }
+                if (root.ValueKind == JsonValueKind.Array)
+                {
+                    return await HandleBatchAsync(root, session, output, writer, cancellationToken)
+                        .ConfigureAwait(false);
+                }
 
-            Part alone = await AdmitAsync([root], 0, session, cancellationToken).ConfigureAwait(false);
-            return await HandleOneAsync(root, alone, session, output, writer, cancellationToken).ConfigureAwait(false);
+                Part alone = await AdmitAsync([root], 0, session, cancellationToken).ConfigureAwait(false);
+                return await HandleOneAsync(root, alone, session, output, writer, cancellationToken)
+                    .ConfigureAwait(false);
+            }
+            catch (BufferFullException full)
+            {
+                // Not even an error or the last bracket has room, so the whole text is refused.
+                writer.Reset(output);
+                output.TruncateTo(0);
+                return RefuseWhole(root, output, writer, full.Error);
+            }
         }
     }
 
@@ -124,14 +150,15 @@ internal sealed partial class JsonRpcServer
     }
 
     /// <summary>Clients match answers by id, so the error gets that of the first request, as in go-ethereum.</summary>
-    private static RpcReply RefuseBatch(JsonElement batch, PooledBuffer output, Utf8JsonWriter writer, RpcError error)
+    private static RpcReply RefuseWhole(JsonElement root, PooledBuffer output, Utf8JsonWriter writer, RpcError error)
     {
-        JsonElement first = batch.EnumerateArray()
+        bool isBatch = root.ValueKind == JsonValueKind.Array;
+        JsonElement first = (isBatch ? root.EnumerateArray() : (IEnumerable<JsonElement>)[root])
             .Select(static request => request.ValueKind == JsonValueKind.Object && TryGetId(request, out JsonElement id) ? id : default)
             .FirstOrDefault(static id => id.ValueKind != JsonValueKind.Undefined);
-        output.Write("["u8);
+        output.Write(isBatch ? "["u8 : []);
         WriteError(output, writer, first, error);
-        output.Write("]"u8);
+        output.Write(isBatch ? "]"u8 : []);
         return new RpcReply(true, null);
     }
 
@@ -147,12 +174,14 @@ internal sealed partial class JsonRpcServer
 
         if (count > _options.MaxBatch)
         {
-            return RefuseBatch(batch, output, writer, RpcError.InvalidRequest($"batch too large: {count} requests, at most {_options.MaxBatch} are allowed"));
+            return RefuseWhole(batch, output, writer, RpcError.InvalidRequest($"batch too large: {count} requests, at most {_options.MaxBatch} are allowed"));
         }
 
         JsonElement[] requests = [.. batch.EnumerateArray()];
         Part part = await AdmitAsync(requests, 0, session, cancellationToken).ConfigureAwait(false);
-        long start = _time.GetTimestamp();
+        using CancellationTokenSource timer = new(_options.BatchTimeout, _time);
+        using CancellationTokenSource stop =
+            CancellationTokenSource.CreateLinkedTokenSource(timer.Token, cancellationToken);
         bool isAny = false;
         output.Write("["u8);
         for (int i = 0; i < count; i++)
@@ -167,27 +196,25 @@ internal sealed partial class JsonRpcServer
             int begin = output.Length;
             try
             {
-                if (_time.GetElapsedTime(start) > _options.BatchTimeout)
+                if (!timer.IsCancellationRequested && i == part.End)
                 {
-                    WriteLeftOut(request, output, writer, new RpcError(RpcErrorCode.Timeout, $"request timed out: the batch took longer than {_options.BatchTimeout.TotalSeconds} s"));
+                    part = await AdmitAsync(requests, i, session, stop.Token).ConfigureAwait(false);
+                }
+
+                if (timer.IsCancellationRequested)
+                {
+                    WriteLeftOut(request, output, writer);
                 }
                 else
                 {
-                    if (i == part.End)
-                    {
-                        part = await AdmitAsync(requests, i, session, cancellationToken).ConfigureAwait(false);
-                    }
-
-                    await HandleOneAsync(request, part, session, output, writer, cancellationToken)
-                        .ConfigureAwait(false);
+                    await HandleOneAsync(request, part, session, output, writer, stop.Token).ConfigureAwait(false);
                 }
             }
-            catch (ResponseTooLargeException)
+            catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
             {
-                // Not even the error of this one has room: the batch as a whole is refused.
-                writer.Reset();
-                output.TruncateTo(0);
-                return RefuseBatch(batch, output, writer, new RpcError(RpcErrorCode.ResponseTooLarge, $"response too large: at most {_options.MaxResponseBytes} bytes"));
+                writer.Reset(output);
+                output.TruncateTo(begin);
+                WriteLeftOut(request, output, writer);
             }
 
             if (output.Length == begin)
@@ -247,12 +274,13 @@ internal sealed partial class JsonRpcServer
             : new Admission(method, parameters, error, null);
     }
 
-    private static void WriteLeftOut(JsonElement request, PooledBuffer output, Utf8JsonWriter writer, RpcError error)
+    private void WriteLeftOut(JsonElement request, PooledBuffer output, Utf8JsonWriter writer)
     {
         if (request.ValueKind == JsonValueKind.Object && TryGetId(request, out JsonElement id) && id.ValueKind != JsonValueKind.Undefined)
         {
             writer.Reset(output);
-            WriteError(output, writer, id, error);
+            string message = $"request timed out: the batch took longer than {_options.BatchTimeout.TotalSeconds} s";
+            WriteError(output, writer, id, new RpcError(RpcErrorCode.Timeout, message));
         }
     }
 
@@ -377,7 +405,9 @@ internal sealed partial class JsonRpcServer
                 writer.Flush();
             }
 
-            return error ?? (output.Length > _options.MaxResponseBytes ? TooLarge() : null);
+            return error ?? (output.Length > _options.MaxResponseBytes
+                ? RpcError.TooLarge(_options.MaxResponseBytes)
+                : null);
         }
         catch (OperationCanceledException) when (timer is { IsCancellationRequested: true } && !cancellationToken.IsCancellationRequested)
         {
@@ -387,9 +417,9 @@ internal sealed partial class JsonRpcServer
         {
             throw;
         }
-        catch (ResponseTooLargeException)
+        catch (BufferFullException full)
         {
-            return TooLarge();
+            return full.Error;
         }
         catch (TraceTimeoutException exception)
         {
@@ -427,7 +457,12 @@ internal sealed partial class JsonRpcServer
         }
     }
 
-    private RpcError TooLarge() => new(RpcErrorCode.ResponseTooLarge, $"response too large: at most {_options.MaxResponseBytes} bytes");
+    private RpcReply RefuseUnread(PooledBuffer output, RpcError error)
+    {
+        WriteError(output, error);
+        _metrics.Answered(UnknownMethod, error.Code, TimeSpan.Zero);
+        return new RpcReply(true, null);
+    }
 
     [LoggerMessage(Level = LogLevel.Error, Message = "{Method} failed with an exception.")]
     private partial void LogDefect(string method, Exception exception);

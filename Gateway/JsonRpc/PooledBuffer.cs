@@ -1,100 +1,95 @@
 using System.Buffers;
+using System.Numerics;
+using Cloud.Duties.Memory;
 
 namespace Cloud.Gateway.JsonRpc;
 
-/// <summary>A growing byte buffer from the pool, with a bound, from which the end can be cut off. Not safe for several threads.</summary>
-internal sealed class PooledBuffer : IBufferWriter<byte>, IDisposable
+/// <summary>A growing buffer for a request or an answer, from which the end can be cut off. Not thread-safe.</summary>
+/// <remarks>Writing past its limit, or past its client's share, throws a <see cref="BufferFullException"/>.</remarks>
+/// <param name="limit">Most bytes that it may hold.</param>
+/// <param name="memory">What it counts against, disposed with it; null for a buffer of the gateway's own.</param>
+internal sealed class PooledBuffer(int limit, MemoryLease? memory = null) : IBufferWriter<byte>, IDisposable
 {
     private const int FirstRoom = 4096;
 
-    private readonly int _limit;
-    private byte[] _bytes;
-    private int _length;
+    // The pool keeps dozens of arrays of each size, which no budget would count.
+    private const int MaxPooled = 1 << 20;
 
-    /// <summary>Makes an empty buffer.</summary>
-    /// <param name="limit">Most bytes that it may hold.</param>
-    public PooledBuffer(int limit)
-    {
-        _limit = limit;
-        _bytes = ArrayPool<byte>.Shared.Rent(Math.Min(FirstRoom, limit));
-    }
+    private byte[] _bytes = ArrayPool<byte>.Shared.Rent(Math.Min(FirstRoom, limit));
 
     /// <summary>Bytes written.</summary>
-    public int Length => _length;
+    public int Length { get; private set; }
 
     /// <summary>What was written; valid until the next write.</summary>
-    public ReadOnlyMemory<byte> Written => _bytes.AsMemory(0, _length);
+    public ReadOnlyMemory<byte> Written => _bytes.AsMemory(0, Length);
 
     /// <inheritdoc/>
     public void Advance(int count)
     {
-        if (count < 0 || count > _bytes.Length - _length)
-        {
-            throw new ArgumentOutOfRangeException(nameof(count));
-        }
-
-        _length += count;
+        ArgumentOutOfRangeException.ThrowIfGreaterThan((uint)count, (uint)(_bytes.Length - Length), nameof(count));
+        Length += count;
     }
 
     /// <inheritdoc/>
     public Memory<byte> GetMemory(int sizeHint = 0)
     {
-        Reserve(sizeHint);
-        return _bytes.AsMemory(_length);
+        Reserve(Math.Max(sizeHint, 1));
+        return _bytes.AsMemory(Length);
     }
 
     /// <inheritdoc/>
-    public Span<byte> GetSpan(int sizeHint = 0)
-    {
-        Reserve(sizeHint);
-        return _bytes.AsSpan(_length);
-    }
+    public Span<byte> GetSpan(int sizeHint = 0) => GetMemory(sizeHint).Span;
 
-    /// <summary>Adds bytes.</summary>
-    /// <param name="bytes">What to add.</param>
     public void Write(ReadOnlySpan<byte> bytes)
     {
-        bytes.CopyTo(GetSpan(bytes.Length));
-        _length += bytes.Length;
+        Reserve(bytes.Length);
+        bytes.CopyTo(_bytes.AsSpan(Length));
+        Length += bytes.Length;
     }
 
-    /// <summary>Cuts the end off.</summary>
-    /// <param name="length">What is kept.</param>
+    /// <summary>Cuts off all behind a length.</summary>
     public void TruncateTo(int length)
     {
-        ArgumentOutOfRangeException.ThrowIfGreaterThan(length, _length);
-        _length = length;
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(length, Length);
+        Length = length;
     }
 
     /// <inheritdoc/>
     public void Dispose()
     {
-        byte[] bytes = Interlocked.Exchange(ref _bytes, []);
-        if (bytes.Length > 0)
-        {
-            ArrayPool<byte>.Shared.Return(bytes);
-        }
-
-        _length = 0;
+        Replace([]);
+        Length = 0;
+        memory?.Dispose();
     }
 
     private void Reserve(int room)
     {
-        room = Math.Max(room, 1);
-        if (_bytes.Length - _length >= room)
+        long needed = (long)Length + room;
+        if (needed <= _bytes.Length)
         {
             return;
         }
 
-        long needed = (long)_length + room;
-        if (needed > _limit)
+        int size = needed <= limit
+            ? (int)Math.Min(limit, BitOperations.RoundUpToPowerOf2((uint)needed))
+            : throw new BufferFullException(RpcError.TooLarge(limit));
+        if (memory?.TryResize(size) == false)
         {
-            throw new ResponseTooLargeException(_limit);
+            throw new BufferFullException(RpcError.NoMemory);
         }
 
-        byte[] larger = ArrayPool<byte>.Shared.Rent((int)Math.Max(needed, Math.Min(_limit, _bytes.Length * 2L)));
-        _bytes.AsSpan(0, _length).CopyTo(larger);
-        ArrayPool<byte>.Shared.Return(_bytes);
-        _bytes = larger;
+        byte[] larger = size > MaxPooled ? GC.AllocateUninitializedArray<byte>(size) : ArrayPool<byte>.Shared.Rent(size);
+        Written.CopyTo(larger);
+        Replace(larger);
+    }
+
+    private void Replace(byte[] bytes)
+    {
+        if (_bytes.Length is > 0 and <= MaxPooled)
+        {
+            ArrayPool<byte>.Shared.Return(_bytes);
+        }
+
+        _bytes = bytes;
     }
 }

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Cloud.Gateway.Limits;
 
 namespace Cloud.Gateway.JsonRpc;
 
@@ -30,6 +31,13 @@ internal sealed record RpcError(int Code, string Message, string? Data = null)
 
     /// <summary>The request is sound, but cannot be done.</summary>
     public static RpcError Server(string detail) => new(RpcErrorCode.Server, detail);
+
+    /// <summary>The client has used up its share of the memory budget.</summary>
+    public static RpcError NoMemory { get; } = Limit(ClientMemory.NoRoom);
+
+    /// <summary>An answer is longer than a limit in bytes.</summary>
+    public static RpcError TooLarge(int limit) =>
+        new(RpcErrorCode.ResponseTooLarge, $"response too large: at most {limit} bytes");
 
     /// <summary>A rate or a bound is exceeded.</summary>
     public static RpcError Limit(string detail) => new(RpcErrorCode.LimitExceeded, detail);

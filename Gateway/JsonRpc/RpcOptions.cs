@@ -33,7 +33,7 @@ public sealed class RpcOptions
     /// <summary>Most of those that run at once, from 1: they use a core each.</summary>
     public int MaxConcurrentCalls { get; set; } = Environment.ProcessorCount;
 
-    /// <summary>How many more may wait for a core before they are refused, from 0.</summary>
+    /// <summary>How many more calls of one client may wait for a core before they are refused, from 0.</summary>
     public int MaxWaitingCalls { get; set; } = 256;
 
     /// <summary>Most instructions that a trace records, from 1; a longer one is refused unless the caller asks for fewer.</summary>
@@ -45,7 +45,7 @@ public sealed class RpcOptions
     /// <summary>Most blocks of one eth_getLogs, from 1.</summary>
     public ulong MaxLogBlocks { get; set; } = 10_000;
 
-    /// <summary>Most logs of one eth_getLogs, from 1.</summary>
+    /// <summary>Most logs of one eth_getLogs over several blocks, from 1.</summary>
     public int MaxLogs { get; set; } = 10_000;
 
     /// <summary>Most addresses, and most topics at one place, of a log filter, from 1.</summary>
@@ -65,9 +65,6 @@ public sealed class RpcOptions
 
     /// <summary>How long eth_sendRawTransactionSync waits where the caller does not say.</summary>
     public TimeSpan DefaultSyncWait { get; set; } = TimeSpan.FromSeconds(4);
-
-    /// <summary>Most polled filters in the process, from 0.</summary>
-    public int MaxFilters { get; set; } = 10_000;
 
     /// <summary>A filter that is not polled for so long is removed.</summary>
     public TimeSpan FilterLifetime { get; set; } = TimeSpan.FromMinutes(5);

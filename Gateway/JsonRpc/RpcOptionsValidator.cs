@@ -29,7 +29,6 @@ internal sealed class RpcOptionsValidator : IValidateOptions<RpcOptions>
         Range(faults, nameof(RpcOptions.MaxFeeHistory), options.MaxFeeHistory, 1, int.MaxValue);
         Range(faults, nameof(RpcOptions.MaxSimulatedBlocks), options.MaxSimulatedBlocks, 1, 10_000);
         Range(faults, nameof(RpcOptions.MaxProofSlots), options.MaxProofSlots, 1, 100_000);
-        Range(faults, nameof(RpcOptions.MaxFilters), options.MaxFilters, 0, int.MaxValue);
         Range(faults, nameof(RpcOptions.MaxSubscriptions), options.MaxSubscriptions, 0, int.MaxValue);
         Range(faults, nameof(RpcOptions.MaxConcurrentPerConnection), options.MaxConcurrentPerConnection, 1, 1024);
         if (options.DefaultSyncWait > options.MaxSyncWait || options.DefaultSyncWait <= TimeSpan.Zero)

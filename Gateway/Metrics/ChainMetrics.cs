@@ -1,4 +1,5 @@
 using System.Diagnostics.Metrics;
+using Cloud.Duties.Memory;
 
 namespace Cloud.Gateway.Metrics;
 
@@ -71,6 +72,21 @@ internal sealed class ChainMetrics : IDisposable
 
     /// <summary>Adds a level that is read when somebody asks.</summary>
     public void Observe(string name, string unit, string description, Func<double> read) => _meter.CreateObservableGauge(name, read, unit, description);
+
+    /// <summary>Adds what each part of a memory budget holds, and may hold.</summary>
+    public void Observe(MemoryBudget memory)
+    {
+        Gauge("preconf.memory.used", "Bytes that count against the memory budget, by part", static part => part.Used);
+        Gauge("preconf.memory.limit", "Bytes that the rollup may hold at present, by part", static part => part.Limit);
+
+        void Gauge(string name, string description, Func<MemoryShare, long> read) => _meter.CreateObservableGauge(
+            name,
+            () => Enum.GetValues<MemoryPart>().Select(part => new Measurement<long>(
+                read((part == MemoryPart.Code ? MemoryBudget.Process : memory)[part]),
+                new KeyValuePair<string, object?>("part", part.ToString().ToLowerInvariant()))),
+            "By",
+            description);
+    }
 
     /// <inheritdoc/>
     public void Dispose() => _meter.Dispose();

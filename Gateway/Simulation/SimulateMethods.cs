@@ -73,7 +73,7 @@ internal sealed class SimulateMethods(ChainReader chain, CallGate gate, RpcOptio
                 call.Result.WriteEndArray();
                 return null;
             },
-            call.Cancellation);
+            call);
     }
 
     private static void Write(Utf8JsonWriter writer, SimulatedBlock block, bool isFull)

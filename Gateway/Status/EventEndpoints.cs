@@ -3,6 +3,7 @@ using System.Collections.Frozen;
 using System.Net.WebSockets;
 using System.Text;
 using Cloud.Gateway.Http;
+using Cloud.Gateway.Limits;
 using Cloud.Gateway.Metrics;
 using Cloud.Gateway.Status.Documents;
 using Cloud.Gateway.WebSockets;
@@ -16,19 +17,18 @@ namespace Cloud.Gateway.Status;
 /// <summary>The status API's events, by server-sent events and by WebSocket.</summary>
 internal sealed class EventEndpoints(
     StatusBook book, IndexGate index, WebSocketDoor door, PushOptions push, PingSweep pings, GatewayMetrics metrics,
-    TimeProvider time, PositionHeaders positions, DrainState drain)
+    TimeProvider time, PositionHeaders positions, DrainState drain, ClientMemory memory)
 {
     private const string SseKind = "events-sse";
     private const string SocketKind = "events-ws";
     private const int MaxHashes = 64;
     private const int RetryAfterMs = 1000;
-    private const int MaxRequest = 1024;
 
     /// <summary>Serves server-sent events until the reader goes.</summary>
     /// <param name="context">The request.</param>
     public async Task HandleSseAsync(HttpContext context)
     {
-        if (await OpenAsync(context, needsUpgrade: false).ConfigureAwait(false) is not var (stream, place))
+        if (await OpenAsync(context, needsUpgrade: false).ConfigureAwait(false) is not var (stream, _, place))
         {
             return;
         }
@@ -71,7 +71,7 @@ internal sealed class EventEndpoints(
     /// <param name="context">The upgrade request.</param>
     public async Task HandleWebSocketAsync(HttpContext context)
     {
-        if (await OpenAsync(context, needsUpgrade: true).ConfigureAwait(false) is not var (stream, place))
+        if (await OpenAsync(context, needsUpgrade: true).ConfigureAwait(false) is not var (stream, client, place))
         {
             return;
         }
@@ -84,7 +84,7 @@ internal sealed class EventEndpoints(
             metrics.Connection(SocketKind, 1);
             try
             {
-                await ServeAsync(socket, direct, stream, context.RequestAborted).ConfigureAwait(false);
+                await ServeAsync(socket, direct, client, stream, context.RequestAborted).ConfigureAwait(false);
             }
             finally
             {
@@ -143,7 +143,8 @@ internal sealed class EventEndpoints(
         return null;
     }
 
-    private async Task<(EventStream Stream, IDisposable Place)?> OpenAsync(HttpContext context, bool needsUpgrade)
+    private async Task<(EventStream Stream, ClientId Client, IDisposable Place)?> OpenAsync(
+        HttpContext context, bool needsUpgrade)
     {
         if (ReadFilter(context, out EventFilter filter, out string? after) is { } fault)
         {
@@ -156,14 +157,14 @@ internal sealed class EventEndpoints(
             return null;
         }
 
-        if (await door.EnterAsync(context, needsUpgrade).ConfigureAwait(false) is not var (_, place))
+        if (await door.EnterAsync(context, needsUpgrade).ConfigureAwait(false) is not var (client, place))
         {
             return null;
         }
 
         // Otherwise a stream could begin with a status that is older than the present one, which it also sends.
         await index.CatchUpAsync(context.RequestAborted).ConfigureAwait(false);
-        EventStream? stream = book.Log.Open(filter, after);
+        EventStream? stream = book.Log.Open(filter, after, memory: memory.Lease(client));
         if (stream is null)
         {
             place.Dispose();
@@ -173,7 +174,7 @@ internal sealed class EventEndpoints(
             return null;
         }
 
-        return (stream, place);
+        return (stream, client, place);
     }
 
     private IEnumerable<LoggedEvent> PresentOf(EventFilter filter)
@@ -253,20 +254,15 @@ internal sealed class EventEndpoints(
         writer.Write("\n\n"u8);
     }
 
-    private async Task ServeAsync(WebSocket socket, SocketPipeWriter? direct, EventStream stream, CancellationToken aborted)
+    private async Task ServeAsync(
+        WebSocket socket, SocketPipeWriter? direct, ClientId client, EventStream stream, CancellationToken aborted)
     {
-        await using PushConnection connection = new(socket, direct, SocketKind, push, 1, metrics, time);
+        await using PushConnection connection =
+            new(socket, direct, SocketKind, push, 1, memory.Lease(client), metrics, time);
         using IDisposable? pinging = pings.Add(connection, direct);
         using CancellationTokenSource stop = CancellationTokenSource.CreateLinkedTokenSource(aborted, connection.Closed);
         Task writing = WriteAsync(connection, stream, stop.Token);
-        using (MessageReader reader = new(socket, MaxRequest))
-        {
-            // Nothing is asked on this stream; reading answers pings and notices the close.
-            while ((await reader.ReadAsync(aborted).ConfigureAwait(false)).Kind == MessageReadingKind.Message)
-            {
-            }
-        }
-
+        await MessageReader.IgnoreAllAsync(socket, aborted).ConfigureAwait(false);
         await stop.CancelAsync().ConfigureAwait(false);
         await writing.ConfigureAwait(false);
     }

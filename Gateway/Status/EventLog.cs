@@ -1,4 +1,5 @@
 using System.Globalization;
+using Cloud.Duties.Memory;
 using Cloud.Gateway.Status.Documents;
 
 namespace Cloud.Gateway.Status;
@@ -103,8 +104,9 @@ internal sealed class EventLog
     /// <param name="filter">What the reader wants.</param>
     /// <param name="after">Id of the last event that it has; null for only those to come.</param>
     /// <param name="isOwn">Whether the gateway itself reads: then no limit and no drain ends the stream.</param>
+    /// <param name="memory">What the events that wait for the reader count against; null for nothing.</param>
     /// <returns>The stream; null where there are as many as may be.</returns>
-    public EventStream? Open(EventFilter filter, string? after, bool isOwn = false)
+    public EventStream? Open(EventFilter filter, string? after, bool isOwn = false, MemoryLease? memory = null)
     {
         lock (_gate)
         {
@@ -119,7 +121,7 @@ internal sealed class EventLog
                 Collect(filter, after, missed);
             }
 
-            EventStream stream = new(this, filter, _options.MaxQueuedEvents + missed.Count);
+            EventStream stream = new(this, filter, _options.MaxQueuedEvents + missed.Count, memory);
             foreach (LoggedEvent logged in missed)
             {
                 stream.Offer(logged);
@@ -155,6 +157,7 @@ internal sealed class EventLog
         {
             _streams.Remove(stream);
             _own.Remove(stream);
+            stream.Memory?.Dispose();
         }
     }
 

@@ -1,3 +1,4 @@
+using Cloud.Duties.Memory;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Chain;
@@ -6,7 +7,8 @@ namespace Cloud.Gateway.Status;
 
 /// <summary>Slots with their chunks and checkpoints, as many as are remembered. Not safe for several threads.</summary>
 /// <param name="options">How many, and how many bytes of proofs.</param>
-internal sealed class SlotStore(StatusOptions options)
+/// <param name="memory">What the proofs count against.</param>
+internal sealed class SlotStore(StatusOptions options, MemoryShare memory)
 {
     private readonly SortedDictionary<ulong, SlotRecord> _slots = [];
     private readonly Dictionary<ulong, ChunkRecord> _byNumber = [];
@@ -105,11 +107,14 @@ internal sealed class SlotStore(StatusOptions options)
         long before = proofs.Bytes;
         add(proofs);
         _proofBytes += proofs.Bytes - before;
-        while (_proofBytes > options.MaxProofBytes && _proofOrder.TryDequeue(out ChunkRecord? oldest))
+        long maxBytes = Math.Min(options.MaxProofBytes, memory.Limit);
+        while (_proofBytes > maxBytes && _proofOrder.TryDequeue(out ChunkRecord? oldest))
         {
             _proofBytes -= oldest.Proofs?.Bytes ?? 0;
             oldest.ForgetProofs();
         }
+
+        memory.Resize(_proofBytes);
     }
 
     private void Forget(SlotRecord record)

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Cloud.Duties.Memory;
 using Cloud.Gateway.Metrics;
 using Cloud.Gateway.Status.Documents;
 using Cloud.Protocol.Flashblocks;
@@ -60,13 +61,13 @@ internal sealed partial class StatusBook : IDisposable
 
     /// <summary>Makes a book that knows what the node has in memory.</summary>
     public StatusBook(ReplicaNode node, StatusOptions options, CommitteeBook committees, SettlementBook settlement, EventLog log, ChainMetrics metrics, TimeProvider time,
-        ILogger<StatusBook> logger, StatusFolder? folder = null, IBuilderBook? builder = null)
+        MemoryBudget memory, ILogger<StatusBook> logger, StatusFolder? folder = null, IBuilderBook? builder = null)
     {
         _logger = logger;
         _node = node;
         _time = time;
-        _slots = new SlotStore(options);
-        _transactions = new TransactionStore(options);
+        _slots = new SlotStore(options, memory.OpenHistory());
+        _transactions = new TransactionStore(options, memory.OpenHistory());
         _settlement = settlement;
         _archive = folder is null ? null : new StatusArchive(folder.Path);
         try

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Globalization;
+using Cloud.Duties.Memory;
 using Cloud.Execution.State;
 using Cloud.Gateway.Http;
 using Cloud.Gateway.Limits;
@@ -34,6 +35,8 @@ internal sealed class StatusEndpoints(
     ClientResolver clients,
     RateGate rates,
     PositionHeaders positions,
+    ClientMemory memory,
+    TimeProvider time,
     IServiceProvider services)
 {
     private const string Root = "/api/v1";
@@ -178,11 +181,17 @@ internal sealed class StatusEndpoints(
             }
 
             byte[] body = document as byte[] ?? StatusJson.Write(document);
-            HttpResponse response = context.Response;
-            response.ContentType = Json;
-            response.ContentLength = body.Length;
-            response.Headers.CacheControl = "no-store";
-            await response.Body.WriteAsync(body, context.RequestAborted).ConfigureAwait(false);
+            using MemoryLease unread = memory.Lease(client);
+            if (!unread.TryResize(body.Length))
+            {
+                await Problems.WriteAsync(context, Problems.RateLimited(ClientMemory.NoRoom, TimeSpan.FromSeconds(1)))
+                    .ConfigureAwait(false);
+                return;
+            }
+
+            context.Response.ContentType = Json;
+            context.Response.Headers.CacheControl = "no-store";
+            await AnswerWriter.WriteAsync(context, body, time).ConfigureAwait(false);
         });
 
     private static string RouteText(HttpContext context, string name) => context.Request.RouteValues[name] as string ?? "";

@@ -29,6 +29,7 @@ internal sealed class StatusMetrics(ChainMetrics metrics)
         metrics.Observe("preconf.pool.transactions", "{transaction}", "Transactions that wait", () => node.Pool.Counts.Pending + node.Pool.Counts.Queued);
         metrics.Observe("preconf.publisher.in_flight", "{transaction}", "Checkpoints' transactions that wait to be mined", () => settlement.Present.Ledger.Lanes.Sum(lane => lane.Items.Count(item => item.Inclusion is null)));
         metrics.Observe("preconf.streams", "{stream}", "Open event streams", () => log.Streams);
+        metrics.Observe(node.Memory);
     }
 
     /// <summary>A transaction was preconfirmed for the first time, or again after a fall.</summary>

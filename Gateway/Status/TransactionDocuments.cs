@@ -515,7 +515,7 @@ internal sealed class TransactionDocuments(
             found.Transaction.To is null && found.Receipt.Succeeded && found.Transaction.TryGetSender(out Address sender)
                 ? VirtualMachine.ContractAddress(in sender, found.Receipt.DepositNonce ?? found.Transaction.Nonce)
                 : null,
-            found.Receipt.Logs.Length);
+            found.Receipt.LogCount);
     }
 
     /// <summary>A transaction's equal share of its checkpoint's cost.</summary>

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Cloud.Duties.Memory;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
 using Cloud.Replica.Views;
@@ -7,11 +8,9 @@ namespace Cloud.Gateway.Status;
 
 /// <summary>How transactions climbed, and who sent them; as many as are remembered. Not safe for several threads.</summary>
 /// <param name="options">How many.</param>
-internal sealed class TransactionStore(StatusOptions options)
+/// <param name="memory">A transaction can have 128 KiB and never pay, so their number alone is no bound.</param>
+internal sealed class TransactionStore(StatusOptions options, MemoryShare memory)
 {
-    // A transaction can have 128 KiB and never pay, so their number alone does not bound the memory.
-    private const long MaxBytes = 128 << 20;
-
     private readonly Dictionary<Hash256, StatusHistory> _histories = [];
     private readonly Queue<Hash256> _historyOrder = [];
     private readonly Dictionary<Address, Queue<Hash256>> _bySender = [];
@@ -37,9 +36,14 @@ internal sealed class TransactionStore(StatusOptions options)
         if (_histories.Count > known)
         {
             _historyOrder.Enqueue(transaction);
+            ForgetOldest();
         }
+    }
 
-        while (_historyOrder.Count > options.MaxTransactions || _bytes > MaxBytes)
+    private void ForgetOldest()
+    {
+        long maxBytes = memory.Limit;
+        while (_historyOrder.Count > options.MaxTransactions || (_bytes > maxBytes && _historyOrder.Count > 0))
         {
             Hash256 oldest = _historyOrder.Dequeue();
             _histories.Remove(oldest);
@@ -55,6 +59,8 @@ internal sealed class TransactionStore(StatusOptions options)
                 }
             }
         }
+
+        memory.Resize(_bytes);
     }
 
     /// <summary>Notes the transactions of a sealed chunk in its record, so that its block need not be read again when they are proven and final.</summary>

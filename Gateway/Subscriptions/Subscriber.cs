@@ -1,4 +1,5 @@
 using System.Text;
+using Cloud.Duties.Memory;
 using Cloud.Gateway.JsonRpc;
 using Cloud.Protocol.Primitives;
 
@@ -8,26 +9,30 @@ namespace Cloud.Gateway.Subscriptions;
 /// <param name="kind">What it follows.</param>
 /// <param name="id">Its name.</param>
 /// <param name="connection">Where it pushes.</param>
-/// <param name="filter">Which logs, or transactions with such logs; null for all.</param>
-/// <param name="isFull">Whether transactions are pushed in full.</param>
-/// <param name="maxHeld">Most pushes that it holds; one more closes the connection.</param>
+/// <param name="memory">What it counts against until it is disposed.</param>
+/// <param name="heldMemory">What the pushes that it holds count against.</param>
 internal sealed class Subscriber(
-    SubscriptionKind kind, string id, IPushConnection connection, LogQuery? filter, bool isFull, int maxHeld)
+    SubscriptionKind kind, string id, IPushConnection connection, MemoryShare memory, MemoryLease heldMemory)
+    : IDisposable
 {
-    private readonly byte[] _head = Encoding.UTF8.GetBytes($"{{\"jsonrpc\":\"2.0\",\"method\":\"eth_subscription\",\"params\":{{\"subscription\":\"{id}\",\"result\":");
-    private volatile List<ReadOnlyMemory<byte>>? _held = [];
+    private readonly byte[] _head = Encoding.UTF8.GetBytes(
+        $"{{\"jsonrpc\":\"2.0\",\"method\":\"eth_subscription\",\"params\":{{\"subscription\":\"{id}\",\"result\":");
 
-    /// <summary>What follows the result in a message.</summary>
-    public static ReadOnlySpan<byte> Tail => "}}"u8;
+    private volatile List<ReadOnlyMemory<byte>>? _held = [];
+    private volatile bool _isEnded;
+    private long _heldBytes;
 
     /// <summary>What it follows.</summary>
     public SubscriptionKind Kind => kind;
 
+    /// <summary>Whose it is: a key or an address.</summary>
+    public required string Client { get; init; }
+
     /// <summary>Which logs, or transactions with such logs; null for all.</summary>
-    public LogQuery? Query => filter;
+    public LogQuery? Query { get; init; }
 
     /// <summary>Whether transactions are pushed in full.</summary>
-    public bool IsFull => isFull;
+    public bool IsFull { get; init; }
 
     /// <summary>The transactions whose receipts it wants; null for all.</summary>
     public IReadOnlySet<Hash256>? Transactions { get; init; }
@@ -35,24 +40,34 @@ internal sealed class Subscriber(
     /// <summary>The sequence number of the last event that happened before it began.</summary>
     public long Since { get; set; }
 
+    /// <summary>Whether it takes no more pushes.</summary>
+    public bool IsEnded => _isEnded;
+
     /// <summary>Pushes a result.</summary>
-    /// <param name="body">The result and <see cref="Tail"/>.</param>
-    public void Push(ReadOnlyMemory<byte> body)
+    /// <param name="body">What <see cref="PushWriter.TryWrite"/> gave. Null closes the connection.</param>
+    public void Push(byte[]? body)
     {
-        if (_held is not { } held || !TryHold(held, body))
+        if (body is null)
         {
-            connection.TryPush(_head, body);
+            Close("a push is longer than Gateway:Push:MaxQueuedBytes: ask for its parts");
+        }
+        else if (!_isEnded && (_held is not { } held || !TryHold(held, body)) && !connection.TryPush(_head, body))
+        {
+            _isEnded = true;
         }
     }
 
-    /// <summary>Sends what it holds, and every later push at once. Call it once, after the response.</summary>
+    /// <summary>Sends what it holds, and every later push at once. Call it after the response.</summary>
     public void Release()
     {
-        List<ReadOnlyMemory<byte>> held = _held!;
-        lock (held)
+        if (_held is { } held)
         {
-            held.ForEach(body => connection.TryPush(_head, body));
-            _held = null;
+            lock (held)
+            {
+                heldMemory.Dispose();
+                held.ForEach(body => connection.TryPush(_head, body));
+                _held = null;
+            }
         }
     }
 
@@ -62,9 +77,29 @@ internal sealed class Subscriber(
 
     /// <summary>Closes the connection.</summary>
     /// <param name="reason">For the client.</param>
-    public void Close(string reason) => connection.Close(reason);
+    public void Close(string reason)
+    {
+        _isEnded = true;
+        connection.Close(reason);
+    }
 
-    private bool TryHold(List<ReadOnlyMemory<byte>> held, ReadOnlyMemory<byte> body)
+    /// <summary>Ends it, and gives its memory back.</summary>
+    public void Dispose()
+    {
+        _isEnded = true;
+        memory.Dispose();
+        if (_held is { } held)
+        {
+            lock (held)
+            {
+                held.Clear();
+                heldMemory.Dispose();
+                _held = null;
+            }
+        }
+    }
+
+    private bool TryHold(List<ReadOnlyMemory<byte>> held, byte[] body)
     {
         lock (held)
         {
@@ -73,13 +108,14 @@ internal sealed class Subscriber(
                 return false;
             }
 
-            if (held.Count < maxHeld)
+            _heldBytes += _head.Length + body.Length;
+            if (_heldBytes <= connection.MaxQueuedBytes && heldMemory.TryResize(_heldBytes))
             {
                 held.Add(body);
             }
             else
             {
-                Close($"more than {maxHeld} pushes wait for the end of a batch: send eth_subscribe by itself");
+                Close("too many pushes wait for the end of a batch: send eth_subscribe by itself");
             }
 
             return true;

@@ -46,7 +46,7 @@ internal sealed class FlatCallMethods(ChainReader chain, CallMethods calls, Call
             ? new(fault)
             : gate.RunAsync(
                 execution => Simulate(execution, one, calls.GasOf(one), parts, call, BudgetOf(call), out _),
-                call.Cancellation);
+                call);
     }
 
     private ValueTask<RpcError?> CallManyAsync(RpcCall call)
@@ -63,7 +63,7 @@ internal sealed class FlatCallMethods(ChainReader chain, CallMethods calls, Call
 
         return FindScene(call, 1, BlockReference.Pending, out Scene scene) is { } missing
             ? new(missing)
-            : gate.RunAsync(execution => SimulateAll(execution, list, scene, call), call.Cancellation);
+            : gate.RunAsync(execution => SimulateAll(execution, list, scene, call), call);
 
         static bool IsPair(JsonElement pair) => pair.ValueKind == JsonValueKind.Array
             && pair.GetArrayLength() == 2 && pair[0].ValueKind == JsonValueKind.Object;
@@ -124,7 +124,7 @@ internal sealed class FlatCallMethods(ChainReader chain, CallMethods calls, Call
 
         return transaction.GasLimit > options.CallGasLimit
             ? new(RpcError.Limit($"the transaction has more than {options.CallGasLimit} gas (CallGasLimit)"))
-            : gate.RunAsync(Trace, call.Cancellation);
+            : gate.RunAsync(Trace, call);
 
         RpcError? Trace(BlockExecution execution)
         {

@@ -82,7 +82,7 @@ internal sealed class FlatTraceMethods(ChainReader chain, CallGate gate, RpcOpti
 
     private ValueTask<RpcError?> ReplayAsync(RpcCall call, ReplicaView view, Func<BlockReplay, RpcError?> trace) =>
         gate.RunAsync(
-            execution => trace(new BlockReplay(chain, view, execution, call.Cancellation)), call.Cancellation);
+            execution => trace(new BlockReplay(chain, view, execution, call.Cancellation)), call);
 
     private RpcError? Trace(RpcCall call, BlockReplay replay, BlockView block, int? only, ReplayParts? parts)
     {
@@ -204,7 +204,7 @@ internal sealed class FlatTraceMethods(ChainReader chain, CallGate gate, RpcOpti
 
         return refusal is not null
             ? new(refusal)
-            : gate.RunAsync(execution => Filter(call, view, execution, filter, from, to), call.Cancellation);
+            : gate.RunAsync(execution => Filter(call, view, execution, filter, from, to), call);
     }
 
     private RpcError? Filter(

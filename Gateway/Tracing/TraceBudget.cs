@@ -26,7 +26,7 @@ internal sealed class TraceBudget(RpcOptions options, CancellationToken cancella
 
     /// <summary>Counts something that is recorded.</summary>
     /// <param name="bytes">About as many bytes as it takes in the answer.</param>
-    /// <exception cref="ResponseTooLargeException">The answer would be too long.</exception>
+    /// <exception cref="BufferFullException">The answer would be too long.</exception>
     /// <exception cref="OperationCanceledException">The time is over.</exception>
     public void Take(long bytes)
     {
@@ -34,7 +34,7 @@ internal sealed class TraceBudget(RpcOptions options, CancellationToken cancella
         _bytes += bytes;
         if (_bytes > options.MaxResponseBytes)
         {
-            throw new ResponseTooLargeException(options.MaxResponseBytes);
+            throw new BufferFullException(RpcError.TooLarge(options.MaxResponseBytes));
         }
     }
 

@@ -43,7 +43,7 @@ internal sealed class TraceMethods(ChainReader chain, CallMethods calls, CallGat
         Hash256 hash = call.Parameters.Hash(0);
         ReplicaView view = chain.View;
         return call.Parameters.Error is { } error ? new(error)
-            : view.FindTransaction(in hash) is { } found ? gate.RunAsync(execution => Replay(execution, view, found.Block, found.Index, create, call), call.Cancellation)
+            : view.FindTransaction(in hash) is { } found ? gate.RunAsync(execution => Replay(execution, view, found.Block, found.Index, create, call), call)
             : new(PrunedErrors.OfTransaction(view, in hash) ?? RpcError.Server("transaction not found"));
     }
 
@@ -74,7 +74,7 @@ internal sealed class TraceMethods(ChainReader chain, CallMethods calls, CallGat
 
                 return error;
             },
-            call.Cancellation);
+            call);
 
     private ValueTask<RpcError?> TraceTransactionAsync(RpcCall call) => TraceRequest.TryRead(call.Parameters.Raw(1), out TraceRequest request) is { } fault
         ? new(RpcError.InvalidArgument(1, fault))
@@ -96,7 +96,7 @@ internal sealed class TraceMethods(ChainReader chain, CallMethods calls, CallGat
         ReplicaView view = call.Chain.View;
         return ChainReader.FindBlock(view, reference) is not { } block ? new(ChainReader.BlockNotFound(view, reference))
             : block.Number == 0 ? new(RpcError.Server("genesis is not traceable"))
-            : gate.RunAsync(execution => Replay(execution, view, block, only: null, budget => Begin(request, budget, call), call), call.Cancellation);
+            : gate.RunAsync(execution => Replay(execution, view, block, only: null, budget => Begin(request, budget, call), call), call);
     }
 
     private ValueTask<RpcError?> TraceCallAsync(RpcCall call)
@@ -122,7 +122,7 @@ internal sealed class TraceMethods(ChainReader chain, CallMethods calls, CallGat
                     ? missing
                     : TraceCall(execution, call, request, scene);
             },
-            call.Cancellation);
+            call);
     }
 
     private RpcError? FindSceneBefore(BlockExecution execution, RpcCall call, ulong index, out Scene? scene)

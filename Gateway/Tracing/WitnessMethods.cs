@@ -53,7 +53,7 @@ internal sealed class WitnessMethods(ChainReader chain, CallGate gate, RpcOption
         return call.Parameters.Error is { } error ? new(error)
             : ChainReader.FindBlock(view, reference) is not { } block ? new(ChainReader.BlockNotFound(view, reference))
             : block.Number == 0 ? new(RpcError.Server("genesis has no witness"))
-            : gate.RunAsync(execution => Write(execution, view, block, call), call.Cancellation);
+            : gate.RunAsync(execution => Write(execution, view, block, call), call);
     }
 
     private RpcError? Write(BlockExecution execution, ReplicaView view, BlockView block, RpcCall call)

@@ -1,71 +1,64 @@
-using System.Buffers;
 using System.Net.WebSockets;
+using Cloud.Duties.Memory;
+using Cloud.Gateway.JsonRpc;
 
 namespace Cloud.Gateway.WebSockets;
 
 /// <summary>Reads whole messages of bounded length from a WebSocket.</summary>
-/// <param name="socket">The socket.</param>
-/// <param name="limit">Longest message in bytes.</param>
-internal sealed class MessageReader(WebSocket socket, int limit) : IDisposable
+internal static class MessageReader
 {
-    private byte[] _buffer = ArrayPool<byte>.Shared.Rent(Math.Min(limit, 4096));
+    // For streams on which clients ask nothing.
+    private const int MaxIgnored = 1024;
 
     /// <summary>Reads the next message.</summary>
+    /// <param name="socket">The socket.</param>
+    /// <param name="limit">Longest message in bytes.</param>
+    /// <param name="memory">What the message counts against; null for a short limit.</param>
     /// <param name="cancellationToken">Gives up, and aborts the socket.</param>
-    /// <returns>The message, valid until the next call; or how the connection ended.</returns>
-    public async ValueTask<MessageReading> ReadAsync(CancellationToken cancellationToken)
+    /// <returns>The message, which the caller disposes, or why there is none. Both are null once it is closed.</returns>
+    public static async ValueTask<(PooledBuffer? Message, string? Refusal)> ReadAsync(
+        WebSocket socket, int limit, MemoryLease? memory, CancellationToken cancellationToken)
     {
-        int length = 0;
-        while (true)
+        // One byte more, since only the next read shows whether a message of the full length has ended.
+        PooledBuffer message = new(limit + 1, memory);
+        string? refusal = null;
+        try
         {
-            if (length == _buffer.Length)
+            while (refusal is null
+                && await socket.ReceiveAsync(message.GetMemory(), cancellationToken).ConfigureAwait(false)
+                    is { MessageType: not WebSocketMessageType.Close } part)
             {
-                if (length >= limit)
+                message.Advance(part.Count);
+                if (message.Length > limit)
                 {
-                    return MessageReading.TooLarge;
+                    refusal = $"message too large: at most {limit} bytes are allowed";
                 }
-
-                byte[] larger = ArrayPool<byte>.Shared.Rent(Math.Min(limit, length * 2));
-                _buffer.AsSpan(0, length).CopyTo(larger);
-                ArrayPool<byte>.Shared.Return(_buffer);
-                _buffer = larger;
-            }
-
-            ValueWebSocketReceiveResult result;
-            try
-            {
-                result = await socket.ReceiveAsync(_buffer.AsMemory(length), cancellationToken).ConfigureAwait(false);
-            }
-            catch (Exception exception) when (exception is WebSocketException or OperationCanceledException or IOException or ObjectDisposedException or InvalidOperationException)
-            {
-                return MessageReading.Closed;
-            }
-
-            if (result.MessageType == WebSocketMessageType.Close)
-            {
-                return MessageReading.Closed;
-            }
-
-            length += result.Count;
-            if (length > limit)
-            {
-                return MessageReading.TooLarge;
-            }
-
-            if (result.EndOfMessage)
-            {
-                return new MessageReading(MessageReadingKind.Message, _buffer.AsMemory(0, length));
+                else if (part.EndOfMessage)
+                {
+                    return (message, null);
+                }
             }
         }
+        catch (BufferFullException full)
+        {
+            refusal = full.Message;
+        }
+        catch (Exception exception) when (exception is WebSocketException or OperationCanceledException or IOException
+            or InvalidOperationException)
+        {
+            // The connection is gone.
+        }
+
+        message.Dispose();
+        return (null, refusal);
     }
 
-    /// <inheritdoc/>
-    public void Dispose()
+    /// <summary>Reads until the connection ends, which answers pings and notices the close.</summary>
+    public static async Task IgnoreAllAsync(WebSocket socket, CancellationToken cancellationToken)
     {
-        byte[] buffer = Interlocked.Exchange(ref _buffer, []);
-        if (buffer.Length > 0)
+        while (await ReadAsync(socket, MaxIgnored, null, cancellationToken).ConfigureAwait(false) is ({ } message, _))
         {
-            ArrayPool<byte>.Shared.Return(buffer);
+            message.Dispose();
         }
     }
 }

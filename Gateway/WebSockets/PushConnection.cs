@@ -1,6 +1,8 @@
 using System.Buffers;
 using System.Net.WebSockets;
+using Cloud.Duties.Memory;
 using Cloud.Gateway.JsonRpc;
+using Cloud.Gateway.Limits;
 using Cloud.Gateway.Metrics;
 using Cloud.Gateway.Subscriptions;
 
@@ -15,9 +17,13 @@ internal sealed class PushConnection : IPushConnection, IAsyncDisposable
     // Below this, copying two parts into one frame costs less than a second frame.
     private const int MaxJoined = 16_384;
 
+    // What the network has not taken of a message is copied into a pooled array, which can be twice as long.
+    private const int SendingCopies = 3;
+
     private readonly WebSocket _socket;
     private readonly SocketPipeWriter? _direct;
     private readonly PushOptions _options;
+    private readonly MemoryLease _memory;
     private readonly GatewayMetrics _metrics;
     private readonly TimeProvider _time;
     private readonly string _kind;
@@ -27,6 +33,7 @@ internal sealed class PushConnection : IPushConnection, IAsyncDisposable
     private Queue<Message>? _queue;
     private ITimer? _deadline;
     private long _queuedBytes;
+    private long _sendingBytes;
     private long _waitingSince;
     private bool _isSending;
     private bool _isWaiting;
@@ -39,10 +46,14 @@ internal sealed class PushConnection : IPushConnection, IAsyncDisposable
     /// <param name="kind">For metrics.</param>
     /// <param name="options">Bounds.</param>
     /// <param name="maxSubscriptions">Most subscriptions.</param>
+    /// <param name="memory">What its messages count against; disposed with it.</param>
     /// <param name="metrics">Counts.</param>
     /// <param name="time">The clock.</param>
-    public PushConnection(WebSocket socket, SocketPipeWriter? direct, string kind, PushOptions options, int maxSubscriptions, GatewayMetrics metrics, TimeProvider time)
+    public PushConnection(
+        WebSocket socket, SocketPipeWriter? direct, string kind, PushOptions options, int maxSubscriptions,
+        MemoryLease memory, GatewayMetrics metrics, TimeProvider time)
     {
+        _memory = memory;
         _socket = socket;
         _direct = direct;
         _kind = kind;
@@ -54,6 +65,9 @@ internal sealed class PushConnection : IPushConnection, IAsyncDisposable
 
     /// <inheritdoc/>
     public CancellationToken Closed => _closed.Token;
+
+    /// <inheritdoc/>
+    public long MaxQueuedBytes => _options.MaxQueuedBytes;
 
     /// <inheritdoc/>
     public SubscriptionSet Subscriptions { get; }
@@ -78,7 +92,7 @@ internal sealed class PushConnection : IPushConnection, IAsyncDisposable
     public bool TryPush(ReadOnlyMemory<byte> head, ReadOnlyMemory<byte> body, WebSocketMessageType type)
     {
         Message message = new(head, body, type);
-        bool isRoom;
+        string? refusal;
         lock (this)
         {
             if (_closing is not null)
@@ -86,24 +100,25 @@ internal sealed class PushConnection : IPushConnection, IAsyncDisposable
                 return false;
             }
 
-            isRoom = _queuedBytes + message.Length <= _options.MaxQueuedBytes && (_queue?.Count ?? 0) < _options.MaxQueuedMessages;
-            if (isRoom)
+            _sendingBytes = _isSending ? _sendingBytes : (long)SendingCopies * message.Size;
+            long queued = _isSending ? _queuedBytes + message.Size : 0;
+            refusal = _queuedBytes + message.Length > MaxQueuedBytes
+                ? $"client too slow: more than {MaxQueuedBytes} bytes wait"
+                : _memory.TryResize(queued + _sendingBytes) ? null : ClientMemory.NoRoom;
+            if (refusal is null && _isSending)
             {
-                if (_isSending)
-                {
-                    (_queue ??= []).Enqueue(message);
-                    _queuedBytes += message.Length;
-                    return true;
-                }
-
-                _isSending = true;
+                (_queue ??= []).Enqueue(message);
+                _queuedBytes = queued;
+                return true;
             }
+
+            _isSending |= refusal is null;
         }
 
-        if (!isRoom)
+        if (refusal is not null)
         {
             _metrics.SlowClient(_kind);
-            BeginClose(WebSocketCloseStatus.PolicyViolation, $"client too slow: more than {_options.MaxQueuedMessages} messages or {_options.MaxQueuedBytes} bytes wait");
+            BeginClose(WebSocketCloseStatus.PolicyViolation, refusal);
             return false;
         }
 
@@ -157,6 +172,7 @@ internal sealed class PushConnection : IPushConnection, IAsyncDisposable
         _readerEnded.TrySetResult();
         CompleteThenClose(WebSocketCloseStatus.NormalClosure, "");
         await _ended.Task.ConfigureAwait(false);
+        _memory.Dispose();
         if (_deadline is not null)
         {
             await _deadline.DisposeAsync().ConfigureAwait(false);
@@ -205,7 +221,9 @@ internal sealed class PushConnection : IPushConnection, IAsyncDisposable
                     break;
                 }
 
-                _queuedBytes -= message.Length;
+                _queuedBytes -= message.Size;
+                _sendingBytes = (long)SendingCopies * message.Size;
+                _ = _memory.TryResize(_queuedBytes + _sendingBytes);
             }
 
             sending = TrySendAsync(message);
@@ -225,6 +243,7 @@ internal sealed class PushConnection : IPushConnection, IAsyncDisposable
             }
 
             _isSending = false;
+            _memory.Dispose();
             return true;
         }
     }
@@ -372,5 +391,8 @@ internal sealed class PushConnection : IPushConnection, IAsyncDisposable
     private readonly record struct Message(ReadOnlyMemory<byte> Head, ReadOnlyMemory<byte> Body, WebSocketMessageType Type)
     {
         public int Length => Head.Length + Body.Length;
+
+        /// <summary>With its place in the queue and its array's header.</summary>
+        public int Size => Length + 64;
     }
 }

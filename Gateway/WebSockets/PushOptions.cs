@@ -8,10 +8,7 @@ public sealed class PushOptions
     /// <summary>The configuration section.</summary>
     public const string Section = "Gateway:Push";
 
-    /// <summary>Most messages that wait for one client, from 16; a client with more is closed with code 1008 and the reason.</summary>
-    public int MaxQueuedMessages { get; set; } = 4096;
-
-    /// <summary>Most bytes that wait for one client, from 64 KiB.</summary>
+    /// <summary>Most bytes that wait for one connection, from 64 KiB. Past it the connection is closed.</summary>
     public long MaxQueuedBytes { get; set; } = 16 << 20;
 
     /// <summary>Longest time to hand one message to the network.</summary>

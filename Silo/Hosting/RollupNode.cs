@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Cloud.Duties.Memory;
 using Cloud.Execution.Pool;
 using Cloud.Execution.State;
 using Cloud.Protocol.Locks;
@@ -143,7 +144,14 @@ public sealed class RollupNode : IAsyncDisposable
                     MendsData = deployment.Rules.MendsData,
                 },
             },
-            new() { Time = time, Alarms = options.Alarms, Governance = governance, Builder = options.Builder })
+            new()
+            {
+                Time = time,
+                Alarms = options.Alarms,
+                Governance = governance,
+                Builder = options.Builder,
+                Memory = MemoryBudget.Process,
+            })
             .ConfigureAwait(false);
         IPublicationStore? publications = null;
         try

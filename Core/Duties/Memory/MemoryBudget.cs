@@ -37,7 +37,10 @@ internal sealed class MemoryBudget : IDisposable
     public MemoryShare this[MemoryPart part] => _parts[(int)part];
 
     /// <summary>Opens one rollup's share of each part. Disposing of it gives back all that its holders have.</summary>
-    public MemoryBudget OpenRollup() => new(_parts.Select(static part => part.Open(RollupFraction)));
+    public MemoryBudget OpenRollup() => Open(RollupFraction);
+
+    /// <summary>Opens a share of each part; see <see cref="MemoryShare.Open"/>.</summary>
+    public MemoryBudget Open(double fraction) => new(_parts.Select(part => part.Open(fraction)));
 
     /// <summary>Opens the share of one of several stores that keep <see cref="MemoryPart.History"/>.</summary>
     public MemoryShare OpenHistory() => this[MemoryPart.History].Open(0.5);

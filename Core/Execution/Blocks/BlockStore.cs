@@ -202,7 +202,7 @@ public sealed class BlockStore : IBlockReader, IDisposable
         {
             byte[] key = KeyOf(oldest);
             transaction.Append(_headers, key, HeaderOf(transaction, oldest).ToArray());
-            if (keep is null || !LoadReceipts(transaction, oldest).Any(receipt => receipt.Logs.Any(keep.Matches)))
+            if (keep is null || !LoadReceipts(transaction, oldest).Any(keep.Matches))
             {
                 transaction.Delete(_blocks, key);
                 transaction.Delete(_receipts, key);
@@ -457,25 +457,15 @@ public sealed class BlockStore : IBlockReader, IDisposable
     private bool AddLogs(LmdbTransaction transaction, ulong number, LogFilter filter, int limit, ImmutableArray<StoredLog>.Builder found)
     {
         Block? block = null;
-        ImmutableArray<Receipt> receipts = LoadReceipts(transaction, number);
-        int logIndex = 0;
-        for (int i = 0; i < receipts.Length; i++)
+        foreach ((Log log, int index, int logIndex) in filter.Search(LoadReceipts(transaction, number)))
         {
-            foreach (Log log in receipts[i].Logs)
+            if (found.Count == limit)
             {
-                if (filter.Matches(log))
-                {
-                    if (found.Count == limit)
-                    {
-                        return false;
-                    }
-
-                    block ??= Load(transaction, number)!;
-                    found.Add(new StoredLog(log, number, block.Hash, block.Transactions[i].Hash, i, logIndex));
-                }
-
-                logIndex++;
+                return false;
             }
+
+            block ??= Load(transaction, number)!;
+            found.Add(new StoredLog(log, number, block.Hash, block.Transactions[index].Hash, index, logIndex));
         }
 
         return true;

@@ -60,6 +60,7 @@ public sealed partial class TransactionPool
     /// <param name="roomEach">See <see cref="PoolFlashblock.RoomEach"/>.</param>
     private void MeasureCongestion(int built, TimeSpan roomEach = default)
     {
+        Memory?.Resize(_bytes);
         _congestion.Built(built, roomEach);
         bool wasFull = _refused is { Count: >= RefusalsOfFull };
         _refused = null;

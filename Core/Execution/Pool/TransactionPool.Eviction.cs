@@ -1,3 +1,4 @@
+using Cloud.Duties.Memory;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
 
@@ -17,6 +18,9 @@ public sealed partial class TransactionPool
 
     private RefusedTip? _refused;
 
+    /// <summary>What the waiting transactions count against; null for the options' bound alone.</summary>
+    internal MemoryShare? Memory { get; init; }
+
     /// <summary>Takes the worst transactions, each the last of its sender, until the bounds hold.</summary>
     /// <param name="entry">The newcomer, linked already; null where there is none.</param>
     /// <param name="victims">Receives what was taken out of the chains.</param>
@@ -34,7 +38,8 @@ public sealed partial class TransactionPool
             return RefuseFull(entry);
         }
 
-        while (_waiting > most || _bytes > _options.MaxBytes || _queued > _options.MaxQueued)
+        long maxBytes = Math.Clamp(Memory?.Limit ?? long.MaxValue, _options.MaxTransactionBytes, _options.MaxBytes);
+        while (_waiting > most || _bytes > maxBytes || _queued > _options.MaxQueued)
         {
             SenderChain? worst = (_worst ??= RankAll()).Min;
 
@@ -55,6 +60,7 @@ public sealed partial class TransactionPool
             victims.Add(tail);
         }
 
+        Memory?.Resize(_bytes);
         return null;
     }
 

@@ -41,7 +41,11 @@ public sealed class Bloom : IEquatable<Bloom>
         {
             Log log = logs[i];
             Address address = log.Address;
-            Set(bits, Address.AsSpan(in address));
+            if (i == 0 || address != logs[i - 1].Address)
+            {
+                Set(bits, Address.AsSpan(in address));
+            }
+
             foreach (Hash256 topic in log.Topics)
             {
                 Set(bits, Hash256.AsSpan(in topic));
@@ -76,21 +80,10 @@ public sealed class Bloom : IEquatable<Bloom>
     /// <summary>Whether something may be in the filter.</summary>
     /// <param name="entry">An address or a topic.</param>
     /// <returns>False where it certainly is not.</returns>
-    public bool MayContain(ReadOnlySpan<byte> entry)
-    {
-        Hash256 hash = Keccak256.Hash(entry);
-        ReadOnlySpan<byte> bytes = Hash256.AsSpan(in hash);
-        for (int i = 0; i < 6; i += 2)
-        {
-            int bit = ((bytes[i] << 8) | bytes[i + 1]) & 2047;
-            if ((_bits[Length - 1 - (bit >> 3)] & (1 << (bit & 7))) == 0)
-            {
-                return false;
-            }
-        }
+    public bool MayContain(ReadOnlySpan<byte> entry) => Has(BloomBits.Of(entry));
 
-        return true;
-    }
+    /// <summary>Whether all three bits of an entry are set.</summary>
+    internal bool Has(BloomBits entry) => IsSet(entry.First) && IsSet(entry.Second) && IsSet(entry.Third);
 
     /// <inheritdoc/>
     public bool Equals(Bloom? other) => other is not null && Span.SequenceEqual(other.Span);
@@ -112,12 +105,25 @@ public sealed class Bloom : IEquatable<Bloom>
 
     private static void Set(byte[] bits, ReadOnlySpan<byte> entry)
     {
-        Hash256 hash = Keccak256.Hash(entry);
-        ReadOnlySpan<byte> bytes = Hash256.AsSpan(in hash);
-        for (int i = 0; i < 6; i += 2)
+        (ushort first, ushort second, ushort third) = BloomBits.Of(entry);
+        foreach (ushort bit in (ReadOnlySpan<ushort>)[first, second, third])
         {
-            int bit = ((bytes[i] << 8) | bytes[i + 1]) & 2047;
             bits[Length - 1 - (bit >> 3)] |= (byte)(1 << (bit & 7));
         }
+    }
+
+    private bool IsSet(ushort bit) => (_bits[Length - 1 - (bit >> 3)] & (1 << (bit & 7))) != 0;
+}
+
+/// <summary>The three bits, from 0 to 2047, that an address or a topic sets in a <see cref="Bloom"/>.</summary>
+internal readonly record struct BloomBits(ushort First, ushort Second, ushort Third)
+{
+    public static BloomBits Of(ReadOnlySpan<byte> entry)
+    {
+        Hash256 hash = Keccak256.Hash(entry);
+        ReadOnlySpan<byte> bytes = Hash256.AsSpan(in hash);
+        return new BloomBits(Bit(bytes), Bit(bytes[2..]), Bit(bytes[4..]));
+
+        static ushort Bit(ReadOnlySpan<byte> pair) => (ushort)(((pair[0] << 8) | pair[1]) & 2047);
     }
 }

@@ -14,6 +14,11 @@ public sealed record Log(Address Address, ImmutableArray<Hash256> Topics, Bytes 
     /// <summary>Most topics that a log can have.</summary>
     public const int MaxTopics = 4;
 
+    /// <summary>About the bytes of memory that it takes: the object, its two arrays, and a reference to it.</summary>
+    internal long Size => 80
+        + (Topics.IsEmpty ? 0 : 24 + (Topics.Length * Hash256.Length))
+        + (Data.IsEmpty ? 0 : 32L + Data.Length);
+
     /// <summary>keccak256 of the RLP list of logs, as the published state tests compare them.</summary>
     /// <param name="logs">Logs in order.</param>
     /// <returns>The hash.</returns>
@@ -60,6 +65,31 @@ public sealed record Log(Address Address, ImmutableArray<Hash256> Topics, Bytes 
         }
 
         writer.EndList(list);
+    }
+
+    /// <summary>Reads the RLP list of logs, and leaves the reader after it.</summary>
+    internal static bool TryReadList(ref RlpReader reader, out ImmutableArray<Log> logs, out RlpError error)
+    {
+        logs = default;
+        if (!reader.TryReadList(out RlpReader list))
+        {
+            error = reader.Error;
+            return false;
+        }
+
+        ImmutableArray<Log>.Builder read = ImmutableArray.CreateBuilder<Log>();
+        while (!list.IsAtEnd)
+        {
+            if (!TryRead(ref list, out Log? log, out error))
+            {
+                return false;
+            }
+
+            read.Add(log!);
+        }
+
+        (logs, error) = (read.DrainToImmutable(), list.Error);
+        return list.TryEnd();
     }
 
     /// <summary>Reads the RLP list [address, topics, data].</summary>

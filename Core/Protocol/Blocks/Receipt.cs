@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Runtime.InteropServices;
 using Cloud.Protocol.Rlp;
 using Cloud.Protocol.Transactions;
 
@@ -8,6 +9,9 @@ namespace Cloud.Protocol.Blocks;
 public sealed record Receipt
 {
     private Bloom? _bloom;
+
+    // The array, or what reads it.
+    private object _logs = Array.Empty<Log>();
 
     /// <summary>Type of the transaction.</summary>
     public required TransactionType Type { get; init; }
@@ -21,16 +25,29 @@ public sealed record Receipt
     /// <summary>Events in order; none where it failed.</summary>
     public ImmutableArray<Log> Logs
     {
-        get;
+        get => Volatile.Read(ref _logs) switch
+        {
+            Log[] kept => ImmutableCollectionsMarshal.AsImmutableArray(kept),
+            var elsewhere => ((Func<ImmutableArray<Log>>)elsewhere)(),
+        };
         init
         {
-            field = value;
+            (_logs, LogCount, LogBytes) = (ImmutableCollectionsMarshal.AsArray(value)!, value.Length, 0);
+            foreach (Log log in value)
+            {
+                LogBytes += log.Size;
+            }
+
             // A copy made by `with` must not keep the filter of other logs.
             _bloom = null;
         }
     }
 
-    = [];
+    /// <summary>How many logs there are. Asking does not read them.</summary>
+    internal int LogCount { get; private init; }
+
+    /// <summary>About the bytes of memory that the logs take, or would take.</summary>
+    internal long LogBytes { get; private init; }
 
     /// <summary>The sender's nonce when the deposit ran; null for every other type.</summary>
     public ulong? DepositNonce { get; init; }
@@ -40,6 +57,13 @@ public sealed record Receipt
 
     /// <summary>Filter over <see cref="Logs"/>.</summary>
     public Bloom Bloom => _bloom ??= Bloom.Of(Logs.AsSpan());
+
+    /// <summary>Lets go of the logs. From now on a function gives the same ones.</summary>
+    internal void MoveLogs(Func<ImmutableArray<Log>> read)
+    {
+        _ = Bloom;
+        Volatile.Write(ref _logs, read);
+    }
 
     /// <summary>Writes the envelope that the receipts root commits to.</summary>
     /// <param name="writer">Where to.</param>
@@ -115,20 +139,9 @@ public sealed record Receipt
             return new BlockRefusal.Malformed("logsBloom", fields.Error);
         }
 
-        if (!fields.TryReadList(out RlpReader list))
+        if (!Log.TryReadList(ref fields, out ImmutableArray<Log> logs, out RlpError error))
         {
-            return new BlockRefusal.Malformed("logs", fields.Error);
-        }
-
-        ImmutableArray<Log>.Builder logs = ImmutableArray.CreateBuilder<Log>();
-        while (!list.IsAtEnd)
-        {
-            if (!Log.TryRead(ref list, out Log? log, out RlpError error))
-            {
-                return new BlockRefusal.Malformed("logs", error);
-            }
-
-            logs.Add(log!);
+            return new BlockRefusal.Malformed("logs", error);
         }
 
         ulong nonce = 0;
@@ -145,9 +158,9 @@ public sealed record Receipt
             return new BlockRefusal.Malformed("depositReceiptVersion", fields.Error);
         }
 
-        if (!list.TryEnd() || !fields.TryEnd())
+        if (!fields.TryEnd())
         {
-            return new BlockRefusal.Malformed("receipt", list.Error != RlpError.None ? list.Error : fields.Error);
+            return new BlockRefusal.Malformed("receipt", fields.Error);
         }
 
         Receipt decoded = new()
@@ -155,7 +168,7 @@ public sealed record Receipt
             Type = type,
             Succeeded = succeeded,
             CumulativeGasUsed = gas,
-            Logs = logs.DrainToImmutable(),
+            Logs = logs,
             DepositNonce = hasNonce ? nonce : null,
             DepositReceiptVersion = hasVersion ? version : null,
         };
@@ -174,5 +187,5 @@ public sealed record Receipt
         && DepositNonce == other.DepositNonce && DepositReceiptVersion == other.DepositReceiptVersion && Logs.AsSpan().SequenceEqual(other.Logs.AsSpan());
 
     /// <inheritdoc/>
-    public override int GetHashCode() => HashCode.Combine(Type, Succeeded, CumulativeGasUsed, Logs.Length, DepositNonce);
+    public override int GetHashCode() => HashCode.Combine(Type, Succeeded, CumulativeGasUsed, LogCount, DepositNonce);
 }

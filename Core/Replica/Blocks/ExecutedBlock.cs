@@ -13,6 +13,8 @@ namespace Cloud.Replica.Chains;
 /// <summary>A block that was executed here, with the state after it.</summary>
 public sealed class ExecutedBlock
 {
+    private (long Kept, long LongLogs)? _bytes;
+
     /// <summary>The block's header.</summary>
     public required BlockHeader Header { get; init; }
 
@@ -42,6 +44,13 @@ public sealed class ExecutedBlock
 
     /// <summary>What checks the builder's result; null if the verifier gave the block.</summary>
     internal SecondExecution? Second { get; set; }
+
+    /// <summary>See <see cref="HeldBytes"/>. Read in turns only.</summary>
+    internal (long Kept, long LongLogs) Bytes =>
+        _bytes ??= HeldBytes.Of(Transactions.AsSpan(), Receipts.AsSpan(), (Changes ?? []).AsSpan());
+
+    /// <summary>Whether its long logs are in a <see cref="LogFile"/>.</summary>
+    internal bool HasLogsOnDisk { get; set; }
 
     /// <summary>Height.</summary>
     public ulong Number => Header.Number;

@@ -28,6 +28,9 @@ public abstract record ReplicaEvent
     /// <summary>Whether it comes from the replay of the journal: an earlier process may have emitted it.</summary>
     public bool IsReplayed { get; internal set; }
 
+    /// <summary>What it counts against the memory budget while it is kept.</summary>
+    internal long Bytes { get; set; }
+
     /// <summary>The pool took a transaction; from the stream or from a client here.</summary>
     /// <param name="Transaction">The transaction.</param>
     /// <param name="Sender">Who sent it.</param>

@@ -1,3 +1,6 @@
+using Cloud.Duties.Memory;
+using Cloud.Replica.Chains;
+
 namespace Cloud.Replica.Events;
 
 /// <summary>The newest events of a node, and who follows them. Safe for use by several threads.</summary>
@@ -8,14 +11,15 @@ public sealed class ReplicaEvents
 
     private const int FirstLength = 256;
 
-    // Of transactions, which need not ever pay. A replay of the fullest mempool takes half of it by default.
-    private const long MaxBytes = 128 << 20;
+    // An event's own objects, in bytes.
+    private const int LeastBytes = 160;
 
     private readonly Lock _gate = new();
     private readonly int _capacity;
     private readonly List<EventSubscription> _subscriptions = [];
     private readonly int _maxSubscriptions;
     private readonly bool _isInline;
+    private readonly MemoryShare _memory;
 
     // Grows up to the capacity, and goes around only then: until it is full, an event's place is its number.
     private ReplicaEvent[] _ring;
@@ -26,8 +30,9 @@ public sealed class ReplicaEvents
     private long _newest;
     private bool _isClosed;
 
-    internal ReplicaEvents(int capacity, int maxSubscriptions, bool isInline)
+    internal ReplicaEvents(int capacity, int maxSubscriptions, bool isInline, MemoryShare memory)
     {
+        _memory = memory;
         _capacity = capacity;
         _ring = new ReplicaEvent[Math.Min(capacity, FirstLength)];
         _maxSubscriptions = maxSubscriptions;
@@ -102,6 +107,7 @@ public sealed class ReplicaEvents
     {
         lock (_gate)
         {
+            long maxBytes = _memory.Limit;
             foreach (ReplicaEvent replicaEvent in events)
             {
                 if (_count == _ring.Length && _ring.Length < _capacity)
@@ -109,15 +115,16 @@ public sealed class ReplicaEvents
                     Array.Resize(ref _ring, (int)Math.Min(_capacity, 2L * _ring.Length));
                 }
 
-                while (_count - _first == _ring.Length || _bytes > MaxBytes)
+                while (_count - _first == _ring.Length || _bytes > maxBytes)
                 {
                     ref ReplicaEvent oldest = ref _ring[_first++ % _ring.Length];
-                    (_floor, _bytes) = (oldest.Sequence, _bytes - BytesOf(oldest));
+                    (_floor, _bytes) = (oldest.Sequence, _bytes - oldest.Bytes);
                     oldest = null!;
                 }
 
                 _ring[_count++ % _ring.Length] = replicaEvent;
-                _bytes += BytesOf(replicaEvent);
+                replicaEvent.Bytes = LeastBytes + BytesOf(replicaEvent);
+                _bytes += replicaEvent.Bytes;
                 _newest = replicaEvent.Sequence;
                 for (int i = _subscriptions.Count - 1; i >= 0; i--)
                 {
@@ -127,6 +134,8 @@ public sealed class ReplicaEvents
                     }
                 }
             }
+
+            _memory.Resize(_bytes);
         }
     }
 
@@ -162,8 +171,25 @@ public sealed class ReplicaEvents
         }
     }
 
-    private static int BytesOf(ReplicaEvent kept) =>
-        kept is ReplicaEvent.TransactionAccepted accepted ? accepted.Transaction.Raw.Length : 0;
+    /// <summary>What an event keeps alive. Events that share a block each count it, since any may be the last.</summary>
+    private static long BytesOf(ReplicaEvent kept) => kept switch
+    {
+        ReplicaEvent.TransactionAccepted accepted => accepted.Transaction.Raw.Length,
+        ReplicaEvent.FlashblockShown shown => BytesOfNewest(shown.Pending),
+        ReplicaEvent.ChunkExecuted executed => BytesOf(executed.Block),
+        ReplicaEvent.TipMoved moved => moved.Added.Sum(BytesOf) + moved.Removed.Sum(BytesOf),
+        _ => 0,
+    };
+
+    private static long BytesOf(ExecutedBlock block) => block.Bytes.Kept + block.Bytes.LongLogs;
+
+    private static long BytesOfNewest(PendingBlock pending)
+    {
+        int first = pending.Counts.Length > 1 ? pending.Counts[^2] : 0;
+        (long kept, long logs) = HeldBytes.Of(
+            pending.Transactions.AsSpan(first..), pending.Receipts.AsSpan(first..), pending.Changes.AsSpan(^1..));
+        return kept + logs;
+    }
 
     private long FirstAfter(long sequence)
     {

@@ -27,8 +27,9 @@ internal sealed class BlockTree
     private ulong _queuedThrough;
 
     /// <summary>Starts at the newest stored block.</summary>
-    internal BlockTree(IChainStorage storage, Timetable timetable, ChainOptions options)
+    internal BlockTree(IChainStorage storage, Timetable timetable, ChainOptions options, BlockMemory memory)
     {
+        Memory = memory;
         _storage = storage;
         _timetable = timetable;
         _options = options;
@@ -38,6 +39,8 @@ internal sealed class BlockTree
     }
 
     internal ChainTips Tips { get; private set; }
+
+    internal BlockMemory Memory { get; }
 
     /// <summary>From the newest stored block, of which only header and state are kept, to the head.</summary>
     internal ImmutableArray<ExecutedBlock> Chain { get; private set; }
@@ -106,6 +109,7 @@ internal sealed class BlockTree
             _executed.Remove(block.Hash);
         }
 
+        Memory.Count(_executed.Values);
         return step;
     }
 
@@ -219,6 +223,7 @@ internal sealed class BlockTree
         }
 
         RebuildChain();
+        Memory.Count(_executed.Values);
         return old;
     }
 

@@ -235,7 +235,6 @@ internal sealed class JournalReplay(
                 Hash = hash,
                 Proposal = proposal,
                 Transactions = storage.TryGetBlock(number)?.Transactions ?? [],
-                Receipts = storage.TryGetReceipts(number) is { IsDefault: false } receipts ? receipts : [],
                 State = tree.Chain[0].State,
             };
             engine.Add(block, at, record: record);

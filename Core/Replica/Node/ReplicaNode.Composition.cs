@@ -1,3 +1,4 @@
+using Cloud.Duties.Memory;
 using Cloud.Execution.Pool;
 using Cloud.Execution.Prefetching;
 using Cloud.Execution.Verification;
@@ -78,19 +79,22 @@ public sealed partial class ReplicaNode
         ConsensusTimetable consensus = timetable.Consensus;
         _work = services.Work ?? new ThreadPoolWorkRunner();
         Senders = services.Senders ?? new SenderCache();
+        Memory = (services.Memory ?? new MemoryBudget()).OpenRollup();
         Rules = new BlockRules(genesis, consensus) { Governance = services.Governance };
 
         // Journal and turns.
         TransactionStatuses statuses = new(options.Statuses);
         _histories = new TransactionHistories(options.Statuses.MaxDropped);
         Events = new ReplicaEvents(
-            options.MaxEvents, options.MaxSubscriptions, _work is InlineWorkRunner { IsScheduled: false });
+            options.MaxEvents, options.MaxSubscriptions, _work is InlineWorkRunner { IsScheduled: false },
+            Memory.OpenHistory());
         _journal = new NodeJournal(services.Journal ?? ownJournal!, options.DataFolder, Events, _histories);
         _turns = new TurnQueue(_work, time, options.MaxInbox, _journal);
         _lane = new WorkLane(_work, _turns);
 
         // The head of the chain, and the mempool.
-        _tree = new BlockTree(storage, timetable, options.Chain);
+        _tree = new BlockTree(
+            storage, timetable, options.Chain, new BlockMemory(Memory, options.DataFolder, services.Alarms));
         Batches = genesis.Batches is { } batchRules ? new BatchStore(batchRules, consensus) : null;
         TransactionTerms terms = new(statuses);
         Pool = new TransactionPool(
@@ -98,6 +102,7 @@ public sealed partial class ReplicaNode
         {
             Order = Batches,
             FindTerms = terms.Find,
+            Memory = Memory[MemoryPart.Mempool],
         };
         _evmFaults = new EvmFaults(services.Alarms);
 

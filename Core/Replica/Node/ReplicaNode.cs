@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Cloud.Duties.Memory;
 using Cloud.Execution.Inclusion;
 using Cloud.Execution.Ordering;
 using Cloud.Execution.Pool;
@@ -64,6 +65,9 @@ public sealed partial class ReplicaNode : IBuildingReplica, IVotingReplica, IImp
 
     /// <summary>What happens, in order.</summary>
     public ReplicaEvents Events { get; }
+
+    /// <summary>The rollup's share of the process's memory budget.</summary>
+    internal MemoryBudget Memory { get; }
 
     /// <summary>The chain as it is now.</summary>
     public ReplicaView View => _view.Value;
@@ -418,12 +422,16 @@ public sealed partial class ReplicaNode : IBuildingReplica, IVotingReplica, IImp
     public ImmutableArray<Bytes> FindTransactions(ReadOnlySpan<Hash256> hashes) => _reports.FindTransactions(hashes);
 
     /// <summary>Stops as a crash would: nothing is handled or shown any more, and nothing is closed.</summary>
-    public void Abort() => _turns.Stop(null);
+    public void Abort()
+    {
+        _turns.Stop(null);
+        Memory.Dispose();
+    }
 
     /// <summary>Stops, and closes what the node has opened.</summary>
     public async ValueTask DisposeAsync()
     {
-        _turns.Stop(null);
+        Abort();
         _prefetcher?.Dispose();
 
         // Nothing may read the files after they are closed; what still runs ends within a flashblock.

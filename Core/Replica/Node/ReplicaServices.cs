@@ -1,3 +1,4 @@
+using Cloud.Duties.Memory;
 using Cloud.Execution.Ordering;
 using Cloud.Execution.Pool;
 using Cloud.Replica.Chains;
@@ -37,4 +38,7 @@ public sealed record ReplicaServices
 
     /// <summary>Known senders, which nodes of one process may share.</summary>
     public SenderCache? Senders { get; init; }
+
+    /// <summary>The budget that the node takes a share of; null for one that it has to itself.</summary>
+    internal MemoryBudget? Memory { get; init; }
 }

@@ -88,6 +88,10 @@ internal sealed class OwnChunks(
         Bytes extraData = session?.Base.ExtraData ?? fees.ExtraDataAfter(parent);
         ChunkLimits used = parent.UsedInSlot(request.Slot);
         ChunkLimits share = rules.In(request.Slot).ShareAfter(in used, request.ChunksLeft);
+
+        // A slot's first chunk has room for any one transaction, because only new slots let older blocks settle.
+        ulong room = Math.Max(tree.Memory.GasRoom, request.Index == 0 ? options.MaxTransactionGas : 0);
+        share = share with { Gas = Math.Min(share.Gas, room) };
         DateTimeOffset earliest = request.Deadline - timetable.Consensus.Timing.Chunk;
         DateTimeOffset begun = emitted is null
             ? now

@@ -359,14 +359,15 @@ public sealed class ReplicaView
         for (ulong number = Math.Max(from, floor + 1); number <= to && FindBlock(number) is { } block; number++)
         {
             cancellationToken.ThrowIfCancellationRequested();
-            if (filter.MayMatch(block.Header.LogsBloom))
+            ImmutableArray<Receipt> receipts = filter.MayMatch(block.Header.LogsBloom) ? block.Receipts : [];
+            foreach ((Log log, int index, int logIndex) in filter.Search(receipts))
             {
-                AddLogs(block, filter, logs);
-            }
+                if (logs.Count == limit)
+                {
+                    return new LogSearch.TooMany(limit, number);
+                }
 
-            if (logs.Count > limit)
-            {
-                return new LogSearch.TooMany(limit, number);
+                logs.Add(new StoredLog(log, number, block.Hash, block.Transactions[index].Hash, index, logIndex));
             }
         }
 
@@ -428,23 +429,6 @@ public sealed class ReplicaView
         }
 
         return -1;
-    }
-
-    private static void AddLogs(BlockView block, LogFilter filter, ImmutableArray<StoredLog>.Builder logs)
-    {
-        int logIndex = 0;
-        for (int i = 0; i < block.Receipts.Length; i++)
-        {
-            foreach (Log log in block.Receipts[i].Logs)
-            {
-                if (filter.Matches(log))
-                {
-                    logs.Add(new StoredLog(log, block.Number, block.Hash, block.Transactions[i].Hash, i, logIndex));
-                }
-
-                logIndex++;
-            }
-        }
     }
 
     private ChunkProposal? ReadParked(ulong number) =>

@@ -77,7 +77,7 @@ public sealed class GatewaySubject : ISubject
             Configure = builder =>
             {
                 builder.Configuration["Gateway:Limits:MaxConnectionsPerAddress"] = "20000";
-                builder.Configuration["Gateway:Push:MaxQueuedMessages"] = "64";
+                builder.Configuration["Gateway:Push:MaxQueuedBytes"] = "262144";
             },
         },
         cancellation);

@@ -17,7 +17,10 @@ namespace Cloud.Gateway.Tests.Eth;
 /// </summary>
 public sealed class SubscriptionStartTests
 {
-    private const int QueuedMessages = 16;
+    private const int QueuedBytes = 64 << 10;
+
+    // So many pushes of a transaction's hash are longer than that.
+    private const int TooManyPushes = 400;
 
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
@@ -46,10 +49,14 @@ public sealed class SubscriptionStartTests
         await using TestChain chain = await TestChain.StartAsync(configure: Configure);
         using ClientWebSocket socket = await SubscribeAndWaitAsync(chain, chain.Transfer(0, 0));
 
-        for (ulong nonce = 1; nonce <= QueuedMessages; nonce++)
-        {
-            await chain.SendAsync(chain.Transfer(0, nonce));
-        }
+        await Task.WhenAll(Enumerable.Range(0, TooManyPushes).GroupBy(static sent => 1 + (sent % 4)).Select(
+            async sender =>
+            {
+                for (ulong nonce = 0; nonce < (ulong)sender.Count(); nonce++)
+                {
+                    await chain.SendAsync(chain.Transfer(sender.Key, nonce));
+                }
+            }));
 
         Assert.Empty(await TestSocket.ReceiveAsync(socket));
         Assert.Contains("send eth_subscribe by itself", socket.CloseStatusDescription, StringComparison.Ordinal);
@@ -77,7 +84,7 @@ public sealed class SubscriptionStartTests
     /// <summary>The gateway's clock stands, so the synchronous send never times out.</summary>
     private static void Configure(WebApplicationBuilder builder)
     {
-        builder.Configuration["Gateway:Push:MaxQueuedMessages"] = $"{QueuedMessages}";
+        builder.Configuration["Gateway:Push:MaxQueuedBytes"] = $"{QueuedBytes}";
         builder.Services.AddSingleton<TimeProvider>(new ManualTime());
     }
 

@@ -1,3 +1,4 @@
+using Cloud.Duties.Memory;
 using Cloud.Gateway.Status;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
@@ -9,7 +10,7 @@ public sealed class TransactionStoreTests
     [Fact]
     public void Large_transactions_are_forgotten_by_their_size_long_before_their_number_is_reached()
     {
-        TransactionStore store = new(new StatusOptions());
+        TransactionStore store = new(new StatusOptions(), new MemoryShare(128 << 20));
         TransactionFields large = new() { ChainId = 901, Data = new byte[1 << 20] };
         byte[] key = [.. new byte[31], 1];
         List<Hash256> sent = [];

@@ -3,6 +3,7 @@ using System.Collections.Immutable;
 using System.Net.Http.Headers;
 using System.Text;
 using System.Text.Json;
+using Cloud.Duties.Memory;
 using Cloud.Execution.Processing;
 using Cloud.Gateway.Http;
 using Cloud.Protocol.Committees;
@@ -91,6 +92,9 @@ internal class TestChain : IAsyncDisposable, IFlashblockPublisher
     /// <summary>Slot of the newest chunk.</summary>
     public ulong Slot => _hasPlace ? _slot : Node.Timetable.Consensus.BuildingSlotAt(Time.GetUtcNow()) ?? 0;
 
+    /// <summary>The memory limit of the node's process in bytes; null for the machine's.</summary>
+    protected virtual long? MemoryLimit => null;
+
     protected static CancellationToken Token => TestContext.Current.CancellationToken;
 
     private static ConsensusTiming TimingOf(DateTimeOffset genesis, int slot) => ConsensusTiming.WithDefaults(
@@ -134,7 +138,15 @@ internal class TestChain : IAsyncDisposable, IFlashblockPublisher
         where T : TestChain
     {
         chain._configure = configure;
-        chain.Node = await ReplicaNode.OpenAsync(chain.Genesis, chain.Options with { DataFolder = Path.Combine(chain._folder, "node") }, new ReplicaServices { Time = chain.Manual?.For(chain) ?? chain.Time, Work = chain._work });
+        chain.Node = await ReplicaNode.OpenAsync(
+            chain.Genesis,
+            chain.Options with { DataFolder = Path.Combine(chain._folder, "node") },
+            new ReplicaServices
+            {
+                Time = chain.Manual?.For(chain) ?? chain.Time,
+                Work = chain._work,
+                Memory = chain.MemoryLimit is { } limit ? new MemoryBudget(limit) : null,
+            });
         WebApplicationBuilder builder = WebHosts.CreateBuilder();
         builder.WebHost.UseUrls("http://127.0.0.1:0");
         builder.Logging.SetMinimumLevel(LogLevel.Error);

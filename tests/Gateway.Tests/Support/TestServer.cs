@@ -1,6 +1,7 @@
 using System.Diagnostics.Metrics;
 using System.Text;
 using System.Text.Json;
+using Cloud.Duties.Memory;
 using Cloud.Gateway.Eth;
 using Cloud.Gateway.JsonRpc;
 using Cloud.Gateway.Keys;
@@ -30,6 +31,7 @@ internal sealed class TestServer : IDisposable
             new RpcMethodTable([.. new NodeMethods(31337).All(), .. methods ?? []], findMoment),
             Options,
             new RateGate(limits ?? new LimitOptions(), new ClientLimiter(clock), usage, clock),
+            new ClientMemory(new MemoryBudget()),
             Metrics,
             clock,
             _defects);

@@ -2,6 +2,7 @@ using System.Diagnostics.Metrics;
 using System.IO.Pipelines;
 using System.Net.Sockets;
 using System.Net.WebSockets;
+using Cloud.Duties.Memory;
 using Cloud.Gateway.Metrics;
 using Cloud.Gateway.Tests.Support;
 using Cloud.Gateway.WebSockets;
@@ -54,7 +55,8 @@ public sealed class PingSweepTests
             pair.Server.Blocking = true;
             WebSocket socket = WebSocket.CreateFromStream(new NetworkStream(pair.Server, ownsSocket: true), new WebSocketCreationOptions { IsServer = true });
             pair.Server.Blocking = false;
-            return new PushConnection(socket, pair.Writer, "test", options, 1, metrics, TimeProvider.System);
+            MemoryLease memory = new(new MemoryShare(1 << 20), "client");
+            return new PushConnection(socket, pair.Writer, "test", options, 1, memory, metrics, TimeProvider.System);
         }
 
         async Task AnswerAsync()

@@ -1,6 +1,7 @@
 using System.Diagnostics.Metrics;
 using System.Net.WebSockets;
 using System.Text;
+using Cloud.Duties.Memory;
 using Cloud.Gateway.Metrics;
 using Cloud.Gateway.WebSockets;
 using Microsoft.Extensions.DependencyInjection;
@@ -10,21 +11,27 @@ namespace Cloud.Gateway.Tests.WebSockets;
 /// <summary>Clients that read slowly. Numbers T are those of the traps in reference/flashblocks.md section 12, S those of section 9.2.</summary>
 public sealed class PushConnectionTests
 {
-    [Fact]
-    public async Task T13_S55_a_client_that_lags_is_told_so_and_closed_and_nobody_else_waits()
+    [Theory]
+    [InlineData(64 << 10, 1 << 30, "client too slow: more than 65536 bytes wait")]
+    [InlineData(1 << 30, 160 << 10, "memory limit: this client's requests and unread answers have used up its share")]
+    public async Task T13_S55_a_client_that_lags_is_told_so_and_closed_and_nobody_else_waits(
+        long maxQueuedBytes, long memoryLimit, string reason)
     {
         using ServiceProvider services = new ServiceCollection().AddMetrics().BuildServiceProvider();
         using GatewayMetrics metrics = new(services.GetRequiredService<IMeterFactory>());
-        PushOptions options = new() { MaxQueuedMessages = 16 };
+        PushOptions options = new() { MaxQueuedBytes = maxQueuedBytes };
+        MemoryShare memory = new(memoryLimit);
         using StubSocket slow = new(isStuck: true);
         using StubSocket quick = new(isStuck: false);
-        await using PushConnection slowConnection = new(slow, null, "test", options, 1, metrics, TimeProvider.System);
-        await using PushConnection quickConnection = new(quick, null, "test", options, 1, metrics, TimeProvider.System);
+        await using PushConnection slowConnection =
+            new(slow, null, "test", options, 1, new MemoryLease(memory, "slow"), metrics, TimeProvider.System);
+        await using PushConnection quickConnection =
+            new(quick, null, "test", options, 1, new MemoryLease(memory, "quick"), metrics, TimeProvider.System);
         bool isOpen = true;
         int sent = 0;
         while (isOpen && sent < 100)
         {
-            byte[] message = Encoding.UTF8.GetBytes($"{sent++}");
+            byte[] message = Encoding.UTF8.GetBytes($"{sent++,4032}");
             isOpen = slowConnection.TryPush(message);
             Assert.True(quickConnection.TryPush(message));
             await quick.WaitForAsync(sent);
@@ -34,8 +41,8 @@ public sealed class PushConnectionTests
         slow.Release();
         (WebSocketCloseStatus status, string text) = await slow.Closed;
         Assert.Equal(WebSocketCloseStatus.PolicyViolation, status);
-        Assert.Contains("client too slow: more than 16 messages", text, StringComparison.Ordinal);
-        Assert.Equal(Enumerable.Range(0, sent).Select(number => $"{number}"), quick.Received);
+        Assert.Equal(reason, text);
+        Assert.Equal(Enumerable.Range(0, sent).Select(number => $"{number,4032}"), quick.Received);
         Assert.False(slowConnection.TryPush("late"u8.ToArray()));
     }
 

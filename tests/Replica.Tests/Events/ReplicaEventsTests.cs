@@ -1,3 +1,4 @@
+using Cloud.Duties.Memory;
 using Cloud.Replica.Chain;
 using Cloud.Replica.Events;
 using Cloud.Replica.Tests.Node;
@@ -16,7 +17,7 @@ public sealed class ReplicaEventsTests
     [InlineData(1_000, 2_345, 1_345)]
     public void Who_comes_back_gets_all_that_is_kept_also_while_the_ring_grows_and_after_it_went_around(int capacity, int published, int oldest)
     {
-        ReplicaEvents events = new(capacity, maxSubscriptions: 4, isInline: true);
+        ReplicaEvents events = new(capacity, maxSubscriptions: 4, isInline: true, new MemoryShare(128 << 20));
         for (int i = 1; i <= published; i++)
         {
             events.Publish([new ReplicaEvent.Pruned((ulong)i, [], new BreakReason.CheckpointMissing(1, DateTimeOffset.UnixEpoch)) { Sequence = i }]);
@@ -46,19 +47,19 @@ public sealed class ReplicaEventsTests
         NodeRollup rollup = new();
         ReplicaEvent.TransactionAccepted large =
             new(rollup.Send(rollup.Accounts[0], 0, data: new byte[128 << 10]), rollup.Accounts[0], IsOwn: true);
-        ReplicaEvents events = new(capacity: 65_536, maxSubscriptions: 4, isInline: true);
+        ReplicaEvents events = new(capacity: 65_536, maxSubscriptions: 4, isInline: true, new MemoryShare(128 << 20));
         events.Publish([.. Enumerable.Range(1, 5_000).Select(i => large with { Sequence = i })]);
 
-        Assert.Equal(new Subscribing.TooOld(5_000 - 1_024), events.Subscribe(0));
-        using EventSubscription rest = Assert.IsType<Subscribing.Subscribed>(events.Subscribe(3_976)).Subscription;
+        Assert.Equal(new Subscribing.TooOld(5_000 - 1_022), events.Subscribe(0));
+        using EventSubscription rest = Assert.IsType<Subscribing.Subscribed>(events.Subscribe(3_978)).Subscription;
         Assert.True(rest.Reader.TryRead(out ReplicaEvent? oldest));
-        Assert.Equal(3_977, oldest.Sequence);
+        Assert.Equal(3_979, oldest.Sequence);
     }
 
     [Fact]
     public void Events_that_are_not_wanted_are_not_told_and_make_nobody_too_slow()
     {
-        ReplicaEvents events = new(capacity: 100, maxSubscriptions: 4, isInline: true);
+        ReplicaEvents events = new(capacity: 100, maxSubscriptions: 4, isInline: true, new MemoryShare(128 << 20));
         events.Publish([.. Enumerable.Range(1, 10).Select(static i => new ReplicaEvent.RebuildNeeded { Sequence = i })]);
         using EventSubscription subscription = Assert.IsType<Subscribing.Subscribed>(events.Subscribe(0, capacity: 1, static happened => happened.Sequence % 10 == 0)).Subscription;
         events.Publish([.. Enumerable.Range(11, 20).Select(static i => new ReplicaEvent.RebuildNeeded { Sequence = i })]);

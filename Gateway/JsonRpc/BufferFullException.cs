@@ -1,0 +1,8 @@
+namespace Cloud.Gateway.JsonRpc;
+
+/// <summary>A request or an answer has reached a bound. A JSON writer has no other way out of a document.</summary>
+/// <param name="error">What the client gets.</param>
+internal sealed class BufferFullException(RpcError error) : Exception(error.Message)
+{
+    public RpcError Error => error;
+}
