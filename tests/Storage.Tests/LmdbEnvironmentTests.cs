@@ -37,6 +37,30 @@ public sealed class LmdbEnvironmentTests
     }
 
     [Fact]
+    public void Long_values_that_were_read_do_not_stay_resident_and_can_be_read_again()
+    {
+        using TemporaryFolder folder = new();
+        using LmdbEnvironment environment = LmdbEnvironment.Open(folder.Path, new LmdbOptions { Format = "test/1" });
+        LmdbDatabase database = environment.OpenDatabase("a");
+        byte[] keys = [1, 2, 3, 4];
+        environment.Write(t => Array.ForEach(keys, key => t.Reserve(database, [key], 8 << 20).Fill(key)));
+
+        using (LmdbReadTransaction read = environment.BeginRead())
+        {
+            foreach (byte key in keys.Concat(keys))
+            {
+                Assert.True(read.TryGet(database, [key], out ReadOnlySpan<byte> value));
+                Assert.Equal(8 << 20, value.Count(key));
+            }
+        }
+
+        string resident = File.ReadLines("/proc/self/smaps")
+            .SkipWhile(line => !line.EndsWith(Path.Combine(folder.Path, "data.mdb"), StringComparison.Ordinal))
+            .First(static line => line.StartsWith("Rss:", StringComparison.Ordinal));
+        Assert.InRange(int.Parse(resident["Rss:".Length..^"kB".Length], provider: null), 0, 8 << 10);
+    }
+
+    [Fact]
     public void A_cursor_goes_through_the_keys_in_their_order()
     {
         using TemporaryFolder folder = new();

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.Runtime.InteropServices;
 using Cloud.Protocol.Rlp;
 using Cloud.Protocol.Transactions;
 
@@ -8,10 +7,8 @@ namespace Cloud.Protocol.Blocks;
 /// <summary>What a transaction did, as the receipts root commits to it (EIP-658, EIP-2718; for deposits the OP Stack specification from Canyon on).</summary>
 public sealed record Receipt
 {
+    private readonly ImmutableArray<Log> _logs = [];
     private Bloom? _bloom;
-
-    // The array, or what reads it.
-    private object _logs = Array.Empty<Log>();
 
     /// <summary>Type of the transaction.</summary>
     public required TransactionType Type { get; init; }
@@ -25,28 +22,30 @@ public sealed record Receipt
     /// <summary>Events in order; none where it failed.</summary>
     public ImmutableArray<Log> Logs
     {
-        get => Volatile.Read(ref _logs) switch
-        {
-            Log[] kept => ImmutableCollectionsMarshal.AsImmutableArray(kept),
-            var elsewhere => ((Func<ImmutableArray<Log>>)elsewhere)(),
-        };
+        get => PackedLogs?.Decode() ?? _logs;
         init
         {
-            (_logs, LogCount, LogBytes) = (ImmutableCollectionsMarshal.AsArray(value)!, value.Length, 0);
+            (LogCount, LogBytes) = (value.Length, 0);
             foreach (Log log in value)
             {
                 LogBytes += log.Size;
             }
 
+            bool isLong = LogBytes >= PackedLogs.LeastBytes;
+            (_logs, PackedLogs) = isLong ? ([], new PackedLogs(value)) : (value, null);
+
             // A copy made by `with` must not keep the filter of other logs.
-            _bloom = null;
+            _bloom = isLong ? Bloom.Of(value.AsSpan()) : null;
         }
     }
+
+    /// <summary>The logs, if they are long; else null.</summary>
+    internal PackedLogs? PackedLogs { get; private init; }
 
     /// <summary>How many logs there are. Asking does not read them.</summary>
     internal int LogCount { get; private init; }
 
-    /// <summary>About the bytes of memory that the logs take, or would take.</summary>
+    /// <summary>About the bytes of memory that the logs take as objects.</summary>
     internal long LogBytes { get; private init; }
 
     /// <summary>The sender's nonce when the deposit ran; null for every other type.</summary>
@@ -57,13 +56,6 @@ public sealed record Receipt
 
     /// <summary>Filter over <see cref="Logs"/>.</summary>
     public Bloom Bloom => _bloom ??= Bloom.Of(Logs.AsSpan());
-
-    /// <summary>Lets go of the logs. From now on a function gives the same ones.</summary>
-    internal void MoveLogs(Func<ImmutableArray<Log>> read)
-    {
-        _ = Bloom;
-        Volatile.Write(ref _logs, read);
-    }
 
     /// <summary>Writes the envelope that the receipts root commits to.</summary>
     /// <param name="writer">Where to.</param>
@@ -78,7 +70,15 @@ public sealed record Receipt
         writer.Write(Succeeded);
         writer.Write(CumulativeGasUsed);
         writer.Write(Bloom.Span);
-        Log.WriteList(writer, Logs.AsSpan());
+        if (PackedLogs is { } packed)
+        {
+            writer.WriteRaw(packed.Read());
+        }
+        else
+        {
+            Log.WriteList(writer, _logs.AsSpan());
+        }
+
         if (DepositNonce is { } nonce)
         {
             writer.Write(nonce);

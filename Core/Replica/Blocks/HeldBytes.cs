@@ -7,7 +7,7 @@ namespace Cloud.Replica.Chains;
 /// <summary>Estimates the memory that a block, or a part of one, takes until it is on disk.</summary>
 internal static class HeldBytes
 {
-    /// <summary>No gas gives more bytes, apart from long logs. Transfers and calldata come closest.</summary>
+    /// <summary>No gas gives more bytes, apart from long logs. Short logs and calldata come closest.</summary>
     public const double MostPerGas = 0.2;
 
     // A transaction's decoded fields, receipt, statuses and index entries.
@@ -16,12 +16,6 @@ internal static class HeldBytes
     // A change in the flashblock's layer and in the block's, and the trie nodes above it.
     private const int PerAccount = 768;
     private const int PerSlot = 768;
-
-    // Below this, what is kept to find the logs on disk would save little.
-    private const int LeastLongLogs = 2048;
-
-    /// <summary>Whether a receipt's logs are worth moving to disk.</summary>
-    public static bool HasLongLogs(Receipt receipt) => receipt.LogBytes >= LeastLongLogs;
 
     /// <summary>The encoding counts twice, since a flashblock from another node has its own copy.</summary>
     public static long Of(Transaction transaction) => PerTransaction + (2L * transaction.Raw.Length);
@@ -38,7 +32,8 @@ internal static class HeldBytes
 
         foreach (Receipt receipt in receipts)
         {
-            (HasLongLogs(receipt) ? ref longLogs : ref kept) += receipt.LogBytes;
+            kept += receipt.PackedLogs is null ? receipt.LogBytes : 0;
+            longLogs += receipt.PackedLogs?.Length ?? 0;
         }
 
         foreach (StateChanges part in changes)

@@ -34,6 +34,7 @@ public abstract unsafe class LmdbTransaction : IDisposable
                     Check(key, in nativeValue, 0, int.MaxValue);
                 }
 
+                NoteRead(in nativeValue);
                 value = new ReadOnlySpan<byte>(nativeValue.Data, checked((int)nativeValue.Size));
                 value = Environment.HasChecksums ? RecordChecksums.ValueOf(value) : value;
                 return true;
@@ -108,6 +109,11 @@ public abstract unsafe class LmdbTransaction : IDisposable
     {
         Environment.Check(LmdbNative.CursorOpen(RequireOpen(), database.Handle, out nint cursor));
         return new LmdbCursor(Environment, this, cursor, hasChecksums);
+    }
+
+    /// <summary>A value is handed out.</summary>
+    private protected virtual void NoteRead(in LmdbNative.Value stored)
+    {
     }
 
     private protected nint RequireOpen() => Native != 0 ? Native : throw new ObjectDisposedException(GetType().Name);

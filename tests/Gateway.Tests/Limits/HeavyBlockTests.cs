@@ -20,16 +20,17 @@ public sealed class HeavyBlockTests
         Transaction first = await chain.SendAsync(HeavyChain.Logger, 10_000);
         await chain.SealAsync();
         string receipt = (await chain.ResultAsync("eth_getTransactionReceipt", $"{first.Hash}")).GetRawText();
-        WeakReference log = WatchFirstLog(chain);
+        WeakReference logs = WatchLogs(chain);
 
         for (int block = 0; block < 4; block++)
         {
-            await chain.SendAsync(HeavyChain.Logger, 30_000);
+            await chain.SendAsync(HeavyChain.Logger, 40_000);
+            await chain.SendAsync(HeavyChain.Logger, 40_000);
             await chain.SealAsync();
         }
 
         GC.Collect();
-        Assert.False(log.IsAlive);
+        Assert.False(logs.IsAlive);
         Assert.Equal(receipt, (await chain.ResultAsync("eth_getTransactionReceipt", $"{first.Hash}")).GetRawText());
         Assert.All(
             chain.Node.View.Recent.Skip(1),
@@ -74,7 +75,7 @@ public sealed class HeavyBlockTests
     [Fact]
     public async Task A_polled_filter_misses_nothing_when_heavy_blocks_push_its_events_out()
     {
-        await using HeavyChain chain = await HeavyChain.StartAsync(mebibytes: 256, static builder =>
+        await using HeavyChain chain = await HeavyChain.StartAsync(mebibytes: 80, static builder =>
             builder.Configuration["Gateway:Rpc:MaxResponseBytes"] = $"{8 << 20}");
         long start = chain.Node.Events.Newest;
         string logs = (await chain.ResultAsync("eth_newFilter", new { })).GetString()!;
@@ -137,5 +138,6 @@ public sealed class HeavyBlockTests
     }
 
     [MethodImpl(MethodImplOptions.NoInlining)]
-    private static WeakReference WatchFirstLog(TestChain chain) => new(chain.Node.View.Latest.Receipts[0].Logs[0]);
+    private static WeakReference WatchLogs(TestChain chain) =>
+        new(chain.Node.View.Latest.Receipts[0].PackedLogs!.Read());
 }
