@@ -4,7 +4,7 @@ import { Common, Hardfork, Mainnet } from '@ethereumjs/common';
 import { createEVM, type EVM, type EVMInterface } from '@ethereumjs/evm';
 import { fromHex, toHex, word } from '../dist/base/bytes.js';
 import { Machine } from '../dist/evm/machine.js';
-import { helper, main, points, run } from './programs.js';
+import { create, helper, main, points, run } from './programs.js';
 
 const machine = new Machine(1n, true);
 const words = (...values: (bigint | number)[]): string => values.map((value) => word(value).toString('hex')).join('');
@@ -21,6 +21,24 @@ test('a creation whose code begins with 0xEF00 takes a nonce and its gas', async
     assert.deepEqual([isSuccess, state.account(main)!.nonce, gasUsed > 980_000n], [true, 1n, true]);
   }
 });
+
+for (const [fork, machine] of [['Prague', new Machine(1n, false)], ['Osaka', new Machine(1n, true)]] as const) {
+  const revertingWith = (byte: string): string => `60${byte}5f5360015ffd`;
+
+  test(`a transaction whose constructor reverts with 0xEF keeps its gas under ${fork}`, async () => {
+    const { isSuccess, gasUsed } = await create(machine, { code: '', data: revertingWith('ef') }, 200_000n);
+    assert.deepEqual([isSuccess, gasUsed], [false, 53_146n]);
+  });
+
+  for (const [name, creation] of Object.entries({ CREATE: '6008 6018 5f f0', CREATE2: '5f 6008 6018 5f f5' })) {
+    test(`a ${name} whose constructor reverts with 0xEF keeps its gas and its data under ${fork}`, async () => {
+      const logging = (byte: string) =>
+        run(machine, { code: `67${revertingWith(byte)} 5f 52 ${creation} 3d 5f 5f 3e 3d 5f a0` }, 200_000n);
+      const { gasUsed, logs } = await logging('ef');
+      assert.deepEqual([gasUsed, logs.map(([, , data]) => toHex(data))], [(await logging('ee')).gasUsed, ['0xef']]);
+    });
+  }
+}
 
 test('code of block 0 that begins with 0xEF00 has its own size', async () => {
   const { state } = await run(machine, { code: `73${helper.slice(2)} 3b 5f 55`, helperCode: 'ef00010203' }, 100_000n);
@@ -48,10 +66,10 @@ test('a call gets no copy of what its transaction has created and destroyed', as
 
 test('a revert undoes the SELFDESTRUCT of a new contract, but not an earlier one', async () => {
   // The contract has the code 33ff. Its address goes to slot 0, where the helper finds it.
-  const create = '69 6133ff5f526002601ef3 5f 52 600a 6016 5f f0 5f 55';
+  const creation = '69 6133ff5f526002601ef3 5f 52 600a 6016 5f f0 5f 55';
   const destroy = '5f5f5f5f5f 5f54 5a f1';
   for (const [before, end, survives] of [['', '00', false], ['', 'fd', true], [destroy, 'fd', false]] as const) {
-    const code = `${create} ${before} 5f5f5f5f 73${helper.slice(2)} 5a f4`;
+    const code = `${creation} ${before} 5f5f5f5f 73${helper.slice(2)} 5a f4`;
     const { state } = await run(machine, { code, helperCode: `${destroy} 5f5f ${end}` }, 300_000n);
     assert.equal(!!state.account(state.slot(main, toHex(word(0))).value), survives);
   }

@@ -1,5 +1,7 @@
 // Runs code on the prover's EVM.
-import { fixed, fromHex, toHex, zeroAddress, zeroHash } from '../dist/base/bytes.js';
+import assert from 'node:assert/strict';
+import { Wallet } from 'ethers/wallet';
+import { fixed, fromHex, toHex, word, zeroAddress, zeroHash } from '../dist/base/bytes.js';
 import type { Machine } from '../dist/evm/machine.js';
 import { State } from '../dist/state/state.js';
 import { emptyRoot, noPreimages } from '../dist/state/trie.js';
@@ -16,8 +18,7 @@ export interface Program {
 }
 
 /** It runs in block 1000, and all bytes of the hash of block 999 - i are 255 - i. */
-export async function run(machine: Machine, program: Program, gasLimit: bigint) {
-  const { code, helperCode = '', data = '', others = [] } = program;
+function begin(machine: Machine, { code, helperCode = '', others = [] }: Program, gasLimit: bigint): State {
   const state = new State(emptyRoot, noPreimages);
   state.setCode(main, fromHex(`0x${code.replaceAll(' ', '')}`));
   state.setCode(helper, fromHex(`0x${helperCode.replaceAll(' ', '')}`));
@@ -25,8 +26,23 @@ export async function run(machine: Machine, program: Program, gasLimit: bigint) 
   state.endTransaction(null);
   const block = { number: 1000n, timestamp: 1n, coinbase: zeroAddress, baseFeePerGas: 1n, prevRandao: zeroHash };
   machine.begin(state, { ...block, gasLimit }, new Uint8Array(256 * 32).map((_, at) => 255 - (at >> 5)));
-  const call = { sourceHash: zeroHash, sender: zeroAddress, to: main, mint: 0n, sent: 0n, gasLimit, data: `0x${data}` };
+  return state;
+}
+
+/** Calls the program with a deposit. */
+export async function run(machine: Machine, program: Program, gasLimit: bigint) {
+  const [state, data] = [begin(machine, program, gasLimit), `0x${program.data ?? ''}`];
+  const call = { sourceHash: zeroHash, sender: zeroAddress, to: main, mint: 0n, sent: 0n, gasLimit, data };
   return { ...await machine.runDeposit(call, gasLimit), state };
+}
+
+/** Sends the program's data in a signed transaction without a recipient, on chain 1. */
+export async function create(machine: Machine, program: Program, gasLimit: bigint) {
+  const [state, wallet] = [begin(machine, program, gasLimit), new Wallet(toHex(word(1)))];
+  state.credit(wallet.address.toLowerCase(), gasLimit);
+  const raw = await wallet.signTransaction({ chainId: 1, gasLimit, gasPrice: 1, data: `0x${program.data ?? ''}` });
+  const effect = await machine.runSigned(fromHex(raw), gasLimit);
+  return typeof effect === 'string' ? assert.fail(effect) : { ...effect, state };
 }
 
 const wide = (...coordinates: string[]): string => coordinates.map((digits) => digits.padStart(128, '0')).join('');

@@ -10,6 +10,12 @@ const { Interpreter } = await import(new URL('interpreter.js', import.meta.resol
   Interpreter: new (...args: unknown[]) => Frame['interpreter'];
 };
 
+/**
+ * The library takes the output of a failed creation for code too. If that begins with 0xEF, it burns the gas and drops
+ * the output (EIP-3541). So a frame that has failed keeps its output out of sight, until its call returns.
+ */
+type FrameResult = ExecResult & { hiddenOutput?: Uint8Array };
+
 interface Journal {
   journalDiff: [number, unknown][];
   journalHeight: number;
@@ -65,13 +71,15 @@ export class TunedEvm extends EVM {
     else this.lifetimes = new Lifetimes();
     const height = this.lifetimes.undo.length;
     const result = await super.runCall(options);
-    if (result.execResult.exceptionError) for (const undo of this.lifetimes.undo.splice(height)) undo();
+    const outcome: FrameResult = result.execResult;
+    if (outcome.exceptionError) for (const undo of this.lifetimes.undo.splice(height)) undo();
+    outcome.returnValue = outcome.hiddenOutput ?? outcome.returnValue;
     // The caller would copy all its logs to append none.
-    if (result.execResult.logs?.length === 0) Object.assign(result.execResult, { logs: undefined });
+    if (outcome.logs?.length === 0) Object.assign(outcome, { logs: undefined });
     return result;
   }
 
-  protected override async runInterpreter(message: Message): Promise<ExecResult> {
+  protected override async runInterpreter(message: Message): Promise<FrameResult> {
     const { caller, codeAddress, depth, gasLimit, gasRefund, isStatic } = message;
     const { createdAddresses, selfdestruct } = this.lifetimes;
     for (const created of message.createdAddresses!) this.lifetimes.create(created);
@@ -97,10 +105,11 @@ export class TunedEvm extends EVM {
     return {
       exceptionError, selfdestruct, createdAddresses,
       logs: result.logs,
-      returnValue: result.returnValue ?? noBytes,
+      returnValue: exceptionError ? noBytes : result.returnValue ?? noBytes,
+      hiddenOutput: exceptionError && result.returnValue,
       executionGasUsed: keepsGas ? gasLimit - frame.gasLeft : gasLimit,
       gasRefund: frame.gasRefund,
-    } as ExecResult;
+    } as FrameResult;
   }
 
   private async runFrame(frame: Frame): Promise<EVMError | undefined> {
