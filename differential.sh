@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs random transactions and programs here and on anvil, and compares receipts, logs and state.
+# Runs random transactions and programs on the node, on preconf-prover and on anvil, and compares the results.
 . "$(dirname "${BASH_SOURCE[0]}")/scripts/common.sh"
 
 usage() {
@@ -12,6 +12,7 @@ Usage: ./differential.sh [--transactions N] [--seed N] [--fork osaka|prague]
   --fork NAME        EVM fork (default osaka)
 
 Fails at the first difference, and names the receipt and instruction, or the account, that differs.
+Each 3,000 transactions are a chain with the next seed, so the seed of a failure repeats it in seconds.
 ./test.sh e2e runs a short version.
 TEXT
 }

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
@@ -17,7 +16,8 @@ namespace Cloud.Differential.Tests;
 
 /// <summary>
 /// Runs random transactions here and on anvil, block by block, from the same genesis. Compares the roots of transactions and receipts, each changed account with its storage root,
-/// and now and then every account and slot. Where something differs, it says which receipt and which instruction, or which account.
+/// and at the end every account and slot. Where something differs, it says which receipt and which instruction, or which account.
+/// The second prover executes each block too, and must arrive at the node's header.
 /// </summary>
 internal sealed class DifferentialRun : IDisposable, IBlockHashes
 {
@@ -25,8 +25,8 @@ internal sealed class DifferentialRun : IDisposable, IBlockHashes
     private const ulong GenesisTime = 1_700_000_000;
     private const int MaxPerBlock = 400;
     private const int InvalidPerBlock = 3;
+    private const int DepositsPerBlock = 4;
     private const int FlattenEvery = 8;
-    private const int WholeStateEvery = 64;
 
     private static readonly (Address Address, byte[] Code)[] SystemCode =
     [
@@ -38,6 +38,7 @@ internal sealed class DifferentialRun : IDisposable, IBlockHashes
 
     private readonly Fork _fork;
     private readonly int _seed;
+    private readonly SecondProver _prover;
     private readonly Random _random;
     private readonly TransactionGenerator _generator;
     private readonly TemporaryFolder _folder = new();
@@ -46,8 +47,9 @@ internal sealed class DifferentialRun : IDisposable, IBlockHashes
     private StateLayer _tip;
     private ulong _time = GenesisTime;
 
-    public DifferentialRun(Fork fork, int seed)
+    public DifferentialRun(Fork fork, int seed, SecondProver prover)
     {
+        _prover = prover;
         _fork = fork;
         _seed = seed;
         _random = new Random(seed);
@@ -60,30 +62,21 @@ internal sealed class DifferentialRun : IDisposable, IBlockHashes
 
     public Hash256 GetBlockHash(ulong number) => _hashes.GetValueOrDefault(number);
 
-    /// <summary>Runs until so many transactions were included.</summary>
-    /// <param name="count">How many.</param>
-    /// <param name="report">Hears how far it is.</param>
-    /// <param name="cancellation">Ends the run.</param>
-    /// <returns>What was compared, in words.</returns>
-    public async Task<string> RunAsync(int count, Action<string> report, CancellationToken cancellation)
+    /// <summary>Runs until the tally has so many included transactions.</summary>
+    public async Task RunAsync(int count, Tally tally, CancellationToken cancellation)
     {
         await using Peer peer = await Peer.StartAsync(_fork == Fork.Osaka ? "osaka" : "prague", Genesis(), _folder.Path, cancellation);
         await OpenAsync(peer);
-        Tally tally = new();
-        Stopwatch watch = Stopwatch.StartNew();
-        TimeSpan reported = default;
         while (tally.Included < count)
         {
             cancellation.ThrowIfCancellationRequested();
             await BlockAsync(peer, Math.Min(_random.Next(1, MaxPerBlock), count - tally.Included), tally);
-            if (watch.Elapsed - reported > TimeSpan.FromSeconds(10))
-            {
-                reported = watch.Elapsed;
-                report($"{tally}, {tally.Included / watch.Elapsed.TotalSeconds:N0} a second");
-            }
         }
 
-        return $"seed {_seed}, {_fork}: {tally}";
+        if (await WholeStateAsync(peer, _tip) is { Length: > 0 } differences)
+        {
+            throw new DifferenceException($"seed {_seed}: the last state differs.\n{differences}");
+        }
     }
 
     public void Dispose()
@@ -119,7 +112,7 @@ internal sealed class DifferentialRun : IDisposable, IBlockHashes
         };
     }
 
-    /// <summary>Puts the same genesis state here.</summary>
+    /// <summary>Puts the same genesis state here and into the second prover.</summary>
     private async Task OpenAsync(Peer peer)
     {
         StateChanges changes = new();
@@ -135,12 +128,15 @@ internal sealed class DifferentialRun : IDisposable, IBlockHashes
         }
 
         // Anvil's own accounts.
+        JsonObject alloc = Genesis()["alloc"]!.AsObject();
         foreach (JsonElement account in (await peer.AskAsync("eth_accounts")).EnumerateArray())
         {
-            changes.For(Address.Parse(account.GetString()!)).After =
-                new Account(0, await peer.AskNumberAsync("eth_getBalance", account.GetString(), "latest"), Keccak256.OfEmpty);
+            UInt256 balance = await peer.AskNumberAsync("eth_getBalance", account.GetString(), "latest");
+            changes.For(Address.Parse(account.GetString()!)).After = new Account(0, balance, Keccak256.OfEmpty);
+            alloc[account.GetString()!] = new JsonObject { ["balance"] = balance.ToQuantity() };
         }
 
+        await _prover.StartChainAsync(_fork, alloc);
         _tip = _world.Flattened.TryExtend(changes, 0)!;
         _world.TryFlatten(_tip, default);
         _hashes[0] = HashOf(await peer.AskAsync("eth_getBlockByNumber", "0x0", false), "hash");
@@ -217,10 +213,9 @@ internal sealed class DifferentialRun : IDisposable, IBlockHashes
 
         ChunkPrefix prefix = chunk.Close();
         StateLayer state = ((WorldStateLayer)prefix.State).Layer;
-        bool isWholeDue = tally.Blocks++ % WholeStateEvery == WholeStateEvery - 1;
+        tally.Blocks++;
         if (prefix.Header.ReceiptsRoot != HashOf(block, "receiptsRoot")
-            || await ChangedStateAsync(peer, prefix.Changes, state) is { Length: > 0 }
-            || (isWholeDue && await WholeStateAsync(peer, state) is { Length: > 0 }))
+            || await ChangedStateAsync(peer, prefix.Changes, state) is { Length: > 0 })
         {
             throw new DifferenceException(await ExplainAsync(peer, context, prefix, block));
         }
@@ -228,6 +223,10 @@ internal sealed class DifferentialRun : IDisposable, IBlockHashes
         Assert.Equal(HashOf(block, "transactionsRoot"), prefix.Header.TransactionsRoot);
         Assert.Equal(block.GetProperty("logsBloom").GetString(), Hex.Encode(prefix.Header.LogsBloom.Span));
         Assert.Equal(NumberOf(block, "gasUsed"), prefix.Header.GasUsed);
+
+        await CompareRefusalsAsync(context, prefix.Header, sent.Except(included));
+        await CompareWithoutAnvilAsync(context, tally);
+        await RequireSameOnProverAsync(context, prefix, isKept: true);
 
         // What anvil left out, because the state had moved on when its turn came, or never took, cannot be part of the block here either. That does not hold for what anvil's
         // pool kept waiting for a nonce that only an authorization brings, for a sender with code, whose money and nonce others change in the midst of the block, nor for one
@@ -263,6 +262,53 @@ internal sealed class DifferentialRun : IDisposable, IBlockHashes
         {
             Assert.True(_world.TryFlatten(_tip, prefix.Hash));
         }
+    }
+
+    private async Task RequireSameOnProverAsync(ChunkContext context, ChunkPrefix prefix, bool isKept)
+    {
+        if (await _prover.CompareAsync(prefix, context.BaseFeeVault, isKept) is { } difference)
+        {
+            Transaction? named = prefix.Transactions.FirstOrDefault(
+                transaction => difference.Contains(transaction.Hash.ToString(), StringComparison.Ordinal));
+            throw new DifferenceException(
+                $"seed {_seed}: the second prover differs at {difference}\n{(named is null ? "" : Where(context, named))}");
+        }
+    }
+
+    /// <summary>The node and the prover must agree on whether a transaction that anvil left out can begin the block.</summary>
+    private async Task CompareRefusalsAsync(ChunkContext context, BlockHeader header, IEnumerable<Transaction> leftOut)
+    {
+        foreach (Transaction transaction in leftOut)
+        {
+            using ChunkExecution chunk = new(new WorldStateLayer(_tip, context.Number), context);
+            Assert.True(transaction.TryGetSender(out Address sender));
+            TransactionResult result = chunk.Execute(transaction, in sender);
+            if (result is TransactionResult.Included)
+            {
+                await RequireSameOnProverAsync(context, chunk.Close(), isKept: false);
+            }
+            else if (!await _prover.RefusesAsync(header, transaction))
+            {
+                throw new DifferenceException($"{Where(context, transaction)}: the second prover includes it; here it is {result}");
+            }
+        }
+    }
+
+    /// <summary>What anvil lacks or gets wrong runs in a block beside the chain: deposits, the fee vault, and delegations of keys without an account.</summary>
+    private async Task CompareWithoutAnvilAsync(ChunkContext context, Tally tally)
+    {
+        context = context with { BaseFeeVault = _generator.AnyAddress() };
+        using ChunkExecution chunk = new(new WorldStateLayer(_tip, context.Number), context);
+        Transaction[] deposits = [.. Enumerable.Range(0, DepositsPerBlock).Select(_ => _generator.NextDeposit())];
+        foreach (Transaction transaction in deposits.Append(_generator.NextFirstDelegation(NonceOf, context.BaseFeePerGas)))
+        {
+            Assert.True(transaction.TryGetSender(out Address sender));
+            chunk.Execute(transaction, in sender);
+        }
+
+        Assert.Equal(deposits, chunk.Transactions.Take(deposits.Length));
+        await RequireSameOnProverAsync(context, chunk.Close(), isKept: false);
+        tally.Deposits += deposits.Length;
     }
 
     /// <summary>Whether the sender has the money before the block, which is what pools ask for.</summary>

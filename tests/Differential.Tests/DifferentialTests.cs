@@ -4,16 +4,19 @@ using Cloud.Testing.L1;
 
 namespace Cloud.Differential.Tests;
 
-/// <summary>The EVM and the state against anvil. DIFFERENTIAL_TRANSACTIONS and DIFFERENTIAL_SEED make the run longer, or the same as one that failed: see differential.sh.</summary>
+/// <summary>The EVM and the state against anvil and the second prover. DIFFERENTIAL_TRANSACTIONS and DIFFERENTIAL_SEED make the run longer, or the same as one that failed: see differential.sh.</summary>
 public sealed class DifferentialTests
 {
     private const int DefaultTransactions = 3_000;
+
+    // Anvil hashes its whole state for each block, so a long run is many short chains, each with the next seed.
+    private const int TransactionsPerChain = 3_000;
 
     [Theory]
     [InlineData(Fork.Osaka)]
     [InlineData(Fork.Prague)]
     [Trait("Category", "EndToEnd")]
-    public async Task Random_transactions_and_programs_give_the_same_on_anvil(Fork fork)
+    public async Task Random_transactions_and_programs_give_the_same_on_anvil_and_the_second_prover(Fork fork)
     {
         if (AnvilProcess.Find() is null)
         {
@@ -26,12 +29,18 @@ public sealed class DifferentialTests
         }
 
         int transactions = Number("DIFFERENTIAL_TRANSACTIONS") ?? DefaultTransactions;
-        int seed = Number("DIFFERENTIAL_SEED") ?? Random.Shared.Next(1, int.MaxValue);
+        int seed = Number("DIFFERENTIAL_SEED") ?? Random.Shared.Next(1, 900_000_000);
         ITestOutputHelper output = TestContext.Current.TestOutputHelper!;
         output.WriteLine($"seed {seed}");
         Action<string> report = transactions > DefaultTransactions ? Console.Error.WriteLine : output.WriteLine;
-        using DifferentialRun run = new(fork, seed);
-        report(await run.RunAsync(transactions, report, TestContext.Current.CancellationToken));
+        using SecondProver prover = new();
+        for (Tally tally = new(); tally.Included < transactions; seed++)
+        {
+            using DifferentialRun run = new(fork, seed, prover);
+            int end = Math.Min(tally.Included + TransactionsPerChain, transactions);
+            await run.RunAsync(end, tally, TestContext.Current.CancellationToken);
+            report($"{fork}, up to seed {seed}: {tally}");
+        }
     }
 
     private static int? Number(string variable) =>

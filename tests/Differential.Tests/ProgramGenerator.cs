@@ -10,6 +10,7 @@ namespace Cloud.Differential.Tests;
 internal sealed class ProgramGenerator(Random random, Func<Address> pickAddress)
 {
     private const int MaxNesting = 3;
+    private const int MaxCreationDepth = 3;
     private const int MaxCodeLength = 3_000;
 
     private static readonly Opcode[] Unary = [Opcode.IsZero, Opcode.Not, Opcode.Clz, Opcode.CallDataLoad];
@@ -29,6 +30,11 @@ internal sealed class ProgramGenerator(Random random, Func<Address> pickAddress)
 
     private static readonly ulong[] SomeGas = [0, 100, 700, 2300, 5000, 9000, 30_000, 100_000];
 
+    // Beginnings that some rule looks at: reserved code (EIP-3541), EOF, a delegation, and what ends or jumps.
+    private static readonly byte[][] Favoured = [[0xef], [0xef, 0x00], [0xef, 0x00, 0x01], [0xef, 0x01], [0xef, 0x01, 0x00], [0x00], [0x5b], [0x7f], [0xfe], [0xff]];
+
+    private int _creationDepth;
+
     private readonly ref struct Scope(Code code, int nesting)
     {
         public readonly Code Code = code;
@@ -40,7 +46,7 @@ internal sealed class ProgramGenerator(Random random, Func<Address> pickAddress)
     {
         Code code = new();
         int stack = 0;
-        Pieces(new Scope(code, 0), ref stack, random.Next(3, 40));
+        Pieces(new Scope(code, 0), ref stack, random.Next(3, _creationDepth == 0 ? 40 : 10));
         End(code, ref stack);
         return code;
     }
@@ -48,11 +54,11 @@ internal sealed class ProgramGenerator(Random random, Func<Address> pickAddress)
     /// <summary>Code that creates a contract, or fails to.</summary>
     public byte[] InitCode() => random.Next(20) switch
     {
-        0 => Runtime(),
-        1 => Returning([0xef, 0x00, 0x01]),
-        2 => new Code().Push((UInt256)(ulong)random.Next(24_000, 25_200)).Push(0UL).Op(Opcode.Return),
+        0 or 6 => Runtime(),
+        1 or 7 => Ending(FavouredBytes(), Pick([Opcode.Return, Opcode.Revert])),
+        2 => new Code().Push(Pick([24_575UL, 24_576UL, 24_577UL, (ulong)random.Next(24_000, 25_200)])).Push(0UL).Op(Pick([Opcode.Return, Opcode.Return, Opcode.Revert])),
         3 => [],
-        4 => Bytes(random.Next(1, 60)),
+        4 => random.Next(2) == 0 ? FavouredBytes() : Bytes(random.Next(1, 60)),
         5 => new Code().Push(Value()).Push(Small()).Op(Opcode.SStore).Push(pickAddress()).Op(Opcode.SelfDestruct),
         _ => Constructing(Runtime()),
     };
@@ -68,10 +74,12 @@ internal sealed class ProgramGenerator(Random random, Func<Address> pickAddress)
     /// <summary>A word: small, near a border, or any.</summary>
     public UInt256 Value()
     {
-        switch (random.Next(8))
+        switch (random.Next(9))
         {
             case 0 or 1 or 2:
                 return Small();
+            case 7:
+                return WordOf(FavouredBytes());
             case 3:
                 return UInt256.MaxValue - Small();
             case 4:
@@ -86,6 +94,32 @@ internal sealed class ProgramGenerator(Random random, Func<Address> pickAddress)
                 return UInt256.FromBigEndian(Bytes(32));
         }
     }
+
+    /// <summary>The first 32 bytes, with zeros behind fewer.</summary>
+    private static UInt256 WordOf(ReadOnlySpan<byte> bytes)
+    {
+        byte[] word = new byte[32];
+        bytes[..Math.Min(32, bytes.Length)].CopyTo(word);
+        return UInt256.FromBigEndian(word);
+    }
+
+    /// <summary>Puts bytes at the start of the memory, and their length and offset on the stack.</summary>
+    private static Code Store(Code code, byte[] bytes)
+    {
+        for (int at = 0; at < bytes.Length; at += 32)
+        {
+            code.Push(WordOf(bytes.AsSpan(at)), 32).Push((UInt256)(ulong)at).Op(Opcode.MStore);
+        }
+
+        return code.Push((UInt256)(ulong)bytes.Length).Push(0UL);
+    }
+
+    private byte[] FavouredBytes() => random.Next(3) switch
+    {
+        0 => Pick(Favoured),
+        1 => [.. Pick(Favoured), .. pickAddress().ToArray()],
+        _ => [.. Pick(Favoured), .. Bytes(random.Next(40))],
+    };
 
     private UInt256 Small() => (UInt256)(ulong)random.Next(random.Next(4) == 0 ? 300 : 9);
 
@@ -317,22 +351,19 @@ internal sealed class ProgramGenerator(Random random, Func<Address> pickAddress)
         }
         else
         {
-            byte[] init = random.Next(5) switch
+            _creationDepth++;
+            byte[] init = random.Next(9) switch
             {
                 0 => Bytes(random.Next(1, 33)),
                 1 => new Code().Push(Small()).Push(Small()).Op(Opcode.SStore, Opcode.Caller, Opcode.SelfDestruct),
-                2 => Returning(new Code().Push(Small()).Op(Opcode.SLoad).Push(1UL).Op(Opcode.Add).Push(Small()).Op(Opcode.SStore)),
-                3 => Returning(new Code().Op(Opcode.Caller, Opcode.SelfDestruct)),
+                2 => Ending(new Code().Push(Small()).Op(Opcode.SLoad).Push(1UL).Op(Opcode.Add).Push(Small()).Op(Opcode.SStore), Opcode.Return),
+                3 => Ending(new Code().Op(Pick([Opcode.Caller, Opcode.Address]), Opcode.SelfDestruct), Opcode.Return),
+                4 or 5 when _creationDepth < MaxCreationDepth => InitCode(),
+                6 when _creationDepth < MaxCreationDepth => Creating(),
                 _ => new Code().Push(Value()).Push(0UL).Op(Opcode.MStore).Push((UInt256)(ulong)random.Next(40)).Push(0UL).Op(random.Next(4) == 0 ? Opcode.Revert : Opcode.Return),
             };
-            for (int at = 0; at < init.Length; at += 32)
-            {
-                byte[] word = new byte[32];
-                init.AsSpan(at, Math.Min(32, init.Length - at)).CopyTo(word);
-                code.Push(UInt256.FromBigEndian(word), 32).Push((UInt256)(ulong)at).Op(Opcode.MStore);
-            }
-
-            code.Push((UInt256)(ulong)init.Length).Push(0UL);
+            _creationDepth--;
+            Store(code, init);
         }
 
         // Size and offset are there. Few salts, so that some addresses are taken.
@@ -347,6 +378,12 @@ internal sealed class ProgramGenerator(Random random, Func<Address> pickAddress)
         }
 
         stack++;
+        if (random.Next(3) == 0)
+        {
+            // Shows what a constructor has reverted with.
+            code.Op(Opcode.ReturnDataSize, Opcode.Push0, Opcode.Push0, Opcode.ReturnDataCopy, Opcode.ReturnDataSize, Opcode.Push0, Opcode.Log0);
+        }
+
         if (random.Next(2) == 0)
         {
             // Calls what it has created.
@@ -406,8 +443,11 @@ internal sealed class ProgramGenerator(Random random, Func<Address> pickAddress)
             code.Op(Opcode.Gas).Push((UInt256)(ulong)random.Next(6)).Op(Opcode.SStore);
         }
 
-        switch (random.Next(24))
+        switch (random.Next(27))
         {
+            case > 23:
+                Store(code, FavouredBytes()).Op(Pick([Opcode.Return, Opcode.Revert]));
+                break;
             case < 5:
                 code.Op(Opcode.Stop);
                 break;
@@ -431,18 +471,17 @@ internal sealed class ProgramGenerator(Random random, Func<Address> pickAddress)
         }
     }
 
-    /// <summary>Init code that returns short code as it is.</summary>
-    private static byte[] Returning(byte[] runtime)
+    /// <summary>Init code that returns short output as it is, or reverts with it.</summary>
+    private static byte[] Ending(byte[] output, Opcode end) => Store(new Code(), output).Op(end);
+
+    /// <summary>Init code that creates a contract itself, and then ends in any way.</summary>
+    private byte[] Creating()
     {
         Code code = new();
-        for (int at = 0; at < runtime.Length; at += 32)
-        {
-            byte[] word = new byte[32];
-            runtime.AsSpan(at, Math.Min(32, runtime.Length - at)).CopyTo(word);
-            code.Push(UInt256.FromBigEndian(word), 32).Push((UInt256)(ulong)at).Op(Opcode.MStore);
-        }
-
-        return code.Push((UInt256)(ulong)runtime.Length).Push(0UL).Op(Opcode.Return);
+        int stack = 0;
+        Create(code, ref stack);
+        End(code, ref stack);
+        return code;
     }
 
     /// <summary>Init code that does something, then returns what follows it.</summary>

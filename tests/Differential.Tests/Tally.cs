@@ -22,6 +22,8 @@ internal sealed class Tally
 
     public int Logs { get; private set; }
 
+    public int Deposits { get; set; }
+
     public int LeftOut { get; set; }
 
     public ulong Gas { get; private set; }
@@ -51,5 +53,5 @@ internal sealed class Tally
 
     public override string ToString() =>
         $"{Included} transactions in {Blocks} blocks ({Succeeded} succeeded, {Reverted} reverted, {Halted} halted ({string.Join(", ", _reasons.Select(reason => $"{reason.Key} {reason.Value}"))}); {Created} contracts, {Logs} logs, {Gas / 1_000_000} Mgas), "
-        + $"{LeftOut} refused by both";
+        + $"{LeftOut} left out by anvil, {Deposits} deposits";
 }

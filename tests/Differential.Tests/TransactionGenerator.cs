@@ -1,6 +1,8 @@
 using System.Collections.Immutable;
 using Cloud.Execution.Evm;
 using Cloud.Execution.Tests.Evm;
+using Cloud.Protocol.Crypto;
+using Cloud.Protocol.Deposits;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
 
@@ -86,6 +88,26 @@ internal sealed class TransactionGenerator
         return fields.Sign(sender.Key);
     }
 
+    /// <summary>A deposit from any account. It may lack gas, or send more than its sender has.</summary>
+    public Transaction NextDeposit()
+    {
+        TransactionFields call = _random.Next(8) == 0 ? Precompile() : Call();
+        UInt256 value = _random.Next(3) == 0 ? call.Value | ((SomeValue() + UInt256.One) << 128) : call.Value;
+        ulong gasLimit = call.GasLimit + (_random.Next(8) == 0 ? 0UL : 21_000);
+        return new InboxMessage(1, AnyAddress(), call.To!.Value, value, gasLimit, call.Data)
+            .ToTransaction(new Hash256(_programs.Bytes(Hash256.Length)));
+    }
+
+    /// <summary>Delegations of keys that have no account yet, and a call of one of them.</summary>
+    public Transaction NextFirstDelegation(Func<Wallet, ulong> nonceOf, in UInt256 baseFee)
+    {
+        Wallet sender = Wallets[_random.Next(Senders)];
+        ImmutableArray<Authorization> authorizations = [OddAuthorization(0), OddAuthorization(0), OddAuthorization(0)];
+        TransactionFields fields = Call() with { Type = TransactionType.SetCode, Authorizations = authorizations, Nonce = nonceOf(sender) };
+        fields = WithPrice(authorizations[0].TryRecoverAuthority(out Address first) ? fields with { To = first } : fields, in baseFee);
+        return (fields with { GasLimit = IntrinsicGas.Of(fields, Cloud.Protocol.Fork.Osaka).Minimum + fields.GasLimit }).Sign(sender.Key);
+    }
+
     /// <summary>A contract that was created can be called from now on.</summary>
     public void Add(in Address contract)
     {
@@ -99,7 +121,8 @@ internal sealed class TransactionGenerator
         }
     }
 
-    private Address AnyAddress()
+    /// <summary>A wallet, a contract, a precompiled contract, or an address without an account.</summary>
+    public Address AnyAddress()
     {
         switch (_random.Next(20))
         {
@@ -139,6 +162,13 @@ internal sealed class TransactionGenerator
         int count = _random.Next(1, 4);
         for (int i = 0; i < count; i++)
         {
+            if (_random.Next(6) == 0)
+            {
+                // With the right nonce, anvil would give the refund for an account that exists.
+                authorizations.Add(OddAuthorization(nonce: 1));
+                continue;
+            }
+
             bool self = _random.Next(12) == 0;
             Wallet authority = self ? sender : Wallets[Senders + _random.Next(Authorities)];
             Address target = _random.Next(8) == 0 ? Address.Zero : AnyAddress();
@@ -161,6 +191,24 @@ internal sealed class TransactionGenerator
         }
 
         return Call() with { Type = TransactionType.SetCode, Authorizations = authorizations.ToImmutable() };
+    }
+
+    /// <summary>One of a key that has no account, mostly with a field at or beyond its limit.</summary>
+    private Authorization OddAuthorization(ulong nonce)
+    {
+        byte[] key = new Wallet(Wallets.Length + _random.Next(1000)).Key;
+        Authorization valid = Authorization.Sign(ChainId, _random.Next(4) == 0 ? Address.Zero : AnyAddress(), nonce, key);
+        Signature signature = valid.Signature;
+        return _random.Next(8) switch
+        {
+            0 => valid with { Signature = signature with { YParity = _random.GetItems<byte>([2, 27, 28, 255], 1)[0] } },
+            1 => valid with { Signature = new Signature(signature.R, Secp256k1.Order - signature.S, (byte)(1 - signature.YParity)) },
+            2 => valid with { Signature = signature with { R = _programs.Value() } },
+            3 => valid with { Signature = signature with { S = _programs.Value() } },
+            4 => Authorization.Sign(ChainId, valid.Address, ulong.MaxValue - (ulong)_random.Next(2), key),
+            5 => Authorization.Sign(_programs.Value(), valid.Address, nonce, key),
+            _ => valid,
+        };
     }
 
     private TransactionFields WithPrice(TransactionFields fields, in UInt256 baseFee)
