@@ -45,6 +45,15 @@ test('code of block 0 that begins with 0xEF00 has its own size', async () => {
   assert.equal(state.slot(main, toHex(word(0))).value, '0x05');
 });
 
+test('code of block 0 that begins like a delegation and has another length is invalid code', async () => {
+  for (const length of [0, 19, 21]) {
+    const code = `5f5f5f5f5f 73${helper.slice(2)} 6064 f1 15 5f 55 73${helper.slice(2)} 3b 6001 55`;
+    const { state, gasUsed } = await run(machine, { code, helperCode: `ef0100${'cc'.repeat(length)}` }, 100_000n);
+    const [hasFailed, size] = [0, 1].map((at) => Number(state.slot(main, toHex(word(at))).value));
+    assert.deepEqual([hasFailed, size, gasUsed], [1, 3 + length, 68_027n]);
+  }
+});
+
 test('BLOCKHASH gives the 256 blocks before the current one, and zero for others', async () => {
   for (const [number, byte] of [[1000, ''], [999, 'ff'], [998, 'fe'], [745, '01'], [743, '']] as const) {
     const { state } = await run(machine, { code: `7f${words(number)} 40 5f 55` }, 100_000n);

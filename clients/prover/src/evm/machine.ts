@@ -16,7 +16,7 @@ import { emptyRoot, noPreimages } from '../state/trie.js';
 import { fixedCommon } from './common.js';
 import { customCrypto, precompileOptions, throwIfCrashed } from './precompiles.js';
 import { bloomOf, type Effect } from './receipts.js';
-import { stateManagerOf } from './state-manager.js';
+import { isDelegation, stateManagerOf } from './state-manager.js';
 import { TunedEvm } from './tuned-evm.js';
 
 type Environment = Pick<Fields, 'number' | 'timestamp' | 'coinbase' | 'gasLimit' | 'baseFeePerGas' | 'prevRandao'>;
@@ -119,7 +119,7 @@ export class Machine {
     if (tx.gasLimit < max(tx.getIntrinsicGas(), floorOf(tx.data))) return 'its gas limit is below the intrinsic gas';
     if (feeCap < this.block.header.baseFeePerGas!) return 'its fee cap is below the base fee';
     if (balance < tx.gasLimit * feeCap + tx.value) return `the sender has only ${balance} wei`;
-    return code.length > 0 && !/^0xef0100.{40}$/.test(toHex(code)) ? 'the sender has code' : undefined;
+    return code.length > 0 && !isDelegation(code) ? 'the sender has code' : undefined;
   }
 
   /** Both EIPs allow the standard code's writes in place of a call. A witness then need not have the caller. */

@@ -4,6 +4,7 @@ import { Address } from '@ethereumjs/util';
 import { fixed, noBytes, toBigInt, word } from '../base/bytes.js';
 import { keccak } from '../base/crypto.js';
 import { Program } from './program.js';
+import type { StateManager } from './state-manager.js';
 
 export type Frame = NonNullable<ExecResult['runState']>;
 type Handler = (frame: Frame) => void | Promise<void>;
@@ -16,7 +17,7 @@ export function halt(reason: keyof typeof EVMError.errorMessages): never {
 }
 
 const popAddress = ({ stack }: Frame): Address => new Address(fixed(BigInt.asUintN(160, stack.pop()), 20));
-const popCode = (frame: Frame): Promise<Uint8Array> => frame.stateManager.getCode(popAddress(frame));
+const popCode = (frame: Frame): Uint8Array => (frame.stateManager as StateManager).codeOf(popAddress(frame));
 
 function popMemory({ stack, memory }: Frame): Uint8Array {
   const [at, length] = [Number(stack.pop()), Number(stack.pop())];
@@ -53,8 +54,8 @@ export const replacedOpcodes: Record<string, Handler> = {
   // would keep its gas and its nonce, so anybody could make this prover disagree.
   CREATE: (frame) => create(frame, false),
   CREATE2: (frame) => create(frame, true),
-  EXTCODESIZE: async (frame) => frame.stack.push(BigInt((await popCode(frame)).length)),
-  EXTCODECOPY: async (frame) => copy(frame, await popCode(frame)),
+  EXTCODESIZE: (frame) => frame.stack.push(BigInt(popCode(frame).length)),
+  EXTCODECOPY: (frame) => copy(frame, popCode(frame)),
   EXTCODEHASH: async (frame) => {
     const account = await frame.stateManager.getAccount(popAddress(frame));
     frame.stack.push(!account || account.isEmpty() ? 0n : toBigInt(account.codeHash));

@@ -7,8 +7,23 @@ const unused = (): never => {
   throw new Error('the EVM has asked for what no transaction needs');
 };
 
+/** `getCode` gives the code to run, and `codeOf` the code as it is stored. */
+export type StateManager = StateManagerInterface & { codeOf(address: Address): Uint8Array };
+
+const invalidCode = Uint8Array.of(0xfe);
+
+export const isDelegation = (code: Uint8Array): boolean =>
+  code.length === 23 && code[0] === 0xef && code[1] === 1 && code[2] === 0;
+
+/**
+ * The library takes code of any length that begins with 0xEF0100 for a delegation, and block 0 can have such code.
+ * It halts at its first byte, as other invalid code does.
+ */
+const runnable = (code: Uint8Array): Uint8Array => code[0] === 0xef && !isDelegation(code) ? invalidCode : code;
+
 /** The state of the current block, as ethereumjs asks for it. */
-export function stateManagerOf(state: () => State): StateManagerInterface {
+export function stateManagerOf(state: () => State): StateManager {
+  const codeOf = (address: Address): Uint8Array => state().code(toHex(address.bytes));
   const done = <T>(value: T): Promise<T> => Promise.resolve(value);
   const slot = (address: Address, key: Uint8Array) => state().slot(toHex(address.bytes), toHex(key));
   const deleteAccount = (address: Address) => done(state().delete(toHex(address.bytes)));
@@ -24,7 +39,8 @@ export function stateManagerOf(state: () => State): StateManagerInterface {
     deleteAccount,
     modifyAccountFields: (address, { balance }) =>
       done(state().update(toHex(address.bytes), { balance: balance ?? unused() })),
-    getCode: (address) => done(state().code(toHex(address.bytes))),
+    codeOf,
+    getCode: (address) => done(runnable(codeOf(address))),
     putCode: (address, code) => done(state().setCode(toHex(address.bytes), code)),
     getStorage: (address, key) => done(fromHex(slot(address, key).value)),
     putStorage: (address, key, value) => done(state().setSlot(toHex(address.bytes), toHex(key), toHex(value))),
