@@ -1,8 +1,9 @@
 const timeoutMs = 30_000;
 const mostValues = 2 ** 19;
 
-/** The longest block fits in hex. Many witnesses are in memory at once, and a block also runs without one. */
-const mostBytesOf = (method: string): number => (method === 'debug_executionWitness' ? 32 : 112) * 2 ** 20;
+/** The longest block fits in hex. A block also runs without a witness, and logs also come in shorter ranges. */
+const mostBytesOf = (method: string): number =>
+  (['debug_executionWitness', 'eth_getLogs'].includes(method) ? 32 : 112) * 2 ** 20;
 
 /** Three bytes of JSON can take 64 of the heap. Each value but the first follows a comma or an opening bracket. */
 function hasTooManyValues(json: Buffer): boolean {
@@ -73,11 +74,11 @@ export class Server {
       let length = 0;
       for await (const part of (response.body ?? []) as AsyncIterable<Uint8Array>) {
         length += part.length;
-        if (length > mostBytes) throw new Error(`the answer exceeds ${mostBytes} bytes`);
+        if (length > mostBytes) throw new Refused(`${this.name}'s answer to ${what} exceeds ${mostBytes} bytes`, 200);
         if (parts.push(part) > mostValues) throw new Error(`the answer comes in over ${mostValues} pieces`);
       }
     } catch (cause) {
-      throw new Error(`${this.name} does not answer ${what}`, { cause });
+      throw cause instanceof Refused ? cause : new Error(`${this.name} does not answer ${what}`, { cause });
     } finally {
       clearTimeout(timer);
     }

@@ -3,7 +3,7 @@ import { EVMError, type ExecResult } from '@ethereumjs/evm';
 import { Address } from '@ethereumjs/util';
 import { fixed, noBytes, toBigInt, word } from '../base/bytes.js';
 import { keccak } from '../base/crypto.js';
-import { Program } from './program.js';
+import { constantAt, isDestination } from './program.js';
 import type { StateManager } from './state-manager.js';
 
 export type Frame = NonNullable<ExecResult['runState']>;
@@ -31,13 +31,13 @@ function copy({ stack, memory }: Frame, source: Uint8Array): void {
 
 function jump(frame: Frame, to: bigint, isTaken: boolean): void {
   if (!isTaken) return;
-  if (!Program.of(frame.code).isDestination(Number(to))) halt('INVALID_JUMP');
+  if (!isDestination(frame.code, Number(to))) halt('INVALID_JUMP');
   frame.programCounter = Number(to);
 }
 
 function push(frame: Frame): void {
   const length = frame.opCode - 0x5f;
-  frame.stack.push(Program.of(frame.code).constant(frame.programCounter, length));
+  frame.stack.push(constantAt(frame.code, frame.programCounter, length));
   frame.programCounter += length;
 }
 

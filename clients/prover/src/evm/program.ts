@@ -1,37 +1,27 @@
-import { toBigInt } from '../base/bytes.js';
+// Reads code. The library analyses a code in each call, which takes milliseconds for 100 gas.
 
-const programs = new WeakMap<Uint8Array, Program>();
+/** One bit for each byte, for as long as the code itself is held. */
+const destinations = new WeakMap<Uint8Array, Uint8Array>();
+/** A number holds so many bytes exactly. */
+const bytesPerNumber = 6;
 
-/** What is known about a code. The library analyses it in each call, which takes milliseconds for 100 gas. */
-export class Program {
-  private destinations: Uint8Array | undefined;
-  private readonly constants = new Map<number, bigint>();
-
-  private constructor(private readonly code: Uint8Array) {}
-
-  static of(code: Uint8Array): Program {
-    let program = programs.get(code);
-    if (!program) programs.set(code, program = new Program(code));
-    return program;
-  }
-
-  isDestination(at: number): boolean {
-    if (!this.destinations) {
-      this.destinations = new Uint8Array(this.code.length);
-      for (let i = 0; i < this.code.length; i++) {
-        const opcode = this.code[i]!;
-        if (opcode === 0x5b) this.destinations[i] = 1;
-        else if (opcode >= 0x60 && opcode <= 0x7f) i += opcode - 0x5f;
-      }
+export function isDestination(code: Uint8Array, at: number): boolean {
+  let bits = destinations.get(code);
+  if (!bits) {
+    destinations.set(code, bits = new Uint8Array(Math.ceil(code.length / 8)));
+    for (let i = 0; i < code.length; i++) {
+      const opcode = code[i]!;
+      if (opcode === 0x5b) bits[i >> 3]! |= 1 << (i & 7);
+      else if (opcode >= 0x60 && opcode <= 0x7f) i += opcode - 0x5f;
     }
-    return this.destinations[at] === 1;
   }
+  return at < code.length && (bits[at >> 3]! & 1 << (at & 7)) !== 0;
+}
 
-  /** A constant that the code's end cuts short is never used, so it needs no padding. */
-  constant(at: number, length: number): bigint {
-    if (length === 1) return BigInt(this.code[at] ?? 0);
-    let value = this.constants.get(at);
-    if (value === undefined) this.constants.set(at, value = toBigInt(this.code.subarray(at, at + length)));
-    return value;
-  }
+/** Constants are not cached, because 5 gas would then hold 60 bytes. */
+export function constantAt(code: Uint8Array, at: number, length: number): bigint {
+  const head = Math.max(length - bytesPerNumber, 0);
+  let tail = 0;
+  for (let i = head; i < length; i++) tail = 256 * tail + (code[at + i] ?? 0);
+  return head === 0 ? BigInt(tail) : constantAt(code, at, head) << 48n | BigInt(tail);
 }

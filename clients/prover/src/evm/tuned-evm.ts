@@ -17,8 +17,10 @@ const { Interpreter } = await import(new URL('interpreter.js', import.meta.resol
 type FrameResult = ExecResult & { hiddenOutput?: Uint8Array };
 
 interface Journal {
-  journalDiff: [number, unknown][];
+  /** For each height of a frame what it has warmed and touched. The last entry takes the next changes. */
+  journalDiff: [number, { size: number }[]][];
   journalHeight: number;
+  commit(): Promise<void>;
   revert(): Promise<void>;
 }
 
@@ -32,6 +34,21 @@ function shortenReverts(journal: Journal): void {
     history.push(...journal.journalDiff);
     journal.journalDiff = history;
     return reverted;
+  };
+}
+
+/** The journal keeps two entries for each call, 1.4 kB for 120 gas. So the caller inherits only those with changes. */
+function dropEmptyEntries(journal: Journal): void {
+  const commit = journal.commit.bind(journal);
+  journal.commit = () => {
+    const history = journal.journalDiff;
+    const own = history.splice(history.findLastIndex(([height]) => height < journal.journalHeight) + 1);
+    const committed = commit();
+    history.pop();
+    for (const [, changes] of own) {
+      if (changes.some(({ size }) => size > 0)) history.push([journal.journalHeight, changes]);
+    }
+    return committed;
   };
 }
 
@@ -62,6 +79,7 @@ export class TunedEvm extends EVM {
   constructor(options: EVMOpts) {
     super(options);
     shortenReverts(this.journal as unknown as Journal);
+    dropEmptyEntries(this.journal as unknown as Journal);
     for (const entry of this._opcodeMap) entry.opHandler = replacedOpcodes[entry.opcodeInfo.name] ?? entry.opHandler;
   }
 

@@ -1,7 +1,7 @@
 import { equal } from '../base/bytes.js';
 import { messagesOf } from '../l1/ledger.js';
 import type { View } from '../l1/watcher.js';
-import { decodeDeposit, depositOf, encodeDeposit, isDeposit } from '../rules/deposits.js';
+import { decodeDeposit, depositOf, encodeDeposit, isDeposit, mostDeposits } from '../rules/deposits.js';
 import type { Genesis } from '../rules/genesis.js';
 import type { Block, Difference } from '../rules/header.js';
 import { plan, type Plan, type Tip } from '../rules/plan.js';
@@ -21,7 +21,7 @@ export function admit(genesis: Genesis, view: View, parent: Tip, block: Block): 
   if (timestampAt(genesis, place) >= view.head.time + view.terms.forkNotice) {
     throw new Error(`its ${name} is so far ahead of L1 that a new fork could apply`);
   }
-  const count = place.index === 0 ? transactions.filter(isDeposit).length : 0;
+  const count = place.index === 0 ? Math.min(transactions.filter(isDeposit).length, mostDeposits + 1) : 0;
   const messages = messagesOf(view.ledger, parent.depositCount, count);
   if (messages.length < count) throw new Error(`its ${name} has a deposit that L1 does not show`);
   const result = plan(rules, parent, block, place, messages.map(depositOf));

@@ -141,22 +141,30 @@ export class Endpoints {
     return this.call('eth_getLogs', { ...filter, blockHash });
   }
 
-  /** Providers limit ranges and results, each in its own words. So any refusal halves the range. */
   async logs(filter: Filter, from: number, to: number): Promise<Log[]> {
     const pages: Log[][] = [];
+    for await (const { logs } of this.logsFrom(filter, from, to)) pages.push(logs);
+    return pages.flat();
+  }
+
+  /**
+   * Pages of logs from a block up, each with its last block. Providers limit ranges and results, each in its own
+   * words. So any refusal halves the range.
+   */
+  async *logsFrom(filter: Filter, from: number, to: number): AsyncGenerator<{ last: number; logs: Log[] }> {
     while (from <= to) {
       const count = Math.min(this.range, to - from + 1);
       try {
         const range = { fromBlock: quantity(from), toBlock: quantity(from + count - 1) };
-        pages.push(await this.call('eth_getLogs', { ...filter, ...range }));
+        const logs = await this.call<Log[]>('eth_getLogs', { ...filter, ...range });
         from += count;
         if (count === this.range && ++this.fullRanges % 8 === 0) this.range = Math.min(2 * count, widestRange);
+        yield { last: from - 1, logs };
       } catch (error) {
         this.range = Math.ceil(count / 2);
         if (count === 1 || !(error instanceof Refused) || error.status === 429) throw error;
       }
     }
-    return pages.flat();
   }
 
   /** Pages of logs from a block down, each with its first block. */

@@ -1,6 +1,6 @@
 // The rollup contract's state above a base checkpoint, as a value that follows from its events.
 import type { Hex } from '../base/bytes.js';
-import { inHashAfter, type Message } from '../rules/deposits.js';
+import { inHashAfter, mostDeposits, type Message } from '../rules/deposits.js';
 import { isInsideBatch, proofStatements, type Domain, type Posted } from '../rules/statements.js';
 import type { Event, Origin } from './contracts.js';
 import { BaseRevoked } from './revocations.js';
@@ -22,14 +22,24 @@ export interface Proof {
   statement: Hex;
 }
 
+export type Queued = Message & { block: number };
+
+/** The messages that are on disk, since any number of them can wait for a checkpoint or for a proof. */
+export interface Shelf {
+  /** The index of the newest one. */
+  last: number;
+  read(index: number): Queued;
+}
+
 export interface Ledger {
   domain: Domain;
   slotsPerEpoch: number;
   /** The first one is the base, whose proof is settled. */
   checkpoints: Entry[];
-  /** The running hash at the base, and the messages after it. */
+  /** The running hash at the base. The messages after it are on the shelf, and then in `inbox`. */
   inHash: Hex;
-  inbox: (Message & { block: number })[];
+  shelf?: Shelf | undefined;
+  inbox: Queued[];
   committees: Map<number, Hex[]>;
   proven: number;
   /** Oldest first, with some up to the base, whose challenge period may still run. */
@@ -43,7 +53,8 @@ const mostOldProofs = 1024;
 
 export const baseOf = (ledger: Ledger): Entry => ledger.checkpoints[0]!;
 export const tipOf = (ledger: Ledger): Entry => ledger.checkpoints.at(-1)!;
-export const messageCount = (ledger: Ledger): number => baseOf(ledger).depositCount + ledger.inbox.length;
+const countBeforeInbox = (ledger: Ledger): number => Math.max(baseOf(ledger).depositCount, ledger.shelf?.last ?? 0);
+export const messageCount = (ledger: Ledger): number => countBeforeInbox(ledger) + ledger.inbox.length;
 
 export function entryAt(ledger: Ledger, number: number): Entry | undefined {
   return ledger.checkpoints[number - baseOf(ledger).number];
@@ -62,10 +73,12 @@ export function postingOf(ledger: Ledger, number: number): Entry[] {
   return entriesOf(ledger, first, last);
 }
 
-/** The messages after the first `consumed`, as far as the ledger has them. */
-export function messagesOf(ledger: Ledger, consumed: number, count: number): Ledger['inbox'] {
-  const start = consumed - baseOf(ledger).depositCount;
-  return start < 0 ? [] : ledger.inbox.slice(start, start + count);
+/** The messages after the first `consumed`, as far as the ledger has them, and one more than a block may take. */
+export function messagesOf(ledger: Ledger, consumed: number, count: number): Queued[] {
+  if (consumed < baseOf(ledger).depositCount) return [];
+  const length = Math.min(count, messageCount(ledger) - consumed, mostDeposits + 1);
+  const start = consumed - countBeforeInbox(ledger);
+  return Array.from({ length }, (_, i) => ledger.inbox[start + i] ?? ledger.shelf!.read(consumed + i + 1));
 }
 
 export function inHashAt(ledger: Ledger, count: number): Hex {
@@ -160,7 +173,7 @@ export function withBase(ledger: Ledger, number: number): Ledger {
     ...ledger,
     checkpoints: entriesOf(ledger, number, Infinity),
     inHash: inHashAt(ledger, depositCount),
-    inbox: messagesOf(ledger, depositCount, Infinity),
+    inbox: ledger.inbox.filter(({ index }) => index > depositCount),
     committees: new Map([...ledger.committees].filter(([epoch]) => (epoch + 1) * ledger.slotsPerEpoch > slot)),
     proofs: ledger.proofs.slice(Math.max(oldProofs - mostOldProofs, 0)),
   };

@@ -2,10 +2,12 @@ import { toHex, word, type Hex } from '../base/bytes.js';
 import { warn } from '../base/log.js';
 import { forkName, type Fork } from '../rules/schedule.js';
 import { entryOf } from '../rules/statements.js';
-import type { Store } from '../state/store.js';
+import { sortable, type Store } from '../state/store.js';
 import { challengePeriodTerm, Contract, eventsOf, topicOf } from './contracts.js';
 import { widestRange, type Endpoints, type L1Block } from './endpoints.js';
-import { baseOf, Incomplete, ledgerAt, messageCount, tipOf, withBase, withEvents, type Ledger } from './ledger.js';
+import {
+  baseOf, Incomplete, ledgerAt, messageCount, tipOf, withBase, withEvents, type Ledger, type Queued,
+} from './ledger.js';
 import { BaseRevoked, isRevoked, revocationsOf } from './revocations.js';
 
 /** What governance can change. Durations are in seconds. */
@@ -35,12 +37,19 @@ export interface Settled {
   block?: { number: number; hash?: Hex };
 }
 
+/** The record in the store. The messages up to `shelved` have records of their own. */
+type Stored = Settled & { shelved?: number };
+
 /** The settled block moves in steps, and stays this far below the head, since a test L1 reorganises final blocks. */
 const settlingBlocks = 32;
 /** A block this deep is settled without finality, so that the ledger does not grow while L1 finalizes nothing. */
 const firmBlocks = 128;
 const mostContradictions = 5;
 const stuckMs = 120_000;
+/** A step of the settled block ends with the page of logs that passes so many bytes of hex. */
+const stepBytes = 16 * 2 ** 20;
+
+const messageName = (index: number): string => `message/${sortable(index)}`;
 
 export const settledBlockOf = ({ head, finalized }: Pick<View, 'head' | 'finalized'>): number =>
   Math.min(Math.max(finalized, head.number - firmBlocks), head.number - settlingBlocks);
@@ -54,7 +63,7 @@ export class Watcher {
   private readonly filter: { address: Hex };
 
   constructor(private readonly l1: Endpoints, private readonly store: Store, private readonly createdIn: number) {
-    this.settled = store.get<Settled>('settled')!;
+    this.settled = this.withShelf(store.get<Stored>('settled')!);
     this.filter = { address: this.settled.ledger.domain.rollup };
   }
 
@@ -80,16 +89,32 @@ export class Watcher {
 
   /** Moves the base, durably together with the writes of `alongside`. It must not run during a poll. */
   rebase(number: number, alongside: () => void): void {
+    const view = this.view && { ...this.view, ledger: withBase(this.view.ledger, number) };
     this.save({ ...this.settled, ledger: withBase(this.settled.ledger, number) }, alongside);
-    this.view &&= { ...this.view, ledger: withBase(this.view.ledger, number) };
+    this.view = view;
   }
 
-  private save(settled: Settled, alongside?: () => void): void {
+  private save({ ledger, ...rest }: Settled, alongside?: () => void): void {
+    const stored = { ...rest, ledger: { ...ledger, shelf: undefined, inbox: [] }, shelved: messageCount(ledger) };
     this.store.write(() => {
-      this.store.put('settled', settled);
+      for (const message of ledger.inbox) this.store.put(messageName(message.index), message);
+      // The base's last message stays, because a view from before reads the running hash there.
+      for (let index = baseOf(this.settled.ledger).depositCount; index < baseOf(ledger).depositCount; index++) {
+        this.store.remove(messageName(index));
+      }
+      this.store.put<Stored>('settled', stored);
       alongside?.();
     });
-    this.settled = settled;
+    this.settled = this.withShelf(stored);
+  }
+
+  private withShelf({ ledger, shelved = 0, ...rest }: Stored): Settled {
+    const read = (index: number): Queued => {
+      const message = this.store.get<Queued>(messageName(index));
+      if (!message) throw new Error(`--data no longer has message ${index}`);
+      return message;
+    };
+    return { ...rest, ledger: { ...ledger, shelf: { last: shelved, read } } };
   }
 
   private distrust(): void {
@@ -122,20 +147,27 @@ export class Watcher {
     }
     if (isDue()) {
       const block = await this.l1.block(Math.min(target, number + widestRange));
-      this.save({ ledger: await this.ledgerUpTo(rollup, block), block });
+      const { ledger, last } = await this.ledgerUpTo(rollup, block, stepBytes);
+      this.save({ ledger, block: last === block.number ? block : await this.l1.block(last) });
     }
     const common = { head, finalized, terms: await termsOf(rollup) };
     if (isDue()) return { ...common, ledger: this.settled.ledger, isCurrent: false };
-    return this.checked(rollup, { ...common, ledger: await this.ledgerUpTo(rollup, head), isCurrent: true });
+    return this.checked(rollup, { ...common, ledger: (await this.ledgerUpTo(rollup, head)).ledger, isCurrent: true });
   }
 
   /** It leaves revoked proofs out, so that none becomes the base before its revocation is read. */
-  private async ledgerUpTo(rollup: Contract, { number }: L1Block): Promise<Ledger> {
-    const { ledger, block } = this.settled;
+  private async ledgerUpTo(
+    rollup: Contract, { number }: L1Block, bytesLeft = Infinity,
+  ): Promise<{ ledger: Ledger; last: number }> {
+    let { ledger } = this.settled;
     const revocations = await revocationsOf(rollup);
-    const events = eventsOf(await this.l1.logs(this.filter, block!.number + 1, number));
-    return withEvents(ledger, events.filter(({ name, args, origin }) =>
-      name !== 'EpochProven' || !isRevoked(revocations, Number(args[1]), origin.block)));
+    for await (const { last, logs } of this.l1.logsFrom(this.filter, this.settled.block!.number + 1, number)) {
+      ledger = withEvents(ledger, eventsOf(logs).filter(({ name, args, origin }) =>
+        name !== 'EpochProven' || !isRevoked(revocations, Number(args[1]), origin.block)));
+      for (const { data } of logs) bytesLeft -= data.length;
+      if (bytesLeft < 0) return { ledger, last };
+    }
+    return { ledger, last: number };
   }
 
   private async checked(rollup: Contract, view: View): Promise<View | undefined> {

@@ -80,7 +80,9 @@ export const mostTransactions = 65_536;
 
 /** A block as Ethereum encodes it. */
 export function decodeBlock(item: rlp.Item): Block {
-  const [header, transactions] = rlp.readList(item, 4);
+  const [header, list] = rlp.readList(item, 4);
+  // A copy, since a view would hold all that a gateway has sent with it.
+  const transactions = list && Buffer.from(list);
   return {
     header: decodeHeader(header),
     transactions: rlp.readList(transactions, mostTransactions).map((tx) => rlp.isList(tx) ? tx : rlp.readBytes(tx)),

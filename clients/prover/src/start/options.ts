@@ -1,4 +1,4 @@
-import { availableParallelism } from 'node:os';
+import { availableParallelism, totalmem } from 'node:os';
 import { parseArgs } from 'node:util';
 import { demand } from '../base/errors.js';
 
@@ -18,7 +18,7 @@ Derives a rollup from L1 and executes it on ethereumjs. With a prover's key it e
   --genesis FILE        the genesis file (default: the one on L1)
   --deployment-block N  L1 block of an upgraded rollup's deployment, if that was over a week before its genesis
   --listen HOST:PORT    address of /health and /metrics (default: a free port of 127.0.0.1)
-  --workers N           threads that execute blocks (default: one for each CPU)
+  --workers N           threads that execute blocks (default: one for each CPU, as far as memory allows)
   --max-fee-gwei N      the most that it pays for a unit of L1's gas (default: 2000)
   --version, --help
 
@@ -37,6 +37,12 @@ function whole(option: string, text: string | undefined, least: number, most: nu
   const value = /^\d+$/.test(text) ? Number(text) : NaN;
   demand(value >= least && value <= most, `${option} needs a number from ${least} to ${most}`);
   return value;
+}
+
+/** Each thread can take 640 MiB with the costliest block and its witness, and so can the rest of the process. */
+function threadsInMemory(): number {
+  const limit = Math.min(process.constrainedMemory() || Infinity, totalmem());
+  return Math.max(Math.floor(limit / (640 * 2 ** 20)) - 1, 1);
 }
 
 export function parseOptions(args: string[]) {
@@ -66,7 +72,7 @@ export function parseOptions(args: string[]) {
     deploymentBlock: whole('--deployment-block', values['deployment-block'], 0, Number.MAX_SAFE_INTEGER),
     listen: { host, port: whole('The port of --listen', port, 0, 65_535)! },
     // Each thread is a reader of LMDB, which has 126.
-    workers: whole('--workers', values.workers, 1, 96) ?? Math.min(availableParallelism(), 96),
+    workers: whole('--workers', values.workers, 1, 96) ?? Math.min(availableParallelism(), threadsInMemory(), 96),
     feeCeiling: BigInt(whole('--max-fee-gwei', values['max-fee-gwei'], 1, 1_000_000) ?? 2000) * 10n ** 9n,
   };
 }
