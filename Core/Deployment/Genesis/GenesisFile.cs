@@ -48,6 +48,11 @@ public static class GenesisFile
         {
             return Refused(e.Message);
         }
+        catch (InvalidOperationException e)
+        {
+            // The JSON reader notices half a surrogate pair only when it reads that name or string.
+            return Refused($"It is no JSON: {e.Message}");
+        }
     }
 
     /// <summary>Writes a genesis.</summary>
