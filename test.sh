@@ -144,7 +144,7 @@ run_check() {
     tsc-prover) $tools/tsc --noEmit --project clients/prover ;;
     tsc-clients) $tools/tsc --noEmit --project tests/clients ;;
     tsc-replay) $tools/tsc --noEmit --project tests/replay ;;
-    shellcheck) shellcheck ./*.sh cloud .ci/run {scripts,native,infra,tests/{driven,model},"$bench"}/*.sh ;;
+    shellcheck) shellcheck ./*.sh cloud .ci/run {scripts,native,infra,tests/{driven,model,*.Tests},"$bench"}/*.sh ;;
     line-width) lint_width ;;
     solhint) "${solhint[@]}" --max-warnings 0 --config contracts/.solhint.json 'contracts/{src,test}/**/*.sol' ;;
     solhint-bench) "${solhint[@]}" --quiet --config $bench/.solhint.json 'bench/Bench/**/*.sol' ;;
