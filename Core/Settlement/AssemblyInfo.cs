@@ -179,6 +179,5 @@ using System.Runtime.CompilerServices;
 [assembly: TypeForwardedTo(typeof(Cloud.Settlement.Work.BackgroundWork))]
 [assembly: TypeForwardedTo(typeof(Cloud.Settlement.Work.PollTimes))]
 [assembly: TypeForwardedTo(typeof(Cloud.Settlement.Work.Retries))]
-[assembly: TypeForwardedTo(typeof(Cloud.Settlement.Work.ThreadNiceness))]
 [assembly: TypeForwardedTo(typeof(Cloud.Silo.Rollups.RollupDeployment))]
 [assembly: TypeForwardedTo(typeof(Cloud.Silo.Rollups.RollupPlan))]

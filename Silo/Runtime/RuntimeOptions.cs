@@ -5,7 +5,7 @@ internal sealed class RuntimeOptions
 {
     public const string Section = $"{SiloOptions.Section}:Runtime";
 
-    /// <summary>False leaves all collections to .NET, and all threads at the usual priority.</summary>
+    /// <summary>False leaves all collections to .NET.</summary>
     public bool Enabled { get; set; } = true;
 
     /// <summary>Each collection visits all threads, 3 ms with 50 rollups: at 100 ms more requests are slow.</summary>

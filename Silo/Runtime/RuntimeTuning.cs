@@ -1,11 +1,10 @@
 using Cloud.Duties;
-using Cloud.Settlement.Work;
 using Cloud.Silo.Hosting;
 using Microsoft.Extensions.Configuration;
 
 namespace Cloud.Silo.Runtime;
 
-/// <summary>Keeps GC pauses short by forcing many small collections, and sets background threads' priority.</summary>
+/// <summary>Keeps GC pauses short by forcing many small collections.</summary>
 /// <remarks>
 /// The GC belongs to the process, so only a program's entry point starts this. A rollup's host never does: it may be
 /// one of fifty, or run in a user's tests.
@@ -29,12 +28,8 @@ public sealed class RuntimeTuning : IDisposable
     /// <param name="time">The machine's clock, not a chain's.</param>
     /// <returns>Null if it is switched off.</returns>
     /// <exception cref="RollupStartException">A setting is wrong.</exception>
-    public static RuntimeTuning? Start(IConfiguration configuration, TimeProvider time)
-    {
-        RuntimeTuning? tuning = Start(configuration, new ProcessHeap(), time);
-        ThreadNiceness.IsEnabled = tuning is not null;
-        return tuning;
-    }
+    public static RuntimeTuning? Start(IConfiguration configuration, TimeProvider time) =>
+        Start(configuration, new ProcessHeap(), time);
 
     /// <summary>Stops forcing collections.</summary>
     public void Dispose()

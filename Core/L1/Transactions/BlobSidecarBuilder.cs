@@ -34,7 +34,7 @@ public static class BlobSidecarBuilder
         ParallelOptions options =
             new() { MaxDegreeOfParallelism = BackgroundWork.Share, CancellationToken = cancellationToken };
 
-        // From the end, since early proofs come from the front. Where both meet on a busy machine, both compute.
+        // From the end, since early proofs come from the front.
         await Parallel.ForAsync(1, blobs.Count + 1, options, async (back, token) =>
             proven[^back] = await ProveAsync(blobs[^back], token).ConfigureAwait(false)).ConfigureAwait(false);
         return Assemble(blobs, proven);
@@ -51,7 +51,8 @@ public static class BlobSidecarBuilder
             && !right.CellProofs.SequenceEqual(refused.CellProofs) ? right : null;
     }
 
-    private static async Task<ProvenBlob> ProveAsync(Bytes blob, CancellationToken cancellationToken)
+    /// <summary>Proves one blob in the background. The proofs of a process use at most half of its CPUs.</summary>
+    internal static async Task<ProvenBlob> ProveAsync(Bytes blob, CancellationToken cancellationToken)
     {
         await Processors.WaitAsync(cancellationToken).ConfigureAwait(false);
         try

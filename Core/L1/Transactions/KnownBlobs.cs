@@ -15,8 +15,6 @@ public static class KnownBlobs
     // Each proof depends on the whole blob and on all tables, so a few tell a wrong commitment or a broken library. All would take a fifth of the proving's time, and L1's node verifies them anyway.
     private const int VerifiedCells = 4;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(0.5);
-
     private static readonly ConcurrentDictionary<Hash256, Known> All = [];
     private static readonly ConcurrentQueue<Hash256> Order = [];
 
@@ -25,7 +23,7 @@ public static class KnownBlobs
     /// <returns>The versioned hash; null where the bytes are no blob.</returns>
     public static Hash256? HashOf(ReadOnlySpan<byte> content) => content.Length == Kzg.BlobLength && Of(content).Commit(content) is { } commitment ? Kzg.VersionedHash(commitment) : null;
 
-    /// <summary>Proves a blob's cells, and verifies some of the proofs. Whoever asks for the same blob meanwhile waits for the same proofs, unless they take long.</summary>
+    /// <summary>Proves a blob's cells, and verifies some of the proofs. Whoever asks for the same blob meanwhile waits for the same proofs.</summary>
     /// <param name="blob">The blob.</param>
     /// <returns>What goes with it.</returns>
     /// <exception cref="ArgumentException">Bytes that are no blob.</exception>
@@ -84,18 +82,9 @@ public static class KnownBlobs
                 return proven;
             }
 
-            // Who has begun may be on a busy processor, where others go first: then both compute it.
-            bool isAlone = _gate.TryEnter(Patience);
-            try
+            lock (_gate)
             {
                 return _proven ??= Compute(blob);
-            }
-            finally
-            {
-                if (isAlone)
-                {
-                    _gate.Exit();
-                }
             }
         }
 

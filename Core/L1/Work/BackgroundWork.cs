@@ -9,8 +9,7 @@ namespace Cloud.Settlement.Work;
 /// </remarks>
 public static class BackgroundWork
 {
-    private static readonly Runner Shared = new("background work", Math.Max(2, Environment.ProcessorCount / 2), isYielding: false);
-    private static readonly Lazy<Runner> Idle = new(static () => new Runner("idle work", Environment.ProcessorCount, isYielding: true));
+    private static readonly Runner Shared = new("background work", Math.Max(2, Environment.ProcessorCount / 2));
 
     /// <summary>How many pieces one caller should run at a time, from 1: half of the processors, so that the other half is left to what has deadlines.</summary>
     public static int Share { get; } = Math.Max(1, Environment.ProcessorCount / 2);
@@ -23,24 +22,16 @@ public static class BackgroundWork
     public static Task<T> RunAsync<T>(Func<T> compute, CancellationToken cancellationToken = default) =>
         Task.Factory.StartNew(compute, cancellationToken, TaskCreationOptions.DenyChildAttach | TaskCreationOptions.RunContinuationsAsynchronously, Shared);
 
-    /// <summary>Runs a computation on processors that have nothing else to do: others go first. For native code, since a thread that gets no processor in managed code keeps the collector waiting.</summary>
-    /// <typeparam name="T">What it gives.</typeparam>
-    /// <param name="compute">Does not wait for anything that runs here.</param>
-    /// <param name="cancellationToken">Takes it back where it has not begun.</param>
-    /// <returns>The result, or what was thrown.</returns>
-    public static Task<T> RunWhenIdleAsync<T>(Func<T> compute, CancellationToken cancellationToken = default) =>
-        Task.Factory.StartNew(compute, cancellationToken, TaskCreationOptions.DenyChildAttach | TaskCreationOptions.RunContinuationsAsynchronously, Idle.Value);
-
     private sealed class Runner : TaskScheduler
     {
         private readonly BlockingCollection<Task> _waiting = [];
 
-        internal Runner(string name, int threads, bool isYielding)
+        internal Runner(string name, int threads)
         {
             MaximumConcurrencyLevel = threads;
             for (int i = 0; i < threads; i++)
             {
-                new Thread(isYielding ? RunYielding : Run) { IsBackground = true, Name = name }.Start();
+                new Thread(Run) { IsBackground = true, Name = name }.Start();
             }
         }
 
@@ -53,15 +44,8 @@ public static class BackgroundWork
 
         protected override IEnumerable<Task> GetScheduledTasks() => _waiting;
 
-        private void RunYielding()
-        {
-            ThreadNiceness.Yield();
-            Run();
-        }
-
         private void Run()
         {
-            ThreadNiceness.GiveWay();
             foreach (Task task in _waiting.GetConsumingEnumerable())
             {
                 TryExecuteTask(task);

@@ -6,11 +6,11 @@ using Cloud.Settlement.Work;
 
 namespace Cloud.Settlement.Publishing;
 
-/// <summary>Proves a slot's blobs while it is built, each as soon as it is full, on processors that have nothing else to do. Not safe for several threads.</summary>
+/// <summary>Proves a slot's blobs while it is built, each as soon as it is full. Not safe for several threads.</summary>
 /// <remarks>Nobody depends on it: who publishes finds the proofs in <see cref="KnownBlobs"/>, or makes them.</remarks>
 public sealed class EarlyProofs : IDisposable
 {
-    // Not idle work: until they are made, the publisher's proofs take three times the CPU, and no core is idle.
+    // Until these tables are made, a proof takes three times the CPU.
     private static readonly Lazy<Task> Tables = new(static () => BackgroundWork.RunAsync(static () =>
     {
         Kzg.EnsureTables();
@@ -73,6 +73,6 @@ public sealed class EarlyProofs : IDisposable
     private static async Task<Hash256> ProveAsync(Bytes blob)
     {
         await Tables.Value.ConfigureAwait(false);
-        return await BackgroundWork.RunWhenIdleAsync(() => KnownBlobs.Prove(blob).VersionedHash).ConfigureAwait(false);
+        return (await BlobSidecarBuilder.ProveAsync(blob, CancellationToken.None).ConfigureAwait(false)).VersionedHash;
     }
 }

@@ -49,6 +49,31 @@ public sealed class CheckpointDataTests(ITestOutputHelper output)
         Assert.Equal(proven, blobs.Skip(1).Take(proven.Length).Select(static blob => KnownBlobs.HashOf(blob.Span)!.Value));
     }
 
+    [Fact]
+    public async Task No_thread_that_proves_blobs_has_a_lower_priority_than_its_process()
+    {
+        Assert.SkipUnless(OperatingSystem.IsLinux(), "Only Linux has a niceness for each thread.");
+        using EarlyProofs proofs = new();
+        Assert.NotEmpty(await Task.WhenAll(SampleCheckpoint.Of(12, 150, 3).Chunks.SelectMany(proofs.Add)));
+
+        Assert.Single(Directory.GetDirectories("/proc/self/task").Select(FindNiceness).OfType<string>().Distinct());
+
+        static string? FindNiceness(string thread)
+        {
+            try
+            {
+                // proc_pid_stat(5): the niceness is the 17th field after the name, which can hold spaces.
+                string stat = File.ReadAllText(Path.Combine(thread, "stat"));
+                return stat[(stat.LastIndexOf(')') + 2)..].Split(' ')[16];
+            }
+            catch (IOException)
+            {
+                // The thread has ended.
+                return null;
+            }
+        }
+    }
+
     [Theory]
     [InlineData(0)]
     [InlineData(5)]
