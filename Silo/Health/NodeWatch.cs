@@ -40,6 +40,7 @@ internal sealed class NodeWatch(
     IHostedValidators? hosted = null) : IDutyService
 {
     private static readonly TimeSpan BalanceInterval = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan ClockInterval = TimeSpan.FromSeconds(1);
 
     private readonly ChainRules _rules = new(clock, node.Alarms);
     private readonly MissedDuties _duties = new(node.Alarms);
@@ -71,12 +72,24 @@ internal sealed class NodeWatch(
         return
         [
             DutyLoop.Every("watch-chain", block, time, CheckChain),
+            DutyLoop.Every("compare-clock", ClockInterval, time, CompareClock),
             DutyLoop.Every("watch-sync", block, time, sync.PollAsync),
             DutyLoop.Every("watch-stakes", block, time, CheckStakesAsync),
             DutyLoop.Every("watch-prices", block, time, ReadPricesAsync),
             DutyLoop.Every("watch-duties", block, time, ReadDutiesAsync),
             DutyLoop.Every("watch-balances", block, time, ReadBalancesAsync),
         ];
+    }
+
+    private void CompareClock()
+    {
+        // A local L1 has a clock of its own, which no operator sets. Block 0 may have a time in the future.
+        if (time is SteadyClock)
+        {
+            ulong? newest = Replica.View.Latest is { Number: > 0 } block ? block.Header.Timestamp : null;
+            ClockRules.Observe(
+                node.Alarms, time.GetUtcNow(), newest, Replica.Genesis.Timing.Slot, l1.View?.Head.Timestamp);
+        }
     }
 
     private void CheckChain()
@@ -93,7 +106,8 @@ internal sealed class NodeWatch(
             node.Alarms.Update(AlarmKind.L1EndpointFailing, fault, endpoint);
         }
 
-        if (Slot is { } slot)
+        // The slot of a clock that is behind is over, so its lack of blocks or of a committee would blame others.
+        if (Slot is { } slot && !node.Alarms.Active.Any(static alarm => alarm.Kind == ClockRules.BehindChain))
         {
             ReplicaView view = Replica.View;
             bool? hasCommittee = l1.View?.State.Committees.ContainsKey(clock.EpochOf(slot));

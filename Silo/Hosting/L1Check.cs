@@ -15,8 +15,6 @@ namespace Cloud.Silo.Hosting;
 /// <param name="client">L1.</param>
 internal sealed class L1Check(IL1Client client)
 {
-    private static readonly TimeSpan MaxClockBehind = TimeSpan.FromSeconds(15);
-
     internal async Task<ulong> ChainIdAsync(CancellationToken cancellationToken) =>
         (await client.GetChainIdAsync(cancellationToken).ConfigureAwait(false)).TryGet(out ulong chainId, out L1Failure? failure)
             ? chainId
@@ -129,7 +127,7 @@ internal sealed class L1Check(IL1Client client)
     {
         _ = await ChainIdAsync(cancellationToken).ConfigureAwait(false);
         TimeSpan ahead = clock.GetUtcNow() - await HeadTimeAsync(cancellationToken).ConfigureAwait(false);
-        if (ahead > SteadyClock.MaxHeadAge || ahead < -MaxClockBehind)
+        if (ahead > SteadyClock.MaxHeadAge || ahead < -SteadyClock.Tolerance)
         {
             throw new RollupStartException(
                 ahead > TimeSpan.Zero
