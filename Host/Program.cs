@@ -11,7 +11,7 @@ RunCommand command = new();
 SettingsHelp.AddTo(command);
 IConfiguration? file = null;
 command.SetAction((arguments, cancellationToken) => RepairingRun.RunAsync(command.Read(arguments) with { Settings = file }, cancellationToken));
-ParseResult parsed = command.Parse(args);
+ParseResult parsed = command.ParseLiterally(args);
 if (parsed.Errors is [var mistake, ..])
 {
     return Refuse(mistake.Message, "see --help", 2);
@@ -27,7 +27,7 @@ if (parsed.Action is AsynchronousCommandLineAction)
         return Refuse(refused.What, refused.Remedy, 1);
     }
 
-    parsed = command.Parse(settings.Arguments);
+    parsed = command.ParseLiterally(settings.Arguments);
     file = settings.File;
     if (parsed.Errors is [var wrong, ..])
     {

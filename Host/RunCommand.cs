@@ -170,4 +170,8 @@ internal sealed class RunCommand : RootCommand
             Report = arguments.GetValue(_report)?.FullName,
         };
     }
+
+    /// <summary>Parses arguments. By default, a value that begins with @ would name a file of arguments.</summary>
+    internal ParseResult ParseLiterally(IReadOnlyList<string> arguments) =>
+        Parse(arguments, new ParserConfiguration { ResponseFileTokenReplacer = null });
 }

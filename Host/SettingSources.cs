@@ -28,7 +28,7 @@ internal static class SettingSources
     /// <returns>The whole command line; or what is wrong with a source.</returns>
     public static SettingReading Complete(RunCommand command, string[] arguments, Func<string, string?> variable)
     {
-        ParseResult given = command.Parse(arguments);
+        ParseResult given = command.ParseLiterally(arguments);
         string? path = given.GetValue(command.Config)?.FullName ?? (variable(VariableOf(command.Config.Name)) is { } named && !string.IsNullOrWhiteSpace(named) ? Path.GetFullPath(named.Trim()) : null);
         IConfiguration file = new ConfigurationBuilder().Build();
         if (path is not null)

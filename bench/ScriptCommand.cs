@@ -20,7 +20,7 @@ internal static class ScriptCommand
     /// <returns>The exit code; 2 where the arguments are wrong.</returns>
     internal static async Task<int> RunAsync(Command command, string[] arguments)
     {
-        ParseResult parsed = command.Parse(arguments);
+        ParseResult parsed = command.Parse(arguments, new ParserConfiguration { ResponseFileTokenReplacer = null });
         if (parsed.Errors.Count > 0)
         {
             // Of several, the last one is about what was given, and those before it about what therefore lacks.

@@ -17,7 +17,11 @@ internal static class CloudCommand
     public static async Task<int> RunAsync(string[] arguments, IAnsiConsole console, TextWriter output, TextWriter errors, TimeProvider time)
     {
         Terminal terminal = new(console, output, errors, time);
-        ParseResult parsed = Create(terminal).Parse(arguments.Length == 0 ? ["--help"] : arguments);
+
+        // By default, a value that begins with @ would name a file of arguments.
+        ParseResult parsed = Create(terminal).Parse(
+            arguments.Length == 0 ? ["--help"] : arguments,
+            new ParserConfiguration { ResponseFileTokenReplacer = null });
         if (parsed.Errors.Count > 0)
         {
             // Of several, the last one is about what was given, and those before it about what therefore lacks.

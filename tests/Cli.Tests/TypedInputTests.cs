@@ -44,6 +44,14 @@ public sealed class TypedInputTests
         }
     }
 
+    [Fact]
+    public async Task A_value_that_begins_with_an_at_sign_is_text_and_names_no_file()
+    {
+        string refusal = await RefusalOfAsync("deposit 1 --to @bakery");
+        Assert.Contains("address", refusal, StringComparison.Ordinal);
+        Assert.DoesNotContain("file", refusal, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("2.5", 6, "2500000")]
     [InlineData(".50", 1, "5")]
