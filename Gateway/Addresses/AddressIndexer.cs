@@ -138,7 +138,7 @@ internal sealed partial class AddressIndexer(
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
-            alarms.Raise(Failed, $"Indexing addresses failed: {exception.Message}", exception: exception);
+            alarms.Raise(Failed, $"Indexing addresses failed: {PublicCause.Of(exception)}.", exception: exception);
         }
     }
 

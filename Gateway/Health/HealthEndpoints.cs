@@ -1,3 +1,4 @@
+using Cloud.Duties;
 using Cloud.Gateway.Status;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Diagnostics.HealthChecks;
@@ -56,5 +57,9 @@ public static class HealthEndpoints
         AlarmHealthCheck.AlarmsIn(entry.Data) is { IsEmpty: false } alarms
             ? alarms.Select(object (alarm) =>
                 new { check = alarm.Kind.Name, reason = alarm.Cause, remedy = alarm.Remedy })
-            : [new { check, reason = entry.Description ?? entry.Exception?.Message ?? "failed" }];
+            : [new { check, reason = ReasonOf(entry.Description, entry.Exception) }];
+
+    /// <summary>A check that throws gets the exception's text as its description, and health needs no key.</summary>
+    private static string ReasonOf(string? description, Exception? exception) =>
+        exception is null ? description ?? "failed" : $"The check failed: {PublicCause.Of(exception)}.";
 }

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Cloud.Duties;
 using Cloud.Gateway.Http;
 using Cloud.Gateway.Status;
 using Cloud.Protocol.Time;
@@ -29,7 +30,8 @@ internal sealed class ReplicaHealthCheck(ReplicaNode node, DrainState drain, Tim
         Dictionary<string, object> data = new(StringComparer.Ordinal) { [StatusHealth.Value] = Math.Round(age, 1), [StatusHealth.Unit] = "s" };
         return Task.FromResult(
             drain.IsDraining ? HealthCheckResult.Unhealthy("The gateway is draining: use another one.", data: data)
-            : node.Completion.IsFaulted ? HealthCheckResult.Unhealthy(node.Completion.Exception!.GetBaseException().Message, data: data)
+            : node.Completion.Exception is { } failure
+                ? HealthCheckResult.Unhealthy($"The node has stopped: {PublicCause.Of(failure)}.", data: data)
             : node.Completion.IsCompleted ? HealthCheckResult.Unhealthy("The node is closed.", data: data)
             : view.IsDegraded ? HealthCheckResult.Degraded("Flashblocks of the newest chunk are missing: pending shows the newest sealed block.", data: data)
             : age > ((timing.Slot * PatienceSlots) + Rest).TotalSeconds ? HealthCheckResult.Degraded(

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Globalization;
+using Cloud.Duties;
 using Cloud.Duties.Memory;
 using Cloud.Execution.State;
 using Cloud.Gateway.Http;
@@ -170,7 +171,8 @@ internal sealed class StatusEndpoints(
             }
             catch (StorageException exception) when (exception.Fault == StorageFault.CorruptFile)
             {
-                context.RequestServices.GetService<AlarmRegistry>()?.Raise(DamagedRecord, exception.Message);
+                context.RequestServices.GetService<AlarmRegistry>()?.Raise(
+                    DamagedRecord, $"A record cannot be read: {PublicCause.Of(exception)}.", exception: exception);
                 document = Problems.Damaged();
             }
 

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Cloud.Duties;
 using Cloud.Gateway.Metrics;
 using Cloud.Gateway.Status.Documents;
 using Cloud.Settlement.Alarms;
@@ -102,7 +103,7 @@ internal sealed class StatusHealth
             checks.Add(new HealthCheckDocument(
                 name,
                 status,
-                status == "ok" ? null : entry.Description ?? entry.Exception?.Message ?? "failed",
+                status == "ok" ? null : entry.Description ?? "failed",
                 entry.Data.GetValueOrDefault(Value) as double?,
                 entry.Data.GetValueOrDefault(Unit) as string,
                 known.Since)
@@ -129,7 +130,8 @@ internal sealed class StatusHealth
         }
         catch (Exception exception) when (exception is not OperationCanceledException)
         {
-            return new HealthCheckResult(registration.FailureStatus, exception.Message, exception);
+            return new HealthCheckResult(
+                registration.FailureStatus, $"The check failed: {PublicCause.Of(exception)}.", exception);
         }
     }
 

@@ -198,7 +198,10 @@ internal sealed partial class FleetFront : IAsyncDisposable
     {
         if (rollup.Address is not { } address)
         {
-            string why = rollup.State is HostedState.Failed failed ? failed.Reason : "it is being started";
+            // The reason can name paths, and this answer needs no key.
+            string why = rollup.State is HostedState.Failed
+                ? "it has failed, and cloud rollup list shows its operator why"
+                : "it is being started";
             context.Response.Headers.RetryAfter = "1";
             await Results.Problem($"The rollup {rollup.Name} does not run: {why}", statusCode: StatusCodes.Status503ServiceUnavailable).ExecuteAsync(context).ConfigureAwait(false);
             return;

@@ -73,7 +73,7 @@ internal sealed partial class Bookkeeper(
         }
         catch (IOException exception)
         {
-            return exception.Message;
+            return $"{PublicCause.Of(exception)}.";
         }
     }
 

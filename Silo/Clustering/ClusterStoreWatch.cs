@@ -32,7 +32,7 @@ public sealed partial class ClusterStoreWatch : HostedDuties, IHealthCheck
     {
         (_options, _time, _logger) = (options, time, logger);
         Check = async token => await ClusterStore.FindFaultAsync(options, token).ConfigureAwait(false) is { } reason
-            ? StoreFault.Silent(reason)
+            ? StoreFault.Quoting(reason)
             : null;
     }
 
@@ -47,7 +47,7 @@ public sealed partial class ClusterStoreWatch : HostedDuties, IHealthCheck
         Task.FromResult(_fault is { } fault
             ? new HealthCheckResult(
                 fault.IsBearable ? HealthStatus.Degraded : HealthStatus.Unhealthy,
-                $"the cluster's database {fault.State}: {fault.Reason}. {fault.Remedy}")
+                $"the cluster's database {fault.State}: {fault.PublicReason}. {fault.Remedy}")
             : HealthCheckResult.Healthy(_options.AcceptsLostWrites && Risk() is { } risk
                 ? $"it {StoreFault.LosesWrites}, which Silo:AcceptsLostWrites accepts: {risk}"
                 : null));

@@ -1,3 +1,4 @@
+using Cloud.Duties;
 using Npgsql;
 
 namespace Cloud.Silo.Clustering;
@@ -9,15 +10,22 @@ namespace Cloud.Silo.Clustering;
 internal sealed record StoreFault(string State, string Reason, string Remedy)
 {
     internal const string LosesWrites = "can lose acknowledged writes";
+    private const string InLog = "the log has the details";
 
     /// <summary>Whether validators sign all the same.</summary>
     internal bool IsBearable { get; init; }
+
+    /// <summary>The reason for health, which needs no key. A database's own text names hosts and users.</summary>
+    internal string PublicReason { get; private init; } = Reason;
 
     /// <summary>Whether no answer has come, or none that says more.</summary>
     internal bool IsSilent { get; private init; }
 
     internal static StoreFault Silent(string reason) =>
         new("does not answer", reason.TrimEnd('.'), ClusterStore.Remedy) { IsSilent = true };
+
+    /// <summary>A store that does not answer, with a reason that only the log may have.</summary>
+    internal static StoreFault Quoting(string reason) => Silent(reason) with { PublicReason = InLog };
 
     internal static bool IsFull(Exception exception) =>
         exception is PostgresException { SqlState: PostgresErrorCodes.DiskFull };
@@ -33,11 +41,14 @@ internal sealed record StoreFault(string State, string Reason, string Remedy)
             ClusterFormatException format => new("has another format", reason, format.Remedy),
             LossyDatabaseException lossy => new(LosesWrites, lossy.Risk, ClusterStore.DurabilityRemedy),
             PostgresException { SqlState: PostgresErrorCodes.ReadOnlySqlTransaction } => new(
-                "is read-only", reason, "Promote it, make it writable, or add the primary to Silo:StorageConnection."),
-            _ when IsFull(exception) => new("is full", reason, "Give it more disk space."),
+                "is read-only", reason, "Promote it, make it writable, or add the primary to Silo:StorageConnection.")
+            {
+                PublicReason = InLog,
+            },
+            _ when IsFull(exception) => new("is full", reason, "Give it more disk space.") { PublicReason = InLog },
             NpgsqlException { InnerException: TimeoutException } => Silent(
                 "it has timed out; a write also waits for the synchronous standby"),
-            _ => Silent(reason),
+            _ => Silent(reason) with { PublicReason = PublicCause.Of(exception) },
         };
     }
 }

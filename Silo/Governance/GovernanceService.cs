@@ -59,7 +59,7 @@ internal sealed class GovernanceService(
         }
         catch (StorageException exception)
         {
-            return exception.Message;
+            return $"The schedule cannot be stored: {PublicCause.Of(exception)}.";
         }
     }
 

@@ -1,3 +1,4 @@
+using Cloud.Duties;
 using Cloud.Grains.Feed;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
@@ -12,7 +13,8 @@ internal sealed class NodeHealthCheck(IHostApplicationLifetime lifetime, SiloNod
     public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default) =>
         Task.FromResult(
             !lifetime.ApplicationStarted.IsCancellationRequested ? HealthCheckResult.Unhealthy("the silo is starting")
-            : silo.Replica.Completion.IsFaulted ? HealthCheckResult.Unhealthy($"the node has stopped: {silo.Replica.Completion.Exception!.GetBaseException().Message}")
+            : silo.Replica.Completion.Exception is { } failure
+                ? HealthCheckResult.Unhealthy($"the node has stopped: {PublicCause.Of(failure)}")
             : lifetime.ApplicationStopping.IsCancellationRequested ? HealthCheckResult.Unhealthy("the silo is stopping")
             : silo.HasCaughtUp ? HealthCheckResult.Healthy()
             : HealthCheckResult.Unhealthy("the silo is catching up with the others"));

@@ -133,7 +133,7 @@ internal sealed class NodeSnapshots(
             }
             catch (SnapshotException failure)
             {
-                alarms.Raise(Failed, failure.What, remedy: failure.Remedy);
+                alarms.Raise(Failed, $"No snapshot was written: {PublicCause.Of(failure)}.", exception: failure);
             }
         }
     }

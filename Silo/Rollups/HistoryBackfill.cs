@@ -85,7 +85,8 @@ internal sealed partial class HistoryBackfill(
         }
         catch (Exception exception) when (exception is IOException or InvalidDataException)
         {
-            alarms.Raise(Incomplete, $"Restoring old blocks failed: {exception.Message}", exception: exception);
+            alarms.Raise(
+                Incomplete, $"Restoring old blocks failed: {PublicCause.Of(exception)}.", exception: exception);
         }
     }
 

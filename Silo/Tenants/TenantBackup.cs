@@ -96,8 +96,16 @@ internal sealed class TenantBackup(ITenantStore store, string file, AlarmRegistr
         }
     }
 
-    private void Report(IOException? failure) =>
-        alarms.Update(Stale, failure is null ? null : $"{Path.GetFileName(file)} is out of date: {failure.Message}");
+    private void Report(IOException? failure)
+    {
+        if (failure is null)
+        {
+            alarms.Clear(Stale);
+            return;
+        }
+
+        alarms.Raise(Stale, $"{Path.GetFileName(file)} is out of date: {PublicCause.Of(failure)}.", exception: failure);
+    }
 
     private async Task RestoreAsync(CancellationToken token)
     {

@@ -1,6 +1,7 @@
 using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
 using Cloud.Consensus.Signing;
+using Cloud.Duties;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Messages;
 using Cloud.Settlement.Alarms;
@@ -58,7 +59,7 @@ internal sealed class BatchSigner(
         }
         catch (IOException exception)
         {
-            alarms.Raise(BlsKeyMissing, exception.Message, key.Address.ToString());
+            alarms.Raise(BlsKeyMissing, $"{PublicCause.Of(exception)}.", key.Address.ToString(), exception: exception);
             return [];
         }
     }

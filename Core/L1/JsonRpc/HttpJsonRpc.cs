@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Http.Headers;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Cloud.Duties;
 using Cloud.Settlement.L1;
 
 namespace Cloud.Settlement.JsonRpc;
@@ -69,7 +70,7 @@ public sealed class HttpJsonRpc : IJsonRpc, IDisposable
         }
         catch (Exception exception) when (exception is HttpRequestException or IOException)
         {
-            return new L1Result<JsonElement>.Failed(new L1Failure.Unreachable(Endpoint, exception.InnerException?.Message ?? exception.Message));
+            return new L1Result<JsonElement>.Failed(new L1Failure.Unreachable(Endpoint, PublicCause.Of(exception)));
         }
     }
 

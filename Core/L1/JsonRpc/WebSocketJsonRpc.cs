@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Net.WebSockets;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Cloud.Duties;
 using Cloud.Settlement.L1;
 
 namespace Cloud.Settlement.JsonRpc;
@@ -75,7 +76,7 @@ public sealed class WebSocketJsonRpc : IJsonRpc, IDisposable
         }
         catch (Exception exception) when (exception is WebSocketException or HttpRequestException or IOException or ObjectDisposedException)
         {
-            return new L1Result<JsonElement>.Failed(new L1Failure.Unreachable(Endpoint, exception.InnerException?.Message ?? exception.Message));
+            return new L1Result<JsonElement>.Failed(new L1Failure.Unreachable(Endpoint, PublicCause.Of(exception)));
         }
         finally
         {

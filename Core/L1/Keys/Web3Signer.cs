@@ -3,6 +3,7 @@ using System.Net;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Cloud.Duties;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 
@@ -126,14 +127,14 @@ public sealed class Web3Signer
         {
             // With TLS 1.3 a server that rejects the client's certificate just closes the connection.
             return ("", new SigningOutcome.Failed(
-                $"{Name} gave no answer over TLS: {exception.GetBaseException().Message.TrimEnd('.')}. "
+                $"{Name} gave no answer over TLS: {PublicCause.Of(exception)}. "
                 + $"Check {SignerConnection.CertificateSetting(_setting)} and "
                 + $"{SignerConnection.AuthoritySetting(_setting)}; other keys keep signing.",
                 true));
         }
         catch (HttpRequestException exception)
         {
-            return ("", new SigningOutcome.Failed($"{Name} cannot be reached: {exception.Message.TrimEnd('.')}. Start it, or correct its address; other keys keep signing.", true));
+            return ("", new SigningOutcome.Failed($"{Name} cannot be reached: {PublicCause.Of(exception)}. Start it, or correct its address; other keys keep signing.", true));
         }
     }
 

@@ -1,3 +1,4 @@
+using Cloud.Duties;
 using Cloud.Execution.Inclusion;
 using Cloud.Execution.Pool;
 using Cloud.Protocol.Transactions;
@@ -77,7 +78,9 @@ internal sealed class SubmittedTransaction(
         if (!Task.IsCompleted)
         {
             Forget();
-            _ = exception is StorageException ? TrySetResult(new SubmitOutcome.StorageFailed(exception.Message)) : TrySetException(exception);
+            _ = exception is StorageException
+                ? TrySetResult(new SubmitOutcome.StorageFailed(PublicCause.Of(exception)))
+                : TrySetException(exception);
         }
     }
 

@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using Cloud.Duties;
 using Cloud.Execution.Inclusion;
 using Cloud.Execution.Pool;
 using Cloud.Execution.Prefetching;
@@ -152,7 +153,7 @@ internal sealed class TransactionIngress(
         {
             // The node stops as it does when a turn cannot be stored.
             turns.Tell(_ => throw exception);
-            return new SubmitOutcome.StorageFailed(exception.Message);
+            return new SubmitOutcome.StorageFailed(PublicCause.Of(exception));
         }
     }
 

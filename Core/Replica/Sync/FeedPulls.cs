@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Cloud.Duties;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Tallies;
@@ -52,7 +53,7 @@ internal sealed class FeedPulls(IWorkRunner work, TimeProvider time, TimeSpan ti
                 {
                     string cause = failure is OperationCanceledException
                         ? Invariant($"No answer came within {(timeout * timeouts).TotalSeconds:0.#} s.")
-                        : failure.Message;
+                        : $"{PublicCause.Of(failure)}.";
                     turns.Tell(at => failed(cause, at));
                 }
 

@@ -4,6 +4,7 @@ using Azure.Identity;
 using Azure.Storage;
 using Azure.Storage.Blobs;
 using Azure.Storage.Blobs.Models;
+using Cloud.Duties;
 using Cloud.Protocol.Primitives;
 
 namespace Cloud.Settlement.BlobStores;
@@ -116,7 +117,7 @@ public sealed class AzureBlobStore : IBlobStore, INamedStore
         catch (AggregateException exception)
         {
             // What the last of several attempts met.
-            throw new IOException($"The blob store {_container.Uri} cannot be reached: {exception.InnerExceptions[^1].Message} Check its address (--blobs) and the network.", exception);
+            throw new IOException($"The blob store {_container.Uri} cannot be reached: {PublicCause.Of(exception.InnerExceptions[^1])}. Check its address (--blobs) and the network.", exception);
         }
     }
 }

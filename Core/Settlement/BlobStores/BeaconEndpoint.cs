@@ -3,6 +3,7 @@ using System.Collections.Immutable;
 using System.Globalization;
 using System.Net;
 using System.Text.Json;
+using Cloud.Duties;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.JsonRpc;
 using Cloud.Settlement.L1;
@@ -119,9 +120,14 @@ internal sealed class BeaconEndpoint : IBlobSource, IDisposable
     private static bool IsNodesFault(Exception exception) => exception is HttpRequestException or JsonException
         or FormatException or OperationCanceledException or InvalidOperationException or KeyNotFoundException;
 
-    private string CauseOf(Exception exception) => exception is OperationCanceledException
-        ? $"no answer within {_options.RequestTimeout.TotalSeconds:0.#} s"
-        : exception.Message.TrimEnd('.');
+    private string CauseOf(Exception exception) => exception switch
+    {
+        OperationCanceledException => $"no answer within {_options.RequestTimeout.TotalSeconds:0.#} s",
+
+        // This class words these two.
+        FormatException or HttpRequestException { InnerException: null } => exception.Message.TrimEnd('.'),
+        _ => PublicCause.Of(exception),
+    };
 
     private async Task<ulong?> ReadNumberAsync(string path, string name, CancellationToken cancellationToken)
     {

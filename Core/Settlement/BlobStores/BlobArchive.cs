@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Cloud.Duties;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.L1Events;
@@ -123,7 +124,7 @@ public sealed class BlobArchive(IBlobStore store, IBlobSource? l1) : IBlobSource
         }
         catch (IOException exception)
         {
-            return (null, exception.Message);
+            return (null, PublicCause.Of(exception));
         }
     }
 }

@@ -1,3 +1,4 @@
+using Cloud.Duties;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Following;
@@ -124,7 +125,7 @@ internal sealed class Challenger(ProverAccount account, Address rollup, Hold? ho
             }
             catch (StorageException failure)
             {
-                unmarked = $" It needs a lift by hand, since {failure.File} cannot be written: {failure.Rule}";
+                unmarked = $" It needs a lift by hand, since it cannot be recorded: {PublicCause.Of(failure)}.";
             }
         }
     }

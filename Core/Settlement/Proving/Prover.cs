@@ -1,3 +1,4 @@
+using Cloud.Duties;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Blobs;
@@ -173,7 +174,7 @@ public sealed class Prover
         }
         catch (IOException exception)
         {
-            step = step with { Problem = exception.Message };
+            step = step with { Problem = $"{PublicCause.Of(exception)}." };
         }
 
         return step with { Sent = [.. sent] };

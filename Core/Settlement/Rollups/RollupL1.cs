@@ -374,7 +374,7 @@ public sealed partial class RollupL1 : IL1, IDisposable
         catch (Exception exception) when (!cancellationToken.IsCancellationRequested)
         {
             Failed?.Invoke(new L1Failure.Unavailable(
-                $"Nothing is published, because the publisher's queue cannot be read: {exception.Message}"));
+                $"Nothing is published, because the publisher's queue cannot be read: {PublicCause.Of(exception)}."));
             return null;
         }
     }

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Cloud.Duties;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Following;
 using Cloud.Settlement.L1;
@@ -75,7 +76,7 @@ internal sealed class EarlierEvents(IL1Client l1, StoredWatcher watcher, LogArch
         }
         catch (IOException unreadable)
         {
-            return Refuse($"cannot be read: {unreadable.Message.TrimEnd('.')}");
+            return Refuse($"cannot be read: {PublicCause.Of(unreadable)}");
         }
 
         // A part may have been written before the revocation.

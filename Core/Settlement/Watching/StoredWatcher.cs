@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Cloud.Duties;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Following;
 using Cloud.Settlement.L1;
@@ -202,7 +203,10 @@ public sealed class StoredWatcher : IDisposable
             }
 
             bool isDamaged = _watcher is null && watcher is not { IsOutdated: true };
-            Problem = damage ?? (isDamaged ? new L1Failure.Unavailable(_damage!.Message) : watcher!.Problem) ?? gap;
+            L1Failure? own = isDamaged
+                ? new L1Failure.Unavailable($"L1's events cannot be stored: {PublicCause.Of(_damage!)}.")
+                : watcher!.Problem;
+            Problem = damage ?? own ?? gap;
         }
         finally
         {
@@ -300,7 +304,7 @@ public sealed class StoredWatcher : IDisposable
             (_watcher, _damage, View) = (null, null, null);
         }
 
-        return new L1Failure.Unavailable($"{damage.File}: {damage.Rule} The folder is read from L1 again.");
+        return new L1Failure.Unavailable($"The folder {FolderName} is read from L1 again: {PublicCause.Of(damage)}.");
     }
 
     /// <summary>Empties a log that begins too late, but only if L1 can fill it again from an earlier block.</summary>

@@ -1,11 +1,13 @@
 using System.Collections.Concurrent;
 using System.Net;
+using System.Net.Sockets;
 using System.Text.Json;
 using Cloud.Gateway.Health;
 using Cloud.Gateway.Http;
 using Cloud.Gateway.Tests.Status;
 using Cloud.Gateway.Tests.Support;
 using Cloud.Settlement.Alarms;
+using Cloud.Storage;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.DependencyInjection;
@@ -55,6 +57,38 @@ public sealed class AlarmTests
         Assert.Contains($"{Series} 0", await http.GetStringAsync("/metrics", Token), StringComparison.Ordinal);
         Assert.Equal(2, log.Errors.Count);
         Assert.Equal("Alarm test-fatal: It broke. Restart it.", log.Errors.Last());
+        await host.StopAsync(Token);
+    }
+
+    [Fact]
+    public async Task A_check_that_throws_shows_its_cause_without_a_path_or_the_text_of_the_exception()
+    {
+        const int NoSpace = 28;
+        (Exception Thrown, string Shown)[] cases =
+        [
+            (StorageException.From("/secret/journal", new IOException("Full: '/secret'", NoSpace)), "disk is full"),
+            (new IOException("Full: '/secret'", NoSpace), "IOException"),
+            (new InvalidOperationException("A secret."), "InvalidOperationException"),
+            (new HttpRequestException("secret:80", new SocketException((int)SocketError.ConnectionRefused)), "refused"),
+        ];
+        Exception? thrown = null;
+        WebApplicationBuilder builder = WebHosts.CreateBuilder();
+        builder.WebHost.UseUrls("http://127.0.0.1:0");
+        builder.Logging.ClearProviders();
+        builder.Services.AddHealthChecks().AddCheck("test", () => throw thrown!, [HealthEndpoints.ReadyTag]);
+        await using WebApplication host = builder.Build();
+        host.MapHealth();
+        await host.StartAsync(Token);
+        using HttpClient http = new() { BaseAddress = new Uri(host.Urls.First()) };
+
+        foreach ((Exception exception, string shown) in cases)
+        {
+            thrown = exception;
+            string health = (await ReadyAsync(http)).Health.GetRawText();
+            Assert.DoesNotContain("secret", health, StringComparison.Ordinal);
+            Assert.Contains(shown, health, StringComparison.Ordinal);
+        }
+
         await host.StopAsync(Token);
     }
 

@@ -79,7 +79,7 @@ public sealed class StoreHealthTests : IDisposable
     public Task Blobs_that_are_away_are_named_although_the_tables_answer() => OnAzureAsync(async (silo, blobs, _) =>
     {
         await blobs.DisposeAsync();
-        await UntilAsync(silo, $"database does not answer: Connection refused (127.0.0.1:{blobs.Address.Port})");
+        await UntilAsync(silo, "database does not answer: Connection refused. ");
     });
 
     [Fact]

@@ -1000,7 +1000,9 @@ public sealed class ReplicaNodeTests
         FullJournal journal = new();
         ReplicaNode node = await ReplicaNode.OpenAsync(_rollup.Genesis, new ReplicaOptions { DataFolder = folder.Path }, new ReplicaServices { Time = _time, Journal = journal });
         journal.IsFull = true;
-        Assert.IsType<SubmitOutcome.StorageFailed>(await node.SubmitAsync(_rollup.Send(_rollup.Accounts[0], 0).Raw.Memory));
+        Assert.Equal(
+            new SubmitOutcome.StorageFailed("the disk is full, and the operator must free space (journal)"),
+            await node.SubmitAsync(_rollup.Send(_rollup.Accounts[0], 0).Raw.Memory));
         StorageException failure = await Assert.ThrowsAsync<StorageException>(() => node.Completion);
         Assert.Equal(StorageFault.DiskFull, failure.Fault);
 
@@ -1020,7 +1022,7 @@ public sealed class ReplicaNodeTests
         public long NextSequence => _journal.NextSequence;
 
         public ValueTask<long> AppendAsync(ReadOnlyMemory<byte> record, CancellationToken cancellationToken = default) => IsFull
-            ? throw new StorageException(StorageFault.DiskFull, "journal", "No room to write.", "Free disk space.")
+            ? throw new StorageException(StorageFault.DiskFull, "/srv/data/journal", "No room.", "Free disk space.")
             : _journal.AppendAsync(record, cancellationToken);
 
         public IEnumerable<JournalRecord> Read(long from = 0) => _journal.Read(from);
