@@ -11,9 +11,13 @@ using Cloud.Storage.Records;
 namespace Cloud.Gateway.Status;
 
 /// <summary>Reorganisations, broken promises and proven faults, newest first. Not thread-safe.</summary>
-/// <remarks>With an archive it has all of them, and ids never repeat. Without one it has the newest of each.</remarks>
+/// <remarks>With an archive it forgets none, and ids never repeat. Without one it has the newest of each.</remarks>
 internal sealed class IncidentStore
 {
+    /// <summary>Bytes of encoded evidence for each offender and offence: about 1,000 pairs of signatures.</summary>
+    /// <remarks>A faulty member can make evidence without end, and its first piece proves as much as all.</remarks>
+    internal const int EvidenceRoom = 256 << 10;
+
     private const int NewestReorgsKept = 8;
 
     private readonly int _capacity;
@@ -37,6 +41,11 @@ internal sealed class IncidentStore
 
     /// <summary>The few reorganisations of an overview, without a read from disk.</summary>
     public IEnumerable<ReorgDocument> NewestReorgs => Enumerable.Reverse(_reorgs).Take(NewestReorgsKept);
+
+    /// <summary>Bytes of evidence that were kept. It is read with the first new piece, since that is rare.</summary>
+    private Dictionary<(Address, Offence), long> EvidenceBytes => field ??= Evidences(null)
+        .AggregateBy(static one => (one.Offender, one.Offence), 0L, static (sum, one) => sum + one.Encoded.Length)
+        .ToDictionary();
 
     /// <summary>Builds the indexes of an imported archive, and rules out the ids of its lost incidents.</summary>
     /// <param name="archive">An archive without indexes.</param>
@@ -131,14 +140,16 @@ internal sealed class IncidentStore
     public bool HasEvidence(string id) => _evidence.Exists(known => known.Id == id) || FindEvidence(id) is not null;
 
     /// <summary>Keeps a proven fault.</summary>
-    /// <returns>False where it was known.</returns>
+    /// <returns>False where it was known, or its offender has used up the room for that offence.</returns>
     public bool TryAdd(EvidenceDocument evidence)
     {
-        if (HasEvidence(evidence.Id))
+        long used = EvidenceBytes.GetValueOrDefault((evidence.Offender, evidence.Offence));
+        if (used >= EvidenceRoom || HasEvidence(evidence.Id))
         {
             return false;
         }
 
+        EvidenceBytes[(evidence.Offender, evidence.Offence)] = used + evidence.Encoded.Length;
         if (_archive is null)
         {
             Push(_evidence, evidence);

@@ -180,6 +180,28 @@ public sealed class StatusRestartTests : IDisposable
     }
 
     [Fact]
+    public void An_offender_fills_only_its_own_room_for_one_offence_also_after_a_restart()
+    {
+        const int Length = IncidentStore.EvidenceRoom / 4;
+        (Address first, Address second) = (Address.Parse(new string('a', 40)), Address.Parse(new string('b', 40)));
+        using (StatusArchive archive = new(_folder))
+        {
+            IncidentStore before = new(new StatusOptions(), archive);
+            Assert.Equal(4, Enumerable.Range(0, 10).Count(i => before.TryAdd(Piece(i, first))));
+        }
+
+        using StatusArchive again = new(_folder);
+        IncidentStore after = new(new StatusOptions(), again);
+        Assert.False(after.TryAdd(Piece(10, first)));
+        Assert.True(after.TryAdd(Piece(11, second)));
+        Assert.True(after.TryAdd(Piece(12, first) with { Offence = Offence.DuplicateChunkProposal }));
+        Assert.Equal(["12", "11", "3", "2", "1", "0"], after.Evidences(null).Select(static one => one.Id));
+
+        static EvidenceDocument Piece(int number, Address offender) => new(
+            $"{number}", null, Offence.InvalidChunkProposal, offender, 1, 0, null, new byte[Length]);
+    }
+
+    [Fact]
     public void All_incidents_stay_beyond_the_bound_of_memory_and_a_replay_adds_only_what_was_not_stored()
     {
         const int Count = 200;
