@@ -39,14 +39,18 @@ internal sealed class TransactionIngress(
     internal async Task<SubmitOutcome> SubmitAsync(
         ReadOnlyMemory<byte> raw, InclusionTerms terms, bool isOwn, TermsOrigin origin = TermsOrigin.Trusted)
     {
-        if (terms.Anchor is { } named && view.Value.FindAnchor(in named) is null)
+        // A forwarded one is not lost: the node that has accepted it sends it again while it is pending.
+        SubmitOutcome? early = terms.Anchor is { } named && view.Value.FindAnchor(in named) is null
+            ? new SubmitOutcome.AnchorUnknown(named)
+            : FindSlowDisk();
+        if (early is not null)
         {
-            if (!isOwn)
+            if (!isOwn && !terms.IsEmpty)
             {
                 await KeepTermsAsync(raw.ToArray(), terms, origin);
             }
 
-            return new SubmitOutcome.AnchorUnknown(named);
+            return early;
         }
 
         // Decoding, sender recovery and the mempool's checks are most of the work, so they run on the callers' threads.
@@ -326,7 +330,9 @@ internal sealed class TransactionIngress(
     }
 
     /// <summary>Why the node takes no transaction of a client at present; null if it does.</summary>
-    private SubmitOutcome? FindStop() => runAhead?.Reject() is { } stop ? new SubmitOutcome.WaitsForL1(stop)
-        : isDiskOverdue() ? new SubmitOutcome.Overloaded("the disk's write rate")
-        : null;
+    private SubmitOutcome? FindStop() =>
+        runAhead?.Reject() is { } stop ? new SubmitOutcome.WaitsForL1(stop) : FindSlowDisk();
+
+    /// <summary>More transactions, whoever sends them, would make blocks that only memory can hold.</summary>
+    private SubmitOutcome.Overloaded? FindSlowDisk() => isDiskOverdue() ? new("the disk's write rate") : null;
 }

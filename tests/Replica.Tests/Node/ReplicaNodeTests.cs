@@ -234,6 +234,9 @@ public sealed class ReplicaNodeTests
         Assert.Equal("disk-behind", Assert.Single(alarms.Active).Kind.Name);
         Transaction transfer = _rollup.Send(_rollup.Accounts[0], 0);
         Assert.IsType<SubmitOutcome.Overloaded>(await node.Node.SubmitAsync(transfer.Raw.Memory));
+        Assert.IsType<SubmitOutcome.Overloaded>(await node.Node.TransactionArrivedAsync(transfer.Raw.Memory));
+        Assert.IsType<SubmitOutcome.Overloaded>(
+            await node.Node.TransactionArrivedAsync(transfer.Raw.Memory, default, TermsOrigin.Stranger));
 
         work.Release();
         Assert.Equal((3UL, 2UL), (node.Node.View.Latest.Number, node.Storage.Head!.Number));
