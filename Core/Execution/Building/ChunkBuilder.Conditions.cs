@@ -13,18 +13,29 @@ public sealed partial class ChunkBuilder
     // The gas of trials that failed. Nobody pays for it, so it may take only half of the chunk's gas.
     private ulong _wasted;
 
+    // The part of it in first failures. A sender that has not failed at its nonce is held back only by these, so that
+    // those who fail again and again, which is free, delay only each other.
+    private ulong _wastedFirst;
+
     private static ulong GasLimitOf(Candidate candidate) =>
         (ulong)candidate.Members.Sum(static member => (long)member.Transaction.GasLimit);
 
     private void TakeConditional(Transaction offered, in Address sender, in ChunkLimits budget, in ChunkLimits used)
     {
-        if (_wasted >= _limits.Gas / 2 || _pool.FindCandidate(offered.Hash) is not { } candidate)
+        if (_pool.FindCandidate(offered.Hash) is not { } candidate)
         {
             _selection.Pass();
             return;
         }
 
-        if (!_pool.FailureTime.HasRest)
+        bool isFirst = !_pool.FailedNonces.Contains(candidate);
+        if ((isFirst ? _wastedFirst : _wasted) >= _limits.Gas / 2)
+        {
+            _selection.Pass();
+            return;
+        }
+
+        if (!(isFirst ? _pool.FirstFailureTime : _pool.FailureTime).HasRest)
         {
             Park(in sender);
             return;
@@ -49,7 +60,7 @@ public sealed partial class ChunkBuilder
         }
 
         _selection.Pass();
-        switch (TrySoundly(offered, candidate))
+        switch (TrySoundly(offered, candidate, isFirst))
         {
             case TrialOutcome.Passes:
                 Include(candidate);
@@ -62,7 +73,7 @@ public sealed partial class ChunkBuilder
         }
     }
 
-    private TrialOutcome TrySoundly(Transaction offered, Candidate candidate)
+    private TrialOutcome TrySoundly(Transaction offered, Candidate candidate, bool isFirst)
     {
         NewestTransaction = offered;
         ChunkContext context = _plan.Context;
@@ -73,8 +84,16 @@ public sealed partial class ChunkBuilder
             TrialOutcome outcome = _trial.Run(candidate, _execution.State, _execution.Used.Gas);
             if (outcome is TrialOutcome.Fails)
             {
-                _wasted += _trial.Work - before;
-                _pool.FailureTime.Charge(_time.GetElapsedTime(start));
+                (ulong gas, TimeSpan spent) = (_trial.Work - before, _time.GetElapsedTime(start));
+                _wasted += gas;
+                _pool.FailureTime.Charge(spent);
+                if (isFirst)
+                {
+                    _wastedFirst += gas;
+                    _pool.FirstFailureTime.Charge(spent);
+                    _pool.FailedNonces.Add(candidate);
+                }
+
                 _pool.ChargeSlowGas(candidate, _trial.SlowGas);
             }
 

@@ -23,7 +23,13 @@ public sealed partial class TransactionPool
     private readonly Queue<(Conditions Conditions, string Reason)> _brokenBundles = [];
     private volatile bool _hasBrokenBundles;
 
+    /// <summary>The time of all failed trials. It holds back the senders in <see cref="FailedNonces"/>.</summary>
     internal FailureTime FailureTime { get; }
+
+    /// <summary>The time of first failures. Only this holds back the other senders.</summary>
+    internal FailureTime FirstFailureTime { get; }
+
+    internal FailedNonces FailedNonces { get; } = new();
 
     /// <summary>Whether any transaction has conditions.</summary>
     public bool HasConditions

@@ -63,6 +63,7 @@ public sealed partial class TransactionPool
         _failures = new FailureBudget(time);
         _repeats = new FailureBudget(time);
         FailureTime = new FailureTime(time);
+        FirstFailureTime = new FailureTime(time);
     }
 
     /// <summary>The block to build on.</summary>

@@ -3,6 +3,7 @@ using Cloud.Execution.Inclusion;
 using Cloud.Execution.Pool;
 using Cloud.Execution.Tests.Pool;
 using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Time;
 using Cloud.Protocol.Transactions;
 
 namespace Cloud.Execution.Tests.Building;
@@ -33,6 +34,40 @@ public sealed class FailedTrialTests
         Assert.Equal(
             [true, true, true, false, false],
             failing.Select(transaction => fixture.Pool.Status(transaction.Hash) is PoolStatus.Dropped));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Senders_that_fail_again_do_not_hold_back_a_new_bundle_with_a_lower_tip(bool usesUpTime)
+    {
+        Address burner = Address.Parse("0x00000000000000000000000000000000000000b0");
+        Wallet[] wallets = [.. Enumerable.Range(1, 4).Select(static number => new Wallet(number))];
+        ChunkFixture fixture = new(wallets.Aggregate(
+            new MemoryLayer().With(burner, 0, code: [0xfe]),
+            static (layer, wallet) => layer.With(wallet.Address, ChunkFixture.Rich)));
+        Array.ForEach(wallets[..3], wallet => AddAlone(wallet.Send(0, tip: 5, gas: 5_000_000, to: burner)));
+        Assert.Empty(Build());
+
+        Transaction[] again = [.. wallets[..3].Select(wallet => wallet.Send(0, tip: 6, gas: 5_000_000, to: burner))];
+        Array.ForEach(again, AddAlone);
+        Transaction honest = wallets[3].Send(0);
+        AddAlone(honest);
+        fixture.Pool.FailureTime.Charge(TimeSpan.FromSeconds(usesUpTime ? 10.0 : 0));
+        Assert.Equal([honest.Hash], Build());
+        Assert.All(again, one => Assert.Equal(usesUpTime, fixture.Pool.Status(one.Hash) is PoolStatus.Pending));
+
+        void AddAlone(Transaction transaction) => Assert.IsType<PoolAdmission.Added>(Assert.Single(
+            fixture.Pool.AddAll([transaction], new Conditions { Bundle = [new(transaction.Hash, false)] })));
+
+        Hash256[] Build()
+        {
+            DateTimeOffset now = fixture.Time.GetUtcNow();
+            fixture.Schedule = new FlashblockSchedule(now, now + TimeSpan.FromSeconds(2), ChunkFixture.Interval);
+            using ChunkBuilder builder = fixture.Builder();
+            fixture.Build(builder);
+            return [.. builder.Chunk!.Block.Transactions.Select(static transaction => transaction.Hash)];
+        }
     }
 
     [Fact]
