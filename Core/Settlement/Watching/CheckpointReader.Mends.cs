@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Blobs;
@@ -14,10 +13,7 @@ namespace Cloud.Settlement.Following;
 // A checkpoint whose own blobs lack its data has that of its first mend that fits its header.
 public sealed partial class CheckpointReader
 {
-    private const int MaxUnfit = 4096;
-
-    // Each false mend makes readers try again, and they must not decode all earlier ones for it.
-    private readonly ConcurrentDictionary<(Hash256 Checkpoint, Hash256 Blobs), bool> _unfit = [];
+    private readonly FalseMends _falseMends = new();
 
     /// <summary>The reading itself, unless it is unreadable and a mend has the data.</summary>
     /// <param name="reading">What the checkpoint's own blobs gave.</param>
@@ -38,18 +34,25 @@ public sealed partial class CheckpointReader
             return new CheckpointReading.Unavailable(failure.Message);
         }
 
-        await foreach (L1Result<L1Log> listed in
-            PostedMends.ListAsync(client, domains.Context.Rollup, posted, head, token).ConfigureAwait(false))
+        ulong firm = L1Depth.FirmBlock(final: 0, head);
+        await foreach (L1Result<L1Log> listed in PostedMends
+            .ListAsync(client, domains.Context.Rollup, posted, _falseMends.StartOf(posted), head, token)
+            .ConfigureAwait(false))
         {
             if (!listed.TryGet(out L1Log? log, out failure))
             {
                 return new CheckpointReading.Unavailable(failure.Message);
             }
 
+            if (reading is CheckpointReading.Unreadable)
+            {
+                // Every earlier mend was read, and is false.
+                _falseMends.StartAt(posted, Math.Min(log.BlockNumber, firm));
+            }
+
             RollupEvent.CheckpointMended mend = (RollupEvent.CheckpointMended)RollupEvent.Read(log);
-            (Hash256, Hash256) key =
-                (posted.Record.PayloadHash, CheckpointRecord.HashOfBlobs([.. mend.Own, .. mend.Ahead]));
-            if (_unfit.ContainsKey(key))
+            Hash256 named = CheckpointRecord.HashOfBlobs([.. mend.Own, .. mend.Ahead]);
+            if (_falseMends.Contains(posted, named))
             {
                 continue;
             }
@@ -70,13 +73,9 @@ public sealed partial class CheckpointReader
                     MendedIn = log.BlockNumber,
                 };
             }
-            else if (_unfit.TryAdd(key, true) && _unfit.Count % MaxUnfit == 0)
+            else
             {
-                // This checkpoint's stay, or a flood would be decoded again and again. Each has cost a blob.
-                foreach (var old in _unfit.Keys.Where(one => one.Checkpoint != posted.Record.PayloadHash))
-                {
-                    _unfit.TryRemove(old, out _);
-                }
+                _falseMends.Add(posted, named, log.BlockNumber);
             }
         }
 

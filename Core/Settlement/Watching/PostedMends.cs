@@ -18,17 +18,19 @@ internal static class PostedMends
     /// <param name="client">L1.</param>
     /// <param name="rollup">The contract.</param>
     /// <param name="posted">The checkpoint.</param>
+    /// <param name="start">The L1 block of its posting, or a later one at whose start it is still posted.</param>
     /// <param name="head">The newest L1 block to look at.</param>
     /// <param name="token">Ends the wait.</param>
     internal static async IAsyncEnumerable<L1Result<L1Log>> ListAsync(
         IL1Client client,
         Address rollup,
         PostedCheckpoint posted,
+        ulong start,
         ulong head,
         [EnumeratorCancellation] CancellationToken token)
     {
-        bool isPosted = false;
-        for ((ulong from, ulong range) = (posted.Block.Number, FirstRange); from <= head;
+        bool isPosted = start > posted.Block.Number;
+        for ((ulong from, ulong range) = (start, FirstRange); from <= head;
             (from, range) = (from + range, Math.Min(2 * range, LongestRange)))
         {
             LogFilter filter = new(rollup, from, Math.Min(head, from + range - 1));

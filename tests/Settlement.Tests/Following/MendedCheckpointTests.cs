@@ -115,6 +115,41 @@ public sealed class MendedCheckpointTests(Anvil anvil) : IClassFixture<Anvil>, I
     }
 
     [Fact]
+    public async Task A_reader_does_not_list_firm_false_mends_again_and_finds_the_right_one_after_them()
+    {
+        const int Flood = 8;
+        await PostWrongAsync(transfers: 1);
+        RollupState state = (await ViewAsync()).State;
+        for (int i = 0; i < Flood; i++)
+        {
+            await _rollup.SendAsync(RepairCalls.Mend(1, []), sidecar: Sidecars.One);
+        }
+
+        await anvil.AskAsync("anvil_mine", L1Depth.Firm + 1);
+        int listed = 0;
+        LyingRpc counting = new(anvil.Rpc)
+        {
+            Lie = (method, answer) =>
+            {
+                listed += method == "eth_getLogs" ? answer.AsArray().Count : 0;
+                return null;
+            },
+        };
+        CheckpointReader reader = new(new L1Client(counting), _beacon, _rollup.Domains, _rollup.Parameters.EpochSlots);
+        Assert.IsType<CheckpointReading.Unreadable>(await ReadAsync());
+        Assert.True(listed >= Flood);
+
+        listed = 0;
+        Assert.IsType<CheckpointReading.Unreadable>(await ReadAsync());
+        Assert.Equal(1, listed);
+
+        await _rollup.SendAsync(RepairCalls.Mend(1, []), sidecar: Sidecars.Of([.. _right]));
+        Assert.IsType<CheckpointReading.Readable>(await ReadAsync());
+
+        Task<CheckpointReading> ReadAsync() => reader.ReadAsync(state.Pending, state.Proven, state, _limit.Token);
+    }
+
+    [Fact]
     public async Task A_command_posts_blobs_ahead_once_although_its_first_attempt_is_too_early()
     {
         LockedCheckpointPoster poster = new(await OpenCallerAsync(), Key);
@@ -145,8 +180,9 @@ public sealed class MendedCheckpointTests(Anvil anvil) : IClassFixture<Anvil>, I
         await _rollup.SendAsync(RepairCalls.Mend(1, []), sidecar: Sidecars.One);
         WatcherView view = await ViewAsync();
 
+        PostedCheckpoint posted = view.State.Pending;
         Assert.Single(await PostedMends
-            .ListAsync(anvil.Client, _rollup.Address, view.State.Pending, view.Head.Number, _limit.Token)
+            .ListAsync(anvil.Client, _rollup.Address, posted, posted.Block.Number, view.Head.Number, _limit.Token)
             .Select(static listed => listed.Require()).ToListAsync(_limit.Token));
     }
 
