@@ -21,10 +21,15 @@ internal sealed class Users
     /// <summary>Loops over point evaluations of no input. That fills a block's slow gas, and takes no CPU.</summary>
     private static readonly byte[] SlowProgram = Convert.FromHexString("5b5f5f5f5f600a61c350fa56");
 
+    /// <summary>Heavy transactions take the second prover about a second, so they are rare.</summary>
+    private static readonly TimeSpan HeavyInterval = Run.Slot * 10;
+
     private readonly Run _run;
     private readonly Site _site;
     private readonly Random _random;
     private readonly Wallet[] _wallets;
+    private Queue<HeavyProgram> _heavy = [];
+    private DateTimeOffset _heavyDue;
     private DemoContracts? _demo;
 
     internal Users(Run run, Site site, Promises promises)
@@ -99,11 +104,31 @@ internal sealed class Users
                     LastAccepted[gateway] = DateTimeOffset.UtcNow;
                 }
             }
+
+            if (!_run.Scenario.IsHarmless)
+            {
+                await SendHeavyAsync(wallet, gateway);
+            }
         }
     }
 
     private static TransactionFields Call(Address? to, byte[] data, ulong gas) =>
         new() { To = to, Data = data, GasLimit = gas };
+
+    /// <summary>Sends the next heavy transaction that is due. One that is not accepted stays due.</summary>
+    private async Task SendHeavyAsync(Wallet wallet, Machine gateway)
+    {
+        if (DateTimeOffset.UtcNow >= _heavyDue)
+        {
+            (_heavy, _heavyDue) = (new(HeavyProgram.All), DateTimeOffset.UtcNow + HeavyInterval);
+        }
+
+        if (_heavy.TryPeek(out HeavyProgram? next)
+            && await wallet.SendAsync(gateway, Call(null, next.Code, next.Gas)) is { } hash)
+        {
+            _run.Say($"transaction {hash} makes {_heavy.Dequeue().Name}");
+        }
+    }
 
     private TransactionFields Large(Wallet wallet)
     {
