@@ -16,6 +16,9 @@ public sealed class FaultRegister(SigningDomains domains)
     private const int KeptInSlot = 4;
     private const int KeptSlots = 16;
 
+    // Evidence of an invalid chunk has the hashes of its transactions, up to 2 MiB. Signatures never come near this.
+    private const int KeptBytes = 1 << 20;
+
     private readonly List<Fault> _faults = [];
 
     /// <summary>Takes evidence.</summary>
@@ -63,6 +66,11 @@ public sealed class FaultRegister(SigningDomains domains)
             kept.Remove(kept.Min());
         }
 
+        while (needsRoom && !keepsAll && kept.Contains(slot) && BytesOf(alike, kept) >= KeptBytes)
+        {
+            kept.Remove(kept.Min());
+        }
+
         if (!kept.Contains(slot) || (needsRoom && alike.Count(known => known.Position.Slot == slot) >= KeptInSlot))
         {
             return new FaultOutcome.NoRoom();
@@ -98,6 +106,9 @@ public sealed class FaultRegister(SigningDomains domains)
     private static bool Excuses(Fault twins, Fault attested) =>
         twins.Offence is Offence.DuplicateChunkProposal or Offence.DuplicateCheckpointProposal
         && attested.Offence == Offence.AttestedToInvalid && attested.Position.Slot == twins.Position.Slot;
+
+    private static long BytesOf(List<Fault> faults, HashSet<ulong> slots) =>
+        faults.Where(one => slots.Contains(one.Position.Slot)).Sum(static one => (long)one.Evidence.Encode().Length);
 
     private static (Address, Offence, MessageKind) KindOf(Fault fault) =>
         (fault.Offender, fault.Offence, fault.Position.Kind);

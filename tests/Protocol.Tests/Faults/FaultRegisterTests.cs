@@ -98,6 +98,30 @@ public sealed class FaultRegisterTests
     }
 
     [Fact]
+    public void Long_evidence_displaces_older_slots_by_its_bytes()
+    {
+        ulong[] own =
+        [
+            .. Enumerable.Range(1, 1000).Select(static slot => (ulong)slot)
+                .Where(slot => _rollup.ProposerOf(slot) == _rollup.ProposerOf(1)).Take(4),
+        ];
+        FaultRegister register = new(_rollup.Domains);
+        Assert.All(own, slot => Assert.IsType<FaultOutcome.Recorded>(AddLong(slot, 0)));
+        Assert.Equal(own[2..], register.All().Select(static fault => fault.Position.Slot));
+
+        Assert.IsType<FaultOutcome.Recorded>(AddLong(own[3], 1));
+        Assert.IsType<FaultOutcome.NoRoom>(AddLong(own[3], 2));
+        Assert.Equal(2, register.All().Length);
+
+        // 20,000 hashes are above half of the room.
+        FaultOutcome AddLong(ulong slot, uint chunk) => register.Add(
+            new Evidence.InvalidChunk(
+                _rollup.Propose(_rollup.Header(slot, chunk, transactions: 20_000)),
+                new ReexecutionClaim(ReexecutionFault.BlockMismatch, Hash256.Zero)),
+            isReexecuted: true);
+    }
+
+    [Fact]
     public void Records_count_duties_and_absence_only_where_there_was_something_to_sign()
     {
         PerformanceRecords records = new(maxSlots: 3);
