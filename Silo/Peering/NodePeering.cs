@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Cloud.Duties;
+using Cloud.Duties.Memory;
 using Cloud.Gateway.Eth;
 using Cloud.Gateway.Health;
 using Cloud.Network.Links;
@@ -60,6 +61,8 @@ internal sealed class NodePeering(
     {
         services.AddSingleton(all => ActivatorUtilities.CreateInstance<NodeStanding>(all, isFollower));
         services.AddSingleton<INodeStanding>(static all => all.GetRequiredService<NodeStanding>());
+        services.AddSingleton(
+            static all => new PeerMemory((all.GetService<MemoryBudget>() ?? MemoryBudget.Process)[MemoryPart.Peers]));
         services.AddHealthChecks().AddCheck<PeerHealthCheck>("peers", tags: [HealthEndpoints.ReadyTag]);
         if (!Clients.IsEmpty)
         {

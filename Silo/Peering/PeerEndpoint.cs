@@ -13,6 +13,7 @@ internal sealed class PeerEndpoint(
     IPeerRouter router,
     PeerDoor door,
     LimitOptions limits,
+    PeerMemory memory,
     IHostApplicationLifetime lifetime,
     TimeProvider time)
 {
@@ -34,7 +35,9 @@ internal sealed class PeerEndpoint(
         }
 
         using WebSocket socket = await context.WebSockets.AcceptWebSocketAsync().ConfigureAwait(false);
-        _ = await new PeerSocket(socket, router, client.Address.ToString(), isDialed: false, time)
+        string name = client.Address.ToString();
+        using PeerMemory.Link held = memory.Open(name);
+        _ = await new PeerSocket(socket, router, name, isDialed: false, held, time)
             .RunAsync(lifetime.ApplicationStopping).ConfigureAwait(false);
     });
 }

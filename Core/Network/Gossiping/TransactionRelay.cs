@@ -21,6 +21,9 @@ internal sealed class TransactionRelay(PeerRouter router, ILocal<IImportingRepli
     private const int FollowerInFlight = 128;
     private const int MemberInFlight = 2048;
 
+    // A transaction counts once more for so many bytes, which makes those limits 256 KiB and 4 MiB.
+    private const int BytesPerPlace = 2048;
+
     // Relays after which a transaction that the mempool had before goes no further. On links that are slower than
     // the memory below, each pending one would circle for ever, and keep those links slow.
     private const ulong MaxHops = 3;
@@ -68,10 +71,10 @@ internal sealed class TransactionRelay(PeerRouter router, ILocal<IImportingRepli
             // The other silos' frames come concurrently, and their own links have paced them.
             if (!peer.IsSilos)
             {
-                Queue<(Task Done, int Count)> open = peer.Submissions;
-                open.Enqueue((done, fresh.Count));
+                Queue<(Task Done, int Weight)> open = peer.Submissions;
+                open.Enqueue((done, fresh.Sum(static message => 1 + (message.Length / BytesPerPlace))));
                 while (open.TryPeek(out (Task Done, int) oldest)
-                    && (oldest.Done.IsCompleted || open.Sum(static one => one.Count) > limit / 2))
+                    && (oldest.Done.IsCompleted || open.Sum(static one => one.Weight) > limit / 2))
                 {
                     await open.Dequeue().Done;
                 }

@@ -6,6 +6,9 @@ internal interface IPeerSession : IDisposable
     /// <summary>The longest frame that the peer may send now: a few hundred bytes until it has shaken hands.</summary>
     int MaxFrameBytes { get; }
 
+    /// <summary>Whether the peer has proven a validator key, or this node has dialed it.</summary>
+    bool IsTrusted { get; }
+
     /// <summary>Handles a frame. The caller awaits this before it reads the next, and may reuse the memory.</summary>
     /// <remarks>Bad input closes the link and throws nothing.</remarks>
     ValueTask ReceiveAsync(ReadOnlyMemory<byte> frame);

@@ -28,6 +28,8 @@ internal sealed class PeerSession(
 
     public int MaxFrameBytes => IsEstablished ? PeerFrame.MaxBytes : PeerFrame.MaxHandshakeBytes;
 
+    public bool IsTrusted => Member is not null || link.IsDialed;
+
     internal IPeerLink Link => link;
 
     internal byte[] Nonce { get; } = RandomNumberGenerator.GetBytes(Handshake.NonceLength);
@@ -43,8 +45,6 @@ internal sealed class PeerSession(
     internal bool IsAdmitted { get; set; }
 
     internal Address? Member { get; private set; }
-
-    internal bool IsTrusted => Member is not null || link.IsDialed;
 
     internal PeerBudget Budget { get; private set; } = new(options, link.IsDialed, scope.Time);
 
@@ -62,7 +62,7 @@ internal sealed class PeerSession(
     internal ImmutableHashSet<Address> Hears { get; set; } = [];
 
     /// <summary>Its transactions that the replica is still working on, oldest first. Only its reader uses it.</summary>
-    internal Queue<(Task Done, int Count)> Submissions { get; } = new();
+    internal Queue<(Task Done, int Weight)> Submissions { get; } = new();
 
     /// <summary>When it last left a request unanswered; null for never.</summary>
     internal long? MissedAt { get; set; }
@@ -128,7 +128,7 @@ internal sealed class PeerSession(
         metrics.OnSent(frame.Length);
         if (!link.TrySend(frame))
         {
-            Refuse(PeerFault.TooSlow, "The link's queue is full, or the link has ended.");
+            Refuse(PeerFault.TooSlow, "The link's queue or share of memory is full, or the link has ended.");
         }
     }
 

@@ -9,7 +9,8 @@ namespace Cloud.Network.Sockets;
 
 /// <summary>Keeps a link to each peer that the settings name, and raises an alarm for one that stays away.</summary>
 internal sealed class PeerDialer(
-    IReadOnlyList<PeerUrl> peers, IPeerRouter router, AlarmRegistry alarms, TimeProvider time) : IDutyService
+    IReadOnlyList<PeerUrl> peers, IPeerRouter router, AlarmRegistry alarms, PeerMemory memory, TimeProvider time)
+    : IDutyService
 {
     internal static readonly AlarmKind Unreachable = new(
         "peer-unreachable",
@@ -120,7 +121,8 @@ internal sealed class PeerDialer(
             return new Ending($"{peer} {why}.");
         }
 
-        PeerRefusal? refusal = await new PeerSocket(socket, router, peer.Name, isDialed: true, time)
+        using PeerMemory.Link held = memory.Open(peer.Name);
+        PeerRefusal? refusal = await new PeerSocket(socket, router, peer.Name, isDialed: true, held, time)
             .RunAsync(stoppingToken).ConfigureAwait(false);
         return new Ending(
             refusal is null ? $"The connection to {peer} was lost."

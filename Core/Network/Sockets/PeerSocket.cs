@@ -9,8 +9,10 @@ namespace Cloud.Network.Sockets;
 /// <param name="router">Speaks the protocol.</param>
 /// <param name="name">See <see cref="IPeerLink.Name"/>.</param>
 /// <param name="isDialed">See <see cref="IPeerLink.IsDialed"/>.</param>
+/// <param name="memory">Counts its frames. The caller disposes of it.</param>
 /// <param name="time">The clock.</param>
-internal sealed class PeerSocket(WebSocket socket, IPeerRouter router, string name, bool isDialed, TimeProvider time)
+internal sealed class PeerSocket(
+    WebSocket socket, IPeerRouter router, string name, bool isDialed, PeerMemory.Link memory, TimeProvider time)
     : IPeerLink
 {
     /// <summary>A close frame has this status plus the fault's number. RFC 6455 leaves the range to us.</summary>
@@ -18,7 +20,7 @@ internal sealed class PeerSocket(WebSocket socket, IPeerRouter router, string na
 
     internal const int MaxQueuedFrames = 16_384;
 
-    /// <summary>The queue holds this many bytes of the longest frames.</summary>
+    /// <summary>The queue holds at most this many bytes of the longest frames.</summary>
     internal const int QueuedLongFrames = 3;
 
     private const int UsualBuffer = 16 << 10;
@@ -35,6 +37,7 @@ internal sealed class PeerSocket(WebSocket socket, IPeerRouter router, string na
         new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     private long _queuedBytes;
+    private volatile IPeerSession? _session;
 
     public string Name => name;
 
@@ -42,15 +45,23 @@ internal sealed class PeerSocket(WebSocket socket, IPeerRouter router, string na
 
     private PeerRefusal? Refusal => _refused.Task.IsCompleted ? _refused.Task.Result : null;
 
+    /// <summary>A member or a dialed peer has room for a frame each way, so that no flood cuts a quorum.</summary>
+    private long Assured => _session?.IsTrusted ?? isDialed ? 2L * router.MaxFrameBytes : 0;
+
     public bool TrySend(ReadOnlyMemory<byte> frame)
     {
+        if (!memory.TryTake(frame.Length, Assured))
+        {
+            return false;
+        }
+
         if (Interlocked.Add(ref _queuedBytes, frame.Length) <= (long)QueuedLongFrames * router.MaxFrameBytes
             && _queue.Writer.TryWrite(frame))
         {
             return true;
         }
 
-        Interlocked.Add(ref _queuedBytes, -frame.Length);
+        Forget(frame);
         return false;
     }
 
@@ -68,6 +79,7 @@ internal sealed class PeerSocket(WebSocket socket, IPeerRouter router, string na
         using (IPeerSession session = router.Attach(this))
         using (stopping.Register(() => Refuse(session, Stopping)))
         {
+            _session = session;
             (Task sending, Task receiving) = (SendAsync(), ReceiveAsync(session));
             await Task.WhenAny(sending, receiving, _refused.Task).ConfigureAwait(false);
             both = Task.WhenAll(sending, receiving);
@@ -95,6 +107,12 @@ internal sealed class PeerSocket(WebSocket socket, IPeerRouter router, string na
         Close(refusal);
     }
 
+    private void Forget(ReadOnlyMemory<byte> queued)
+    {
+        Interlocked.Add(ref _queuedBytes, -queued.Length);
+        memory.Release(queued.Length, Assured);
+    }
+
     private async Task SendAsync()
     {
         try
@@ -103,7 +121,7 @@ internal sealed class PeerSocket(WebSocket socket, IPeerRouter router, string na
             {
                 await socket.SendAsync(frame, WebSocketMessageType.Binary, endOfMessage: true, CancellationToken.None)
                     .ConfigureAwait(false);
-                Interlocked.Add(ref _queuedBytes, -frame.Length);
+                Forget(frame);
             }
 
             PeerFault? fault = Refusal is { IsRemote: false } own ? own.Fault : null;
@@ -129,25 +147,40 @@ internal sealed class PeerSocket(WebSocket socket, IPeerRouter router, string na
             if (Refusal is not null)
             {
                 // Reading on keeps TCP from resetting the connection before the peer has the reason.
-                (buffer, length) = (usual, 0);
+                Reset();
             }
             else if (length > limit || part.MessageType != WebSocketMessageType.Binary)
             {
                 Refuse(session, length > limit
                     ? new(PeerFault.TooLarge, $"A frame is above the limit of {limit} bytes. Run the same release.")
                     : new(PeerFault.Undecodable, "Frames are binary messages. JSON-RPC is at /ws."));
-                (buffer, length) = (usual, 0);
+                Reset();
             }
             else if (part.EndOfMessage)
             {
                 await session.ReceiveAsync(buffer.AsMemory(0, length)).ConfigureAwait(false);
-                (buffer, length) = (usual, 0);
+                Reset();
             }
             else if (length == buffer.Length)
             {
                 // One byte more than the limit shows a frame that is too long.
-                Array.Resize(ref buffer, (int)Math.Min(4L * length, limit + 1L));
+                int longer = (int)Math.Min(4L * length, limit + 1L);
+                if (memory.TryTake(longer - length, Assured))
+                {
+                    Array.Resize(ref buffer, longer);
+                }
+                else
+                {
+                    Refuse(session, new(PeerFault.Flooding, "The peer's frames need more than its share of memory."));
+                    Reset();
+                }
             }
+        }
+
+        void Reset()
+        {
+            memory.Release(buffer.Length - usual.Length, Assured);
+            (buffer, length) = (usual, 0);
         }
     }
 

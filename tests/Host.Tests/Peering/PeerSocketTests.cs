@@ -1,6 +1,7 @@
 using System.Net.WebSockets;
 using System.Security.Cryptography;
 using System.Threading.Channels;
+using Cloud.Duties.Memory;
 using Cloud.Gateway.Http;
 using Cloud.Network.Links;
 using Cloud.Network.Sockets;
@@ -21,9 +22,14 @@ public sealed class PeerSocketTests : IAsyncLifetime
     private readonly RecordingRouter _client = new();
     private readonly AlarmRegistry _alarms = new(TimeProvider.System);
     private readonly Channel<string> _requests = Channel.CreateUnbounded<string>();
+    private readonly MemoryBudget _budget = new(1L << 30);
     private WebApplication _application = null!;
 
     private CancellationToken Token => _limit.Token;
+
+    private MemoryShare Part => _budget[MemoryPart.Peers];
+
+    private PeerMemory Memory => field ??= new(Part);
 
     private PeerUrl Url => new(new UriBuilder(_application.Urls.First()) { UserName = "secret", Path = "bakery/" }.Uri);
 
@@ -43,6 +49,7 @@ public sealed class PeerSocketTests : IAsyncLifetime
         await _limit.CancelAsync();
         await _application.DisposeAsync();
         _limit.Dispose();
+        _budget.Dispose();
     }
 
     [Fact]
@@ -85,9 +92,51 @@ public sealed class PeerSocketTests : IAsyncLifetime
 
         int Fill(byte[] frame)
         {
-            PeerSocket link = new(unused, _server, "peer", isDialed: false, TimeProvider.System);
+            using PeerMemory.Link held = Memory.Open("peer");
+            PeerSocket link = new(unused, _server, "peer", isDialed: false, held, TimeProvider.System);
             return Enumerable.Range(0, 1_000_000).TakeWhile(_ => link.TrySend(frame)).Count();
         }
+    }
+
+    [Fact]
+    public void Followers_that_read_nothing_hold_half_of_the_budget_and_a_dialed_peer_always_has_room()
+    {
+        using WebSocket unused = WebSocket.CreateFromStream(new MemoryStream(), new WebSocketCreationOptions());
+        byte[] frame = new byte[_server.MaxFrameBytes];
+        List<PeerMemory.Link> links = [];
+        long queued = Enumerable.Range(0, 1000).Sum(number => (long)Fill($"{number}", isDialed: false)) * frame.Length;
+        Assert.InRange(queued, Part.Limit / 3, Part.Limit / 2);
+        Assert.Equal(queued, Part.Used);
+        Assert.Equal(PeerSocket.QueuedLongFrames, Fill("member", isDialed: true));
+
+        links.ForEach(static link => link.Dispose());
+        Assert.Equal(0, Part.Used);
+
+        using MemoryShare others = Part.Open(1);
+        others.Resize(Part.Limit);
+        Assert.Equal((0, 2), (Fill("follower", isDialed: false), Fill("member", isDialed: true)));
+
+        int Fill(string name, bool isDialed)
+        {
+            links.Add(Memory.Open(name));
+            PeerSocket link = new(unused, _server, name, isDialed, links[^1], TimeProvider.System);
+            return Enumerable.Range(0, 100).TakeWhile(_ => link.TrySend(frame)).Count();
+        }
+    }
+
+    [Fact]
+    public async Task A_frame_beyond_a_followers_share_closes_its_link_and_a_short_one_does_not()
+    {
+        using MemoryShare others = Part.Open(1);
+        others.Resize(Part.Limit);
+        using ClientWebSocket socket = new();
+        await socket.ConnectAsync(Url.Socket, Token);
+        await socket.SendAsync(new byte[1000], WebSocketMessageType.Binary, endOfMessage: true, Token);
+        Assert.Equal(1000, (await _server.Frames.Reader.ReadAsync(Token)).Length);
+
+        await socket.SendAsync(new byte[90_000], WebSocketMessageType.Binary, endOfMessage: false, Token);
+        await socket.ReceiveAsync(new byte[1], Token);
+        Assert.Equal(nameof(PeerFault.Flooding), socket.CloseStatusDescription);
     }
 
     [Fact]
@@ -123,11 +172,12 @@ public sealed class PeerSocketTests : IAsyncLifetime
     {
         _requests.Writer.TryWrite($"{context.Request.Path} {context.Request.Headers[PeerUrl.KeyHeader]}");
         using WebSocket socket = await context.WebSockets.AcceptWebSocketAsync();
-        await new PeerSocket(socket, _server, "client", isDialed: false, TimeProvider.System).RunAsync(Token);
+        using PeerMemory.Link held = Memory.Open("client");
+        await new PeerSocket(socket, _server, "client", isDialed: false, held, TimeProvider.System).RunAsync(Token);
     }
 
     private Task<TestDuties> DialAsync() =>
-        TestDuties.StartAsync(new PeerDialer([Url], _client, _alarms, TimeProvider.System));
+        TestDuties.StartAsync(new PeerDialer([Url], _client, _alarms, Memory, TimeProvider.System));
 
     private async Task<(IPeerLink Dialed, IPeerLink Accepted)> LinksAsync() =>
         (await _client.Links.Reader.ReadAsync(Token), await _server.Links.Reader.ReadAsync(Token));

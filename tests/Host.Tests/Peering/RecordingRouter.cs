@@ -25,6 +25,8 @@ internal sealed class RecordingRouter : IPeerRouter
     {
         public int MaxFrameBytes => router.MaxFrameBytes;
 
+        public bool IsTrusted => link.IsDialed;
+
         public ValueTask ReceiveAsync(ReadOnlyMemory<byte> frame) => router.Frames.Writer.WriteAsync(frame.ToArray());
 
         public void Refuse(PeerRefusal refusal) => link.Close(refusal);

@@ -243,6 +243,21 @@ public sealed class BadPeerScenarios
     });
 
     [Fact]
+    public void A_few_long_transactions_that_wait_hold_up_their_link_as_many_short_ones_do() => Run(async pipeline =>
+    {
+        ScriptedPeer peer = await ScriptedPeer.ConnectAsync(pipeline, 0);
+        bool isAnswered = false;
+        peer.OnFrame = frame => isAnswered |= frame.Kind == FrameKind.Answer;
+        peer.Send(new PeerFrame(FrameKind.Transactions, [], [
+            .. Enumerable.Range(0, 3).Select(one => AnchoredTransaction.Encode(new byte[99_000], HashOf(one)))])
+            .Encode());
+        peer.Send(new PeerRequest(RequestKind.Lock).ToFrame(1).Encode());
+        await pipeline.Delay(TimeSpan.FromMilliseconds(200));
+        Assert.False(isAnswered);
+        await pipeline.Until(() => isAnswered, TimeSpan.FromSeconds(5));
+    });
+
+    [Fact]
     public void A_silent_follower_holds_up_a_pull_only_briefly() => Run(async pipeline =>
     {
         await ScriptedPeer.ConnectAsync(pipeline, 0);
