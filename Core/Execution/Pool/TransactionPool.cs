@@ -345,6 +345,12 @@ public sealed partial class TransactionPool
             return new PoolRefusal.Invalid(new TransactionRefusal.WrongChain(chainId, _rules.ChainId));
         }
 
+        // Anybody could copy it from another chain. Keyless deployers need creations, and those move no ETH.
+        if (transaction.ChainId is null && !(transaction.To is null && transaction.Value.IsZero))
+        {
+            return new PoolRefusal.Invalid(new TransactionRefusal.Unprotected());
+        }
+
         if (transaction.Fields.Check(head.Fork) is { } refusal)
         {
             return new PoolRefusal.Invalid(refusal);

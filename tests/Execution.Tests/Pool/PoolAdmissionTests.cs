@@ -114,6 +114,21 @@ public sealed class PoolAdmissionTests
     }
 
     [Fact]
+    public void Without_a_chain_id_only_a_creation_without_value_is_accepted()
+    {
+        PoolFixture fixture = new(rich: Alice);
+        TransactionFields call = Alice.Send(0, tip: 100, gas: 100_000).Fields with
+        {
+            Type = TransactionType.Legacy,
+            ChainId = null,
+        };
+        TransactionFields[] replayable = [call, call with { Value = 1 }, call with { To = null, Value = 1 }];
+        Assert.All(replayable, fields => Assert.IsType<TransactionRefusal.Unprotected>(
+            fixture.Refuse<PoolRefusal.Invalid>(Alice.Sign(fields)).Reason));
+        fixture.Accept(Alice.Sign(call with { To = null }));
+    }
+
+    [Fact]
     public void Another_chain_a_blob_a_deposit_and_an_oversized_one_are_refused()
     {
         PoolFixture fixture = new(new PoolOptions { MaxTransactionBytes = 1000, MaxBytesPerSender = 1000 }, rich: Alice);
