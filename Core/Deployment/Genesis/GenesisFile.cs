@@ -308,12 +308,13 @@ public static class GenesisFile
                 string place = $"alloc.{property.Name}.storage";
                 foreach (JsonProperty slot in slots.EnumerateObject())
                 {
-                    UInt256 value = Wei(slot.Value, $"{place}.{slot.Name}");
-                    storage = !UInt256.TryParse(slot.Name, out UInt256 key)
-                        ? throw new FormatException($"{place} holds '{slot.Name}', which is no slot.")
-                        : storage.GetValueOrDefault(key, value) != value
-                            ? throw new FormatException($"{place} holds the slot {slot.Name} twice.")
-                            : storage.Add(key, value);
+                    UInt256 key = Word(slot.Name, $"A slot of {place}");
+                    UInt256 value = slot.Value.ValueKind == JsonValueKind.String
+                        ? Word(slot.Value.GetString()!, $"{place}.{slot.Name}")
+                        : Wei(slot.Value, $"{place}.{slot.Name}");
+                    storage = storage.GetValueOrDefault(key, value) != value
+                        ? throw new FormatException($"{place} holds the slot {slot.Name} twice.")
+                        : storage.Add(key, value);
                 }
             }
 
@@ -362,6 +363,20 @@ public static class GenesisFile
         value.ValueKind == JsonValueKind.Number && value.TryGetUInt64(out ulong number) ? number
         : value.ValueKind == JsonValueKind.String && UInt256.TryParse(value.GetString(), out UInt256 text) ? text
         : throw new FormatException($"{name} is {value.GetRawText()}, no number of 256 bits, decimal or with 0x.");
+
+    /// <summary>
+    /// A slot or value of storage, which geth reads as hex bytes also without 0x. An odd number of digits is then
+    /// refused, since it may be meant as decimal. A single digit is the same in both.
+    /// </summary>
+    private static UInt256 Word(string text, string name)
+    {
+        bool hasPrefix = text.StartsWith("0x", StringComparison.OrdinalIgnoreCase);
+        string digits = hasPrefix ? text[2..] : text;
+        return (hasPrefix || digits.Length == 1 || digits.Length % 2 == 0)
+            && UInt256.TryParse($"0x0{digits}", out UInt256 word)
+                ? word
+                : throw new FormatException($"{name} is '{text}'; write up to 64 hex digits after 0x.");
+    }
 
     private static TimeSpan? Seconds(JsonElement parent, string name) => Optional(parent, name) switch
     {

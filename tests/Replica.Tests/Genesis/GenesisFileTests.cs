@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Text.Json;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Tests.Support;
@@ -74,6 +75,24 @@ public sealed class GenesisFileTests
     }
 
     [Theory]
+    [InlineData("10", "64")]
+    [InlineData("0x10", "0x064")]
+    [InlineData("0000000000000000000000000000000000000000000000000000000000000010", "0064")]
+    public void Storage_is_hex_with_or_without_its_prefix_as_in_geth(string slot, string value)
+    {
+        (UInt256 key, UInt256 word) = Assert.Single(ReadStorage(slot, value));
+        Assert.Equal((16UL, 100UL), ((ulong)key, (ulong)word));
+    }
+
+    [Theory]
+    [InlineData("100", "0x1")]
+    [InlineData("0x1", "100")]
+    [InlineData("0x1", "zz")]
+    public void Storage_that_geth_would_not_read_is_refused_and_not_taken_for_decimal(string slot, string value) =>
+        Assert.Contains(
+            "0x", Assert.Throws<FormatException>(() => ReadStorage(slot, value)).Message, StringComparison.Ordinal);
+
+    [Theory]
     [InlineData("", "no JSON")]
     [InlineData("[]", "no object")]
     [InlineData("""{ "chainId": -1 }""", "chainId")]
@@ -88,4 +107,8 @@ public sealed class GenesisFileTests
         ImmutableArray<string> faults = Assert.IsType<GenesisReading.Refused>(GenesisFile.Parse(text)).Faults;
         Assert.Contains(faults, fault => fault.Contains(part, StringComparison.Ordinal));
     }
+
+    private static ImmutableDictionary<UInt256, UInt256> ReadStorage(string slot, string value) => GenesisFile
+        .ReadAccounts(JsonElement.Parse($$"""{"{{new string('7', 40)}}":{"storage":{"{{slot}}":"{{value}}"} } }"""))[0]
+        .Storage!;
 }
