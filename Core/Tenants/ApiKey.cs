@@ -10,7 +10,7 @@ namespace Cloud.Tenants;
 /// <param name="Rate">Its own rate; null for that of addresses.</param>
 /// <param name="ExpiresAt">Until when it is valid; null for ever.</param>
 /// <param name="Quota">What may be used up with it; null for no bound.</param>
-/// <param name="MaxEther">Most that its validators may cost altogether, in ETH; null for no bound.</param>
+/// <param name="MaxEther">Most that its validators may cost altogether, in ETH; see <see cref="EtherLimit"/>.</param>
 /// <param name="Makers">The bounded keys above it, whose bounds hold for it too; null for none.</param>
 [GenerateSerializer, Immutable, Alias("ApiKey")]
 internal sealed record ApiKey(
@@ -23,6 +23,10 @@ internal sealed record ApiKey(
     /// <summary>Whether it has all of some scopes. The scope operator includes every other but host.</summary>
     public bool Allows(ApiScope scopes) =>
         (scopes & ~(Scopes.HasFlag(ApiScope.Operator) ? Scopes | ~ApiScope.Host : Scopes)) == 0;
+
+    /// <summary>The host's ETH that it may spend: none unless it was given some, or it is the host's.</summary>
+    /// <returns>Null for no bound.</returns>
+    public decimal? EtherLimit() => MaxEther ?? (Allows(ApiScope.Host) ? null : 0);
 
     /// <summary>Whether a bounded key of a name is above it.</summary>
     public bool IsMadeBy(string id) => Makers?.Any(maker => maker.Id == id) == true;

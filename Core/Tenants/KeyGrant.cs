@@ -13,7 +13,7 @@ internal abstract record KeyGrant
     {
     }
 
-    /// <summary>Decides. A bound that the new key leaves out is the maker's.</summary>
+    /// <summary>Decides. A bound that the new key leaves out is the maker's, but no customer inherits ETH.</summary>
     /// <param name="maker">The key that asks.</param>
     /// <param name="wanted">The key that it asks for.</param>
     /// <param name="usualRate">The rate of a key without one of its own.</param>
@@ -31,7 +31,7 @@ internal abstract record KeyGrant
             Rate = wanted.Rate ?? maker.Rate,
             ExpiresAt = wanted.ExpiresAt ?? maker.ExpiresAt,
             Quota = KeyQuota.Of(perDay, perMonth),
-            MaxEther = wanted.MaxEther ?? maker.MaxEther,
+            MaxEther = wanted.MaxEther ?? (wanted.Allows(ApiScope.Host) ? maker.MaxEther : null),
             Makers = maker.IsBounded() ? maker.Line() : null,
         });
     }
@@ -71,7 +71,8 @@ internal abstract record KeyGrant
 
         return wanted switch
         {
-            _ when wanted.MaxEther > maker.MaxEther => new("maxEther", Invariant($"more than {maker.MaxEther} ETH")),
+            _ when wanted.MaxEther > maker.EtherLimit() =>
+                new("maxEther", Invariant($"more than {maker.EtherLimit()} ETH")),
             _ when wanted.Quota?.PerDay > maker.Quota?.PerDay =>
                 new("perDay", Invariant($"more than {maker.Quota?.PerDay} units a day")),
             _ when wanted.Quota?.PerMonth > maker.Quota?.PerMonth =>

@@ -21,6 +21,9 @@ internal sealed record TenantArchive(
         PropertyNamingPolicy = JsonNamingPolicy.CamelCase,
         RespectNullableAnnotations = true,
         RespectRequiredConstructorParameters = true,
+
+        // A stored key can have an infinite rate, which must not keep the others from being saved.
+        NumberHandling = JsonNumberHandling.AllowNamedFloatingPointLiterals,
         Converters = { new JsonStringEnumConverter() },
     };
 

@@ -9,6 +9,9 @@ internal sealed class ClientLimiter(TimeProvider time, int maxClients = 100_000)
 {
     private static readonly TimeSpan SweepInterval = TimeSpan.FromSeconds(1);
 
+    // A tiny rate would give a wait that no TimeSpan holds. This one fits 32 bits of milliseconds.
+    private static readonly TimeSpan LongestWait = TimeSpan.FromDays(24);
+
     private readonly Lock _gate = new();
     private readonly Dictionary<string, RateBucket> _buckets = [];
     private readonly long _start = time.GetTimestamp();
@@ -35,7 +38,7 @@ internal sealed class ClientLimiter(TimeProvider time, int maxClients = 100_000)
     public bool TryTake(string client, in RateLimit limit, double cost, out TimeSpan retryAfter)
     {
         retryAfter = TimeSpan.Zero;
-        if (limit.PerSecond <= 0)
+        if (limit.PerSecond is <= 0 or double.PositiveInfinity)
         {
             return true;
         }
@@ -56,7 +59,8 @@ internal sealed class ClientLimiter(TimeProvider time, int maxClients = 100_000)
                 : new RateBucket(limit.PerSecond, limit.Burst);
             double charge = Math.Min(cost, limit.Burst);
             bool taken = bucket.Left(now) >= charge;
-            retryAfter = taken ? TimeSpan.Zero : TimeSpan.FromSeconds((cost - bucket.Left(now)) / limit.PerSecond);
+            double seconds = taken ? 0 : (cost - bucket.Left(now)) / limit.PerSecond;
+            retryAfter = TimeSpan.FromSeconds(Math.Min(seconds, LongestWait.TotalSeconds));
             _buckets[client] = bucket.Take(taken ? charge : 0, now);
             return taken;
         }

@@ -10,7 +10,7 @@ namespace Cloud.Gateway.Operators;
 /// <param name="ExpiresAt">Until when; null for ever.</param>
 /// <param name="PerDay">Units that may be used up in a day of UTC, from 1; null for no such bound.</param>
 /// <param name="PerMonth">Units that may be used up in a calendar month of UTC, from 1; null for no such bound.</param>
-/// <param name="MaxEther">Most that the validators which it brings may cost altogether, in ETH: stakes that are out, and gas; null for no bound.</param>
+/// <param name="MaxEther">Most that the validators which it brings may cost altogether, in ETH: stakes that are out, and gas; null for 0, or for no bound with the scope host.</param>
 /// <param name="Role">In place of scopes: host, admin or application.</param>
 internal sealed record KeyRequest(string? Id, ImmutableArray<string>? Scopes, double? PerSecond, double? Burst, DateTimeOffset? ExpiresAt, long? PerDay, long? PerMonth, decimal? MaxEther = null,
     string? Role = null);

@@ -16,12 +16,14 @@ internal sealed partial class OperatorEndpoints
 
     private static ProblemDocument? RefuseLimits(KeyRequest request) => request switch
     {
-        { PerSecond: < 0 or double.NaN } or { Burst: < LeastBurst or double.NaN } => Problems.Invalid(
-            request.Burst < LeastBurst ? "burst" : "perSecond",
-            $"perSecond is a number from 0, burst one from {LeastBurst}."),
+        { Burst: not (null or (>= LeastBurst and <= RateLimit.Most)) } =>
+            Problems.Invalid("burst", $"burst is a number from {LeastBurst} to 1e12."),
+        { PerSecond: not (null or 0 or (>= RateLimit.Least and <= RateLimit.Most)) } =>
+            Problems.Invalid("perSecond", "perSecond is a number from 1e-6 to 1e12, or 0 for no limit."),
         { PerDay: < 1 } or { PerMonth: < 1 } => Problems.Invalid(
             request.PerDay is < 1 ? "perDay" : "perMonth", "A quota is a whole number of units from 1."),
-        { MaxEther: < 0 } => Problems.Invalid("maxEther", "It is an amount of ETH from 0."),
+        { MaxEther: { } ether and not 0 } when WeiOf(ether).IsZero =>
+            Problems.Invalid("maxEther", "It is an amount of ETH from 0, with at most 18 decimals."),
         _ => null,
     };
 
@@ -34,8 +36,9 @@ internal sealed partial class OperatorEndpoints
     /// <summary>A JSON merge patch (RFC 7396) of a key's limits.</summary>
     private static KeyRequest Merge(ApiKey key, JsonObject patch)
     {
+        RateLimit? rate = key.Rate?.InRange();
         KeyRequest present = new(
-            null, null, key.Rate?.PerSecond, key.Rate?.Burst, key.ExpiresAt, key.Quota?.PerDay, key.Quota?.PerMonth,
+            null, null, rate?.PerSecond, rate?.Burst, key.ExpiresAt, key.Quota?.PerDay, key.Quota?.PerMonth,
             key.MaxEther);
         JsonObject merged = JsonSerializer.SerializeToNode(present, Reading)!.AsObject();
         foreach ((string field, JsonNode? value) in patch)
@@ -48,7 +51,7 @@ internal sealed partial class OperatorEndpoints
 
     private ApiKey WithLimits(ApiKey key, KeyRequest request, ApiKey maker)
     {
-        double mostBurst = KeyGrant.MostRateOf(maker, UsualRate)?.Burst ?? double.MaxValue;
+        double mostBurst = KeyGrant.MostRateOf(maker, UsualRate)?.InRange().Burst ?? RateLimit.Most;
         return key with
         {
             Rate = request.PerSecond is { } perSecond

@@ -64,7 +64,7 @@ internal sealed partial class OperatorEndpoints
     private ImmutableArray<object> Payments(ApiKey key)
     {
         bool seesAll = (key.Scopes & (ApiScope.OperatorRead | ApiScope.Operator)) != 0;
-        Dictionary<string, decimal?> limits = keys.All.ToDictionary(known => known.Id, known => known.MaxEther, StringComparer.Ordinal);
+        Dictionary<string, decimal?> limits = keys.All.ToDictionary(known => known.Id, known => known.EtherLimit(), StringComparer.Ordinal);
         return
         [
             .. (_hosted?.Payments ?? []).Where(payment => seesAll || payment.Owner == key.Id).GroupBy(payment => payment.Owner, StringComparer.Ordinal).Select(owner => (object)new
@@ -128,7 +128,7 @@ internal sealed partial class OperatorEndpoints
 
         HostedRegistration registration = new(
             key.Id,
-            key.MaxEther is { } most ? WeiOf(most) : null,
+            key.EtherLimit() is { } most ? WeiOf(most) : null,
             request.Keystore?.GetRawText(),
             request.Password,
             request.Withdrawer is null ? null : withdrawer)

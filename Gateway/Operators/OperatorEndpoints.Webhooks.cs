@@ -27,7 +27,12 @@ internal sealed partial class OperatorEndpoints
     /// <summary>The hooks that a request may see; another key's hook is as good as none.</summary>
     private IEnumerable<StoredWebhook> WebhooksFor(HttpContext context, ApiScope seeAll) =>
         WebhookRules.AllOf(webhookOptions, keys.Present.Config)
-            .Where(hook => (KeyOf(context).Scopes & seeAll) != 0 || hook.Owner == KeyOf(context).Id);
+            .Where(hook => (KeyOf(context).Scopes & seeAll) != 0 || hook.Owner == KeyOf(context).Id)
+            .Where(hook => KeyOf(context).Allows(ApiScope.Host) || !IsHosts(hook));
+
+    /// <summary>A webhook's URL is often its secret, so customers do not see those of the host.</summary>
+    private bool IsHosts(StoredWebhook hook) => hook.Owner is null or ApiKey.ConfiguredId
+        || keys.Present.Config.Keys.Any(key => key.Id == hook.Owner && key.Allows(ApiScope.Host));
 
     private StoredWebhook? FindWebhook(HttpContext context, ApiScope seeAll) =>
         WebhooksFor(context, seeAll).FirstOrDefault(hook => hook.Id == context.Request.RouteValues["id"] as string);

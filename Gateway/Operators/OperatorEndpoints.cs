@@ -149,12 +149,12 @@ internal sealed partial class OperatorEndpoints(
         key.Id,
         Role = KeyRole.Of(key),
         Scopes = Scopes.Where(pair => key.Scopes.HasFlag(pair.Value)).Select(pair => pair.Key).ToImmutableArray(),
-        key.Rate?.PerSecond,
-        key.Rate?.Burst,
+        key.Rate?.InRange().PerSecond,
+        key.Rate?.InRange().Burst,
         key.ExpiresAt,
         key.Quota?.PerDay,
         key.Quota?.PerMonth,
-        key.MaxEther,
+        MaxEther = key.EtherLimit(),
         CountsFor = (key.Makers ?? []).Select(maker => maker.Id).ToImmutableArray(),
     };
 

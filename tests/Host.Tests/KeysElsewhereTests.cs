@@ -89,7 +89,7 @@ public sealed class KeysElsewhereTests : IDisposable
 
         // The stake counts for the key that made its owner, and so for every other key that this one makes.
         JsonElement sibling =
-            await AskAsync(http, admin, "keys", new { id = "more", scopes = (string[])["validators"] });
+            await AskAsync(http, admin, "keys", new { id = "more", scopes = new[] { "validators" }, maxEther = 1.5 });
         foreach (string key in (string[])[admin, sibling.GetProperty("secret").GetString()!])
         {
             await AskAsync(http, key, "validators", new { }, HttpStatusCode.Forbidden);

@@ -186,6 +186,103 @@ public sealed class KeyRightsTests : IDisposable
         }
     }
 
+    [Fact]
+    public async Task A_key_without_maxEther_has_none_to_spend_or_to_give_unless_it_is_the_hosts()
+    {
+        await using StatusChain chain = await StartAsync();
+        string admin = await MakeAsync(chain, Host, """{"id":"a","role":"admin"}""");
+        string rich = await MakeAsync(chain, Host, """{"id":"b","role":"admin","maxEther":5}""");
+        await MakeAsync(chain, rich, """{"id":"c","scopes":["validators"]}""");
+        await MakeAsync(chain, Host, """{"id":"d","role":"host"}""");
+        await SendAsync(chain, "PATCH keys/b", Host, """{"perDay":9}""");
+        JsonElement keys = (await SendAsync(chain, "GET keys", Host)).Answer;
+        Assert.Equal(
+            ["0", "5", "0", "null", "null"],
+            keys.EnumerateArray().Select(static key => key.GetProperty("maxEther").GetRawText()));
+
+        (string Route, string? Body)[] ways =
+        [
+            ("POST keys", """{"id":"e","maxEther":1}"""), ("PATCH keys/a", """{"maxEther":1}"""),
+            ("POST keys/b/rotate", null),
+        ];
+        foreach ((string route, string? body) in ways)
+        {
+            Assert.Equal(HttpStatusCode.Forbidden, (await SendAsync(chain, route, admin, body)).Status);
+        }
+    }
+
+    [Theory]
+    [InlineData("perSecond", "1e400")]
+    [InlineData("perSecond", "1e308")]
+    [InlineData("perSecond", "1e-320")]
+    [InlineData("perSecond", "\"Infinity\"")]
+    [InlineData("burst", "1e400")]
+    [InlineData("burst", "\"NaN\"")]
+    [InlineData("maxEther", "1e-25")]
+    public async Task A_limit_that_is_no_usable_number_is_refused_by_name(string field, string number)
+    {
+        await using StatusChain chain = await StartAsync();
+        await MakeAsync(chain, Host, """{"id":"old","perSecond":1}""");
+        (string, string)[] ways = [("POST keys", "\"new\""), ("PATCH keys/old", "null")];
+        foreach ((string route, string id) in ways)
+        {
+            var (status, problem) = await SendAsync(chain, route, Host, $$"""{"id":{{id}},"{{field}}":{{number}}}""");
+            Assert.Equal(HttpStatusCode.BadRequest, status);
+            Assert.Equal(field, Text(problem, "parameter"));
+        }
+    }
+
+    [Theory]
+    [InlineData(double.PositiveInfinity, double.PositiveInfinity, "\"result\"")]
+    [InlineData(1e-320, 100, "rate limit exceeded")]
+    public async Task A_stored_key_with_such_a_rate_is_listed_served_backed_up_and_changed(
+        double perSecond, double burst, string lastAnswer)
+    {
+        ApiKey stored = new("old", KeyCache.HashOf("secret"), ApiScope.Rpc, new(perSecond, burst), null);
+        await _store.ExecuteAsync(new ImportConfig([stored], []), Token);
+        await using StatusChain chain = await StartAsync();
+        for (int i = 0; i < 100; i++)
+        {
+            await CallAsync(chain, "secret", "eth_chainId");
+        }
+
+        Assert.Contains(lastAnswer, await CallAsync(chain, "secret", "eth_chainId"), StringComparison.Ordinal);
+        Assert.Equal(HttpStatusCode.OK, (await SendAsync(chain, "GET keys", Host)).Status);
+        string backup =
+            JsonSerializer.Serialize(await TenantArchive.ReadAsync(_store, false, Token), TenantArchive.Json);
+        Assert.Equal(stored, Assert.Single(TenantArchive.Parse(backup).Config.State.Keys));
+        Assert.Equal(HttpStatusCode.OK, (await SendAsync(chain, "PATCH keys/old", Host, """{"perDay":9}""")).Status);
+    }
+
+    [Fact]
+    public async Task Only_the_scope_host_sees_the_webhooks_of_the_configuration_and_of_the_hosts_keys()
+    {
+        await using StatusChain chain = await StatusChain.StartAsync(static builder =>
+        {
+            builder.Configuration["Gateway:Keys:OperatorKey"] = Host;
+            builder.Configuration["Gateway:Webhooks:AllowPrivateAddresses"] = "true";
+            builder.Configuration["Gateway:Webhooks:Hooks:0:Id"] = "configured";
+            builder.Configuration["Gateway:Webhooks:Hooks:0:Url"] = "http://127.0.0.1:1/token";
+            builder.Configuration["Gateway:Webhooks:Hooks:0:Secret"] = Host;
+        });
+        string admin = await MakeAsync(chain, Host, """{"id":"admin","role":"admin"}""");
+        string staff = await MakeAsync(chain, Host, """{"id":"staff","role":"host"}""");
+        foreach ((string id, string key) in ((string, string)[])[("first", Host), ("second", staff), ("own", admin)])
+        {
+            await SendAsync(chain, "POST webhooks", key, $$"""{"id":"{{id}}","url":"http://127.0.0.1:1/token"}""");
+        }
+
+        Assert.Equal(4, (await SendAsync(chain, "GET webhooks", staff)).Answer.GetArrayLength());
+        JsonElement seen = (await SendAsync(chain, "GET webhooks", admin)).Answer;
+        Assert.Equal("own", Text(Assert.Single(seen.EnumerateArray()), "id"));
+        string[] routes =
+            ["POST webhooks/configured/enable", "GET webhooks/first/deliveries", "DELETE webhooks/second"];
+        foreach (string route in routes)
+        {
+            Assert.Equal(HttpStatusCode.NotFound, (await SendAsync(chain, route, admin)).Status);
+        }
+    }
+
     private static string Text(JsonElement element, string field) => element.GetProperty(field).GetString()!;
 
     private static async Task<string> MakeAsync(StatusChain chain, string maker, string body) =>
