@@ -1,9 +1,10 @@
+using System.Text.RegularExpressions;
 using Cloud.Execution.State;
 
 namespace Cloud.Silo;
 
 /// <summary>How a silo runs. Bound from the section <c>Silo</c>.</summary>
-public sealed class SiloOptions
+public sealed partial class SiloOptions
 {
     /// <summary>The configuration section.</summary>
     public const string Section = "Silo";
@@ -20,10 +21,17 @@ public sealed class SiloOptions
     /// <summary>Names what outlives a cluster, such as stored grain state.</summary>
     public string ServiceId { get; set; } = "preconf-cloud";
 
-    /// <summary>Where grains keep their state.</summary>
-    public GrainStorageKind GrainStorage { get; set; } = GrainStorageKind.Local;
+    /// <summary>Where grains keep their state. By default <see cref="StorageConnection"/> decides.</summary>
+    /// <remarks>A silo that ignored its cluster's store would sign alone with the cluster's keys.</remarks>
+    public GrainStorageKind GrainStorage
+    {
+        get => field != GrainStorageKind.Local || string.IsNullOrWhiteSpace(StorageConnection) ? field
+            : AzureConnection().IsMatch(StorageConnection) ? GrainStorageKind.Azure
+            : GrainStorageKind.PostgreSql;
+        set;
+    } = GrainStorageKind.Local;
 
-    /// <summary>For PostgreSQL: the connection string. For Azure: the URL of the storage account's blobs, used with the process's managed identity, or a connection string. Not used otherwise.</summary>
+    /// <summary>For PostgreSQL: the connection string. For Azure: the URL of the storage account's blobs, used with the process's managed identity, or a connection string.</summary>
     public string StorageConnection { get; set; } = "";
 
     /// <summary>How long a request to a cluster's store may take before it is tried anew, 1 s to 1 min.</summary>
@@ -126,4 +134,8 @@ public sealed class SiloOptions
 
     /// <summary>Adds membership and storage for a cluster inside one process; null for any other.</summary>
     internal Action<ISiloBuilder>? AddProviders { get; set; }
+
+    [GeneratedRegex(
+        @"\A\s*https?://|(\A|;)\s*(AccountName|BlobEndpoint|UseDevelopmentStorage)=", RegexOptions.IgnoreCase)]
+    private static partial Regex AzureConnection();
 }

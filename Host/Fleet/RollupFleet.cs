@@ -63,8 +63,11 @@ internal sealed partial class RollupFleet : IAsyncDisposable
     /// <summary>Most of what a quiet rollup costs are checkpoints in which nothing is.</summary>
     private string UsualRest => ReadSettings()["Silo:LongestRest"] ?? "01:00:00";
 
-    private bool IsClustered => ReadSettings().GetValue("Silo:GrainStorage", GrainStorageKind.Local)
-        is GrainStorageKind.PostgreSql or GrainStorageKind.Azure;
+    private bool IsClustered => new SiloOptions
+    {
+        GrainStorage = ReadSettings().GetValue("Silo:GrainStorage", GrainStorageKind.Local),
+        StorageConnection = ReadSettings()["Silo:StorageConnection"] ?? "",
+    }.IsClustered;
 
     /// <summary>Starts every rollup that the folder holds. It does not wait until they run: one that cannot start keeps nobody waiting.</summary>
     /// <param name="options">How the process is set up.</param>

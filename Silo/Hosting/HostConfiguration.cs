@@ -32,9 +32,18 @@ internal static class HostConfiguration
     }
 
     /// <summary>Reads the options of the silo, without the checks that need a process to run it.</summary>
-    /// <exception cref="RollupStartException">A value is none of its kind.</exception>
-    internal static SiloOptions ReadSilo(IConfiguration configuration) =>
-        Bind<SiloOptions>(configuration, SiloOptions.Section);
+    /// <exception cref="RollupStartException">A value is none of its kind, or two stores are named.</exception>
+    internal static SiloOptions ReadSilo(IConfiguration configuration)
+    {
+        SiloOptions silo = Bind<SiloOptions>(configuration, SiloOptions.Section);
+        return configuration.GetValue<GrainStorageKind?>("Silo:GrainStorage")
+            is { } kind and (GrainStorageKind.Local or GrainStorageKind.Memory)
+            && !string.IsNullOrWhiteSpace(silo.StorageConnection)
+                ? throw new RollupStartException(
+                    $"Silo:GrainStorage is {kind}, and Silo:StorageConnection names a cluster's store.",
+                    "Remove the first to join that cluster, or the second if no other process has this node's keys.")
+                : silo;
+    }
 
     /// <summary>Reads what the configuration says of keys outside of the data folder.</summary>
     /// <exception cref="RollupStartException">A value is none of its kind, or is not for such a node.</exception>

@@ -89,7 +89,7 @@ internal sealed class RoleChoice(Participation participation, SiloOptions silo)
         {
             throw new RollupStartException(
                 $"A follower is one process without a database, and Silo:GrainStorage is {silo.GrainStorage}.",
-                "Remove that setting, and start as many followers as you need.");
+                "Remove that setting and Silo:StorageConnection, and start as many followers as you need.");
         }
     }
 }

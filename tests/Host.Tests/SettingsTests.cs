@@ -98,7 +98,11 @@ public sealed class SettingsTests : IDisposable
                 new ConfigurationBuilder().AddInMemoryCollection([new(setting.Name, other)]).Build(), new ConfigurationBuilder().AddEnvironmentVariables("SETTINGS_TEST_").Build()])
             {
                 Assert.Null(HostSettings.FindUnknown(configuration));
-                Assert.Equal([setting with { Value = other }], HostSettings.ValuesIn(configuration).Except(defaults));
+                HostSetting[] implied =
+                    setting.Name == "Silo:StorageConnection" ? [new("Silo:GrainStorage", "PostgreSql")] : [];
+                Assert.Equal(
+                    [.. implied, setting with { Value = other }],
+                    HostSettings.ValuesIn(configuration).Except(defaults));
             }
 
             Environment.SetEnvironmentVariable($"SETTINGS_TEST_{variable}", null);

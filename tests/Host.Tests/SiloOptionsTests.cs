@@ -1,4 +1,6 @@
 using Cloud.Silo;
+using Cloud.Silo.Hosting;
+using Microsoft.Extensions.Configuration;
 
 namespace Cloud.Host.Tests;
 
@@ -9,6 +11,28 @@ public sealed class SiloOptionsTests
     {
         SiloOptions options = new() { StorageConnection = "Host=127.0.0.1" };
         Assert.True(new SiloOptionsValidator().Validate(null, options).Succeeded);
+    }
+
+    [Theory]
+    [InlineData(" ", GrainStorageKind.Local)]
+    [InlineData("Host=127.0.0.1;Password=AccountName", GrainStorageKind.PostgreSql)]
+    [InlineData("postgres://preconf@127.0.0.1/preconf", GrainStorageKind.PostgreSql)]
+    [InlineData("https://name.blob.core.windows.net", GrainStorageKind.Azure)]
+    [InlineData("DefaultEndpointsProtocol=https;AccountName=name;AccountKey=a2V5", GrainStorageKind.Azure)]
+    [InlineData("UseDevelopmentStorage=true", GrainStorageKind.Azure)]
+    public void The_connection_decides_the_kind_of_store(string connection, GrainStorageKind kind) =>
+        Assert.Equal(kind, new SiloOptions { StorageConnection = connection }.GrainStorage);
+
+    [Theory]
+    [InlineData("Local")]
+    [InlineData("Memory")]
+    public void A_store_of_one_process_is_refused_beside_a_connection(string kind)
+    {
+        IConfiguration settings = new ConfigurationBuilder()
+            .AddInMemoryCollection([new("Silo:GrainStorage", kind), new("Silo:StorageConnection", "Host=127.0.0.1")])
+            .Build();
+        RollupStartException refusal = Assert.Throws<RollupStartException>(() => HostConfiguration.ReadSilo(settings));
+        Assert.Contains($"Silo:GrainStorage is {kind}", refusal.What, StringComparison.Ordinal);
     }
 
     [Theory]
