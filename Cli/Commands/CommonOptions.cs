@@ -19,21 +19,25 @@ internal static class CommonOptions
     private const int MaxReplyLength = 64 << 20;
     private static readonly TimeSpan RpcTimeout = TimeSpan.FromMinutes(1);
 
+    private static string OwnUrl => Environment.GetEnvironmentVariable(UrlVariable) ?? DefaultUrl;
+
     /// <summary>Result as JSON.</summary>
     public static Option<bool> Json() => new("--json") { Description = "Write the result as JSON, and nothing else, to standard output" };
 
     /// <summary>The gateway.</summary>
     public static Option<string> Url() => new("--url")
     {
-        Description = $"Address of the gateway (default: the variable {UrlVariable}, or {DefaultUrl}); an API key, if needed, is read from {KeyVariable}",
-        DefaultValueFactory = _ => Environment.GetEnvironmentVariable(UrlVariable) ?? DefaultUrl,
+        Description = $"Address of the gateway (default: the variable {UrlVariable}, or {DefaultUrl}). Only that one, "
+            + $"and operators' commands, use {KeyVariable}; give another gateway's key as https://KEY@host",
+        DefaultValueFactory = _ => OwnUrl,
     };
 
     /// <summary>A client of the gateway that the options name.</summary>
     /// <param name="terminal">Where a refusal goes.</param>
     /// <param name="url">What <see cref="Url"/> gave.</param>
+    /// <param name="operates">Whether the command exists to call operator routes, which need the key anywhere.</param>
     /// <returns>Null where the address is none.</returns>
-    public static GatewayClient? Connect(Terminal terminal, string url)
+    public static GatewayClient? Connect(Terminal terminal, string url, bool operates = false)
     {
         if (TypedUrl.Http(url.Trim().TrimEnd('/') + "/") is not { } address)
         {
@@ -41,13 +45,19 @@ internal static class CommonOptions
             return null;
         }
 
-        return new GatewayClient(address, KeyFor(url));
+        return new GatewayClient(address, KeyFor(url, operates));
     }
 
-    /// <summary>The key before the URL's host, or else that of the variable.</summary>
+    /// <summary>The key before the URL's host, or else the variable's, which no stranger's gateway gets.</summary>
     /// <param name="url">An http address.</param>
-    public static string? KeyFor(string url) =>
-        TypedUrl.KeyIn(new Uri(url)) ?? Environment.GetEnvironmentVariable(KeyVariable);
+    /// <param name="operates">See <see cref="Connect"/>.</param>
+    public static string? KeyFor(string url, bool operates = false)
+    {
+        Uri address = new(url);
+        bool isOwn = TypedUrl.Http(OwnUrl) is { } own
+            && (own.Scheme, own.Host, own.Port) == (address.Scheme, address.Host, address.Port);
+        return TypedUrl.KeyIn(address) ?? (isOwn || operates ? Environment.GetEnvironmentVariable(KeyVariable) : null);
+    }
 
     /// <summary>A client of the gateway's JSON-RPC.</summary>
     /// <param name="terminal">Has the clock.</param>

@@ -252,7 +252,10 @@ internal static class DoctorCommand
         if (list is null)
         {
             return client.LastStatus == HttpStatusCode.Unauthorized
-                ? [new Finding("host", refusal!, $"set {CommonOptions.KeyVariable}, or end --url with /NAME/")]
+                ? [new Finding(
+                    "host",
+                    refusal!,
+                    $"set {CommonOptions.UrlVariable} and {CommonOptions.KeyVariable}, or end --url with /NAME/")]
                 : null;
         }
 

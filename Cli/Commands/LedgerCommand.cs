@@ -25,7 +25,8 @@ internal static class LedgerCommand
         Command export = new("export", $"Exports a validator's signing history to a file. Needs an operator's key in {CommonOptions.KeyVariable}. Stop the validator before another node uses its key.") { validator, file, url };
         export.SetAction(async (arguments, cancellationToken) =>
         {
-            using GatewayClient? client = CommonOptions.Connect(terminal, arguments.GetRequiredValue(url));
+            using GatewayClient? client =
+                CommonOptions.Connect(terminal, arguments.GetRequiredValue(url), operates: true);
             if (client is null)
             {
                 return ExitCode.Unusable;
@@ -53,7 +54,8 @@ internal static class LedgerCommand
         import.SetAction(async (arguments, cancellationToken) =>
         {
             FileInfo history = arguments.GetRequiredValue(file);
-            using GatewayClient? client = CommonOptions.Connect(terminal, arguments.GetRequiredValue(url));
+            using GatewayClient? client =
+                CommonOptions.Connect(terminal, arguments.GetRequiredValue(url), operates: true);
             if (client is null)
             {
                 return ExitCode.Unusable;

@@ -151,7 +151,8 @@ internal static partial class RollupCommand
         move.SetAction((arguments, cancellationToken) => With(terminal, arguments.GetRequiredValue(url), async from =>
         {
             string rollup = arguments.GetRequiredValue(name);
-            using GatewayClient? target = CommonOptions.Connect(terminal, arguments.GetRequiredValue(to));
+            using GatewayClient? target =
+                CommonOptions.Connect(terminal, arguments.GetRequiredValue(to), operates: true);
             if (target is null)
             {
                 return ExitCode.Unusable;
@@ -246,7 +247,7 @@ internal static partial class RollupCommand
 
     private static async Task<int> With(Terminal terminal, string url, Func<GatewayClient, Task<int>> ask)
     {
-        using GatewayClient? client = CommonOptions.Connect(terminal, url);
+        using GatewayClient? client = CommonOptions.Connect(terminal, url, operates: true);
         return client is null ? ExitCode.Unusable : await ask(client).ConfigureAwait(false);
     }
 

@@ -41,7 +41,9 @@ public sealed partial class FleetTests
         Assert.Contains("blob", errors, StringComparison.OrdinalIgnoreCase);
         foreach (string url in (string[])[$"{target.Address}", $"{target.Address}bakery/"])
         {
-            (_, string said, _) = await CloudAsync("doctor", "--json", "--url", url);
+            (_, string said, _) = await Launch.Cloud("doctor", "--json")
+                .With([("PRECONF_URL", url), ("PRECONF_API_KEY", OperatorKey)])
+                .RunAsync(TestContext.Current.CancellationToken);
             Assert.Contains("sync-stuck", said, StringComparison.Ordinal);
         }
 
