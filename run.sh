@@ -18,7 +18,7 @@ Accepts every option and environment variable of preconf-cloud; docs/reference/c
   --listen URL       address of the gateway (default: http://127.0.0.1:8080)
   --flashblock TIME  time between frames of the public flashblock stream (default: 200ms)
   --password-file F  file with the password that encrypts the keys in the data folder (default: the variable
-                     PRECONF_KEY_PASSWORD; without either, they are unencrypted in a file that only its owner may read)
+                     PRECONF_KEY_PASSWORD; a public L1 needs one of them)
   --blobs PLACE      folder or Azure Blob container that keeps the blobs of all checkpoints, which L1 prunes after
                      18 days (default: the variable PRECONF_BLOBS, else the data folder only)
   --l1-reserve TIME  with the sequential profile: how long before its end a slot is sent to L1
@@ -27,7 +27,8 @@ Accepts every option and environment variable of preconf-cloud; docs/reference/c
   --rollups FOLDER   host every rollup whose data folder is in this one; needs --l1
   --no-build         start the output of the last build
   --l1 URL           L1's JSON-RPC URL; a comma-separated list is tried in order (default: the variable PRECONF_L1,
-                     else a local L1). PRECONF_L1_KEY holds the private key that pays for the deployment
+                     else a local L1). PRECONF_L1_KEY holds the private key that pays there. On a public L1 the
+                     data folder must hold a rollup: see ./cloud deploy
   --l1-beacon URL    beacon nodes for blobs, with commas between (default: PRECONF_L1_BEACON, else --l1)
 
 These options apply only to a new rollup. An existing data folder keeps its values.

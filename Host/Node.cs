@@ -139,6 +139,7 @@ internal static class Node
         DataFolder = options.Data,
         Plan = FundedAccounts.AddTo(options.Plan, LoadOptions.FundedAccounts, throughInbox: options.L1 is null),
         Payer = options.L1 is not null && Preflight.ReadPayer() is KeyResult.Loaded loaded ? loaded.Signer : LocalL1.Rich,
+        HasDefaultPayer = Preflight.ReadPayer() is not KeyResult.Loaded,
         L1 = options.L1 is { } l1 ? [l1, .. options.L1Fallbacks] : [],
         OwnL1 = options.L1 is null ? new DevNetL1(Say) { Habits = options.L1Habits, KeepsPort = true } : null,
         L1Beacon = options.L1Beacon,

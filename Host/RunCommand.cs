@@ -65,7 +65,7 @@ internal sealed class RunCommand : RootCommand
     };
 
     private readonly Option<string?> _blobs = new("--blobs") { Description = "Folder or Azure Blob container that keeps the blobs of all checkpoints, which L1 prunes after 18 days (default: the data folder only)" };
-    private readonly Option<FileInfo?> _passwordFile = new("--password-file") { Description = $"File with the password that encrypts the keys in the data folder (default: the variable {KeystoreFile.PasswordVariable}; without either, they are unencrypted in a file that only its owner may read)" };
+    private readonly Option<FileInfo?> _passwordFile = new("--password-file") { Description = $"File with the password that encrypts the keys in the data folder (default: the variable {KeystoreFile.PasswordVariable}; a public L1 needs one of them)" };
     private readonly Option<int?> _committee = new("--committee") { Description = "Members of the committee of a new rollup, 1 to 128 (default: 4)", CustomParser = result => OptionValues.Number(result, PlanRanges.Committee) };
     private readonly Option<TimingProfile?> _profile = new("--profile") { Description = "Timing of a new rollup: continuous, pipelined or sequential (default: continuous)", CustomParser = OptionValues.Profile };
     private readonly Option<TimeSpan?> _slot = new("--slot") { Description = "Slot duration of a new rollup (default: 12s; six L1 blocks with --l1)", CustomParser = OptionValues.Duration };

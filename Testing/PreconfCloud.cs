@@ -192,6 +192,7 @@ public sealed class PreconfCloud : IAsyncDisposable
             DataFolder = DataFolder,
             Plan = FundedAccounts.AddTo(_options.Plan ?? DefaultPlan(), _options.Accounts, _options.FundThroughInbox && _l1 is not null),
             Payer = _options.Payer ?? LocalL1.Rich,
+            HasDefaultPayer = _options.Payer is null,
             L1 = _options.L1 is { } named ? [named, .. _options.L1Fallbacks] : [],
             OwnL1 = _l1,
             L1Beacon = _options.L1Beacon,

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Cloud.Cli.CommandLine;
 using Cloud.Gateway.Status;
+using Cloud.Settlement.Deployment;
 using Cloud.Settlement.JsonRpc;
 using Cloud.Settlement.L1;
 using Cloud.Silo.Rollups;
@@ -19,14 +20,25 @@ internal static class BackupCommand
         Option<DirectoryInfo> data = Data();
         const string Description = "Backs up what cannot be rebuilt from L1: the rollup's keys, deployment and "
             + "incidents. Encrypted keys stay encrypted. One backup is enough for the keys, and the rollup can keep "
-            + "running.";
-        Command backup = new("backup", Description) { file, data };
+            + "running. It replaces a file only if the new backup has all its keys.";
+        Option<FileInfo?> passwordFile = KeyOptions.PasswordFile();
+        Command backup = new("backup", Description) { file, data, passwordFile };
         backup.SetAction(arguments => Run(terminal, () =>
         {
-            FileInfo target = arguments.GetRequiredValue(file);
-            byte[] content = IncidentBackup.Read(arguments.GetRequiredValue(data).FullName, terminal.Warn);
-            DurableFile.Write(target.FullName, content, isPrivate: true);
-            terminal.Console.WriteLine($"{target.FullName} holds the rollup's keys: keep it where only you can read it");
+            (string folder, FileInfo? secret) =
+                (arguments.GetRequiredValue(data).FullName, arguments.GetValue(passwordFile));
+            bool isSealed = RollupKeys.IsSealed(Path.Combine(folder, RollupKeys.FileName));
+            if (!(isSealed
+                ? KeyOptions.TryReadPassword(terminal, secret, isNew: false, out string? password)
+                : KeyOptions.TryUnlock(terminal, folder, secret, out password)))
+            {
+                return ExitCode.Unusable;
+            }
+
+            string target = arguments.GetRequiredValue(file).FullName;
+            RollupBackup.Write(target, IncidentBackup.Read(folder, terminal.Warn), password);
+            terminal.Console.WriteLine($"{target} holds the rollup's keys: keep it where only you can read it");
+            return ExitCode.Right;
         }));
         return backup;
     }
@@ -68,11 +80,12 @@ internal static class BackupCommand
             terminal.Say("the restore is complete when that node has built a block: /health/ready then answers 200");
             return ExitCode.Right;
 
-            void Restore()
+            int Restore()
             {
                 (restored, ulong signFrom) = IncidentBackup.Restore(
                     arguments.GetRequiredValue(file).FullName, folder, terminal.Time.GetUtcNow(), []);
                 terminal.Console.WriteLine($"{folder} holds the rollup {restored.Genesis.Rollup}; its validators sign from slot {signFrom} on");
+                return ExitCode.Right;
             }
         });
         return restore;
@@ -80,12 +93,11 @@ internal static class BackupCommand
 
     private static Option<DirectoryInfo> Data() => new("--data") { Description = "Data folder of the rollup", DefaultValueFactory = _ => new DirectoryInfo("data") };
 
-    private static int Run(Terminal terminal, Action action)
+    private static int Run(Terminal terminal, Func<int> action)
     {
         try
         {
-            action();
-            return ExitCode.Right;
+            return action();
         }
         catch (StorageException exception)
         {

@@ -8,7 +8,6 @@ using Cloud.Protocol.Time;
 using Cloud.Replica.Genesis;
 using Cloud.Settlement.Deployment;
 using Cloud.Settlement.JsonRpc;
-using Cloud.Settlement.Keys;
 using Cloud.Settlement.L1;
 using Cloud.Silo.Rollups;
 using Cloud.Storage;
@@ -27,7 +26,11 @@ internal static class DeployCommand
     {
         Option<IReadOnlyList<Uri>?> l1 = L1Options.L1();
         Option<DirectoryInfo> data = new("--data") { Description = "The new data folder: keys, genesis and deployment", DefaultValueFactory = _ => new DirectoryInfo("data") };
-        Option<int?> chainId = new("--chain-id") { Description = "Chain id of the L2 (default: 7357)", CustomParser = result => OptionValues.Number(result, 1, int.MaxValue) };
+        Option<int?> chainId = new("--chain-id")
+        {
+            Description = "Chain id of the L2 (default: a random one; 7357 on a development chain)",
+            CustomParser = result => OptionValues.Number(result, 1, int.MaxValue),
+        };
         Option<int?> committee = new("--committee") { Description = "Members of the committee, 1 to 128 (default: 4)", CustomParser = result => OptionValues.Number(result, PlanRanges.Committee) };
         Option<TimingProfile?> profile = new("--profile") { Description = "continuous, pipelined or sequential (default: continuous)", CustomParser = OptionValues.Profile };
         Option<TimeSpan?> l1Block = new("--l1-block") { Description = "Time between L1's blocks (default: 12s)", CustomParser = OptionValues.Duration };
@@ -53,8 +56,8 @@ internal static class DeployCommand
         Option<int?> withholding = new("--withholding-penalty") { Description = "Share of stake that a proposer loses for passing by a locked checkpoint that was called for on L1, in basis points; 0 for none (default: 1700)", CustomParser = result => OptionValues.Number(result, PlanRanges.Penalty) };
         Option<Address[]> fund = new("--fund")
         {
-            Description = "For tests: an account that gets 10000 ETH in the L2 genesis, which nothing on L1 backs; "
-                + "can be repeated",
+            Description = "On a development chain: an account that gets 10000 ETH in the L2 genesis, which nothing on "
+                + "L1 backs; can be repeated",
             CustomParser = OptionValues.Accounts,
         };
         Option<L1Network?> network = new("--network")
@@ -72,7 +75,7 @@ internal static class DeployCommand
         Option<bool> json = CommonOptions.Json();
         Command command = new(
             "deploy",
-            $"Deploys a rollup's contracts on an L1, registers its validators, and writes the data folder with which {Launcher.Node} --l1 URL --data FOLDER runs it. The paying key comes from --keystore or {L1Options.PayerVariable}. It needs the stake of each validator, 30 ETH for publisher, keeper and prover, and gas. On a development chain (id 31337 or 1337) the default periods are seconds. Exit code 2: the rollup is not deployed. The same command resumes an interrupted deployment.")
+            $"Deploys a rollup's contracts on an L1, registers its validators, and writes the data folder with which {Launcher.Node} --l1 URL --data FOLDER runs it. The paying key comes from --keystore or {L1Options.PayerVariable}. It needs the stake of each validator, 30 ETH for publisher, keeper and prover, and gas. On a development chain (id 31337 or 1337) the default periods are seconds; any other L1 needs a password for the keys. Exit code 2: the rollup is not deployed. The same command resumes an interrupted deployment.")
         {
             l1, data, chainId, committee, profile, l1Block, slot, chunk, maxGas, maxData, maxBlobs, ingest, batchInterval, batchSignatures,
             maxBacklog, longestRest, epochSlots, proofWindow, withdrawalDelay, closeDelay, withholding, fund, network,
@@ -85,7 +88,6 @@ internal static class DeployCommand
             RollupPlan plan = RollupPlan.On(arguments.GetValue(l1Block) ?? RollupPlan.EthereumSlot);
             plan = plan with
             {
-                ChainId = (ulong)(arguments.GetValue(chainId) ?? (int)plan.ChainId),
                 CommitteeSize = arguments.GetValue(committee) ?? plan.CommitteeSize,
                 Profile = arguments.GetValue(profile) ?? plan.Profile,
                 Slot = arguments.GetValue(slot) ?? plan.Slot,
@@ -133,13 +135,13 @@ internal static class DeployCommand
             DirectoryInfo folder = arguments.GetRequiredValue(data);
             bool isJson = arguments.GetValue(json);
             Checklist checklist = new(client, L1Options.Servers(arguments.GetValue(l1))!, hasArchive: null);
+            Request request = new(plan, (ulong?)arguments.GetValue(chainId), folder, arguments.GetValue(password));
             try
             {
                 return await (arguments.GetValue(dryRun)
-                    ? DryRunAsync(terminal, plan, client, checklist, folder, isJson, cancellationToken)
-                    : RunAsync(
-                        terminal, plan, client, folder, arguments.GetValue(keystore), arguments.GetValue(password),
-                        isJson, cancellationToken)).ConfigureAwait(false);
+                    ? DryRunAsync(terminal, request, client, checklist, isJson, cancellationToken)
+                    : RunAsync(terminal, request, client, arguments.GetValue(keystore), isJson, cancellationToken))
+                    .ConfigureAwait(false);
             }
             catch (StorageException exception)
             {
@@ -208,10 +210,18 @@ internal static class DeployCommand
         return true;
     }
 
-    /// <summary>Fits the plan to L1 and to an interrupted deployment; null after a fault was reported.</summary>
-    private static async Task<(RollupPlan Plan, ulong L1ChainId)?> FitAsync(
-        Terminal terminal, RollupPlan wanted, L1Client client, DirectoryInfo data, CancellationToken cancellationToken)
+    /// <summary>Fits the plan to L1 and to an interrupted deployment; null after its faults were reported.</summary>
+    private static async Task<(RollupPlan Plan, ulong L1ChainId, string? Password)?> FitAsync(
+        Terminal terminal, Request request, L1Client client, CancellationToken cancellationToken)
     {
+        string folder = request.Data.FullName;
+        bool isNew = !RollupKeys.IsSealed(Path.Combine(folder, RollupKeys.FileName));
+        if (HoldsRollup(terminal, request.Data)
+            || !KeyOptions.TryReadPassword(terminal, request.PasswordFile, isNew, out string? password))
+        {
+            return null;
+        }
+
         if (!(await client.GetChainIdAsync(cancellationToken).ConfigureAwait(false))
             .TryGet(out ulong l1ChainId, out L1Failure? failure))
         {
@@ -219,21 +229,23 @@ internal static class DeployCommand
             return null;
         }
 
-        RollupPlan plan = wanted.For(l1ChainId).Resuming(data.FullName);
-        return IsSound(terminal, plan) ? (plan, l1ChainId) : null;
+        RollupPlan plan = request.Plan.For(l1ChainId).Resuming(folder) with
+        {
+            ChainId = request.ChainId ?? (RollupPlan.IsDevelopmentChain(l1ChainId)
+                ? request.Plan.ChainId
+                : DeploymentRecord.Load(folder)?.ChainId ?? PublicGate.DrawChainId()),
+        };
+        List<OpenPoint> open = [.. PublicGate.Check(plan, l1ChainId, password)];
+        open.ForEach(point => terminal.Fail(point.What, point.Remedy));
+        return IsSound(terminal, plan) && open is [] ? (plan, l1ChainId, password) : null;
     }
 
     private static async Task<int> DryRunAsync(
-        Terminal terminal, RollupPlan wanted, L1Client client, Checklist checklist, DirectoryInfo data, bool isJson,
+        Terminal terminal, Request request, L1Client client, Checklist checklist, bool isJson,
         CancellationToken cancellationToken)
     {
-        if (HoldsRollup(terminal, data))
-        {
-            return ExitCode.Unusable;
-        }
-
-        if (await FitAsync(terminal, wanted, client, data, cancellationToken).ConfigureAwait(false)
-            is not var (plan, l1ChainId))
+        if (await FitAsync(terminal, request, client, cancellationToken).ConfigureAwait(false)
+            is not var (plan, l1ChainId, _))
         {
             return ExitCode.Unusable;
         }
@@ -246,28 +258,24 @@ internal static class DeployCommand
         }
 
         Checklist.OtherRisksOf(plan).ToList().ForEach(terminal.Warn);
-        return await DeployDryRun.RunAsync(terminal, client, plan, checklist, data.FullName, isJson, cancellationToken)
+        return await DeployDryRun
+            .RunAsync(terminal, client, plan, checklist, request.Data.FullName, isJson, cancellationToken)
             .ConfigureAwait(false);
     }
 
     private static async Task<int> RunAsync(
-        Terminal terminal, RollupPlan plan, L1Client client, DirectoryInfo data, FileInfo? keystore,
-        FileInfo? passwordFile, bool isJson, CancellationToken cancellationToken)
+        Terminal terminal, Request request, L1Client client, FileInfo? keystore, bool isJson,
+        CancellationToken cancellationToken)
     {
-        if (KeyOptions.ReadPayer(terminal, keystore, passwordFile, L1Options.PayerVariable) is not { } payer)
+        if (KeyOptions.ReadPayer(terminal, keystore, request.PasswordFile, L1Options.PayerVariable) is not { } payer)
         {
             return ExitCode.Unusable;
         }
 
+        DirectoryInfo data = request.Data;
         using DirectoryLock folder = DirectoryLock.Take(data.FullName);
-        if (HoldsRollup(terminal, data))
-        {
-            return ExitCode.Unusable;
-        }
-
-        bool isSealing = passwordFile is not null || Environment.GetEnvironmentVariable(KeyOptions.PasswordVariable) is { Length: > 0 };
-        string? password = isSealing ? KeyOptions.ReadPassword(terminal, passwordFile, isNew: !RollupKeys.IsSealed(Path.Combine(data.FullName, RollupKeys.FileName))) : null;
-        if (isSealing && password is null)
+        if (await FitAsync(terminal, request, client, cancellationToken).ConfigureAwait(false)
+            is not var (plan, l1ChainId, password))
         {
             return ExitCode.Unusable;
         }
@@ -276,26 +284,6 @@ internal static class DeployCommand
         if (keys.Validators.Length != plan.CommitteeSize)
         {
             terminal.Fail($"{data.FullName} holds the keys of {keys.Validators.Length} validators", $"give --committee {keys.Validators.Length}, or name another folder with --data");
-            return ExitCode.Unusable;
-        }
-
-        int code = await DeployAsync(terminal, plan, keys, client, payer, data, isJson, cancellationToken)
-            .ConfigureAwait(false);
-        if (code == ExitCode.Right && password is null && !isJson)
-        {
-            terminal.Console.WriteLine($"its keys are unencrypted: start with --password-file or {KeyOptions.PasswordVariable} to encrypt them");
-        }
-
-        return code;
-    }
-
-    private static async Task<int> DeployAsync(
-        Terminal terminal, RollupPlan wanted, RollupKeys keys, L1Client client, IL1Signer payer, DirectoryInfo data,
-        bool isJson, CancellationToken cancellationToken)
-    {
-        if (await FitAsync(terminal, wanted, client, data, cancellationToken).ConfigureAwait(false)
-            is not var (plan, l1ChainId))
-        {
             return ExitCode.Unusable;
         }
 
@@ -342,9 +330,13 @@ internal static class DeployCommand
         else
         {
             terminal.Console.WriteLine($"rollup {deployment.Genesis.Rollup} is deployed on L1 chain {l1ChainId}; its keys and genesis are in {data.FullName}");
+            terminal.Console.WriteLine($"its chain id is {plan.ChainId}");
             terminal.Console.WriteLine($"run it with: {Launcher.Node} --l1 URL --data {data.FullName}");
         }
 
         return ExitCode.Right;
     }
+
+    /// <summary>What was typed, before L1 is known. A chain id of null is left to that L1's default.</summary>
+    private sealed record Request(RollupPlan Plan, ulong? ChainId, DirectoryInfo Data, FileInfo? PasswordFile);
 }

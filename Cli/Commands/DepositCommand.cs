@@ -105,6 +105,12 @@ internal static class DepositCommand
     private static async Task<int> DepositAsync(
         BridgeSession session, L2Message message, TimeSpan followFor, CancellationToken cancellationToken)
     {
+        if (!session.SkipsChecks && !message.Value.IsZero
+            && await session.Rollup.CheckBackedAsync(cancellationToken).ConfigureAwait(false) is { } unbacked)
+        {
+            return unbacked.Report(session.Terminal);
+        }
+
         if (session is { Gateway: { } l2, SkipsChecks: false } && !message.Value.IsZero
             && await Receivers.CheckExistsAsync(session.L1, l2, message.To, cancellationToken).ConfigureAwait(false)
                 is { } absent)

@@ -145,13 +145,9 @@ internal sealed class JoinCommand(Terminal terminal)
             return null;
         }
 
-        RollupKeys keys = RollupKeys.LoadOrCreate(Path.Combine(folder, RollupKeys.FileName), 0, password);
+        RollupKeys keys =
+            RollupKeys.LoadOrCreateOn(deployment.L1ChainId, Path.Combine(folder, RollupKeys.FileName), 0, password);
         ((found ?? deployment) with { Prover = keys.Prover.Address }).Save(folder);
-        if (string.IsNullOrEmpty(password))
-        {
-            terminal.Warn($"the keys are unencrypted: set {KeyOptions.PasswordVariable} or give --password-file");
-        }
-
         return keys;
     }
 

@@ -1,5 +1,7 @@
 using System.CommandLine;
+using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Keys;
+using Cloud.Silo.Rollups;
 
 namespace Cloud.Cli.Commands;
 
@@ -44,6 +46,40 @@ internal static class KeyOptions
 
         terminal.Fail(file is null ? "there is no password" : $"{file.Name} holds no password", $"write one into a file and name it with --password-file, or set the variable {PasswordVariable}");
         return null;
+    }
+
+    /// <summary>Reads a password that need not be given.</summary>
+    /// <returns>False where its file is unusable, which was said.</returns>
+    public static bool TryReadPassword(Terminal terminal, FileInfo? file, bool isNew, out string? password)
+    {
+        password = file is null
+            ? Environment.GetEnvironmentVariable(PasswordVariable)
+            : ReadPassword(terminal, file, isNew);
+        return file is null || password is not null;
+    }
+
+    /// <summary>
+    /// Reads the password of a folder's keys if they need one. On a public L1 it encrypts keys that are not yet.
+    /// </summary>
+    /// <returns>False where it is unusable, which was said.</returns>
+    /// <exception cref="Storage.StorageException">It is missing on a public L1, or the folder is damaged.</exception>
+    public static bool TryUnlock(Terminal terminal, string folder, FileInfo? passwordFile, out string? password)
+    {
+        string file = Path.Combine(folder, RollupKeys.FileName);
+        password = null;
+        if (RollupKeys.IsSealed(file))
+        {
+            return (password = ReadPassword(terminal, passwordFile)) is not null;
+        }
+
+        if (!File.Exists(file) || RollupDeployment.Load(folder)?.L1ChainId is not { } l1ChainId
+            || RollupPlan.IsDevelopmentChain(l1ChainId))
+        {
+            return true;
+        }
+
+        return TryReadPassword(terminal, passwordFile, isNew: true, out password)
+            && RollupKeys.LoadOrCreateOn(l1ChainId, file, 0, password) is not null;
     }
 
     /// <summary>The key that pays: the keystore's where one is named, else a variable's.</summary>

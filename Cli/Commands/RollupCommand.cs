@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Text.Json;
 using Cloud.Cli.Funds;
 using Cloud.Gateway.Status;
+using Cloud.Settlement.Deployment;
 using Cloud.Storage;
 using Spectre.Console;
 
@@ -128,14 +129,37 @@ internal static partial class RollupCommand
                 return Fail(terminal, refusal!);
             }
 
-            if (arguments.GetValue(backup) is { } file)
-            {
-                DurableFile.Write(file.FullName, content, isPrivate: true);
-            }
-
-            return ExitCode.Right;
+            return arguments.GetValue(backup) is { } file
+                ? Keep(terminal, arguments.GetRequiredValue(name), content, file)
+                : ExitCode.Right;
         }));
         return remove;
+    }
+
+    /// <summary>The rollup is removed by now, so its backup is saved even if the named file must stay.</summary>
+    private static int Keep(Terminal terminal, string rollup, byte[] content, FileInfo file)
+    {
+        try
+        {
+            RollupBackup.Write(file.FullName, content, Environment.GetEnvironmentVariable(KeyOptions.PasswordVariable));
+            return ExitCode.Right;
+        }
+        catch (StorageException refusal)
+        {
+            string folder = file.Exists ? file.DirectoryName! : ".";
+            terminal.Fail(
+                $"{refusal.File}: {refusal.Rule}",
+                $"{rollup} is removed, and its backup is {SaveAside(terminal, rollup, content, folder)}");
+            return ExitCode.Wrong;
+        }
+    }
+
+    private static string SaveAside(Terminal terminal, string rollup, byte[] content, string folder)
+    {
+        string name = $"{rollup}-{terminal.Time.GetUtcNow().ToUnixTimeSeconds()}.tar.gz";
+        string file = System.IO.Path.GetFullPath(System.IO.Path.Combine(folder, name));
+        DurableFile.Write(file, content, isPrivate: true);
+        return file;
     }
 
     private static Command Move(Terminal terminal)
@@ -215,8 +239,7 @@ internal static partial class RollupCommand
             return ExitCode.Wrong;
         }
 
-        string file = System.IO.Path.GetFullPath($"{rollup}-{terminal.Time.GetUtcNow().ToUnixTimeSeconds()}.tar.gz");
-        DurableFile.Write(file, content, isPrivate: true);
+        string file = SaveAside(terminal, rollup, content, ".");
         terminal.Fail(
             $"it is not known whether {rollup} runs anywhere",
             $"run cloud rollup list on both; if neither has it: cloud rollup add {rollup} --backup {file}");

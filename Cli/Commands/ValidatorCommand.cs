@@ -309,14 +309,13 @@ internal static class ValidatorCommand
             return false;
         }
 
-        string? password = null;
-        if (RollupKeys.IsSealed(file) && (password = KeyOptions.ReadPassword(terminal, passwordFile)) is null)
-        {
-            return false;
-        }
-
         try
         {
+            if (!KeyOptions.TryUnlock(terminal, data.FullName, passwordFile, out string? password))
+            {
+                return false;
+            }
+
             // Where it is there already, an earlier attempt ended before L1 had it.
             _ = RollupKeys.AddValidator(file, secret, password);
             return true;

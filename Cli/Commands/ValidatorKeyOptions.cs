@@ -66,9 +66,8 @@ internal sealed class ValidatorKeyOptions(Terminal terminal, Option<DirectoryInf
         try
         {
             string file = Path.Combine(folder.FullName, RollupKeys.FileName);
-            string? password = null;
             return !File.Exists(file) ? []
-                : RollupKeys.IsSealed(file) && (password = KeyOptions.ReadPassword(terminal, secret)) is null ? null
+                : !KeyOptions.TryUnlock(terminal, folder.FullName, secret, out string? password) ? null
                 : [.. RollupKeys.LoadOrCreate(file, 0, password).Signers];
         }
         catch (StorageException exception)

@@ -77,6 +77,31 @@ internal sealed record RollupOnL1(Chain L1, ulong L1ChainId, Address Address, De
                 "the chain has ended on L1",
                 $"nothing was sent; get the account's funds with {CommandLine.Launcher.Cli} claim");
 
+    /// <summary>Refuses where the holders of block 0's ETH could withdraw what is deposited on a public L1.</summary>
+    /// <remarks>L1 keeps no record of what was donated to back it.</remarks>
+    public async Task<Refusal?> CheckBackedAsync(CancellationToken cancellationToken)
+    {
+        if (RollupPlan.IsDevelopmentChain(L1ChainId))
+        {
+            return null;
+        }
+
+        if (!Deployed.Rules.CommitsToGenesis && ChainId is null)
+        {
+            return new Refusal(
+                "this version of the contracts does not show whether block 0 has ETH that no deposit backs",
+                $"nothing was sent; name the rollup's folder with --data, {BridgeSession.OrSkip}");
+        }
+
+        bool isBacked = Deployed.Rules.CommitsToGenesis
+            ? (await L1.ReadAsync(Address, RollupCalls.Query("unbackedEther"), cancellationToken)
+                .ConfigureAwait(false)).IsZero
+            : GenesisAccounts.All(static account => account.Balance.IsZero);
+        return isBacked ? null : new Refusal(
+            "block 0 of this rollup has ETH that no deposit backs, so its holders could withdraw this deposit",
+            "nothing was sent; if you know that donateETH() has backed it, give --skip-checks");
+    }
+
     /// <summary>Whether this is a certain rollup. Development chains share addresses and chain ids.</summary>
     public bool Is(Address address, ulong l1ChainId, DateTimeOffset genesis) =>
         address == Address && l1ChainId == L1ChainId && genesis.ToUnixTimeSeconds() == (long)Deployed.Clock.GenesisTime;

@@ -21,8 +21,11 @@ internal sealed class GuestNode(RollupHostOptions options, IL1Client l1)
     private static readonly TimeSpan ReceiptPoll = TimeSpan.FromMilliseconds(250);
 
     private readonly RollupDeployment _deployment = RollupDeployment.Load(options.DataFolder)!;
-    private readonly RollupKeys _keys =
-        RollupKeys.LoadOrCreate(Path.Combine(options.DataFolder, RollupKeys.FileName), 0, options.KeyPassword);
+    private readonly RollupKeys _keys = RollupKeys.LoadOrCreateOn(
+        RollupDeployment.Load(options.DataFolder)!.L1ChainId,
+        Path.Combine(options.DataFolder, RollupKeys.FileName),
+        0,
+        options.KeyPassword);
 
     private volatile ValidatorDuties[] _validators = [];
     private volatile HostedCondition? _condition;
@@ -48,6 +51,8 @@ internal sealed class GuestNode(RollupHostOptions options, IL1Client l1)
     private string Folder => options.DataFolder;
 
     private string Journal => Path.Combine(Folder, StakeOrder.JournalFile);
+
+    private bool HasPayer => options.HasPayerOn(_deployment.L1ChainId);
 
     private bool HasStake => _validators.Any(static one => one.Validator.Status != RegistrationStatus.None);
 
@@ -92,9 +97,9 @@ internal sealed class GuestNode(RollupHostOptions options, IL1Client l1)
             await (HasStake && !Signs ? Task.CompletedTask : CloseOrderIfFinalAsync(token)).ConfigureAwait(false);
             if (UpdateOrder() is { IsMined: false } order)
             {
-                if (order.Failure is not null)
+                if (order.Failure is not null || !HasPayer)
                 {
-                    _condition = new("stuck", order.Failure);
+                    _condition = new("stuck", order.Failure ?? RollupHostOptions.NoPayer);
                 }
                 else if (hasCaughtUp || File.Exists(Journal))
                 {
@@ -139,7 +144,7 @@ internal sealed class GuestNode(RollupHostOptions options, IL1Client l1)
     /// <summary>Replaces a payment that is pending, which would hold up all later ones of the host.</summary>
     internal async Task AbandonAsync(CancellationToken token)
     {
-        if (!File.Exists(Journal))
+        if (!File.Exists(Journal) || !HasPayer)
         {
             return;
         }

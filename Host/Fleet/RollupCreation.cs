@@ -1,3 +1,4 @@
+using Cloud.Deployment.Plans;
 using Cloud.Duties;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Deployment;
@@ -158,6 +159,11 @@ internal sealed class RollupCreation(string folder, CreationRecord record, Fleet
     private async Task<RollupProvisioner> ConnectAsync(CancellationToken stopped)
     {
         ulong l1ChainId = await new L1Check(l1).ChainIdAsync(stopped).ConfigureAwait(false);
+        if (!options.Rollup.HasPayerOn(l1ChainId))
+        {
+            throw new IOException(RollupHostOptions.NoPayer);
+        }
+
         return new RollupProvisioner(l1, l1ChainId, options.Rollup.Payer, Poll, TimeProvider.System)
         {
             FeeCap = UInt256.Parse(record.FeeCapWei),
@@ -199,6 +205,13 @@ internal sealed class RollupCreation(string folder, CreationRecord record, Fleet
         {
             // New keys would not be those that were funded.
             throw new StorageException(StorageFault.CorruptFile, keysFile, "The file is missing.", "Put it back.");
+        }
+
+        // The host may have restarted without its password since it accepted the request.
+        ulong l1ChainId = await new L1Check(l1).ChainIdAsync(stopped).ConfigureAwait(false);
+        if (PublicGate.Check(plan, l1ChainId, host.KeyPassword).ToArray() is [_, ..] open)
+        {
+            return new ProvisioningOutcome.Failed(string.Join(' ', open.AsEnumerable()), "");
         }
 
         RollupKeys keys = RollupKeys.LoadOrCreate(keysFile, plan.CommitteeSize, host.KeyPassword);

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
-using System.Security.Cryptography;
 using Cloud.Deployment.Checklists;
+using Cloud.Deployment.Plans;
 using Cloud.Protocol.Inputs;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Deployment;
@@ -19,8 +19,7 @@ internal sealed partial class RollupFleet
 
     private const int MaxCreations = 16;
 
-    /// <summary>Chain ids are drawn from here on: two hosts then hardly ever choose the same one.</summary>
-    private const int LeastDrawnChainId = 1_000_000_000;
+    private static readonly FleetChange.Unavailable NoPayer = new(RollupHostOptions.NoPayer);
 
     /// <summary>In their order. Replaced only by who holds <see cref="_changes"/>.</summary>
     private volatile ImmutableList<RollupCreation> _creations = [];
@@ -32,8 +31,11 @@ internal sealed partial class RollupFleet
     /// <summary>Without the cache that the rollups share: a sender needs L1's newest block.</summary>
     private L1Client FreshL1 => new(_l1);
 
-    internal Task<L1Result<UInt256>> ReadPayerBalanceAsync(CancellationToken cancellationToken) =>
-        FreshL1.GetBalanceAsync(Payer, BlockTag.Latest, cancellationToken);
+    internal async Task<L1Result<UInt256>> ReadPayerBalanceAsync(CancellationToken token) =>
+        !(await FreshL1.GetChainIdAsync(token).ConfigureAwait(false)).TryGet(out ulong id, out L1Failure? failure)
+            ? new L1Result<UInt256>.Failed(failure)
+        : !_options.Rollup.HasPayerOn(id) ? new L1Result<UInt256>.Failed(new L1Failure.Unavailable(NoPayer.Why))
+        : await FreshL1.GetBalanceAsync(Payer, BlockTag.Latest, token).ConfigureAwait(false);
 
     /// <summary>Checks a request and records it. The deployment then runs in the background.</summary>
     internal Task<FleetChange> CreateAsync(CreationRequest request, CancellationToken token) =>
@@ -47,14 +49,15 @@ internal sealed partial class RollupFleet
                 return fault;
             }
 
-            FleetChange change = RefuseTaken(request.Name!) ?? RefuseTaken(plan.ChainId) ?? RefuseMore()
+            FleetChange change = RefuseUnsafe(plan, l1ChainId)
+                ?? RefuseTaken(request.Name!) ?? RefuseTaken(plan.ChainId) ?? RefuseMore()
                 ?? await FundAsync(request.FixedTo(plan), plan, l1ChainId, token).ConfigureAwait(false);
             if (request.DryRun == true || change is not FleetChange.Quoted { Record: var record })
             {
                 return change;
             }
 
-            using FolderDraft draft = Draft(request, plan.CommitteeSize, new HostedTerms());
+            using FolderDraft draft = Draft(request, l1ChainId, plan.CommitteeSize, new HostedTerms());
             record.Save(draft.Folder);
             Begin(draft.MoveTo(CreationFolderOf(request.Name!)), record);
             return new FleetChange.Done(request.Name!);
@@ -136,7 +139,7 @@ internal sealed partial class RollupFleet
         ulong id;
         do
         {
-            id = (ulong)RandomNumberGenerator.GetInt32(LeastDrawnChainId, (int)CreationRequest.MaxChainId);
+            id = PublicGate.DrawChainId();
         }
         while (NamesWith(id).Any());
         return id;
@@ -156,6 +159,12 @@ internal sealed partial class RollupFleet
     private FleetChange.Refused? RefuseTaken(ulong chainId) => NamesWith(chainId).FirstOrDefault() is { } other
         ? new($"The chain id {chainId} is taken by {other}.", "Choose another one, or omit it to get a free one.")
         : null;
+
+    private FleetChange? RefuseUnsafe(RollupPlan plan, ulong l1ChainId) =>
+        PublicGate.Check(plan, l1ChainId, _options.Rollup.KeyPassword).ToArray() is [_, ..] open
+            ? new FleetChange.Invalid("body", string.Join(' ', open.AsEnumerable()))
+        : _options.Rollup.HasPayerOn(l1ChainId) ? null
+        : NoPayer;
 
     private FleetChange.Refused? RefuseMore() => _creations.Count >= MaxCreations
         ? new($"{MaxCreations} rollups are being created, which is the limit.", "Try again when one is done.")
@@ -231,8 +240,9 @@ internal sealed partial class RollupFleet
     private async Task<DeploymentQuote> QuoteAsync(RollupPlan plan, string folder, CancellationToken token) =>
         (await DeploymentQuote.ReadAsync(FreshL1, plan, folder, token).ConfigureAwait(false)).OrThrow();
 
-    private FolderDraft Draft(CustomerRequest request, int validators, HostedTerms terms)
+    private FolderDraft Draft(CustomerRequest request, ulong l1ChainId, int validators, HostedTerms terms)
     {
+        RollupKeys.RequirePassword(l1ChainId, RollupKeys.FileName, _options.Rollup.KeyPassword);
         FolderDraft draft = new(_options.Folder, validators, _options.Rollup.KeyPassword);
         request.SaveQuotas(draft.Folder, ReadSettings().GetValue("Gateway:Keys:RequireForRpc", false));
         (terms with { Title = request.Title }).Save(draft.Folder);

@@ -55,8 +55,15 @@ internal sealed partial class RollupFleet
 
         async Task<FleetChange> StoreAsync()
         {
-            using FolderDraft draft = Draft(request, joins ? 1 : 0, new(Peers: peers) { LongestRest = rest });
-            RollupDeployment deployment = ((Adoption.Adopted)adoption).Deployment with
+            RollupDeployment fetched = ((Adoption.Adopted)adoption).Deployment;
+            if (joins && !_options.Rollup.HasPayerOn(fetched.L1ChainId))
+            {
+                return NoPayer;
+            }
+
+            using FolderDraft draft =
+                Draft(request, fetched.L1ChainId, joins ? 1 : 0, new(Peers: peers) { LongestRest = rest });
+            RollupDeployment deployment = fetched with
             {
                 Prover = draft.Keys.Prover.Address,
                 FeeRecipient = feeRecipient,

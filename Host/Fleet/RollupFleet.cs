@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Globalization;
 using Cloud.Gateway.Webhooks;
 using Cloud.Protocol.Crypto;
+using Cloud.Settlement.Deployment;
 using Cloud.Settlement.JsonRpc;
 using Cloud.Settlement.L1;
 using Cloud.Settlement.Work;
@@ -141,6 +142,7 @@ internal sealed partial class RollupFleet : IAsyncDisposable
             DurableFile.Write(file, backup.Span, isPrivate: true);
             RollupDeployment deployment = RollupHandover.Unpack(file, coming, TimeProvider.System.GetUtcNow());
             File.Delete(file);
+            RollupKeys.RequirePassword(deployment.L1ChainId, RollupKeys.FileName, _options.Rollup.KeyPassword);
             if (FindOther(deployment) is { } other)
             {
                 return new FleetChange.Refused($"The rollup {deployment.Genesis.Rollup} runs here as {other}.", "Two instances would sign conflicting messages: remove that one first.");

@@ -131,6 +131,16 @@ internal sealed class HostL1(RollupHostOptions options, TimeProvider? peerClock)
         return upgraded;
     }
 
+    /// <summary>L1's chain id, if a node may deploy there. An empty folder may be mistyped, or a lost volume.</summary>
+    /// <exception cref="RollupStartException">L1 is public.</exception>
+    public async Task<ulong> RequireDevelopmentChainAsync(CancellationToken cancellationToken)
+    {
+        ulong chainId = await _check.ChainIdAsync(cancellationToken).ConfigureAwait(false);
+        return RollupPlan.IsDevelopmentChain(chainId) ? chainId : throw new RollupStartException(
+            $"The data folder {options.DataFolder} holds no rollup, and a node deploys none on a public L1.",
+            "Correct --data, or create the folder with cloud deploy, cloud restore or cloud join.");
+    }
+
     /// <summary>Deploys the rollup of the plan, with a prover that the settings name, if they do.</summary>
     public async Task<RollupDeployment> DeployAsync(
         RollupKeys keys, IL1Signer? prover, TimeSpan rest, CancellationToken cancellationToken)

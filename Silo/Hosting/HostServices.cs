@@ -145,10 +145,13 @@ internal sealed class HostServices(RollupHostOptions options, SiloOptions silo, 
             new ValidatorRegistry(Parts.Client, payer, Genesis.Rollup),
             () => new FolderValidatorStore(options.DataFolder, options.KeyPassword),
             Genesis.Timing.Slot * Genesis.Committee.SlotsPerEpoch * deployment.ProofWindow,
-            Parts.Time);
+            Parts.Time)
+        {
+            Refusal = options.HasPayerOn(deployment.L1ChainId) ? null : RollupHostOptions.NoPayer,
+        };
         services.AddSingleton(options.PayerAccess);
-        services.AddSingleton(
-            new ValidatorReader(Parts.Client, Genesis.Rollup, silo.IsClustered ? null : payer.Address, OwnValidators));
+        Address? sender = silo.IsClustered || operating.Refusal is not null ? null : payer.Address;
+        services.AddSingleton(new ValidatorReader(Parts.Client, Genesis.Rollup, sender, OwnValidators));
         node.Role.AddOperating(services, operating, deployment, silo);
     }
 }

@@ -96,7 +96,7 @@ public sealed class RollupHost : IAsyncDisposable
     /// <summary>The host's services.</summary>
     public IServiceProvider Services => _application.Services;
 
-    /// <summary>Starts what the data folder holds; where it holds nothing, a new rollup is deployed first.</summary>
+    /// <summary>Starts what the data folder holds; on a development L1, an empty one gets a new rollup.</summary>
     /// <param name="options">How the process is set up.</param>
     /// <param name="cancellationToken">Ends the start.</param>
     /// <returns>The host, which takes transactions; to be disposed.</returns>
@@ -204,17 +204,15 @@ public sealed class RollupHost : IAsyncDisposable
         await (found is null ? Task.CompletedTask : _l1.CheckGenesisAsync(found, cancellationToken))
             .ConfigureAwait(false);
         Alarms = new AlarmRegistry(Clock);
+        ulong l1ChainId =
+            found?.L1ChainId ?? await _l1.RequireDevelopmentChainAsync(cancellationToken).ConfigureAwait(false);
         Lazy<RollupKeys> keys = new(() => elsewhere.Open(
+            l1ChainId,
             Path.Combine(_options.DataFolder, RollupKeys.FileName),
             choice.CountNewValidators(_options.Plan),
             _options.KeyPassword));
         NodeRole role = choice.Choose(keys, elsewhere);
         await role.CheckKeysAsync(start, found, _l1.IsDown ? null : L1Client, cancellationToken).ConfigureAwait(false);
-        if (role.Signs && !HasOwnL1 && string.IsNullOrEmpty(_options.KeyPassword))
-        {
-            _options.Progress?.Invoke($"the keys of the rollup are unencrypted: set {KeystoreFile.PasswordVariable} or give --password-file to encrypt them");
-        }
-
         Deployment = found is null
             ? await _l1.DeployAsync(keys.Value, elsewhere.Prover, silo.LongestRest, cancellationToken)
                 .ConfigureAwait(false)

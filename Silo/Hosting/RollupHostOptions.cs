@@ -28,6 +28,12 @@ public sealed record RollupHostOptions
     /// <summary>Who pays for a deployment.</summary>
     public required IL1Signer Payer { get; init; }
 
+    /// <summary>Why nothing is paid where <see cref="HasPayerOn"/> is false, with the remedy.</summary>
+    internal const string NoPayer = "This process has no payer on L1. Start it with a private key in PRECONF_L1_KEY.";
+
+    /// <summary>Whether nobody named <see cref="Payer"/>, so that it is the account that everybody knows.</summary>
+    internal bool HasDefaultPayer { get; init; }
+
     /// <summary>Shared by all in the process that send with <see cref="Payer"/>.</summary>
     public SendTurn PayerTurn { get; init; } = new();
 
@@ -73,7 +79,7 @@ public sealed record RollupHostOptions
     /// <summary>A folder, or the address of an Azure Blob container, that keeps the blobs of all checkpoints; null for the data folder alone.</summary>
     public string? Blobs { get; init; }
 
-    /// <summary>What seals the keys in the data folder; null for keys that lie open in a file which only its owner may read.</summary>
+    /// <summary>What seals the keys in the data folder; null for none, which only a development L1 allows.</summary>
     public string? KeyPassword { get; init; }
 
     /// <summary>Time between flashblocks.</summary>
@@ -115,6 +121,9 @@ public sealed record RollupHostOptions
 
     /// <summary>The folder of all nodes of this process; null for a single node.</summary>
     internal string? HostFolder { get; init; }
+
+    /// <summary>Anybody could empty the default payer, so it is neither used nor named on a public L1.</summary>
+    internal bool HasPayerOn(ulong l1ChainId) => !HasDefaultPayer || RollupPlan.IsDevelopmentChain(l1ChainId);
 
     internal Checklist ChecklistOn(IL1Client l1) =>
         new(l1, L1, Blobs is not null && BlobStoreAddress.IsOutside(Blobs, HostFolder ?? DataFolder));

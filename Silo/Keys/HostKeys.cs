@@ -67,11 +67,13 @@ internal sealed class HostKeys : IDisposable
     }
 
     /// <summary>Opens the data folder's keys and adds the others. A new rollup gets so many more of its own that the committee is complete.</summary>
+    /// <param name="l1ChainId">The rollup's L1.</param>
     /// <param name="file">The data folder's keys.</param>
     /// <param name="committee">Members of a new rollup's committee.</param>
     /// <param name="password">Opens the data folder's keys.</param>
-    internal RollupKeys Open(string file, int committee, string? password) =>
-        RollupKeys.LoadOrCreate(file, Math.Max(0, committee - _validators.Length), password).With(_publisher, _validators);
+    internal RollupKeys Open(ulong l1ChainId, string file, int committee, string? password) =>
+        RollupKeys.LoadOrCreateOn(l1ChainId, file, Math.Max(0, committee - _validators.Length), password)
+            .With(_publisher, _validators);
 
     /// <summary>Refuses a prover key that a contract of version 1 or 2 can never know.</summary>
     internal void CheckProver(RollupDeployment deployment)

@@ -27,8 +27,11 @@ internal sealed class HostedValidators(
     /// <inheritdoc/>
     public ImmutableArray<ValidatorPayment> Payments => store.Book.All;
 
-    /// <summary>The key that pays stakes and gas.</summary>
-    public Address Payer => registry.Payer;
+    /// <summary>The key that pays stakes and gas; null for none.</summary>
+    public Address? Payer => Refusal is null ? registry.Payer : null;
+
+    /// <summary>The answer to every change where the process has no payer; null where it has one.</summary>
+    internal string? Refusal { get; init; }
 
     /// <summary>
     /// How long a repeated registration replaces its pending charge. At most the contract's exit delay: after that,
@@ -192,6 +195,11 @@ internal sealed class HostedValidators(
     /// <summary>A caller gives up only before its turn: what is sent must be waited for, and booked.</summary>
     private async Task<HostedOutcome> InTurnAsync(Func<Task<HostedOutcome>> change, CancellationToken cancellationToken)
     {
+        if (Refusal is not null)
+        {
+            return new HostedOutcome.Asked(new ValidatorOutcome.NotDone(new SenderOutcome.NotSent(Refusal)));
+        }
+
         await _turn.WaitAsync(cancellationToken).ConfigureAwait(false);
         try
         {

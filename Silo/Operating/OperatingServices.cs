@@ -25,6 +25,9 @@ internal sealed class OperatingServices(
     GenesisConfig genesis, SiloValidatorKeys validators, ValidatorRegistry registry, Func<FolderValidatorStore> folder,
     TimeSpan proofWindow, TimeProvider time)
 {
+    /// <inheritdoc cref="HostedValidators.Refusal"/>
+    internal string? Refusal { get; init; }
+
     internal void AddAlone(IServiceCollection services) =>
         services.AddSingleton<IHostedValidators>(_ => Hosted(folder()));
 
@@ -65,7 +68,11 @@ internal sealed class OperatingServices(
     }
 
     private HostedValidators Hosted(IValidatorStore store) =>
-        new(validators.Add, registry, genesis.Chain.ChainId, store, time) { RepeatWindow = proofWindow };
+        new(validators.Add, registry, genesis.Chain.ChainId, store, time)
+        {
+            RepeatWindow = proofWindow,
+            Refusal = Refusal,
+        };
 
     /// <summary>Copies something that the processes of a cluster share into this one, once in each L1 block.</summary>
     private void AddPoll<T>(IServiceCollection services, string name, Func<T, CancellationToken, Task> read)

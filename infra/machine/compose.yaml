@@ -26,7 +26,7 @@ x-silo: &silo
   environment:
     <<: *settings
     Silo__Role: Silo
-    PRECONF_KEY_PASSWORD: ${KEY_PASSWORD:-}
+    PRECONF_KEY_PASSWORD: ${KEY_PASSWORD:?the password of keys.json}
 
 services:
   database:

@@ -15,7 +15,7 @@ namespace Cloud.Cli.Tests;
 public sealed class DeployTests : IDisposable
 {
     private static readonly Dictionary<string, string?> Keyless =
-        new() { ["PRECONF_L1_KEY"] = null, ["PRECONF_L1"] = null };
+        new() { ["PRECONF_L1_KEY"] = null, ["PRECONF_L1"] = null, ["PRECONF_KEY_PASSWORD"] = "a long sentence" };
     private static readonly Dictionary<string, string?> Payer =
         new(Keyless) { ["PRECONF_L1_KEY"] = TestAccount.Of(0).PrivateKey };
 

@@ -46,6 +46,14 @@ public sealed class RollupKeysTests : IDisposable
         Assert.Equal(before, File.ReadAllBytes(KeyFile));
     }
 
+    [Fact]
+    public void Keys_that_an_empty_line_has_sealed_take_a_real_password()
+    {
+        RollupKeys before = RollupKeys.LoadOrCreate(KeyFile, 1, "\r");
+        Assert.Equal(before.Prover.Address, RollupKeys.LoadOrCreateOn(1, KeyFile, 1, "secret").Prover.Address);
+        Assert.Throws<StorageException>(() => RollupKeys.LoadOrCreate(KeyFile, 1));
+    }
+
     [Theory]
     [InlineData("")]
     [InlineData("{}")]

@@ -25,13 +25,17 @@ internal static class BackupArchive
     /// <param name="optional">Names of files that it may have.</param>
     /// <returns>Contents by name.</returns>
     /// <exception cref="StorageException">The file is damaged, or holds no backup or several.</exception>
-    public static Dictionary<string, byte[]> Read(string file, string[] required, params string[] optional)
+    public static Dictionary<string, byte[]> Read(string file, string[] required, params string[] optional) =>
+        Read(file, () => File.OpenRead(file), required, optional);
+
+    /// <summary>The same for an archive that is not in its file yet.</summary>
+    public static Dictionary<string, byte[]> Read(string file, Func<Stream> open, string[] required, string[] optional)
     {
         Dictionary<string, Dictionary<string, byte[]>> folders = [];
         long total = 0;
         try
         {
-            using FileStream packed = File.OpenRead(file);
+            using Stream packed = open();
             ReadLayer(packed, gzipLayers: 2, Add);
         }
         catch (Exception exception) when (exception is IOException or InvalidDataException or FormatException

@@ -28,11 +28,27 @@ public static class RollupBackup
     /// <summary>Copies a rollup. The process that runs it may go on.</summary>
     /// <param name="dataFolder">Its data folder.</param>
     /// <param name="file">The backup; only its owner may read it.</param>
-    /// <exception cref="StorageException">The folder holds no rollup, or the file cannot be written.</exception>
+    /// <exception cref="StorageException">The folder holds no rollup, or the file has other keys.</exception>
     public static void Create(string dataFolder, string file)
     {
         ArgumentNullException.ThrowIfNull(file);
-        DurableFile.Write(file, Read(dataFolder), isPrivate: true);
+        Write(file, Read(dataFolder), null);
+    }
+
+    /// <summary>Writes a backup. A file may be the only copy of a key, so none may be lost by this.</summary>
+    /// <param name="file">The backup's file.</param>
+    /// <param name="backup">Its new content.</param>
+    /// <param name="password">Opens encrypted keys to compare them, if they have changed; null for none.</param>
+    /// <exception cref="StorageException">The file holds something else, or cannot be written.</exception>
+    internal static void Write(string file, byte[] backup, string? password)
+    {
+        if (new FileInfo(file) is { Exists: true, Length: > 0 } && FindLoss(file, backup, password) is { } loss)
+        {
+            throw new StorageException(
+                StorageFault.AccessDenied, file, $"The file is not replaced. {loss}", "Name a new file.");
+        }
+
+        DurableFile.Write(file, backup, isPrivate: true);
     }
 
     /// <summary>Reads a rollup into a backup. The process that runs it may go on.</summary>
@@ -124,6 +140,22 @@ public static class RollupBackup
         {
             throw new StorageException(StorageFault.CorruptFile, file, "The file does not say from which slot on the validators sign.", "Restore the backup into another folder.", exception);
         }
+    }
+
+    private static string? FindLoss(string file, byte[] backup, string? password)
+    {
+        try
+        {
+            (string newer, string older) = (KeysIn(() => new MemoryStream(backup)), KeysIn(() => File.OpenRead(file)));
+            return RollupKeys.Includes(newer, older, password) ? null : "It has keys that the new backup lacks.";
+        }
+        catch (StorageException unread)
+        {
+            return $"It may have keys that the new backup lacks. {unread.Rule}";
+        }
+
+        string KeysIn(Func<Stream> open) =>
+            Encoding.UTF8.GetString(BackupArchive.Read(file, open, Files, [])[RollupKeys.FileName]);
     }
 
     private static ulong WriteSignFrom(string dataFolder, ConsensusTiming timing, DateTimeOffset now, ulong atLeast)

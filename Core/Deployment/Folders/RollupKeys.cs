@@ -5,6 +5,7 @@ using System.Text.Json.Nodes;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Keys;
+using Cloud.Silo.Rollups;
 using Cloud.Storage;
 
 namespace Cloud.Settlement.Deployment;
@@ -56,7 +57,15 @@ public sealed class RollupKeys
         JsonNode? found = File.Exists(file) ? JsonNode.Parse(DurableFile.Read(file))! : null;
         if (found?[Keystore] is not null)
         {
-            return Read(Open(file, found, password));
+            try
+            {
+                return Read(Open(file, found, password));
+            }
+            catch (StorageException) when (!string.IsNullOrEmpty(password) && OpensWithoutPassword(found))
+            {
+                // Such a seal protects nothing, and a public L1 needs a real one.
+                found = Open(file, found, null);
+            }
         }
 
         JsonNode keys = found ?? NewKeys(validators);
@@ -69,6 +78,42 @@ public sealed class RollupKeys
 
         return read;
     });
+
+    /// <summary>As <see cref="LoadOrCreate"/>, for a rollup on an L1. A public one needs a password.</summary>
+    /// <exception cref="StorageException">The password is missing, or the file cannot be opened.</exception>
+    internal static RollupKeys LoadOrCreateOn(ulong l1ChainId, string file, int validators, string? password)
+    {
+        RequirePassword(l1ChainId, file, password);
+        return LoadOrCreate(file, validators, password);
+    }
+
+    /// <summary>On a public L1 no key is written or used without a password.</summary>
+    /// <exception cref="StorageException">There is none.</exception>
+    internal static void RequirePassword(ulong l1ChainId, string file, string? password)
+    {
+        if (string.IsNullOrEmpty(password) && !RollupPlan.IsDevelopmentChain(l1ChainId))
+        {
+            throw new StorageException(
+                StorageFault.AccessDenied,
+                file,
+                "The keys of a rollup on a public L1 must be encrypted, and no password is given.",
+                $"Set {KeystoreFile.PasswordVariable}, or give --password-file. It encrypts keys that are not yet.");
+        }
+    }
+
+    /// <summary>Whether the text of one key file has every key of another's.</summary>
+    /// <exception cref="StorageException">They differ, and one is damaged or the password does not open it.</exception>
+    internal static bool Includes(string newer, string older, string? password)
+    {
+        return newer == older || !AddressesIn(older).Except(AddressesIn(newer)).Any();
+
+        IEnumerable<Address> AddressesIn(string text) => Guard(FileName, () =>
+        {
+            JsonNode found = JsonNode.Parse(text)!;
+            RollupKeys keys = Read(found[Keystore] is null ? found : Open(FileName, found, password));
+            return keys.Signers.AddRange(keys.Publisher, keys.Keeper, keys.Prover).Select(static key => key.Address);
+        });
+    }
 
     /// <summary>Adds a validator's key, which is durable when this returns. The keys stay sealed as they are.</summary>
     /// <param name="file">The file.</param>
@@ -164,6 +209,9 @@ public sealed class RollupKeys
     /// An empty variable in a .env file with Windows line ends has sealed keys with a carriage return.
     /// </summary>
     private static string OrEmptyLine(string? password) => string.IsNullOrEmpty(password) ? "\r" : password;
+
+    private static bool OpensWithoutPassword(JsonNode found) =>
+        KeystoreFile.Decrypt(found[Keystore]!.ToJsonString(), OrEmptyLine(null)) is KeyResult.Loaded;
 
     private static JsonNode Open(string file, JsonNode found, string? password)
     {

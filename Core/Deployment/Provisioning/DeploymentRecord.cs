@@ -26,6 +26,9 @@ internal sealed record DeploymentRecord(ulong L1ChainId, Address Payer)
     /// <summary>The version of its contracts. Parts of two versions do not fit each other.</summary>
     internal ulong Version { get; init; } = RollupCalls.Version;
 
+    /// <summary>The L2's chain id, which may have been drawn; null in the record of an earlier release.</summary>
+    internal ulong? ChainId { get; init; }
+
     /// <summary>How many steps were seen mined.</summary>
     internal int MinedSteps { get; init; }
 
@@ -74,6 +77,9 @@ internal sealed record DeploymentRecord(ulong L1ChainId, Address Payer)
                 Version = json.TryGetProperty("version", out JsonElement version)
                     ? version.GetUInt64()
                     : UnnamedVersion,
+                ChainId = json.TryGetProperty("chainId", out JsonElement id) && id.ValueKind != JsonValueKind.Null
+                    ? id.GetUInt64()
+                    : null,
                 MinedSteps = json.GetProperty("minedSteps").GetInt32(),
                 LastMined = Hash256.Parse(Text(json.GetProperty("lastMined"))),
                 Genesis = genesis.ValueKind == JsonValueKind.Null ? null : genesis.GetInt64(),
@@ -131,6 +137,7 @@ internal sealed record DeploymentRecord(ulong L1ChainId, Address Payer)
             ["l1ChainId"] = L1ChainId,
             ["payer"] = Payer.ToString(),
             ["version"] = Version,
+            ["chainId"] = ChainId,
             ["minedSteps"] = MinedSteps,
             ["lastMined"] = LastMined.ToString(),
             ["genesis"] = Genesis,

@@ -153,9 +153,10 @@ public sealed class RollupProvisioner
             // A journal without a record is of a deployment that was given up.
             DeploymentRecord.Delete(dataFolder);
             record = new DeploymentRecord(_l1ChainId, _payer.Address) { Version = plan.Version };
-            record.Save(dataFolder);
         }
 
+        record = record with { ChainId = plan.ChainId };
+        record.Save(dataFolder);
         SendJournal journal = SendJournal.Open(Path.Combine(dataFolder, DeploymentRecord.JournalFileName), Turn);
         DeploymentRun run = new(_client, Sender(_payer, journal), Sender(keys.Keeper, journal), plan, keys, record)
         {

@@ -7,6 +7,8 @@ namespace Cloud.Load.Chaos;
 /// <summary>Runs <c>cloud</c> as users and operators do.</summary>
 internal sealed class CloudCommand(Run run, PublicL1 l1)
 {
+    internal const string KeyPassword = "the password of the drill's keys";
+
     internal const string OperatorKey = "the-operator-key-of-the-chaos-drill";
 
     /// <summary>Deploys the rollup, and owns it.</summary>
@@ -52,6 +54,7 @@ internal sealed class CloudCommand(Run run, PublicL1 l1)
         {
             ["PRECONF_L1_KEY"] = payer.PrivateKey,
             ["PRECONF_L1"] = l1.Urls,
+            ["PRECONF_KEY_PASSWORD"] = KeyPassword,
             ["PRECONF_API_KEY"] = OperatorKey,
             ["Silo__StorageConnection"] = Database,
         },

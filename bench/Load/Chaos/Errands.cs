@@ -221,7 +221,8 @@ internal sealed class Errands(Run run, PublicL1 l1, Site site, CloudCommand clou
         await UntilAsync(async () =>
             File.Exists(keys) || await site.AskHostAsync(host, HttpMethod.Post, "/join?wait=false", terms) is not null);
 
-        string validator = _hostedValidator = $"{RollupKeys.LoadOrCreate(keys, 0).Signers[0].Address}";
+        string validator = _hostedValidator =
+            $"{RollupKeys.LoadOrCreate(keys, 0, CloudCommand.KeyPassword).Signers[0].Address}";
         await UntilAsync(async () => (await founder.ListAsync("slots", run.Token)).Exists(
             slot => $"{slot["proposer"]}" == validator && $"{slot["result"]}" == "checkpoint-mined"));
         _hasHostedSlot = true;

@@ -38,6 +38,9 @@ internal sealed class Site(Run run, PublicL1 l1, CloudCommand cloud) : IAsyncDis
     /// <summary>The folder that <c>cloud deploy</c> wrote. No node runs on it.</summary>
     internal string Origin => run.PathOf("origin");
 
+    /// <summary>The deployment's keys unencrypted, to be dealt out. A first start encrypts them.</summary>
+    private string PlainKeys => run.PathOf("plain-keys.json");
+
     internal RollupDeployment Deployment { get; private set; } = null!;
 
     internal Address Rollup => Deployment.Genesis.Rollup;
@@ -87,7 +90,8 @@ internal sealed class Site(Run run, PublicL1 l1, CloudCommand cloud) : IAsyncDis
     internal async Task DeployAsync()
     {
         int validators = run.Scenario.Validators;
-        Keys = RollupKeys.LoadOrCreate(KeyFileIn(Directory.CreateDirectory(Origin).FullName), validators);
+        Keys = RollupKeys.LoadOrCreate(PlainKeys, validators);
+        File.Copy(PlainKeys, KeyFileIn(Directory.CreateDirectory(Origin).FullName));
         Item profile = run.Scenario.Items.Single(static item => item is >= Item.Continuous and <= Item.Sequential);
         Address[] provers = run.Has(Item.TwoOfThreeProvers)
             ? [Keys.Prover.Address, OutsideProver.Address, IdleProver.Address]
@@ -211,9 +215,14 @@ internal sealed class Site(Run run, PublicL1 l1, CloudCommand cloud) : IAsyncDis
 
     private void CopyOrigin(Machine machine, bool withKeys)
     {
-        foreach (string name in RollupDeployment.FileNames.Concat(withKeys ? [RollupKeys.FileName] : []))
+        foreach (string name in RollupDeployment.FileNames)
         {
             File.Copy(Path.Combine(Origin, name), Path.Combine(machine.Data, name));
+        }
+
+        if (withKeys)
+        {
+            File.Copy(PlainKeys, KeyFileIn(machine.Data));
         }
     }
 
@@ -240,6 +249,7 @@ internal sealed class Site(Run run, PublicL1 l1, CloudCommand cloud) : IAsyncDis
             ["--l1", l1.Urls, "--l1-beacon", $"{l1.Beacon}", "--listen", machine.Node.Url.OriginalString]);
         Dictionary<string, string> settings = machine.Settings;
         settings["Gateway__Keys__OperatorKey"] = CloudCommand.OperatorKey;
+        settings["PRECONF_KEY_PASSWORD"] = CloudCommand.KeyPassword;
 
         // A resting rollup's genesis file overrides this.
         settings["Silo__LongestRest"] = "0s";

@@ -225,7 +225,8 @@ public sealed class FleetListTests : IAsyncLifetime
             Batches = batches,
             Timing = PreconfCloudOptions.Quick.TimingFrom(DateTimeOffset.UnixEpoch.AddYears(50)),
         };
-        new RollupDeployment(1, 1, default, default, default, 30, GenesisWorld.RootOf(genesis), genesis).Save(folder);
+        new RollupDeployment(
+            AnvilProcess.ChainId, 1, default, default, default, 30, GenesisWorld.RootOf(genesis), genesis).Save(folder);
         return folder;
     }
 }
