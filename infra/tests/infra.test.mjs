@@ -237,7 +237,7 @@ test('every setting that an app is given is one that it knows', () => {
   const options = readFileSync(join(root, 'Silo', 'SiloOptions.cs'), 'utf8');
   for (const { file } of apps) {
     for (const [, name] of read('app', file).matchAll(/'Silo__(\w+)'/g)) {
-      assert.match(options, new RegExp(`public \\w+\\?? ${name} \\{`), name);
+      assert.match(options, new RegExp(`public \\w+\\?? ${name}\\s+\\{`), name);
     }
     for (const [, name] of read('app', file).matchAll(/'(PRECONF_(?:L1|BLOBS)\w*)'/g)) {
       // The variable of an option is named after it.
