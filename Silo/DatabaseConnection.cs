@@ -98,20 +98,40 @@ internal static partial class DatabaseConnection
     private static string Join(IEnumerable<(string Name, string Value)> pairs)
     {
         DbConnectionStringBuilder settings = [];
+        bool trustsSystem = false;
         foreach ((string name, string value) in pairs.Where(static pair => pair.Value.Length > 0))
         {
             string known = Names.GetValueOrDefault(name)
                 ?? throw Refusal($"it has a parameter other than {string.Join(", ", Names.Keys)}");
 
             // Npgsql spells verify-full without the hyphen, and trusts the system's authorities without a file.
+            trustsSystem |= (name, value) == ("sslrootcert", "system");
             if ((name, value) != ("sslrootcert", "system"))
             {
                 settings[known] = name == "sslmode" ? value.Replace("-", "", StringComparison.Ordinal) : value;
             }
         }
 
+        // In both cases libpq checks the server's certificate, and Npgsql would not.
+        string? mode = settings.TryGetValue(Names["sslmode"], out object? given) ? $"{given}" : null;
+        if (trustsSystem)
+        {
+            settings[Names["sslmode"]] = mode is null or "verifyfull"
+                ? nameof(SslMode.VerifyFull)
+                : throw Refusal("sslrootcert=system needs sslmode=verify-full");
+        }
+        else if (mode == "require" && (settings.ContainsKey(Names["sslrootcert"]) || HasDefaultRoot()))
+        {
+            settings[Names["sslmode"]] = nameof(SslMode.VerifyCA);
+        }
+
         return settings.ConnectionString;
     }
+
+    /// <summary>Whether there is a root certificate where both libpq and Npgsql look for one.</summary>
+    private static bool HasDefaultRoot() => File.Exists(
+        Environment.GetEnvironmentVariable("PGSSLROOTCERT")
+        ?? Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".postgresql", "root.crt"));
 
     // Several hosts are separated by commas, which System.Uri does not read.
     [GeneratedRegex(

@@ -48,6 +48,14 @@ public sealed class TypedSettingTests
             (read.Host, read.Database, read.Username, read.Password, read.SslMode, read.RootCertificate));
     }
 
+    [Theory]
+    [InlineData("postgres://db.example/chain?sslrootcert=system", SslMode.VerifyFull)]
+    [InlineData("postgres://db.example/chain?sslmode=require&sslrootcert=root.crt", SslMode.VerifyCA)]
+    [InlineData("host=db.example sslrootcert=root.crt sslmode=require", SslMode.VerifyCA)]
+    [InlineData("host=db.example sslrootcert=root.crt sslmode=disable", SslMode.Disable)]
+    public void The_servers_certificate_is_checked_where_libpq_would(string text, SslMode mode) =>
+        Assert.Equal(mode, DatabaseConnection.Parse(text).SslMode);
+
     [Fact]
     public void A_url_can_name_several_hosts() =>
         Assert.Equal("one:5432,two:5433", DatabaseConnection.Parse("postgres://one:5432,two:5433/chain").Host);
@@ -56,6 +64,7 @@ public sealed class TypedSettingTests
     [InlineData("mysql://rollup:some-word@db.example/chain")]
     [InlineData("postgres://rollup:some-word@db.example/chain?pool=3")]
     [InlineData("postgres://rollup:some-word@db.example/chain?sslmode=some-word")]
+    [InlineData("postgres://rollup:some-word@db.example/chain?sslmode=require&sslrootcert=system")]
     [InlineData("postgres://rollup:some-word/x@db.example/chain")]
     [InlineData("Hots=db.example;Password=some-word")]
     [InlineData("Database=chain;Password=some-word")]
