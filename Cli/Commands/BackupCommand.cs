@@ -5,6 +5,7 @@ using Cloud.Settlement.Deployment;
 using Cloud.Settlement.JsonRpc;
 using Cloud.Settlement.L1;
 using Cloud.Silo.Rollups;
+using Cloud.Silo.Tenants;
 using Cloud.Storage;
 using Spectre.Console;
 
@@ -85,6 +86,12 @@ internal static class BackupCommand
                 (restored, ulong signFrom) = IncidentBackup.Restore(
                     arguments.GetRequiredValue(file).FullName, folder, terminal.Time.GetUtcNow(), []);
                 terminal.Console.WriteLine($"{folder} holds the rollup {restored.Genesis.Rollup}; its validators sign from slot {signFrom} on");
+                if (TenantBackup.ForgetSecrets(Path.Combine(folder, RollupBackup.TenantsFile)) is [_, ..] waiting)
+                {
+                    terminal.Say("these API keys may have been deleted since the backup, and work again after "
+                        + $"POST /operator/v1/keys/ID/rotate: {string.Join(", ", waiting)}");
+                }
+
                 return ExitCode.Right;
             }
         });

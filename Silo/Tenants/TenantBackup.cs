@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Cloud.Duties;
+using Cloud.Gateway.Keys;
 using Cloud.Settlement.Alarms;
 using Cloud.Storage;
 using Cloud.Tenants;
@@ -49,6 +50,31 @@ internal sealed class TenantBackup(ITenantStore store, string file, AlarmRegistr
         }
     }
 
+    /// <summary>
+    /// Makes each key of a restored file that has more than the scope rpc wait for a rotation, because it may have
+    /// been deleted since the backup. It keeps its limits and usage.
+    /// </summary>
+    /// <returns>The names of those keys.</returns>
+    /// <exception cref="StorageException">The file is damaged, or cannot be written.</exception>
+    public static string[] ForgetSecrets(string file)
+    {
+        if (Load(file) is not { Config.State: var config } archive)
+        {
+            return [];
+        }
+
+        // Nobody knows a secret with such a hash.
+        config = config with
+        {
+            Keys = [.. config.Keys.Select(static key =>
+                IsPrivileged(key) ? key with { Hash = KeyCache.HashOf(KeyCache.NewSecret()) } : key)],
+        };
+        Write(file, archive with { Config = archive.Config with { State = config } });
+        return [.. config.Keys.Where(IsPrivileged).Select(static key => key.Id)];
+
+        static bool IsPrivileged(ApiKey key) => (key.Scopes & ~ApiScope.Rpc) != 0;
+    }
+
     /// <inheritdoc/>
     /// <remarks>A gateway may start before any silo, so a failure here is tried again in the background.</remarks>
     public Task StartAsync(CancellationToken cancellationToken) => TryAsync(() => RestoreAsync(cancellationToken));
@@ -82,6 +108,9 @@ internal sealed class TenantBackup(ITenantStore store, string file, AlarmRegistr
             Report(Time.GetElapsedTime(copiedAt) >= Interval ? failure : null);
         }
     }
+
+    private static void Write(string file, TenantArchive archive) =>
+        DurableFile.Write(file, JsonSerializer.SerializeToUtf8Bytes(archive, TenantArchive.Json), isPrivate: true);
 
     private static async Task<IOException?> TryAsync(Func<Task> step)
     {
@@ -126,7 +155,7 @@ internal sealed class TenantBackup(ITenantStore store, string file, AlarmRegistr
 
         if (archive.Changes() != (_written?.Changes() ?? 0) || !archive.Pages.IsEmpty)
         {
-            DurableFile.Write(file, JsonSerializer.SerializeToUtf8Bytes(archive, TenantArchive.Json), isPrivate: true);
+            Write(file, archive);
         }
 
         _written = archive;

@@ -1,7 +1,11 @@
+using System.Text.Json;
+using Cloud.Gateway.Keys;
 using Cloud.Harness;
 using Cloud.Host.Fleet;
 using Cloud.Host.Tests.Fleet;
 using Cloud.Settlement.Deployment;
+using Cloud.Silo.Tenants;
+using Cloud.Tenants;
 using Cloud.Testing.L1;
 
 namespace Cloud.Host.Tests;
@@ -60,6 +64,27 @@ public sealed class BackupFileTests : IDisposable
         string beside = Assert.Single(Directory.GetFiles(_folder, "bakery-*.tar.gz"));
         Assert.Contains(beside, errors, StringComparison.Ordinal);
         RollupBackup.Restore(beside, Path.Combine(_folder, "restored"), DateTimeOffset.UtcNow);
+    }
+
+    [Fact]
+    public async Task After_a_restore_a_key_with_more_than_rpc_waits_for_a_rotation()
+    {
+        string bakery = FleetListTests.Store(Path.Combine(_folder, "bakery"), 1, 7357);
+        ApiKey wallet = new("wallet", "hash-1", ApiScope.Rpc, null, null);
+        ApiKey admin = new("admin", "hash-2", ApiScope.Operator, null, null, MaxEther: 3);
+        TenantArchive tenants = TenantArchive.Of(TenantConfig.Empty with { Keys = [wallet, admin] });
+        File.WriteAllText(
+            Path.Combine(bakery, RollupBackup.TenantsFile), JsonSerializer.Serialize(tenants, TenantArchive.Json));
+        RollupBackup.Create(bakery, Backup);
+
+        string restored = Path.Combine(_folder, "restored");
+        (int code, string output, _) = await Launch.Cloud("restore", Backup, "--data", restored).RunAsync(_token);
+
+        Assert.Equal(0, code);
+        Assert.Contains("rotate: admin", output, StringComparison.Ordinal);
+        ApiKey[] keys = [.. TenantBackup.Load(Path.Combine(restored, RollupBackup.TenantsFile))!.Config.State.Keys];
+        Assert.Equal([wallet, admin with { Hash = keys[1].Hash }], keys);
+        Assert.NotEqual(admin.Hash, keys[1].Hash);
     }
 
     private async Task<int> BackUpAsync(string data, string password) =>
