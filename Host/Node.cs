@@ -146,6 +146,7 @@ internal static class Node
         L1BeaconFallbacks = options.L1BeaconFallbacks,
         Participation = options.Participation,
         Peers = options.Join ?? options.Follow ?? [],
+        Rollup = options.Rollup,
         Listen = options.Listen,
         Settings = options.Settings,
         Overrides = options.BuilderSettings,

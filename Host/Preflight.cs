@@ -140,6 +140,8 @@ internal static class Preflight
         string flag = options.Join is null ? "--follow" : "--join";
         return options switch
         {
+            { Follow: null, Join: null, Rollup: not null } =>
+                ("--rollup needs --follow or --join", "name a gateway of that rollup, or leave --rollup out"),
             { Follow: null, Join: null } => null,
             { Follow: not null, Join: not null } =>
                 ("--follow and --join exclude each other", "give --join to sign with validators, or else --follow"),

@@ -7,6 +7,11 @@ using Cloud.Silo.Runtime;
 
 LineEnds.RemoveFromVariables();
 args = LineEnds.RemoveFrom(args);
+if (SecretUrls.Find(args) is var (secret, instead))
+{
+    return Refuse(secret, instead, 2);
+}
+
 RunCommand command = new();
 SettingsHelp.AddTo(command);
 IConfiguration? file = null;

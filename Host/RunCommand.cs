@@ -3,6 +3,7 @@ using System.CommandLine.Help;
 using Cloud.Cli.CommandLine;
 using Cloud.Deployment.Plans;
 using Cloud.Protocol.Batches;
+using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
 using Cloud.Settlement.Keys;
 using Cloud.Testing.L1;
@@ -33,6 +34,12 @@ internal sealed class RunCommand : RootCommand
         Description = "Join the committee of these gateways' rollup with the data folder's validators, see cloud join. "
             + "Needs --l1",
         CustomParser = OptionValues.Servers,
+    };
+
+    private readonly Option<Address?> _rollup = new("--rollup")
+    {
+        Description = "Address of the rollup contract to follow or join; a first start on a public L1 needs it",
+        CustomParser = OptionValues.Account,
     };
 
     private readonly Option<Uri?> _builder = new("--builder")
@@ -103,7 +110,7 @@ internal sealed class RunCommand : RootCommand
         : base("Runs a rollup's L1, committee, publisher and gateway in one process until Ctrl-C. After a restart it resumes where it stopped.")
     {
         foreach (Option option in (Option[])[
-            _data, _rollups, _follow, _join, _listen, _l1, _realisticL1, _l1Beacon, _blobs, _passwordFile,
+            _data, _rollups, _follow, _join, _rollup, _listen, _l1, _realisticL1, _l1Beacon, _blobs, _passwordFile,
             _builder, _builderSecret, _secondProver,
             _committee, _profile, _slot, _chunk, _l1Block, _maxGas, _maxData, _maxBlobs, _proofWindow,
             _maxBacklog, _ingest, _batchInterval, _batchSignatures, _l1Reserve, _flashblock, _demo, _duration, _rate,
@@ -137,6 +144,7 @@ internal sealed class RunCommand : RootCommand
             Rollups = arguments.GetValue(_rollups)?.FullName,
             Follow = arguments.GetValue(_follow),
             Join = arguments.GetValue(_join),
+            Rollup = arguments.GetValue(_rollup),
             Builder = arguments.GetValue(_builder),
             BuilderSecret = arguments.GetValue(_builderSecret)?.FullName,
             Listen = arguments.GetRequiredValue(_listen),

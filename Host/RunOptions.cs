@@ -1,5 +1,6 @@
 using System.Net;
 using Cloud.Protocol.Batches;
+using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
 using Cloud.Replica.Genesis;
 using Cloud.Settlement.Deployment;
@@ -28,6 +29,9 @@ internal sealed record RunOptions
 
     /// <summary>The gateways of a rollup whose committee to join.</summary>
     public IReadOnlyList<Uri>? Join { get; init; }
+
+    /// <summary>The rollup that those gateways must run.</summary>
+    public Address? Rollup { get; init; }
 
     public Participation Participation =>
         Join is not null ? Participation.Member : Follow is not null ? Participation.Follower : Participation.Founder;

@@ -4,6 +4,7 @@ using System.Security.Cryptography;
 using Cloud.Cli.CommandLine;
 using Cloud.Execution.Ordering;
 using Cloud.Protocol.Crypto;
+using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Keys;
 using Cloud.Silo.Builders;
 using Cloud.Silo.Governance;
@@ -58,10 +59,11 @@ internal sealed class BuilderCommand(Terminal terminal)
 
     private readonly Option<Uri?> _beacon = new("--l1-beacon")
     {
-        Description = "Beacon node of the L1, for blobs (default: the same address as the L1)",
+        Description = "Beacon node of the L1, for blobs (default: PRECONF_L1_BEACON, or the L1's address)",
         CustomParser = OptionValues.Server,
     };
 
+    private readonly Option<Address?> _rollup = RollupOptions.Rollup();
     private readonly Option<IReadOnlyList<Uri>?> _l1 = L1Options.L1();
 
     /// <summary>Makes the command.</summary>
@@ -72,7 +74,7 @@ internal sealed class BuilderCommand(Terminal terminal)
             "Follows a rollup and builds its chunks for a sequencer that has --builder, until Ctrl-C. Exit code 1: "
                 + "it has stopped by itself; 2: it could not start.")
         {
-            _peers, _l1, _beacon, _secret, _listen, _gateway, _policy, _data,
+            _peers, _rollup, _l1, _beacon, _secret, _listen, _gateway, _policy, _data,
         };
         command.SetAction(async (arguments, cancellationToken) =>
         {
@@ -124,8 +126,9 @@ internal sealed class BuilderCommand(Terminal terminal)
             DataFolder = arguments.GetRequiredValue(_data).FullName,
             Participation = Participation.Follower,
             Peers = arguments.GetValue(_peers)!,
+            Rollup = arguments.GetValue(_rollup),
             L1 = l1,
-            L1Beacon = arguments.GetValue(_beacon),
+            L1Beacon = L1Options.Beacon(arguments.GetValue(_beacon)),
             Listen = arguments.GetValue(_gateway)!.GetLeftPart(UriPartial.Authority),
 
             // A follower deploys nothing and pays for nothing.

@@ -30,7 +30,7 @@ internal sealed class ChallengeCommand(Terminal terminal)
 
     private readonly Option<Uri?> _beacon = new("--beacon")
     {
-        Description = "L1's beacon node, for blobs (default: the first address of --l1)",
+        Description = "L1's beacon node, for blobs (default: PRECONF_L1_BEACON, or the first address of --l1)",
         CustomParser = OptionValues.Server,
     };
 
@@ -127,7 +127,8 @@ internal sealed class ChallengeCommand(Terminal terminal)
         }
 
         L1Client client = rollup.L1.Client;
-        Uri beacon = arguments.GetValue(_beacon) ?? L1Options.Servers(arguments.GetValue(_payer.L1))![0];
+        Uri beacon = L1Options.Beacon(arguments.GetValue(_beacon))
+            ?? L1Options.Servers(arguments.GetValue(_payer.L1))![0];
         using BeaconBlobSource blobs = new(new BeaconOptions { Endpoint = beacon }, terminal.Time);
         SlotOnL1 slot = rollup.L1.Require(await SlotOnL1.ReadAsync(
             client,

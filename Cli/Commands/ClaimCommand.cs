@@ -20,7 +20,7 @@ internal static class ClaimCommand
     public static Command Create(Terminal terminal)
     {
         PayerOptions payer = new();
-        Option<Uri?> beacon = new("--beacon") { Description = "L1's beacon node, for blobs that the data folder does not have", CustomParser = OptionValues.Server };
+        Option<Uri?> beacon = new("--beacon") { Description = "L1's beacon node, for blobs that the data folder does not have (default: PRECONF_L1_BEACON)", CustomParser = OptionValues.Server };
         Option<IBlobStore?> archive = new("--blobs")
         {
             Description = "Folder or Azure Blob container with the blobs that the data folder does not have",
@@ -115,7 +115,7 @@ internal static class ClaimCommand
                 return refusal.Report(terminal);
             }
 
-            using BeaconBlobSource? source = arguments.GetValue(beacon) is { } node
+            using BeaconBlobSource? source = L1Options.Beacon(arguments.GetValue(beacon)) is { } node
                 ? new BeaconBlobSource(new BeaconOptions { Endpoint = node, SecondsPerSlot = (ulong)deployment.Genesis.Timing.L1Slot.TotalSeconds }, terminal.Time)
                 : null;
             FileBlobStore own = new(Path.Combine(folder.FullName, "blobs"));

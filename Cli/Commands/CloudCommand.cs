@@ -17,6 +17,11 @@ internal static class CloudCommand
     public static async Task<int> RunAsync(string[] arguments, IAnsiConsole console, TextWriter output, TextWriter errors, TimeProvider time)
     {
         Terminal terminal = new(console, output, errors, time);
+        if (SecretUrls.Find(arguments) is var (secret, instead))
+        {
+            terminal.Fail(secret, instead);
+            return ExitCode.Unusable;
+        }
 
         // By default, a value that begins with @ would name a file of arguments.
         ParseResult parsed = Create(terminal).Parse(

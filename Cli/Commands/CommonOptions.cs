@@ -45,6 +45,14 @@ internal static class CommonOptions
             return null;
         }
 
+        if (operates && address.Scheme != Uri.UriSchemeHttps && !address.IsLoopback)
+        {
+            terminal.Fail(
+                $"{address.Authority} would get the operator's key, and maybe a rollup's keys, unencrypted",
+                "give an https address, or a tunnel on loopback");
+            return null;
+        }
+
         return new GatewayClient(address, KeyFor(url, operates));
     }
 

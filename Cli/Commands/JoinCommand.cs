@@ -25,7 +25,8 @@ internal sealed class JoinCommand(Terminal terminal)
 
     private readonly Option<Address?> _rollup = new("--rollup")
     {
-        Description = "Address of the rollup contract that you mean; a gateway of another one is refused",
+        Description = "Address of the rollup contract that you mean, which a public L1 needs; a gateway of another "
+            + "one is refused",
         CustomParser = OptionValues.Account,
     };
 
@@ -120,11 +121,8 @@ internal sealed class JoinCommand(Terminal terminal)
         {
             Adoption outcome = await new RollupAdopter(l1).AdoptAsync(peers, token).ConfigureAwait(false);
             return outcome is not Adoption.Adopted { Deployment: var deployment } ? outcome
-                : arguments.GetValue(_rollup) is { } meant && meant != deployment.Genesis.Rollup
-                    ? new Adoption.Refused(
-                        $"{peers[0].Url} runs the rollup {deployment.Genesis.Rollup}, and not {meant}",
-                        "name a gateway of that rollup, or correct --rollup")
-                : RollupAdopter.RefuseMembers(deployment) ?? outcome;
+                : RollupAdopter.RefuseUnmeant(deployment, arguments.GetValue(_rollup), "--rollup")
+                    ?? RollupAdopter.RefuseMembers(deployment) ?? outcome;
         }
         finally
         {

@@ -32,6 +32,10 @@ internal static class L1Options
     public static IReadOnlyList<Uri>? Servers(IReadOnlyList<Uri>? named) =>
         named ?? OptionValues.TryReadServers(Environment.GetEnvironmentVariable(L1Variable));
 
+    /// <summary>The beacon node that an option names, or else the variable's first; null for none.</summary>
+    public static Uri? Beacon(Uri? named) =>
+        named ?? OptionValues.TryReadServers(Environment.GetEnvironmentVariable(SecretUrls.BeaconVariable))?[0];
+
     /// <summary>A client of the L1 that the option or the variable names.</summary>
     /// <param name="terminal">Where a refusal goes.</param>
     /// <param name="named">What <see cref="L1"/> gave.</param>

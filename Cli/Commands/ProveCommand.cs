@@ -9,8 +9,11 @@ internal static class ProveCommand
     /// <summary>Makes the command.</summary>
     public static Command Create(Terminal terminal)
     {
-        Option<string[]> l1 = new("--l1") { Description = "JSON-RPC of an L1 execution node, best first; can be repeated", Required = true };
-        Option<string> beacon = new("--beacon") { Description = "Beacon node for the blobs of L1" };
+        Option<string[]> l1 = new("--l1")
+        {
+            Description = "JSON-RPC of an L1 execution node, best first; can be repeated (default: PRECONF_L1)",
+        };
+        Option<string> beacon = new("--beacon") { Description = "Beacon node of L1 (default: PRECONF_L1_BEACON)" };
         Option<bool> byNumber = new("--beacon-by-number") { Description = "The beacon endpoint names blocks by number (default: it is asked)" };
         Option<string> rollup = new("--rollup") { Description = "Address of the rollup contract", Required = true };
         Option<ulong> deploymentBlock = new("--deployment-block") { Description = "With --genesis: L1 block of the rollup's deployment, or one before it" };
@@ -39,6 +42,13 @@ internal static class ProveCommand
             VetoCommand.CreateLift(terminal),
         };
         key.AddTo(command);
+        command.Validators.Add(result =>
+        {
+            if (result.GetResult(l1) is null && L1Options.Servers(null) is null)
+            {
+                result.AddError($"Give L1's http address with --l1 or in {L1Options.L1Variable}.");
+            }
+        });
         command.SetAction((arguments, cancellationToken) => key.RunAsync(
             terminal,
             arguments,
@@ -48,8 +58,10 @@ internal static class ProveCommand
 
         ProverSettings SettingsOf(ParseResult arguments) => new()
         {
-            Endpoints = arguments.GetRequiredValue(l1),
-            Beacon = arguments.GetValue(beacon),
+            Endpoints = arguments.GetValue(l1) is [_, ..] named
+                ? named
+                : [.. L1Options.Servers(null)!.Select(static url => url.OriginalString)],
+            Beacon = arguments.GetValue(beacon) ?? L1Options.Beacon(null)?.OriginalString,
             BeaconByNumber = arguments.GetValue(byNumber),
             Rollup = arguments.GetRequiredValue(rollup),
             DeploymentBlock = arguments.GetValue(deploymentBlock),

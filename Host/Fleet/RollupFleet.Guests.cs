@@ -100,9 +100,8 @@ internal sealed partial class RollupFleet
         {
             Adoption outcome = await new RollupAdopter(FreshL1).AdoptAsync(peers, token).ConfigureAwait(false);
             return outcome is not Adoption.Adopted { Deployment: var found } ? outcome
-                : meant is { } address && address != found.Genesis.Rollup ? new Adoption.Refused(
-                    $"The peers run the rollup {found.Genesis.Rollup}, and not {address}.", "Correct peers or rollup.")
-                : (joins ? RollupAdopter.RefuseMembers(found) : null) ?? outcome;
+                : RollupAdopter.RefuseUnmeant(found, meant, "the field rollup")
+                    ?? (joins ? RollupAdopter.RefuseMembers(found) : null) ?? outcome;
         }
         finally
         {

@@ -183,10 +183,20 @@ public sealed class RollupHost : IAsyncDisposable
         DirectoryLock folder = DirectoryLock.Take(_options.DataFolder);
         Own(() => folder.Dispose());
         PeerStart start =
-            new(_options.DataFolder, _peering.Clients, () => HostL1.Connect(_options.L1), _options.Progress);
-        RollupDeployment? found = await choice
-            .FindRollupAsync(start, RollupDeployment.Load(_options.DataFolder), elsewhere, cancellationToken)
-            .ConfigureAwait(false);
+            new(_options.DataFolder, _peering.Clients, () => HostL1.Connect(_options.L1), _options.Progress)
+            {
+                Meant = _options.Rollup,
+            };
+        RollupDeployment? stored = RollupDeployment.Load(_options.DataFolder);
+        if (_options.Rollup is { } meant && stored is not null && stored.Genesis.Rollup != meant)
+        {
+            throw new RollupStartException(
+                $"The data folder {_options.DataFolder} holds the rollup {stored.Genesis.Rollup}, and not {meant}.",
+                "Correct --data or --rollup.");
+        }
+
+        RollupDeployment? found =
+            await choice.FindRollupAsync(start, stored, elsewhere, cancellationToken).ConfigureAwait(false);
         HostConfiguration.CheckCluster(silo, found, _options);
         if (silo.IsClustered && !Directory.Exists(Path.Combine(_options.DataFolder, RollupNode.ReplicaFolder)))
         {

@@ -67,6 +67,10 @@ public sealed record RollupHostOptions
     /// <summary>Gateways of other nodes of the rollup, which the process dials. A user name is an API key.</summary>
     public IReadOnlyList<Uri> Peers { get; init; } = [];
 
+    /// <summary>The rollup that peers and the data folder must have; null for none, which a new folder allows only
+    /// on a development L1.</summary>
+    public Address? Rollup { get; init; }
+
     /// <summary>The gateway's address; port 0 takes a free one.</summary>
     public required string Listen { get; init; }
 

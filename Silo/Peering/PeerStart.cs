@@ -26,6 +26,9 @@ internal sealed class PeerStart(
     // A node that misses the clock of a peer's local L1 gets no link to it, so a peer that is up is asked again.
     private const int AttemptsWhileUp = 10;
 
+    /// <summary>The rollup that the user has named; null for none.</summary>
+    internal Address? Meant { get; init; }
+
     /// <summary>The time of a peer's local L1; null for the real time.</summary>
     internal TimeProvider? Clock { get; private set; }
 
@@ -131,6 +134,11 @@ internal sealed class PeerStart(
         Adoption.Adopted adopted = outcome is Adoption.Refused refused
             ? throw new RollupStartException(refused.What, refused.Remedy)
             : (Adoption.Adopted)outcome;
+        if (RollupAdopter.RefuseUnmeant(adopted.Deployment, Meant, "--rollup") is { } other)
+        {
+            throw new RollupStartException(other.What, other.Remedy);
+        }
+
         progress?.Invoke($"rollup {adopted.Deployment.Genesis.Rollup}. {adopted.Caveat ?? "L1 confirms its rules."}");
         return adopted.Deployment;
     }

@@ -46,4 +46,18 @@ public sealed class ApiKeyTests
         Assert.NotEmpty(heard);
         Assert.Equal(isSent, heard.Any(static request => request.Contains(Key, StringComparison.Ordinal)));
     }
+
+    [Theory]
+    [InlineData("rollup add bakery --url OTHER")]
+    [InlineData("rollup move bakery --url OWN --to OTHER")]
+    public async Task An_operators_command_needs_https_or_loopback(string command)
+    {
+        // 0.0.0.0 is no loopback address, and still leads nowhere but to this port.
+        using ClosedPort port = new();
+        string own = $"{port.Url}";
+        string[] words = command.Replace("OWN", own, StringComparison.Ordinal)
+            .Replace("OTHER", own.Replace("127.0.0.1", "0.0.0.0", StringComparison.Ordinal), StringComparison.Ordinal)
+            .Split(' ');
+        await CloudProcess.RefusedAsync("unencrypted", "https", new Dictionary<string, string?>(), words);
+    }
 }

@@ -89,6 +89,19 @@ public sealed class PublicL1Tests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Neither_program_takes_an_L1_url_with_a_password_as_an_argument()
+    {
+        string[] l1 = ["--data", Data, "--l1", $"http://user:secret@{_l1.Address.Authority}"];
+        foreach (Launch launch in (Launch[])[Launch.Node(l1), Launch.Cloud(["inspect", .. l1])])
+        {
+            (int code, _, string errors) = await launch.RunAsync(_token);
+            Assert.Equal(2, code);
+            Assert.Contains("set PRECONF_L1", errors, StringComparison.Ordinal);
+            Assert.DoesNotContain("secret", errors, StringComparison.Ordinal);
+        }
+    }
+
+    [Fact]
     public async Task A_host_without_a_key_has_no_payer()
     {
         (_variables[PayerVariable], _variables[PasswordVariable]) = ("", Password);
@@ -132,6 +145,22 @@ public sealed class PublicL1Tests : IAsyncLifetime
         (_, JsonElement answer) = await api.SendAsync(HttpMethod.Post, "operator/v1/validators", "{}");
         Assert.Contains(PayerVariable, $"{answer}", StringComparison.Ordinal);
         Assert.Equal(0UL, await SentAsync(TestAccount.Of(0)));
+
+        // Nobody takes its gateway's word for the rollup.
+        string member = Path.Combine(_folder, "member");
+        using (HostProcess follower = new(member, SiloPorts.FindFree(), _variables, "--follow", $"{node.Address}"))
+        {
+            Assert.Contains("--rollup", (await follower.EndedAsync()).Errors, StringComparison.Ordinal);
+        }
+
+        string[] join = ["join", $"{node.Address}", "--data", member];
+        Assert.Contains("--rollup", (await CloudAsync(join)).Errors, StringComparison.Ordinal);
+        join = [.. join, "--rollup", $"{RollupDeployment.Load(Data)!.Genesis.Rollup}"];
+        _variables[PasswordVariable] = "";
+        Assert.Contains(PasswordVariable, (await CloudAsync(join)).Errors, StringComparison.Ordinal);
+        Assert.False(File.Exists(Path.Combine(member, RollupKeys.FileName)));
+        _variables[PasswordVariable] = Password;
+        Assert.Equal(0, (await CloudAsync(join)).Code);
         node.Terminate();
         await node.EndedAsync();
     }

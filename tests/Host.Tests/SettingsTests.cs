@@ -19,6 +19,7 @@ public sealed class SettingsTests : IDisposable
         ["--rollups"] = "/tmp/rollups",
         ["--follow"] = "http://one.example,https://key@two.example/bakery",
         ["--join"] = "http://one.example",
+        ["--rollup"] = "0x00000000000000000000000000000000000000c0",
         ["--builder"] = "http://builder.example:8551",
         ["--builder-secret"] = "/tmp/jwt.hex",
         ["--second-prover"] = "true",

@@ -93,7 +93,7 @@ public sealed partial class GuideTests : IDisposable
             foreach ((string name, string value) in ((string, string)[])
             [
                 ("PAYER", payer), ("DATA", Path.Combine(_folder, "installation")), ("COMMITTEE", "4"), ("L1_BLOCK", "1s"), ("SLOT", "12s"), ("CHUNK", "2s"),
-                ("PRECONF_BEACON", variables["PRECONF_L1"]), ("LISTEN", "http://127.0.0.1:0"), ("PRECONF_KEY_PASSWORD", "a long sentence that nobody guesses"),
+                ("PRECONF_L1_BEACON", variables["PRECONF_L1"]), ("LISTEN", "http://127.0.0.1:0"), ("PRECONF_KEY_PASSWORD", "a long sentence that nobody guesses"),
             ])
             {
                 variables[name] = value;

@@ -38,6 +38,20 @@ public sealed class RollupAdopter(IL1Client l1)
             "Follow it with --follow, or ask its operator to host your validator.");
     }
 
+    /// <summary>Finds why a peer's rollup is not the one that the user means.</summary>
+    /// <remarks>Anybody can deploy a rollup that L1 confirms, so on a public L1 a peer's word is not enough.</remarks>
+    /// <param name="offered">What the peers run.</param>
+    /// <param name="meant">The address that the user has given; null for none.</param>
+    /// <param name="option">Where the user gives it.</param>
+    internal static Adoption.Refused? RefuseUnmeant(RollupDeployment offered, Address? meant, string option) =>
+        meant == offered.Genesis.Rollup || (meant is null && RollupPlan.IsDevelopmentChain(offered.L1ChainId)) ? null
+        : meant is null ? new(
+            "On a public L1 the rollup's address is needed, because a gateway could name a contract of its own.",
+            $"Get the address from a source that you trust, and give it as {option}.")
+        : new(
+            $"The gateway runs the rollup {offered.Genesis.Rollup}, and not {meant}.",
+            $"Name a gateway of that rollup, or correct {option}.");
+
     /// <summary>Asks all peers.</summary>
     /// <param name="peers">At least one.</param>
     /// <param name="cancellationToken">Ends the wait.</param>

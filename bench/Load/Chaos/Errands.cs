@@ -266,6 +266,7 @@ internal sealed class Errands(Run run, PublicL1 l1, Site site, CloudCommand clou
         {
             ["peers"] = new JsonArray(
                 [.. site.Gateways.Append(site.NextHost).OfType<Machine>().Select(one => $"{one.Node.Api}")]),
+            ["rollup"] = $"{site.Rollup}",
         };
         while (!await run.UntilAsync(1, async () => await site.AskHostAsync(host, HttpMethod.Get, "") is not null
             || await site.AskHostAsync(host, HttpMethod.Post, "/follow?wait=false", terms) is not null))

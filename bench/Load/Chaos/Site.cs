@@ -230,6 +230,7 @@ internal sealed class Site(Run run, PublicL1 l1, CloudCommand cloud) : IAsyncDis
     {
         Machine machine = Configure(new Machine(run, name));
         machine.Arguments.AddRange(["--data", machine.Data, .. arguments]);
+        machine.Arguments.AddRange(arguments.Contains("--follow") ? ["--rollup", $"{Rollup}"] : []);
         return machine;
     }
 
@@ -305,6 +306,7 @@ internal sealed class Site(Run run, PublicL1 l1, CloudCommand cloud) : IAsyncDis
         RollupKeys own = RollupKeys.LoadOrCreate(KeyFileIn(member.Data), 0);
         SetValidators(member, [validator]);
         await Task.WhenAll(l1.FundAsync(own.Publisher.Address), l1.FundAsync(own.Keeper.Address));
+        member.Arguments.AddRange(["--rollup", $"{Rollup}"]);
         member.Arguments.AddRange(["--join", Links!.UrlsOf(member.Node, [.. peers.Select(static peer => peer.Node)])]);
     }
 
@@ -352,6 +354,7 @@ internal sealed class Site(Run run, PublicL1 l1, CloudCommand cloud) : IAsyncDis
         [
             "builder", $"{Gateways[0].Node.Api}", "--l1", l1.Urls, "--l1-beacon", $"{l1.Beacon}", "--secret", secret,
             "--listen", engine, "--gateway", builder.Node.Url.OriginalString, "--data", builder.Data,
+            "--rollup", $"{Rollup}",
         ]);
         foreach (Machine machine in run.Has(Item.Host) ? [] : run.Has(Item.Cluster) ? Signers : Signers.Take(1))
         {

@@ -257,19 +257,20 @@ public sealed class KeyRightsTests : IDisposable
     [Fact]
     public async Task Only_the_scope_host_sees_the_webhooks_of_the_configuration_and_of_the_hosts_keys()
     {
-        await using StatusChain chain = await StatusChain.StartAsync(static builder =>
+        string url = $"{Loopback.FreeAddress()}/token";
+        await using StatusChain chain = await StatusChain.StartAsync(builder =>
         {
             builder.Configuration["Gateway:Keys:OperatorKey"] = Host;
             builder.Configuration["Gateway:Webhooks:AllowPrivateAddresses"] = "true";
             builder.Configuration["Gateway:Webhooks:Hooks:0:Id"] = "configured";
-            builder.Configuration["Gateway:Webhooks:Hooks:0:Url"] = "http://127.0.0.1:1/token";
+            builder.Configuration["Gateway:Webhooks:Hooks:0:Url"] = url;
             builder.Configuration["Gateway:Webhooks:Hooks:0:Secret"] = Host;
         });
         string admin = await MakeAsync(chain, Host, """{"id":"admin","role":"admin"}""");
         string staff = await MakeAsync(chain, Host, """{"id":"staff","role":"host"}""");
         foreach ((string id, string key) in ((string, string)[])[("first", Host), ("second", staff), ("own", admin)])
         {
-            await SendAsync(chain, "POST webhooks", key, $$"""{"id":"{{id}}","url":"http://127.0.0.1:1/token"}""");
+            await SendAsync(chain, "POST webhooks", key, $$"""{"id":"{{id}}","url":"{{url}}"}""");
         }
 
         Assert.Equal(4, (await SendAsync(chain, "GET webhooks", staff)).Answer.GetArrayLength());
