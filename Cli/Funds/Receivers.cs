@@ -6,6 +6,7 @@ using Cloud.Settlement.Withdrawals;
 namespace Cloud.Cli.Funds;
 
 /// <summary>Checks that a receiver can get funds and use them.</summary>
+/// <remarks>The bridge page has the same rules. Both pass tests/vectors/bridge/receivers.json.</remarks>
 internal static class Receivers
 {
     // EIP-7702: such code belongs to an account with a key, which is the same on every chain.
@@ -26,8 +27,9 @@ internal static class Receivers
     }
 
     /// <summary>Refuses tokens for the token's own contracts and the chain's, which never pass them on.</summary>
-    public static Refusal? CheckTakesTokens(TokenBridge bridge, BridgedPair pair, Address receiver) =>
-        receiver == pair.OnL1 || receiver == pair.OnL2 || receiver == bridge.OnL1 || receiver == bridge.OnL2
+    public static Refusal? CheckTakesTokens(RollupOnL1 rollup, BridgedPair pair, Address receiver) =>
+        receiver == pair.OnL1 || receiver == pair.OnL2 || receiver == rollup.Bridge.OnL1
+        || receiver == rollup.Bridge.OnL2 || receiver == rollup.Address || receiver == rollup.Portal
             ? new Refusal(
                 $"{receiver} is a contract of the token or of the bridge, where the tokens would be lost",
                 "nothing was sent; name the recipient with --to")
@@ -36,6 +38,14 @@ internal static class Receivers
                 $"{receiver} is reserved for the chain's own contracts, and the tokens would be lost there",
                 "nothing was sent; name the recipient with --to")
         : null;
+
+    /// <summary>Refuses a withdrawal of ether that the portal would never pay.</summary>
+    public static Refusal? CheckTakesWithdrawal(RollupOnL1 rollup, Address receiver) =>
+        receiver == rollup.Portal || receiver == rollup.Address
+            ? new Refusal(
+                $"L1 pays no withdrawal to {receiver}, which is a contract of the rollup",
+                "nothing was sent; name the recipient with --to")
+            : null;
 
     /// <summary>Simulates a payment of ether by a contract, which need not hold the amount yet.</summary>
     /// <returns>The gas that the payment needs as a transaction, or why the receiver rejects it.</returns>

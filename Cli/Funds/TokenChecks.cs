@@ -78,7 +78,7 @@ internal sealed class TokenChecks(BridgeSession session, TokenBridge bridge, Bri
 
     private async Task<Refusal?> CheckReceiverAsync(
         Chain source, Chain destination, Address to, CancellationToken cancellationToken) =>
-        Receivers.CheckTakesTokens(bridge, pair, to) ?? (session.SkipsChecks
+        Receivers.CheckTakesTokens(session.Rollup, pair, to) ?? (session.SkipsChecks
             ? null
             : await Receivers.CheckExistsAsync(source, destination, to, cancellationToken).ConfigureAwait(false));
 

@@ -70,7 +70,7 @@ internal static class TokenFinder
             return new Refusal($"{token} is no ERC-20 token on L1", "give the token's address there with --token");
         }
 
-        return Receivers.CheckTakesTokens(bridge, pair, to) is { } refusal ? refusal : pair;
+        return Receivers.CheckTakesTokens(session.Rollup, pair, to) is { } refusal ? refusal : pair;
     }
 
     /// <summary>Lists the L2 tokens for which the bridge may hold an L1 token, from L1 alone.</summary>

@@ -44,11 +44,9 @@ internal sealed record WithdrawalStart(L1Call Call, string Amount)
     private static async Task<Checked<WithdrawalStart>> PlanEtherAsync(
         BridgeSession session, Address portal, UInt256 wei, Address to, CancellationToken cancellationToken)
     {
-        if (to == portal || to == session.Rollup.Address)
+        if (Receivers.CheckTakesWithdrawal(session.Rollup, to) is { } unpaid)
         {
-            return new Refusal(
-                $"L1 pays no withdrawal to {to}, which is a contract of the rollup",
-                "nothing was sent; name the recipient with --to");
+            return unpaid;
         }
 
         ulong gas = 0;

@@ -17,6 +17,7 @@ internal sealed class WithdrawalBook(ReplicaNode node, IServiceProvider services
 
     private readonly IL1Client? _l1 = services.GetService<IL1Client>();
     private PortalReader? _portal;
+    private BridgePayments? _payments;
 
     /// <summary>The withdrawals of a transaction.</summary>
     /// <param name="transaction">On the L2.</param>
@@ -51,9 +52,17 @@ internal sealed class WithdrawalBook(ReplicaNode node, IServiceProvider services
             }
 
             WithdrawalWay way = WithdrawalWay.Of(stage, view.NumberOf(Replica.Views.BlockTag.Safe) >= block, view.NumberOf(Replica.Views.BlockTag.Proven) >= block);
-            documents.Add(new WithdrawalDocument(
+            WithdrawalDocument document = new(
                 withdrawal.Hash, withdrawal.Sender, withdrawal.Target, withdrawal.Value, withdrawal.GasLimit,
-                way.Reached, way.PayableAt, way.Next, way.Hold));
+                way.Reached, way.PayableAt, way.Next, way.Hold);
+            _payments ??= new BridgePayments(_l1!, node.Genesis.Rollup);
+            if (!(await _payments.AddAsync(document, withdrawal, cancellationToken).ConfigureAwait(false))
+                .TryGet(out WithdrawalDocument? whole, out failure))
+            {
+                return Problems.NotReady($"L1 does not answer: {failure.Message}");
+            }
+
+            documents.Add(whole);
         }
 
         return new WithdrawalsDocument(transaction, block, documents.MoveToImmutable());

@@ -149,7 +149,7 @@ public sealed class WaitTests : IAsyncLifetime, IJsonRpc
             .TryGet(out _, out Refusal? refusal);
 
         Assert.Contains("would be lost", refusal?.Cause, StringComparison.Ordinal);
-        Assert.NotNull(Receivers.CheckTakesTokens(_session.Rollup.Bridge, new(Contract, Contract, "", "", 0), vacant));
+        Assert.NotNull(Receivers.CheckTakesTokens(_session.Rollup, new(Contract, Contract, "", "", 0), vacant));
     }
 
     [Theory]

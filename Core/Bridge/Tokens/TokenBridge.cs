@@ -148,7 +148,7 @@ public sealed class TokenBridge
     public BridgePayment PaymentOf(Withdrawal withdrawal)
     {
         ArgumentNullException.ThrowIfNull(withdrawal);
-        return withdrawal.Sender == OnL2 && ReadMessage(withdrawal.Data.Span, isForL1: true) is { } paid
+        return ReadWithdrawal(withdrawal) is { } paid
             ? new BridgePayment(paid.Token, paid.From, paid.To, paid.Amount)
             : new BridgePayment(default, withdrawal.Sender, withdrawal.Target, withdrawal.Value);
     }
@@ -169,6 +169,10 @@ public sealed class TokenBridge
             .Add(deposit.From).Add(deposit.To).Add(deposit.Amount).AddBytes(deposit.ExtraData.Span)
             .EncodeCall(ContractArtifact.L1StandardBridge.Selector(isEther ? "refundETH" : "refundDeposit").Span);
     }
+
+    /// <summary>What a withdrawal tells this bridge to pay; null for any other withdrawal.</summary>
+    internal TokenDeposit? ReadWithdrawal(Withdrawal withdrawal) =>
+        withdrawal.Sender == OnL2 ? ReadMessage(withdrawal.Data.Span, isForL1: true) : null;
 
     /// <summary>Reads what one end calls the other with. The token of the end that is called comes first.</summary>
     private static TokenDeposit? ReadMessage(ReadOnlySpan<byte> call, bool isForL1)

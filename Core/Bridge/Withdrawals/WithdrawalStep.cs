@@ -23,4 +23,7 @@ public enum WithdrawalStep
 
     /// <summary>It is paid.</summary>
     Paid,
+
+    /// <summary>In place of <see cref="Paid"/>, while the token bridge keeps a payment that was refused.</summary>
+    Refused,
 }

@@ -6,7 +6,8 @@ import { chainOf, findWallet, Refusal, requireWallet, switchTo } from '../wallet
 import { Chain } from './chain.js';
 import { deposit, followDeposit } from './deposit.js';
 import { readAmount, readHash, readReceiver } from './input.js';
-import { accountOf, l2, Session, Uncertain } from './session.js';
+import { askedTransfer, followPrompt, sentTransfer, type Draft } from './prompt.js';
+import { accountOf, l2, Session, Uncertain, type BeforePrompt } from './session.js';
 import { amountOf, depositToken, findToken, withdrawToken } from './token.js';
 import { isFinished, newTransfer, Transfers, type Transfer } from './transfers.js';
 import { advance, findProgress, followWithdrawal, readDelay, Warning, withdraw } from './withdrawal.js';
@@ -43,6 +44,9 @@ export class Bridge {
   #timer: ReturnType<typeof setTimeout> | undefined;
   #isDisposed = false;
 
+  /** The entry whose prompt this page waits for. The form says so, and the list leaves it out. */
+  #asking: Hex | null = null;
+
   constructor(private readonly network: Network, private readonly draw: () => void) {
     this.#store = new Transfers(network, attempt(() => localStorage));
     this.transfers = this.#store.all();
@@ -71,8 +75,8 @@ export class Bridge {
       const [wei, named] = [readAmount(amount), readReceiver(receiver)];
       const session = await this.#open('transfer');
       const to = named ?? session.account;
-      const hash = await (kind === 'deposit' ? deposit(session, to, wei) : withdraw(session, to, wei, isWarned));
-      this.#store.save(newTransfer(kind, hash, to, wei, Date.now()));
+      await this.#send(session, { kind, to, wei: String(wei), amount: wei }, (before) => (kind === 'deposit'
+        ? deposit(session, to, wei, before) : withdraw(session, to, wei, isWarned, before)));
     });
   }
 
@@ -83,9 +87,10 @@ export class Bridge {
       const session = await this.#open('transfer');
       const token = await findToken(session.l1, address);
       const [to, amount] = [named ?? session.account, readAmount(text, token.symbol, token.decimals)];
-      const hash = await (kind === 'deposit' ? depositToken(session, token, to, amount, this.#store)
-        : withdrawToken(session, token, to, amount));
-      this.#store.save({ ...newTransfer(kind, hash, to, 0n, Date.now()), tokens: amountOf(token, amount) });
+      const draft = { kind, to, wei: '0', tokens: amountOf(token, amount), amount };
+      await this.#send(session, draft, (before) => (kind === 'deposit'
+        ? depositToken(session, token, to, amount, this.#store, before)
+        : withdrawToken(session, token, to, amount, before)));
     });
   }
 
@@ -121,6 +126,26 @@ export class Bridge {
     this.#changed();
   }
 
+  /** Lists a transfer before the wallet asks, so that it is still known after a reload or an unclear answer. */
+  async #send(session: Session, draft: Draft, send: (before: BeforePrompt) => Promise<Hex>): Promise<void> {
+    if (this.#store.all().some(({ kind, stage }) => kind === draft.kind && stage === 'asked')) {
+      throw new Refusal(`The wallet may still send an earlier ${draft.kind}, which is listed under Transfers. `
+        + 'Confirm it in the wallet, or reject it there and remove it from the list.');
+    }
+    try {
+      const hash = await send(async (chain, call) => {
+        const asked = await askedTransfer(draft, chain, session.account, call.to);
+        this.#asking = asked.hash;
+        this.#store.save(asked);
+        return () => this.#store.remove(asked.hash);
+      });
+      this.#store.save(sentTransfer(draft, hash, Date.now()));
+      this.#store.remove(this.#asking!);
+    } finally {
+      this.#asking = null;
+    }
+  }
+
   #open(place: Place): Promise<Session> {
     return Session.open(requireWallet(), this.network, (text) => {
       this.message = { place, tone: 'progress', text };
@@ -151,7 +176,7 @@ export class Bridge {
   }
 
   #changed(): void {
-    this.transfers = this.#store.all();
+    this.transfers = this.#store.all().filter(({ hash }) => hash !== this.#asking);
     this.draw();
   }
 
@@ -164,15 +189,23 @@ export class Bridge {
         this.delayMs ??= await this.#reading('wallet', () => readDelay(l1, this.network));
       }
       for (const transfer of due) {
-        await this.#reading(transfer.hash, async () => this.#store.update(transfer.hash, transfer.kind === 'deposit'
-          ? await followDeposit(transfer, this.network.rollup as Address, l1)
-          : await followWithdrawal(transfer, l1)));
+        await this.#reading(transfer.hash, () => this.#follow(transfer, l1));
       }
     }
     if (!this.#isDisposed) {
       this.#changed();
       this.#timer = setTimeout(() => void this.#poll(false), pollEveryMs);
     }
+  }
+
+  async #follow(transfer: Transfer, l1: Chain | null): Promise<void> {
+    const isDeposit = transfer.kind === 'deposit';
+    if (transfer.stage === 'asked') {
+      return followPrompt(transfer, isDeposit ? l1 : l2, this.#store);
+    }
+    this.#store.update(transfer.hash, isDeposit
+      ? await followDeposit(transfer, this.network.rollup as Address, l1)
+      : await followWithdrawal(transfer, l1));
   }
 
   async #reading<T>(place: Place, read: () => Promise<T>): Promise<T | null> {

@@ -6,7 +6,7 @@ import { rollupAbi, tokenBridgeAbi } from '../chain/abi.js';
 import { Refusal } from '../wallet.js';
 import type { Chain } from './chain.js';
 import { failureOnL2, followUnmined } from './inclusion.js';
-import { l2, type Session } from './session.js';
+import { l2, type BeforePrompt, type Session } from './session.js';
 import type { Transfer } from './transfers.js';
 
 // Of contracts/src/InboxModule.sol: a message pays for at least this much gas, and has at most that much.
@@ -14,7 +14,7 @@ const prepaidGas = 125_000n;
 const mostGas = 1_000_000n;
 
 /** Simulates a deposit on both chains, and sends it to L1. */
-export async function deposit(session: Session, to: Address, wei: bigint): Promise<Hex> {
+export async function deposit(session: Session, to: Address, wei: bigint, before: BeforePrompt): Promise<Hex> {
   const { account, l1 } = session;
   await session.checkRuns();
   await session.checkFunds(l1, 'the deposit', wei);
@@ -34,7 +34,7 @@ export async function deposit(session: Session, to: Address, wei: bigint): Promi
   const wanted = simulation.gas + simulation.gas / 2n;
   const gas = wanted < prepaidGas ? prepaidGas : wanted > mostGas ? mostGas : wanted;
   const data = encodeFunctionData({ abi: rollupAbi, functionName: 'deposit', args: [to, gas, '0x'] });
-  return session.send(l1, 'the deposit', { to: session.rollup, data, value: wei }, 'Try again later.');
+  return session.send(l1, 'the deposit', { to: session.rollup, data, value: wei }, 'Try again later.', before);
 }
 
 /** What has changed about a deposit. `l1` is null while the wallet is not on L1. */

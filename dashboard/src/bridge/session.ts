@@ -9,6 +9,9 @@ import { Chain, isEvmFailure, type Call } from './chain.js';
 /** The wallet was asked to send, and did not say whether it has. */
 export class Uncertain extends Refusal {}
 
+/** Runs when all checks have passed, just before the wallet asks. It returns what to do if the user declines. */
+export type BeforePrompt = (chain: Chain, call: Call) => Promise<() => void>;
+
 /** The L2 as the gateway has it. */
 export const l2 = new Chain('L2', gateway);
 
@@ -98,7 +101,7 @@ export class Session {
   }
 
   /** Simulates a transaction, and has the wallet send it. `remedy` is for a chain that rejects it. */
-  async send(chain: Chain, purpose: string, call: Call, remedy: string): Promise<Hex> {
+  async send(chain: Chain, purpose: string, call: Call, remedy: string, before?: BeforePrompt): Promise<Hex> {
     // The inbox gives a contract another address on L2, and a multisig's answer is no transaction hash to follow.
     if (await chain.isContract(this.account)) {
       throw new Refusal(`The account is a contract on ${chain.name}. This page needs an account with a key.`);
@@ -121,12 +124,16 @@ export class Session {
     if ((await chainOf(this.wallet)) !== id) {
       throw new Refusal(`The wallet has left ${chain.name} (chain ${id}). Try again.`);
     }
+    const declined = await before?.(chain, call);
     this.report(`Confirm ${purpose} in the wallet…`);
     const transaction = { ...call, from: this.account, value: toHex(call.value), gas: toHex(gas), chainId: toHex(id) };
     const hash = await this.wallet.request({ method: 'eth_sendTransaction', params: [transaction] }).catch(
       (error: unknown) => {
-        throw isDeclined(error) ? new Refusal(`You declined ${purpose} in the wallet.`)
-          : uncertain(`The wallet reports an error for ${purpose} on ${chain.name}: ${walletWords(error)}`);
+        if (isDeclined(error)) {
+          declined?.();
+          throw new Refusal(`You declined ${purpose} in the wallet.`);
+        }
+        throw uncertain(`The wallet reports an error for ${purpose} on ${chain.name}: ${walletWords(error)}`);
       });
     if (typeof hash !== 'string' || !isHash(hash)) {
       throw uncertain(`The wallet returned no transaction hash for ${purpose} on ${chain.name}.`);

@@ -6,10 +6,11 @@ import { Refusal } from '../wallet.js';
 import type { Chain } from './chain.js';
 import { readGetters } from './getters.js';
 import { prepareCrossing } from './preparation.js';
-import { absent, l2, Uncertain, type Session } from './session.js';
+import { checkTakesTokens, type TokenContracts } from './receivers.js';
+import { absent, l2, Uncertain, type BeforePrompt, type Session } from './session.js';
 import type { Transfers } from './transfers.js';
 
-export type Token = Record<'onL1' | 'onL2' | 'bridge' | 'bridgeOnL2', Address> & {
+export type Token = TokenContracts & {
   symbol: string;
   decimals: number;
   creation: { deployer: Address } & Record<'bridge' | 'bridgeOnL2' | 'token', Hex>;
@@ -40,13 +41,13 @@ export async function findToken(l1: Chain, address: string): Promise<Token> {
   return { ...token, symbol: plain(token.symbol, 16) };
 }
 
-export function amountOf({ symbol, decimals }: Token, amount: bigint): string {
+export function amountOf({ symbol, decimals }: Pick<Token, 'symbol' | 'decimals'>, amount: bigint): string {
   return `${units(amount, decimals)}\u00a0${symbol}`;
 }
 
 /** Prepares a first crossing, approves exactly the amount, and deposits it. */
 export async function depositToken(
-  session: Session, token: Token, to: Address, amount: bigint, transfers: Transfers,
+  session: Session, token: Token, to: Address, amount: bigint, transfers: Transfers, before: BeforePrompt,
 ): Promise<Hex> {
   const { account, l1, sent } = session;
   await check(session, l1, token, to, amount);
@@ -63,14 +64,17 @@ export async function depositToken(
       await l1.ask((client) => client.waitForTransactionReceipt({ hash, timeout: approvalTimeoutMs }));
     }
     const call = { to: token.bridge, data: crossing(token.onL1, token.onL2, to, amount, 0n), value: 0n };
-    return await session.send(l1, 'the deposit', call, 'The bridge takes only tokens that it can transfer in full.');
+    const remedy = 'The bridge takes only tokens that it can transfer in full.';
+    return await session.send(l1, 'the deposit', call, remedy, before);
   } catch (error) {
     throw sent.length === 0 ? error : new Uncertain(`Sent: ${sent.join(', ')}. ${(error as Error).message}`);
   }
 }
 
 /** Simulates the payment on L1, and starts the withdrawal. */
-export async function withdrawToken(session: Session, token: Token, to: Address, amount: bigint): Promise<Hex> {
+export async function withdrawToken(
+  session: Session, token: Token, to: Address, amount: bigint, before: BeforePrompt,
+): Promise<Hex> {
   const { l1 } = session;
   await check(session, l2, token, to, amount);
   const data = encodeFunctionData({ abi: erc20Abi, functionName: 'transfer', args: [to, amount] });
@@ -82,15 +86,13 @@ export async function withdrawToken(session: Session, token: Token, to: Address,
   }
   const extra = payment.gas + payment.gas / 2n - transferGas;
   const start = crossing(token.onL2, token.onL1, to, amount, extra > 0n ? extra : 0n);
-  return session.send(l2, 'the withdrawal', { to: token.bridgeOnL2, data: start, value: 0n }, 'Check the amount.');
+  return session.send(
+    l2, 'the withdrawal', { to: token.bridgeOnL2, data: start, value: 0n }, 'Check the amount.', before);
 }
 
 async function check(session: Session, source: Chain, token: Token, to: Address, amount: bigint): Promise<void> {
   await session.checkRuns();
-  const contracts = [token.onL1, token.onL2, token.bridge, token.bridgeOnL2, session.portal, session.rollup];
-  if (contracts.some((contract) => isAddressEqual(contract, to))) {
-    throw new Refusal('The receiver is the token or a contract of the rollup, where tokens are lost. Name another.');
-  }
+  checkTakesTokens(session, token, to);
   await session.checkReceiver(source, source === l2 ? session.l1 : l2, to);
 
   // The L2 address follows from the token's name, so a renamed token would get a second one.

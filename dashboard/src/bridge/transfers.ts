@@ -4,8 +4,8 @@ import { attempt } from '../chain/decoding.js';
 
 /** The stages of each kind in order. A transfer can also be `failed`, or `replaced` by its wallet. */
 export const stages = {
-  deposit: ['sent', 'queued', 'arrived'],
-  withdrawal: ['sent', 'started', 'provable', 'delayed', 'payable', 'paid'],
+  deposit: ['asked', 'sent', 'queued', 'arrived'],
+  withdrawal: ['asked', 'sent', 'started', 'provable', 'delayed', 'payable', 'refused', 'paid'],
 } as const;
 
 export type Stage = (typeof stages)[keyof typeof stages][number] | 'failed' | 'replaced';
@@ -13,7 +13,7 @@ export type Stage = (typeof stages)[keyof typeof stages][number] | 'failed' | 'r
 /** A deposit or withdrawal as it was last seen. The chains decide its stage; no transaction is built from it. */
 export interface Transfer {
   kind: keyof typeof stages;
-  /** Its first transaction: a deposit's on L1, a withdrawal's on L2. */
+  /** Its first transaction: a deposit's on L1, a withdrawal's on L2. At the stage `asked` it is a random id. */
   hash: Hex;
   /** Unix milliseconds. */
   at: number;
@@ -26,12 +26,27 @@ export interface Transfer {
   note: string;
   /** The first transaction's sender and nonce, which show whether the wallet replaced it. */
   origin: { from: Address; nonce: number } | null;
+  /** At the stage `asked`: how to find the transaction that the wallet may send. */
+  prompt?: Prompt;
   /** A deposit's transaction on L2. */
   arrival: Hex | null;
   /** A proof or payment that was sent to L1, and that the gateway does not show yet. */
   pending: { hash: Hex; at: number; withdrawal: Hex; stage: 'provable' | 'payable' } | null;
   /** Why the last proof or payment must be sent again. */
   setback: string | null;
+}
+
+/** What the wallet was asked to send. */
+export interface Prompt {
+  from: Address;
+  /** The account's next nonce at that time. */
+  nonce: number;
+  /** The contract that is called, and that logs the transfer. */
+  contract: Address;
+  /** Wei, or the token's smallest units. */
+  amount: string;
+  /** The first block that is still to be searched. */
+  fromBlock: number;
 }
 
 /** `tokens` of the withdrawal with which L2 opens the token bridge on L1. */
@@ -101,10 +116,11 @@ export class Transfers {
 }
 
 function checked(transfer: Transfer): Transfer | null {
-  const { kind, hash, at, to, wei, stage, note, origin, arrival, pending } = transfer;
+  const { kind, hash, at, to, wei, stage, note, origin, arrival, pending, prompt } = transfer;
   const isWhole = [...stages[kind], 'failed', 'replaced'].includes(stage) && isHash(hash) && isAddress(to)
     && new Date(at).getTime() === at && /^\d+$/.test(wei) && typeof note === 'string'
     && (origin === null || isAddress(origin.from)) && (arrival === null || isHash(arrival))
-    && (pending === null || isHash(pending.hash));
+    && (pending === null || isHash(pending.hash))
+    && (stage === 'asked') === (prompt !== undefined && isAddress(prompt.from) && isAddress(prompt.contract));
   return isWhole ? transfer : null;
 }

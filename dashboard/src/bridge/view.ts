@@ -131,8 +131,10 @@ export class BridgeView {
     const isDue = (stage === 'provable' || stage === 'payable') && pending === null;
     const hasFailed = !order.includes(stage);
     const amount = transfer.tokens ?? (transfer.wei === '0' ? null : exactEther(transfer.wei));
-    const l2Hash = kind === 'deposit' ? arrival : hash;
-    const l1Pending = kind === 'deposit' ? hash : pending?.hash;
+    const first = stage === 'asked' ? null : hash;
+    const l2Hash = kind === 'deposit' ? arrival : first;
+    const l1Pending = kind === 'deposit' ? first : pending?.hash;
+    const needsUser = stage === 'asked' || stage === 'refused';
     return html`<li class="transfer" data-stage=${stage}>
       <div class="line"><h3>${kinds[kind].title}${amount === null ? '' : ` of ${amount}`}</h3>
         <span class="quiet num">${dayTime(new Date(transfer.at).toISOString())}</span></div>
@@ -141,16 +143,17 @@ export class BridgeView {
         const state = isDone ? 'done' : 'open';
         return html`<li class=${state}>${name}<span class="sr">: ${state}</span></li>`;
       })}</ol>`}
-      <p class=${`untrusted ${hasFailed ? 'tone-bad' : ''}`} aria-live="polite">${transfer.note}</p>
+      <p class=${`untrusted ${hasFailed ? 'tone-bad' : needsUser ? 'tone-warn' : ''}`}
+        aria-live="polite">${transfer.note}</p>
       ${isDue && transfer.setback != null ? html`<p class="tone-warn untrusted">${transfer.setback}</p>` : nothing}
       ${facts(
         [`Receiver on ${kinds[kind].destination}`, kind === 'deposit' ? addressLink(transfer.to) : hex(transfer.to)],
-        l1Pending === undefined ? null : ['L1 transaction', l1Hash(l1Pending, l1Transaction)],
+        l1Pending == null ? null : ['L1 transaction', l1Hash(l1Pending, l1Transaction)],
         l2Hash === null ? null : ['L2 transaction', txLink(l2Hash)],
       )}
       ${isDue ? html`<button type="button" class="button primary" ?disabled=${bridge.isBusy}
         @click=${() => void bridge.advance(hash, stage)}>${stage === 'provable' ? 'Prove' : 'Finalize'}</button>`
-        : isFinished(transfer) || (stage === 'sent' && Date.now() - transfer.at > 3_600_000)
+        : isFinished(transfer) || needsUser || (stage === 'sent' && Date.now() - transfer.at > 3_600_000)
           ? html`<button type="button" class="button" @click=${() => bridge.remove(hash)}>Remove from list</button>`
           : nothing}
       ${this.#message(hash)}</li>`;

@@ -3,12 +3,15 @@ import { buildProveWithdrawal, getWithdrawals } from 'viem/op-stack';
 import { api, read } from '../api/client.js';
 import type { Network, Withdrawals } from '../api/types.js';
 import { messagePasser, messagePasserAbi, portalAbi } from '../chain/abi.js';
-import { dayTime } from '../format.js';
+import { readToken } from '../chain/tokens.js';
+import { dayTime, short } from '../format.js';
 import { exactEther } from '../text.js';
 import { Refusal } from '../wallet.js';
 import type { Chain } from './chain.js';
 import { failureOnL2, followUnmined } from './inclusion.js';
-import { findPortal, l2, type Session } from './session.js';
+import { checkTakesWithdrawal } from './receivers.js';
+import { findPortal, l2, type BeforePrompt, type Session } from './session.js';
+import { amountOf } from './token.js';
 import { opening, type Transfer } from './transfers.js';
 
 /** A risk that the user may accept. */
@@ -24,13 +27,13 @@ const mostCallGas = 10_000_000n;
 const propagationMs = 120_000;
 
 /** Simulates the payment on L1 and the start on L2, and starts the withdrawal. */
-export async function withdraw(session: Session, to: Address, wei: bigint, isWarned: boolean): Promise<Hex> {
+export async function withdraw(
+  session: Session, to: Address, wei: bigint, isWarned: boolean, before: BeforePrompt,
+): Promise<Hex> {
   const { l1, portal } = session;
   await session.checkRuns();
   await session.checkFunds(l2, 'the withdrawal', wei);
-  if (isAddressEqual(to, portal) || isAddressEqual(to, session.rollup)) {
-    throw new Refusal('L1 pays no withdrawal to a contract of the rollup. Name another receiver.');
-  }
+  checkTakesWithdrawal(session, to);
   await session.checkReceiver(l2, l1, to);
 
   const held = await l1.balance(portal);
@@ -49,7 +52,7 @@ export async function withdraw(session: Session, to: Address, wei: bigint, isWar
   const wanted = payment.gas + payment.gas / 2n;
   const gas = wanted < leastCallGas ? leastCallGas : wanted > mostCallGas ? mostCallGas : wanted;
   const data = encodeFunctionData({ abi: messagePasserAbi, functionName: 'initiateWithdrawal', args: [to, gas, '0x'] });
-  return session.send(l2, 'the withdrawal', { to: messagePasser, data, value: wei }, 'Check the amount.');
+  return session.send(l2, 'the withdrawal', { to: messagePasser, data, value: wei }, 'Check the amount.', before);
 }
 
 /** Sends the step that is due on L1: the proof, or the payment. */
@@ -111,11 +114,12 @@ export async function readDelay(l1: Chain, network: Network): Promise<number | n
     (client) => client.readContract({ address, abi: portalAbi, functionName: 'FINALIZATION_PERIOD_SECONDS' })));
 }
 
-/** The first withdrawal of an L2 transaction that is not paid, or else its last one. */
+/** The first withdrawal of an L2 transaction that is not finalized, or else a refused one, or else its last one. */
 export async function findProgress(hash: Hex): Promise<Progress | undefined> {
   const { withdrawals } = await read(
     (signal) => api.GET('/api/v1/transactions/{hash}/withdrawals', { params: { path: { hash } }, signal }));
-  return withdrawals.find(({ step }) => step !== 'paid') ?? withdrawals.at(-1);
+  const unpaid = withdrawals.filter(({ step }) => step !== 'paid');
+  return unpaid.find(({ step }) => step !== 'refused') ?? unpaid[0] ?? withdrawals.at(-1);
 }
 
 /** What has changed about a withdrawal. `l1` is null while the wallet is not on L1. */
@@ -135,11 +139,13 @@ export async function followWithdrawal(transfer: Transfer, l1: Chain | null): Pr
   }
 
   // The target of a token's withdrawal is the bridge.
-  const to = transfer.tokens === undefined ? progress.target as Address : transfer.to;
-  const seen = { ...describe(progress), to, wei: progress.value };
-  if (transfer.tokens !== undefined && seen.stage === 'paid') {
-    seen.note = transfer.tokens === opening ? 'It is finalized on L1. Deposit the tokens now.'
-      : 'It is finalized on L1. If the token has refused the payment, the bridge keeps it for the receiver.';
+  const { payment } = progress;
+  const to = (payment?.to ?? progress.target) as Address;
+  const tokens = transfer.tokens === undefined && payment?.l2Token != null
+    ? { tokens: await readAmount(payment.l2Token as Address, BigInt(payment.amount)) } : {};
+  const seen = { ...describe(progress), to, wei: progress.value, ...tokens };
+  if (transfer.tokens === opening && seen.stage === 'paid') {
+    seen.note = 'It is finalized on L1. Deposit the tokens now.';
   }
   if (pending === null) {
     return seen;
@@ -161,6 +167,12 @@ export async function followWithdrawal(transfer: Transfer, l1: Chain | null): Pr
   return { ...seen, note: `The ${purpose} is sent. Waiting for L1 to include it.` };
 }
 
+async function readAmount(token: Address, amount: bigint): Promise<string> {
+  const { symbol, decimals } = await readToken(token);
+  const name = symbol ?? short(token);
+  return amountOf(decimals === null ? { symbol: `units of ${name}`, decimals: 0 } : { symbol: name, decimals }, amount);
+}
+
 const holds = {
   delay: '',
   challenge: ' Until then verifiers can challenge the state that it is proven against.',
@@ -168,7 +180,7 @@ const holds = {
 } as const;
 
 /** A withdrawal's stage, and what it waits for. */
-function describe({ step, payableAt, waitsFor }: Progress): Pick<Transfer, 'stage' | 'note'> {
+function describe({ step, payableAt, waitsFor, next }: Progress): Pick<Transfer, 'stage' | 'note'> {
   if (waitsFor === 'veto') {
     return {
       stage: 'started',
@@ -186,6 +198,7 @@ function describe({ step, payableAt, waitsFor }: Progress): Pick<Transfer, 'stag
       note: `It is proven, and can be finalized from ${dayTime(payableAt)} UTC.${holds[waitsFor ?? 'delay']}`,
     };
     case 'payable': return { stage: step, note: 'The delay is over. Finalizing it pays the receiver.' };
+    case 'refused': return { stage: step, note: `Not paid: ${next}` };
     case 'paid': return { stage: step, note: 'It is paid on L1.' };
   }
 }

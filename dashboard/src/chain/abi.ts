@@ -38,6 +38,8 @@ export const tokenBridgeAbi = parseAbi([
   'function bridgeERC20To(address local, address remote, address to, uint256 amount, uint32 extraGas, bytes data)',
   'function isOpen() view returns (bool)',
   'function remoteToken() view returns (address)',
+  `event ERC20BridgeInitiated(address indexed local, address indexed remote, address indexed from, ${
+    'address to, uint256 amount, bytes data'})`,
   'event DepositReturned(address indexed local, address indexed remote, address indexed from, uint256 amount)',
 ]);
 

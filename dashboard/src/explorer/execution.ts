@@ -1,5 +1,5 @@
 import { html, nothing } from 'lit-html';
-import type { Hex } from 'viem';
+import type { Address, Hex } from 'viem';
 import {
   decodeCall, decodeLog, functionOf, tokenTransfers, type Decoded, type RawLog, type TokenTransfer,
 } from '../chain/decoding.js';
@@ -56,6 +56,11 @@ export class Execution {
       // Apart from the calls, whose trace can be above the gateway's limit.
       void this.#reason.load(async () => frameReason(await trace(hash, true)));
     }
+  }
+
+  /** An amount of an L2 token, with its symbol. */
+  tokenAmount(token: string, amount: string): View {
+    return this.#tokens.amount(token as Address, BigInt(amount));
   }
 
   /** What a user asks first. */

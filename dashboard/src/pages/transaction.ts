@@ -73,13 +73,21 @@ function transactionView(
           ['Gas limit', count(gasLimit)],
           position === null ? null : ['Position', html`chunk ${chunkLink(position.slot, position.chunk)}${position.flashblock === null ? nothing : html`, flashblock <span class="num">${position.flashblock}</span>`}${position.index === null ? nothing : html`, index <span class="num">${position.index}</span>`}`]))}
         ${receipt === null ? nothing : panel('Receipt', facts(['Status', html`<span class=${`tone-${receipt.status === 'success' ? 'good' : 'warn'}`}>${words(receipt.status)}</span>`], ['Gas used', count(receipt.gasUsed)], ['Gas price', ether(receipt.effectiveGasPrice)], ['Fee', etherFact(BigInt(receipt.effectiveGasPrice) * BigInt(receipt.gasUsed))], ['Logs', plural(receipt.logs, 'log')], receipt.contractAddress === null ? null : ['Contract', addressLink(receipt.contractAddress)]))}
-        ${(withdrawals?.withdrawals ?? []).map((withdrawal) => panel('Withdrawal', facts(['To', html`${hex(withdrawal.target)} on L1`], ['Value', ether(withdrawal.value)], ['Step', badge(withdrawal.step)], ['Next', withdrawal.next]),
+        ${(withdrawals?.withdrawals ?? []).map((withdrawal) => panel('Withdrawal', withdrawalFacts(withdrawal, execution),
           { aside: withdrawal.step === 'paid' ? nothing : onward }))}
         ${transaction.l1Cost === null ? nothing : panel('Share of L1 cost', facts(['Gas', count(Math.round(transaction.l1Cost.gas))], ['Blob gas', count(Math.round(transaction.l1Cost.blobGas))], ['Cost', ether(transaction.l1Cost.wei)]))}
         ${panel('Check it yourself', html`<p class="prose">Each proof is a document that needs no network and no trust in this gateway: signatures, Merkle paths, and what to look up on L1.</p><pre class="code"><code>cloud verify proof-${transaction.hash.slice(2, 10)}.json</code></pre>`)}
       </div>
     </div>
     ${execution.show((loaded) => loaded.details())}`;
+}
+
+function withdrawalFacts(withdrawal: Withdrawals['withdrawals'][number], execution: Deferred<Execution>): View {
+  const { target, value, payment, step, next } = withdrawal;
+  const amount = payment?.l2Token == null ? ether(value)
+    : execution.value?.tokenAmount(payment.l2Token, payment.amount) ?? '…';
+  return html`${facts(['To on L1', hex(payment?.to ?? target)], ['Value', amount], ['Step', badge(step)])}
+    ${step === 'paid' ? nothing : html`<p class="prose untrusted">Next: ${next}</p>`}`;
 }
 
 function commitView({ at, proof }: NonNullable<Transaction['committed']>): View {

@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { mkdir } from 'node:fs/promises';
 import { fileURLToPath } from 'node:url';
@@ -67,6 +68,17 @@ export async function bench(complaints: string[]): Promise<Bench> {
       await new Promise((resolve) => server.close(resolve));
     },
   };
+}
+
+/** Takes a picture for a desktop and one for a phone, where nothing may stick out. */
+export async function checkLayout(desk: Bench, page: Page, name: string): Promise<void> {
+  for (const [suffix, width] of [['-phone', phoneWidth], ['', 1280]] as const) {
+    await page.setViewportSize({ width, height: 900 });
+    await page.evaluate('scrollTo(0, 0)');
+    await desk.picture(page, `${name}${suffix}`);
+    const excess = await page.evaluate<number>('document.documentElement.scrollWidth - innerWidth');
+    assert.ok(excess <= 0, `${name} is ${excess} pixels wider than ${width}`);
+  }
 }
 
 /** In pixels. PHONE_WIDTH names another one, for pictures. */

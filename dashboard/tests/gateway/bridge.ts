@@ -4,11 +4,11 @@
 // holds. SCREENSHOTS names a folder for pictures of the pages.
 import assert from 'node:assert/strict';
 import {
-  createPublicClient, createTestClient, createWalletClient, erc20Abi, http, maxUint256, parseEther, publicActions,
-  type Abi, type Address, type Hex,
+  createPublicClient, createTestClient, createWalletClient, erc20Abi, http, maxUint256, parseAbi, parseEther,
+  publicActions, type Abi, type Address, type Hex,
 } from 'viem';
 import { generatePrivateKey, privateKeyToAccount } from 'viem/accounts';
-import type { Network } from '../../src/api/types.js';
+import type { Network, Withdrawals } from '../../src/api/types.js';
 import { Chain } from '../../src/bridge/chain.js';
 import { readGetters } from '../../src/bridge/getters.js';
 import { tokenBridgeAbi } from '../../src/chain/abi.js';
@@ -92,9 +92,7 @@ async function depositEther(): Promise<void> {
   await refused('Deposit', '1', '', 'You declined the deposit');
   wallet.declines = false;
 
-  await submit('Deposit', '5', '');
-  await page.locator('.transfer').waitFor();
-  await page.reload();
+  await submitAndReload('Deposit', '5', '');
   await transfer('Deposit of 5 ETH', 'arrived').waitFor();
   assert.equal(await l2.getBalance({ address: account.address, blockTag: 'pending' }), parseEther('5'));
 }
@@ -119,8 +117,8 @@ async function startWithdrawal(): Promise<Hex> {
   // A wallet that lacks the rollup is asked to add it.
   wallet.chainId = network.l1ChainId;
   wallet.networks.delete(network.chainId);
-  await submit('Withdraw', '0.25', receiver);
-  await page.locator('.transfer:not([data-stage=sent])', { hasText: 'Withdrawal of 0.25 ETH' }).waitFor();
+  await submitAndReload('Withdraw', '0.25', receiver);
+  await page.locator('.transfer:not([data-stage=sent]):not([data-stage=asked])', { hasText: 'Withdrawal of 0.25 ETH' }).waitFor();
   return wallet.sent.at(-1)!;
 }
 
@@ -183,6 +181,7 @@ async function depositTokens(): Promise<Address> {
   await token.fill(dollars!);
   await refused('Deposit', '0.0000001', '', 'at most 6 decimals');
   await refused('Deposit', '1', dollars!, 'where tokens are lost');
+  await refused('Deposit', '1', '0x4200000000000000000000000000000000000010', 'is reserved');
   await submit('Deposit', '2.5', '');
   await transfer('Deposit of 2.5 USD', 'arrived').waitFor();
   await refuseRenamed(dollars as Address, onL2);
@@ -202,10 +201,32 @@ async function refuseRenamed(address: Address, onL2: Address): Promise<void> {
 async function withdrawTokens(onL2: Address): Promise<void> {
   await page.getByLabel("Token's address").fill(onL2);
   await refused('Withdraw', '3', '', 'USD on L2');
-  await submit('Withdraw', '2.5', receiver);
+  await submitAndReload('Withdraw', '2.5', receiver);
   await press('Prove');
   await checkLayout('bridge-tokens');
+
+  // The token refuses, and another browser follows the withdrawal.
+  const [address, hash] = [dollars as Address, wallet.sent.at(-2)!];
+  const bytecode = (await l1.getCode({ address }))!;
+  await l1.setCode({ address, bytecode: reverting('frozen') });
   await press('Finalize');
+  await page.evaluate('localStorage.clear()');
+  await page.goto(`${url}tx/${hash}`);
+  await region('Withdrawal').getByText('Refused', { exact: true }).waitFor();
+  await checkLayout('tx-refused');
+  await page.getByRole('link', { name: 'Continue on the bridge' }).click();
+  await transfer('Withdrawal of 2.5 USD', 'refused').getByText('cloud withdraw --collect').waitFor();
+  await checkLayout('bridge-refused');
+
+  await l1.setCode({ address, bytecode });
+  const { withdrawals } = (await (await fetch(`${url}api/v1/transactions/${hash}/withdrawals`)).json()) as Withdrawals;
+  await createWalletClient({ account, transport: http(l1Url) }).writeContract({
+    chain: null,
+    address: withdrawals[0]!.target as Address,
+    abi: parseAbi(['function collectFor(address token, address account)']),
+    args: [address, receiver],
+    functionName: 'collectFor',
+  });
   await transfer('Withdrawal of 2.5 USD', 'paid').waitFor();
   const paid = { address: dollars as Address, abi: erc20Abi, functionName: 'balanceOf', args: [receiver] } as const;
   assert.equal(await l1.readContract(paid), 2_500_000n);
@@ -279,6 +300,17 @@ async function submit(verb: 'Deposit' | 'Withdraw', amount: string, to: string):
   await page.getByLabel('Amount in').fill(amount);
   await page.getByLabel('Receiver on').fill(to);
   await page.getByRole('button', { name: verb, exact: true }).click();
+}
+
+/** The user confirms only after the page has been reloaded. */
+async function submitAndReload(...form: Parameters<typeof submit>): Promise<void> {
+  const asked = new Promise<() => void>((opened) => (wallet.prompt = () => new Promise((confirm) => opened(confirm))));
+  await submit(...form);
+  const confirm = await asked;
+  wallet.prompt = null;
+  await page.reload();
+  await page.locator('.transfer[data-stage=asked]').waitFor();
+  confirm();
 }
 
 async function refused(verb: 'Deposit' | 'Withdraw', amount: string, to: string, reason: string): Promise<void> {

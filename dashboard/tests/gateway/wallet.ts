@@ -14,6 +14,9 @@ export class Wallet {
   readonly networks = new Map<number, string>();
   readonly sent: Hex[] = [];
   declines = false;
+
+  /** While it is set, a prompt to send stays open until this resolves. */
+  prompt: (() => Promise<void>) | null = null;
   #isConnected = false;
 
   constructor(readonly account: LocalAccount, public chainId: number, url: string) {
@@ -52,6 +55,7 @@ export class Wallet {
         this.chainId = Number(first.chainId);
         return { result: null };
       case 'eth_sendTransaction': {
+        await this.prompt?.();
         if (this.declines) {
           return { error: { code: 4001, message: 'User rejected the request.' } };
         }

@@ -1,0 +1,57 @@
+using Cloud.Gateway.Status.Documents;
+using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Contracts;
+using Cloud.Settlement.L1;
+using Cloud.Settlement.Rollups;
+using Cloud.Settlement.Withdrawals;
+
+namespace Cloud.Gateway.Status;
+
+/// <summary>What the standard bridge pays for a withdrawal. The portal only knows that the bridge was called.</summary>
+internal sealed class BridgePayments(IL1Client l1, Address rollup)
+{
+    private TokenBridge? _bridge;
+
+    /// <summary>Adds the payment to a withdrawal's document, and corrects its step if it was refused.</summary>
+    public async Task<L1Result<WithdrawalDocument>> AddAsync(
+        WithdrawalDocument document, Withdrawal withdrawal, CancellationToken token)
+    {
+        if (_bridge is null && !withdrawal.Data.IsEmpty)
+        {
+            if (!(await DeployedRollup.ReadAsync(l1, rollup, token))
+                .TryGet(out DeployedRollup? deployed, out L1Failure? failure))
+            {
+                return new L1Result<WithdrawalDocument>.Failed(failure);
+            }
+
+            _bridge = new TokenBridge(rollup, deployed.Version);
+        }
+
+        if (_bridge?.ReadWithdrawal(withdrawal) is not { } paid)
+        {
+            return new L1Result<WithdrawalDocument>.Ok(document);
+        }
+
+        bool isEther = paid.Token == default;
+        document = document with
+        {
+            Payment = new(isEther ? null : paid.Token, isEther ? null : paid.TokenOnL2, paid.To, paid.Amount),
+        };
+        if (document.Step != WithdrawalStep.Paid || paid.Amount.IsZero)
+        {
+            return new L1Result<WithdrawalDocument>.Ok(document);
+        }
+
+        // The bridge keeps one sum for each token and receiver, and pays it out whole. A smaller sum cannot include
+        // this payment. A bridge of contract version 2 keeps nothing, and has no such function.
+        return (await ContractWord.ReadAsync(l1, _bridge.OnL1, OwedPayments.Query(paid.Token, paid.To), token))
+            .Map<WithdrawalDocument>(word => new L1Result<WithdrawalDocument>.Ok(
+                word is { } owed && UInt256.FromBigEndian(owed.ToArray()) >= paid.Amount
+                    ? document with { Step = WithdrawalStep.Refused, Next = AdviceOf(paid, isEther) }
+                    : document));
+    }
+
+    private static string AdviceOf(TokenDeposit paid, bool isEther) =>
+        $"the {(isEther ? "receiver" : "token")} refused the payment on L1, and the bridge keeps it. The receiver "
+        + $"collects it with: cloud withdraw --collect{(isEther ? "" : $" --token {paid.Token}")} --to ADDRESS";
+}

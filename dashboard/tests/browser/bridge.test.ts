@@ -1,0 +1,107 @@
+import assert from 'node:assert/strict';
+import { after, afterEach, before, beforeEach, test } from 'node:test';
+import type { Page } from 'playwright-core';
+import { account, Chains, token } from '../scenario/chains.js';
+import { bench, checkLayout, type Bench } from './browser.js';
+
+let desk: Bench;
+let page: Page;
+let chains: Chains;
+const complaints: string[] = [];
+
+before(async () => {
+  desk = await bench(complaints);
+});
+after(async () => desk.close());
+beforeEach(async () => {
+  complaints.length = 0;
+  page = await desk.page();
+  chains = new Chains(desk.api.scenario.network());
+  await chains.inject(page.context());
+});
+afterEach(async () => {
+  await page.context().close();
+  assert.deepEqual(complaints, []);
+});
+
+async function deposit(amount: string, tokenAddress = '', receiver = ''): Promise<void> {
+  await page.getByLabel("Token's address").fill(tokenAddress);
+  await page.getByLabel('Amount in').fill(amount);
+  await page.getByLabel('Receiver on').fill(receiver);
+  await page.getByRole('button', { name: 'Deposit', exact: true }).click();
+}
+
+const refusal = () => page.locator('.outcome[role=alert]');
+
+test('tokens are not sent to an address that is reserved for the chain', async () => {
+  await page.goto(`${desk.url}/bridge`);
+  await deposit('1', token.onL2, '0x4200000000000000000000000000000000000010');
+  await refusal().or(page.locator('.transfer')).waitFor();
+  assert.equal(chains.sent.length, 0);
+  assert.match(await refusal().innerText(), /^Nothing was sent\. The receiver is reserved/);
+});
+
+for (const [symbol, address] of [['ETH', ''], ['USD', token.onL2]] as const) {
+  test(`a deposit of ${symbol} that is confirmed after a reload is listed, and not sent twice`, async () => {
+    await page.goto(`${desk.url}/bridge`);
+    const asked = new Promise<() => void>((opened) => (chains.prompt = () => new Promise((ok) => opened(ok))));
+    await deposit('2', address);
+    const confirm = await asked;
+    chains.prompt = () => Promise.resolve();
+    await page.reload();
+
+    await deposit('2', address);
+    await refusal().or(page.locator('.transfer[data-stage=sent]')).waitFor();
+    assert.equal(chains.sent.length, 0);
+    assert.match(await refusal().innerText(), /may still send an earlier deposit/);
+    await checkLayout(desk, page, 'bridge-asked');
+
+    confirm();
+    await page.locator('.transfer[data-stage=sent]', { hasText: `Deposit of 2 ${symbol}` }).waitFor();
+    assert.equal(await page.locator('.transfer').count(), 1);
+    assert.equal(await page.locator(`.transfer [data-copy="${chains.sent[0]!.hash}"]`).count(), 1);
+  });
+}
+
+test('a declined deposit leaves the list, and one with an unclear answer stays until it is removed', async () => {
+  const failing = (code: number) => () => Promise.reject(Object.assign(Object.create(null) as Error, { code }));
+  await page.goto(`${desk.url}/bridge`);
+  await deposit('2');
+  await page.locator('.transfer[data-stage=sent]').waitFor();
+  chains.prompt = failing(4001);
+  await deposit('2');
+  await refusal().getByText('You declined').waitFor();
+  assert.equal(await page.locator('.transfer').count(), 1);
+
+  // The first deposit is an equal one, and must not be taken for it.
+  chains.prompt = failing(-32603);
+  await deposit('2');
+  await refusal().getByText("Look at the wallet's activity").waitFor();
+  assert.equal(await page.locator('.transfer[data-stage=asked]').count(), 1);
+  await page.getByRole('button', { name: 'Remove from list' }).click();
+  assert.equal(await page.locator('.transfer').count(), 1);
+});
+
+test('a withdrawal that its token has refused is not called paid, and shows its amount and receiver', async () => {
+  const { scenario } = desk.api;
+  const hash = scenario.submit('refused');
+  const command = `cloud withdraw --collect --token ${token.onL1} --to ADDRESS`;
+  scenario.withdrawals.set(hash, [{
+    hash: `0x${'a'.repeat(64)}`, sender: token.bridgeOnL2, target: token.bridge, value: '0', gasLimit: '50000',
+    payment: { token: token.onL1, l2Token: token.onL2, to: account, amount: '2500000' }, payableAt: null,
+    step: 'refused', next: `the token refused the payment on L1. The receiver collects it with: ${command}`,
+  }]);
+  await page.goto(`${desk.url}/tx/${hash}`);
+  const panel = page.getByRole('region', { name: 'Withdrawal' });
+  await panel.getByText(command).waitFor();
+  assert.equal(await panel.locator(`[data-copy="${account}"]`).count(), 1);
+  await panel.getByText('2.5 USD').waitFor();
+  await checkLayout(desk, page, 'tx-refused');
+
+  await page.getByRole('link', { name: 'Continue on the bridge' }).click();
+  const transfer = page.locator('.transfer[data-stage=refused]', { hasText: 'Withdrawal of 2.5 USD' });
+  await transfer.getByText(command).waitFor();
+  assert.equal(await transfer.locator(`[data-copy="${account}"]`).count(), 1);
+  assert.equal(await transfer.locator('.steps .open').textContent(), 'Paid: open');
+  await checkLayout(desk, page, 'bridge-refused');
+});

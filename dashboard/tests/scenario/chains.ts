@@ -1,0 +1,113 @@
+import type { BrowserContext } from 'playwright-core';
+import {
+  decodeFunctionData, encodeAbiParameters, encodeEventTopics, erc20Abi, keccak256, pad, parseAbiParameters, toHex,
+  zeroHash, type Address, type Hex,
+} from 'viem';
+import type { Network } from '../../src/api/types.js';
+import { rollupAbi, tokenBridgeAbi } from '../../src/chain/abi.js';
+
+const of = (digit: string): Address => `0x${digit.repeat(40)}`;
+export const account = of('1');
+export const token = { onL1: of('2'), onL2: of('3'), bridge: of('4'), bridgeOnL2: of('5'), symbol: 'USD', decimals: 6 };
+const portal = of('6');
+
+interface Request {
+  id?: number;
+  method: string;
+  params?: unknown[];
+}
+
+interface Sent {
+  to: Address;
+  data: Hex;
+  value: Hex;
+}
+
+/**
+ * A wallet and what the bridge page reads of both chains, beside the recorded scenario. It lives in Node, so its prompt
+ * outlives a reload. tests/gateway/bridge.ts takes the same steps on real chains, in minutes.
+ */
+export class Chains {
+  readonly sent: (Sent & { hash: Hex })[] = [];
+
+  /** Answers a prompt to send. It may wait, or throw a wallet's error. */
+  prompt: () => Promise<void> = () => Promise.resolve();
+
+  constructor(private readonly network: Network) {}
+
+  async inject(context: BrowserContext): Promise<void> {
+    await context.exposeFunction('askWallet', (request: Request) =>
+      this.#answer(request).then((result) => ({ result }), (error: unknown) => ({ error })));
+    await context.addInitScript(`globalThis.ethereum = { async request(request) {
+      const reply = await askWallet(request);
+      if ('error' in reply) throw reply.error;
+      return reply.result;
+    } }`);
+    await context.route('**/rpc', async (route) => {
+      const body = route.request().postDataJSON() as Request | Request[];
+      const reply = async (one: Request) => ({ jsonrpc: '2.0', id: one.id, result: await this.#answer(one) });
+      await route.fulfill({ json: await (Array.isArray(body) ? Promise.all(body.map(reply)) : reply(body)) });
+    });
+    await context.route('**/api/v1/tokens/*', (route) => route.fulfill({ json: { ...token, creation: {} } }));
+  }
+
+  async #answer({ method, params: [first] = [] }: Request): Promise<unknown> {
+    const index = this.sent.findIndex(({ hash }) => hash === first);
+    switch (method) {
+      case 'eth_accounts': case 'eth_requestAccounts': return [account];
+      case 'eth_chainId': return toHex(this.network.l1ChainId);
+      case 'eth_blockNumber': return '0x10';
+      case 'eth_getBalance': return toHex(10n ** 19n);
+      case 'eth_estimateGas': case 'eth_gasPrice': return '0x5208';
+      case 'eth_getTransactionCount': return toHex(this.sent.length);
+      case 'eth_getCode':
+        return [this.network.rollup, ...Object.values(token)].includes(first as string) ? '0x00' : '0x';
+      case 'eth_call': return this.#call((first as Sent).data);
+      case 'eth_getLogs': return this.sent.map((sent) => logOf(sent));
+      case 'eth_getTransactionByHash': return index < 0 ? null : { hash: first, from: account, nonce: toHex(index) };
+
+      // A deposit stays on its way, and any other transaction has succeeded.
+      case 'eth_getTransactionReceipt': return index < 0 ? { transactionHash: first, status: '0x1', logs: [] } : null;
+      case 'eth_sendTransaction': {
+        await this.prompt();
+        const hash = keccak256(toHex(this.sent.length));
+        this.sent.push({ ...(first as Sent), hash });
+        return hash;
+      }
+      default: return null;
+    }
+  }
+
+  #call(data: Hex): Hex {
+    const word = (value: number | bigint) => toHex(value, { size: 32 });
+    const abi = [...rollupAbi, ...erc20Abi, ...tokenBridgeAbi];
+    const isKnown = !data.startsWith(keccak256(toHex('FINALIZATION_PERIOD_SECONDS()')).slice(0, 10));
+    switch (isKnown ? decodeFunctionData({ abi, data }).functionName : null) {
+      case 'genesisTime': return word(Math.floor(Date.parse(this.network.timing.genesis) / 1000));
+      case 'portal': return pad(portal);
+      case 'ended': return pad('0x00', { size: 64 });
+      case 'remoteToken': return pad(token.onL1);
+      case 'isOpen': return word(1);
+      case 'name': case 'symbol': return encodeAbiParameters([{ type: 'string' }], [token.symbol]);
+      case 'decimals': return word(token.decimals);
+      case 'balanceOf': case 'allowance': return word(10n ** 12n);
+      default: return word(60);
+    }
+  }
+}
+
+/** What the rollup or the token bridge logs for a deposit. */
+function logOf({ to: address, data, value, hash: transactionHash }: Sent & { hash: Hex }): object {
+  const call = decodeFunctionData({ abi: [...rollupAbi, ...tokenBridgeAbi], data });
+  if (call.functionName === 'bridgeERC20To') {
+    const [local, remote, to, amount] = call.args;
+    const args = { local, remote, from: account };
+    const topics = encodeEventTopics({ abi: tokenBridgeAbi, eventName: 'ERC20BridgeInitiated', args });
+    const fields = encodeAbiParameters(parseAbiParameters('address, uint256, bytes'), [to, amount, '0x']);
+    return { address, transactionHash, topics, data: fields };
+  }
+  const args = { index: 1n, sender: account, to: call.args[0] as Address };
+  const topics = encodeEventTopics({ abi: rollupAbi, eventName: 'DepositQueued', args });
+  const types = parseAbiParameters('uint256, uint64, bytes, bytes32');
+  return { address, transactionHash, topics, data: encodeAbiParameters(types, [BigInt(value), 0n, '0x', zeroHash]) };
+}
