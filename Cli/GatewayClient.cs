@@ -8,6 +8,11 @@ namespace Cloud.Cli;
 /// <summary>Reads a gateway's status API.</summary>
 internal sealed class GatewayClient : IDisposable
 {
+    private const string Operators = "operator/v1/";
+    private const int MaxLosses = 3;
+
+    private static readonly TimeSpan RepeatPause = TimeSpan.FromSeconds(1);
+
     private readonly HttpClient _http;
 
     /// <summary>Makes a client.</summary>
@@ -22,6 +27,14 @@ internal sealed class GatewayClient : IDisposable
         }
     }
 
+    private enum Delivery
+    {
+        Answered,
+        Unsent,
+        Lost,
+        Running,
+    }
+
     /// <summary>What to do where the gateway cannot be reached.</summary>
     public static string UnreachableRemedy => $"start one with {Launcher.Node}, or name another one with --url";
 
@@ -31,6 +44,9 @@ internal sealed class GatewayClient : IDisposable
         get => _http.Timeout;
         set => _http.Timeout = value;
     }
+
+    /// <summary>Paces the repetitions of a change.</summary>
+    public TimeProvider Time { get; init; } = TimeProvider.System;
 
     /// <summary>Whether anything has answered, be it with a refusal.</summary>
     public bool HasAnswered => LastStatus is not null;
@@ -90,19 +106,52 @@ internal sealed class GatewayClient : IDisposable
     /// <param name="cancellationToken">Gives up.</param>
     /// <returns>The bytes, or why there are none.</returns>
     public Task<(byte[]? Body, string? Refusal)> OperateAsync(HttpMethod method, string path, byte[]? body, CancellationToken cancellationToken) =>
-        SendAsync(method, $"operator/v1/{path}", body, cancellationToken);
+        SendAsync(method, $"{Operators}{path}", body, cancellationToken);
 
     /// <inheritdoc/>
     public void Dispose() => _http.Dispose();
 
     /// <summary>Sends a request to a path below the gateway's address.</summary>
+    /// <remarks>A change has an idempotency key, with which it is repeated while its answer is missing.</remarks>
     /// <returns>The bytes, or why there are none.</returns>
     public async Task<(byte[]? Body, string? Refusal)> SendAsync(
         HttpMethod method, string path, byte[]? json, CancellationToken cancellationToken)
     {
+        string? key = method == HttpMethod.Get ? null : Guid.NewGuid().ToString();
+        long begun = Time.GetTimestamp();
+        for (int attempt = 1, losses = 0; ; attempt++)
+        {
+            (Delivery delivery, byte[]? body, string? refusal) =
+                await SendOnceAsync(method, path, json, key, cancellationToken).ConfigureAwait(false);
+            if (key is null || delivery == Delivery.Answered || (delivery == Delivery.Unsent && attempt == 1))
+            {
+                return (body, refusal);
+            }
+
+            losses += delivery == Delivery.Running ? 0 : 1;
+            if (losses == MaxLosses || Time.GetElapsedTime(begun) + RepeatPause >= Patience)
+            {
+                LastStatus = null;
+                string root = path[..path.IndexOf(Operators, StringComparison.Ordinal)];
+                return (null, $"no answer; it may have been done ({refusal}). "
+                    + $"Its outcome is at {_http.BaseAddress}{root}{Operators}requests/{key}");
+            }
+
+            await Task.Delay(RepeatPause, Time, cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    private async Task<(Delivery Delivery, byte[]? Body, string? Refusal)> SendOnceAsync(
+        HttpMethod method, string path, byte[]? json, string? key, CancellationToken cancellationToken)
+    {
         try
         {
             using HttpRequestMessage request = new(method, new Uri(path, UriKind.Relative));
+            if (key is not null)
+            {
+                request.Headers.Add("Idempotency-Key", key);
+            }
+
             if (json is not null)
             {
                 request.Content = new ByteArrayContent(json);
@@ -112,15 +161,27 @@ internal sealed class GatewayClient : IDisposable
             using HttpResponseMessage response = await _http.SendAsync(request, cancellationToken).ConfigureAwait(false);
             LastStatus = response.StatusCode;
             byte[] body = await response.Content.ReadAsByteArrayAsync(cancellationToken).ConfigureAwait(false);
-            return response.IsSuccessStatusCode ? (body, null) : (null, ProblemOf(body) ?? string.Create(CultureInfo.InvariantCulture, $"the gateway answered {(int)response.StatusCode}"));
+            Delivery delivery = response.StatusCode switch
+            {
+                // These come from a proxy, which has no answer either.
+                HttpStatusCode.BadGateway or HttpStatusCode.GatewayTimeout => Delivery.Lost,
+                HttpStatusCode.Conflict when response.Headers.RetryAfter is not null => Delivery.Running,
+                _ => Delivery.Answered,
+            };
+            return response.IsSuccessStatusCode ? (delivery, body, null) : (delivery, null, ProblemOf(body)
+                ?? string.Create(CultureInfo.InvariantCulture, $"the gateway answered {(int)response.StatusCode}"));
         }
         catch (HttpRequestException exception)
         {
-            return (null, $"the gateway at {_http.BaseAddress} cannot be reached: {exception.Message}");
+            bool isUnsent = exception.HttpRequestError is HttpRequestError.NameResolutionError
+                or HttpRequestError.ConnectionError or HttpRequestError.SecureConnectionError;
+            string cause = $"the gateway at {_http.BaseAddress} cannot be reached: {exception.Message}";
+            return (isUnsent ? Delivery.Unsent : Delivery.Lost, null, cause);
         }
         catch (TaskCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            return (null, $"the gateway at {_http.BaseAddress} did not answer within {Patience.TotalSeconds:F0} s");
+            string cause = $"the gateway at {_http.BaseAddress} did not answer within {Patience.TotalSeconds:F0} s";
+            return (Delivery.Lost, null, cause);
         }
     }
 

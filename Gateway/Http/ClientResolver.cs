@@ -59,6 +59,13 @@ internal sealed class ClientResolver(LimitOptions options, KeyCache keys)
             : null;
     }
 
+    /// <summary>The secret with which a request has shown its key.</summary>
+    public static string SecretOf(HttpContext context, ApiKey key) => ShownKey(context) switch
+    {
+        (var header, true) => AuthorizationHeader.Parse(header)!.Keys.First(text => KeyCache.HashOf(text) == key.Hash),
+        var shown => shown!.Value.Text,
+    };
+
     private static (string Text, bool IsAuthorization)? ShownKey(HttpContext context)
     {
         if (context.Request.RouteValues.TryGetValue(KeyRouteValue, out object? route) && route is string { Length: > 0 } inPath)

@@ -13,4 +13,7 @@ public sealed record HostedRegistration(string Owner, UInt256? Limit, string? Ke
 {
     /// <summary>The keys above the owner with their limits in wei. The cost counts for each of them too.</summary>
     public ImmutableArray<(string Id, UInt256 Limit)> Sponsors { get; init; } = [];
+
+    /// <summary>The private key to register where there is no keystore; null for a random one.</summary>
+    public ReadOnlyMemory<byte>? NewKey { get; init; }
 }

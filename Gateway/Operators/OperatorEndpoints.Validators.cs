@@ -4,6 +4,7 @@ using System.Text.Json;
 using Cloud.Gateway.Keys;
 using Cloud.Gateway.Status;
 using Cloud.Gateway.Status.Documents;
+using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Inputs;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Signing;
@@ -31,7 +32,9 @@ internal sealed partial class OperatorEndpoints
         ShowHosted();
         ApiScope pays = _payerAccess.Scopes;
         application.MapGet($"{Root}/validators", Guarded(ApiScope.OperatorRead | ApiScope.Validators, null, context => Task.FromResult<object>(Seen(KeyOf(context)))));
-        application.MapPost($"{Root}/validators", Guarded(pays, "register-validator", RegisterAsync));
+        application.MapPost($"{Root}/validators", Guarded(pays, "register-validator", RegisterAsync, pays: true));
+        application.MapGet(
+            $"{Root}/validators/price", Guarded(ApiScope.OperatorRead | ApiScope.Validators, null, ReadPriceAsync));
         application.MapGet($"{Root}/validators/payments", Guarded(ApiScope.OperatorRead | ApiScope.Validators, null, context => Task.FromResult<object>(Payments(KeyOf(context)))));
         application.MapGet($"{Root}/validators/{{address}}", Guarded(ApiScope.OperatorRead | ApiScope.Validators, null, FindAsync));
         application.MapPost($"{Root}/validators/{{address}}/exit", Guarded(pays, "exit-validator", context => ChangeAsync(context, static hosted => hosted.ExitAsync)));
@@ -48,7 +51,8 @@ internal sealed partial class OperatorEndpoints
                 context,
                 hosted => KeyOf(context).Allows(ApiScope.Host) ? hosted.ForceWithdrawAsync : hosted.WithdrawAsync)));
         application.MapGet($"{Root}/validators/{{address}}/ledger", Guarded(ApiScope.Operator, "export-ledger", ExportAsync));
-        application.MapPost($"{Root}/validators/{{address}}/ledger", Guarded(ApiScope.Operator, "import-ledger", ImportAsync));
+        application.MapPost($"{Root}/validators/{{address}}/ledger", Guarded(
+            ApiScope.Operator, "import-ledger", ImportAsync, maxBody: SigningInterchange.MaxLength));
     }
 
     /// <summary>The status API tells whose keys are here.</summary>
@@ -94,6 +98,10 @@ internal sealed partial class OperatorEndpoints
             : Problems.NotReady(failure.Message);
     }
 
+    private async Task<object> ReadPriceAsync(HttpContext context) => _reader is null
+        ? NotHosted()
+        : await _reader.ReadPriceAsync(context.RequestAborted);
+
     private async Task<object> RegisterAsync(HttpContext context)
     {
         const string Expected = """Nothing, for a new key, or JSON such as {"keystore": {...}, "password": "..."}""";
@@ -133,6 +141,10 @@ internal sealed partial class OperatorEndpoints
             request.Password,
             request.Withdrawer is null ? null : withdrawer)
         {
+            // Every attempt of a request then registers the same validator, which the contract accepts only once.
+            NewKey = request.Keystore is null && IdempotentRequests.SeedOf(context) is { } seed
+                ? seed.AsMemory()
+                : default(ReadOnlyMemory<byte>?),
             Sponsors =
             [
                 .. from maker in key.Makers ?? []
@@ -143,6 +155,19 @@ internal sealed partial class OperatorEndpoints
         HostedOutcome outcome = await _hosted.RegisterAsync(registration, context.RequestAborted).ConfigureAwait(false);
         ShowHosted();
         object answer = await AnswerAsync(context, outcome);
+        if (outcome is HostedOutcome.Asked { Outcome: not ValidatorOutcome.Done }
+            && registration.NewKey is { } secret && Secp256k1.TryGetAddress(secret.Span, out Address own))
+        {
+            // An earlier attempt may have paid.
+            if (!(await _hosted.FindAsync(own, context.RequestAborted))
+                .TryGet(out RegisteredValidator? found, out L1Failure? failure))
+            {
+                return answer is ProblemDocument { Status: >= 500 } ? answer : Problems.NotReady(failure.Message);
+            }
+
+            answer = found.Status == RegistrationStatus.None ? answer : await DescribeAsync(context, found);
+        }
+
         return answer is ValidatorDocument added && _reader is not null
             ? added with { Warnings = await _reader.WarnOfSeatsAsync(added.Validator, context.RequestAborted) }
             : answer;

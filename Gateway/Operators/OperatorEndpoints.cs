@@ -15,6 +15,7 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 
 namespace Cloud.Gateway.Operators;
 
@@ -35,7 +36,7 @@ internal sealed partial class OperatorEndpoints(
     IServiceProvider services)
 {
     private const string Root = "/operator/v1";
-    private const int MaxBody = 1 << 20;
+    private const int MaxBody = IdempotentRequests.UsualBody;
     private const int MaxAudit = 200;
     private const double LeastBurst = 100;
     private const int BurstSeconds = 10;
@@ -60,6 +61,11 @@ internal sealed partial class OperatorEndpoints(
 
     private readonly IValidatorControl? _validators = services.GetService<IValidatorControl>();
 
+    private readonly IdempotentRequests _requests = new(
+        command => store.ExecuteAsync(command, CancellationToken.None),
+        time,
+        services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping);
+
     /// <summary>Maps the endpoints.</summary>
     /// <param name="application">The host.</param>
     public void Map(IEndpointRouteBuilder application)
@@ -76,6 +82,8 @@ internal sealed partial class OperatorEndpoints(
             typeof(OperatorEndpoints).Assembly.GetManifestResourceStream("operator.openapi.json")!,
             "application/json"));
         application.MapGet($"{Root}/me", Guarded(ApiScope.None, null, MeAsync));
+        application.MapGet($"{Root}/requests/{{id}}", Guarded(ApiScope.None, null, context => _requests.FindAsync(
+            ClientResolver.SecretOf(context, KeyOf(context)), context.Request.RouteValues["id"] as string ?? "")));
         application.MapGet($"{Root}/usage", Guarded(ApiScope.OperatorRead, null, UsageAsync));
         application.MapGet($"{Root}/usage/months", Guarded(ApiScope.OperatorRead, null, MonthsAsync));
         application.MapGet(
@@ -91,7 +99,13 @@ internal sealed partial class OperatorEndpoints(
         application.MapGet($"{Root}/audit", Guarded(ApiScope.OperatorRead, null, AuditAsync));
     }
 
-    private RequestDelegate Guarded(ApiScope scope, string? action, Func<HttpContext, Task<object>> answer) => async context =>
+    private RequestDelegate Guarded(
+        ApiScope scope, string? action, Func<HttpContext, Task<object>> answer, bool pays = false,
+        int maxBody = MaxBody) => context => GuardAsync(context, scope, action, answer, pays, maxBody);
+
+    private async Task GuardAsync(
+        HttpContext context, ApiScope scope, string? action, Func<HttpContext, Task<object>> answer, bool pays,
+        int maxBody)
     {
         if (!clients.TryResolve(context, out ApiKey? key, out ClientId client) || key is null)
         {
@@ -106,10 +120,27 @@ internal sealed partial class OperatorEndpoints(
         bool isAllowed = scope == ApiScope.None || (key.Scopes & scope) != 0
             || (scope.HasFlag(ApiScope.OperatorRead) && key.Scopes.HasFlag(ApiScope.Operator));
         context.Features.Set(key);
+        if (!isAllowed)
+        {
+            object forbidden = Problems.Forbidden($"The key {key.Id} does not have the scope {NameOf(scope)}.");
+            await (await ExecuteAsync(context, client, action, _ => Task.FromResult(forbidden)))(context);
+            return;
+        }
+
+        IdempotentRequests.Terms terms =
+            new(key.Id, ClientResolver.SecretOf(context, key)) { Pays = pays, MaxBody = maxBody };
+        await _requests.AnswerAsync(context, terms, () => ExecuteAsync(context, client, action, answer));
+    }
+
+    /// <summary>Runs a route and notes its action. The result writes the answer.</summary>
+    private async Task<RequestDelegate> ExecuteAsync(
+        HttpContext context, ClientId client, string? action, Func<HttpContext, Task<object>> answer)
+    {
+        ApiKey key = KeyOf(context);
         object document;
         try
         {
-            document = isAllowed ? await answer(context).ConfigureAwait(false) : Problems.Forbidden($"The key {key.Id} does not have the scope {NameOf(scope)}.");
+            document = await answer(context).ConfigureAwait(false);
         }
         catch (StorageException exception)
         {
@@ -129,6 +160,12 @@ internal sealed partial class OperatorEndpoints(
             await audit.AddAsync(new(time.GetUtcNow(), key.Id, client.Address.ToString(), action, subject, status));
         }
 
+        return answered => WriteAsync(answered, document);
+    }
+
+    /// <summary>Writes a document, or a problem.</summary>
+    internal static async Task WriteAsync(HttpContext context, object document)
+    {
         if (document is ProblemDocument refusal)
         {
             await Problems.WriteAsync(context, refusal).ConfigureAwait(false);
@@ -140,7 +177,7 @@ internal sealed partial class OperatorEndpoints(
         context.Response.ContentLength = body.Length;
         context.Response.Headers.CacheControl = "no-store";
         await context.Response.Body.WriteAsync(body, context.RequestAborted).ConfigureAwait(false);
-    };
+    }
 
     private static string NameOf(ApiScope scope) => string.Join(" or ", Scopes.Where(pair => scope.HasFlag(pair.Value)).Select(pair => pair.Key));
 
@@ -187,7 +224,7 @@ internal sealed partial class OperatorEndpoints(
         return $"there is no field {parts[1]}; {(Spelling.Nearest(parts[1], fields) is { } nearest ? $"{nearest} is one" : $"the fields are {string.Join(", ", fields)}")}.";
     }
 
-    private static async Task<byte[]?> ReadAsync(HttpContext context, int most = MaxBody)
+    internal static async Task<byte[]?> ReadAsync(HttpContext context, int most = MaxBody)
     {
         using MemoryStream body = new();
         byte[] buffer = new byte[1 << 16];

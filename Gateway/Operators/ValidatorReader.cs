@@ -1,3 +1,4 @@
+using Cloud.Gateway.Status;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Contracts;
 using Cloud.Settlement.Deployment;
@@ -51,6 +52,13 @@ internal sealed class ValidatorReader(
                 : [],
         };
     }
+
+    /// <summary>The stake that a registration pays, as a document; or a problem.</summary>
+    internal async Task<object> ReadPriceAsync(CancellationToken token) =>
+        (await ContractWord.ReadAsync(l1, rollup, RollupCalls.Query("requiredStake"), token))
+            .TryGet(out Hash256? word, out L1Failure? failure) && word is { } stake
+            ? new { StakeWei = UInt256.FromBigEndian(stake.ToArray()) }
+            : Problems.NotReady($"The stake is not known: {failure?.Message ?? "the contract does not name it."}");
 
     internal Task<string[]> WarnOfSeatsAsync(Address added, CancellationToken token) =>
         SeatShare.WarnAsync(l1, rollup, [.. own(), added], [], token);

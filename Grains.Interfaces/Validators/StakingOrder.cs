@@ -44,4 +44,8 @@ public sealed class StakingOrder
     /// <summary>The order is rejected if it has not had its turn by then; null for no limit.</summary>
     [Id(8)]
     public DateTimeOffset? Deadline { get; init; }
+
+    /// <summary>The private key of a new validator without a keystore; empty for a random one.</summary>
+    [Id(9)]
+    public ImmutableArray<byte> NewKey { get; init; } = [];
 }

@@ -1,7 +1,6 @@
 using System.Text.Json;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.L1;
-using Microsoft.AspNetCore.Http.Features;
 
 namespace Cloud.Host.Fleet;
 
@@ -11,9 +10,10 @@ internal sealed partial class FleetFront
     private const int MaxCreationBody = 1 << 20;
     private static readonly TimeSpan CreationPoll = TimeSpan.FromMilliseconds(100);
 
-    private Task<IResult> CreateAsync(HttpRequest request, bool? wait, CancellationToken aborted) =>
+    private Task<IResult> CreateAsync(HttpRequest request, bool? wait) =>
         WithBodyAsync<CreationRequest>(request, async body =>
         {
+            CancellationToken aborted = request.HttpContext.RequestAborted;
             FleetChange change = RefuseOwnName(body?.Name, request)
                 ?? await _fleet.CreateAsync(body ?? new(), aborted).ConfigureAwait(false);
             return await AnswerAsync(change, request, wait, aborted).ConfigureAwait(false);
@@ -28,9 +28,10 @@ internal sealed partial class FleetFront
             return await AnswerAsync(change, request, wait, aborted).ConfigureAwait(false);
         });
 
-    private Task<IResult> SetBuilderAsync(string name, HttpRequest request, CancellationToken aborted) =>
+    private Task<IResult> SetBuilderAsync(string name, HttpRequest request) =>
         WithBodyAsync<BuilderRequest>(request, async body =>
         {
+            CancellationToken aborted = request.HttpContext.RequestAborted;
             FleetChange change = await _fleet.SetBuilderAsync(name, body ?? new(""), aborted).ConfigureAwait(false);
             return change is FleetChange.Done ? await ReadAsync(name, request).ConfigureAwait(false) : ResultOf(change);
         });
@@ -41,8 +42,7 @@ internal sealed partial class FleetFront
         T? body;
         try
         {
-            IFeatureCollection features = request.HttpContext.Features;
-            features.GetRequiredFeature<IHttpMaxRequestBodySizeFeature>().MaxRequestBodySize = MaxCreationBody;
+            LimitBody(request, MaxCreationBody);
             body = await JsonSerializer.DeserializeAsync<T>(request.Body, CreationRequest.Json, aborted)
                 .ConfigureAwait(false);
         }

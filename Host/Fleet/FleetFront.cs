@@ -56,7 +56,9 @@ internal sealed partial class FleetFront : IAsyncDisposable
             typeof(FleetFront).Assembly.GetManifestResourceStream("fleet.openapi.json")!, "application/json"));
         RouteGroupBuilder host = _application.MapGroup("/operator/v1");
         RouteGroupBuilder operators = host.MapGroup("/rollups");
-        host.AddEndpointFilter(_key);
+        IdempotencyFilter once = new(options, _application.Lifetime.ApplicationStopping);
+        host.AddEndpointFilter(_key).AddEndpointFilter(once);
+        host.MapGet("/requests/{id}", once.FindAsync);
         host.MapGet("/usage", (HttpRequest request) => FleetUsage.ExportAsync(_fleet.All, request));
         host.MapGet("/payer", ReadPayerAsync);
         operators.MapGet("/", ListAsync);
@@ -162,12 +164,22 @@ internal sealed partial class FleetFront : IAsyncDisposable
         }
 
         // The server's own limit is lower than ours.
-        request.HttpContext.Features.GetRequiredFeature<IHttpMaxRequestBodySizeFeature>().MaxRequestBodySize = length;
+        LimitBody(request, length);
         byte[] backup = new byte[length];
         await request.Body.ReadExactlyAsync(backup, request.HttpContext.RequestAborted).ConfigureAwait(false);
         return ResultOf(await _fleet.AddAsync(name, backup, request.HttpContext.RequestAborted).ConfigureAwait(false));
     }
 
+    /// <summary>The body of a request with an idempotency key has been read already, within its own limit.</summary>
+    private static void LimitBody(HttpRequest request, long bytes)
+    {
+        if (request.HttpContext.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } limit)
+        {
+            limit.MaxRequestBodySize = bytes;
+        }
+    }
+
+    /// <summary>A client that hangs up ends the drain, also with an idempotency key: it wants the backup.</summary>
     private async Task<IResult> RemoveAsync(string name, bool? force, CancellationToken aborted) => ResultOf(
         await (force == true ? _fleet.ForceRemoveAsync(name, aborted) : _fleet.RemoveAsync(name, aborted))
             .ConfigureAwait(false));

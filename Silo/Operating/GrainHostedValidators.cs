@@ -32,6 +32,7 @@ internal sealed class GrainHostedValidators(
             Sponsors = [.. registration.Sponsors.Select(sponsor => (sponsor.Id, sponsor.Limit.ToString()))],
             Keystore = registration.Keystore,
             Password = registration.Password,
+            NewKey = registration.NewKey?.ToArray().ToImmutableArray() ?? [],
             Withdrawer = registration.Withdrawer,
             Deadline = time.GetUtcNow() + LongestWait,
         });

@@ -46,7 +46,7 @@ internal sealed class HostedValidators(
     public Task<HostedOutcome> RegisterAsync(HostedRegistration registration, CancellationToken cancellationToken = default) => InTurnAsync(
         async () =>
         {
-            byte[] secret = RollupKeys.CreateKey();
+            byte[] secret = registration.NewKey?.ToArray() ?? RollupKeys.CreateKey();
             if (registration.Keystore is { } keystore && KeystoreFile.Decrypt(keystore, registration.Password ?? "", out secret) is KeyResult.Refused refused)
             {
                 return new HostedOutcome.KeyRefused(refused.Message);

@@ -49,6 +49,7 @@ internal sealed class StakingDesk(HostedValidators hosted, TimeProvider time) : 
         order.Password,
         order.Withdrawer)
     {
+        NewKey = order.NewKey.IsDefaultOrEmpty ? default(ReadOnlyMemory<byte>?) : order.NewKey.AsMemory(),
         Sponsors = [.. order.Sponsors.Select(sponsor => (sponsor.Id, UInt256.Parse(sponsor.LimitWei)))],
     };
 

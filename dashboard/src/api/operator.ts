@@ -1,5 +1,7 @@
+import { sendChange, type Changed } from './change.js';
 import { read, type Outcome } from './client.js';
 import { rooted } from '../root.js';
+import { exactEther } from '../text.js';
 
 /** How far a validator is on L1. */
 export interface HostedValidator {
@@ -43,6 +45,16 @@ export interface Registration {
   longestRest?: string;
 }
 
+/** What a user is asked before a stake is paid. */
+export function stakeQuestion({ stakeWei }: { stakeWei: string }, withdrawer: string | undefined): string {
+  return `Pay a stake of ${exactEther(stakeWei)}, and gas, for a new validator? `
+    + `After its exit the stake goes to ${withdrawer ?? 'the payer'}.`;
+}
+
+export function exitQuestion(validator: string): string {
+  return `Start the exit of ${validator}? This cannot be undone.`;
+}
+
 /** The operators' endpoints for validators, with a key that is kept for this visit only. */
 export class Operator {
   constructor(private readonly key: string) {}
@@ -54,13 +66,17 @@ export class Operator {
   find = (address: string, signal: AbortSignal) => read((limit) => this.#ask<HostedValidator>(`validators/${address}`, limit), signal);
 
   /** Registration, exit and withdrawal wait for blocks of L1. */
-  change = async (path: string, body?: Registration): Promise<HostedValidator> => {
-    const outcome = await this.#ask<HostedValidator>(path, undefined, { method: 'POST', body: body === undefined ? null : JSON.stringify(body) });
-    return read(() => Promise.resolve(outcome));
+  change = (path: string, registration?: Registration): Promise<Changed<HostedValidator>> => {
+    const body = registration === undefined ? null : JSON.stringify(registration);
+    return sendChange('POST', rooted(`/operator/v1/${path}`), (headers, signal) =>
+      this.#ask<HostedValidator>(path, signal, { method: 'POST', body }, headers));
   };
 
-  async #ask<T>(path: string, signal?: AbortSignal, init: RequestInit = {}): Promise<Outcome<T>> {
-    const response = await fetch(rooted(`/operator/v1/${path}`), { ...init, headers: { authorization: `Bearer ${this.key}`, 'content-type': 'application/json' }, signal: signal ?? null });
+  price = () => read((signal) => this.#ask<{ stakeWei: string }>('validators/price', signal));
+
+  async #ask<T>(path: string, signal: AbortSignal, init: RequestInit = {}, more = {}): Promise<Outcome<T>> {
+    const headers = { ...more, authorization: `Bearer ${this.key}`, 'content-type': 'application/json' };
+    const response = await fetch(rooted(`/operator/v1/${path}`), { ...init, headers, signal });
     const answer = (await response.json()) as unknown;
     return response.ok ? { data: answer as T, response } : { error: answer, response };
   }

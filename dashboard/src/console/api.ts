@@ -1,3 +1,4 @@
+import { sendChange } from '../api/change.js';
 import { ApiError, read, type Outcome } from '../api/client.js';
 import { rooted } from '../root.js';
 
@@ -23,13 +24,14 @@ export interface Secret {
 export class Api {
   readonly #key: string;
 
-  constructor(key: string, readonly base = rooted('')) {
+  /** `onEarlier` is called where a change gets the answer of an earlier attempt. */
+  constructor(key: string, private readonly onEarlier: () => void, readonly base = rooted('')) {
     this.#key = key;
   }
 
   /** The same key at one rollup of a host. A node with a single rollup has the empty name. */
   of(name: string): Api {
-    return new Api(this.#key, name === '' ? this.base : `${this.base}/${encodeURIComponent(name)}`);
+    return new Api(this.#key, this.onEarlier, name === '' ? this.base : `${this.base}/${encodeURIComponent(name)}`);
   }
 
   get<T>(path: string): Promise<T> {
@@ -48,20 +50,24 @@ export class Api {
     }
   }
 
-  /** Without a time limit: a change may wait for blocks of L1. */
-  send<T>(method: 'POST' | 'PUT' | 'PATCH' | 'DELETE', path: string, body?: object): Promise<T> {
-    const outcome = this.#fetch<T>(method, path, body, null);
-    return outcome.then((answer) => read(() => Promise.resolve(answer)));
+  /** A change may wait for blocks of L1. */
+  async send<T>(method: 'POST' | 'PUT' | 'PATCH' | 'DELETE', path: string, body?: object): Promise<T> {
+    const { data, isEarlier } = await sendChange(
+      method, `${this.base}/${path}`, (headers, signal) => this.#fetch<T>(method, path, body, signal, headers));
+    if (isEarlier) {
+      this.onEarlier();
+    }
+    return data;
   }
 
-  async #fetch<T>(method: string, path: string, body: unknown, signal: AbortSignal | null): Promise<Outcome<T>> {
+  async #fetch<T>(method: string, path: string, body: unknown, signal: AbortSignal, more = {}): Promise<Outcome<T>> {
     // The status API is open, and would count the console's polls as the key's usage.
     const key = path.startsWith('api/') ? {} : { authorization: `Bearer ${this.#key}` };
     const response = await fetch(`${this.base}/${path}`, {
       method,
       signal,
       cache: 'no-store',
-      headers: { ...key, 'content-type': 'application/json' },
+      headers: { ...more, ...key, 'content-type': 'application/json' },
       body: body === undefined ? null : body instanceof Blob ? body : JSON.stringify(body),
     });
     const type = response.headers.get('content-type') ?? '';

@@ -1,5 +1,6 @@
 import { html, nothing, render } from 'lit-html';
 import { keyed } from 'lit-html/directives/keyed.js';
+import { earlierNote } from '../api/change.js';
 import { ApiError } from '../api/client.js';
 import { rooted } from '../root.js';
 import { plain } from '../text.js';
@@ -45,6 +46,7 @@ export class Console {
   #visit: Visit | null = null;
   #result: View = nothing;
   #isBusy = false;
+  #isEarlier = false;
   #timer: ReturnType<typeof setTimeout> | undefined;
 
   constructor(private readonly root: HTMLElement) {}
@@ -86,8 +88,9 @@ export class Console {
     const key = html`<label>API key<input name="key" type="password" autocomplete="off" required />
       <span class="note">It is kept in this tab's memory only.</span></label>`;
     const name = field('rollup', 'Rollup', "Its name, for a customer's key. Leave it empty for the host's key.");
-    const view = () => panel('Key', form(this.#context(new Api('')), [key, name], 'Sign in', async (of) => {
-      this.#session = await openSession(new Api(of('key') ?? ''), of('rollup'));
+    const apiOf = (secret: string) => new Api(secret, () => (this.#isEarlier = true));
+    const view = () => panel('Key', form(this.#context(apiOf('')), [key, name], 'Sign in', async (of) => {
+      this.#session = await openSession(apiOf(of('key') ?? ''), of('rollup'));
       this.#open();
       return nothing;
     }));
@@ -104,12 +107,14 @@ export class Console {
     }
     const session = this.#session;
     this.#isBusy = true;
+    this.#isEarlier = false;
     this.#result = html`<p class="notice good">Waiting for the answer…</p>`;
     this.#draw();
     let result: View;
     try {
       const done = await change();
-      result = done === nothing ? nothing : html`<div class="notice good">${done}</div>`;
+      const earlier = this.#isEarlier ? html`<p>${earlierNote}</p>` : nothing;
+      result = done === nothing ? nothing : html`<div class="notice good">${earlier}${done}</div>`;
     } catch (error) {
       result = notice('bad', messageOf(error));
     }

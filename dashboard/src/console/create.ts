@@ -57,15 +57,21 @@ interface Way {
   action: string;
   send: (api: Api, of: Values) => Promise<Rollup>;
   check?: (api: Api, of: Values) => Promise<View>;
+  question?: (of: Values) => string;
 }
 
+const paying = (of: Values) => `Pay up to ${of('budgetEther') ?? 10} ETH of the host's for ${of('name')}?`;
+
 export const ways = new Map<string, Way>([
-  ['new', { title: 'Create a rollup', fields: creating, action: 'Create and pay', send: create, check: dryRun }],
-  ['join', { title: 'Join a rollup', fields: joining, action: 'Join and pay', send: guest('join') }],
+  ['new', {
+    title: 'Create a rollup', fields: creating, action: 'Create and pay', send: create, check: dryRun,
+    question: (of) => paying((name) => (requestOf(of) as Record<string, string | undefined>)[name]),
+  }],
+  ['join', { title: 'Join a rollup', fields: joining, action: 'Join and pay', send: guest('join'), question: paying }],
   ['follow', { title: 'Follow a rollup', fields: following, action: 'Follow', send: guest('follow') }],
 ]);
 
-export function createPage(context: Context, { fields, action, send, check }: Way): Page {
+export function createPage(context: Context, { fields, action, send, check, question }: Way): Page {
   const { api } = context;
   let accepted: Rollup | null = null;
   let key: Promise<View> | null = null;
@@ -75,7 +81,7 @@ export function createPage(context: Context, { fields, action, send, check }: Wa
         return panel('Settings', form(context, fields, action, async (of) => {
           accepted = await send(api, of);
           return nothing;
-        }, check && ((of) => check(api, of))));
+        }, { check: check && ((of) => check(api, of)), question }));
       }
       const rollup = await api.get<Rollup>(`operator/v1/rollups/${accepted.name}`);
       const warnings = accepted.warnings.map((warning) => notice('warn', warning));

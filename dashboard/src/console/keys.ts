@@ -46,7 +46,7 @@ export function keysPage(context: Context): Page {
       const changing: View[] = [
         choice('changed', 'Key', keys.map(({ id }) => id).filter((id) => id !== 'configured-operator')),
         choice('limit', 'Limit', ['perSecond', 'perDay', 'perMonth', 'maxEther', 'expiresAt']),
-        field('value', 'New value', 'Empty for no limit.'),
+        field('value', 'New value', 'Empty for no limit. An empty maxEther is 0; write "no limit" for none.'),
       ];
       return html`${panel('API keys', list('API keys', columns, keys.map(row), 'There is no key.'))}
         ${panel('New key', form(context, fields, 'Create key', create))}
@@ -76,8 +76,12 @@ export function keysPage(context: Context): Page {
   }
 
   async function change(of: Values): Promise<View> {
-    const { warnings } =
-      await api.send<Warned>('PATCH', `operator/v1/keys/${of('changed')}`, { [of('limit')!]: of('value') ?? null });
+    const limit = of('limit')!;
+
+    // As for a new key, an empty field never lets it spend the host's ETH.
+    const value = of('value') ?? (limit === 'maxEther' ? 0 : null);
+    const patch = { [limit]: value === 'no limit' ? null : value };
+    const { warnings } = await api.send<Warned>('PATCH', `operator/v1/keys/${of('changed')}`, patch);
     return html`<p>The key ${of('changed')} is changed.</p>${warned(warnings)}`;
   }
 

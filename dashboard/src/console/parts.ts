@@ -17,15 +17,25 @@ export function choice(name: string, label: string, options: string[]): View {
     ${repeat(options, (one) => one, (one) => html`<option>${one}</option>`)}</select></label>`;
 }
 
-export function field(name: string, label: string, hint = '', isRequired = false): View {
-  return html`<label>${label}<input name=${name} ?required=${isRequired} autocomplete="off" autocapitalize="off"
-    spellcheck="false" />${hint === '' ? nothing : html`<span class="note">${hint}</span>`}</label>`;
+export function field(name: string, label: string, hint = '', isRequired = false, preset = ''): View {
+  return html`<label>${label}<input name=${name} value=${preset} ?required=${isRequired} autocomplete="off"
+    autocapitalize="off" spellcheck="false" />${
+    hint === '' ? nothing : html`<span class="note">${hint}</span>`}</label>`;
 }
 
 type Submit = (of: Values) => Promise<View>;
 
-/** A form that is emptied when its change has succeeded. `check` tries the change, and keeps the values. */
-export function form(context: Context, fields: View[], action: string, submit: Submit, check?: Submit): View {
+interface FormOptions {
+  /** Tries the change, and keeps the values. */
+  check?: Submit | undefined;
+  /** What the user must confirm first. A form that pays has one, since Enter in any field submits it. */
+  question?: ((of: Values) => Promise<string> | string) | undefined;
+}
+
+/** A form that is reset when its change has succeeded. */
+export function form(
+  context: Context, fields: View[], action: string, submit: Submit, { check, question }: FormOptions = {},
+): View {
   const onSubmit = (event: SubmitEvent) => {
     event.preventDefault();
     const element = event.target as HTMLFormElement;
@@ -34,6 +44,9 @@ export function form(context: Context, fields: View[], action: string, submit: S
       const of: Values = (name) => (data.get(name) as string | null)?.trim() || undefined;
       if (check !== undefined && event.submitter?.hasAttribute('data-check') === true) {
         return check(of);
+      }
+      if (question !== undefined && !confirm(await question(of))) {
+        return nothing;
       }
       const result = await submit(of);
       element.reset();

@@ -3,7 +3,7 @@ import { count, dayTime, ether } from '../format.js';
 import { plain } from '../text.js';
 import { bar, panel, type View } from '../view/parts.js';
 import type { Context, Page } from './page.js';
-import { choice, field, form, list, pick, type Values } from './parts.js';
+import { field, form, list, pick } from './parts.js';
 
 interface Counts {
   units: number;
@@ -28,18 +28,19 @@ interface Month extends Omit<Counts, 'quota'> {
 
 const numbers = (...names: string[]) => names.map((name): [string, string] => [name, 'right']);
 
-const quotaFields: View[] = [
-  choice('quota', 'Quota', ['keyless', 'rollup']),
-  field('perDay', 'Units per day', 'Empty for no limit.'),
-  field('perMonth', 'Units per month', 'Empty for no limit.'),
-];
+const quotaTitles = { keyless: 'Quota of JSON-RPC without a key', rollup: 'Quota of all JSON-RPC' };
 
 export function usagePage(context: Context): Page {
   const { api } = context;
-  const setQuota = async (of: Values) => {
-    await api.send('PUT', `operator/v1/quotas/${of('quota')}`, pick(of, ['perDay', 'perMonth']));
+
+  // The request replaces both limits, so the form begins with the present ones.
+  const quotaForm = (name: string, { day, month }: KeyUsage) => form(context, [
+    field('perDay', 'Units per day', 'Empty for no limit.', false, String(day.quota ?? '')),
+    field('perMonth', 'Units per month', 'Empty for no limit.', false, String(month.quota ?? '')),
+  ], 'Set quota', async (of) => {
+    await api.send('PUT', `operator/v1/quotas/${name}`, pick(of, ['perDay', 'perMonth']));
     return 'The quota is set.';
-  };
+  });
   return {
     async load() {
       const [keys, months, quotas] = await Promise.all([
@@ -59,7 +60,7 @@ export function usagePage(context: Context): Page {
       );
       const aside = html`<span class="quiet">Days and months are UTC</span>`;
       return html`${panel('By key', byKey, { aside })}${panel('By month', byMonth(months))}
-        ${panel('Quotas of JSON-RPC', form(context, quotaFields, 'Set quota', setQuota))}`;
+        ${Object.entries(quotaTitles).map(([name, title]) => panel(title, quotaForm(name, quotas[name]!)))}`;
     },
   };
 }

@@ -1,11 +1,11 @@
 import { html, nothing } from 'lit-html';
 import { isAddress } from 'viem/utils';
-import type { HostedValidator, OwnerRecord } from '../api/operator.js';
+import { exitQuestion, stakeQuestion, type HostedValidator, type OwnerRecord } from '../api/operator.js';
 import { ether, none, short } from '../format.js';
 import { plain } from '../text.js';
 import { facts, panel, type View } from '../view/parts.js';
 import type { Context, Page } from './page.js';
-import { button, copyable, field, form, list, warned, type Values } from './parts.js';
+import { button, copyable, field, form, list, pick, warned, type Values } from './parts.js';
 
 /** Each validator is a call to L1, where a status changes once in an epoch. */
 const statusLifeMs = 30_000;
@@ -27,10 +27,11 @@ export function validatorsPage(context: Context): Page {
       const owners = await api.get<OwnerRecord[]>('operator/v1/validators/payments');
       const costs = owners.map(({ owner, paidWei, returnedWei, maxEther }) =>
         [plain(owner), ether(paidWei), ether(returnedWei), maxEther === null ? 'no limit' : `${maxEther} ETH`]);
+      const adding = form(context, fields, 'Register and pay the stake', register, { question });
       const columns: (string | [string, string])[] = ['Validator', ['Status', 'wrap'], 'Stake', 'Withdrawer', ''];
       return html`${panel('Validators', list('Validators', columns, all.map(row), 'This key has no validator.'))}
         ${all.map(callView)}
-        ${canRegister ? panel('New validator', form(context, fields, 'Register and pay the stake', register)) : nothing}
+        ${canRegister ? panel('New validator', adding) : nothing}
         ${panel('Costs', list('Costs', ['Key', 'Paid', 'Returned', 'Limit'], costs, 'No key has added a validator.'))}`;
     },
   };
@@ -52,17 +53,21 @@ export function validatorsPage(context: Context): Page {
       ether(stakeWei),
       status === 'none' ? none : html`<code title=${withdrawer}>${short(withdrawer)}</code>`,
       canSend === false ? nothing
-        : status === 'active' ? button(context, 'Exit', change('exit'), `Start the exit of ${validator}?`)
+        : status === 'active' ? button(context, 'Exit', change('exit'), exitQuestion(validator))
         : isOut ? button(context, 'Withdraw stake', change('withdraw')) : nothing,
     ];
   }
 
-  async function register(of: Values): Promise<View> {
+  async function question(of: Values): Promise<string> {
     const withdrawer = of('withdrawer');
     if (withdrawer !== undefined && !isAddress(withdrawer)) {
       throw new Error('The withdrawer is no address, or its checksum is wrong. Copy it again.');
     }
-    return remember(await api.send<HostedValidator>('POST', 'operator/v1/validators', { withdrawer }));
+    return stakeQuestion(await api.get('operator/v1/validators/price'), withdrawer);
+  }
+
+  async function register(of: Values): Promise<View> {
+    return remember(await api.send<HostedValidator>('POST', 'operator/v1/validators', pick(of, ['withdrawer'])));
   }
 }
 

@@ -1,5 +1,8 @@
 import { html, nothing } from 'lit-html';
-import { Operator, type HostedValidator, type OwnerRecord, type Registration } from '../api/operator.js';
+import { earlierNote } from '../api/change.js';
+import {
+  exitQuestion, Operator, stakeQuestion, type HostedValidator, type OwnerRecord, type Registration,
+} from '../api/operator.js';
 import { dayTime, ether } from '../format.js';
 import { addressLink, facts, l1Hash, panel, right, table, type View } from '../view/parts.js';
 import { Resource, type Context, type Page } from './page.js';
@@ -56,14 +59,23 @@ export function validatorsPage(context: Context): Page {
     }
   }
 
-  async function change(what: string, path: string, done: string, body?: Registration): Promise<void> {
+  /** `question` gives what the user must confirm first; null for nothing. */
+  async function change(
+    what: string, path: string, done: string, question: () => Promise<string> | string | null, body?: Registration,
+  ): Promise<void> {
     busy = what;
     message = { text: 'Waiting for L1…', isRefusal: false };
     context.draw();
     try {
-      const validator = await operator!.change(path, body);
-      found.set(validator.validator, validator);
-      message = { text: `${validator.validator}: ${validator.text}. ${done}`, isRefusal: false };
+      const asked = await question();
+      if (asked === null || confirm(asked)) {
+        const { data: validator, isEarlier } = await operator!.change(path, body);
+        found.set(validator.validator, validator);
+        const text = `${isEarlier ? `${earlierNote} ` : ''}${validator.validator}: ${validator.text}. ${done}`;
+        message = { text, isRefusal: false };
+      } else {
+        message = null;
+      }
     } catch (error) {
       message = { text: error instanceof Error ? error.message : String(error), isRefusal: true };
     }
@@ -75,7 +87,7 @@ export function validatorsPage(context: Context): Page {
 
   function row(address: string): View {
     const validator = found.get(address);
-    const button = (name: string, path: string, done: string) => html`<button type="button" class="button" ?disabled=${busy !== null} @click=${() => void change(address, `validators/${address}/${path}`, done)}>${name}</button>`;
+    const button = (name: string, path: string, done: string) => html`<button type="button" class="button" ?disabled=${busy !== null} @click=${() => void change(address, `validators/${address}/${path}`, done, () => (path === 'exit' ? exitQuestion(address) : null))}>${name}</button>`;
     const isOut = validator?.withdrawableAt != null && Date.parse(validator.withdrawableAt) <= context.now();
     return html`<tr><th scope="row">${addressLink(address)}</th><td class="wrap">${validator?.text ?? 'reading…'}</td><td class="right num">${validator === undefined ? '–' : ether(validator.stakeWei)}</td><td>${validator === undefined || validator.status === 'none' ? '–' : addressLink(validator.withdrawer)}</td>
       <td>${validator?.status === 'active' ? button('Exit', 'exit', 'It keeps its seats for two or more epochs after it has left the set.') : isOut ? button('Withdraw stake', 'withdraw', 'Its stake is paid back.') : nothing}</td></tr>`;
@@ -108,7 +120,8 @@ export function validatorsPage(context: Context): Page {
       context.draw();
       return;
     }
-    await change('new', 'validators', 'It signs from then on.', { ...(keystore === undefined ? {} : { keystore, password }), ...(withdrawer === '' ? {} : { withdrawer }) });
+    const question = async () => stakeQuestion(await operator!.price(), withdrawer || undefined);
+    await change('new', 'validators', 'It signs from then on.', question, { ...(keystore === undefined ? {} : { keystore, password }), ...(withdrawer === '' ? {} : { withdrawer }) });
   }
 
   function ownerView(owner: OwnerRecord): View {

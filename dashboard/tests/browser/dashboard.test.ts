@@ -185,6 +185,7 @@ test('an owner brings a validator, sees what it costs, and begins its exit', asy
   const states = new Map([[first, 'active']]);
   const document = (validator: string) => ({ validator, status: states.get(validator), withdrawer: first, stakeWei: stake, withdrawableAt: null, text: states.get(validator) === 'exiting' ? 'leaves the set in the next epoch' : 'in the set' });
   const page = await open('/validators');
+  page.on('dialog', (dialog) => void dialog.accept());
   await page.route('**/operator/v1/**', async (route) => {
     const path = new URL(route.request().url()).pathname.replace('/operator/v1/', '');
     const isChange = route.request().method() === 'POST';
@@ -196,6 +197,8 @@ test('an owner brings a validator, sees what it costs, and begins its exit', asy
       await route.fulfill({ json: document(second) });
     } else if (path === 'validators') {
       await route.fulfill({ json: [...states.keys()] });
+    } else if (path === 'validators/price') {
+      await route.fulfill({ json: { stakeWei: stake } });
     } else if (path === 'validators/payments') {
       await route.fulfill({ json: [{ owner: 'acme', maxEther: 3, paidWei: stake, returnedWei: '0', payments: [{ at: '2026-01-01T00:00:00Z', owner: 'acme', validator: first, action: 'register', transaction: `0x${'c'.repeat(64)}`, paidWei: stake, returnedWei: '0' }] }] });
     } else {

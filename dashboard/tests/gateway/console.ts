@@ -29,7 +29,7 @@ page.on('pageerror', (error) => complaints.push(error.message));
 page.on('dialog', (dialog) => void (dialog.type() === 'confirm' ? dialog.accept() : complaints.push(dialog.message())));
 page.on('console', (message) => {
   // The browser itself notes each refusal.
-  if (message.type() === 'error' && !/status of (4\d\d|503)/.test(message.text())) {
+  if (message.type() === 'error' && !/status of (4\d\d|503)|ERR_FAILED/.test(message.text())) {
     complaints.push(message.text());
   }
 });
@@ -152,7 +152,16 @@ async function addValidatorAsHost(): Promise<void> {
   await follow('Preconf Cloud console');
   await follow('dairy');
   await follow('Validators');
+
+  // The host gets each request, and the page no answer.
+  const registrations = '**/operator/v1/validators';
+  await page.route(registrations, async (route) => (route.request().method() === 'POST'
+    ? route.fetch({ timeout: 150_000 }).then(() => route.abort()) : route.continue()));
   await press('Register and pay the stake');
+  await sees('No answer; it may have been done.');
+  await page.unroute(registrations);
+  await press('Register and pay the stake');
+  await sees('An earlier attempt had done this.');
   await page.getByRole('region', { name: 'Costs' }).getByText('configured-operator').first().waitFor();
   await page.locator('td[data-label=Validator]').nth(1).waitFor();
   await sees('With this validator, one operator can hold');
@@ -231,8 +240,8 @@ async function manageAsCustomer(key: string): Promise<string> {
   await sees('The key wallet is changed.');
   await follow('Usage');
   await sees(/[1-9]\d* of 1,000$/);
-  await page.locator('[name=quota]').selectOption('keyless');
-  await submit('Set quota', { perDay: '7000' });
+  await page.getByRole('region', { name: 'without a key' }).getByLabel('Units per day').fill('7000');
+  await press('Set quota');
   await sees('of 7,000');
   await page.locator('td[data-label=Month]').first().waitFor();
   await picture('usage');

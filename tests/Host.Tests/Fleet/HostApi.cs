@@ -84,10 +84,11 @@ internal sealed class HostApi(Uri address, string? hostName = null) : IDisposabl
 
     /// <summary>Sends a request. A string is sent as it is, and any other body as JSON.</summary>
     public async Task<(HttpStatusCode Status, JsonElement Body)> SendAsync(
-        HttpMethod method, string path, object? body = null, string? key = Key)
+        HttpMethod method, string path, object? body = null, string? key = Key, string? once = null)
     {
         using HttpRequestMessage request = new(method, path);
         request.Headers.Host = hostName;
+        request.Headers.Add("Idempotency-Key", once is null ? [] : [once]);
         request.Headers.Authorization = key is null ? null : new("Bearer", key);
 
         // A server that refuses a long body closes the connection while the client still writes.
