@@ -13,8 +13,10 @@ internal static class ChainDefinition
     /// <param name="gateway">The gateway's address, without a final slash.</param>
     /// <param name="webSocket">The address of its WebSocket.</param>
     /// <param name="title">The setting <c>Gateway:Status:Name</c>; null where it is not set.</param>
+    /// <param name="flashblock">The interval of flashblocks.</param>
     /// <returns>JSON on one line.</returns>
-    internal static string Of(RollupDeployment deployment, string gateway, Uri webSocket, string? title)
+    internal static string Of(
+        RollupDeployment deployment, string gateway, Uri webSocket, string? title, TimeSpan flashblock)
     {
         JsonObject contracts = [];
         if (deployment.Genesis.Accounts.Any(static account =>
@@ -42,6 +44,10 @@ internal static class ChainDefinition
             ["name"] = title ?? string.Create(CultureInfo.InvariantCulture, $"Preconf Cloud {id}"),
             ["nativeCurrency"] = new JsonObject { ["name"] = "Ether", ["symbol"] = "ETH", ["decimals"] = 18 },
             ["rpcUrls"] = new JsonObject { ["default"] = urls },
+
+            // In ms. viem derives its polling interval from the first, and with the second it reads pending state.
+            ["blockTime"] = (long)deployment.Genesis.Timing.Chunk.TotalMilliseconds,
+            ["experimental_preconfirmationTime"] = (long)flashblock.TotalMilliseconds,
             ["sourceId"] = deployment.L1ChainId,
             ["contracts"] = contracts,
         }.ToJsonString();

@@ -69,8 +69,15 @@ internal static class Node
             }
 
             RollupHostOptions start = OptionsOf(options) with { KeyPassword = password };
+            FundingCheck funding = new();
+            if (start.OwnL1 is not null)
+            {
+                start = start with { Configure = start.Configure + funding.AddTo };
+            }
+
             host = await RollupHost.StartAsync(start, stopped.Token).ConfigureAwait(false);
             ImmutableArray<TestAccount> accounts = await FundedAccounts.FindAsync(host, LoadOptions.FundedAccounts, Say, stopped.Token).ConfigureAwait(false);
+            funding.MarkFunded();
             Say(RoleChoice.Describe(options.Participation));
             if (options.L1 is not null && !RoleChoice.NeedsPeer(options.Participation) && !accounts.IsEmpty)
             {
@@ -151,10 +158,12 @@ internal static class Node
         Settings = options.Settings,
         Overrides = options.BuilderSettings,
         Blobs = options.Blobs,
-        FlashblockInterval = options.Flashblock ?? TimeSpan.FromMilliseconds(200),
+        FlashblockInterval = FlashblockOf(options),
         Progress = Say,
         Configure = static host => host.Services.AddSingleton<IFatalErrorHandler, FatalExit>(),
     };
+
+    private static TimeSpan FlashblockOf(RunOptions options) => options.Flashblock ?? TimeSpan.FromMilliseconds(200);
 
     private static void Greet(RollupHost host, TestAccount? account, RunOptions options)
     {
@@ -173,7 +182,7 @@ internal static class Node
               {(account is null ? "" : $"account    {account.Address} has 10000 ETH, key {account.PrivateKey}")}
 
             For viem and wagmi:
-              defineChain({ChainDefinition.Of(host.Deployment, url, host.WebSocketUrl, title)})
+              defineChain({ChainDefinition.Of(host.Deployment, url, host.WebSocketUrl, title, FlashblockOf(options))})
 
             gateway: {url}
             Try:  {Launcher.Cli} status --watch{where}

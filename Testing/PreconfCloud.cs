@@ -20,6 +20,11 @@ namespace Cloud.Testing;
 /// </remarks>
 public sealed class PreconfCloud : IAsyncDisposable
 {
+    // The keeper draws a committee and the next slot begins within these. A chain that needs longer has stopped.
+    private const int SlotsAfterJump = 6;
+
+    private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(50);
+
     private readonly PreconfCloudOptions _options;
     private readonly bool _isTemporary;
     private readonly DevNetL1? _l1;
@@ -130,6 +135,7 @@ public sealed class PreconfCloud : IAsyncDisposable
         where TStatus : TransactionStatus => Replica.WaitForAsync<TStatus>(transaction, cancellationToken);
 
     /// <summary>Waits until everything that was accepted is on L1, then moves both chains' clocks forward. No promise is broken by it.</summary>
+    /// <remarks>It returns when the newest block has the new time, or after six slots if the chain builds none.</remarks>
     /// <param name="by">By how much.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <exception cref="InvalidOperationException">The chain is on an L1 that is not its own.</exception>
@@ -143,6 +149,16 @@ public sealed class PreconfCloud : IAsyncDisposable
         await SettleAsync(cancellationToken).ConfigureAwait(false);
         await QuietMoment.WaitAsync(Replica, Clock, cancellationToken).ConfigureAwait(false);
         await _l1.AdvanceAsync(by, cancellationToken).ConfigureAwait(false);
+
+        // Until the node has read L1 at the new time, it knows neither the rules nor the committee of the next block.
+        ulong now = (ulong)Clock.GetUtcNow().ToUnixTimeSeconds();
+        TimeSpan patience = Replica.Timetable.Consensus.Timing.Slot * SlotsAfterJump;
+        long begun = TimeProvider.System.GetTimestamp();
+        while (Replica.View.Latest.Header.Timestamp < now && L1Faults is not { IsDead: true }
+            && TimeProvider.System.GetElapsedTime(begun) < patience)
+        {
+            await Task.Delay(Poll, TimeProvider.System, cancellationToken).ConfigureAwait(false);
+        }
     }
 
     /// <summary>Waits until everything that was accepted is on L1.</summary>

@@ -1,3 +1,4 @@
+using System.Net.Http.Json;
 using System.Text.Json;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Primitives;
@@ -75,6 +76,13 @@ public sealed class PreconfCloudTests(ITestOutputHelper output) : IDisposable
         DateTimeOffset then = cloud.Clock.GetUtcNow();
         await cloud.AdvanceTimeAsync(TimeSpan.FromDays(90), _limit.Token);
         Assert.True(cloud.Clock.GetUtcNow() - then >= TimeSpan.FromDays(90));
+        Assert.True((long)cloud.Replica.View.Latest.Header.Timestamp >= then.AddDays(90).ToUnixTimeSeconds());
+
+        // A client estimates its gas first, for which the node must know the rules of the next block.
+        object[] transfer = [new { to = $"{cloud.Accounts[0].Address}" }, "pending"];
+        using HttpResponseMessage estimate = await _http.PostAsJsonAsync(
+            cloud.RpcUrl, new { jsonrpc = "2.0", id = 1, method = "eth_estimateGas", @params = transfer }, _limit.Token);
+        Assert.Contains("0x5208", await estimate.Content.ReadAsStringAsync(_limit.Token), StringComparison.Ordinal);
         Hash256 after = await SendAsync(cloud, 1, nonce: 1);
         await cloud.WaitForAsync<TransactionStatus.Checkpointed>(after, _limit.Token);
 
