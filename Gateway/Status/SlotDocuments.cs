@@ -204,7 +204,12 @@ internal sealed class SlotDocuments(
             Timestamp = header.Timestamp,
             TransactionHashes = block is null ? [] : [.. block.Transactions.Select(transaction => transaction.Hash)],
             Members = chunk.Signers is { } signers && committee is not null
-                ? [.. committee.Members.Where((_, i) => i / 8 < signers.Length && (signers.Span[i / 8] & (1 << (i % 8))) != 0).Select(member => new MemberAttendanceDocument(member, Attendance.Sent, null))]
+                ? [.. committee.Members.Select((member, i) => new MemberAttendanceDocument(
+                    member,
+                    i / 8 < signers.Length && (signers.Span[i / 8] & (1 << (i % 8))) != 0
+                        ? Attendance.Sent
+                        : Attendance.Missed,
+                    null))]
                 : [],
             Checkpoint = slots.Find(chunk.Slot)?.Checkpoint is { } checkpoint
                 ? RefOf(checkpoint, view)

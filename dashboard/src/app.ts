@@ -8,6 +8,7 @@ import { bridgePage } from './pages/bridge.js';
 import { committeePage } from './pages/committee.js';
 import { booksPage } from './pages/books.js';
 import { governancePage } from './pages/governance.js';
+import { verdict, verdicts } from './view/verdict.js';
 import { addressPage, healthPage, incidentsPage, missingPage, searchPage } from './pages/misc.js';
 import { overviewPage } from './pages/overview.js';
 import type { Context, Page } from './pages/page.js';
@@ -238,7 +239,7 @@ export class App {
         const mark = href === '/health' && alarms > 0 ? html`<span class="dot warn" title=${`${alarms} checks failed`}></span>` : nothing;
         return html`<li><a href=${rooted(href)} aria-current=${isCurrent ? 'page' : nothing}>${name}${mark}</a></li>`;
       })}</ul>${model === null ? nothing : this.#addToWallet(model.network)}</nav>
-      <main id="main" tabindex="-1">${this.#banner()}${model === null ? html`<p class="empty" aria-busy="true">${this.#failure === null ? 'Reading the state of the rollup…' : 'Nothing to show yet.'}</p>` : this.#page?.view() ?? nothing}</main>`, this.root);
+      <main id="main" tabindex="-1">${this.#banner()}${this.#verdict(path)}${model === null ? html`<p class="empty" aria-busy="true">${this.#failure === null ? 'Reading the state of the rollup…' : 'Nothing to show yet.'}</p>` : this.#page?.view() ?? nothing}</main>`, this.root);
     this.#measure();
     this.#moveNow();
   }
@@ -248,7 +249,19 @@ export class App {
     const silence = this.#stream?.silence ?? 0;
     const state = this.#failure !== null && this.#model === null ? 'lost' : this.#streamState;
     const text = state === 'live' ? (silence > 2500 ? `${duration(Math.floor(silence / 1000) * 1000)} old` : 'Live') : state === 'silent' ? `Silent for ${duration(Math.floor(silence / 1000) * 1000)}` : state === 'connecting' ? 'Connecting' : 'Reconnecting';
-    return html`<span class=${`signal signal-${state}`} role="status"><i aria-hidden="true"></i><span>${text}</span></span>`;
+
+    // A stream that is live says nothing about the chain.
+    const status = state === 'live' ? this.#model?.health.status ?? 'ok' : 'ok';
+    return html`<span class=${`signal signal-${state} health-${status}`} role="status"><i aria-hidden="true"></i><span>${
+      status === 'ok' ? text : verdicts[status].word}</span></span>`;
+  }
+
+  /** On the overview always, and on every other page while the node cannot do its job. */
+  #verdict(path: string) {
+    const model = this.#model;
+    const isOld = this.#streamState === 'silent' || this.#streamState === 'lost';
+    const isDue = model !== null && (path === '/' || (model.health.status === 'unavailable' && path !== '/health'));
+    return isDue && !(isOld && model.health.status === 'ok') ? verdict(model) : nothing;
   }
 
   #banner() {

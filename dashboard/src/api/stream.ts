@@ -110,11 +110,12 @@ export class EventStream {
       return;
     }
     this.#hear(source);
-    const id = message.lastEventId === '' ? null : message.lastEventId;
+
+    // A browser gives an event without an id that of the event before it.
+    const hasId = message.lastEventId !== '' && name !== 'heartbeat' && name !== 'closing';
+    const id = hasId ? message.lastEventId : null;
     const event = { id, event: name, data: JSON.parse(message.data) as unknown } as StreamEvent;
-    if (id !== null && name !== 'heartbeat' && name !== 'closing') {
-      this.#last = id;
-    }
+    this.#last = id ?? this.#last;
     this.#options.onEvent(event);
     if (event.event === 'closing') {
       this.#again(event.data.retryAfterMs);

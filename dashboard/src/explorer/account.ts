@@ -61,14 +61,21 @@ export class Account {
     if (this.#holdings.value !== undefined && this.#history.newest === before) {
       return;
     }
-    if ((this.#holdings.value?.pages ?? 0) <= 1) {
-      void this.#holdings.load(() => this.#extend(undefined));
-    }
+    void this.#holdings.load(() => this.#reread(this.#holdings.value?.pages ?? 1));
     await this.#code.load(async () => (await gateway.getCode({ address: this.address })) ?? '0x');
     const code = this.#code.value ?? '0x';
     if (code !== '0x' && !code.startsWith(delegation) && this.#creation.value === undefined) {
       await this.#creation.load(() => this.#findCreation());
     }
+  }
+
+  /** Any balance can have changed, so every page that is shown is read again. */
+  async #reread(pages: number): Promise<Holdings> {
+    let holdings = await this.#extend(undefined);
+    while (holdings.next !== null && holdings.pages < pages) {
+      holdings = await this.#extend(holdings);
+    }
+    return holdings;
   }
 
   async #extend(known: Holdings | undefined): Promise<Holdings> {

@@ -3,6 +3,7 @@ import { toHex, type Address, type RpcTransaction } from 'viem';
 import { functionOf, tokenTransfers, type TokenTransfer } from '../chain/decoding.js';
 import { ask, gateway, type HistoryPage } from '../chain/gateway.js';
 import { dayTime } from '../format.js';
+import { joinRows, maxCatchUpPages } from '../state/rows.js';
 import { exactEther } from '../text.js';
 import { addressLink, blockLink, txLink, type View } from '../view/parts.js';
 import { button, Query, type TokenNames } from './parts.js';
@@ -34,10 +35,10 @@ export class History {
     return this.#listing.value?.rows[0]?.transaction.hash;
   }
 
-  /** Reads the first page, unless the reader has gone on to older ones. */
+  /** Reads the first page again. Older rows that the reader has asked for stay. */
   async update(): Promise<void> {
-    if (!this.#listing.isBusy && (this.#listing.value?.rows.length ?? 0) <= pageSize) {
-      await this.#listing.load(() => this.#extend({ rows: [], held: [], isLast: false }));
+    if (!this.#listing.isBusy) {
+      await this.#listing.load(() => this.#readNewest(this.#listing.value));
     }
   }
 
@@ -48,6 +49,18 @@ export class History {
         : html`<ol class="rows history">${listing.rows.map((row) => this.#row(row))}</ol>
           ${listing.isLast && listing.held.length === 0 ? nothing : button('Older', older)}`;
     });
+  }
+
+  async #readNewest(shown: Listing | undefined): Promise<Listing> {
+    let newest = await this.#extend({ rows: [], held: [], isLast: false });
+    for (let pages = 1; shown !== undefined && shown.rows.length > pageSize && pages <= maxCatchUpPages; pages++) {
+      const rows = joinRows(newest.rows, shown.rows, ({ transaction }) => transaction.hash);
+      if (rows !== null) {
+        return { ...shown, rows };
+      }
+      newest = await this.#extend(newest);
+    }
+    return newest;
   }
 
   async #extend({ rows, held, isLast }: Listing): Promise<Listing> {

@@ -15,7 +15,8 @@ const cells = (...values: View[]): View => html`${values.map((value) => html`<td
 export function booksPage(context: Context): Page {
   const books = new Resource((signal) => api.GET('/api/v1/books', { signal }), context.refresh);
   const checkpoints = new Paged(
-    (query, signal) => api.GET('/api/v1/books/checkpoints', { params: { query }, signal }), context.refresh);
+    (query, signal) => api.GET('/api/v1/books/checkpoints', { params: { query }, signal }), context.refresh,
+    (one) => one.number);
   let shownThrough: string | null | undefined;
   const timer = setInterval(() => void reload(), reloadEveryMs);
   return {
@@ -29,7 +30,6 @@ export function booksPage(context: Context): Page {
       ${panel('Checkpoints', html`${checkpointsView(checkpoints.items ?? [])}${checkpoints.more()}`)}`),
   };
 
-  /** Reading the list again drops its older pages, so that waits for a new checkpoint. */
   async function reload(): Promise<void> {
     await books.load();
     if (books.value?.incomeThrough !== shownThrough) {

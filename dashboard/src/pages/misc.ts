@@ -10,9 +10,9 @@ import { Paged, Resource, type Context, type Page } from './page.js';
 import { rooted } from '../root.js';
 
 export function incidentsPage(context: Context): Page {
-  const reorgs = new Paged((query, signal) => api.GET('/api/v1/reorgs', { params: { query }, signal }), context.refresh);
-  const broken = new Paged((query, signal) => api.GET('/api/v1/broken-promises', { params: { query }, signal }), context.refresh);
-  const evidence = new Paged((query, signal) => api.GET('/api/v1/evidence', { params: { query }, signal }), context.refresh);
+  const reorgs = new Paged((query, signal) => api.GET('/api/v1/reorgs', { params: { query }, signal }), context.refresh, ({ id }) => id);
+  const broken = new Paged((query, signal) => api.GET('/api/v1/broken-promises', { params: { query }, signal }), context.refresh, ({ id }) => id);
+  const evidence = new Paged((query, signal) => api.GET('/api/v1/evidence', { params: { query }, signal }), context.refresh, ({ id }) => id);
   const shown = <T>(list: Paged<T>, what: string, view: (items: T[]) => View): View =>
     list.items !== null ? html`${view(list.items)}${list.more()}` : html`<p class="empty">${list.error ?? `Reading ${what}…`}</p>`;
   return {

@@ -2,6 +2,7 @@ import { html } from 'lit-html';
 import { ApiError, read, type Call } from '../api/client.js';
 import type { StreamEvent } from '../api/types.js';
 import type { Model } from '../state/model.js';
+import { joinRows, maxCatchUpPages } from '../state/rows.js';
 import type { View } from '../view/parts.js';
 
 /** What a page may use. */
@@ -94,24 +95,33 @@ interface Place {
   before?: string;
 }
 
+type PageCall<T> = (page: Place, signal: AbortSignal) => ReturnType<Call<{ items: T[]; next: string | null }>>;
+
 /** Values in pages, newest first, with a button for older ones. */
 export class Paged<T> {
   items: T[] | null = null;
   next: string | null = null;
   error: string | null = null;
-  #busy = false;
+  #hasOlder = false;
+  #isExtending = false;
+  #reads = Promise.resolve();
   #timer: ReturnType<typeof setTimeout> | undefined;
 
-  constructor(private readonly call: (page: Place, signal: AbortSignal) => ReturnType<Call<{ items: T[]; next: string | null }>>, private readonly refresh: () => void, private readonly limit = 50) {
-    void this.#read(null);
+  constructor(
+    private readonly call: PageCall<T>,
+    private readonly refresh: () => void,
+    private readonly keyOf: (item: T) => unknown,
+    private readonly limit = 50,
+  ) {
+    this.#inTurn(() => this.#readNewest());
   }
 
-  /** Reads the first page again; what was read of older ones goes. */
+  /** Reads the first page again soon. Older rows that the reader has asked for stay. */
   stale(afterMs = 800): void {
-    this.#timer ??= setTimeout(() => {
+    this.#timer ??= setTimeout(() => this.#inTurn(() => {
       this.#timer = undefined;
-      void this.#read(null);
-    }, afterMs);
+      return this.#readNewest();
+    }), afterMs);
   }
 
   dispose(): void {
@@ -119,23 +129,45 @@ export class Paged<T> {
   }
 
   more(): View {
-    return this.next === null ? '' : html`<p class="more"><button type="button" class="button" ?disabled=${this.#busy} @click=${() => void this.#read(this.next)}>Older</button></p>`;
+    const older = () => {
+      if (!this.#isExtending) {
+        this.#isExtending = true;
+        this.#inTurn(() => this.#readOlder().finally(() => (this.#isExtending = false)));
+      }
+    };
+    return this.next === null ? '' : html`<p class="more"><button type="button" class="button" ?disabled=${this.#isExtending} @click=${older}>Older</button></p>`;
   }
 
-  async #read(before: string | null): Promise<void> {
-    if (this.#busy) {
-      return;
+  /** Each read builds on the rows that the one before it has left. */
+  #inTurn(step: () => Promise<void>): void {
+    this.#reads = this.#reads.then(step).then(
+      () => (this.error = null),
+      (error: unknown) => (this.error = error instanceof Error ? error.message : String(error)),
+    ).then(this.refresh);
+  }
+
+  async #readNewest(): Promise<void> {
+    let { items, next } = await this.#page(null);
+    for (let pages = 1; this.#hasOlder && next !== null && pages <= maxCatchUpPages; pages++) {
+      const joined = joinRows(items, this.items ?? [], this.keyOf);
+      if (joined !== null) {
+        this.items = joined;
+        return;
+      }
+      const page = await this.#page(next);
+      [items, next] = [[...items, ...page.items], page.next];
     }
-    this.#busy = true;
-    try {
-      const page = await read((signal) => this.call(before === null ? { limit: this.limit } : { limit: this.limit, before }, signal));
-      this.items = before === null ? page.items : [...(this.items ?? []), ...page.items];
-      this.next = page.next;
-      this.error = null;
-    } catch (error) {
-      this.error = error instanceof Error ? error.message : String(error);
+    [this.items, this.next] = [items, next];
+  }
+
+  async #readOlder(): Promise<void> {
+    if (this.next !== null) {
+      const page = await this.#page(this.next);
+      [this.items, this.next, this.#hasOlder] = [[...(this.items ?? []), ...page.items], page.next, true];
     }
-    this.#busy = false;
-    this.refresh();
+  }
+
+  #page(before: string | null) {
+    return read((signal) => this.call(before === null ? { limit: this.limit } : { limit: this.limit, before }, signal));
   }
 }

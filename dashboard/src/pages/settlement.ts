@@ -16,7 +16,7 @@ const fillOf = (checkpoint: Checkpoint): number | null => {
 const gasPerTransaction = (checkpoint: Checkpoint): number | null => (checkpoint.cost === null || checkpoint.transactions === 0 ? null : checkpoint.cost.gas / checkpoint.transactions);
 
 export function checkpointsPage(context: Context): Page {
-  const checkpoints = new Paged((query, signal) => api.GET('/api/v1/checkpoints', { params: { query }, signal }), context.refresh, 64);
+  const checkpoints = new Paged((query, signal) => api.GET('/api/v1/checkpoints', { params: { query }, signal }), context.refresh, (one) => one.hash, 64);
   return {
     title: 'Checkpoints',
     event: (event) => event.event === 'checkpoint' && checkpoints.stale(),

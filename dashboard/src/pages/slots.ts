@@ -4,11 +4,12 @@ import type { ChunkDetail, Slot } from '../api/types.js';
 import { bytes, count, dayTime, duration, ether, percent, plural, time, words } from '../format.js';
 import { chart } from '../view/chart.js';
 import { addressLink, badge, bar, blockLink, checkpointBadge, checkpointLink, chunkLink, facts, hex, panel, resultOf, right, slotLink, table, txLink, type View } from '../view/parts.js';
+import { signers } from '../view/signers.js';
 import { timeline, timelineKey } from '../view/timeline.js';
 import { Paged, Resource, type Context, type Page } from './page.js';
 
 export function slotsPage(context: Context): Page {
-  const slots = new Paged((query, signal) => api.GET('/api/v1/slots', { params: { query }, signal }), context.refresh, 64);
+  const slots = new Paged((query, signal) => api.GET('/api/v1/slots', { params: { query }, signal }), context.refresh, (slot) => slot.slot, 64);
   return {
     title: 'Slots',
     event: (event) => event.event === 'slot' && slots.stale(1500),
@@ -36,6 +37,20 @@ const deadlineRows = [
 
 export function slotPage(context: Context, number: number): Page {
   const resource = new Resource((signal) => api.GET('/api/v1/slots/{slot}', { params: { path: { slot: number } }, signal }), context.refresh);
+  let newest: { index: number; detail: Resource<ChunkDetail> } | undefined;
+  const signersOf = (slot: Slot): View => {
+    const index = slot.items.findLast((chunk) => chunk.certifiedAt !== null)?.index;
+    if (index === undefined) {
+      return nothing;
+    }
+    if (newest?.index !== index) {
+      const params = { path: { slot: number, chunk: index } };
+      const call: Call<ChunkDetail> = (signal) => api.GET('/api/v1/slots/{slot}/chunks/{chunk}', { params, signal });
+      newest?.detail.dispose();
+      newest = { index, detail: new Resource(call, context.refresh) };
+    }
+    return panel('Signers', newest.detail.show('chunk', signers), { aside: html`<span>of chunk ${chunkLink(number, index)}</span>` });
+  };
   return {
     title: `Slot ${number}`,
     event: (event) => {
@@ -43,8 +58,11 @@ export function slotPage(context: Context, number: number): Page {
         resource.stale();
       }
     },
-    dispose: () => resource.dispose(),
-    view: () => resource.show('slot', (read) => slotView(context, context.model.details.find((slot) => slot.slot === number && slot.items.length >= read.items.length) ?? read)),
+    dispose: () => [resource, newest?.detail].forEach((one) => one?.dispose()),
+    view: () => resource.show('slot', (read) => {
+      const slot = context.model.details.find((one) => one.slot === number && one.items.length >= read.items.length) ?? read;
+      return html`${slotView(context, slot)}${signersOf(slot)}`;
+    }),
   };
 }
 
@@ -89,8 +107,6 @@ export function chunkPage(context: Context, call: Call<ChunkDetail>, title: stri
 
 function chunkView(chunk: ChunkDetail): View {
   const flashblocks = chunk.flashblocks.map((flashblock, index) => html`<tr><th scope="row" class="num">${flashblock.index}${flashblock.isLast ? html` <span class="quiet">last</span>` : nothing}</th><td class="num">${time(flashblock.emittedAt, true)}</td><td class="right num">${index === 0 ? '–' : `+${duration(Date.parse(flashblock.emittedAt) - Date.parse(chunk.flashblocks[index - 1]!.emittedAt))}`}</td><td class="right num">${count(flashblock.transactions)}</td><td class="right num">${count(flashblock.totalTransactions)}</td><td class="right num">${count(flashblock.gasUsed)}</td><td>${hex(flashblock.hash)}</td></tr>`);
-  const attendance = chunk.members.filter((member) => member.attendance !== 'sent');
-  const delays = chunk.members.filter((member) => member.afterSealMs !== null).map((member) => member.afterSealMs!).sort((left, right) => left - right);
   const lost = chunk.state === 'pruned' || chunk.state === 'abandoned';
   return html`<div class="title"><h1>Chunk ${chunk.slot}/${chunk.index}</h1>${badge(lost ? 'broken' : chunk.state === 'building' ? 'preconfirmed' : chunk.state, words(chunk.state))}<nav aria-label="Neighbours">${slotLink(chunk.slot, `Slot ${chunk.slot}`)}</nav></div>
     ${facts(['Block', html`<span class="num">${count(chunk.block.number)}</span> ${hex(chunk.block.hash)}`], ['Chunk hash', hex(chunk.hash)], ['Parent', hex(chunk.parentHash)], ['State root', hex(chunk.stateRoot)], ['Producer', addressLink(chunk.producer)], ['Transactions', count(chunk.transactions)], ['Gas', `${count(chunk.gasUsed)} of ${count(chunk.gasLimit)}`], ['Data', bytes(chunk.size)], ['Base fee', ether(chunk.baseFee)], ['Sealed', time(chunk.sealedAt, true)], ['Certified', since(chunk.sealedAt, chunk.certifiedAt)],
@@ -98,7 +114,7 @@ function chunkView(chunk: ChunkDetail): View {
       ['Signatures', `${chunk.attestations}, quorum ${chunk.quorum}`], ['Checkpoint', checkpointLink(chunk.checkpoint)])}
     <div class="grid-2">
       ${panel('Flashblocks', table('Flashblocks', ['Index', 'Closed', right('After'), right('Added'), right('So far'), right('Gas so far'), 'Signed hash'], flashblocks, 'No flashblock of it was seen here: it came sealed.'))}
-      ${panel('Attestations', html`${facts(['In time', count(chunk.members.filter((member) => member.attendance === 'sent').length)], ['Median after seal', delays.length === 0 ? null : duration(delays[Math.floor(delays.length / 2)])], ['Slowest', delays.length === 0 ? null : duration(delays.at(-1))])}${table('Members that did not attest in time', ['Member', 'Attendance', right('After seal')], attendance.map((member) => html`<tr><th scope="row">${addressLink(member.member)}</th><td><span class=${`tone-${member.attendance === 'late' ? 'warn' : 'bad'}`}>${words(member.attendance)}</span></td><td class="right num">${duration(member.afterSealMs)}</td></tr>`), chunk.members.length === 0 ? 'Nothing is known of its attestations.' : 'Every member attested in time.')}`)}
+      ${panel('Signers', signers(chunk))}
     </div>
     ${panel('Transactions', chunk.transactionHashes.length === 0 ? html`<p class="empty">It holds none.</p>` : html`<p class="quiet">${plural(chunk.transactionHashes.length, 'transaction')} in order</p><ol class="hashes" start="0">${chunk.transactionHashes.map((hash) => html`<li>${txLink(hash)}</li>`)}</ol>`)}`;
 }

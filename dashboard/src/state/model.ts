@@ -155,7 +155,12 @@ function beat(model: Model, heartbeat: Heartbeat, localNow: number): void {
   model.position = heartbeat.position;
   model.pool = heartbeat.pool;
   model.transactionsPerSecond = heartbeat.transactionsPerSecond;
-  model.rates.push({ at: Date.parse(heartbeat.now), value: heartbeat.transactionsPerSecond });
+
+  // A heartbeat that comes while a snapshot is read is applied twice.
+  const at = Date.parse(heartbeat.now);
+  if (at > (model.rates.at(-1)?.at ?? 0)) {
+    model.rates.push({ at, value: heartbeat.transactionsPerSecond });
+  }
   if (model.rates.length > kept.rates) {
     model.rates.splice(0, model.rates.length - kept.rates);
   }
