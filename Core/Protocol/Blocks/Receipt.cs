@@ -32,7 +32,8 @@ public sealed record Receipt
             }
 
             bool isLong = LogBytes >= PackedLogs.LeastBytes;
-            (_logs, PackedLogs) = isLong ? ([], new PackedLogs(value)) : (value, null);
+            _logs = isLong ? [] : value;
+            PackedLogs = isLong ? new PackedLogs(value) : null;
 
             // A copy made by `with` must not keep the filter of other logs.
             _bloom = isLong ? Bloom.Of(value.AsSpan()) : null;
