@@ -203,10 +203,9 @@ public sealed class StoredWatcher : IDisposable
             }
 
             bool isDamaged = _watcher is null && watcher is not { IsOutdated: true };
-            L1Failure? own = isDamaged
-                ? new L1Failure.Unavailable($"L1's events cannot be stored: {PublicCause.Of(_damage!)}.")
-                : watcher!.Problem;
-            Problem = damage ?? own ?? gap;
+            Problem = damage
+                ?? (isDamaged ? new L1Failure.Unavailable($"{Describe(_damage!)} {_damage!.Remedy}") : watcher!.Problem)
+                ?? gap;
         }
         finally
         {
@@ -304,8 +303,13 @@ public sealed class StoredWatcher : IDisposable
             (_watcher, _damage, View) = (null, null, null);
         }
 
-        return new L1Failure.Unavailable($"The folder {FolderName} is read from L1 again: {PublicCause.Of(damage)}.");
+        return new L1Failure.Unavailable($"{Describe(damage)} The folder is read from L1 again.");
     }
+
+    /// <summary>Health shows this without a key. The store words damage itself, and the system all else.</summary>
+    private static string Describe(StorageException failure) => failure.Fault == StorageFault.CorruptFile
+        ? $"In the folder {FolderName}: {failure.Rule}"
+        : $"The folder {FolderName} cannot be used: {PublicCause.Of(failure)}.";
 
     /// <summary>Empties a log that begins too late, but only if L1 can fill it again from an earlier block.</summary>
     private async Task<L1Failure?> ExtendBackAsync(CancellationToken cancellationToken)
