@@ -111,7 +111,10 @@ public sealed partial class FleetTests : IAsyncLifetime, IDisposable
         await UntilAsync(async () => await ChainIdAsync(fleet, "good/rpc") == 703);
         HttpResponseMessage broken = await _http.GetAsync(new Uri(fleet.Address, "broken/api/v1/overview"), _token);
         Assert.Equal(HttpStatusCode.ServiceUnavailable, broken.StatusCode);
-        Assert.Contains("keys.json", await broken.Content.ReadAsStringAsync(_token), StringComparison.Ordinal);
+        Assert.DoesNotContain(_folder, await broken.Content.ReadAsStringAsync(_token), StringComparison.Ordinal);
+        using HostApi api = new(fleet.Address);
+        await UntilAsync(async () => (await api.GetAsync($"{HostApi.Rollups}/broken", OperatorKey)).GetRawText()
+            .Contains("keys.json", StringComparison.Ordinal));
 
         // With a chain in its folder it may have promised what is not on L1.
         Directory.CreateDirectory(Path.Combine(folder, "broken", "replica"));
