@@ -6,7 +6,7 @@ namespace Cloud.Gateway.Limits;
 /// <param name="budget">The gateway's budget.</param>
 internal sealed class ClientMemory(MemoryBudget budget)
 {
-    /// <summary>Why a request, an answer or a push is refused. It fits into the reason of a WebSocket's close.</summary>
+    /// <summary>Why a request, an answer or a push is refused. It fits into a WebSocket's close frame.</summary>
     public const string NoRoom = "memory limit: this client's requests and unread answers have used up its share";
 
     // A filter's or a subscription's own objects, without its addresses, topics and hashes.

@@ -9,7 +9,8 @@ namespace Cloud.Gateway.Subscriptions;
 /// Their cost is the number of subscriptions times the size of a block, and a client chooses both. So they are served
 /// beside the event pump, on one thread at a time, and a costly client delays only itself.
 /// </remarks>
-internal sealed partial class ClientLane(GatewayMetrics metrics, TimeProvider time, ILogger logger) : IThreadPoolWorkItem
+internal sealed partial class ClientLane(GatewayMetrics metrics, TimeProvider time, ILogger logger)
+    : IThreadPoolWorkItem
 {
     /// <summary>The kind under which metrics count subscriptions.</summary>
     public const string Metric = "subscription";
@@ -80,7 +81,8 @@ internal sealed partial class ClientLane(GatewayMetrics metrics, TimeProvider ti
         lock (_waiting)
         {
             _counts[(int)subscriber.Kind] += change;
-            Volatile.Write(ref _subscribers, change > 0 ? _subscribers.Add(subscriber) : _subscribers.Remove(subscriber));
+            Volatile.Write(
+                ref _subscribers, change > 0 ? _subscribers.Add(subscriber) : _subscribers.Remove(subscriber));
         }
     }
 

@@ -77,7 +77,8 @@ internal sealed class Delivery(SubscriptionKind kind, BlockView block, int first
 
         // By the block's index, so that a subscriber costs its few hashes and not the block's size.
         Dictionary<Hash256, Place> places = _places.Value;
-        List<Place> found = [.. wanted.Where(places.ContainsKey).Select(hash => places[hash]).OrderBy(one => one.Index)];
+        List<Place> found =
+            [.. wanted.Where(places.ContainsKey).Select(hash => places[hash]).OrderBy(one => one.Index)];
         return found.Count == 0 ? [] : [writer.TryWrite(json => WriteReceipts(json, found))];
     }
 

@@ -118,7 +118,8 @@ async function startWithdrawal(): Promise<Hex> {
   wallet.chainId = network.l1ChainId;
   wallet.networks.delete(network.chainId);
   await submitAndReload('Withdraw', '0.25', receiver);
-  await page.locator('.transfer:not([data-stage=sent]):not([data-stage=asked])', { hasText: 'Withdrawal of 0.25 ETH' }).waitFor();
+  const confirmed = '.transfer:not([data-stage=sent]):not([data-stage=asked])';
+  await page.locator(confirmed, { hasText: 'Withdrawal of 0.25 ETH' }).waitFor();
   return wallet.sent.at(-1)!;
 }
 

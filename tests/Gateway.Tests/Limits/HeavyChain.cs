@@ -10,7 +10,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Cloud.Gateway.Tests.Limits;
 
-/// <summary>A chain with little memory, contracts that make much data of little gas, and clients behind a proxy.</summary>
+/// <summary>A chain with little memory, contracts that make much data of little gas, and several clients.</summary>
 internal sealed class HeavyChain(long memoryLimit) : TestChain(null, WithContracts)
 {
     /// <summary>The client that <see cref="TestChain.CallAsync"/> and sockets are not.</summary>
@@ -68,7 +68,10 @@ internal sealed class HeavyChain(long memoryLimit) : TestChain(null, WithContrac
         [
             .. genesis.Accounts,
             new GenesisAccount(Logger, default) { Code = Bytes.FromHex("0x5f355b5f5fa0600190038060025700") },
-            new GenesisAccount(Storer, default) { Code = Bytes.FromHex("0x5f355b6001814360201b0155600190038060025700") },
+            new GenesisAccount(Storer, default)
+            {
+                Code = Bytes.FromHex("0x5f355b6001814360201b0155600190038060025700"),
+            },
         ],
     };
 }
