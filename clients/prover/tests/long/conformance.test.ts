@@ -47,9 +47,11 @@ async function* outcomesOf({ env, pre, post }: StateTest): AsyncGenerator<boolea
         timestamp: BigInt(env.currentTimestamp), baseFeePerGas: BigInt(env.currentBaseFee),
       }, Buffer.concat(hashes));
       const effect = await machine.runSigned(fromHex(expected.txbytes), gasLimit);
+      // The L2 must reject a longer transaction, which Ethereum includes.
+      const isTooLong = fromHex(expected.txbytes).length > 131_072;
       yield typeof effect === 'string'
-        ? expected.expectException !== undefined
-        : state.commit() === expected.hash && hashOf(encodeLogs(effect.logs)) === expected.logs;
+        ? expected.expectException !== undefined || isTooLong
+        : !isTooLong && state.commit() === expected.hash && hashOf(encodeLogs(effect.logs)) === expected.logs;
     }
   }
 }
