@@ -82,8 +82,10 @@ internal sealed record TenantRequests(ImmutableArray<StoredRequest> Entries) : I
         return new(all);
     }
 
-    /// <summary>Whether another pinned entry fits.</summary>
-    public bool CanPin() => BytesOf(Entries.Where(static entry => entry.IsPinned)) < MaxBytes / 4;
+    /// <summary>Whether an API key may pin another entry. It gets half of the room that the others leave.</summary>
+    public bool CanPin(string owner) =>
+        BytesOf(Entries.Where(entry => entry.IsPinned && entry.Owner == owner))
+        < (MaxBytes / 4) - BytesOf(Entries.Where(static entry => entry.IsPinned));
 
     private static int BytesOf(IEnumerable<StoredRequest> entries) => entries.Sum(static entry => entry.CountBytes());
 }
@@ -97,7 +99,7 @@ internal sealed record BeginRequest(StoredRequest Request, Guid Runner) : ITenan
     {
         TenantRequests present = state.At(now);
         StoredRequest? known = present.Find(Request.Id);
-        if (known is null && Request.IsPinned && !present.CanPin())
+        if (known is null && Request.IsPinned && !present.CanPin(Request.Owner))
         {
             return new(state, TenantRefusal.TooMany);
         }

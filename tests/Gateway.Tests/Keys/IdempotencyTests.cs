@@ -88,13 +88,15 @@ public sealed class IdempotencyTests
         Assert.InRange(state.Entries.Sum(static entry => entry.CountBytes()), 1, TenantRequests.MaxBytes);
         Assert.Null(state.Find("0"));
         Assert.All((string[])["quiet", "stake", "299"], id => Assert.NotNull(state.Find(id)));
-        for (int i = 0; state.CanPin(); i++)
+        for (int i = 0; state.CanPin("acme"); i++)
         {
             state = Answer(state, Request($"stake {i}") with { IsPinned = true });
         }
 
         BeginRequest another = new(Request("another") with { IsPinned = true }, Guid.NewGuid());
         Assert.Equal(TenantRefusal.TooMany, another.Apply(state, Now).Refusal);
+        BeginRequest ofOther = another with { Request = another.Request with { Owner = "other" } };
+        Assert.NotNull(ofOther.Apply(state, Now).State.Find("another"));
         Assert.Single(another.Apply(state, Now + TenantRequests.MaxAge).State.Entries);
 
         static TenantRequests Answer(TenantRequests before, StoredRequest request) =>
