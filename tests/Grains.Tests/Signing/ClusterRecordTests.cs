@@ -38,6 +38,7 @@ public sealed class ClusterRecordTests : IDisposable
     [Theory]
     [InlineData(ClusterFormats.Records)]
     [InlineData(ClusterFormats.Logs)]
+    [InlineData(ClusterFormats.Votes)]
     public async Task The_format_is_stored_before_a_process_joins_and_once_the_earlier_release_is_silent(int format)
     {
         ClusterGuard other = await WriteAsEarlierAsync(format);
@@ -57,7 +58,7 @@ public sealed class ClusterRecordTests : IDisposable
         await _time.Waits.Task;
         _time.Now += ClusterRecord.Presence;
         Exception refusal = await Assert.ThrowsAsync<ClusterFormatException>(() => joining);
-        Assert.Equal("The process old runs with format 4, and this release needs format 5.", refusal.Message);
+        Assert.Equal("The process old runs with format 4, and this release needs format 6.", refusal.Message);
         Assert.Equal(ClusterFormats.Logs, (await _hosts[^1].Guard!.ReadAsync()).Format);
     }
 
