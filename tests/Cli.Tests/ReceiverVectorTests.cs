@@ -2,7 +2,6 @@ using System.Text.Json;
 using Cloud.Cli.Funds;
 using Cloud.Harness;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Contracts;
 using Cloud.Settlement.Rollups;
 using Cloud.Settlement.Withdrawals;
 

@@ -2,7 +2,6 @@ using Cloud.Network.Gossiping;
 using Cloud.Network.Links;
 using Cloud.Network.Pulls;
 using Cloud.Protocol.Batches;
-using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Tests.Messages;
 using Cloud.Protocol.Tests.Support;
