@@ -76,16 +76,17 @@ internal sealed class ChainMetrics : IDisposable
     /// <summary>Adds what each part of a memory budget holds, and may hold.</summary>
     public void Observe(MemoryBudget memory)
     {
-        Gauge("preconf.memory.used", "Bytes that count against the memory budget, by part", static part => part.Used);
-        Gauge("preconf.memory.limit", "Bytes that the rollup may hold at present, by part", static part => part.Limit);
+        Gauge("preconf.memory.used", "By", "What counts against the memory budget", static part => part.Used);
+        Gauge("preconf.memory.limit", "By", "What the rollup may hold at present", static part => part.Limit);
 
-        void Gauge(string name, string description, Func<MemoryShare, long> read) => _meter.CreateObservableGauge(
-            name,
-            () => Enum.GetValues<MemoryPart>().Select(part => new Measurement<long>(
-                read((part == MemoryPart.Code ? MemoryBudget.Process : memory)[part]),
-                new KeyValuePair<string, object?>("part", part.ToString().ToLowerInvariant()))),
-            "By",
-            description);
+        void Gauge(string name, string unit, string description, Func<MemoryShare, long> read) =>
+            _meter.CreateObservableGauge(
+                name,
+                () => Enum.GetValues<MemoryPart>().Select(part => new Measurement<long>(
+                    read((part == MemoryPart.Code ? MemoryBudget.Process : memory)[part]),
+                    new KeyValuePair<string, object?>("part", part.ToString().ToLowerInvariant()))),
+                unit,
+                description);
     }
 
     /// <inheritdoc/>
