@@ -19,8 +19,8 @@ Accepts every option and environment variable of preconf-cloud; docs/reference/c
   --flashblock TIME  time between frames of the public flashblock stream (default: 200ms)
   --password-file F  file with the password that encrypts the keys in the data folder (default: the variable
                      PRECONF_KEY_PASSWORD; a public L1 needs one of them)
-  --blobs PLACE      folder or Azure Blob container that keeps the blobs of all checkpoints, which L1 prunes after
-                     18 days (default: the variable PRECONF_BLOBS, else the data folder only)
+  --blobs PLACE      the archive, from which a lost node is restored: a folder, an Azure Blob container or an S3
+                     bucket (default: the variable PRECONF_BLOBS; a public L1 needs one)
   --l1-reserve TIME  with the sequential profile: how long before its end a slot is sent to L1
                      (default: two L1 blocks, 24s on Ethereum)
   --config FILE      JSON file with settings; options and variables override it

@@ -5,6 +5,7 @@ using Cloud.Deployment.Plans;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
+using Cloud.Settlement.BlobStores;
 using Cloud.Settlement.Keys;
 using Cloud.Testing.L1;
 
@@ -71,7 +72,12 @@ internal sealed class RunCommand : RootCommand
         CustomParser = OptionValues.HttpServers,
     };
 
-    private readonly Option<string?> _blobs = new("--blobs") { Description = "Folder or Azure Blob container that keeps the blobs of all checkpoints, which L1 prunes after 18 days (default: the data folder only)" };
+    private readonly Option<string?> _blobs = new("--blobs")
+    {
+        Description = $"The archive, from which a lost node is restored: {ArchiveStore.Forms}. "
+            + "A node with validators needs one on a public L1",
+    };
+
     private readonly Option<FileInfo?> _passwordFile = new("--password-file") { Description = $"File with the password that encrypts the keys in the data folder (default: the variable {KeystoreFile.PasswordVariable}; a public L1 needs one of them)" };
     private readonly Option<int?> _committee = new("--committee") { Description = "Members of the committee of a new rollup, 1 to 128 (default: 4)", CustomParser = result => OptionValues.Number(result, PlanRanges.Committee) };
     private readonly Option<TimingProfile?> _profile = new("--profile") { Description = "Timing of a new rollup: continuous, pipelined or sequential (default: continuous)", CustomParser = OptionValues.Profile };

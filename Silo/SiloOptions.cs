@@ -111,12 +111,6 @@ public sealed partial class SiloOptions
     /// <summary>Whether the state of every block is kept from now on, whatever <see cref="StateHistory"/> says.</summary>
     public bool Archive { get; set; }
 
-    /// <summary>A folder or Azure Blob container with snapshots for a new or rebuilt node; empty for none.</summary>
-    public string Snapshots { get; set; } = "";
-
-    /// <summary>Time between two snapshots that the node writes to <see cref="Snapshots"/>; zero for never.</summary>
-    public TimeSpan SnapshotInterval { get; set; }
-
     /// <summary>Who gets the tips of the slots that validators here propose; empty for the proposer's key.</summary>
     public string FeeRecipient { get; set; } = "";
 

@@ -44,12 +44,6 @@ public sealed class SiloOptionsValidator : IValidateOptions<SiloOptions>
         Require(failures, options.BlockHistory is 0 or >= Least, nameof(options.BlockHistory), $"must be at least {Least}, or 0 for all");
         Require(failures, options.StateHistory >= Least, nameof(options.StateHistory), $"must be at least {Least}; Silo:Archive keeps all");
         Require(failures, !options.Archive || options.BlockHistory == 0, nameof(options.BlockHistory), "must be 0 with Silo:Archive");
-        Require(
-            failures,
-            options.SnapshotInterval == TimeSpan.Zero
-                || (options.SnapshotInterval >= TimeSpan.FromSeconds(1) && options.Snapshots.Length > 0),
-            nameof(options.SnapshotInterval),
-            "must be 00:00:00, or at least 00:00:01 with a store in Silo:Snapshots");
         Require(failures, options.CheckpointMaxGwei >= 2, nameof(options.CheckpointMaxGwei), "must be at least 2: a tip of 1 gwei has to fit");
         Require(
             failures,

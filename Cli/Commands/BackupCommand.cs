@@ -19,7 +19,7 @@ internal static class BackupCommand
     {
         Argument<FileInfo> file = new("file") { Description = "The backup, such as rollup.tar.gz" };
         Option<DirectoryInfo> data = Data();
-        const string Description = "Backs up what cannot be rebuilt from L1: the rollup's keys, deployment and "
+        const string Description = "Backs up what neither L1 nor the archive has: the rollup's keys, deployment and "
             + "incidents. Encrypted keys stay encrypted. One backup is enough for the keys, and the rollup can keep "
             + "running. It replaces a file only if the new backup has all its keys.";
         Option<FileInfo?> passwordFile = KeyOptions.PasswordFile();
@@ -51,7 +51,7 @@ internal static class BackupCommand
         Option<DirectoryInfo> data = Data();
         Option<string?> snapshot = SnapshotCommand.Option();
         Option<IReadOnlyList<Uri>?> l1 = L1Options.L1();
-        Command restore = new("restore", "Creates a data folder from a backup. The first start rebuilds the chain from L1 and its blobs. Stop the node that ran the rollup first.") { file, data, snapshot, l1 };
+        Command restore = new("restore", "Creates a data folder from a backup. The first start rebuilds the chain from the archive and L1. Stop the node that ran the rollup first.") { file, data, snapshot, l1 };
         restore.SetAction(async (arguments, cancellationToken) =>
         {
             string folder = arguments.GetRequiredValue(data).FullName;
@@ -70,14 +70,14 @@ internal static class BackupCommand
                         installer => installer.InstallNodeAsync(folder, cancellationToken))
                     .ConfigureAwait(false) is not { } used)
                 {
-                    terminal.Warn("the keys are restored; the node uses Silo:Snapshots, or executes the whole chain");
+                    terminal.Warn("the keys are restored; the node uses its archive, or executes the whole chain");
                     return ExitCode.Unusable;
                 }
 
                 terminal.Say($"its chain starts at checkpoint {used.Checkpoint}, which L1 has proven");
             }
 
-            terminal.Console.WriteLine($"run it with: {Launcher.Node} --l1 URL --l1-beacon URL --data {folder}");
+            terminal.Console.WriteLine($"run it with: {Launcher.Node} --data {folder} --blobs ARCHIVE");
             terminal.Say("the restore is complete when that node has built a block: /health/ready then answers 200");
             return ExitCode.Right;
 

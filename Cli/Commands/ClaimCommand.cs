@@ -23,7 +23,7 @@ internal static class ClaimCommand
         Option<Uri?> beacon = new("--beacon") { Description = "L1's beacon node, for blobs that the data folder does not have (default: PRECONF_L1_BEACON)", CustomParser = OptionValues.Server };
         Option<IBlobStore?> archive = new("--blobs")
         {
-            Description = "Folder or Azure Blob container with the blobs that the data folder does not have",
+            Description = "The rollup's archive, for the blobs that the data folder does not have",
             Arity = ArgumentArity.ExactlyOne,
             CustomParser = OpenArchive,
         };
@@ -118,7 +118,7 @@ internal static class ClaimCommand
             using BeaconBlobSource? source = L1Options.Beacon(arguments.GetValue(beacon)) is { } node
                 ? new BeaconBlobSource(new BeaconOptions { Endpoint = node, SecondsPerSlot = (ulong)deployment.Genesis.Timing.L1Slot.TotalSeconds }, terminal.Time)
                 : null;
-            FileBlobStore own = new(Path.Combine(folder.FullName, "blobs"));
+            FolderStore own = new(Path.Combine(folder.FullName, "blobs"));
             BlobArchive blobs =
                 new(arguments.GetValue(archive) is { } named ? new BlobStorePair(own, named) : own, source);
             LastState ended = await LastState.FindAsync(session.Rollup, blobs, cancellationToken).ConfigureAwait(false);
@@ -159,13 +159,13 @@ internal static class ClaimCommand
         string name = result.Tokens[0].Value;
         if (!name.Contains("://", StringComparison.Ordinal) && !Directory.Exists(name))
         {
-            result.AddError("--blobs names no folder: give the folder or the Azure Blob container with the blobs");
+            result.AddError($"--blobs names no folder: give {ArchiveStore.Forms}");
             return null;
         }
 
         try
         {
-            return BlobStoreAddress.Open(name);
+            return ArchiveStore.Open(name);
         }
         catch (StorageException exception)
         {

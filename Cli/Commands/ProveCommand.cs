@@ -24,7 +24,7 @@ internal static class ProveCommand
             Description = "Folder that all provers share for their signatures (default: they approve on L1, which "
                 + "needs contract version 3)",
         };
-        Option<DirectoryInfo> blobs = new("--blobs") { Description = "Folder with blobs that L1 has pruned" };
+        Option<string?> blobs = new("--blobs") { Description = "The rollup's archive, for blobs that L1 has pruned" };
         ProverKeyOptions key = new();
         Option<string> payerVariable = new("--payer-env")
         {

@@ -11,7 +11,7 @@ namespace Cloud.Cli.Commands;
 /// <summary><c>cloud snapshot</c>: the state at a proven checkpoint, from which nodes and claims start.</summary>
 internal static class SnapshotCommand
 {
-    private const string Store = "folder or Azure Blob container";
+    private const string Store = "folder, Azure Blob container or S3 bucket";
 
     /// <summary>Makes the command.</summary>
     public static Command Create(Terminal terminal)
@@ -81,7 +81,7 @@ internal static class SnapshotCommand
         {
             await use(string.IsNullOrWhiteSpace(store)
                 ? throw new SnapshotException("The store of snapshots has no name.", $"Name a {Store}.")
-                : new SnapshotStore(NamedFolder.OrContainer(store), deployment.Genesis.Rollup)).ConfigureAwait(false);
+                : new SnapshotStore(ArchiveStore.Open(store), deployment.Genesis.Rollup)).ConfigureAwait(false);
             return true;
         }
         catch (SnapshotException refusal)

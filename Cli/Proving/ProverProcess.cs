@@ -123,8 +123,8 @@ internal static class ProverProcess
         ProverState state = new(settings.Data.FullName, terminal);
         using WorldState world = state.Open(genesis);
         using BeaconBlobSource? beacon = Beacon(settings, time);
-        IBlobSource blobs = settings.Blobs is { } archive ? new BlobArchive(new FileBlobStore(archive.FullName), beacon)
-            : beacon ?? throw new SettingException("neither --beacon nor --blobs is given", "name a beacon node, a folder with blobs, or both");
+        IBlobSource blobs = settings.Blobs is { } archive ? new BlobArchive(ArchiveStore.Open(archive), beacon)
+            : beacon ?? throw new SettingException("neither --beacon nor --blobs is given", "name a beacon node, an archive with the blobs, or both");
         RollupDeployment deployment = new(chainId, published?.DeploymentBlock ?? settings.DeploymentBlock, default, deployed.Verifier, key.Address, deployed.Clock.ProofWindow, GenesisWorld.RootOf(genesis), genesis);
         using StoredWatcher watcher = StoredWatcher.Open(
             Path.Combine(settings.Data.FullName, StoredWatcher.FolderName),
@@ -149,7 +149,7 @@ internal static class ProverProcess
             Version = deployed.Version,
         };
         terminal.Output.WriteLine($"prover {key.Address} of {deployed.Threshold} out of {deployed.Provers.Length}, rollup {rollup} on chain {chainId}, data in {settings.Data.FullName}");
-        FileBlobStore? shares = settings.Shares is { } shared ? new FileBlobStore(shared.FullName) : null;
+        FolderStore? shares = settings.Shares is { } shared ? new FolderStore(shared.FullName) : null;
         Prover prover = new(follower, key, shares, sender, options, account);
         ProverReport report = new(terminal, key.Address, deployed.Verifier);
         ForkWarnings forks = new(terminal, new GovernanceWatch(client, rollup, genesis.Chain), genesis.Timing.L1Slot);

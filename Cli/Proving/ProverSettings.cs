@@ -20,7 +20,7 @@ internal sealed record ProverSettings
 
     public DirectoryInfo? Shares { get; init; }
 
-    public DirectoryInfo? Blobs { get; init; }
+    public string? Blobs { get; init; }
 
     public string? PayerVariable { get; init; }
 

@@ -289,7 +289,7 @@ internal sealed partial class RollupFleet : IAsyncDisposable
                 HandedOverPool pool =
                     isDrained && !rollup.IsGuest ? HandedOverPool.Of(rollup.Replica, rollup.Folder) : new(0, []);
                 backup = RollupHandover.Pack(
-                    rollup.Folder, pool, warning => _options.Progress?.Invoke($"{name}: warning: {warning}"));
+                    rollup.Folder, pool, isDrained, text => _options.Progress?.Invoke($"{name}: warning: {text}"));
             }
             catch (StorageException exception)
             {

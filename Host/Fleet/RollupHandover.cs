@@ -33,7 +33,8 @@ internal static class RollupHandover
 
     /// <summary>Packs a rollup that has stopped.</summary>
     /// <exception cref="StorageException">The folder holds no rollup, or too much.</exception>
-    public static byte[] Pack(string folder, HandedOverPool pool, Action<string> warn)
+    /// <remarks>L1 has all that a drained one has promised, so its next host may have another archive.</remarks>
+    public static byte[] Pack(string folder, HandedOverPool pool, bool isDrained, Action<string> warn)
     {
         using MemoryStream packed = new();
         using (GZipStream zip = new(packed, CompressionLevel.Optimal, leaveOpen: true))
@@ -45,8 +46,11 @@ internal static class RollupHandover
             long length = 0;
             while (entries.GetNextEntry(copyData: true) is { } entry)
             {
-                length += entry.Length;
-                tar.WriteEntry(entry);
+                if (!isDrained || entry.Name != RollupBackup.ArchiveFile)
+                {
+                    length += entry.Length;
+                    tar.WriteEntry(entry);
+                }
             }
 
             foreach (string name in Files)

@@ -17,10 +17,8 @@ internal sealed class ArchivedBlobs(BlobArchive archive) : IBlobShelf
             return false;
         }
 
-        // The local folder has it if only the archive has failed.
         return await archive.KeepAsync([versionedHash], [blob], cancellationToken)
-            || await FindAsync(versionedHash, cancellationToken) is not null
-                ? true
-                : throw new IOException($"The blob {versionedHash} could not be stored. Check the data folder's disk.");
+            ? true
+            : throw new IOException($"The blob {versionedHash} could not be stored. Check the data folder's disk.");
     }
 }

@@ -44,6 +44,12 @@ internal sealed partial class ClusterGuard(
     internal StoreFault? Full =>
         _full is { } full && time.GetUtcNow() - full.At < rollup.Timetable.Consensus.Timing.Slot ? full.Fault : null;
 
+    /// <summary>The newest record that this process has seen.</summary>
+    internal ClusterRecord Known => _known;
+
+    /// <summary>The first slot that no key can have signed yet.</summary>
+    internal ulong FirstUnsignedSlot => rollup.Timetable.Consensus.FirstUnsignedSlotAt(time.GetUtcNow());
+
     internal DateTimeOffset Now => time.GetUtcNow();
 
     /// <summary>Takes over what the process had seen before its start.</summary>
@@ -87,7 +93,6 @@ internal sealed partial class ClusterGuard(
             }
 
             DateTimeOffset now = time.GetUtcNow();
-            ulong unsigned = rollup.Timetable.Consensus.FirstUnsignedSlotAt(now);
 
             // An idle key finds its part of a loss late. The sitting out that is stored may have covered it.
             string? lost = stored.Writes < known.Writes
@@ -103,7 +108,7 @@ internal sealed partial class ClusterGuard(
             // A loss counts once it is stored. A standby that lags looks the same, but takes no write.
             ClusterRecord next = stored.AtLeast(known).With(name, now);
             next = (change?.Invoke(next) ?? next) with { Writes = next.Writes + 1 };
-            next = lost is null ? next : next with { SignFrom = Math.Max(next.SignFrom, unsigned), IsDoubted = false };
+            next = lost is null ? next : next with { SignFrom = Math.Max(next.SignFrom, FirstUnsignedSlot) };
             row.State = new StoredRecord { Encoded = JsonSerializer.SerializeToUtf8Bytes(next) };
             try
             {

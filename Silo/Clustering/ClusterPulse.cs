@@ -3,6 +3,7 @@ using System.Text;
 using Cloud.Consensus.Settings;
 using Cloud.Protocol.Signing;
 using Cloud.Protocol.Time;
+using Cloud.Silo.Archiving;
 using Cloud.Storage;
 using Microsoft.Extensions.Logging;
 
@@ -13,8 +14,6 @@ namespace Cloud.Silo.Clustering;
 /// <param name="options">The process's options.</param>
 /// <param name="rollup">The rollup.</param>
 /// <param name="members">Gives the cluster's members.</param>
-/// <param name="checkpointed">Gives the slot of L1's newest checkpoint; null for none.</param>
-/// <param name="isOwn">Whether this process has the key of a slot's proposer.</param>
 /// <param name="time">The clock.</param>
 /// <param name="logger">The log.</param>
 internal sealed partial class ClusterPulse(
@@ -22,8 +21,6 @@ internal sealed partial class ClusterPulse(
     SiloOptions options,
     RollupSettings rollup,
     Func<IEnumerable<ClusterMember>> members,
-    Func<ulong?> checkpointed,
-    Func<ulong, Task<bool>> isOwn,
     TimeProvider time,
     ILogger<ClusterPulse> logger) : ILifecycleParticipant<ISiloLifecycle>
 {
@@ -35,24 +32,21 @@ internal sealed partial class ClusterPulse(
     // The count of the record's writes, which shows a restore also when all processes were stopped for it.
     private readonly string _file = Path.Combine(options.DataFolder, "cluster-writes");
 
-    // At the start the store said that nothing was signed from this slot on. Null if it did not know.
-    private ulong? _silentFrom;
-    private DateTimeOffset _joinedAt;
     private bool _hasFile = true;
 
-    /// <summary>Whether validators can sign in this process.</summary>
-    internal bool MaySign { get; init; } = true;
+    /// <summary>Takes the archive's lease once the process is in the record; null for a process without one.</summary>
+    internal Func<ILeaseMarks, CancellationToken, Task>? TakeLease { get; init; }
 
     private ConsensusTimetable Timetable => rollup.Timetable.Consensus;
 
     public void Participate(ISiloLifecycle lifecycle) =>
-        lifecycle.Subscribe(nameof(ClusterPulse), StorageStage + 1, _ => JoinAsync());
+        lifecycle.Subscribe(nameof(ClusterPulse), StorageStage + 1, JoinAsync);
 
     /// <exception cref="ClusterFormatException">This process cannot work in the cluster's format.</exception>
-    internal async Task JoinAsync()
+    internal async Task JoinAsync(CancellationToken token = default)
     {
-        ulong seen = 0;
-        if (File.Exists(_file) && ulong.TryParse(DurableFile.Read(_file), CultureInfo.InvariantCulture, out seen))
+        if (File.Exists(_file)
+            && ulong.TryParse(DurableFile.Read(_file), CultureInfo.InvariantCulture, out ulong seen))
         {
             guard.Remember(seen);
         }
@@ -62,17 +56,11 @@ internal sealed partial class ClusterPulse(
         while ((await guard.ReadAsync().ConfigureAwait(false)).FindEarlier(time.GetUtcNow()) is not null
             && time.GetUtcNow() < end)
         {
-            await Task.Delay(Poll, time).ConfigureAwait(false);
+            await Task.Delay(Poll, time, token).ConfigureAwait(false);
         }
 
-        bool isDoubtful = seen == 0 && await LacksWitnessAsync().ConfigureAwait(false);
-        ClusterRecord record = await guard.WriteAsync(stored =>
-        {
-            DateTimeOffset now = time.GetUtcNow();
-            return (isDoubtful ? stored.Doubt(Timetable.FirstUnsignedSlotAt(now)) : stored).Upgrade(now);
-        }).ConfigureAwait(false);
-        _joinedAt = time.GetUtcNow();
-        _silentFrom = record.UnsignedFrom > record.SignFrom ? record.UnsignedFrom : null;
+        await guard.WriteAsync(stored => stored.Upgrade(time.GetUtcNow())).ConfigureAwait(false);
+        await (TakeLease?.Invoke(new ClusterMarks(guard), token) ?? Task.CompletedTask).ConfigureAwait(false);
     }
 
     /// <summary>One check; not to be called again before it has ended.</summary>
@@ -86,15 +74,7 @@ internal sealed partial class ClusterPulse(
         ClusterRecord record;
         try
         {
-            if (checkpointed() is { } slot && slot >= _silentFrom && Timetable.AttestationDeadline(slot) < _joinedAt
-                && await isOwn(slot).ConfigureAwait(false))
-            {
-                await guard.VerifyAsync(new($"it knows nothing of slot {slot}, which L1 has", _joinedAt))
-                    .ConfigureAwait(false);
-                _silentFrom = null;
-            }
-
-            record = await guard.WriteAsync(stored => Stamp(stored.Sweep(active, dead, time.GetUtcNow())))
+            record = await guard.WriteAsync(stored => stored.Sweep(active, dead, time.GetUtcNow()))
                 .ConfigureAwait(false);
         }
         catch (Exception exception)
@@ -103,7 +83,7 @@ internal sealed partial class ClusterPulse(
         }
 
         Keep(record.Writes);
-        return FindLoss(record) ?? guard.Full ?? FindStranger(active, record);
+        return FindLoss() ?? guard.Full ?? FindStranger(active, record);
     }
 
     private static HashSet<string> NamesOf(ClusterMember[] all, Func<SiloStatus, bool> counts) =>
@@ -117,34 +97,10 @@ internal sealed partial class ClusterPulse(
                 "Stop that process, and upgrade it.") { IsBearable = true }
             : null;
 
-    private ClusterRecord Stamp(ClusterRecord record) =>
-        MaySign ? record with { UnsignedFrom = Timetable.FirstUnsignedSlotAt(time.GetUtcNow()) } : record;
-
-    /// <summary>Whether keys may have signed, and no process runs that would notice an old copy of the store.</summary>
-    private async Task<bool> LacksWitnessAsync()
-    {
-        // Only a new write shows that a process runs: it may have died with the database.
-        ClusterRecord first = await guard.ReadAsync().ConfigureAwait(false);
-        while (first.UnsignedFrom > 0 && first.IsFresh(time.GetUtcNow()))
-        {
-            await Task.Delay(Poll, time).ConfigureAwait(false);
-            if ((await guard.ReadAsync().ConfigureAwait(false)).Writes > first.Writes)
-            {
-                return false;
-            }
-        }
-
-        return first.UnsignedFrom > 0;
-    }
-
-    private StoreFault? FindLoss(ClusterRecord record)
+    private StoreFault? FindLoss()
     {
         ulong from = UnknownPast.SitOut(default, guard.SignFrom, Timetable.Timing.InclusionWindow).Flashblocks;
         return (Timetable.BuildingSlotAt(time.GetUtcNow()) ?? 0) >= from ? null
-            : record.IsDoubted ? new StoreFault(
-                "may have been restored to an earlier time",
-                $"the first process to start had lost its folder, so the validators propose nothing before slot {from}",
-                "Wait. After a stop of all processes, first start one that has kept its data folder.")
             : new StoreFault(
                 "was restored to an earlier time",
                 $"it has lost signatures, so the validators propose nothing before slot {from}",

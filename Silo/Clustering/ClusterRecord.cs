@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Cloud.Silo.Archiving;
 
 namespace Cloud.Silo.Clustering;
 
@@ -18,14 +19,11 @@ internal sealed record ClusterRecord
     /// <summary>How often it was written. A process that has seen more knows that the store went back.</summary>
     public ulong Writes { get; init; }
 
-    /// <summary>The first slot that no key can have signed when a silo wrote last; 0 if none has.</summary>
-    public ulong UnsignedFrom { get; init; }
-
     /// <summary>The first slot that no key can have signed when writes were last found lost; 0 for never.</summary>
     public ulong SignFrom { get; init; }
 
-    /// <summary>Whether <see cref="SignFrom"/> is only a precaution.</summary>
-    public bool IsDoubted { get; init; }
+    /// <summary>The cluster's term in its archive. <see cref="Writes"/> stands for the count.</summary>
+    public LeaseMark Lease { get; init; } = new();
 
     /// <summary>The processes, by name.</summary>
     public ImmutableDictionary<string, Process> Processes { get; init; } = ImmutableDictionary<string, Process>.Empty;
@@ -58,14 +56,6 @@ internal sealed record ClusterRecord
             "Stop all processes of the earlier release first: the two cannot run together.")
         : this with { Format = ClusterFormats.Newest };
 
-    /// <summary>Whether a process has written so recently that it may still run.</summary>
-    internal bool IsFresh(DateTimeOffset now) => Processes.Values.Any(one => now - one.At < Presence);
-
-    /// <summary>The same if nobody can tell whether it is an old copy: the keys sit out, as after a loss.</summary>
-    /// <param name="unsigned">The first slot that no key can have signed yet.</param>
-    internal ClusterRecord Doubt(ulong unsigned) =>
-        SignFrom < unsigned ? this with { SignFrom = unsigned, IsDoubted = true } : this;
-
     /// <summary>The same without the processes that are gone.</summary>
     /// <param name="members">The names of the cluster's members.</param>
     /// <param name="dead">The names of those that have left it.</param>
@@ -84,6 +74,7 @@ internal sealed record ClusterRecord
         Format = Math.Max(Format, other.Format),
         Writes = Math.Max(Writes, other.Writes),
         SignFrom = Math.Max(SignFrom, other.SignFrom),
+        Lease = other.Writes > Writes && other.Lease.Term is not "" ? other.Lease : Lease,
     };
 
     /// <param name="Newest">The newest format that it may use.</param>

@@ -26,8 +26,8 @@ internal sealed class SyncRules(AlarmRegistry alarms)
     internal static AlarmKind Stuck { get; } = new(
         "sync-stuck",
         AlarmSeverity.NotReady,
-        "Check the L1 endpoint. For a missing blob, name a beacon node (--l1-beacon) or a store (--blobs) that has "
-        + "it, or a snapshot (Silo:Snapshots). The node keeps trying.");
+        "Check the L1 endpoint. For a missing blob, name a beacon node (--l1-beacon) or an archive (--blobs) that "
+        + "has it or a snapshot. The node keeps trying.");
 
     /// <summary>Records why L1 or a blob could not be read. May be called from any thread.</summary>
     public void RecordFailure(string message) => _failure = message;

@@ -1,11 +1,11 @@
 using Cloud.Consensus.Node;
+using Cloud.Consensus.Ports;
 using Cloud.Duties;
 using Cloud.Gateway.Status;
 using Cloud.Grains.Hosting;
 using Cloud.Grains.Interfaces;
 using Cloud.Grains.Validators;
 using Cloud.Replica.Genesis;
-using Cloud.Settlement.BlobStores;
 using Cloud.Settlement.Deployment;
 using Cloud.Settlement.LatePublishing;
 using Cloud.Settlement.Proving;
@@ -73,7 +73,7 @@ internal sealed class NodeServices(NodeParts node, NodeRole role, SiloOptions si
         services.AddDuties(services => new HistoryBackfill(
             node.Deployment,
             services.GetRequiredService<RollupL1>().Watcher,
-            NodeSnapshots.LogsOf(silo, node.Options.Peering?.Clients ?? []),
+            NodeSnapshots.LogsOf(node.Options.Archive?.Store, node.Options.Peering?.Clients ?? []),
             node.Blobs,
             node.Replica.Disk!,
             Path.Combine(node.Replica.Options.DataFolder, "backfill"),
@@ -86,10 +86,11 @@ internal sealed class NodeServices(NodeParts node, NodeRole role, SiloOptions si
             services.GetRequiredService<RollupL1>().Watcher,
             node.Time));
         services.AddSingleton(new StatusFolder(Path.Combine(node.Options.DataFolder, "status")));
-        if (node.Options.BlobStore is { } archive)
+        if (node.Options.Archive is { } archive)
         {
-            FileBlobStore local = node.OpenLocalBlobs();
-            services.AddDuties(_ => new BlobPruning(new BlobPruner(local, archive), node.Alarms));
+            services.AddSingleton(archive).AddSingleton<ILockArchive>(archive);
+            services.AddLoops(_ => archive.Loops(node.Replica));
+            _ = archive.Lease is { } lease ? services.AddSingleton(lease) : services;
         }
 
         ProofQueue proofs = new();

@@ -8,12 +8,12 @@ using Cloud.Protocol.Primitives;
 using Cloud.Replica.Chains;
 using Cloud.Replica.Node;
 using Cloud.Settlement.Alarms;
-using Cloud.Settlement.BlobStores;
 using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Keys;
 using Cloud.Settlement.L1;
 using Cloud.Settlement.Rollups;
 using Cloud.Settlement.Watching;
+using Cloud.Silo.Archiving;
 using Cloud.Silo.Builders;
 using Cloud.Silo.Clustering;
 using Cloud.Silo.Health;
@@ -51,6 +51,7 @@ public sealed class RollupHost : IAsyncDisposable
     private NodePeering _peering = null!;
     private RestTime _rest = null!;
     private NodeBuilder? _blockBuilder;
+    private NodeArchive? _archive;
 
     private RollupHost(RollupHostOptions options) => _options = options;
 
@@ -95,6 +96,8 @@ public sealed class RollupHost : IAsyncDisposable
 
     /// <summary>The host's services.</summary>
     public IServiceProvider Services => _application.Services;
+
+    private bool HasSnapshots => _options.Blobs is not null || !_peering.Clients.IsEmpty;
 
     /// <summary>Starts what the data folder holds; on a development L1, an empty one gets a new rollup.</summary>
     /// <param name="options">How the process is set up.</param>
@@ -210,7 +213,7 @@ public sealed class RollupHost : IAsyncDisposable
         _ = Task.Run(Kzg.EnsureLoaded, cancellationToken);
         _l1 = new HostL1(_options, start.Clock);
         Own(() => _l1.DisposeAsync());
-        await _l1.OpenAsync(found, silo, HasSnapshots(silo), cancellationToken).ConfigureAwait(false);
+        await _l1.OpenAsync(found, silo, HasSnapshots, cancellationToken).ConfigureAwait(false);
         await (found is null ? Task.CompletedTask : _l1.CheckGenesisAsync(found, cancellationToken))
             .ConfigureAwait(false);
         Alarms = new AlarmRegistry(Clock);
@@ -242,6 +245,9 @@ public sealed class RollupHost : IAsyncDisposable
             throw new RollupStartException(what, remedy);
         }
 
+        HostArchive archive = new(_options, silo, Deployment, Clock);
+        Own(archive.DisposeAsync);
+        _archive = await archive.OpenAsync(role.Signs, Alarms, cancellationToken).ConfigureAwait(false);
         await OpenNodeAsync(builder.Services, silo, role, elsewhere.Prover, found is null, cancellationToken)
             .ConfigureAwait(false);
         await StartHostAsync(builder, silo, cancellationToken).ConfigureAwait(false);
@@ -291,7 +297,7 @@ public sealed class RollupHost : IAsyncDisposable
     {
         string folder = _options.DataFolder;
         Action<string> say = _options.Progress ?? (static _ => { });
-        NodeSnapshots snapshots = new(silo, _peering.Clients, Deployment, L1Client, Clock);
+        NodeSnapshots snapshots = new(silo, _archive?.Store, _peering.Clients, Deployment, L1Client, Clock);
         RollupNodeOptions options = NodeOptionsOf(silo, prover).WithPeers(_peering, Deployment.Genesis.Timing);
         NodeRepair repair = _repair = new(folder, Clock, say);
         Own(repair.Dispose);
@@ -313,25 +319,18 @@ public sealed class RollupHost : IAsyncDisposable
         bool hasPeers = silo.IsClustered || !_peering.Clients.IsEmpty;
         TimeSpan peerTimeout = hasPeers && lacksPromises ? Deployment.Genesis.Timing.Slot : TimeSpan.Zero;
         services.AddSingleton<RedrawnCommittees>();
-        if (!silo.IsClustered && silo.GrainStorage != GrainStorageKind.Memory)
-        {
-            ForgottenSignatures.AddTo(services, repair);
-        }
-
         services.AddDuties(all => ActivatorUtilities.CreateInstance<NodeSync>(all, repair, peerTimeout));
         services.AddLoops(all =>
             [DutyLoop.Once("show-rebuild", token => RebuildProgress.ShowAsync(all.GetRequiredService<RollupL1>(), Replica, say, token))]);
-        if (HasSnapshots(silo) && silo.SnapshotInterval > TimeSpan.Zero)
+        if (role.Signs && _archive is { } archive)
         {
             services.AddLoops(all => [snapshots.Schedule(
                 Replica.Disk!,
                 all.GetRequiredService<RollupL1>().Watcher,
-                Node.Parts.IsPublisher(all),
+                () => !archive.IsAway && Node.Parts.IsPublisher(all)(),
                 Alarms)]);
         }
     }
-
-    private bool HasSnapshots(SiloOptions silo) => silo.Snapshots is not "" || !_peering.Clients.IsEmpty;
 
     private RollupNodeOptions NodeOptionsOf(SiloOptions silo, IL1Signer? prover) => new()
     {
@@ -355,7 +354,7 @@ public sealed class RollupHost : IAsyncDisposable
         LongestRest = _rest.Longest,
         DataFolder = _options.DataFolder,
         SharesStorage = silo.IsClustered,
-        BlobStore = _options.Blobs is { } blobs ? BlobStoreAddress.Open(blobs) : null,
+        Archive = _archive,
         Beacon = HasOwnL1 ? L1Address : _options.L1Beacon ?? L1Address,
         BeaconFallbacks = HasOwnL1 ? [] : _options.FurtherBeacons,
         FlashblockInterval = _options.FlashblockInterval,

@@ -80,7 +80,8 @@ public sealed record RollupHostOptions
     /// <summary>Settings that count before variables; null for none.</summary>
     public IReadOnlyDictionary<string, string?>? Overrides { get; init; }
 
-    /// <summary>A folder, or the address of an Azure Blob container, that keeps the blobs of all checkpoints; null for the data folder alone.</summary>
+    /// <summary>The archive, in one of <see cref="ArchiveStore.Forms"/>; null for none.</summary>
+    /// <remarks>On a public L1 a node with validators needs one.</remarks>
     public string? Blobs { get; init; }
 
     /// <summary>What seals the keys in the data folder; null for none, which only a development L1 allows.</summary>
@@ -130,5 +131,5 @@ public sealed record RollupHostOptions
     internal bool HasPayerOn(ulong l1ChainId) => !HasDefaultPayer || RollupPlan.IsDevelopmentChain(l1ChainId);
 
     internal Checklist ChecklistOn(IL1Client l1) =>
-        new(l1, L1, Blobs is not null && BlobStoreAddress.IsOutside(Blobs, HostFolder ?? DataFolder));
+        new(l1, L1, Blobs is not null);
 }

@@ -7,6 +7,7 @@ using Cloud.Network.Links;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.BlobStores;
 using Cloud.Settlement.Joining;
+using Cloud.Silo.Archiving;
 using Cloud.Silo.Rollups;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
@@ -26,7 +27,8 @@ internal sealed partial class PeerFiles(
     RestTime rest,
     LimitOptions limits,
     TimeProvider time,
-    ILogger<PeerFiles> logger)
+    ILogger<PeerFiles> logger,
+    NodeArchive? archive = null)
 {
     private const int MaxSnapshotFile = 256 << 20;
     private const string JsonType = "application/json";
@@ -36,9 +38,6 @@ internal sealed partial class PeerFiles(
         static name => name,
         name => new Lazy<byte[]>(
             () => File.ReadAllBytes(Path.Combine(silo.Value.DataFolder, name)), LazyThreadSafetyMode.PublicationOnly));
-
-    private readonly INamedStore? _snapshots =
-        silo.Value.Snapshots is "" ? null : NamedFolder.OrContainer(silo.Value.Snapshots);
 
     private readonly Hash256 _genesisHash = PeerDescription.GenesisHashOf(deployment);
 
@@ -114,7 +113,7 @@ internal sealed partial class PeerFiles(
     private async Task SendSnapshotAsync(HttpContext context, ClientId client)
     {
         string rollup = deployment.Genesis.Rollup.ToString();
-        if (_snapshots is null || context.GetRouteValue("rollup") as string != rollup
+        if (archive is null || context.GetRouteValue("rollup") as string != rollup
             || context.GetRouteValue("name") is not string name || !SnapshotName().IsMatch(name))
         {
             await NotFoundAsync(context).ConfigureAwait(false);
@@ -131,7 +130,7 @@ internal sealed partial class PeerFiles(
             return;
         }
 
-        byte[]? file = await _snapshots.ReadAsync($"{rollup}/{name}", MaxSnapshotFile, context.RequestAborted)
+        byte[]? file = await archive.Store.ReadAsync($"{rollup}/{name}", MaxSnapshotFile, context.RequestAborted)
             .ConfigureAwait(false);
         await (file is null ? NotFoundAsync(context) : SendAsync(context, BinaryType, file)).ConfigureAwait(false);
     }

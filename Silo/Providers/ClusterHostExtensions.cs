@@ -1,8 +1,6 @@
-using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
-using Cloud.Consensus.Signing;
 using Cloud.Duties;
-using Cloud.Replica.Node;
+using Cloud.Silo.Archiving;
 using Cloud.Silo.Roles;
 using Cloud.Silo.States;
 using Microsoft.Extensions.DependencyInjection;
@@ -66,17 +64,13 @@ public static class ClusterHostExtensions
         options,
         services.GetRequiredService<RollupSettings>(),
         () => services.GetRequiredService<IClusterMembershipService>().CurrentSnapshot.Members.Values,
-        () => services.GetRequiredService<ReplicaNode>().View.CheckpointedSlot,
-        slot => IsOwnAsync(services, slot),
         services.GetRequiredService<TimeProvider>(),
         services.GetRequiredService<ILogger<ClusterPulse>>())
     {
-        MaySign = RoleChoice.HostsGrains(options),
+        TakeLease = services.GetService<NodeArchive>() is { Lease: not null } archive
+            ? (marks, token) => archive.OpenAsync(marks, options.DataFolder, token)
+            : null,
     };
-
-    private static async Task<bool> IsOwnAsync(IServiceProvider services, ulong slot) =>
-        await services.GetRequiredService<ICommittees>().OfSlot(slot).ConfigureAwait(false) is { } committee
-        && services.GetRequiredService<IValidatorKeys>().Find(committee.ProposerAt(slot)) is not null;
 
     /// <summary>A fault counts only if a new connection has it too: one late answer takes no gateway away.</summary>
     private static async Task<StoreFault?> CheckAsync(IServiceProvider services)

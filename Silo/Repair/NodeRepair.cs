@@ -142,12 +142,6 @@ internal sealed class NodeRepair : IAlarmListener, IDisposable
         found.IsDivergence ? [ReplicaFolder.Name] : [ReplicaFolder.Name, ReplicaFolder.FollowerName],
         isOnce: found.IsDivergence);
 
-    /// <summary>The validators have signed in a slot of which their database knows nothing.</summary>
-    internal void OnForgottenSignature(ulong slot) => Stop(
-        $"The slashing-protection database is out of date: it lacks what the validators have signed in slot {slot}.",
-        [LocalProviders.Folder],
-        isOnce: false);
-
     /// <inheritdoc/>
     public void OnRaised(Alarm alarm, Exception? exception)
     {

@@ -13,23 +13,36 @@ using static System.FormattableString;
 
 namespace Cloud.Silo.Repair;
 
-/// <summary>A node's use of snapshots: it starts from its store's or a peer's newest, and writes new ones.</summary>
-/// <param name="silo">The settings, which may name a store.</param>
-/// <param name="peers">Asked where that store has no usable snapshot.</param>
+/// <summary>A node's use of snapshots: it starts from its archive's or a peer's newest, and writes new ones.</summary>
+/// <param name="silo">The settings.</param>
+/// <param name="archive">The node's archive; null for none.</param>
+/// <param name="peers">Asked where the archive has no usable snapshot.</param>
 /// <param name="deployment">The rollup.</param>
 /// <param name="client">L1.</param>
 /// <param name="time">The clock.</param>
 internal sealed class NodeSnapshots(
-    SiloOptions silo, IReadOnlyList<PeerClient> peers, RollupDeployment deployment, IL1Client client, TimeProvider time)
+    SiloOptions silo,
+    INamedStore? archive,
+    IReadOnlyList<PeerClient> peers,
+    RollupDeployment deployment,
+    IL1Client client,
+    TimeProvider time)
 {
-    private static readonly TimeSpan LongestRetry = TimeSpan.FromMinutes(5);
+    /// <summary>A restore executes at most the blocks of this time again, and those that were not proven yet.</summary>
+    private static readonly TimeSpan LongestInterval = TimeSpan.FromHours(6);
 
     private static readonly AlarmKind Failed = new(
-        "snapshot-failed", AlarmSeverity.Degraded, "Check the store that Silo:Snapshots names, and its free space.");
+        "snapshot-failed", AlarmSeverity.Degraded, "Check the archive (--blobs), and its free space.");
 
-    /// <summary>The copies of L1's old events that go with the snapshots: the store's, and each peer's.</summary>
-    internal static LogArchive[] LogsOf(SiloOptions silo, IReadOnlyList<PeerClient> peers) =>
-        [.. SourcesOf(silo, peers).Select(static source => new LogArchive(source))];
+    /// <summary>The time between two snapshots. A young chain grows quickly for its size, so it gets more.</summary>
+    private TimeSpan Interval => TimeSpan.FromTicks(Math.Clamp(
+        (time.GetUtcNow() - deployment.Genesis.Timing.Genesis).Ticks / 8,
+        Math.Min(deployment.Genesis.Timing.Slot.Ticks * 2, LongestInterval.Ticks),
+        LongestInterval.Ticks));
+
+    /// <summary>The copies of L1's old events that go with the snapshots: the archive's, and each peer's.</summary>
+    internal static LogArchive[] LogsOf(INamedStore? archive, IReadOnlyList<PeerClient> peers) =>
+        [.. SourcesOf(archive, peers).Select(static source => new LogArchive(source))];
 
     /// <summary>Fills the folders that the node lacks from its own old state, or else from a snapshot.</summary>
     /// <remarks>A snapshot can be of any age. Without either, the node executes L1's history.</remarks>
@@ -68,7 +81,7 @@ internal sealed class NodeSnapshots(
                 "Check --l1 and start again, or start once without Silo:Archive to give them up.");
         }
 
-        foreach (INamedStore source in SourcesOf(silo, peers))
+        foreach (INamedStore source in SourcesOf(archive, peers))
         {
             PeerUrl? peer = (source as PeerClient)?.Url;
             SnapshotStore store = new(source, deployment.Genesis.Rollup);
@@ -101,24 +114,27 @@ internal sealed class NodeSnapshots(
         {
             throw new RollupStartException(
                 $"{why} L1 lacks the block of the deployment, so the node cannot begin at block 0.",
-                "Name a store with a good snapshot in Silo:Snapshots, or add an L1 with full history to --l1.");
+                "Name an archive with a good snapshot in --blobs, or add an L1 with full history to --l1.");
         }
 
         say($"{why} The node executes the chain from block 0.");
     }
 
-    /// <summary>The loop that writes a snapshot whenever the store's newest is older than the interval.</summary>
+    /// <summary>The loop that writes a snapshot whenever the archive's newest is old.</summary>
     /// <param name="storage">The node's storage.</param>
     /// <param name="watcher">The node's watcher.</param>
     /// <param name="isDuty">Whether this process is the one of its cluster that does it.</param>
     /// <param name="alarms">The node's alarms.</param>
     internal DutyLoop Schedule(DiskChainStorage storage, StoredWatcher watcher, Func<bool> isDuty, AlarmRegistry alarms)
     {
-        SnapshotStore store = new(NamedFolder.OrContainer(silo.Snapshots), deployment.Genesis.Rollup);
+        SnapshotStore store = new(archive!, deployment.Genesis.Rollup);
         SnapshotWriter writer = new(store, deployment, client, time);
-        TimeSpan pause = silo.SnapshotInterval < LongestRetry ? silo.SnapshotInterval : LongestRetry;
-        return DutyLoop.Every("write-snapshot", pause, time, WriteAsync)
-            with { WaitsFirst = true, Alarm = Failed, Timeout = null };
+        return new(new DutyKind("write-snapshot"), WriteAsync, token => Task.Delay(Interval / 4, time, token))
+        {
+            WaitsFirst = true,
+            Alarm = Failed,
+            Timeout = null,
+        };
 
         async Task WriteAsync(CancellationToken token)
         {
@@ -138,8 +154,8 @@ internal sealed class NodeSnapshots(
         }
     }
 
-    private static INamedStore[] SourcesOf(SiloOptions silo, IReadOnlyList<PeerClient> peers) =>
-        silo.Snapshots is "" ? [.. peers] : [NamedFolder.OrContainer(silo.Snapshots), .. peers];
+    private static INamedStore[] SourcesOf(INamedStore? archive, IReadOnlyList<PeerClient> peers) =>
+        archive is null ? [.. peers] : [archive, .. peers];
 
     private async Task<bool> HasHistoryAsync(string dataFolder, CancellationToken token)
     {
@@ -190,5 +206,5 @@ internal sealed class NodeSnapshots(
             : null;
 
     private bool IsDue(ImmutableArray<SnapshotManifest> snapshots) =>
-        snapshots.IsEmpty || (time.GetUtcNow() - snapshots[0].CreatedAt).Duration() >= silo.SnapshotInterval;
+        snapshots.IsEmpty || (time.GetUtcNow() - snapshots[0].CreatedAt).Duration() >= Interval;
 }

@@ -1,10 +1,12 @@
 using System.Collections.Immutable;
 using Cloud.Duties;
+using Cloud.Protocol.Locks;
 using Cloud.Replica.Node;
 using Cloud.Settlement.L1;
 using Cloud.Settlement.L1Events;
 using Cloud.Settlement.Rollups;
 using Cloud.Settlement.Watching;
+using Cloud.Silo.Archiving;
 using Microsoft.Extensions.Logging;
 
 namespace Cloud.Silo.Repair;
@@ -17,7 +19,7 @@ namespace Cloud.Silo.Repair;
 /// <param name="redrawn">Finds the certificates of a former committee.</param>
 /// <param name="time">The clock.</param>
 /// <param name="logger">The log.</param>
-/// <param name="forgotten">Null if the slashing-protection database is not in the folder.</param>
+/// <param name="archive">Has the locks that a lost disk had; null for none.</param>
 internal sealed partial class NodeSync(
     NodeRepair repair,
     TimeSpan peerTimeout,
@@ -26,7 +28,7 @@ internal sealed partial class NodeSync(
     RedrawnCommittees redrawn,
     TimeProvider time,
     ILogger<NodeSync> logger,
-    ForgottenSignatures? forgotten = null) : IDutyService
+    NodeArchive? archive = null) : IDutyService
 {
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan StableAfter = TimeSpan.FromMinutes(10);
@@ -44,7 +46,6 @@ internal sealed partial class NodeSync(
     [
         DutyLoop.Once("sync", SyncAsync),
         DutyLoop.Once("judge-old-promises", JudgeOldPromisesAsync),
-        DutyLoop.Once("watch-signatures", CheckSignaturesAsync),
         DutyLoop.Once("watch-contradiction", token => WatchAsync(replica.Contradicted, token)),
         DutyLoop.Once("watch-divergence", token => WatchAsync(replica.Diverged, token)),
         DutyLoop.Every("watch-draws", replica.Genesis.Timing.Slot, time, CheckDrawAsync),
@@ -58,17 +59,6 @@ internal sealed partial class NodeSync(
             repair.OnContradiction(new Contradiction(
                 $"L1 has taken back the draw of the committee of slot {slot}.", IsDivergence: false));
         }
-    }
-
-    /// <summary>A node that starts during an outage of L1 has synced with the view that its folder had.</summary>
-    private async Task CheckSignaturesAsync(CancellationToken token)
-    {
-        while (!l1.HasReadL1 || l1.View is null)
-        {
-            await Task.Delay(replica.Genesis.Timing.L1Slot, time, token).ConfigureAwait(false);
-        }
-
-        await (forgotten?.CheckAsync(l1.View.State, token) ?? Task.CompletedTask).ConfigureAwait(false);
     }
 
     private async Task JudgeOldPromisesAsync(CancellationToken token)
@@ -95,13 +85,7 @@ internal sealed partial class NodeSync(
                 await Task.Delay(Poll, time, stoppingToken).ConfigureAwait(false);
             }
 
-            // Until the sync ends, the validators build nothing, and skip no slot from before the start.
-            if (forgotten is not null
-                && !await forgotten.CheckAsync(l1.View.State, stoppingToken).ConfigureAwait(false))
-            {
-                return;
-            }
-
+            // Until the sync ends, the validators build nothing, and stand in for no slot.
             _ = await RecallInboxAsync(l1.View).ConfigureAwait(false);
             WatcherView seen = l1.View;
             string[] setAside = [.. repair.Replaced.Select(static replaced => replaced.Folder)];
@@ -111,6 +95,7 @@ internal sealed partial class NodeSync(
             int broken = await replica.SyncRevisedAsync(
                     seen.Head.Number,
                     setAside,
+                    await ReadArchivedAsync(seen, stoppingToken).ConfigureAwait(false),
                     old => redrawn.Revise(old, seen),
                     peerTimeout,
                     LogUnreadable,
@@ -132,6 +117,26 @@ internal sealed partial class NodeSync(
         }
     }
 
+    /// <summary>The archive's locks that the replica lacks. It gets their blocks from the blobs.</summary>
+    private async Task<List<LockCertificate>> ReadArchivedAsync(WatcherView seen, CancellationToken token)
+    {
+        List<LockCertificate> locks = [];
+        foreach ((string name, LockCertificate? held) in
+            archive is null ? [] : await archive.ReadLocksAsync(replica.View, token).ConfigureAwait(false))
+        {
+            if (held is not null && redrawn.IsValid(held, seen))
+            {
+                locks.Add(held);
+            }
+            else if (!(held?.Checkpoint.Slot <= seen.State.Pending.Record.Slot))
+            {
+                LogUnusable(name);
+            }
+        }
+
+        return locks;
+    }
+
     /// <summary>The replica learns the inbox from L1's next block, which an outage can hold back for long.</summary>
     private Task<bool> RecallInboxAsync(WatcherView view)
     {
@@ -147,4 +152,8 @@ internal sealed partial class NodeSync(
     [LoggerMessage(2, LogLevel.Error,
         "{Folder} has {Count} unreadable blocks that the chain may have lost. Their promises cannot be reported")]
     private partial void LogUnreadable(string folder, ulong count);
+
+    [LoggerMessage(3, LogLevel.Error,
+        "The archive's lock {Name} is damaged, or of a committee that L1 has taken back. The chain goes on without it")]
+    private partial void LogUnusable(string name);
 }

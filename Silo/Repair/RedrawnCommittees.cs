@@ -2,6 +2,7 @@ using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
 using Cloud.Grains.Committees;
 using Cloud.Protocol.Committees;
+using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Validation;
 using Cloud.Replica.Journaling;
@@ -60,6 +61,11 @@ internal sealed class RedrawnCommittees(
             }),
         _ => [record],
     };
+
+    /// <summary>Whether a lock has the votes of the committee that L1 shows for its slot.</summary>
+    internal bool IsValid(LockCertificate held, WatcherView l1) =>
+        l1.State.Committees.GetValueOrDefault(rollup.Committees.EpochOf(held.Checkpoint.Slot)) is { } committee
+        && held.Check(rollup.Domains, committee) is CertificateCheck.Valid;
 
     // An L1 block from before the slot may only be too old to have the draw.
     private bool IsVoid(ulong slot, Check check, WatcherView l1) =>

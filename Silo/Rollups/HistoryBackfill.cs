@@ -44,9 +44,9 @@ internal sealed partial class HistoryBackfill(
     private static readonly AlarmKind Incomplete = new(
         "history-incomplete",
         AlarmSeverity.Degraded,
-        "Name a store that has all blobs with --blobs. For L1's old events, name the store of snapshots in "
-        + "Silo:Snapshots, or add an endpoint with full history to --l1. If that store's log is missing or false, "
-        + "delete its file log/end, and run cloud snapshot create on a node that has the history.");
+        "Name an archive that has all blobs and L1's old events with --blobs, or add an endpoint with full history "
+        + "to --l1. If the archive's log is missing or false, delete its file log/end, and "
+        + "run cloud snapshot create on a node that has the history.");
 
     // The block at which false events stopped the last attempt. Each new attempt gets that far again.
     private ulong _stoppedAt;

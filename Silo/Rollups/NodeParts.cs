@@ -25,7 +25,8 @@ namespace Cloud.Silo.Rollups;
 /// <summary>The parts of a node that outlive its host, from which each role assembles its services.</summary>
 internal sealed class NodeParts : IAsyncDisposable
 {
-    private const string BlobsFolder = "blobs";
+    /// <summary>The folder of the blobs in a data folder.</summary>
+    internal const string BlobsFolder = "blobs";
 
     private readonly IPublicationStore? _publications;
     private readonly BeaconBlobSource? _beacon;
@@ -69,9 +70,8 @@ internal sealed class NodeParts : IAsyncDisposable
                 SecondsPerSlot = l1Slot,
             },
             time);
-        FileBlobStore own = OpenLocalBlobs();
         Blobs = new BlobArchive(
-            options.BlobStore is { } shared ? new BlobStorePair(own, shared) : own,
+            options.Archive?.Blobs ?? new FolderStore(Path.Combine(options.DataFolder, BlobsFolder)),
             _beacon is null ? null : options.Peering?.BlobsAfter(_beacon) ?? _beacon);
         Posting = new NodePosting(deployment, options, Clock, replica, Blobs);
         L1Policy = new PublishingPolicy
@@ -100,7 +100,7 @@ internal sealed class NodeParts : IAsyncDisposable
                 Policy = L1Policy,
                 Backlog = Posting.Backlog,
                 Wait = Posting.Wait,
-                IsUrgent = () => Urgency.IsActive,
+                IsUrgent = () => Urgency.IsActive || options.Archive?.IsAway == true,
                 Sending = sent => Sent.Add(PayerRole.Publisher, sent),
                 Calls = Calls,
             });
@@ -162,9 +162,6 @@ internal sealed class NodeParts : IAsyncDisposable
         PublisherPresence presence = services.GetRequiredService<PublisherPresence>();
         return () => !Options.SharesStorage || presence.IsHere;
     }
-
-    /// <summary>The blobs in the data folder.</summary>
-    public FileBlobStore OpenLocalBlobs() => new(Path.Combine(Options.DataFolder, BlobsFolder));
 
     public RollupL1 OpenL1(IServiceProvider services, ContractCommittees committees)
     {

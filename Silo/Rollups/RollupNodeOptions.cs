@@ -4,9 +4,9 @@ using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Proposing;
 using Cloud.Protocol.Time;
 using Cloud.Settlement.Alarms;
-using Cloud.Settlement.BlobStores;
 using Cloud.Settlement.Keys;
 using Cloud.Settlement.Publishing;
+using Cloud.Silo.Archiving;
 using Cloud.Silo.Peering;
 
 namespace Cloud.Silo.Rollups;
@@ -30,8 +30,8 @@ public sealed record RollupNodeOptions
     /// <summary>Further beacon nodes, for blobs that <see cref="Beacon"/> does not give.</summary>
     public IReadOnlyList<Uri> BeaconFallbacks { get; init; } = [];
 
-    /// <summary>Keeps the blobs of all checkpoints for ever, also where this machine is gone; null for the data folder alone.</summary>
-    public IBlobStore? BlobStore { get; init; }
+    /// <summary>What outlives this machine; null for the data folder alone.</summary>
+    internal NodeArchive? Archive { get; init; }
 
     /// <summary>Time between flashblocks, from 10 ms to a chunk.</summary>
     public TimeSpan FlashblockInterval { get; init; } = TimeSpan.FromMilliseconds(200);

@@ -11,6 +11,8 @@ namespace Cloud.Silo.Tenants;
 /// <remarks>At the start it first restores each part that is newer in the file than in the grains.</remarks>
 internal sealed class TenantBackup(ITenantStore store, string file, AlarmRegistry alarms) : IDutyService
 {
+    private const long ChangesAhead = 1_000_000;
+
     // Keys and webhooks are copied when they change, and the rest at this pace.
     private static readonly TimeSpan Interval = TimeSpan.FromMinutes(1);
 
@@ -69,7 +71,9 @@ internal sealed class TenantBackup(ITenantStore store, string file, AlarmRegistr
             Keys = [.. config.Keys.Select(static key =>
                 IsPrivileged(key) ? key with { Hash = KeyCache.HashOf(KeyCache.NewSecret()) } : key)],
         };
-        Write(file, archive with { Config = archive.Config with { State = config } });
+
+        // The grains of an old copy may be a few changes ahead of its file, which must win all the same.
+        Write(file, archive with { Config = new(archive.Config.Version + ChangesAhead, config) });
         return [.. config.Keys.Where(IsPrivileged).Select(static key => key.Id)];
 
         static bool IsPrivileged(ApiKey key) => (key.Scopes & ~ApiScope.Rpc) != 0;

@@ -14,6 +14,7 @@ using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Voting;
 using Cloud.Replica.Events;
+using Cloud.Silo.Archiving;
 using Cloud.Silo.Clustering;
 
 namespace Cloud.Silo.Transports;
@@ -33,6 +34,7 @@ internal sealed class ClusteredTransport : IGossip, ISyncStatus, IMembership, IH
     private readonly LocalReplica _replica;
     private readonly ILogStore _logs;
     private readonly ClusterGuard? _guard;
+    private readonly ArchiveLease? _lease;
     private readonly FlashblockCopies _copies;
     private readonly IPublisher _publisher;
     private readonly DutyScope _scope;
@@ -67,8 +69,10 @@ internal sealed class ClusteredTransport : IGossip, ISyncStatus, IMembership, IH
         IDeathNotices deaths,
         IDepartures? departures = null,
         ValidatorSpread? spread = null,
-        ClusterGuard? guard = null)
+        ClusterGuard? guard = null,
+        ArchiveLease? lease = null)
     {
+        _lease = lease;
         (_rollup, _options, _name, _replica, _guard) = (rollup, options, silo.Name, replica, guard);
         _logs = guard is null ? logs : new GuardedLogs(logs, guard);
         (_publisher, _scope, _deaths, _spread) = (publisher, scope, deaths, spread);
@@ -144,7 +148,8 @@ internal sealed class ClusteredTransport : IGossip, ISyncStatus, IMembership, IH
         }
     }
 
-    public Task<bool> MayActAsync() => _standstill?.MayActAsync() ?? Task.FromResult(true);
+    public async Task<bool> MayActAsync() =>
+        (_standstill is null || await _standstill.MayActAsync()) && (_lease is null || await _lease.MayActAsync());
 
     public IFlashblockLog OpenLog(Address key, ulong slot) =>
         new SharedLog(_logs, _rollup.Context.Rollup, key, slot, _scope.Runner);

@@ -9,11 +9,13 @@ using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Voting;
 using Cloud.Replica.Events;
+using Cloud.Silo.Archiving;
 
 namespace Cloud.Silo.Transports;
 
 /// <summary>One process holds the whole committee. It sends nothing, and after a crash its journal is enough.</summary>
-internal sealed class LocalTransport(LocalReplica replica) : IGossip, ISyncStatus, IMembership, IHandover, ISigningHost
+internal sealed class LocalTransport(LocalReplica replica, ArchiveLease? lease = null)
+    : IGossip, ISyncStatus, IMembership, IHandover, ISigningHost
 {
     private static readonly Task<bool> Allowed = Task.FromResult(true);
 
@@ -30,7 +32,7 @@ internal sealed class LocalTransport(LocalReplica replica) : IGossip, ISyncStatu
     {
     }
 
-    public Task<bool> MayActAsync() => Allowed;
+    public Task<bool> MayActAsync() => lease?.MayActAsync() ?? Allowed;
 
     public IFlashblockLog OpenLog(Address key, ulong slot) => new JournalLog(replica, key, slot);
 

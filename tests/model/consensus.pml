@@ -17,8 +17,10 @@
  *
  * A restored member forgets its commits and stands in for them. That covers an emptied database, and a member that
  * stands in for its own commit after a repair. A sign-off that waits for its parent (rule 9) is a delay like any other.
- * A member on an old copy of its database takes the same step, because it commits nothing in the overdue slots from
- * before its start (rule 5). The model has no stake, so an unbonded skip (rule 6) is like any other, also as evidence.
+ * A member on an old copy of its database takes the same step: its archive makes it a restored one, and a copy of the
+ * last seconds commits nothing in the overdue slots from before its start (rule 5). That a stand-in waits for the
+ * archive's locks (rule 12) is a delay too.
+ * The model has no stake, so an unbonded skip (rule 6) is like any other, also as evidence.
  * Rule 2 asks for no skips of an unseen, overdue slot. Its voters have signed theirs, and the model assumes them.
  * Rule 12 refuses chunks that need a replaced committee. Phase 1 may refuse any proposal, and phase 2 adopts nothing.
  * A certificate that waits because a later slot has overtaken it (rule 5) is one that phase 1 stores late.

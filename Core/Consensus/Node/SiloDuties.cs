@@ -64,7 +64,8 @@ internal sealed class SiloDuties : ITransportInbox
         IWorkRunner work,
         SiloTurns turns,
         AlarmRegistry alarms,
-        DutyScope scope)
+        DutyScope scope,
+        ILockArchive? lockArchive = null)
     {
         (_rollup, _options, _transport, _committees, _members) =
             (rollup, options, transport, committees, members);
@@ -79,7 +80,7 @@ internal sealed class SiloDuties : ITransportInbox
         PromptCommittees prompt = new(committees, _requests);
         CertificateBook certificates = new(_pulse, work, rollup, replica, prompt, scope);
         IsolatedVerdicts? isolated = options.Isolated ? new IsolatedVerdicts(rollup, replica, scope) : null;
-        LockPacker packer = new(l1, replica, chunkTallies, slotTallies, options, scope);
+        LockPacker packer = new(l1, replica, chunkTallies, slotTallies, lockArchive, keys, options, scope);
         LockVoter locks = new(
             residents, certificates, packer, _pulse, work, rollup, replica, prompt, slotTallies, _requests, scope);
         VotingInbox votes = new(certificates, locks, _pulse, work, rollup, replica, prompt, scope);

@@ -2,8 +2,10 @@ using System.Collections.Immutable;
 using Cloud.Consensus.Attesting;
 using Cloud.Consensus.Duties;
 using Cloud.Consensus.Ports;
+using Cloud.Consensus.Signing;
 using Cloud.Duties;
 using Cloud.Grains.Hosting;
+using Cloud.Protocol.Committees;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Replica.Node;
@@ -20,6 +22,8 @@ internal sealed partial class LockPacker(
     ILocal<IReplicaReader> replica,
     IChunkTallies chunkTallies,
     ISlotTallies slotTallies,
+    ILockArchive? archive,
+    IValidatorKeys keys,
     PipelineOptions options,
     DutyScope scope)
 {
@@ -61,6 +65,16 @@ internal sealed partial class LockPacker(
     internal async Task<bool> CheckAsync(CheckpointHeader header, LockedBlobs named, LockedBlobs? own) =>
         named.VersionedHashes.Length <= 2 * own?.VersionedHashes.Length
         && await slotTallies.PullBlobs(named) && await l1.IsDataOfAsync(header, named, scope.Stopped);
+
+    /// <summary>Whether the keys may vote for some blobs, because the archive has them now (rule 10).</summary>
+    internal async Task<bool> ArchiveAsync(LockedBlobs? blobs) =>
+        archive is null || blobs is null || await archive.KeepAsync(blobs, scope.Stopped);
+
+    /// <summary>Whether the node may show a lock, because it outlives the loss of this disk now.</summary>
+    /// <remarks>Another operator that has voted has the data too, and goes on with the lock in any case.</remarks>
+    internal async Task<bool> ArchiveAsync(LockCertificate held, Committee committee) =>
+        archive is null || held.Data is null || await archive.KeepAsync(held, scope.Stopped)
+        || committee.Members.Index().Any(one => !keys.IsOwn(one.Item) && held.Signers.Find(one.Index) is not null);
 
     /// <summary>A voter need not have executed the chunks: the certified header commits to every byte.</summary>
     private async Task<ImmutableArray<ChunkProposal>?> FindChunksAsync(CheckpointHeader header)

@@ -95,7 +95,7 @@ internal sealed partial class LockVoter(
         {
             LogRefused(scope.Logger, slot, check.ToString());
         }
-        else if (_locked.TryAdd(checkpoint, slot))
+        else if (await packer.ArchiveAsync(certificate, committee) && _locked.TryAdd(checkpoint, slot))
         {
             if (await replica.Node.LockArrivedAsync(certificate, certificates.ArrivedAt(checkpoint))
                 is ChainOutcome.LimitReached)
@@ -146,17 +146,22 @@ internal sealed partial class LockVoter(
                 return;
             }
 
-            locking.Rounds.Add((own, new(residents, header.Slot, scope.Logger)));
+            locking.Rounds.Add(new Round(own, new(residents, header.Slot, scope.Logger)));
         }
         else if (locking.Named is { } named && locking.Rounds.TrueForAll(round => round.Blobs != named)
             && await packer.CheckAsync(header, named, locking.Rounds[0].Blobs))
         {
             locking.Rounds.RemoveRange(1, locking.Rounds.Count - 1);
-            locking.Rounds.Add((named, new(residents, header.Slot, scope.Logger)));
+            locking.Rounds.Add(new Round(named, new(residents, header.Slot, scope.Logger)));
         }
 
-        await Task.WhenAll(locking.Rounds.Select(
-            round => round.Votes.AskAsync(validator => requests.Ask(validator.Lock(header, round.Blobs))!)));
+        await Task.WhenAll(locking.Rounds.Select(async round =>
+        {
+            if (round.IsArchived = round.IsArchived || await packer.ArchiveAsync(round.Blobs))
+            {
+                await round.Votes.AskAsync(validator => requests.Ask(validator.Lock(header, round.Blobs))!);
+            }
+        }));
         ImmutableArray<object> votes = [.. locking.Rounds.SelectMany(static round => round.Votes.Given)];
         foreach (object known in await requests.Ask(slotTallies.Count(header.Slot, votes, header)) ?? [])
         {
@@ -169,6 +174,11 @@ internal sealed partial class LockVoter(
     [LoggerMessage(1, LogLevel.Warning, "Rejected a lock on the checkpoint of slot {Slot}: {Reason}")]
     private static partial void LogRefused(ILogger logger, ulong slot, string reason);
 
+    private sealed record Round(LockedBlobs? Blobs, SigningRound<CheckpointAttestation> Votes)
+    {
+        public bool IsArchived { get; set; }
+    }
+
     private sealed class Locking(CheckpointHeader header, CheckpointCertificate certificate)
     {
         public CheckpointHeader Header => header;
@@ -176,7 +186,7 @@ internal sealed partial class LockVoter(
         public CheckpointCertificate Certificate => certificate;
 
         /// <summary>The votes for the blobs of this process, and for those that were named last.</summary>
-        public List<(LockedBlobs? Blobs, SigningRound<CheckpointAttestation> Votes)> Rounds { get; } = [];
+        public List<Round> Rounds { get; } = [];
 
         public LockedBlobs? Named { get; set; }
 

@@ -17,13 +17,17 @@ public static class RollupBackup
     /// <summary>Name of the node's copy of its API keys, usage, webhooks and audit, where there is one.</summary>
     public const string TenantsFile = "tenants.json";
 
+    /// <summary>Name of the file by which a folder and its archive know each other.</summary>
+    internal const string ArchiveFile = "archive.json";
+
     // A host cannot start a customer's node without them.
     internal const string HostingFile = "hosting.json";
     internal const string BuilderSecretFile = "builder-secret.hex";
 
     private const string SignFromFile = "sign-from.json";
     private static readonly string[] Files = [RollupKeys.FileName, .. RollupDeployment.FileNames];
-    private static readonly string[] Optional = [PaymentsFile, TenantsFile, HostingFile, BuilderSecretFile];
+    private static readonly string[] Optional =
+        [PaymentsFile, TenantsFile, HostingFile, BuilderSecretFile, ArchiveFile];
 
     /// <summary>Copies a rollup. The process that runs it may go on.</summary>
     /// <param name="dataFolder">Its data folder.</param>

@@ -39,7 +39,7 @@ internal sealed record Situation(ConsensusTimetable Timetable, ulong SlotsPerEpo
     /// <summary>The first slot in which no earlier process can have signed, since keys sign one slot ahead.</summary>
     internal ulong FirstAfterStart { get; init; }
 
-    /// <summary>Whether the node has yet to catch up with L1 since its start, so that its anchor may be old.</summary>
+    /// <summary>Whether the node has yet to catch up with L1 and its archive, so that its anchor may be old.</summary>
     internal bool IsSyncing { get; init; }
 
     /// <summary>A repair may have lost the certificates of the slots before this one; 0 without a repair.</summary>

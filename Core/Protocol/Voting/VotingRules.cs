@@ -33,9 +33,6 @@ internal sealed class VotingRules(Address self, VotingState stored, Situation no
     /// <summary>Whether the state is empty, and the node has yet to read from L1 whether the chain is older.</summary>
     private bool AwaitsL1 => State.IsEmpty && Chain.Anchor.NextSlot == 0 && !now.HasReadL1;
 
-    /// <summary>Whether L1 may yet show that the key has signed more than it has stored.</summary>
-    private bool MayBeOldCopy => now.IsSyncing && (now.Building < now.ListensSince + Patience || !now.HasReadL1);
-
     /// <summary>Rule 8: no rest while a chunk is neither locked nor on L1, or a proposal is not final.</summary>
     private bool IsUnfinished => now.Begun.Any() || now.Head != Chain.Ground.Hash
         || (Chain.Views.Newest is { IsCommit: false } votes && votes.View.Slot >= Chain.Anchor.NextSlot);
@@ -60,7 +57,9 @@ internal sealed class VotingRules(Address self, VotingState stored, Situation no
             Committed = StatementOf(commit, AttestationKind.Commit) ?? State.Committed,
         };
         SkipRange? skip = FindSkip(next.Uncommitted);
-        SkipRange? standIn = FindStandIn();
+
+        // Rule 12: until the node has the locks of L1 and of its archive, a stand-in could help to pass one.
+        SkipRange? standIn = now.IsSyncing ? null : FindStandIn();
         ulong skippedBefore = Math.Max(skip?.To + 1 ?? 0, standIn?.To + 1 ?? 0);
         return new VotingDecision(next with { SkippedBefore = Math.Max(State.SkippedBefore, skippedBefore) })
         {
@@ -182,9 +181,8 @@ internal sealed class VotingRules(Address self, VotingState stored, Situation no
     // Rule 6: one range above the member's commits, up to the newest slot that is due and has this member.
     private SkipRange? FindSkip(ViewId uncommitted)
     {
-        // An old copy of a database lacks commits, and no process can rule out that it has started on one.
-        ulong floor = Math.Max(Chain.Anchor.NextSlot, MayBeOldCopy ? now.FirstAfterStart : 0);
-        ViewId from = ViewId.Max(uncommitted, new ViewId(floor, 0));
+        // The archive cannot tell a crash from a copy of its last seconds, so a range from before the start is free.
+        ViewId from = ViewId.Max(uncommitted, new ViewId(Chain.Anchor.NextSlot, 0));
         ulong before = Math.Max(FindSkipsDue(), State.SkippedBefore);
         return FindLastSeat(Math.Max(now.Undecided.Slot, from.Slot), before) is { } to
             ? new SkipRange(from, to, from.Slot < now.FirstAfterStart ? SkipKind.Unbonded : SkipKind.Bonded)

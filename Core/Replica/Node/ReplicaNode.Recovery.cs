@@ -61,19 +61,24 @@ public sealed partial class ReplicaNode
         IReadOnlyList<string> setAside,
         TimeSpan peerTimeout,
         CancellationToken cancellationToken = default) =>
-        SyncRevisedAsync(l1Head, setAside, revise: static same => [same], peerTimeout, null, cancellationToken);
+        SyncRevisedAsync(l1Head, setAside, [], revise: static same => [same], peerTimeout, null, cancellationToken);
 
-    /// <summary>The same, where the caller replaces the old journals' records that L1 has made void.</summary>
+    /// <summary>The same with an archive's locks. The caller replaces old records that L1 has made void.</summary>
     internal async Task<int> SyncRevisedAsync(
         ulong l1Head,
         IReadOnlyList<string> setAside,
+        IEnumerable<LockCertificate> archived,
         Func<NodeRecord, IEnumerable<NodeRecord>> revise,
         TimeSpan peerTimeout,
         Action<string, ulong>? unreadable,
         CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(setAside);
-        List<NodeRecord> salvaged = [.. setAside.SelectMany(Salvage.ReadJournal).SelectMany(revise)];
+        List<NodeRecord> salvaged =
+        [
+            .. setAside.SelectMany(Salvage.ReadJournal).SelectMany(revise),
+            .. archived.Select(held => new NodeRecord.Locked(_time.GetUtcNow(), held)),
+        ];
         ulong locked = await RestoreAsync(l1Head, salvaged, cancellationToken);
 
         // The head stands still behind an expired lock.

@@ -124,7 +124,7 @@ public sealed class SnapshotInstaller(SnapshotStore store, RollupDeployment depl
 
         throw new SnapshotException(
             $"The store has no snapshot of the rollup {deployment.Genesis.Rollup}.",
-            "Name the store that cloud snapshot create or Silo:Snapshots writes to, or go on without a snapshot.");
+            "Name the rollup's archive, or the store of cloud snapshot create, or go on without a snapshot.");
     }
 
     private async Task InstallAsync(SnapshotManifest manifest, StartFolders folders, CancellationToken token)

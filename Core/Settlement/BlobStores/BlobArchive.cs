@@ -86,21 +86,19 @@ public sealed class BlobArchive(IBlobStore store, IBlobSource? l1) : IBlobSource
     /// <returns>Whether all are in the store; where not, they can still be read from L1 for some weeks.</returns>
     public async Task<bool> KeepAsync(ImmutableArray<Hash256> versionedHashes, ImmutableArray<Bytes> blobs, CancellationToken cancellationToken = default)
     {
-        // Each is tried: a pair of stores keeps its local copy also when its archive fails.
-        bool isKept = true;
-        for (int i = 0; i < blobs.Length; i++)
+        try
         {
-            try
+            for (int i = 0; i < blobs.Length; i++)
             {
                 await store.PutAsync(versionedHashes[i], blobs[i], cancellationToken).ConfigureAwait(false);
             }
-            catch (IOException)
-            {
-                isKept = false;
-            }
-        }
 
-        return isKept;
+            return true;
+        }
+        catch (IOException)
+        {
+            return false;
+        }
     }
 
     private async Task<(ImmutableArray<Bytes>? Blobs, string Problem)> ReadStoreAsync(

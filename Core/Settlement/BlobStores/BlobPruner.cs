@@ -7,7 +7,7 @@ namespace Cloud.Settlement.BlobStores;
 /// <summary>Deletes old local blobs, each only after the archive has returned it intact. Not thread-safe.</summary>
 /// <param name="local">The blobs in the data folder.</param>
 /// <param name="archive">The store that keeps blobs for good.</param>
-public sealed class BlobPruner(FileBlobStore local, IBlobStore archive)
+public sealed class BlobPruner(FolderStore local, IBlobStore archive)
 {
     /// <summary>Prunes once. A blob that the archive lacks is uploaded first.</summary>
     /// <param name="before">Blobs that were stored later stay.</param>
@@ -48,7 +48,8 @@ public sealed class BlobPruner(FileBlobStore local, IBlobStore archive)
     /// <summary>A blob's name begins with 1. One list in 65,536 looks like a probe; the archive has it too.</summary>
     private static bool IsProbe(Hash256 name) => name.ToArray() is [0, 0, ..];
 
-    private static async Task<bool> IsIntactAsync(Bytes content, Hash256 name, CancellationToken cancellationToken) =>
+    /// <summary>Whether bytes are the blob or the list of blobs that a name stands for.</summary>
+    internal static async Task<bool> IsIntactAsync(Bytes content, Hash256 name, CancellationToken cancellationToken) =>
         StoredList.Read(content.Span, name) is not null
         || await BlobCheck.IsAsync(content, name, cancellationToken).ConfigureAwait(false);
 
@@ -71,7 +72,7 @@ public sealed class BlobPruner(FileBlobStore local, IBlobStore archive)
     {
         Bytes? copy = await archive.GetAsync(name, Kzg.BlobLength, cancellationToken).ConfigureAwait(false);
 
-        // A store keeps the first content of a name, so a damaged blob must never get there.
+        // A damaged blob must never get there, where it would hide a good one of another node.
         if (copy is null
             && await local.GetAsync(name, Kzg.BlobLength, cancellationToken).ConfigureAwait(false) is { } own
             && await IsIntactAsync(own, name, cancellationToken).ConfigureAwait(false))

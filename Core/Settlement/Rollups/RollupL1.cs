@@ -174,14 +174,8 @@ public sealed partial class RollupL1 : IL1, IDisposable
         if (outcome is PackingOutcome.Packed packed && !await _blobs.KeepAsync(packed.VersionedHashes, packed.Request.Payload.Blobs, cancellationToken).ConfigureAwait(false))
         {
             Failed?.Invoke(new L1Failure.Unavailable(
-                $"The blobs of slot {publication.Header.Slot} could not be stored (--blobs). L1 has them for 18 days; until then start again, or read them from there."));
-
-            // The local folder has them if only the archive has failed.
-            outcome = packed with
-            {
-                IsKept = await _blobs.FindAsync(packed.VersionedHashes, cancellationToken).ConfigureAwait(false)
-                    is not null,
-            };
+                $"The blobs of slot {publication.Header.Slot} could not be stored. Check the data folder's disk."));
+            outcome = packed with { IsKept = false };
         }
 
         if (outcome is PackingOutcome.Packed own)

@@ -52,7 +52,7 @@ internal sealed class DrivenChain : IBacklog, ILockedCheckpoints, IDisposable
         _validators =
             validators.ToDictionary(static key => Secp256k1.TryGetAddress(key, out Address own) ? own : default);
         (_head, _state) = (GenesisBlock.HeaderOf(_genesis, deployment.GenesisStateRoot), _world.Flattened);
-        Blobs = new BlobArchive(new FileBlobStore(Path.Combine(folder, "blobs")), null);
+        Blobs = new BlobArchive(new FolderStore(Path.Combine(folder, "blobs")), null);
     }
 
     /// <summary>L1's prices as the proposers know them.</summary>

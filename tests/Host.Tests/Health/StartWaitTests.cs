@@ -104,7 +104,7 @@ public sealed class StartWaitTests : IAsyncLifetime
         using RollupL1 l1 = new(
             L1Client.Create(new L1Options { Endpoints = [new Uri("http://127.0.0.1:1")] }, _time),
             null,
-            new BlobArchive(new FileBlobStore(Path.Combine(_folder, "blobs")), null),
+            new BlobArchive(new FolderStore(Path.Combine(_folder, "blobs")), null),
             new RollupL1Options
             {
                 Watcher = new WatcherOptions { Rollup = Account.Address, GenesisHash = default },

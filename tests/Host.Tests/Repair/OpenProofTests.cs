@@ -64,7 +64,7 @@ public sealed class OpenProofTests : IDisposable
 
         async Task InstallAsync(RollupHost host)
         {
-            SnapshotStore snapshots = new(new NamedFolder(store), host.Deployment.Genesis.Rollup);
+            SnapshotStore snapshots = new(new FolderStore(store), host.Deployment.Genesis.Rollup);
             ProofReader reader = new(host.L1Client, host.Deployment.Genesis.Rollup);
             using PeriodicTimer timer = new(TimeSpan.FromSeconds(1));
             ImmutableArray<SnapshotManifest> listed = [];

@@ -77,7 +77,7 @@ public sealed class SnapshotTests(StoppedChain chain) : IAsyncDisposable
         Directory.Delete(Path.Combine(folder, "status"), recursive: true);
         Directory.Move(Path.Combine(restored, "replica"), Path.Combine(folder, "replica"));
         RollupDeployment deployment = RollupDeployment.Load(folder)!;
-        SnapshotStore snapshots = new(new NamedFolder(store), deployment.Genesis.Rollup);
+        SnapshotStore snapshots = new(new FolderStore(store), deployment.Genesis.Rollup);
         SnapshotManifest first = (await snapshots.ListAsync(Token))[0];
 
         // A store without the log starts the node, which then lacks the old blocks and says so.
@@ -145,7 +145,7 @@ public sealed class SnapshotTests(StoppedChain chain) : IAsyncDisposable
         await using LocalL1 l1 =
             await Realistic.StartL1Async(Path.Combine(folder, "l1"), default, Token);
         string store = Path.Combine(folder, "store");
-        SnapshotStore snapshots = new(new NamedFolder(store), deployment.Genesis.Rollup);
+        SnapshotStore snapshots = new(new FolderStore(store), deployment.Genesis.Rollup);
         SnapshotManifest good = (await WriterOf(snapshots).CreateAsync(folder, Token))!;
         string[] parts = [.. Directory.GetFiles(store, "*.part", SearchOption.AllDirectories).Order()];
         string index = Path.Combine(Path.GetDirectoryName(parts[0])!, "index.json");
@@ -191,7 +191,7 @@ public sealed class SnapshotTests(StoppedChain chain) : IAsyncDisposable
         // An archive without any blob: a follower is at the snapshot, and asks for the next checkpoint's.
         await new SnapshotInstaller(snapshots, deployment, l1.Client).InstallStateAsync(target, Token);
         using WorldState world = RebuiltRollup.OpenWorld(target, deployment.Genesis);
-        BlobArchive none = new(new FileBlobStore(Path.Combine(folder, "no-blobs")), null);
+        BlobArchive none = new(new FolderStore(Path.Combine(folder, "no-blobs")), null);
         Follower follower = RebuiltRollup.Follow(
             deployment, l1.Client, none, world, new SenderCache(), TimeProvider.System);
         FollowerEvent.Waiting? waiting = null;
@@ -320,7 +320,7 @@ public sealed class SnapshotTests(StoppedChain chain) : IAsyncDisposable
     {
         private const int NoSpace = 28;
 
-        private readonly NamedFolder _folder = new(folder);
+        private readonly FolderStore _folder = new(folder);
         private int _writes;
 
         public Task WriteAsync(string name, byte[] content, CancellationToken cancellationToken) => _writes++ == 0

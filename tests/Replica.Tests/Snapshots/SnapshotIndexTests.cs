@@ -35,6 +35,6 @@ public sealed class SnapshotIndexTests : IDisposable
             "createdAt":"{{createdAt}}","parts":["00"]}]}
             """;
         await File.WriteAllTextAsync(Path.Combine(folder, "index.json"), index, token);
-        return Assert.Single(await new SnapshotStore(new NamedFolder(_folder.Path), Address.Zero).ListAsync(token));
+        return Assert.Single(await new SnapshotStore(new FolderStore(_folder.Path), Address.Zero).ListAsync(token));
     }
 }

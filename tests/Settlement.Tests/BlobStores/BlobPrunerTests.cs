@@ -9,13 +9,13 @@ namespace Cloud.Settlement.Tests.BlobStores;
 public sealed class BlobPrunerTests : IDisposable
 {
     private readonly TemporaryFolder _folder = new();
-    private readonly FileBlobStore _local;
-    private readonly FileBlobStore _archive;
+    private readonly FolderStore _local;
+    private readonly FolderStore _archive;
 
     public BlobPrunerTests()
     {
-        _local = new FileBlobStore(Path.Combine(_folder.Path, "local"));
-        _archive = new FileBlobStore(Path.Combine(_folder.Path, "archive"));
+        _local = new FolderStore(Path.Combine(_folder.Path, "local"));
+        _archive = new FolderStore(Path.Combine(_folder.Path, "archive"));
     }
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
@@ -63,7 +63,7 @@ public sealed class BlobPrunerTests : IDisposable
         string link = Path.Combine(_folder.Path, "link");
         Directory.CreateSymbolicLink(link, Path.Combine(_folder.Path, "local"));
 
-        await new BlobPruner(_local, new FileBlobStore(link)).PruneAsync(DateTimeOffset.MaxValue, Cancel);
+        await new BlobPruner(_local, new FolderStore(link)).PruneAsync(DateTimeOffset.MaxValue, Cancel);
 
         Assert.Equal(blob, await _local.GetAsync(name, Kzg.BlobLength, Cancel));
     }

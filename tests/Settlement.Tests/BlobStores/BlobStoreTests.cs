@@ -22,7 +22,7 @@ public sealed class BlobStoreTests
     public async Task A_folder_gives_back_what_was_put_and_nothing_for_other_names()
     {
         using TemporaryFolder folder = new();
-        await CheckAsync(new FileBlobStore(folder.Path));
+        await CheckAsync(new FolderStore(folder.Path));
     }
 
     [Fact]
@@ -92,7 +92,7 @@ public sealed class BlobStoreTests
     public async Task What_a_store_gives_is_checked_by_its_versioned_hash()
     {
         using TemporaryFolder folder = new();
-        FileBlobStore store = new(folder.Path);
+        FolderStore store = new(folder.Path);
         BlobSidecar sidecar = Sidecars.Three;
         BlobArchive archive = new(store, null);
         Assert.True(await archive.KeepAsync(sidecar.VersionedHashes, sidecar.Blobs, Cancel));

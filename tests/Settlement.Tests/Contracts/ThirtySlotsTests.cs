@@ -309,7 +309,7 @@ public sealed class ThirtySlotsTests(ITestOutputHelper output) : IAsyncLifetime
         Assert.Equal(12UL, RollupTips.Read(Assert.IsType<CallOutcome.Returned>(final).Data)!.ProvenNumber);
     }
 
-    private FileBlobStore Shares() => new(Path.Combine(_folder.Path, "shares"));
+    private FolderStore Shares() => new(Path.Combine(_folder.Path, "shares"));
 
     private ProverOptions Options() => new()
     {
@@ -333,7 +333,7 @@ public sealed class ThirtySlotsTests(ITestOutputHelper output) : IAsyncLifetime
         BeaconBlobSource beacon = new(new BeaconOptions { Endpoint = _anvil.Address, BlockId = BeaconBlockId.Number }, TimeProvider.System);
         _owned.AddRange([world, beacon]);
         WithholdingSource source = new(beacon);
-        BlobArchive blobs = new(new FileBlobStore(Path.Combine(_folder.Path, $"{name} blobs")), source);
+        BlobArchive blobs = new(new FolderStore(Path.Combine(_folder.Path, $"{name} blobs")), source);
         Follower follower = new(
             new RollupWatcher(_anvil.Client, new WatcherOptions { Rollup = _rollup.Address, GenesisHash = _rollup.Parameters.GenesisHash, ReorgDepth = 20 }),
             new CheckpointReader(_anvil.Client, blobs, _rollup.Domains, EpochSlots),

@@ -188,7 +188,7 @@ public sealed class FollowerTests(ITestOutputHelper output) : IAsyncLifetime
     [Fact]
     public async Task S20_blobs_that_nobody_has_stop_it_there_with_setting_and_remedy_and_everything_else_goes_on()
     {
-        FileBlobStore store = new(Path.Combine(_folder, "blobs"));
+        FolderStore store = new(Path.Combine(_folder, "blobs"));
         using BeaconBlobSource dead = new(new BeaconOptions { Endpoint = new Uri("http://127.0.0.1:9") }, TimeProvider.System);
         CheckpointData data = await BuildAsync(1, 1, 1, 0);
         Assert.True(data.ToFrame(_rollup.Attest(data.Header)).Encode().TryGet(out ImmutableArray<Bytes> blobs, out _));
@@ -288,7 +288,7 @@ public sealed class FollowerTests(ITestOutputHelper output) : IAsyncLifetime
 
         using BeaconBlobSource beacon =
             new(new BeaconOptions { Endpoint = _anvil.Address, BlockId = BeaconBlockId.Number }, TimeProvider.System);
-        FileBlobStore store = new(Path.Combine(_folder, "blobs"));
+        FolderStore store = new(Path.Combine(_folder, "blobs"));
         SwitchedBlobs blobs = new() { Source = new BlobArchive(store, null) };
         Follower follower = Open(blobs, maxPerStep: 1).Follower;
         for (int step = 0; step < 30; step++)

@@ -41,7 +41,7 @@ public sealed class MendedCheckpointTests(Anvil anvil) : IClassFixture<Anvil>, I
         _l1 = new RollupL1(
             anvil.Client,
             null,
-            new BlobArchive(new FileBlobStore(_folder.Path), _beacon),
+            new BlobArchive(new FolderStore(_folder.Path), _beacon),
             new RollupL1Options
             {
                 Watcher = new() { Rollup = _rollup.Address, GenesisHash = _rollup.Parameters.GenesisHash },

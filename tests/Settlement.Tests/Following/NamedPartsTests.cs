@@ -113,7 +113,7 @@ public sealed class NamedPartsTests(Anvil anvil) : IClassFixture<Anvil>, IDispos
         return new RollupL1(
             anvil.Client,
             null,
-            new BlobArchive(new FileBlobStore(_folder.Path), _beacon),
+            new BlobArchive(new FolderStore(_folder.Path), _beacon),
             new RollupL1Options
             {
                 Watcher = new WatcherOptions

@@ -76,7 +76,7 @@ public sealed class WrappedPostingTests(Anvil anvil) : IClassFixture<Anvil>, IAs
     {
         await PackAsync(slot: 0);
         await PostAsync();
-        BlobArchive store = new(new FileBlobStore(_folder.Path), null);
+        BlobArchive store = new(new FolderStore(_folder.Path), null);
         Assert.True(await store.KeepAsync(_hashes, _blobs, _limit.Token));
         Assert.True(byLock || await store.KeepListAsync(_hashes, _limit.Token));
 
@@ -85,7 +85,7 @@ public sealed class WrappedPostingTests(Anvil anvil) : IClassFixture<Anvil>, IAs
 
         // The list goes to the archive with the blobs.
         using TemporaryFolder archive = new();
-        BlobPruner pruner = new(new FileBlobStore(_folder.Path), new FileBlobStore(archive.Path));
+        BlobPruner pruner = new(new FolderStore(_folder.Path), new FolderStore(archive.Path));
         Assert.Equal(4, (await pruner.PruneAsync(DateTimeOffset.MaxValue, _limit.Token)).Deleted);
     }
 
@@ -122,7 +122,7 @@ public sealed class WrappedPostingTests(Anvil anvil) : IClassFixture<Anvil>, IAs
         await anvil.AskAsync("anvil_rollback", 1);
         await anvil.AskAsync("anvil_mine", 2);
         anvil.ForgetNonce();
-        BlobArchive store = new(new FileBlobStore(_folder.Path), null);
+        BlobArchive store = new(new FolderStore(_folder.Path), null);
         Assert.True(await store.KeepAsync(_hashes, _blobs, _limit.Token));
         Assert.True(await store.KeepListAsync(_hashes, _limit.Token));
         Assert.Equal(AttestationVerdict.Valid, Assert.IsType<RollupChange.CheckpointLanded>(await first).Verdict);
@@ -182,7 +182,7 @@ public sealed class WrappedPostingTests(Anvil anvil) : IClassFixture<Anvil>, IAs
     private RollupL1 Open(LockCertificate? locked = null) => new(
         anvil.Client,
         null,
-        new BlobArchive(new FileBlobStore(_folder.Path), _beacon),
+        new BlobArchive(new FolderStore(_folder.Path), _beacon),
         new RollupL1Options
         {
             FindLock = _ => Task.FromResult(locked),

@@ -57,7 +57,7 @@ public sealed class ForkSwitchTests(Anvil anvil)
             GenesisBlock.HeaderOf(genesis, deployment.GenesisStateRoot),
             GenesisBlock.ChangesOf(genesis));
         using TemporaryFolder folder = new();
-        BlobArchive blobs = new(new FileBlobStore(Path.Combine(folder.Path, "blobs")), null);
+        BlobArchive blobs = new(new FolderStore(Path.Combine(folder.Path, "blobs")), null);
         for (ulong slot = 0; slot < 3; slot++)
         {
             await PostCallAsync(chain, blobs, slot);

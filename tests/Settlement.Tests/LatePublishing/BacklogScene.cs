@@ -42,7 +42,7 @@ internal sealed class BacklogScene : IAsyncDisposable, IBacklog, ILockedCheckpoi
         _newest = rollup.Tip.PayloadHash;
         _chain = new TestChain(new TestBlockRules(rollup.Parameters.GenesisTime, Slot));
         _watcher = new(anvil.Client, new() { Rollup = rollup.Address, GenesisHash = rollup.Parameters.GenesisHash });
-        Blobs = new BlobArchive(new FileBlobStore(_folder.Path), null);
+        Blobs = new BlobArchive(new FolderStore(_folder.Path), null);
     }
 
     public Anvil Anvil { get; }
@@ -109,7 +109,7 @@ internal sealed class BacklogScene : IAsyncDisposable, IBacklog, ILockedCheckpoi
     public void Restart(ulong maxDelay = 0, ulong? maxFee = null, ulong proposesFrom = 0, bool losesBlobs = false)
     {
         _publisher?.Dispose();
-        Blobs = losesBlobs ? new(new FileBlobStore(Path.Combine(_folder.Path, $"{++_restarts}")), null) : Blobs;
+        Blobs = losesBlobs ? new(new FolderStore(Path.Combine(_folder.Path, $"{++_restarts}")), null) : Blobs;
         PublishingPolicy policy = new() { MaxWaitBlocks = 0, MaxInFlight = 12 };
         _publisher = new(Anvil.Client, [TestKeys.Signer("publisher")], _store, new PublisherOptions
         {

@@ -191,7 +191,7 @@ internal sealed class ProvingScene : IDisposable
     /// <summary>The same for a prover that can get no blobs but <see cref="LastBlobs"/>.</summary>
     public async Task<string[]> ArgumentsWithLastBlobsOfAsync(int prover, ulong until)
     {
-        await new BlobArchive(new FileBlobStore(PathOf("blobs")), null)
+        await new BlobArchive(new FolderStore(PathOf("blobs")), null)
             .KeepAsync(LastBlobs!.VersionedHashes, LastBlobs.Blobs, Cancel);
         List<string> arguments = [.. ArgumentsOf(prover, until), "--blobs", PathOf("blobs")];
         arguments.RemoveRange(arguments.IndexOf("--beacon"), 3);
@@ -268,7 +268,7 @@ internal sealed class ProvingScene : IDisposable
             IsStandby = () => isStandby,
             Folder = Directory.CreateDirectory(PathOf(name)).FullName,
         };
-        FileBlobStore? shares = sharesFolder ? new FileBlobStore(PathOf("shares")) : null;
+        FolderStore? shares = sharesFolder ? new FolderStore(PathOf("shares")) : null;
         return new Prover(follower, TestKeys.Signer(name), shares, sender, options, account);
     }
 

@@ -122,7 +122,7 @@ public sealed class CalledCheckpointTests
             Clock = clock,
             Calls = new CallRule(clock),
         };
-        BlobArchive blobs = new(new FileBlobStore(Path.Combine(folder.Path, "blobs")), null);
+        BlobArchive blobs = new(new FolderStore(Path.Combine(folder.Path, "blobs")), null);
         RollupL1 l1 = new(rollup.Anvil.Client, null, blobs, options, TimeProvider.System);
         ulong head = (await rollup.Anvil.HeadAsync()).Number;
         while (l1.View?.Head.Number != head)

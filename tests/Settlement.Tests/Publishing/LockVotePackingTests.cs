@@ -25,7 +25,7 @@ public sealed class LockVotePackingTests(Anvil anvil)
 
         // A file in the place of its folder makes a store fail.
         (string local, string archive) = (Path.Combine(folder.Path, "local"), Path.Combine(folder.Path, "archive"));
-        BlobStorePair stores = new(new FileBlobStore(local), new FileBlobStore(archive));
+        BlobStorePair stores = new(new FolderStore(local), new FolderStore(archive));
         Directory.Delete(local);
         Directory.Delete(archive);
         await File.WriteAllTextAsync(local, "", Cancel);
@@ -58,7 +58,7 @@ public sealed class LockVotePackingTests(Anvil anvil)
         Assert.True(CheckpointBatch.Pack([data], rollup.Attest(data.Header))
             .TryGet(out ImmutableArray<Bytes> framed, out _));
         ImmutableArray<Hash256> hashes = [.. framed.Select(static blob => KnownBlobs.HashOf(blob.Span)!.Value)];
-        _ = await new BlobArchive(new FileBlobStore(local), null).KeepAsync(hashes, framed, Cancel);
+        _ = await new BlobArchive(new FolderStore(local), null).KeepAsync(hashes, framed, Cancel);
         Assert.True(await l1.IsDataOfAsync(data.Header, new(own.VersionedHashes), Cancel));
         Assert.False(await l1.IsDataOfAsync(data.Header, new(hashes), Cancel));
     }

@@ -51,7 +51,7 @@ public sealed class PartsTests
         Assert.Null(await world.Publisher.Queue.FindAsync(data.Header.Hash, Cancel));
 
         using TemporaryFolder folder = new();
-        FileBlobStore store = new(folder.Path);
+        FolderStore store = new(folder.Path);
         BlobArchive archive = new(store, null);
         Assert.True(await archive.KeepAsync(sidecar.VersionedHashes, sidecar.Blobs, Cancel));
         CheckpointReader reader = new(world.Anvil.Client, archive, world.Rollup.Domains, world.Rollup.Parameters.EpochSlots);

@@ -97,7 +97,7 @@ public sealed class EveryCheckpointTests : IAsyncLifetime
             await RebuildAsync($"repaired {number}", setAside: Path.Combine(restored, ReplicaFolder.Name));
 
             string store = _scene.PathOf($"snapshots {number}");
-            SnapshotStore snapshots = new(new NamedFolder(store), Rollup.Address);
+            SnapshotStore snapshots = new(new FolderStore(store), Rollup.Address);
             SnapshotManifest? written = await new SnapshotWriter(
                 snapshots, _deployment, _anvil.Client, TimeProvider.System).CreateAsync(restored, _limit.Token);
             Assert.Equal((number, block), (written?.Checkpoint, written?.Block));
@@ -191,7 +191,7 @@ public sealed class EveryCheckpointTests : IAsyncLifetime
         using RollupL1 l1 = new(
             _anvil.Client,
             null,
-            new BlobArchive(new FileBlobStore(Path.Combine(folder, "blobs")), beacon),
+            new BlobArchive(new FolderStore(Path.Combine(folder, "blobs")), beacon),
             new RollupL1Options
             {
                 Watcher = RebuiltRollup.WatcherOptionsOf(deployment, replica.Disk!, followed),

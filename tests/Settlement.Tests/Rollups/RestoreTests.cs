@@ -75,7 +75,7 @@ public sealed class RestoreTests(ITestOutputHelper output) : IAsyncLifetime
         Assert.Empty(genesis.Validate());
         BlockHeader block0 = GenesisBlock.HeaderOf(genesis, RootOf(genesis));
         using TestChain chain = new(new BlockRules(genesis, ConsensusTimetable.Create(genesis.Timing).OrThrow()), block0, GenesisBlock.ChangesOf(genesis));
-        FileBlobStore store = new(Path.Combine(_folder.Path, "store"));
+        FolderStore store = new(Path.Combine(_folder.Path, "store"));
         BlobArchive publisher = new(store, null);
         for (ulong slot = 0; slot < (ulong)checkpoints; slot++)
         {
@@ -117,7 +117,7 @@ public sealed class RestoreTests(ITestOutputHelper output) : IAsyncLifetime
         }
     }
 
-    private async Task RebuildAsync(string name, int checkpoints, TestRollup rollup, GenesisConfig genesis, TestChain chain, FileBlobStore store)
+    private async Task RebuildAsync(string name, int checkpoints, TestRollup rollup, GenesisConfig genesis, TestChain chain, FolderStore store)
     {
         TimeSpan shift = DateTimeOffset.FromUnixTimeSeconds((long)(await _anvil.HeadAsync()).Timestamp) - DateTimeOffset.UtcNow;
         ShiftedTime time = new(shift);

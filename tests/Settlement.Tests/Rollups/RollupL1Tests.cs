@@ -158,7 +158,7 @@ public sealed class RollupL1Tests : IAsyncLifetime
         using RollupL1 restored = new(
             _anvil.Client,
             null,
-            new BlobArchive(new FileBlobStore(Path.Combine(_folder.Path, "restored")), _beacon),
+            new BlobArchive(new FolderStore(Path.Combine(_folder.Path, "restored")), _beacon),
             new RollupL1Options
             {
                 Watcher = new WatcherOptions { Rollup = _rollup.Address, GenesisHash = _rollup.Parameters.GenesisHash, ReorgDepth = 10 },
@@ -288,7 +288,7 @@ public sealed class RollupL1Tests : IAsyncLifetime
         new(
             _anvil.Client,
             publisher,
-            new BlobArchive(new FileBlobStore(_folder.Path), _beacon),
+            new BlobArchive(new FolderStore(_folder.Path), _beacon),
             new RollupL1Options
             {
                 Watcher = new WatcherOptions { Rollup = _rollup.Address, GenesisHash = _rollup.Parameters.GenesisHash, ReorgDepth = 10, LogRange = 20 },

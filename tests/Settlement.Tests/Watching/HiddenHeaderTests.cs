@@ -32,7 +32,7 @@ public sealed class HiddenHeaderTests
         Assert.True(second.ToFrame(new BlobAttestations(AttestationKind.Executed, 0, [])).Encode()
             .TryGet(out ImmutableArray<Bytes> blobs, out _));
         Hash256 blob = KnownBlobs.HashOf(blobs[0].Span)!.Value;
-        BlobArchive store = new(new FileBlobStore(Path.Combine(folder.Path, "blobs")), null);
+        BlobArchive store = new(new FolderStore(Path.Combine(folder.Path, "blobs")), null);
         Assert.True(await store.KeepAsync([blob], blobs, Cancel));
         WatchedBlock expired = BlockOf(first, blob, RollupState.Genesis(default));
         WatchedBlock oldest = BlockOf(second.Header, blob, expired.After);
@@ -47,7 +47,7 @@ public sealed class HiddenHeaderTests
             log.Append([new WatchStep.Added(expired), new WatchStep.Added(oldest)], [direct], place);
             return log;
         });
-        LogArchive archive = new(new NamedFolder(Path.Combine(folder.Path, "store")));
+        LogArchive archive = new(new FolderStore(Path.Combine(folder.Path, "store")));
         Assert.True(await archive.AppendAsync(old, hidden, Cancel));
         using StoredWatcher late = StoredWatcher.Open(Path.Combine(folder.Path, "late"), l1, Options);
         _ = late.Find(log =>

@@ -41,7 +41,7 @@ public sealed class LogArchiveTests : IDisposable
 
     public LogArchiveTests()
     {
-        _archive = new LogArchive(new NamedFolder(PathOf("store")));
+        _archive = new LogArchive(new FolderStore(PathOf("store")));
         RollupState state = RollupState.Genesis(default);
         for (ulong number = 1; number <= Last; number++)
         {
@@ -91,7 +91,7 @@ public sealed class LogArchiveTests : IDisposable
     [Fact]
     public async Task A_node_writes_the_log_only_once_it_has_the_older_events_itself()
     {
-        LogArchive second = new(new NamedFolder(PathOf("second")));
+        LogArchive second = new(new FolderStore(PathOf("second")));
         Assert.False(await second.AppendAsync(_new, _blocks[^1].After.Pending, Cancel));
         Assert.False(Directory.Exists(PathOf("second")));
 

@@ -30,7 +30,7 @@ public sealed class StoredWatcherTests : IAsyncLifetime
     private ExpiringRpc _rpc = null!;
     private TestRollup _rollup = null!;
     private TestChain _chain = null!;
-    private FileBlobStore _blobs = null!;
+    private FolderStore _blobs = null!;
     private WorldState? _world;
     private RollupL1 _l1 = null!;
     private Follower _follower = null!;
@@ -45,7 +45,7 @@ public sealed class StoredWatcherTests : IAsyncLifetime
         _rpc = new ExpiringRpc(_anvil.Rpc);
         _rollup = await TestRollup.StartAsync(_anvil);
         _chain = new TestChain(new TestBlockRules(_rollup.Parameters.GenesisTime, _rollup.Parameters.SlotDuration));
-        _blobs = new FileBlobStore(Path.Combine(_folder.Path, "blobs"));
+        _blobs = new FolderStore(Path.Combine(_folder.Path, "blobs"));
         Restart();
     }
 

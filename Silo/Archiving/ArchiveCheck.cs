@@ -1,0 +1,101 @@
+using Cloud.Protocol.Crypto;
+using Cloud.Settlement.BlobStores;
+using Cloud.Settlement.Deployment;
+using Cloud.Silo.Rollups;
+using Cloud.Storage;
+
+namespace Cloud.Silo.Archiving;
+
+/// <summary>Finds out whether a store can be an archive, before anything is paid or signed.</summary>
+public static class ArchiveCheck
+{
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Pause = TimeSpan.FromSeconds(2);
+
+    /// <summary>How long a start waits for an archive that is away. Its supervisor then starts it again.</summary>
+    private static readonly TimeSpan LongestWait = TimeSpan.FromMinutes(1);
+
+    private static TimeProvider Time => TimeProvider.System;
+
+    /// <summary>Writes, replaces and deletes a file of a blob's size.</summary>
+    /// <param name="store">The store.</param>
+    /// <param name="dataFolder">The folder that it must outlive, which need not exist yet.</param>
+    /// <param name="l1ChainId">L1's chain id. On a development chain the store may be anywhere.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    /// <exception cref="StorageException">It cannot be the archive.</exception>
+    public static Task RunAsync(
+        ArchiveStore store, string dataFolder, ulong l1ChainId, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(store);
+        return store.WithinAsync(Patience, Time, CheckAsync, cancellationToken);
+
+        async Task CheckAsync(CancellationToken token)
+        {
+            if (store is FolderStore && !RollupPlan.IsDevelopmentChain(l1ChainId)
+                && FileIdentity.Of(store.Address).Device == FileIdentity.Of(dataFolder).Device)
+            {
+                throw Unfit(store, "is on the data folder's file system, so that one lost disk would take both");
+            }
+
+            string name = $"probes/{Guid.NewGuid():N}";
+            await store.WriteAsync(name, new byte[Kzg.BlobLength], token).ConfigureAwait(false);
+            string? first = (await store.ReadVersionAsync(name, Kzg.BlobLength, token).ConfigureAwait(false))?.Version;
+            bool isConditional = first is not null
+                && !await store.ReplaceAsync(name, [1], version: null, token).ConfigureAwait(false)
+                && await store.ReplaceAsync(name, [2], first, token).ConfigureAwait(false)
+                && !await store.ReplaceAsync(name, [3], first, token).ConfigureAwait(false);
+            await store.DeleteAsync(name, token).ConfigureAwait(false);
+            if (!isConditional)
+            {
+                throw Unfit(store, "ignores the conditions of writes, so that it cannot keep a second node out");
+            }
+        }
+    }
+
+    /// <summary>Ties a new rollup to its archive, so that a start or a restore with another one is refused.</summary>
+    /// <param name="store">The archive.</param>
+    /// <param name="deployment">The rollup.</param>
+    /// <param name="dataFolder">Its data folder.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    /// <exception cref="StorageException">The archive or the folder cannot be written.</exception>
+    public static async Task ClaimAsync(
+        ArchiveStore store, RollupDeployment deployment, string dataFolder, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(store);
+        ArgumentNullException.ThrowIfNull(deployment);
+        if (!FolderMarks.HasUsedArchive(dataFolder))
+        {
+            _ = await store.WithinAsync(
+                Patience,
+                Time,
+                token => store.ReplaceAsync(Lease.NameOf(deployment), new Lease().Encode(), version: null, token),
+                cancellationToken).ConfigureAwait(false);
+            FolderMarks.NoteArchive(dataFolder);
+        }
+    }
+
+    /// <summary>As <see cref="RunAsync"/>, and waits for an archive that is only away.</summary>
+    internal static async Task WaitAsync(
+        ArchiveStore store, string dataFolder, ulong l1ChainId, Action<string> say, CancellationToken token)
+    {
+        for (long begin = Time.GetTimestamp(); ; await Task.Delay(Pause, Time, token).ConfigureAwait(false))
+        {
+            try
+            {
+                await RunAsync(store, dataFolder, l1ChainId, token).ConfigureAwait(false);
+                return;
+            }
+            catch (StorageException away)
+                when (away.Fault == StorageFault.InputOutput && Time.GetElapsedTime(begin) < LongestWait)
+            {
+                say($"waiting for the archive {store.Address}: {away.Rule}");
+            }
+        }
+    }
+
+    private static StorageException Unfit(ArchiveStore store, string why) => new(
+        StorageFault.AccessDenied,
+        store.Address,
+        $"The archive {why}.",
+        $"Name another place with --blobs: {ArchiveStore.Forms}.");
+}
