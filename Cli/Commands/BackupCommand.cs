@@ -52,6 +52,8 @@ internal static class BackupCommand
         Option<string?> snapshot = SnapshotCommand.Option();
         Option<IReadOnlyList<Uri>?> l1 = L1Options.L1();
         Command restore = new("restore", "Creates a data folder from a backup. The first start rebuilds the chain from L1 and its blobs. Stop the node that ran the rollup first.") { file, data, snapshot, l1 };
+        Option<FileInfo?> passwordFile = KeyOptions.PasswordFile();
+        restore.Add(passwordFile);
         restore.SetAction(async (arguments, cancellationToken) =>
         {
             string folder = arguments.GetRequiredValue(data).FullName;
@@ -83,8 +85,13 @@ internal static class BackupCommand
 
             int Restore()
             {
+                if (!KeyOptions.TryReadPassword(terminal, arguments.GetValue(passwordFile), true, out string? password))
+                {
+                    return ExitCode.Unusable;
+                }
+
                 (restored, ulong signFrom) = IncidentBackup.Restore(
-                    arguments.GetRequiredValue(file).FullName, folder, terminal.Time.GetUtcNow(), []);
+                    arguments.GetRequiredValue(file).FullName, folder, terminal.Time.GetUtcNow(), [], password);
                 terminal.Console.WriteLine($"{folder} holds the rollup {restored.Genesis.Rollup}; its validators sign from slot {signFrom} on");
                 if (TenantBackup.ForgetSecrets(Path.Combine(folder, RollupBackup.TenantsFile)) is [_, ..] waiting)
                 {

@@ -1,13 +1,14 @@
 using System.CommandLine;
 using Cloud.Cli.CommandLine;
-using Cloud.Deployment.Checklists;
 using Cloud.Deployment.Plans;
 using Cloud.Protocol.Batches;
+using Cloud.Protocol.Inputs;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
 using Cloud.Replica.Genesis;
 using Cloud.Settlement.Deployment;
 using Cloud.Settlement.JsonRpc;
+using Cloud.Settlement.Keys;
 using Cloud.Settlement.L1;
 using Cloud.Silo.Rollups;
 using Cloud.Storage;
@@ -52,7 +53,7 @@ internal static class DeployCommand
         Option<int?> epochSlots = new("--epoch-slots") { Description = "Slots per epoch, 1 to 1024; one proof covers an epoch (default: those of --max-backlog; 4 on a development chain)", CustomParser = result => OptionValues.Number(result, PlanRanges.EpochSlots) };
         Option<int?> proofWindow = new("--proof-window") { Description = "Proof window: how many epochs after its end an epoch can still be proven (default: those of 7 days)", CustomParser = result => OptionValues.Number(result, PlanRanges.ProofWindow) };
         Option<TimeSpan?> withdrawalDelay = new("--withdrawal-delay") { Description = "Time from a withdrawal's proof on L1 to its payment (default: 60m)", CustomParser = OptionValues.Duration };
-        Option<TimeSpan?> closeDelay = new("--close-delay") { Description = "Time without a proof after which anyone may begin to end the chain; at least the proof window plus one epoch (default: 17d)", CustomParser = OptionValues.Duration };
+        Option<TimeSpan?> closeDelay = new("--close-delay") { Description = "Time without a proof after which anyone may begin to end the chain; at least the proof window plus one epoch (default: 30d)", CustomParser = OptionValues.Duration };
         Option<int?> withholding = new("--withholding-penalty") { Description = "Share of stake that a proposer loses for passing by a locked checkpoint that was called for on L1, in basis points; 0 for none (default: 1700)", CustomParser = result => OptionValues.Number(result, PlanRanges.Penalty) };
         Option<Address[]> fund = new("--fund")
         {
@@ -67,22 +68,28 @@ internal static class DeployCommand
         };
         Option<bool> dryRun = new("--dry-run")
         {
-            Description = "Print the steps, their cost at today's prices and the checklist for real money, and "
-                + "send nothing",
+            Description = "Check the plan, print the steps and their cost at today's prices, and send nothing",
+        };
+        Option<string?> blobs = new("--blobs")
+        {
+            Description = "The node's archive: a folder, an Azure Blob container or an s3:// URL. "
+                + "A public L1 needs one",
         };
         Option<FileInfo?> keystore = KeyOptions.Keystore();
         Option<FileInfo?> password = KeyOptions.PasswordFile();
         Option<bool> json = CommonOptions.Json();
         Command command = new(
             "deploy",
-            $"Deploys a rollup's contracts on an L1, registers its validators, and writes the data folder with which {Launcher.Node} --l1 URL --data FOLDER runs it. The paying key comes from --keystore or {L1Options.PayerVariable}. It needs the stake of each validator, 30 ETH for publisher, keeper and prover, and gas. On a development chain (id 31337 or 1337) the default periods are seconds; any other L1 needs a password for the keys. Exit code 2: the rollup is not deployed. The same command resumes an interrupted deployment.")
+            $"Deploys a rollup's contracts on an L1, registers its validators, and writes the data folder with which {Launcher.Node} --l1 URL --data FOLDER runs it. The paying key comes from --keystore or {L1Options.PayerVariable}. It needs the stake of each validator, up to 30 ETH for the node's keys, and gas. On a development chain (id 31337 or 1337) the default periods are seconds. On any other L1 it rejects a plan that is not safe, and lists what is missing. Exit code 2: the rollup is not deployed. The same command resumes an interrupted deployment.")
         {
             l1, data, chainId, committee, profile, l1Block, slot, chunk, maxGas, maxData, maxBlobs, ingest, batchInterval, batchSignatures,
             maxBacklog, longestRest, epochSlots, proofWindow, withdrawalDelay, closeDelay, withholding, fund, network,
-            dryRun, keystore, password, json,
+            blobs, dryRun, keystore, password, json,
         };
         SafeguardOptions safeguards = new();
         safeguards.AddTo(command);
+        NamedValidatorOptions named = new();
+        named.AddTo(command);
         command.SetAction(async (arguments, cancellationToken) =>
         {
             RollupPlan plan = RollupPlan.On(arguments.GetValue(l1Block) ?? RollupPlan.EthereumSlot);
@@ -118,35 +125,57 @@ internal static class DeployCommand
             }
 
             L1Client client = new(rpc);
-            if (arguments.GetValue(network) is { } named
-                && await CheckNetworkAsync(terminal, client, named, cancellationToken)
+            if (arguments.GetValue(network) is { } meant
+                && await CheckNetworkAsync(terminal, client, meant, cancellationToken)
                     .ConfigureAwait(false) is { } refused)
             {
                 return refused;
             }
 
-            if (!plan.UnbackedEther.IsZero)
+            using HttpClient? http = named.Connect(terminal, arguments, arguments.GetValue(password));
+            if (http is null
+                || await named.ReadAsync(terminal, arguments, http, plan, cancellationToken).ConfigureAwait(false)
+                    is not { } validators)
             {
-                terminal.Warn(
-                    $"--fund creates {plan.Accounts.Length * 10_000} ETH that nothing on L1 backs, and whoever holds "
-                    + "them can withdraw other users' deposits; for real money, fund accounts with cloud deposit");
+                return ExitCode.Unusable;
             }
 
-            DirectoryInfo folder = arguments.GetRequiredValue(data);
+            // A dry run needs no payer, but judges the one that the deployment would use.
+            bool isDry = arguments.GetValue(dryRun);
+            bool hasPayer = !isDry || arguments.GetValue(keystore) is not null
+                || !string.IsNullOrEmpty(Environment.GetEnvironmentVariable(L1Options.PayerVariable));
+            IL1Signer? payer = hasPayer
+                ? KeyOptions.ReadPayer(
+                    terminal, arguments.GetValue(keystore), arguments.GetValue(password), L1Options.PayerVariable)
+                : null;
+            if (hasPayer && payer is null)
+            {
+                return ExitCode.Unusable;
+            }
+
             bool isJson = arguments.GetValue(json);
-            Checklist checklist = new(client, L1Options.Servers(arguments.GetValue(l1))!, hasArchive: null);
-            Request request = new(plan, (ulong?)arguments.GetValue(chainId), folder, arguments.GetValue(password));
+            Request request = new(plan, (ulong?)arguments.GetValue(chainId), arguments.GetRequiredValue(data))
+            {
+                PasswordFile = arguments.GetValue(password),
+                Archive = arguments.GetValue(blobs),
+                Payer = payer,
+                Validators = validators,
+                IsDry = isDry,
+            };
             try
             {
-                return await (arguments.GetValue(dryRun)
-                    ? DryRunAsync(terminal, request, client, checklist, isJson, cancellationToken)
-                    : RunAsync(terminal, request, client, arguments.GetValue(keystore), isJson, cancellationToken))
-                    .ConfigureAwait(false);
+                return await (isDry
+                    ? DryRunAsync(terminal, request, client, isJson, cancellationToken)
+                    : RunAsync(terminal, request, client, isJson, cancellationToken)).ConfigureAwait(false);
             }
             catch (StorageException exception)
             {
                 terminal.Fail($"{exception.File}: {exception.Rule}", exception.Remedy);
                 return ExitCode.Unusable;
+            }
+            catch (IOException unanswered)
+            {
+                return L1Options.Fail(terminal, new L1Failure.Unavailable(unanswered.Message));
             }
         });
         return command;
@@ -229,49 +258,88 @@ internal static class DeployCommand
             return null;
         }
 
+        RollupKeys? keys = RollupKeys.Peek(Path.Combine(folder, RollupKeys.FileName), password);
         RollupPlan plan = request.Plan.For(l1ChainId).Resuming(folder) with
         {
+            OwnProver = keys?.Prover.Address ?? default,
             ChainId = request.ChainId ?? (RollupPlan.IsDevelopmentChain(l1ChainId)
                 ? request.Plan.ChainId
                 : DeploymentRecord.Load(folder)?.ChainId ?? PublicGate.DrawChainId()),
         };
-        List<OpenPoint> open = [.. PublicGate.Check(plan, l1ChainId, password)];
+        IL1Signer?[] others =
+            [request.Payer, keys?.Publisher, keys?.Keeper, .. keys?.Signers ?? [], .. request.Validators];
+        Deployer deployer = new(
+            l1ChainId,
+            !string.IsNullOrEmpty(password),
+            request.Archive,
+            new(plan.OwnProver, [.. others.OfType<IL1Signer>().Select(static key => key.Address)]),
+            await GuardingParties.IsKeyAsync(client, l1ChainId, plan.Safeguards.Council, cancellationToken)
+                .ConfigureAwait(false));
+        List<OpenPoint> open = [.. PublicGate.Check(plan, deployer)];
         open.ForEach(point => terminal.Fail(point.What, point.Remedy));
-        return IsSound(terminal, plan) && open is [] ? (plan, l1ChainId, password) : null;
+        if (!IsSound(terminal, plan))
+        {
+            return null;
+        }
+
+        // A dry run prints the cost, so that the payer can be funded afterwards.
+        bool isFunded = request.IsDry
+            || await IsFundedAsync(terminal, client, plan, request, cancellationToken).ConfigureAwait(false);
+        if (!isFunded || open.Count > 0)
+        {
+            return null;
+        }
+
+        plan.Risks().ToList().ForEach(terminal.Warn);
+        return (plan, l1ChainId, password);
+    }
+
+    /// <summary>Whether the payer can pay all steps that are left.</summary>
+    /// <exception cref="IOException">L1 does not answer.</exception>
+    private static async Task<bool> IsFundedAsync(
+        Terminal terminal, L1Client client, RollupPlan plan, Request request, CancellationToken token)
+    {
+        (Address payer, string folder) = (request.Payer!.Address, request.Data.FullName);
+
+        // Of one block, so that a step is either missing from the balance or still owed.
+        BlockTag block = BlockTag.Of((await client.GetHeadAsync(token).ConfigureAwait(false)).OrThrow().Number);
+        ulong nonce = (await client.GetNonceAsync(payer, block, token).ConfigureAwait(false)).OrThrow();
+        UInt256 balance = (await client.GetBalanceAsync(payer, block, token).ConfigureAwait(false)).OrThrow();
+        DeploymentRecord? record = DeploymentRecord.Load(folder);
+        if (record is not null && record.Payer != payer)
+        {
+            // The deployment refuses another payer, and that is the true cause.
+            return true;
+        }
+
+        string journal = Path.Combine(folder, DeploymentRecord.JournalFileName);
+        int paid = record is null ? 0 : SendJournal.CountBelow(journal, payer, nonce);
+        DeploymentQuote rest =
+            (await DeploymentQuote.ReadAsync(client, plan, folder, paid, token).ConfigureAwait(false)).OrThrow();
+
+        // A transaction bids twice the base fee, and L1 takes it only if the sender could pay that.
+        UInt256 needed = rest.Value + (rest.Fees * 2UL);
+        if (balance < needed)
+        {
+            terminal.Fail(
+                $"The payer {payer} has {EtherAmount.Text(balance)} on L1, and the deployment needs "
+                + $"{EtherAmount.Text(needed)}.",
+                "Send ETH to the payer; --dry-run lists the cost.");
+        }
+
+        return balance >= needed;
     }
 
     private static async Task<int> DryRunAsync(
-        Terminal terminal, Request request, L1Client client, Checklist checklist, bool isJson,
-        CancellationToken cancellationToken)
-    {
-        if (await FitAsync(terminal, request, client, cancellationToken).ConfigureAwait(false)
-            is not var (plan, l1ChainId, _))
-        {
-            return ExitCode.Unusable;
-        }
-
-        if (await plan.Safeguards.CheckCouncilAsync(client, l1ChainId, cancellationToken).ConfigureAwait(false)
-            is { } fault)
-        {
-            terminal.Fail(fault, "correct --council");
-            return ExitCode.Unusable;
-        }
-
-        Checklist.OtherRisksOf(plan).ToList().ForEach(terminal.Warn);
-        return await DeployDryRun
-            .RunAsync(terminal, client, plan, checklist, request.Data.FullName, isJson, cancellationToken)
-            .ConfigureAwait(false);
-    }
+        Terminal terminal, Request request, L1Client client, bool isJson, CancellationToken cancellationToken) =>
+        await FitAsync(terminal, request, client, cancellationToken).ConfigureAwait(false) is var (plan, _, _)
+            ? await DeployDryRun.RunAsync(terminal, client, plan, request.Data.FullName, isJson, cancellationToken)
+                .ConfigureAwait(false)
+            : ExitCode.Unusable;
 
     private static async Task<int> RunAsync(
-        Terminal terminal, Request request, L1Client client, FileInfo? keystore, bool isJson,
-        CancellationToken cancellationToken)
+        Terminal terminal, Request request, L1Client client, bool isJson, CancellationToken cancellationToken)
     {
-        if (KeyOptions.ReadPayer(terminal, keystore, request.PasswordFile, L1Options.PayerVariable) is not { } payer)
-        {
-            return ExitCode.Unusable;
-        }
-
         DirectoryInfo data = request.Data;
         using DirectoryLock folder = DirectoryLock.Take(data.FullName);
         if (await FitAsync(terminal, request, client, cancellationToken).ConfigureAwait(false)
@@ -280,14 +348,15 @@ internal static class DeployCommand
             return ExitCode.Unusable;
         }
 
-        RollupKeys keys = RollupKeys.LoadOrCreate(Path.Combine(data.FullName, RollupKeys.FileName), plan.CommitteeSize, password);
-        if (keys.Validators.Length != plan.CommitteeSize)
+        // The plan has passed the gate. Nothing is paid or signed before this line.
+        int own = plan.CommitteeSize - request.Validators.Length;
+        RollupKeys keys = RollupKeys.LoadOrCreate(Path.Combine(data.FullName, RollupKeys.FileName), own, password)
+            .With(null, request.Validators);
+        if (keys.Signers.Length != plan.CommitteeSize)
         {
-            terminal.Fail($"{data.FullName} holds the keys of {keys.Validators.Length} validators", $"give --committee {keys.Validators.Length}, or name another folder with --data");
+            terminal.Fail($"{data.FullName} holds the keys of {keys.Validators.Length} validators", $"give --committee {keys.Signers.Length}, or name another folder with --data");
             return ExitCode.Unusable;
         }
-
-        plan.Risks().ToList().ForEach(terminal.Warn);
 
         // Without --json the deployment's progress has it.
         if (isJson && plan.CheckPredeploys().Warning is { } lack)
@@ -295,7 +364,7 @@ internal static class DeployCommand
             terminal.Warn(lack);
         }
 
-        RollupProvisioner provisioner = new(client, l1ChainId, payer, Poll, terminal.Time);
+        RollupProvisioner provisioner = new(client, l1ChainId, request.Payer!, Poll, terminal.Time);
         IAnsiConsoleOutput console = terminal.Console.Profile.Out;
         ProgressWriter progress = new(console.Writer, console.IsTerminal ? ProgressWriter.TerminalColumns : null);
         ProvisioningOutcome outcome = await provisioner.DeployIntoAsync(
@@ -331,12 +400,26 @@ internal static class DeployCommand
         {
             terminal.Console.WriteLine($"rollup {deployment.Genesis.Rollup} is deployed on L1 chain {l1ChainId}; its keys and genesis are in {data.FullName}");
             terminal.Console.WriteLine($"its chain id is {plan.ChainId}");
-            terminal.Console.WriteLine($"run it with: {Launcher.Node} --l1 URL --data {data.FullName}");
+            string archive = request.Archive is { } store ? $" --blobs {store}" : "";
+            terminal.Say($"run it with: {Launcher.Node} --l1 URL --data {data.FullName}{archive}");
         }
 
         return ExitCode.Right;
     }
 
     /// <summary>What was typed, before L1 is known. A chain id of null is left to that L1's default.</summary>
-    private sealed record Request(RollupPlan Plan, ulong? ChainId, DirectoryInfo Data, FileInfo? PasswordFile);
+    private sealed record Request(RollupPlan Plan, ulong? ChainId, DirectoryInfo Data)
+    {
+        public required FileInfo? PasswordFile { get; init; }
+
+        public required string? Archive { get; init; }
+
+        /// <summary>Null only in a dry run.</summary>
+        public required IL1Signer? Payer { get; init; }
+
+        /// <summary>Those whose keys are not in the data folder.</summary>
+        public required IL1Signer[] Validators { get; init; }
+
+        public required bool IsDry { get; init; }
+    }
 }

@@ -1,5 +1,4 @@
 using System.Globalization;
-using Cloud.Deployment.Checklists;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Deployment;
 using Cloud.Settlement.L1;
@@ -17,7 +16,7 @@ internal static class DeployDryRun
     /// <summary>Prints the quote.</summary>
     /// <returns>The exit code.</returns>
     public static async Task<int> RunAsync(
-        Terminal terminal, IL1Client client, RollupPlan plan, Checklist checklist, string data, bool isJson,
+        Terminal terminal, IL1Client client, RollupPlan plan, string data, bool isJson,
         CancellationToken cancellationToken)
     {
         (string? warning, string? error) = plan.CheckPredeploys();
@@ -38,16 +37,6 @@ internal static class DeployDryRun
             return L1Options.Fail(terminal, failure);
         }
 
-        List<ChecklistItem> items;
-        try
-        {
-            items = [.. await checklist.OfAsync(plan, cancellationToken).ConfigureAwait(false)];
-        }
-        catch (IOException unanswered)
-        {
-            return L1Options.Fail(terminal, new L1Failure.Unavailable(unanswered.Message));
-        }
-
         OperatingCost operation = quote.Operation!;
         if (isJson)
         {
@@ -66,7 +55,6 @@ internal static class DeployDryRun
                 feesWei = quote.Fees.ToString(),
                 valueWei = quote.Value.ToString(),
                 totalWei = (quote.Fees + quote.Value).ToString(),
-                checklist = items,
                 reactionSeconds = plan.SecondsToReact(),
                 operation = new
                 {
@@ -109,7 +97,6 @@ internal static class DeployDryRun
                 $"after one prover's veto or on a stalled chain, the council {council} can take all funds at once");
         }
 
-        ChecklistReport.Write(terminal, items);
         terminal.Console.WriteLine("nothing was sent");
         return ExitCode.Right;
     }

@@ -5,7 +5,6 @@ using System.Net;
 using System.Text.Json;
 using Cloud.Cli.CommandLine;
 using Cloud.Cli.Funds;
-using Cloud.Deployment.Checklists;
 using Cloud.Protocol.Crypto;
 using Cloud.Replica.Recovery;
 using Cloud.Silo;
@@ -33,7 +32,7 @@ internal static class DoctorCommand
         {
             Description = "Read and check every store in the data folder of a stopped node. No gateway is asked",
         };
-        Command command = new("doctor", "Checks native libraries, disk, clock, gateway, L1 and publisher, and says what to fix. It also prints the checklist for real money, which does not change the exit code. Exit code 0: no problem found; 1: something needs fixing.") { url, data, verify, json };
+        Command command = new("doctor", "Checks native libraries, disk, clock, gateway, L1 and publisher, and says what to fix. Exit code 0: no problem found; 1: something needs fixing.") { url, data, verify, json };
         command.SetAction((arguments, cancellationToken) => arguments.GetValue(verify)
             ? Task.FromResult(
                 Verify(terminal, arguments.GetRequiredValue(data), arguments.GetValue(json), cancellationToken))
@@ -55,7 +54,6 @@ internal static class DoctorCommand
             findings.Add(database);
         }
 
-        List<ChecklistItem>? checklist = null;
         using (GatewayClient? client = CommonOptions.Connect(terminal, url))
         {
             if (client is null)
@@ -64,21 +62,9 @@ internal static class DoctorCommand
             }
 
             await AskAsync(terminal, client, findings, cancellationToken).ConfigureAwait(false);
-            if (findings.Exists(static finding => finding is { Name: "gateway", Remedy: null }))
-            {
-                (JsonElement? answer, string? refusal) =
-                    await client.GetAsync("checklist", cancellationToken).ConfigureAwait(false);
-                checklist = answer is { } list
-                    ? ChecklistReport.Read(list.GetProperty("items"))
-                    : [new("checklist", null, refusal!)];
-            }
-            else if (findings.Exists(static finding => finding.Name == "host"))
-            {
-                checklist = [new("checklist", null, "each rollup has its own: run cloud doctor --url HOST/NAME")];
-            }
         }
 
-        return Show(terminal, findings, isJson, checklist);
+        return Show(terminal, findings, isJson);
     }
 
     private static int Verify(Terminal terminal, DirectoryInfo data, bool isJson, CancellationToken cancellationToken)
@@ -101,12 +87,11 @@ internal static class DoctorCommand
         }
     }
 
-    private static int Show(
-        Terminal terminal, List<Finding> findings, bool isJson, List<ChecklistItem>? checklist = null)
+    private static int Show(Terminal terminal, List<Finding> findings, bool isJson)
     {
         if (isJson)
         {
-            terminal.Json(new { isWell = findings.TrueForAll(finding => finding.Remedy is null), findings, checklist });
+            terminal.Json(new { isWell = findings.TrueForAll(finding => finding.Remedy is null), findings });
         }
         else
         {
@@ -117,11 +102,6 @@ internal static class DoctorCommand
                 {
                     terminal.Console.MarkupLineInterpolated($"                  {finding.Remedy}");
                 }
-            }
-
-            if (checklist is not null)
-            {
-                ChecklistReport.Write(terminal, checklist);
             }
         }
 

@@ -6,9 +6,12 @@ namespace Cloud.Cli.Commands;
 /// <summary>The options that <c>cloud rollup create</c> passes to the host as they were typed.</summary>
 internal sealed class ForwardedOptions
 {
-    // L1, payer and folder are the host's, and --alloc does the job of --fund.
+    // L1, payer, folder, archive and the validators' keys are the host's, and --alloc does the job of --fund.
     private static readonly string[] Local =
-        ["--l1", "--l1-block", "--network", "--data", "--keystore", "--password-file", "--fund"];
+    [
+        "--l1", "--l1-block", "--network", "--data", "--blobs", "--keystore", "--password-file", "--fund",
+        "--validator", "--consent", "--signer", "--signer-certificate", "--signer-authority",
+    ];
 
     /// <summary>Gives a command every option of <c>cloud deploy</c> that it lacks.</summary>
     public ForwardedOptions(Terminal terminal, Command command)

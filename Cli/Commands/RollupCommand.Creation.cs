@@ -3,7 +3,6 @@ using System.Net;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Cloud.Cli.CommandLine;
-using Cloud.Deployment.Checklists;
 using Cloud.Deployment.Plans;
 using Cloud.Protocol.Inputs;
 using Cloud.Protocol.Primitives;
@@ -61,7 +60,7 @@ internal static partial class RollupCommand
         };
         Option<bool> dryRun = new("--dry-run")
         {
-            Description = "Print the cost and the checklist for real money, and create nothing",
+            Description = "Check the plan, print the cost, and create nothing",
         };
         const string Description = "Has the host deploy, fund and start a new rollup. Prints its URLs and first key.";
         Command create = new("create", Description)
@@ -133,11 +132,7 @@ internal static partial class RollupCommand
             return ExitCode.Right;
         }
 
-        List<ChecklistItem> items = ChecklistReport.Read(quote.GetProperty("checklist"));
-        quote.GetProperty("warnings").EnumerateArray().Select(static warning => warning.GetString()!)
-            .Where(warning => !items.Exists(item => warning.Contains(item.Text, StringComparison.Ordinal)))
-            .ToList().ForEach(terminal.Warn);
-        ChecklistReport.Write(terminal, items);
+        Warn(terminal, quote);
         UInt256 needed = UInt256.Parse(quote.GetProperty("neededWei").GetString()!);
         terminal.Say($"the host would set aside {EtherAmount.Text(needed)}; nothing was created");
         return ExitCode.Right;

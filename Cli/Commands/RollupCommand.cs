@@ -75,7 +75,7 @@ internal static partial class RollupCommand
         Argument<string> name = Name();
         Option<string> url = CommonOptions.Url();
         Option<DirectoryInfo?> data = new("--data") { Description = "Data folder of the rollup, as cloud deploy makes it" };
-        Option<FileInfo?> backup = new("--backup") { Description = "A backup of it, as cloud backup writes it, in place of --data" };
+        Option<FileInfo?> backup = new("--backup") { Description = "A backup of it, as cloud backup writes it, in place of --data. Its API keys with more than the scope rpc wait for a rotation" };
         const string Description = "Adds a rollup to the running process, and waits until it has built a block. "
             + "Stop the node that ran it first.";
         Command add = new("add", Description) { name, data, backup, url };
@@ -101,7 +101,9 @@ internal static partial class RollupCommand
             }
 
             string rollup = arguments.GetRequiredValue(name);
-            int code = await PutAsync(terminal, client, rollup, content, cancellationToken).ConfigureAwait(false);
+            bool isCurrent = arguments.GetValue(backup) is null;
+            int code = await PutAsync(terminal, client, rollup, content, isCurrent, cancellationToken)
+                .ConfigureAwait(false);
             return code == ExitCode.Right
                 ? await AwaitBlockAsync(terminal, client, rollup, cancellationToken).ConfigureAwait(false)
                 : code;
@@ -226,14 +228,14 @@ internal static partial class RollupCommand
         Terminal terminal, GatewayClient from, GatewayClient target, string rollup, byte[] content)
     {
         CancellationToken never = CancellationToken.None;
-        if (await PutAsync(terminal, target, rollup, content, never).ConfigureAwait(false) == ExitCode.Right)
+        if (await PutAsync(terminal, target, rollup, content, isCurrent: true, never).ConfigureAwait(false) == ExitCode.Right)
         {
             return ExitCode.Right;
         }
 
         // The answer may have been lost, and two processes with one rollup would sign against each other.
         if ((await HasAsync(target, rollup, never).ConfigureAwait(false)).IsThere == false
-            && await PutAsync(terminal, from, rollup, content, never).ConfigureAwait(false) == ExitCode.Right)
+            && await PutAsync(terminal, from, rollup, content, isCurrent: true, never).ConfigureAwait(false) == ExitCode.Right)
         {
             terminal.Console.WriteLine("it keeps running in the original process");
             return ExitCode.Wrong;
@@ -274,9 +276,11 @@ internal static partial class RollupCommand
         return client is null ? ExitCode.Unusable : await ask(client).ConfigureAwait(false);
     }
 
-    private static async Task<int> PutAsync(Terminal terminal, GatewayClient client, string name, byte[] backup, CancellationToken cancellationToken)
+    private static async Task<int> PutAsync(
+        Terminal terminal, GatewayClient client, string name, byte[] backup, bool isCurrent, CancellationToken cancellationToken)
     {
-        (byte[]? answer, string? refusal) = await client.OperateAsync(HttpMethod.Put, Path(name), backup, cancellationToken).ConfigureAwait(false);
+        string path = isCurrent ? $"{Path(name)}?current=true" : Path(name);
+        (byte[]? answer, string? refusal) = await client.OperateAsync(HttpMethod.Put, path, backup, cancellationToken).ConfigureAwait(false);
         if (answer is null)
         {
             return Fail(terminal, refusal!);

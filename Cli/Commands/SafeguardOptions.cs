@@ -22,11 +22,13 @@ internal sealed class SafeguardOptions
         "--challenge-period", "Time in which a proof can be vetoed, unless all provers have signed it (default: 3d)");
 
     private readonly Option<Address?> _owner = Account(
-        "--owner", "Who schedules changes, and gets the first validators' stakes back (default: the payer)");
+        "--owner",
+        "Who schedules changes, and gets the first validators' stakes back. A public L1 needs one that is not the "
+            + "payer (default: the payer)");
 
     private readonly Option<bool> _renounce = new("--renounce")
     {
-        Description = "Let nobody change the rollup, ever: a lost prover cannot be replaced",
+        Description = "Let no owner change the rollup, ever. A public L1 needs a --council then",
     };
 
     private readonly Option<TimeSpan?> _governanceDelay = Duration(
@@ -45,7 +47,7 @@ internal sealed class SafeguardOptions
 
     private readonly Option<bool> _openRegistration = new("--open-registration")
     {
-        Description = "Let anybody register a validator, not only the payer, the owner and whom the owner admits",
+        Description = "On a development chain: let anybody register a validator",
     };
 
     private readonly Option<TimeSpan?> _absenceWindow =

@@ -19,7 +19,7 @@ internal static class ValidatorCommand
     /// <summary>Makes the command.</summary>
     public static Command Create(Terminal terminal) => new("validator", "Manages validators on L1: registration, exit, roll call and withdrawal of the stake.")
     {
-        Register(terminal), Exit(terminal), Withdraw(terminal), Status(terminal),
+        Register(terminal), ConsentCommand.Create(terminal), Exit(terminal), Withdraw(terminal), Status(terminal),
         RollCallCommand.Report(terminal), RollCallCommand.Answer(terminal), RollCallCommand.Remove(terminal),
     };
 

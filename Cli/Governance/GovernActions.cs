@@ -7,6 +7,7 @@ using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Governance;
 using Cloud.Settlement.L1;
 using Cloud.Settlement.Withdrawals;
+using Cloud.Silo.Rollups;
 using static Cloud.Settlement.Governance.GovernanceText;
 
 namespace Cloud.Cli.Governance;
@@ -143,9 +144,21 @@ internal sealed class GovernActions(Terminal terminal, RollupOnL1 rollup, Govern
         IL1Client client = rollup.L1.Client;
         GovernanceDetails details =
             rollup.L1.Require(await new GovernanceReader(client, rollup.Address).ReadDetailsAsync(state.Block, token));
-        (string? fault, string[] risks) = PartyRules.Check(change, state, details);
+        (string? fault, string[] risks) =
+            PartyRules.Check(change, state, details, !RollupPlan.IsDevelopmentChain(rollup.L1ChainId));
         Address council = change.Parts().OfType<GovernedChange.SetCouncil>().LastOrDefault()?.Council ?? default;
-        if ((fault ?? await GuardingParties.CheckCodeAsync(client, rollup.L1ChainId, council, token)) is { } found)
+        try
+        {
+            fault ??= await GuardingParties.IsKeyAsync(client, rollup.L1ChainId, council, token)
+                ? $"The council {council} is no contract on this L1, so one key could take all funds."
+                : null;
+        }
+        catch (IOException unanswered)
+        {
+            return new Refusal(unanswered.Message, "nothing was sent; check --l1");
+        }
+
+        if (fault is { } found)
         {
             return new Refusal(found, "nothing was sent; name another party");
         }
@@ -207,8 +220,6 @@ internal sealed class GovernActions(Terminal terminal, RollupOnL1 rollup, Govern
 
     private static string[] RisksOf(GovernedChange change) => change switch
     {
-        GovernedChange.SetVerifier { Provers: { } set } when set.FirstThreshold == set.First.Length =>
-            [ProverRisks.NoSpare],
         GovernedChange.UpgradeCore or GovernedChange.UpgradePortal =>
         [
             "the storage layout of this code is not checked, and another layout can pay a withdrawal twice; cloud "

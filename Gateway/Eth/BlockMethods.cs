@@ -144,7 +144,7 @@ internal sealed class BlockMethods(ChainReader chain)
         {
             BlockJson.WriteTransaction(call.Result, found.Block, found.Index);
         }
-        else if (chain.Node.Pool.TryGet(in hash, out Transaction? waiting))
+        else if (chain.Node.Pool.TryGetPublic(in hash, out Transaction? waiting))
         {
             BlockJson.WriteTransaction(call.Result, waiting);
         }
@@ -190,7 +190,7 @@ internal sealed class BlockMethods(ChainReader chain)
         }
 
         Transaction? transaction = chain.View.FindTransaction(in hash)?.Transaction;
-        if (transaction is null && !chain.Node.Pool.TryGet(in hash, out transaction)
+        if (transaction is null && !chain.Node.Pool.TryGetPublic(in hash, out transaction)
             && PrunedErrors.OfTransaction(chain.View, in hash) is { } pruned)
         {
             return new(pruned);

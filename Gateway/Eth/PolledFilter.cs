@@ -140,10 +140,10 @@ internal sealed class PolledFilter : IDisposable
     {
         switch (_kind, nodeEvent)
         {
-            case (FilterKind.Transactions, ReplicaEvent.TransactionAccepted accepted):
+            case (FilterKind.Transactions, ReplicaEvent.TransactionAccepted { IsPublic: true } accepted):
                 BlockJson.WriteTransaction(writer, accepted.Transaction);
                 break;
-            case (FilterKind.TransactionHashes, ReplicaEvent.TransactionAccepted accepted):
+            case (FilterKind.TransactionHashes, ReplicaEvent.TransactionAccepted { IsPublic: true } accepted):
                 writer.WriteHash(accepted.Transaction.Hash);
                 break;
             case (FilterKind.Blocks, ReplicaEvent.TipMoved moved):

@@ -44,6 +44,14 @@ internal sealed class PoolMethods(ChainReader chain)
         writer.WriteEndObject();
     }
 
+    private (IReadOnlyList<Transaction> Pending, IReadOnlyList<Transaction> Queued) PublicOf(in Address sender)
+    {
+        (IReadOnlyList<Transaction> pending, IReadOnlyList<Transaction> queued) = chain.Node.Pool.Content(in sender);
+        return ([.. pending.Where(IsPublic)], [.. queued.Where(IsPublic)]);
+
+        bool IsPublic(Transaction transaction) => chain.Node.Pool.TryGetPublic(transaction.Hash, out _);
+    }
+
     private ValueTask<RpcError?> GetStatus(RpcCall call)
     {
         PoolCounts counts = chain.Node.Pool.Counts;
@@ -62,7 +70,7 @@ internal sealed class PoolMethods(ChainReader chain)
             return new(error);
         }
 
-        (IReadOnlyList<Transaction> pending, IReadOnlyList<Transaction> queued) = chain.Node.Pool.Content(in address);
+        (IReadOnlyList<Transaction> pending, IReadOnlyList<Transaction> queued) = PublicOf(in address);
         call.Result.WriteStartObject();
         call.Result.WritePropertyName("pending"u8);
         WriteByNonce(call.Result, pending, WriteFull);
@@ -79,7 +87,7 @@ internal sealed class PoolMethods(ChainReader chain)
         foreach (Address sender in chain.Node.Pool.Senders())
         {
             call.Cancellation.ThrowIfCancellationRequested();
-            (IReadOnlyList<Transaction> pending, IReadOnlyList<Transaction> queued) = chain.Node.Pool.Content(in sender);
+            (IReadOnlyList<Transaction> pending, IReadOnlyList<Transaction> queued) = PublicOf(in sender);
             content.Add((sender, pending, queued));
             count += pending.Count + queued.Count;
             if (count > MaxTransactions)

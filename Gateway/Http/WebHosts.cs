@@ -1,4 +1,5 @@
 using Microsoft.AspNetCore.Builder;
+using Microsoft.Extensions.Configuration;
 
 namespace Cloud.Gateway.Http;
 
@@ -6,9 +7,22 @@ namespace Cloud.Gateway.Http;
 public static class WebHosts
 {
     /// <summary>
-    /// A builder whose settings are read once. Otherwise it watches every folder below the working one for <c>appsettings.json</c>: the whole machine where a service starts in the root,
-    /// with a thread that wakes for each write to a journal, and with one of the 128 watchers that Linux gives a user.
+    /// A builder that reads no file of settings. ASP.NET Core would read <c>appsettings.json</c> in the working folder,
+    /// which may be another program's, and watch every folder below it.
     /// </summary>
-    /// <returns>The builder.</returns>
-    public static WebApplicationBuilder CreateBuilder() => WebApplication.CreateSlimBuilder(["--hostBuilder:reloadConfigOnChange=false"]);
+    public static WebApplicationBuilder CreateBuilder()
+    {
+        WebApplicationBuilder builder = WebApplication.CreateSlimBuilder(new WebApplicationOptions
+        {
+            Args = ["--hostBuilder:reloadConfigOnChange=false"],
+            ContentRootPath = AppContext.BaseDirectory,
+        });
+        IList<IConfigurationSource> sources = builder.Configuration.Sources;
+        foreach (FileConfigurationSource file in sources.OfType<FileConfigurationSource>().ToArray())
+        {
+            sources.Remove(file);
+        }
+
+        return builder;
+    }
 }

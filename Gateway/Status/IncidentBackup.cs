@@ -51,12 +51,14 @@ public static class IncidentBackup
     /// <param name="dataFolder">A folder that holds no rollup.</param>
     /// <param name="now">The time. Whoever runs the rollup elsewhere has stopped before it.</param>
     /// <param name="further">Names of further files that the archive may have.</param>
+    /// <param name="password">Encrypts plain keys of a rollup on a public L1.</param>
     /// <returns>The rollup, and the first slot in which it signs.</returns>
     /// <exception cref="StorageException">The file is no backup, or the folder holds a rollup.</exception>
     public static (RollupDeployment Deployment, ulong SignFrom) Restore(
-        string file, string dataFolder, DateTimeOffset now, IEnumerable<string> further)
+        string file, string dataFolder, DateTimeOffset now, IEnumerable<string> further, string? password)
     {
-        (RollupDeployment, ulong) restored = RollupBackup.Restore(file, dataFolder, now, [FileName, .. further]);
+        (RollupDeployment, ulong) restored =
+            RollupBackup.Restore(file, dataFolder, now, [FileName, .. further], password);
         string incidents = Path.Combine(dataFolder, FileName);
         try
         {

@@ -84,9 +84,6 @@ internal sealed class StatusEndpoints(
         Get(application, "books", BooksAnswer);
         Get(application, "books/checkpoints", BookedCheckpointsAnswer);
         Get(application, "governance", GovernanceAnswer);
-        GetAtOnce(application, "checklist", context =>
-            services.GetService<ChecklistCache>()?.AnswerAsync(context.RequestAborted)
-            ?? Answer(Problems.NotReady("This gateway has no L1 to ask.")));
         BridgedTokens tokens = new(
             services.GetService<Settlement.L1.IL1Client>(),
             node.Genesis.Rollup,

@@ -52,7 +52,8 @@ internal sealed class SubscriptionHub(
         _sequence = nodeEvent.Sequence;
         switch (nodeEvent)
         {
-            case ReplicaEvent.TransactionAccepted accepted when Count(SubscriptionKind.PendingTransactions) > 0:
+            case ReplicaEvent.TransactionAccepted { IsPublic: true } accepted
+                when Count(SubscriptionKind.PendingTransactions) > 0:
                 PushTransaction(accepted);
                 break;
             case ReplicaEvent.FlashblockShown shown:

@@ -1,5 +1,5 @@
 using System.Text.Json;
-using Cloud.Deployment.Checklists;
+using System.Text.Json.Serialization;
 using Cloud.Storage;
 
 namespace Cloud.Host.Fleet;
@@ -9,6 +9,7 @@ namespace Cloud.Host.Fleet;
 /// <param name="Request">The request, with its chain id.</param>
 /// <param name="KeyFundsWei">See <see cref="CreationBudget.KeyFunds"/>.</param>
 /// <param name="FeeCapWei">See <see cref="CreationBudget.FeeCap"/>.</param>
+[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Skip)]
 internal sealed record CreationRecord(long Order, CreationRequest Request, string KeyFundsWei, string FeeCapWei)
 {
     internal const string FileName = "creation.json";
@@ -16,17 +17,8 @@ internal sealed record CreationRecord(long Order, CreationRequest Request, strin
     /// <summary>Decides the default periods. Null in the record of an earlier release.</summary>
     public ulong? L1ChainId { get; init; }
 
-    /// <summary>As it was when the request was accepted.</summary>
-    public IReadOnlyList<ChecklistItem> Checklist { get; init; } = [];
-
-    /// <summary>What <c>cloud deploy</c> would warn of besides.</summary>
+    /// <summary>What <c>cloud deploy</c> would warn of.</summary>
     public IReadOnlyList<string> Risks { get; init; } = [];
-
-    internal IEnumerable<string> Warnings => Checklist.Where(static item => item.IsMet == false)
-        .Select(static item => item.Text).Concat(Risks).Select(static risk => $"For real money: {risk}.")
-        .Concat(Request.Alloc is null
-            ? []
-            : ["No deposit backs the ETH in alloc. Its holders can withdraw what others deposit."]);
 
     /// <summary>Reads the record of a folder.</summary>
     /// <exception cref="StorageException">It is missing or damaged.</exception>

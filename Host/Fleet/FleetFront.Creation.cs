@@ -81,11 +81,7 @@ internal sealed partial class FleetFront
             return ResultOf(new FleetChange.Refused($"The creation of {name} was cancelled.", "Create it again."));
         }
 
-        document = document with
-        {
-            Warnings = [.. seats, .. accepted!.Warnings.Union(document.Warnings)],
-            Checklist = accepted.Checklist,
-        };
+        document = document with { Warnings = [.. seats, .. accepted!.Warnings.Union(document.Warnings)] };
         if (document.State == RollupDocument.Running)
         {
             document = await AddFirstKeyAsync(document, request, aborted).ConfigureAwait(false);

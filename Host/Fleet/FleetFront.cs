@@ -114,7 +114,7 @@ internal sealed partial class FleetFront : IAsyncDisposable
             new { name = done.Name, warnings = _fleet.Find(done.Name) is { } added ? _fleet.WarningsOf(added) : [] },
             statusCode: StatusCodes.Status201Created),
         FleetChange.Quoted(var record, var budget) =>
-            Results.Json(new { neededWei = budget.Needed.ToString(), record.Checklist, record.Warnings }),
+            Results.Json(new { neededWei = budget.Needed.ToString(), warnings = record.Risks }),
         FleetChange.Invalid invalid => Results.Problem(
             invalid.Why,
             statusCode: StatusCodes.Status400BadRequest,
@@ -127,18 +127,11 @@ internal sealed partial class FleetFront : IAsyncDisposable
         _ => throw new InvalidOperationException("A change of an unknown kind."),
     };
 
-    private async Task<RollupDocument> WithRisksAsync(RollupDocument one) =>
-        one with { Warnings = [.. one.Warnings, .. await _fleet.ReadRisksAsync(one.Name).ConfigureAwait(false)] };
-
-    private async Task<RollupDocument[]> ListAsync(HttpRequest request)
-    {
-        RollupDocument[] all = await RollupDocument.AllOfAsync(_fleet, request).ConfigureAwait(false);
-        return await Task.WhenAll(all.Select(WithRisksAsync)).ConfigureAwait(false);
-    }
+    private Task<RollupDocument[]> ListAsync(HttpRequest request) => RollupDocument.AllOfAsync(_fleet, request);
 
     private async Task<IResult> ReadAsync(string name, HttpRequest request) =>
         await RollupDocument.FindAsync(_fleet, name, request).ConfigureAwait(false) is { } document
-            ? Results.Json(await WithRisksAsync(document).ConfigureAwait(false))
+            ? Results.Json(document)
             : Unknown(name);
 
     /// <summary>The names are those of customers, so only the host gets them.</summary>
@@ -146,7 +139,7 @@ internal sealed partial class FleetFront : IAsyncDisposable
         (_key.Admits(request.HttpContext) ? await RollupDocument.AllOfAsync(_fleet, request).ConfigureAwait(false) : [])
             .ToDictionary(rollup => rollup.Name, rollup => rollup.State));
 
-    private async Task<IResult> AddAsync(string name, HttpRequest request)
+    private async Task<IResult> AddAsync(string name, HttpRequest request, bool? current)
     {
         if (RefuseOwnName(name, request) is { } own)
         {
@@ -167,7 +160,8 @@ internal sealed partial class FleetFront : IAsyncDisposable
         LimitBody(request, length);
         byte[] backup = new byte[length];
         await request.Body.ReadExactlyAsync(backup, request.HttpContext.RequestAborted).ConfigureAwait(false);
-        return ResultOf(await _fleet.AddAsync(name, backup, request.HttpContext.RequestAborted).ConfigureAwait(false));
+        return ResultOf(
+            await _fleet.AddAsync(name, backup, current == true, request.HttpContext.RequestAborted).ConfigureAwait(false));
     }
 
     /// <summary>The body of a request with an idempotency key has been read already, within its own limit.</summary>

@@ -1,6 +1,7 @@
 using Cloud.Gateway.Health;
 using Cloud.Gateway.Status;
 using Cloud.Settlement.Alarms;
+using Cloud.Silo.Governance;
 using Cloud.Silo.Health;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
@@ -46,13 +47,13 @@ internal sealed record HostedCondition(string State, string? Reason = null, stri
             .Where(static entry => entry.Value.Status == HealthStatus.Unhealthy).SelectMany(ReasonsOf)];
         string[] lasting = [.. all.Where(one => !Passing.Contains(one.Name) && !(hasLinks && one.Name == "peers"))
             .Select(static one => $"{one.Name}: {one.Cause} {one.Remedy}".TrimEnd())];
-        IEnumerable<string> dry = from entry in report.Entries.Values
+        IEnumerable<string> own = from entry in report.Entries.Values
                                   from alarm in AlarmHealthCheck.AlarmsIn(entry.Data)
-                                  where alarm.Kind == NodeAlarms.KeyUnderfunded
+                                  where alarm.Kind == NodeAlarms.KeyUnderfunded || alarm.Kind == GateWatch.Unsafe
                                   select $"{alarm.Cause} {alarm.Remedy}";
         return lasting.Length > 0 ? new("stuck", string.Join(' ', lasting))
             : all.Length > 0 ? new("starting", Step: all.MaxBy(static one => one.Remedy.Length).Cause)
-            : new(RollupDocument.Running) { Warnings = [.. dry] };
+            : new(RollupDocument.Running) { Warnings = [.. own] };
     }
 
     private static IEnumerable<(string, string, string)> ReasonsOf(KeyValuePair<string, HealthReportEntry> entry) =>

@@ -78,9 +78,6 @@ internal sealed class HostedRollup(string name, RollupHostOptions options, Semap
     internal IEnumerable<Address> Validators =>
         (Guest?.Validators ?? []).Select(static one => one.Validator.Address).Union(_keys?.Known ?? []);
 
-    /// <summary>Null before its first start.</summary>
-    internal ChecklistCache? Checklist { get; private set; }
-
     internal HostedState State => _state;
 
     /// <summary>Where requests for it go; null while it does not run.</summary>
@@ -298,7 +295,6 @@ internal sealed class HostedRollup(string name, RollupHostOptions options, Semap
             _retries.Succeeded();
             Replica = host.Replica;
             _keys = host.Node.Parts.Keys;
-            Checklist = host.Services.GetRequiredService<ChecklistCache>();
             Tenants = host.Services.GetRequiredService<ITenantStore>();
             TenantBackup = host.Services.GetRequiredService<TenantBackup>();
             RollupL1 settlement = host.Services.GetRequiredService<RollupL1>();

@@ -40,6 +40,22 @@ internal sealed class RollupCreation(string folder, CreationRecord record, Fleet
 
     private RollupPlan Defaults => record.L1ChainId is { } id ? options.Rollup.Plan.For(id) : options.Rollup.Plan;
 
+    /// <summary>All open points of a plan; null for none. It runs for the request, and before each attempt.</summary>
+    /// <remarks>The host makes the node's keys after the request, so no plan can name them.</remarks>
+    /// <exception cref="IOException">L1 does not answer.</exception>
+    internal static async Task<string?> CheckGateAsync(
+        RollupPlan plan, RollupHostOptions host, IL1Client client, ulong l1ChainId, CancellationToken token)
+    {
+        Deployer deployer = new(
+            l1ChainId,
+            !string.IsNullOrEmpty(host.KeyPassword),
+            host.Blobs,
+            new OwnKeys(default, [host.Payer.Address]),
+            await GuardingParties.IsKeyAsync(client, l1ChainId, plan.Safeguards.Council, token).ConfigureAwait(false));
+        OpenPoint[] open = [.. PublicGate.Check(plan, deployer)];
+        return open.Length == 0 ? null : string.Join('\n', open.AsEnumerable());
+    }
+
     /// <summary>The rollup, with the funds of its keys.</summary>
     /// <exception cref="RollupStartException">The host's own plan has changed, and no longer fits.</exception>
     internal RollupPlan ReadPlan() =>
@@ -207,11 +223,11 @@ internal sealed class RollupCreation(string folder, CreationRecord record, Fleet
             throw new StorageException(StorageFault.CorruptFile, keysFile, "The file is missing.", "Put it back.");
         }
 
-        // The host may have restarted without its password since it accepted the request.
+        // The host may have restarted without its password or its archive since it accepted the request.
         ulong l1ChainId = await new L1Check(l1).ChainIdAsync(stopped).ConfigureAwait(false);
-        if (PublicGate.Check(plan, l1ChainId, host.KeyPassword).ToArray() is [_, ..] open)
+        if (await CheckGateAsync(plan, host, l1, l1ChainId, stopped).ConfigureAwait(false) is { } open)
         {
-            return new ProvisioningOutcome.Failed(string.Join(' ', open.AsEnumerable()), "");
+            return new ProvisioningOutcome.Failed(open, "");
         }
 
         RollupKeys keys = RollupKeys.LoadOrCreate(keysFile, plan.CommitteeSize, host.KeyPassword);

@@ -1,6 +1,5 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using Cloud.Deployment.Checklists;
 
 namespace Cloud.Host.Fleet;
 
@@ -28,10 +27,6 @@ internal sealed record RollupDocument(
     /// <summary>The id and the secret of its first key, in the answer to its creation only.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public JsonElement? Key { get; init; }
-
-    /// <summary>The checklist for real money, while it is created. Its Status API has it afterwards.</summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
-    public IReadOnlyList<ChecklistItem>? Checklist { get; init; }
 
     /// <summary>founder, member or follower.</summary>
     public string Role { get; init; } = "founder";
@@ -65,10 +60,7 @@ internal sealed record RollupDocument(
         creation.Failure,
         creation.Progress,
         UrlsOf(creation.Name, request),
-        [.. creation.Record.Warnings])
-    {
-        Checklist = creation.Record.Checklist,
-    };
+        creation.Record.Risks);
 
     private static async Task<RollupDocument> OfAsync(HostedRollup rollup, RollupFleet fleet, HttpRequest request)
     {

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using Cloud.Deployment.Checklists;
 using Cloud.Deployment.Plans;
 using Cloud.Protocol.Inputs;
 using Cloud.Protocol.Primitives;
@@ -49,7 +48,7 @@ internal sealed partial class RollupFleet
                 return fault;
             }
 
-            FleetChange change = RefuseUnsafe(plan, l1ChainId)
+            FleetChange change = await RefuseUnsafeAsync(plan, l1ChainId, token).ConfigureAwait(false)
                 ?? RefuseTaken(request.Name!) ?? RefuseTaken(plan.ChainId) ?? RefuseMore()
                 ?? await FundAsync(request.FixedTo(plan), plan, l1ChainId, token).ConfigureAwait(false);
             if (request.DryRun == true || change is not FleetChange.Quoted { Record: var record })
@@ -160,11 +159,16 @@ internal sealed partial class RollupFleet
         ? new($"The chain id {chainId} is taken by {other}.", "Choose another one, or omit it to get a free one.")
         : null;
 
-    private FleetChange? RefuseUnsafe(RollupPlan plan, ulong l1ChainId) =>
-        PublicGate.Check(plan, l1ChainId, _options.Rollup.KeyPassword).ToArray() is [_, ..] open
-            ? new FleetChange.Invalid("body", string.Join(' ', open.AsEnumerable()))
-        : _options.Rollup.HasPayerOn(l1ChainId) ? null
-        : NoPayer;
+    private async Task<FleetChange?> RefuseUnsafeAsync(RollupPlan plan, ulong l1ChainId, CancellationToken token)
+    {
+        if (await RollupCreation.CheckGateAsync(plan, _options.Rollup, FreshL1, l1ChainId, token).ConfigureAwait(false)
+            is { } open)
+        {
+            return new FleetChange.Invalid("body", open);
+        }
+
+        return _options.Rollup.HasPayerOn(l1ChainId) ? null : NoPayer;
+    }
 
     private FleetChange.Refused? RefuseMore() => _creations.Count >= MaxCreations
         ? new($"{MaxCreations} rollups are being created, which is the limit.", "Try again when one is done.")
@@ -182,8 +186,7 @@ internal sealed partial class RollupFleet
             return new FleetChange.Refused($"The chain id {plan.ChainId} is taken by L1.", "Choose another one.");
         }
 
-        if ((plan.Safeguards.PartiesWith(plan.Owner ?? Payer, default).Faults().FirstOrDefault()
-            ?? await plan.Safeguards.CheckCouncilAsync(FreshL1, l1ChainId, token).ConfigureAwait(false)) is { } fault)
+        if (plan.Safeguards.PartiesWith(plan.Owner ?? Payer, default).Faults().FirstOrDefault() is { } fault)
         {
             return new FleetChange.Invalid("council", fault);
         }
@@ -203,8 +206,7 @@ internal sealed partial class RollupFleet
         CreationRecord record = new(order, request, budget.KeyFunds.ToString(), budget.FeeCap.ToString())
         {
             L1ChainId = l1ChainId,
-            Checklist = await _options.Rollup.ChecklistOn(FreshL1).OfAsync(plan, token).ConfigureAwait(false),
-            Risks = [.. Checklist.OtherRisksOf(plan)],
+            Risks = [.. plan.Risks()],
         };
         return await RefuseUnfundedAsync(budget, token).ConfigureAwait(false) ?? new FleetChange.Quoted(record, budget);
     }

@@ -41,7 +41,7 @@ internal sealed partial class RollupFleet : IAsyncDisposable
 
     private RollupFleet(FleetOptions options, DirectoryLock folder)
     {
-        _options = options with { Rollup = options.Rollup with { HostFolder = options.Folder } };
+        _options = options;
         _folder = folder;
         _l1 = HostL1.Connect(options.Rollup.L1);
         _sharedL1 = new SharedL1Client(new L1Client(_l1), L1Freshness, TimeProvider.System);
@@ -117,9 +117,11 @@ internal sealed partial class RollupFleet : IAsyncDisposable
     /// <summary>Takes a rollup in, from a backup of it. Whoever ran it before has stopped.</summary>
     /// <param name="name">Its name here.</param>
     /// <param name="backup">What <c>cloud backup</c> has written, or a removal has given.</param>
+    /// <param name="isCurrent">Whether the rollup has not run since, so that none of its API keys is deleted.</param>
     /// <param name="cancellationToken">Gives up.</param>
     /// <returns>What came of it. The rollup is being started then.</returns>
-    public async Task<FleetChange> AddAsync(string name, ReadOnlyMemory<byte> backup, CancellationToken cancellationToken = default)
+    public async Task<FleetChange> AddAsync(
+        string name, ReadOnlyMemory<byte> backup, bool isCurrent, CancellationToken cancellationToken = default)
     {
         if (!RollupName.IsValid(name))
         {
@@ -140,8 +142,14 @@ internal sealed partial class RollupFleet : IAsyncDisposable
             Directory.CreateDirectory(coming);
             string file = Path.Combine(coming, "backup.tar.gz");
             DurableFile.Write(file, backup.Span, isPrivate: true);
-            RollupDeployment deployment = RollupHandover.Unpack(file, coming, TimeProvider.System.GetUtcNow());
+            RollupDeployment deployment =
+                RollupHandover.Unpack(file, coming, TimeProvider.System.GetUtcNow(), _options.Rollup.KeyPassword);
             File.Delete(file);
+            if (!isCurrent)
+            {
+                RollupHandover.ForgetSecrets(coming);
+            }
+
             RollupKeys.RequirePassword(deployment.L1ChainId, RollupKeys.FileName, _options.Rollup.KeyPassword);
             if (FindOther(deployment) is { } other)
             {

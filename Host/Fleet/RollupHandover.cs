@@ -69,13 +69,20 @@ internal static class RollupHandover
 
     /// <summary>Makes a data folder of an archive, and checks what the rollup will read at its start.</summary>
     /// <exception cref="StorageException">The file is no backup, or an entry is damaged.</exception>
-    public static RollupDeployment Unpack(string file, string folder, DateTimeOffset now)
+    public static RollupDeployment Unpack(string file, string folder, DateTimeOffset now, string? password = null)
     {
-        (RollupDeployment deployment, _) = IncidentBackup.Restore(file, folder, now, Files);
+        (RollupDeployment deployment, _) = IncidentBackup.Restore(file, folder, now, Files, password);
         _ = HandedOverPool.Load(folder);
         _ = HostedTerms.Load(folder);
         _ = TenantBackup.Load(Path.Combine(folder, RollupBackup.TenantsFile));
         return deployment;
+    }
+
+    /// <summary>Makes the API keys of an unpacked archive wait for a rotation, since some may be deleted.</summary>
+    public static void ForgetSecrets(string folder)
+    {
+        _ = TenantBackup.ForgetSecrets(Path.Combine(folder, RollupBackup.TenantsFile));
+        File.Delete(Path.Combine(folder, KeysFile));
     }
 
     private static byte[]? ContentOf(string name, string folder, HandedOverPool pool)

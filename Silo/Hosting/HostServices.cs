@@ -1,4 +1,5 @@
 using System.Globalization;
+using Cloud.Deployment.Plans;
 using Cloud.Duties;
 using Cloud.Gateway;
 using Cloud.Gateway.Health;
@@ -60,8 +61,6 @@ internal sealed class HostServices(RollupHostOptions options, SiloOptions silo, 
         peering.AddTo(services, node.Role.DependsOnPeers);
         blockBuilder?.AddTo(services, node.Replica);
         AddOperating(services);
-        services.AddSingleton(
-            new ChecklistCache(options.ChecklistOn(Parts.Client), Genesis.Rollup, OwnValidators, Parts.Time));
         services.AddSingleton<IAttendanceSource, SlasherRecords>();
         services.AddSingleton<IFaultSource, SlasherRecords>();
         builder.Configuration["Gateway:Status:DashboardFolder"] ??= FindDashboard();
@@ -121,11 +120,30 @@ internal sealed class HostServices(RollupHostOptions options, SiloOptions silo, 
             services.AddHealthChecks().AddCheck<UpgradeService>(UpgradeService.Name, tags: [HealthEndpoints.ReadyTag]);
         }
 
+        if (!RollupPlan.IsDevelopmentChain(Parts.Deployment.L1ChainId))
+        {
+            services.AddDuties(_ => new GateWatch(
+                node.Replica.Rules.Governance!,
+                Parts.Client,
+                FindOwnKeys(),
+                node.Alarms,
+                Genesis.Timing.L1Slot,
+                Parts.Time));
+        }
+
         services.AddSingleton(
             all => new StakeLog(all.GetRequiredService<RollupL1>().Watcher, Genesis.Timing.L1Slot));
     }
 
     private Address[] OwnValidators() => [.. Parts.Keys.Known, .. options.HostValidators?.Invoke(Genesis.Rollup) ?? []];
+
+    private OwnKeys FindOwnKeys()
+    {
+        IEnumerable<Address> paying =
+            from payer in node.Role.PayersOf(Parts.Options) where payer.Item1 != "prover" select payer.Item2;
+        Address[] payers = options.HasDefaultPayer ? [] : [options.Payer.Address];
+        return new(Parts.Deployment.Prover, [.. Parts.Keys.Known, .. paying, .. payers]);
+    }
 
     private void AddOperating(IServiceCollection services)
     {

@@ -1,7 +1,5 @@
-using Cloud.Deployment.Checklists;
 using Cloud.Gateway.Operators;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.BlobStores;
 using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Keys;
 using Cloud.Settlement.L1;
@@ -123,12 +121,6 @@ public sealed record RollupHostOptions
     /// <summary>The validators that all nodes of this process have in a rollup; null for a single node.</summary>
     internal Func<Address, IEnumerable<Address>>? HostValidators { get; init; }
 
-    /// <summary>The folder of all nodes of this process; null for a single node.</summary>
-    internal string? HostFolder { get; init; }
-
     /// <summary>Anybody could empty the default payer, so it is neither used nor named on a public L1.</summary>
     internal bool HasPayerOn(ulong l1ChainId) => !HasDefaultPayer || RollupPlan.IsDevelopmentChain(l1ChainId);
-
-    internal Checklist ChecklistOn(IL1Client l1) =>
-        new(l1, L1, Blobs is not null && BlobStoreAddress.IsOutside(Blobs, HostFolder ?? DataFolder));
 }

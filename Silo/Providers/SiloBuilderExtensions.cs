@@ -1,6 +1,7 @@
 using System.Net;
 using Cloud.Consensus.Cluster;
 using Cloud.Silo.Clustering;
+using Cloud.Silo.Providers;
 using Cloud.Silo.Roles;
 using Cloud.Silo.States.Version1;
 using Microsoft.Extensions.DependencyInjection;
@@ -51,6 +52,7 @@ public static class SiloBuilderExtensions
             return silo;
         }
 
+        ClusterCertificate.AddTo(silo);
         return options.GrainStorage == GrainStorageKind.Azure ? AzureProviders.Add(silo, options) : PostgreSqlProviders.Add(silo, options);
     }
 

@@ -1,4 +1,5 @@
-# A cluster on one machine: three silos, a gateway and their database. ROLLUP is the folder that `cloud deploy` made, L1 and BEACON are addresses of L1.
+# A cluster on one machine: three silos, a gateway and their database. ROLLUP is the folder that `cloud deploy` made, L1 and BEACON are addresses of L1,
+# and BLOBS is the archive: the URL of an Azure Blob container or an S3 bucket.
 # Several machines: the same services on each, with Silo__AdvertisedAddress and a database that all reach.
 name: preconf-cloud
 
@@ -14,7 +15,7 @@ x-process: &process
 x-settings: &settings
   PRECONF_L1: ${L1:?addresses of L1's JSON-RPC, separated by commas}
   PRECONF_L1_BEACON: ${BEACON:?address of a beacon node}
-  Silo__GrainStorage: PostgreSql
+  PRECONF_BLOBS: ${BLOBS:?the URL of the archive}
   Silo__StorageConnection: Host=database;Username=preconf;Password=${DATABASE_PASSWORD:?any long word};Database=preconf
   Silo__ClusterId: ${CLUSTER:-main}
   Silo__ServiceId: ${CLUSTER:-main}
@@ -69,7 +70,11 @@ services:
       <<: *settings
       Silo__Role: Gateway
       Gateway__Keys__OperatorKey: ${OPERATOR_KEY:-}
-    volumes: ["gateway:/data", "${ROLLUP}:/rollup:ro"]
+    # Only these two files, so that the process that faces the network cannot read keys.json.
+    volumes:
+      - gateway:/data
+      - ${ROLLUP}/rollup.json:/rollup/rollup.json:ro
+      - ${ROLLUP}/genesis.json:/rollup/genesis.json:ro
     ports: ["127.0.0.1:${PORT:-8080}:8080"]
 
 networks:

@@ -295,7 +295,7 @@ test('the unit for a machine of one\'s own is right by systemd', { skip: !has('s
 });
 
 test('the compose file is right, and gives keys to silos only', { skip: !has('docker-compose') && 'docker-compose is not installed' }, () => {
-  const variables = { IMAGE: 'image', L1: 'http://l1', BEACON: 'http://beacon', DATABASE_PASSWORD: 'word', ROLLUP: '/rollup', KEY_PASSWORD: 'sentence' };
+  const variables = { IMAGE: 'image', L1: 'http://l1', BEACON: 'http://beacon', DATABASE_PASSWORD: 'word', ROLLUP: '/rollup', KEY_PASSWORD: 'sentence', BLOBS: 's3://blobs' };
   const { status, stdout, stderr } = spawnSync('docker-compose', ['-f', join(infra, 'machine', 'compose.yaml'), 'config', '--format', 'json'], { encoding: 'utf8', env: { ...process.env, ...variables } });
   assert.equal(status, 0, stderr);
   const { services } = JSON.parse(stdout);
@@ -304,7 +304,9 @@ test('the compose file is right, and gives keys to silos only', { skip: !has('do
   for (const [name, service] of members) {
     const isSilo = service.environment.Silo__Role === 'Silo';
     assert.equal(service.entrypoint.join(' ').includes('keys.json'), isSilo, name);
+    assert.equal(service.volumes.some(({ source }) => source === '/rollup'), isSilo, name);
     assert.equal(service.environment.PRECONF_KEY_PASSWORD !== undefined, isSilo, name);
+    assert.equal(service.environment.PRECONF_BLOBS, 's3://blobs', name);
     assert.ok((service.ports ?? []).every((port) => port.host_ip === '127.0.0.1'), name);
   }
 });

@@ -7,6 +7,7 @@ using Cloud.Settlement.Publishing;
 using Cloud.Settlement.Withdrawals;
 using Cloud.Testing;
 using Cloud.Testing.L1;
+using Cloud.Tests;
 
 namespace Cloud.Cli.Tests;
 
@@ -88,18 +89,17 @@ public sealed class DeployTests : IDisposable
     [Fact]
     public async Task A_dry_run_prints_the_steps_and_their_cost_and_neither_sends_nor_writes()
     {
-        await using AnvilProcess l1 =
-            await AnvilProcess.StartAsync(["--chain-id", "11155111", "--base-fee", "3000000000"], Cancel);
-        string[] command =
-            ["deploy", "--l1", l1.Address.ToString(), "--data", Data, "--network", "sepolia", "--dry-run"];
+        await using SafeDeployment safe = await SafeDeployment.StartAsync("--base-fee", "3000000000");
+        AnvilProcess l1 = safe.L1;
+        string[] command = [.. safe.Deploy, "--l1", l1.Address.ToString(), "--network", "sepolia", "--dry-run"];
         JsonElement quote = await CloudProcess.JsonAsync(Payer, command);
         JsonElement[] steps = [.. quote.GetProperty("steps").EnumerateArray()];
         Assert.Equal(4, steps.Count(
             step => step.GetProperty("name").GetString()!.StartsWith("registering", StringComparison.Ordinal)));
 
-        // Three keys with 10 ETH and four stakes; a base fee of 3 gwei and anvil's tip of 1.
-        Assert.Equal((34e18m, 4e9m), (Wei(quote, "valueWei"), Wei(quote, "gasPriceWei")));
-        Assert.Equal(34e18m + (steps.Sum(step => step.GetProperty("gas").GetDecimal()) * 4e9m), Wei(quote, "totalWei"));
+        // Two keys with 10 ETH, a spare with 1, four stakes; a base fee of 3 gwei and anvil's tip of 1.
+        Assert.Equal((25e18m, 4e9m), (Wei(quote, "valueWei"), Wei(quote, "gasPriceWei")));
+        Assert.Equal(25e18m + (steps.Sum(step => step.GetProperty("gas").GetDecimal()) * 4e9m), Wei(quote, "totalWei"));
 
         (int code, string output, _) = await CloudProcess.RunAsync(Keyless, command);
         Assert.Equal(0, code);
@@ -107,9 +107,9 @@ public sealed class DeployTests : IDisposable
         Assert.Contains("users have 7.7 days to react", output, StringComparison.Ordinal);
         await CloudProcess.RefusedAsync(
             "is no contract", "--council", Keyless, [.. command, "--council", $"0x{new string('1', 40)}"]);
-        Assert.Matches($"{steps.Length} transactions cost about 34\\.\\d+ ETH at 4 gwei", output);
+        Assert.Matches($"{steps.Length} transactions cost about 25\\.\\d+ ETH at 4 gwei", output);
         Assert.Equal(0UL, (await HeadAsync(l1.Client)).Number);
-        Assert.False(Directory.Exists(Data));
+        Assert.False(Directory.Exists(safe.Data));
 
         static decimal Wei(JsonElement of, string name) =>
             decimal.Parse(of.GetProperty(name).GetString()!, CultureInfo.InvariantCulture);

@@ -47,7 +47,7 @@ public sealed class RollupTests : IDisposable
         await CloudProcess.RefusedAsync("is no rollup of this product", "--l1", Payer, "inspect", "--l1", url, "--rollup", TestAccount.Of(1).Address.ToString());
         Dictionary<string, string?> poor = new(Payer) { ["PRECONF_L1_KEY"] = TestAccount.Of(20).PrivateKey };
         await CloudProcess.RefusedAsync(
-            "was not sent", "has ETH on L1", poor, "deploy", "--l1", url, "--data", Path.Combine(_folder, "poor"), "--json", "--l1-block", "1s", "--slot", "12s", "--chunk", "2s");
+            "has 0 ETH on L1", "Send ETH", poor, "deploy", "--l1", url, "--data", Path.Combine(_folder, "poor"), "--json", "--l1-block", "1s", "--slot", "12s", "--chunk", "2s");
 
         await using PreconfCloud cloud = await Realistic.StartAsync(new PreconfCloudOptions { DataFolder = data, L1 = l1.Address }, TestContext.Current.CancellationToken);
         Assert.Equal(4242UL, cloud.ChainId);
@@ -154,10 +154,6 @@ public sealed class RollupTests : IDisposable
         string account = TestAccount.Of(0).Address.ToString();
         await CloudProcess.RefusedAsync(
             "threshold is 2", "the option", Payer, [.. deploy, "--prover", account, "--threshold", "2"]);
-        Assert.Contains(
-            "warning: --fund creates 10000 ETH that nothing on L1 backs",
-            (await CloudProcess.RunAsync(Payer, [.. deploy, "--fund", account, "--dry-run"])).Errors,
-            StringComparison.Ordinal);
         Assert.False(Directory.Exists(data));
         await CloudProcess.RefusedAsync("cannot be reached", "--l1", Payer, "deploy", "--data", data, "--l1", "http://127.0.0.1:1");
         await CloudProcess.RefusedAsync("holds no rollup", "--rollup", Payer, "inspect", "--data", data, "--l1", "http://127.0.0.1:1");

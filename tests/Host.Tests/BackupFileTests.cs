@@ -85,6 +85,20 @@ public sealed class BackupFileTests : IDisposable
         ApiKey[] keys = [.. TenantBackup.Load(Path.Combine(restored, RollupBackup.TenantsFile))!.Config.State.Keys];
         Assert.Equal([wallet, admin with { Hash = keys[1].Hash }], keys);
         Assert.NotEqual(admin.Hash, keys[1].Hash);
+
+        // A host that is given the backup does the same, unless it comes from the rollup's own folder.
+        await using AnvilProcess l1 = await AnvilProcess.StartAsync([], _token);
+        foreach ((string option, string source) in ((string, string)[])[("--backup", Backup), ("--data", bakery)])
+        {
+            string hosted = Path.Combine(_folder, $"host{option}");
+            await using RollupFleet fleet = await HostApi.StartAsync(hosted, l1.Address);
+            using RunningProgram add = Launch
+                .Cloud("rollup", "add", "bakery", option, source, "--url", $"{fleet.Address}")
+                .With([("PRECONF_API_KEY", HostApi.Key)]).Start();
+            await HostApi.UntilAsync(() => Task.FromResult(fleet.Find("bakery") is not null));
+            TenantArchive added = TenantBackup.Load(Path.Combine(hosted, "bakery", RollupBackup.TenantsFile))!;
+            Assert.Equal(option == "--data", added.Config.State.Keys.Contains(admin));
+        }
     }
 
     private async Task<int> BackUpAsync(string data, string password) =>

@@ -3,74 +3,89 @@ using System.Text.Json;
 using Cloud.Harness;
 using Cloud.Host.Tests.Fleet;
 using Cloud.Settlement.Deployment;
-using Cloud.Settlement.L1;
 using Cloud.Silo;
 using Cloud.Silo.Rollups;
 using Cloud.Testing;
 using Cloud.Testing.L1;
+using Cloud.Tests;
+using static Cloud.Tests.SafeDeployment;
 
 namespace Cloud.Host.Tests;
 
 /// <summary>What the programs refuse on an L1 that is not for development. Its well-known accounts have ETH.</summary>
 [Trait("Category", "EndToEnd")]
+[Trait("Time", "Driven")]
 public sealed class PublicL1Tests : IAsyncLifetime
 {
-    private const ulong Sepolia = 11_155_111;
-    private const string Password = "a long sentence that nobody guesses";
-    private const string PasswordVariable = "PRECONF_KEY_PASSWORD";
-    private const string PayerVariable = "PRECONF_L1_KEY";
+    private static readonly string[] Small = ["--committee", "1", .. Timing];
 
-    private static readonly TestAccount Payer = TestAccount.Of(1);
-    private static readonly string[] Small =
-        ["--committee", "1", "--l1-block", "1s", "--slot", "6s", "--chunk", "2s", "--max-backlog", "24s"];
+    /// <summary>As the console sends it: the host's own prover, one second prover and a standby.</summary>
+    private static readonly object Bakery = new
+    {
+        name = "bakery",
+        owner = $"{Owner.Address}",
+        secondProvers = (string[])[$"{SecondProvers[0].Address}"],
+        standbyProvers = (string[])[$"{Provers[0].Address}"],
+        standbySecondProvers = (string[])[$"{SecondProvers[1].Address}"],
+        standbyThreshold = "1",
+    };
 
-    private readonly string _folder = Directory.CreateTempSubdirectory("public-l1-").FullName;
     private readonly CancellationToken _token = TestContext.Current.CancellationToken;
-    private readonly Dictionary<string, string> _variables = [];
-    private AnvilProcess _l1 = null!;
+    private SafeDeployment _safe = null!;
 
-    private string Data => Path.Combine(_folder, "data");
+    private Dictionary<string, string> Variables => _safe.Variables;
+
+    private string Data => _safe.Data;
 
     private string KeyFile => Path.Combine(Data, RollupKeys.FileName);
 
     public async ValueTask InitializeAsync()
     {
-        _l1 = await AnvilProcess.StartAsync(["--chain-id", $"{Sepolia}", "--block-time", "1"], _token);
-        _variables["PRECONF_L1"] = $"{_l1.Address}";
-        _variables["Gateway__Keys__OperatorKey"] = HostApi.Key;
-        (_variables[PayerVariable], _variables[PasswordVariable]) = (Payer.PrivateKey, "");
+        _safe = await StartAsync();
+        (Variables["Gateway__Keys__OperatorKey"], Variables[PasswordVariable]) = (HostApi.Key, "");
     }
 
-    public async ValueTask DisposeAsync()
-    {
-        await _l1.DisposeAsync();
-        Directory.Delete(_folder, recursive: true);
-    }
+    public ValueTask DisposeAsync() => _safe.DisposeAsync();
 
     [Fact]
     public async Task A_node_deploys_nothing_into_an_empty_folder()
     {
-        _variables[PasswordVariable] = Password;
-        using HostProcess node = new(Data, SiloPorts.FindFree(), _variables, Small);
+        Variables[PasswordVariable] = Password;
+        using HostProcess node = new(Data, SiloPorts.FindFree(), Variables);
         (int code, string errors) = await node.EndedAsync(TimeSpan.FromMinutes(2));
-        Assert.Equal((1, false, 0UL), (code, File.Exists(KeyFile), await SentAsync(Payer)));
+        Assert.Equal((1, false, 0UL), (code, File.Exists(KeyFile), await _safe.SentAsync(Payer)));
         Assert.Contains("cloud deploy", errors, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_node_reads_no_other_programs_settings_in_its_working_folder()
+    {
+        string other = Path.Combine(_safe.Folder, "appsettings.json");
+        await File.WriteAllTextAsync(other, """{"Silo":{"Role":"of another program"}}""", _token);
+        Launch node = Launch.Node("--data", Data, "--listen", $"http://127.0.0.1:{SiloPorts.FindFree()}");
+        (_, _, string errors) = await (node with { Folder = _safe.Folder }).With(Variables).RunAsync(_token);
+        Assert.Contains("holds no rollup", errors, StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task A_deployment_its_dry_run_and_a_creation_name_every_open_point_and_pay_nothing()
     {
-        string[] points = ["10000 ETH", "chain id 7357", PasswordVariable];
+        Variables.Remove("PRECONF_BLOBS");
+        string[] points =
+        [
+            "10000 ETH", "chain id 7357", PasswordVariable, "--blobs", "--owner", "--second-prover", "--standby",
+        ];
         string[] deploy = ["deploy", "--data", Data, "--chain-id", "7357", "--fund", $"{Payer.Address}", .. Small];
         foreach (string[] words in (string[][])[[.. deploy, "--dry-run"], deploy])
         {
-            (int code, _, string errors) = await CloudAsync(words);
+            (int code, _, string errors) = await _safe.CloudAsync(words);
             Assert.Equal(2, code);
             Assert.All(points, point => Assert.Contains(point, errors, StringComparison.Ordinal));
         }
 
-        (_, _, string same) = await CloudAsync("deploy", "--data", Data, "--chain-id", $"{Sepolia}", "--dry-run");
-        Assert.Contains($"chain id {Sepolia}", same, StringComparison.Ordinal);
+        (_, _, string same) =
+            await _safe.CloudAsync("deploy", "--data", Data, "--chain-id", $"{L1ChainId}", "--dry-run");
+        Assert.Contains($"chain id {L1ChainId}", same, StringComparison.Ordinal);
 
         (RunningProgram host, HostApi api) = await StartHostAsync();
         using (host)
@@ -84,14 +99,14 @@ public sealed class PublicL1Tests : IAsyncLifetime
             Assert.All(points, point => Assert.Contains(point, problem.ToString(), StringComparison.Ordinal));
         }
 
-        Assert.Empty(Directory.GetFiles(_folder, RollupKeys.FileName, SearchOption.AllDirectories));
-        Assert.Equal(0UL, await SentAsync(Payer));
+        Assert.Empty(Directory.GetFiles(_safe.Folder, RollupKeys.FileName, SearchOption.AllDirectories));
+        Assert.Equal(0UL, await _safe.SentAsync(Payer));
     }
 
     [Fact]
     public async Task Neither_program_takes_an_L1_url_with_a_password_as_an_argument()
     {
-        string[] l1 = ["--data", Data, "--l1", $"http://user:secret@{_l1.Address.Authority}"];
+        string[] l1 = ["--data", Data, "--l1", $"http://user:secret@{_safe.L1.Address.Authority}"];
         foreach (Launch launch in (Launch[])[Launch.Node(l1), Launch.Cloud(["inspect", .. l1])])
         {
             (int code, _, string errors) = await launch.RunAsync(_token);
@@ -104,7 +119,7 @@ public sealed class PublicL1Tests : IAsyncLifetime
     [Fact]
     public async Task A_host_without_a_key_has_no_payer()
     {
-        (_variables[PayerVariable], _variables[PasswordVariable]) = ("", Password);
+        (Variables[PayerVariable], Variables[PasswordVariable]) = ("", Password);
         (RunningProgram host, HostApi api) = await StartHostAsync();
         using (host)
         using (api)
@@ -112,20 +127,36 @@ public sealed class PublicL1Tests : IAsyncLifetime
             JsonElement[] answers =
             [
                 (await api.SendAsync(HttpMethod.Get, "operator/v1/payer")).Body,
-                (await api.BeginAsync(new { name = "bakery" })).Body,
+                (await api.BeginAsync(Bakery)).Body,
             ];
             Assert.All(answers, static body => Assert.Contains(PayerVariable, $"{body}", StringComparison.Ordinal));
         }
 
-        Assert.Equal(0UL, await SentAsync(TestAccount.Of(0)));
+        Assert.Equal(0UL, await _safe.SentAsync(TestAccount.Of(0)));
+    }
+
+    [Fact]
+    public async Task A_host_accepts_a_creation_that_passes_the_gate()
+    {
+        Variables[PasswordVariable] = Password;
+        (RunningProgram host, HostApi api) = await StartHostAsync();
+        using (host)
+        using (api)
+        {
+            (Variables["PRECONF_URL"], Variables["PRECONF_API_KEY"]) = ($"{api.Address}", HostApi.Key);
+            await _safe.OutputAsync(["rollup", "create", "dairy", "--dry-run", .. Parties]);
+            (HttpStatusCode status, JsonElement answer) = await api.BeginAsync(Bakery);
+            Assert.True(status == HttpStatusCode.Accepted, $"{answer}");
+            await HostApi.UntilAsync(async () => await _safe.SentAsync(Payer) > 0);
+        }
     }
 
     [Fact]
     public async Task A_rollup_keeps_its_drawn_chain_id_through_an_interruption_and_its_node_has_no_default_payer()
     {
-        _variables[PasswordVariable] = Password;
-        string[] deploy = ["deploy", "--data", Data, .. Small];
-        using (RunningProgram first = Launch.Cloud(deploy).With(_variables).Start())
+        Variables[PasswordVariable] = Password;
+        string[] deploy = [.. _safe.Deploy, .. Small];
+        using (RunningProgram first = Launch.Cloud(deploy).With(Variables).Start())
         {
             // The contracts have the chain id from here on.
             await HostApi.UntilAsync(() => Task.FromResult(DeploymentRecord.Load(Data)?.Genesis is not null));
@@ -133,40 +164,39 @@ public sealed class PublicL1Tests : IAsyncLifetime
             await first.EndAsync(_token);
         }
 
-        (int code, _, string errors) = await CloudAsync(deploy);
-        Assert.True(code == 0, errors);
+        Assert.Contains($"--blobs {_safe.Archive}", await _safe.OutputAsync(deploy), StringComparison.Ordinal);
         Assert.InRange(RollupDeployment.Load(Data)!.Genesis.Chain.ChainId, 1_000_000_000UL, (ulong)int.MaxValue);
         Assert.True(RollupKeys.IsSealed(KeyFile));
 
-        _variables[PayerVariable] = "";
-        using HostProcess node = new(Data, SiloPorts.FindFree(), _variables);
+        Variables[PayerVariable] = "";
+        using HostProcess node = new(Data, SiloPorts.FindFree(), Variables);
         await node.StartedAsync();
         using HostApi api = new(node.Address);
         (_, JsonElement answer) = await api.SendAsync(HttpMethod.Post, "operator/v1/validators", "{}");
         Assert.Contains(PayerVariable, $"{answer}", StringComparison.Ordinal);
-        Assert.Equal(0UL, await SentAsync(TestAccount.Of(0)));
+        Assert.Equal(0UL, await _safe.SentAsync(TestAccount.Of(0)));
 
         // Nobody takes its gateway's word for the rollup.
-        string member = Path.Combine(_folder, "member");
-        using (HostProcess follower = new(member, SiloPorts.FindFree(), _variables, "--follow", $"{node.Address}"))
+        string member = Path.Combine(_safe.Folder, "member");
+        using (HostProcess follower = new(member, SiloPorts.FindFree(), Variables, "--follow", $"{node.Address}"))
         {
             Assert.Contains("--rollup", (await follower.EndedAsync()).Errors, StringComparison.Ordinal);
         }
 
         string[] join = ["join", $"{node.Address}", "--data", member];
-        Assert.Contains("--rollup", (await CloudAsync(join)).Errors, StringComparison.Ordinal);
+        Assert.Contains("--rollup", (await _safe.CloudAsync(join)).Errors, StringComparison.Ordinal);
         join = [.. join, "--rollup", $"{RollupDeployment.Load(Data)!.Genesis.Rollup}"];
-        _variables[PasswordVariable] = "";
-        Assert.Contains(PasswordVariable, (await CloudAsync(join)).Errors, StringComparison.Ordinal);
+        Variables[PasswordVariable] = "";
+        Assert.Contains(PasswordVariable, (await _safe.CloudAsync(join)).Errors, StringComparison.Ordinal);
         Assert.False(File.Exists(Path.Combine(member, RollupKeys.FileName)));
-        _variables[PasswordVariable] = Password;
-        Assert.Equal(0, (await CloudAsync(join)).Code);
+        Variables[PasswordVariable] = Password;
+        Assert.Equal(0, (await _safe.CloudAsync(join)).Code);
         node.Terminate();
         await node.EndedAsync();
     }
 
     [Fact]
-    public async Task An_older_rollup_needs_a_password_for_its_keys_and_takes_no_deposit_while_it_is_unbacked()
+    public async Task An_older_rollup_needs_a_password_takes_no_unbacked_deposit_and_runs_with_alarms()
     {
         RollupPlan plan = FundedAccounts.AddTo(
             RollupPlan.On(TimeSpan.FromSeconds(1)) with
@@ -181,17 +211,17 @@ public sealed class PublicL1Tests : IAsyncLifetime
         Directory.CreateDirectory(Data);
         RollupKeys keys = RollupKeys.LoadOrCreate(KeyFile, 1);
         RollupProvisioner earlierRelease =
-            new(_l1.Client, Sepolia, LocalL1.Rich, TimeSpan.FromMilliseconds(50), TimeProvider.System);
+            new(_safe.L1.Client, L1ChainId, LocalL1.Rich, TimeSpan.FromMilliseconds(50), TimeProvider.System);
         Assert.Null(
             await earlierRelease.DeployIntoAsync(Data, plan, keys, null, _token) as ProvisioningOutcome.Failed);
 
-        using (HostProcess node = new(Data, SiloPorts.FindFree(), _variables))
+        using (HostProcess node = new(Data, SiloPorts.FindFree(), Variables))
         {
             (_, string errors) = await node.EndedAsync(TimeSpan.FromMinutes(2));
             Assert.Contains(PasswordVariable, errors, StringComparison.Ordinal);
         }
 
-        string backup = Path.Combine(_folder, "backup.tar.gz");
+        string backup = Path.Combine(_safe.Folder, "backup.tar.gz");
         (string[] Words, string Cause)[] refusals =
         [
             (["backup", backup], PasswordVariable),
@@ -200,30 +230,43 @@ public sealed class PublicL1Tests : IAsyncLifetime
         ];
         foreach ((string[] words, string cause) in refusals)
         {
-            (int code, _, string errors) = await CloudAsync([.. words, "--data", Data]);
+            (int code, _, string errors) = await _safe.CloudAsync([.. words, "--data", Data]);
             Assert.True(code == 2 && errors.Contains(cause, StringComparison.Ordinal), $"{words[0]}: {code} {errors}");
         }
 
-        Assert.Equal((0UL, false), (await SentAsync(Payer), File.Exists(backup)));
-        _variables[PasswordVariable] = Password;
-        Assert.Equal(0, (await CloudAsync("backup", backup, "--data", Data)).Code);
-        string restored = Path.Combine(_folder, "restored");
-        RollupBackup.Restore(backup, restored, DateTimeOffset.UtcNow);
-        Assert.True(RollupKeys.IsSealed(Path.Combine(restored, RollupKeys.FileName)));
-    }
+        Assert.Equal((0UL, false), (await _safe.SentAsync(Payer), File.Exists(backup)));
 
-    private Task<(int Code, string Output, string Errors)> CloudAsync(params string[] words) =>
-        Launch.Cloud(words).With(_variables).RunAsync(_token);
+        // A backup of an earlier release has plain keys.
+        RollupBackup.Create(Data, backup);
+        string restored = Path.Combine(_safe.Folder, "restored");
+        string[] restore = ["restore", backup, "--data", restored];
+        Assert.Contains(PasswordVariable, (await _safe.CloudAsync(restore)).Errors, StringComparison.Ordinal);
+        Variables[PasswordVariable] = Password;
+        await _safe.OutputAsync(restore);
+        Assert.True(RollupKeys.IsSealed(Path.Combine(restored, RollupKeys.FileName)));
+
+        await _safe.OutputAsync("backup", backup, "--data", Data);
+        Assert.True(RollupKeys.IsSealed(KeyFile));
+        using HostProcess running = new(Data, SiloPorts.FindFree(), Variables);
+        await running.StartedAsync();
+        using HttpClient http = new() { BaseAddress = running.Address };
+        string[] commands = ["schedule owner", "schedule provers", "schedule standby", "term open-registration off"];
+        await HostApi.UntilAsync(async () =>
+        {
+            using HttpResponseMessage answer = await http.GetAsync("api/v1/health", _token);
+            string health = await answer.Content.ReadAsStringAsync(_token);
+            return Array.TrueForAll(commands, command => health.Contains(command, StringComparison.Ordinal));
+        });
+        running.Terminate();
+        await running.EndedAsync();
+    }
 
     private async Task<(RunningProgram Host, HostApi Api)> StartHostAsync()
     {
         string url = $"http://127.0.0.1:{SiloPorts.FindFree()}";
         Directory.CreateDirectory(Data);
-        RunningProgram host = Launch.Node(["--rollups", Data, "--listen", url]).With(_variables).Start();
+        RunningProgram host = Launch.Node(["--rollups", Data, "--listen", url]).With(Variables).Start();
         await host.SaidAsync("0 rollups", _token);
         return (host, new HostApi(new Uri(url)));
     }
-
-    private async Task<ulong> SentAsync(TestAccount account) =>
-        (await _l1.Client.GetNonceAsync(account.Address, BlockTag.Pending, _token)).Require();
 }

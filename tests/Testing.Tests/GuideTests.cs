@@ -92,14 +92,15 @@ public sealed partial class GuideTests : IDisposable
 
             foreach ((string name, string value) in ((string, string)[])
             [
-                ("PAYER", payer), ("DATA", Path.Combine(_folder, "installation")), ("COMMITTEE", "4"), ("L1_BLOCK", "1s"), ("SLOT", "12s"), ("CHUNK", "2s"),
+                ("PAYER", payer), ("BLOBS", Path.Combine(_folder, "archive")),
+                ("DATA", Path.Combine(_folder, "installation")), ("COMMITTEE", "4"), ("L1_BLOCK", "1s"), ("SLOT", "12s"), ("CHUNK", "2s"),
                 ("PRECONF_L1_BEACON", variables["PRECONF_L1"]), ("LISTEN", "http://127.0.0.1:0"), ("PRECONF_KEY_PASSWORD", "a long sentence that nobody guesses"),
             ])
             {
                 variables[name] = value;
             }
 
-            foreach ((int index, string prover) in ((string[])["FIRST", "SECOND", "THIRD", "FOURTH", "FIFTH"]).Index())
+            foreach ((int index, string prover) in ((string[])["FIRST", "SECOND", "THIRD", "FOURTH", "FIFTH", "OWNER"]).Index())
             {
                 variables[prover] = "0x" + new string((char)('1' + index), 40);
             }

@@ -39,6 +39,8 @@ internal static class AnchoredTransaction
         return message;
     }
 
+    internal static bool HasConditions(byte[] message) => message is [ConditionsMark, ..];
+
     /// <summary>Conditions that cannot be read stay in front of the envelope, so the mempool refuses it.</summary>
     internal static (ReadOnlyMemory<byte> Raw, InclusionTerms Terms) Decode(byte[] message)
     {

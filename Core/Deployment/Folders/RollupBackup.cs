@@ -91,10 +91,11 @@ public static class RollupBackup
     /// <param name="dataFolder">A folder that holds no rollup.</param>
     /// <param name="now">The time. Whoever runs the rollup elsewhere has stopped before it.</param>
     /// <param name="further">Names of those files.</param>
+    /// <param name="password">Encrypts plain keys of a rollup on a public L1, which are refused without it.</param>
     /// <returns>The rollup, and the first slot in which it signs.</returns>
     /// <exception cref="StorageException">The file is no backup, or the folder holds a rollup.</exception>
     public static (RollupDeployment Deployment, ulong SignFrom) Restore(
-        string file, string dataFolder, DateTimeOffset now, IEnumerable<string> further)
+        string file, string dataFolder, DateTimeOffset now, IEnumerable<string> further, string? password = null)
     {
         ArgumentNullException.ThrowIfNull(file);
         using DirectoryLock folder = DirectoryLock.Take(dataFolder);
@@ -104,6 +105,7 @@ public static class RollupBackup
         }
 
         Dictionary<string, byte[]> entries = BackupArchive.Read(file, Files, [.. Optional, .. further]);
+        entries[RollupKeys.FileName] = RollupKeys.ToStore(L1ChainIdIn(entries), entries[RollupKeys.FileName], password);
 
         // A file without a slot is refused at the start: a restore that is interrupted leaves no keys that sign.
         DurableFile.Write(Path.Combine(dataFolder, SignFromFile), "{}"u8.ToArray());
@@ -139,6 +141,24 @@ public static class RollupBackup
         catch (Exception exception) when (exception is JsonException or InvalidOperationException or KeyNotFoundException or FormatException)
         {
             throw new StorageException(StorageFault.CorruptFile, file, "The file does not say from which slot on the validators sign.", "Restore the backup into another folder.", exception);
+        }
+    }
+
+    private static ulong L1ChainIdIn(Dictionary<string, byte[]> entries)
+    {
+        try
+        {
+            return JsonElement.Parse(entries[RollupDeployment.FileNames[0]]).GetProperty("l1ChainId").GetUInt64();
+        }
+        catch (Exception exception)
+            when (exception is JsonException or InvalidOperationException or KeyNotFoundException or FormatException)
+        {
+            throw new StorageException(
+                StorageFault.CorruptFile,
+                RollupDeployment.FileNames[0],
+                "The file of the backup names no L1.",
+                "Use another backup.",
+                exception);
         }
     }
 

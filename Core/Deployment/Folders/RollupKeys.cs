@@ -107,13 +107,31 @@ public sealed class RollupKeys
     {
         return newer == older || !AddressesIn(older).Except(AddressesIn(newer)).Any();
 
-        IEnumerable<Address> AddressesIn(string text) => Guard(FileName, () =>
+        IEnumerable<Address> AddressesIn(string text)
         {
-            JsonNode found = JsonNode.Parse(text)!;
-            RollupKeys keys = Read(found[Keystore] is null ? found : Open(FileName, found, password));
+            RollupKeys keys = Parse(FileName, text, password);
             return keys.Signers.AddRange(keys.Publisher, keys.Keeper, keys.Prover).Select(static key => key.Address);
-        });
+        }
     }
+
+    /// <summary>Reads the keys without a change to their file; null where there is none.</summary>
+    /// <exception cref="StorageException">It is damaged, or the password does not open it.</exception>
+    internal static RollupKeys? Peek(string file, string? password) =>
+        File.Exists(file) ? Parse(file, DurableFile.Read(file), password) : null;
+
+    /// <summary>The content of a key file as it may be stored: sealed, for a rollup on a public L1.</summary>
+    /// <exception cref="StorageException">That needs a password, and there is none.</exception>
+    internal static byte[] ToStore(ulong l1ChainId, byte[] content, string? password) => Guard(FileName, () =>
+    {
+        JsonNode found = JsonNode.Parse(content)!;
+        if (found[Keystore] is not null || RollupPlan.IsDevelopmentChain(l1ChainId))
+        {
+            return content;
+        }
+
+        RequirePassword(l1ChainId, FileName, password);
+        return JsonSerializer.SerializeToUtf8Bytes(Seal(found, password!));
+    });
 
     /// <summary>Adds a validator's key, which is durable when this returns. The keys stay sealed as they are.</summary>
     /// <param name="file">The file.</param>
@@ -185,6 +203,12 @@ public sealed class RollupKeys
             throw new StorageException(StorageFault.CorruptFile, file, "The file does not hold the keys of a rollup.", "Put the original file back; without it this rollup cannot continue.", exception);
         }
     }
+
+    private static RollupKeys Parse(string file, string text, string? password) => Guard(file, () =>
+    {
+        JsonNode found = JsonNode.Parse(text)!;
+        return Read(found[Keystore] is null ? found : Open(file, found, password));
+    });
 
     private static JsonObject NewKeys(int validators) => new()
     {

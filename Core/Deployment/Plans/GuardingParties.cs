@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using Cloud.Deployment.Plans;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Governance;
 using Cloud.Settlement.L1;
@@ -24,29 +23,15 @@ internal sealed record GuardingParties(Address Owner, ProverSet? Proving, Prover
 
     internal bool IsStandbyWeaker => Proving?.SecondCount > 0 && !Standby.IsEmpty && Reserve!.SecondCount == 0;
 
-    /// <summary>Refuses a council that is one key, where the money is real.</summary>
-    /// <returns>A sentence; null where the council can be named.</returns>
-    internal static async Task<string?> CheckCodeAsync(
-        IL1Client client, ulong l1ChainId, Address council, CancellationToken cancellationToken)
-    {
-        if (council.IsZero || RollupPlan.IsDevelopmentChain(l1ChainId))
-        {
-            return null;
-        }
+    /// <summary>Whether a council is one key, where the money is real.</summary>
+    /// <exception cref="IOException">L1 does not answer.</exception>
+    internal static async Task<bool> IsKeyAsync(
+        IL1Client client, ulong l1ChainId, Address? council, CancellationToken token) =>
+        council is { IsZero: false } named && !RollupPlan.IsDevelopmentChain(l1ChainId)
 
-        if (!(await client.GetCodeAsync(council, BlockTag.Latest, cancellationToken).ConfigureAwait(false))
-            .TryGet(out Bytes code, out L1Failure? failure))
-        {
-            return $"The code of the council {council} cannot be read: {failure.Message}";
-        }
-
-        return IsKey(code)
-            ? $"The council {council} is no contract on this L1, so one key could take all funds. Name a multisig."
-            : null;
-    }
-
-    /// <summary>No contract begins with 0xef. It marks a key that delegates (EIP-7702), and can act alone.</summary>
-    internal static bool IsKey(Bytes code) => code.Span is [] or [0xef, ..];
+        // No contract begins with 0xef. It marks a key that delegates (EIP-7702), and can act alone.
+        && (await client.GetCodeAsync(named, BlockTag.Latest, token).ConfigureAwait(false)).OrThrow().Span
+            is [] or [0xef, ..];
 
     /// <summary>One sentence for each party that would guard against itself.</summary>
     internal IEnumerable<string> Faults()
@@ -74,30 +59,6 @@ internal sealed record GuardingParties(Address Owner, ProverSet? Proving, Prover
         if (Provers.Contains(Council) || Standby.Contains(Council))
         {
             yield return $"The council {Council} is a prover, who could veto a proof and then take all funds alone.";
-        }
-    }
-
-    /// <summary>What is allowed, but weakens the provers or the standby.</summary>
-    internal IEnumerable<string> Risks()
-    {
-        if (Proving is { SecondCount: > 0 } && Proving.SecondThreshold == Proving.SecondCount)
-        {
-            yield return ProverRisks.NoSpareSecond;
-        }
-
-        if (IsStandbyWeaker)
-        {
-            yield return "the standby has no second provers, so it would take over and prove a disputed state";
-        }
-
-        if (Standby.Where(Provers.Contains).ToArray() is [_, ..] both)
-        {
-            yield return $"the standby shares {string.Join(", ", both)} with the provers, so both can fail together";
-        }
-
-        if (Standby.Contains(Owner))
-        {
-            yield return $"the owner {Owner} is a standby prover, so it gains a say in proofs by stopping the provers";
         }
     }
 }

@@ -4,7 +4,7 @@ namespace Cloud.Settlement.Deployment;
 
 /// <summary>The default periods on a public L1 that differ between versions of the contract.</summary>
 /// <param name="ProofWindow">Time in which an epoch may be proven.</param>
-/// <param name="CloseDelay">Above the default governance delay, and below the time for which L1 keeps blobs.</param>
+/// <param name="CloseDelay">Leaves the owner a week to notice, beside the 16 days that a remedy takes.</param>
 /// <param name="AbsenceWindow">Time in which a validator answers a report. The present one outlasts a weekend.</param>
 internal sealed record PublicPeriods(TimeSpan ProofWindow, TimeSpan CloseDelay, TimeSpan AbsenceWindow)
 {
@@ -13,7 +13,7 @@ internal sealed record PublicPeriods(TimeSpan ProofWindow, TimeSpan CloseDelay, 
 
     /// <summary>Those of a new rollup.</summary>
     internal static PublicPeriods Present { get; } =
-        new(TimeSpan.FromDays(7), TimeSpan.FromDays(17), TimeSpan.FromDays(4));
+        new(TimeSpan.FromDays(7), TimeSpan.FromDays(30), TimeSpan.FromDays(4));
 
     /// <summary>An unfinished deployment of version 3 has paid for parts that hold the periods of its time.</summary>
     internal static PublicPeriods Of(ContractRules rules) =>

@@ -86,8 +86,7 @@ public sealed record RollupPlan
 
     /// <summary>
     /// Time without a proof after which anyone may end the chain, so that users get their money without it; longer
-    /// where a proof may still come. The default ends before Ethereum drops the last blobs, after 18 days: it is
-    /// 17 days on a public L1, and otherwise 14.
+    /// where a proof may still come. By default 30 days on a public L1, and otherwise 14.
     /// </summary>
     public TimeSpan CloseDelay
     {
@@ -168,6 +167,19 @@ public sealed record RollupPlan
 
     internal BacklogPlan Backlog =>
         BacklogPlan.Of(Slot, Periods, MaxBacklog, _epochSlots, _proofWindow, _forcedAfter);
+
+    /// <summary>The prover key of the data folder; zero while that is not made yet.</summary>
+    internal Address OwnProver { get; init; }
+
+    internal bool DoesNodeProve => Safeguards.Provers.IsEmpty
+        || Safeguards.Provers.Contains(OwnProver) || Safeguards.StandbyProvers.Contains(OwnProver);
+
+    /// <summary>Wei for that key. If it is no prover, it only pays while the keeper's key is blocked.</summary>
+    internal UInt256 ProverFunds => DoesNodeProve ? KeyFunds : UInt256.Min(KeyFunds, 1_000_000_000_000_000_000UL);
+
+    /// <summary>How many validators the payer can add afterwards; null for any number.</summary>
+    internal int? PayerSeats =>
+        IsOnPublicL1 && Rules.HasRemedies ? CommitteeSize - Quorum.Of(CommitteeSize) : null;
 
     /// <summary>The version of its contracts: this release's, or 3 for a deployment that began with it.</summary>
     internal ulong Version { get; init; } = RollupCalls.Version;
@@ -262,7 +274,7 @@ public sealed record RollupPlan
         return faults.ToImmutable();
     }
 
-    /// <summary>What is allowed, but endangers real money. On a development chain nothing does.</summary>
+    /// <summary>Chosen periods and rates that endanger real money. The defaults have none.</summary>
     /// <returns>One sentence for each risk.</returns>
     public IEnumerable<string> Risks()
     {

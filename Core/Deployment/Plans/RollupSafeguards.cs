@@ -3,7 +3,6 @@ using Cloud.Deployment.Plans;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Contracts;
 using Cloud.Settlement.Governance;
-using Cloud.Settlement.L1;
 
 namespace Cloud.Settlement.Deployment;
 
@@ -78,14 +77,6 @@ public sealed record RollupSafeguards
 
     internal ProverSet Standby =>
         ProverSet.Of(StandbyProvers, NeededStandby, StandbySecondProvers, StandbySecondThreshold);
-
-    /// <summary>Refuses a council that is no contract on a public L1.</summary>
-    /// <param name="client">L1.</param>
-    /// <param name="l1ChainId">Its chain id.</param>
-    /// <param name="cancellationToken">Ends the wait.</param>
-    /// <returns>A sentence; null where all is well.</returns>
-    public Task<string?> CheckCouncilAsync(IL1Client client, ulong l1ChainId, CancellationToken cancellationToken) =>
-        GuardingParties.CheckCodeAsync(client, l1ChainId, Council ?? default, cancellationToken);
 
     /// <summary>The parties, with an owner and with the prover that stands in for none; zero where unknown.</summary>
     internal GuardingParties PartiesWith(Address owner, Address ownProver) =>
@@ -252,31 +243,10 @@ public sealed record RollupSafeguards
     /// <param name="rules">The rules of the contract.</param>
     internal IEnumerable<string> Risks(RollupParameters parameters, ContractRules rules)
     {
-        if (NeededProvers == ProverCount)
-        {
-            yield return ProverRisks.NoSpare;
-        }
-
-        if (SecondProvers.IsEmpty && rules.HasProverGroups)
-        {
-            yield return ProverRisks.OneImplementation;
-        }
-
         if (!IsRenounced && parameters.CloseDelay <= parameters.GovernanceDelay)
         {
             yield return "the close delay is no longer than the governance delay, so one prover's veto can end the "
                 + "chain before the owner can overrule it";
-        }
-
-        if (IsRenounced && Council is null)
-        {
-            yield return "without an owner or a council nobody can overrule a veto, so one prover can end the chain";
-        }
-
-        if (parameters.CloseDelay > Seconds(PublicPeriods.BlobRetention))
-        {
-            yield return $"the close delay is above the {PublicPeriods.BlobRetention.Days} days for which L1 keeps "
-                + "blobs, so users could claim their money only with somebody's archive";
         }
 
         ulong toReact = ReactionTime.Of(rules, parameters.GovernanceDelay, parameters.ExitTime, parameters.MaxPause);
@@ -284,11 +254,6 @@ public sealed record RollupSafeguards
         {
             yield return $"users have only {ReactionTime.InDays(toReact)} to react to a change; a longer governance "
                 + $"delay gives them {ReactionTime.InDays(ReactionTime.Wanted)}";
-        }
-
-        foreach (string risk in PartiesWith(parameters.Owner, default).Risks())
-        {
-            yield return risk;
         }
     }
 

@@ -84,6 +84,7 @@ internal sealed record DeploymentGas(
         DeploymentStep.Warm warm => (warm.To - warm.From) * NewSlot,
         DeploymentStep.Deposit deposit => deposit.Index == 0 ? FirstDeposit : Deposit,
         DeploymentStep.Publish => Math.Max(NewSlot + CallOverhead, (PackedLength(plan) * DataByte) + CallOverhead),
+        DeploymentStep.LimitSeats => NewSlot + CallOverhead,
         DeploymentStep.Draw => Drawing + (2 * NewSlot) + ((ulong)plan.CommitteeSize * DrawnMember),
         _ => throw new InvalidOperationException($"Unknown step {step}."),
     };

@@ -64,6 +64,8 @@ internal sealed class DeploymentRun(
     /// <summary>Whether a transaction of this deployment is or may be mined.</summary>
     internal bool HasSent { get; private set; } = record.MinedSteps > 0;
 
+    private Address Withdrawer => plan.Owner ?? payer.Address;
+
     /// <summary>Before genesis is fixed, the parts read only parameters that do not depend on it.</summary>
     private RollupParameters Parameters =>
         plan.ParametersFrom(DateTimeOffset.FromUnixTimeSeconds(Record.Genesis ?? int.MaxValue), Verifier) with
@@ -130,6 +132,11 @@ internal sealed class DeploymentRun(
                 }
 
                 continue;
+            }
+
+            if (step is DeploymentStep.Create { Part: RollupPart.ValidatorModule } && FindMissingConsent() is { } wait)
+            {
+                return wait;
             }
 
             // A reorganisation may have removed a step, and no later one notices a missing treasury.
@@ -244,15 +251,35 @@ internal sealed class DeploymentRun(
         DeploymentStep.Warm warm => new(Contracts.Rollup, RollupCalls.WarmRing(warm.From, warm.To)),
         DeploymentStep.Deposit deposit => RollupDeployer.DepositRequest(Contracts.Rollup, deposit.To, deposit.Amount),
         DeploymentStep.Publish => new(Contracts.Rollup, GenesisRecord.Publish(Genesis!)),
+        DeploymentStep.LimitSeats limit => new(Contracts.Rollup, RollupCalls.Query("limitSeats", (ulong)limit.Seats)),
         DeploymentStep.Draw => new(Contracts.Rollup, RollupCalls.SetUpEpoch()),
         _ => throw new InvalidOperationException($"Unknown step {step}."),
     };
 
     /// <summary>The treasury refills each key up to what the deployment gave it.</summary>
-    private IEnumerable<TreasuryPayee> Payees() => plan.KeyFunds.IsZero
+    private TreasuryPayee[] Payees() => plan.KeyFunds.IsZero
         ? []
-        : ((IL1Signer[])[keys.Publisher, keys.Keeper, keys.Prover])
-            .Select(key => TreasuryPayee.Of(key.Address, UInt256.Min(plan.KeyFunds, TreasuryPayee.MaxAmount)));
+        :
+        [
+            Payee(keys.Publisher, plan.KeyFunds),
+            Payee(keys.Keeper, plan.KeyFunds),
+            Payee(keys.Prover, plan.ProverFunds),
+        ];
+
+    private static TreasuryPayee Payee(IL1Signer key, UInt256 funds) =>
+        TreasuryPayee.Of(key.Address, UInt256.Min(funds, TreasuryPayee.MaxAmount));
+
+    /// <summary>Before genesis is fixed, so that the other operators can take their time.</summary>
+    private ProvisioningOutcome.Failed? FindMissingConsent()
+    {
+        byte[] message = RollupDigests.Registration(plan.ChainId, Contracts.Rollup, Withdrawer);
+        Address[] missing =
+            [.. from one in keys.Signers.OfType<NamedValidator>() where one.Find(message) is null select one.Address];
+        return missing.Length == 0 ? null : new(
+            $"The deployment waits for the consent of the validators {string.Join(", ", missing)}.",
+            $"Have each operator run cloud validator consent --rollup {Contracts.Rollup} --chain-id {plan.ChainId} "
+            + $"--withdrawer {Withdrawer} --key FILE. Add each result with --consent, {Resume}");
+    }
 
     /// <summary>Block 0 names the rollup's address and its start, so only the later parts can know its hash.</summary>
     private RollupParameters ParametersOf(RollupPart part)
@@ -344,15 +371,14 @@ internal sealed class DeploymentRun(
     private async Task<SenderOutcome.NotSent?> SignRegistrationAsync(
         IL1Signer validator, CancellationToken cancellationToken)
     {
-        Address withdrawer = plan.Owner ?? payer.Address;
-        byte[] message = RollupDigests.Registration(plan.ChainId, Contracts.Rollup, withdrawer);
+        byte[] message = RollupDigests.Registration(plan.ChainId, Contracts.Rollup, Withdrawer);
         SigningOutcome signing = await validator.SignAsync(message, cancellationToken).ConfigureAwait(false);
         if (signing is not SigningOutcome.Signed signed)
         {
             return new SenderOutcome.NotSent(((SigningOutcome.Failed)signing).Message);
         }
 
-        Bytes call = RollupCalls.Register(withdrawer, CompactSignature.From(signed.Signature));
+        Bytes call = RollupCalls.Register(Withdrawer, CompactSignature.From(signed.Signature));
         Update(Record with { Registrations = Record.Registrations.Add(call) });
         return null;
     }

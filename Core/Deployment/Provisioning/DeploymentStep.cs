@@ -25,7 +25,10 @@ internal abstract record DeploymentStep(string Name, UInt256 Value = default)
         [
             new Fund("funding the publisher", plan.KeyFunds, keys => keys.Publisher.Address),
             new Fund("funding the keeper", plan.KeyFunds, keys => keys.Keeper.Address),
-            new Fund("funding the prover", plan.KeyFunds, keys => keys.Prover.Address),
+            new Fund(
+                plan.DoesNodeProve ? "funding the prover" : "funding the keeper's spare key",
+                plan.ProverFunds,
+                keys => keys.Prover.Address),
             new Verifier(),
             .. plan.Safeguards.StandbyProvers.IsEmpty ? [] : (DeploymentStep[])[new Standby()],
             .. RollupContracts.Order.Where(part => part < RollupPart.Governor).Select(part => new Create(part)),
@@ -36,6 +39,7 @@ internal abstract record DeploymentStep(string Name, UInt256 Value = default)
             .. plan.Deposits.IsEmpty ? [] : (DeploymentStep[])[new FundDeposits(deposited)],
             .. plan.Deposits.Select((deposit, index) => new Deposit(index, deposit.To, deposit.Value)),
             .. new ContractRules(plan.Version).PublishesGenesis ? (DeploymentStep[])[new Publish()] : [],
+            .. plan.PayerSeats is { } seats ? (DeploymentStep[])[new LimitSeats(seats)] : [],
             new Draw(),
         ];
     }
@@ -80,6 +84,9 @@ internal abstract record DeploymentStep(string Name, UInt256 Value = default)
 
     /// <summary>After the registrations, which must be mined before genesis, while this step need not.</summary>
     internal sealed record Publish() : DeploymentStep("publishing the genesis file");
+
+    /// <summary>The last step that needs the payer's rights. Anybody can send the drawing, which waits.</summary>
+    internal sealed record LimitSeats(int Seats) : DeploymentStep("limiting the payer's seats");
 
     internal sealed record Draw() : DeploymentStep("drawing the first committees");
 }

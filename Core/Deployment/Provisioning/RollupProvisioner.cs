@@ -93,9 +93,8 @@ public sealed class RollupProvisioner
     {
         ArgumentNullException.ThrowIfNull(plan);
         ArgumentNullException.ThrowIfNull(keys);
-        plan = plan.For(_l1ChainId);
-        if ((RefusalOf(plan, progress) ?? await CheckPartiesAsync(plan, keys, cancellationToken).ConfigureAwait(false))
-            is { } refusal)
+        plan = plan.For(_l1ChainId) with { OwnProver = keys.Prover.Address };
+        if ((RefusalOf(plan, progress) ?? CheckParties(plan, keys)) is { } refusal)
         {
             return refusal;
         }
@@ -130,9 +129,8 @@ public sealed class RollupProvisioner
     {
         ArgumentNullException.ThrowIfNull(plan);
         ArgumentNullException.ThrowIfNull(keys);
-        plan = plan.For(_l1ChainId).Resuming(dataFolder);
-        if ((RefusalOf(plan, progress) ?? await CheckPartiesAsync(plan, keys, cancellationToken).ConfigureAwait(false))
-            is { } refusal)
+        plan = plan.For(_l1ChainId).Resuming(dataFolder) with { OwnProver = keys.Prover.Address };
+        if ((RefusalOf(plan, progress) ?? CheckParties(plan, keys)) is { } refusal)
         {
             return refusal;
         }
@@ -243,11 +241,9 @@ public sealed class RollupProvisioner
         return error is null ? null : new(error, "Install the program again; nothing was paid.");
     }
 
-    /// <summary>The plan alone knows neither the default owner and prover, nor what has code on L1.</summary>
-    private async Task<ProvisioningOutcome.Failed?> CheckPartiesAsync(
-        RollupPlan plan, RollupKeys keys, CancellationToken cancellationToken) =>
-        (plan.Safeguards.PartiesWith(plan.Owner ?? _payer.Address, keys.Prover.Address).Faults().FirstOrDefault()
-            ?? await plan.Safeguards.CheckCouncilAsync(_client, _l1ChainId, cancellationToken).ConfigureAwait(false))
+    /// <summary>The plan alone knows neither the default owner nor the default prover.</summary>
+    private ProvisioningOutcome.Failed? CheckParties(RollupPlan plan, RollupKeys keys) =>
+        plan.Safeguards.PartiesWith(plan.Owner ?? _payer.Address, keys.Prover.Address).Faults().FirstOrDefault()
         is { } fault
             ? new(fault, "Correct the plan of the rollup; nothing was paid.")
             : null;

@@ -122,11 +122,6 @@ internal sealed class CodeUpgrade(RunningCode running, GovernanceState state, Pr
             yield return "the close delay is no longer than the governance delay, so one veto can end the chain";
         }
 
-        if (IsPublic && Parameters.CloseDelay > PublicPeriods.BlobRetention.TotalSeconds)
-        {
-            yield return "the close delay is longer than L1 keeps blobs";
-        }
-
         ulong toReact = ReactionTime.Of(new(RollupCalls.Version), state.Delay, state.ExitTime, state.MaxPause);
         if (IsPublic && toReact < ReactionTime.Wanted)
         {

@@ -1,3 +1,4 @@
+using Cloud.Deployment.Plans;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Governance;
@@ -7,14 +8,19 @@ namespace Cloud.Deployment.Upgrades;
 /// <summary>Finds changes after which a standby or a council would guard against itself.</summary>
 internal static class PartyRules
 {
+    private static readonly string SlowerProofs =
+        $"second provers sustain {RollupCapacity.SecondProverMegagas} Mgas/s on one core; if the gas target is "
+        + $"higher, schedule the fork gas-{RollupCapacity.SecondProverMegagas} too";
+
     /// <summary>Whether a change names provers, the standby, the council or the owner.</summary>
     internal static bool Concern(GovernedChange change) => change.Parts().Any(static part => part
         is GovernedChange.SetVerifier or GovernedChange.SetStandby or GovernedChange.SetCouncil
         or GovernedChange.SetOwner);
 
     /// <summary>The faults and risks that a change adds. Those that are there already must not block a mend.</summary>
+    /// <remarks>On a public L1 a change may open no point of the gate, unless the chain is in trouble.</remarks>
     internal static (string? Fault, string[] Risks) Check(
-        GovernedChange change, GovernanceState state, GovernanceDetails details)
+        GovernedChange change, GovernanceState state, GovernanceDetails details, bool isPublic)
     {
         // As governance has named them, because new provers put a standby that has taken over back in its place.
         (ProverSet? provers, ProverSet? reserve, Address standby) = state.IsSwapped
@@ -36,10 +42,14 @@ internal static class PartyRules
             : last.IsStandbyWeaker && !planned.IsStandbyWeaker
                 ? $"{GuardingParties.WeakerStandby} Schedule a standby that has some first."
             : FindAdded(planned, last);
-        ProverSet? next = change.Parts().OfType<GovernedChange.SetVerifier>().Any() ? after.Proving : details.Provers;
-        return (
-            FindAdded(before, after) ?? later,
-            [.. after.Risks().Except(before.Risks()), .. RisksOfGroups(details.Provers, next)]);
+        string[] opened = isPublic
+            ? [.. PointsOf(last).ExceptBy(PointsOf(planned).Select(static one => one.Name), static one => one.Name)
+                .Select(static one => one.What)]
+            : [];
+        bool isInTrouble = state.IsTakenOver || state.CouncilMayAct;
+        string? fault = FindAdded(before, after) ?? later ?? (isInTrouble ? null : opened.FirstOrDefault());
+        bool gainsSecond = details.Provers?.SecondCount is not > 0 && after.Proving?.SecondCount > 0;
+        return (fault, gainsSecond ? [.. opened, SlowerProofs] : opened);
 
         string? FindAdded(GuardingParties from, GuardingParties to) =>
             (isMend ? to with { Reserve = null } : to).Faults().Except(from.Faults()).FirstOrDefault();
@@ -66,15 +76,6 @@ internal static class PartyRules
         return parties;
     }
 
-    private static string[] RisksOfGroups(ProverSet? before, ProverSet? after) =>
-        (before?.SecondCount > 0, after?.SecondCount > 0) switch
-        {
-            (true, false) => ["no second prover is left, so one bug in the EVM can take all funds"],
-            (false, true) =>
-            [
-                $"second provers sustain {RollupCapacity.SecondProverMegagas} Mgas/s on one core; if the gas target "
-                + $"is higher, schedule the fork gas-{RollupCapacity.SecondProverMegagas} too",
-            ],
-            _ => [],
-        };
+    private static IEnumerable<OpenPoint> PointsOf(GuardingParties parties) =>
+        PublicGate.CheckParties(parties, OwnKeys.None, isRenounced: parties.Owner.IsZero);
 }

@@ -30,6 +30,9 @@ internal sealed class PoolEntry(Transaction transaction, Address sender, in UInt
     /// <summary>When it may be included; null for always.</summary>
     public Conditions? Conditions { get; set; } = terms.Conditions;
 
+    /// <summary>Whether only members may see it: a stranger could send it without its conditions.</summary>
+    public bool IsPrivate => Flashblock is null && Conditions is { HasPlainCopy: false };
+
     /// <summary>What is left of its ranges after a failure; null if it has not failed.</summary>
     public ImmutableArray<InclusionRange>? RangesLeft { get; set; }
 

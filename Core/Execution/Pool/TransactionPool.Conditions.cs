@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using Cloud.Execution.Inclusion;
 using Cloud.Execution.State;
 using Cloud.Protocol.Crypto;
@@ -205,6 +206,16 @@ public sealed partial class TransactionPool
         lock (_gate)
         {
             _repeats.ChargeWork(in sender, gas);
+        }
+    }
+
+    /// <summary>As <see cref="TryGet"/>, for an answer to anybody: one that waits with conditions is not found.</summary>
+    public bool TryGetPublic(in Hash256 hash, [NotNullWhen(true)] out Transaction? transaction)
+    {
+        lock (_gate)
+        {
+            transaction = _byHash.GetValueOrDefault(hash) is { IsPrivate: false } entry ? entry.Transaction : null;
+            return transaction is not null;
         }
     }
 

@@ -46,7 +46,7 @@ internal sealed class TransactionRelay(PeerRouter router, ILocal<IImportingRepli
     public void Publish(FeedTopic topic, params ImmutableArray<byte[]> messages)
     {
         _ = Unseen([.. messages]);
-        router.Broadcast(FrameKind.Transactions, messages);
+        Send(router.Audience, messages, null);
     }
 
     /// <summary>Submits a peer's transactions in order. The link waits only while too many are not durable.</summary>
@@ -82,6 +82,25 @@ internal sealed class TransactionRelay(PeerRouter router, ILocal<IImportingRepli
         }
     }
 
+    /// <summary>Keeps transactions with conditions from followers that have dialed: they could strip them.</summary>
+    private static void Send(
+        IReadOnlyList<PeerSession> audience,
+        IReadOnlyList<byte[]> messages,
+        PeerSession? source,
+        params ImmutableArray<ulong> numbers)
+    {
+        if (!messages.Any(AnchoredTransaction.HasConditions))
+        {
+            PeerRouter.Send(audience, FrameKind.Transactions, messages, source, numbers);
+            return;
+        }
+
+        ILookup<bool, PeerSession> byTrust = audience.ToLookup(static peer => peer.IsTrusted);
+        IEnumerable<byte[]> plain = messages.Where(static one => !AnchoredTransaction.HasConditions(one));
+        PeerRouter.Send([.. byTrust[true]], FrameKind.Transactions, messages, source, numbers);
+        PeerRouter.Send([.. byTrust[false]], FrameKind.Transactions, plain, source, numbers);
+    }
+
     private async Task SubmitAsync(PeerSession peer, List<byte[]> messages, ulong hops, bool mayWait)
     {
         TermsOrigin origin = peer.IsTrusted ? TermsOrigin.Trusted : TermsOrigin.Stranger;
@@ -112,7 +131,7 @@ internal sealed class TransactionRelay(PeerRouter router, ILocal<IImportingRepli
         // A repeated one goes to everybody, because some link of its origin may not have delivered it.
         bool isFirstCopy = hops == 0 && Array.TrueForAll(outcomes, static one => one is SubmitOutcome.Accepted);
         IReadOnlyList<PeerSession> audience = isFirstCopy ? router.AudienceBeyond(peer) : router.Audience;
-        PeerRouter.Send(audience, FrameKind.Transactions, relayed, peer, Math.Min(hops, MaxHops) + 1);
+        Send(audience, relayed, peer, Math.Min(hops, MaxHops) + 1);
         if (early.Count > 0)
         {
             await scope.DelayAsync(AnchorWait);

@@ -43,7 +43,7 @@ internal sealed class PullServer(
         };
         ImmutableArray<byte[]> items =
             peer.IsSilos || (peer.Budget.Requests.TryTake(cost) && (peer.IsTrusted || _followers.TryTake(cost)))
-                ? PeerFrame.Split(await FindAsync(request)).FirstOrDefault([])
+                ? PeerFrame.Split(await FindAsync(request, peer.IsTrusted)).FirstOrDefault([])
                 : [];
         bool isServed = peer.IsSilos || peer.Budget.Served.TryTake(items.Sum(static item => item.Length));
         if (!peer.IsSilos || !items.IsEmpty)
@@ -59,7 +59,7 @@ internal sealed class PullServer(
         .OfType<ChunkProposal>().DistinctBy(static chunk => chunk.Header.Hash)
         .Select(static chunk => chunk.WithoutBodies());
 
-    private async Task<IEnumerable<byte[]>> FindAsync(PeerRequest request)
+    private async Task<IEnumerable<byte[]>> FindAsync(PeerRequest request, bool isTrusted)
     {
         (_, ulong slot, uint chunk, uint from) = request;
         ReplicaView view = replica.Node.View;
@@ -77,7 +77,8 @@ internal sealed class PullServer(
             { Kind: RequestKind.Flashblocks, Hashes: [var block] } =>
                 Encode([replica.Node.FindFlashblock(slot, chunk, block)]),
             { Kind: RequestKind.Flashblocks } => Encode(replica.Node.FindFlashblocks(slot, chunk).Skip((int)from)),
-            { Kind: RequestKind.Bodies } => FindBodies(view, request).Select(static body => body.ToArray()),
+            { Kind: RequestKind.Bodies } =>
+                FindBodies(view, request, isTrusted).Select(static body => body.ToArray()),
             { Kind: RequestKind.Lock } => Encode([await replica.Node.FindLockAsync(slot)]),
             { Kind: RequestKind.Blob, Hashes: [var hash] } =>
                 await blobs.FindAsync(hash, scope.Stopped) is { } blob ? [blob.ToArray()] : [],
@@ -130,9 +131,14 @@ internal sealed class PullServer(
             .FirstOrDefault(static found => found is not null);
     }
 
-    private IEnumerable<Bytes> FindBodies(ReplicaView view, PeerRequest request)
+    private IEnumerable<Bytes> FindBodies(ReplicaView view, PeerRequest request, bool isTrusted)
     {
-        ImmutableArray<Bytes> inMemory = replica.Node.FindTransactions(request.Hashes.AsSpan());
+        // Anybody can learn the hash of a transaction that waits with conditions, and ask for it here.
+        ImmutableArray<Hash256> visible = isTrusted
+            ? request.Hashes
+            : request.Hashes.RemoveAll(
+                hash => !replica.Node.Pool.TryGetPublic(hash, out _) && view.FindTransaction(hash) is null);
+        ImmutableArray<Bytes> inMemory = replica.Node.FindTransactions(visible.AsSpan());
         if (inMemory.Length == request.Hashes.Length
             || FindChunk(view, request.Slot, request.Chunk) is not { Bodies: { } bodies } chunk)
         {

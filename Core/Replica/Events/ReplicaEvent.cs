@@ -40,6 +40,9 @@ public abstract record ReplicaEvent
     {
         /// <summary>When it may be included; null for always.</summary>
         public Conditions? Conditions { get; init; }
+
+        /// <summary>Whether subscribers may see it. With conditions, a stranger could send it without them.</summary>
+        public bool IsPublic => Conditions is null or { HasPlainCopy: true };
     }
 
     /// <summary>A flashblock was executed and is part of the pending block.</summary>

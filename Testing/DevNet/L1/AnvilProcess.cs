@@ -80,7 +80,7 @@ public sealed class AnvilProcess : IAsyncDisposable
     {
         if (Environment.GetEnvironmentVariable(ProgramVariable) is { Length: > 0 } named)
         {
-            return File.Exists(named) ? named : null;
+            return File.Exists(named) ? Path.GetFullPath(named) : null;
         }
 
         if (NativeLibraryFile.Folders().Select(static folder => Path.Combine(folder, "anvil")).FirstOrDefault(File.Exists) is { } packed)
@@ -117,6 +117,9 @@ public sealed class AnvilProcess : IAsyncDisposable
         ProcessStartInfo start = new("/bin/sh") { RedirectStandardInput = true, RedirectStandardOutput = true, RedirectStandardError = true };
         // Old states go to disk, gigabytes of them in a long run, and a process that is killed leaves them there.
         string cache = Directory.CreateTempSubdirectory("anvil-states-").FullName;
+
+        // Anvil reads .env and foundry.toml in its working folder, and ours may be another project's.
+        start.WorkingDirectory = cache;
         foreach (string argument in (string[])["-c", Session, "session", Guard, "anvil", lockedFile, program, "--cache-path", cache, "--host", "127.0.0.1", "--port", $"{port}", "--accounts", $"{FundedAccounts}", "--balance", "1000000000", "--no-request-size-limit", .. arguments])
         {
             start.ArgumentList.Add(argument);

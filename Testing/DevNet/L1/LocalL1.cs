@@ -117,6 +117,7 @@ public sealed class LocalL1 : IAsyncDisposable
         string folder, DateTimeOffset begin, int epochBlocks, L1Habits? habits, KeptPort? kept,
         CancellationToken cancellationToken)
     {
+        folder = Path.GetFullPath(folder);
         await WaitUntilFreeAsync(folder, cancellationToken).ConfigureAwait(false);
         string state = Path.Combine(folder, "state.json");
 

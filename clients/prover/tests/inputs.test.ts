@@ -124,6 +124,21 @@ test('a bad option is named', () => {
   }
 });
 
+test('an L1 URL with a password or a key is no argument, and the refusal does not repeat it', () => {
+  const good = ['--l1', 'http://127.0.0.1/ethereum-sepolia-execution', '--rollup', genesis.rollup, '--data', 'd'];
+  assert.equal(parseOptions(good).l1.length, 1);
+  const bad = [
+    ['--l1', 'http://127.0.0.1,http://user:secret@127.0.0.1', 'PRECONF_L1'],
+    ['--beacon', 'http://127.0.0.1/v3/secret0123456789abcdef', 'PRECONF_L1_BEACON'],
+  ] as const;
+  for (const [option, url, variable] of bad) {
+    assert.throws(
+      () => parseOptions([...good, option, url]),
+      ({ message }: Error) => message.endsWith(variable) && !message.includes('secret'),
+    );
+  }
+});
+
 test('it does not start without options, with a bare key, or on older contracts', async (t) => {
   const folder = temporaryFolder(t);
   const l1 = await serve(t, (body) => ({ result: body.includes('getBlock') ? { number: '0x1' } : toHex(word(3)) }));

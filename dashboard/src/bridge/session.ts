@@ -84,6 +84,23 @@ export class Session {
     }
   }
 
+  /** The holders of ETH that block 0 gave away could withdraw a deposit. On a development L1 all ETH is free. */
+  async checkBacked(): Promise<void> {
+    if ([31_337, 1_337].includes(this.network.l1ChainId)) {
+      return;
+    }
+    const unbacked = await this.l1.ask((client) =>
+      client.readContract({ address: this.rollup, abi: rollupAbi, functionName: 'unbackedEther' }).catch(absent));
+    if (unbacked === null) {
+      throw new Refusal('This rollup\'s contracts do not show whether deposits back all its ETH. '
+        + 'Use the command cloud deposit, which checks the genesis file.');
+    }
+    if (unbacked > 0n) {
+      throw new Refusal(`Block 0 of this rollup has ${exactEther(unbacked)} that no deposit backs, `
+        + 'so its holders could withdraw this deposit.');
+    }
+  }
+
   /** Refuses a contract of the source chain that the destination lacks: nobody has its key. */
   async checkReceiver(source: Chain, destination: Chain, receiver: Address): Promise<void> {
     if ((await source.isContract(receiver)) && (await destination.code(receiver)) === undefined) {

@@ -14,6 +14,7 @@ export const rollupAbi = parseAbi([
   'function deposit(address to, uint64 gasLimit, bytes data) payable returns (uint256)',
   'function portal() view returns (address)',
   'function ended() view returns (bool isEnded, uint256 number)',
+  'function unbackedEther() view returns (uint256)',
   'function genesisTime() view returns (uint256)',
   `event DepositQueued(uint256 indexed index, address indexed sender, address indexed to, ${
     'uint256 value, uint64 gasLimit, bytes data, bytes32 inHash'})`,

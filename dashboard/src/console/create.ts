@@ -3,7 +3,6 @@ import { isAddress } from 'viem/utils';
 import { ether } from '../format.js';
 import { facts, panel, type View } from '../view/parts.js';
 import type { Api, Rollup, Secret } from './api.js';
-import { checklistView, type Item } from './overview.js';
 import type { Context, Page } from './page.js';
 import { copyable, field, form, notice, pick, secretOnce, warned, type Values } from './parts.js';
 
@@ -31,9 +30,13 @@ const creating: View[] = [
   ...naming,
   field('chainId', 'Chain id', 'A free one by default.'),
   field('budgetEther', 'Budget in ETH', "Most that the host pays for stakes, gas and the keys; 10 by default."),
-  field('owner', 'Owner', 'Gets the tips by default. It alone can exit the first validators, and gets their stakes.'),
+  field('owner', 'Owner', 'Schedules changes, and gets the tips and the first stakes. A public L1 needs one.'),
   field('provers', 'Provers', 'Addresses, separated by commas. One key on this host by default.'),
-  field('secondProvers', 'Second provers', 'Those that run the second implementation. None by default.'),
+  field('threshold', 'Threshold', 'How many of them a proof needs. More than half by default.'),
+  field('secondProvers', 'Second provers', 'Those that run preconf-prover. A public L1 needs some.'),
+  field('secondThreshold', 'Second threshold', 'How many of those a proof needs. More than half by default.'),
+  field('standbyProvers', 'Standby provers', 'They take over. A public L1 needs them, or a spare in each group.'),
+  field('standbySecondProvers', 'Standby second provers', 'Those of the standby that run preconf-prover.'),
   field('guardian', 'Guardian', 'Can pause payouts. Nobody by default.'),
   field('council', 'Council', 'A multisig that can mend a stalled chain, and take all funds. Nobody by default.'),
   field('committee', 'Committee size', "Each member needs a stake of 1 ETH. The host's by default."),
@@ -42,9 +45,9 @@ const creating: View[] = [
   field('withdrawalDelay', 'Withdrawal delay', '60m by default.'),
   html`<label class="whole">Genesis allocations<textarea name="alloc" rows="3" spellcheck="false"
     placeholder='{"0x…": {"balance": "1000000000000000000"}}'></textarea>
-    <span class="note">As alloc in geth's genesis file. No deposit backs this ETH.</span></label>`,
+    <span class="note">As alloc in geth's genesis file. Balances only on a development chain.</span></label>`,
   html`<label class="whole">Other options<textarea name="options" rows="2" spellcheck="false"
-    placeholder='{"threshold": 2, "maxGas": 50}'></textarea>
+    placeholder='{"stake": 2, "maxGas": 50}'></textarea>
     <span class="note">Any option of cloud deploy, as a field of the API.</span></label>`,
   html`<label class="check whole"><input type="checkbox" name="predeploys" checked />
     Include Multicall3, WETH, Permit2 and the other predeploys</label>`,
@@ -113,11 +116,10 @@ function create(api: Api, of: Values): Promise<Rollup> {
 }
 
 async function dryRun(api: Api, of: Values): Promise<View> {
-  type Quote = { neededWei: string; checklist: Item[]; warnings: string[] };
-  const { neededWei, checklist, warnings } =
-    await api.send<Quote>('POST', 'operator/v1/rollups', { ...requestOf(of), dryRun: true });
-  return html`<p>Nothing was created. The payer needs ${ether(neededWei)}. The checklist for real money:</p>
-    ${checklistView(checklist)}${warned(warnings.filter((one) => !checklist.some(({ text }) => one.includes(text))))}`;
+  const { neededWei, warnings } = await api.send<{ neededWei: string; warnings: string[] }>(
+    'POST', 'operator/v1/rollups', { ...requestOf(of), dryRun: true });
+  return html`<p>Nothing was created. The host accepts this plan, and its payer needs ${ether(neededWei)}.</p>
+    ${warned(warnings)}`;
 }
 
 function requestOf(of: Values): object {
@@ -127,9 +129,11 @@ function requestOf(of: Values): object {
   }
   return {
     ...pick(of, ['name', 'title', 'perMonth', 'chainId', 'budgetEther', 'owner', 'guardian', 'council']),
-    ...pick(of, ['committee', 'slot', 'chunk', 'withdrawalDelay']),
+    ...pick(of, ['committee', 'slot', 'chunk', 'withdrawalDelay', 'threshold', 'secondThreshold']),
     provers: listOf(of('provers')),
     secondProvers: listOf(of('secondProvers')),
+    standbyProvers: listOf(of('standbyProvers')),
+    standbySecondProvers: listOf(of('standbySecondProvers')),
     alloc: parse('genesis allocations', of('alloc')),
     predeploys: of('predeploys') !== undefined,
     ...parse('other options', of('options')) as object,

@@ -4,10 +4,9 @@ import { count, ether, none } from '../format.js';
 import { plain } from '../text.js';
 import { facts, panel, type View } from '../view/parts.js';
 import type { Context, Page } from './page.js';
-import { copyable, list, notice } from './parts.js';
+import { copyable, list } from './parts.js';
 
 type Overview = components['schemas']['Overview'];
-export type Item = components['schemas']['ChecklistItem'];
 
 /** A rollup's addresses, its alarms, and the balances of the keys that pay on L1. */
 export function overviewPage({ api }: Context): Page {
@@ -15,10 +14,6 @@ export function overviewPage({ api }: Context): Page {
     async load() {
       const [overview, metrics] =
         await Promise.all([api.get<Overview>('api/v1/overview'), api.find<string>('metrics')]);
-      const checklist = await api.get<{ items: Item[] }>('api/v1/checklist').then(
-        ({ items }) => checklistView(items),
-        (error: Error) => notice('warn', error.message),
-      );
       const root = location.origin + api.base;
       const addresses = facts(
         ['Chain id', String(overview.network.chainId)],
@@ -27,19 +22,9 @@ export function overviewPage({ api }: Context): Page {
         ['WebSocket', copyable(`${root.replace('http', 'ws')}/ws`, 'the WebSocket URL')],
       );
       return html`${panel('Alarms', alarms(overview))}${panel('Balances on L1', balances(overview, metrics ?? ''))}
-        ${panel('Endpoints', html`<div class="rows">${addresses}</div>`)}
-        ${panel('Checklist for real money', checklist)}`;
+        ${panel('Endpoints', html`<div class="rows">${addresses}</div>`)}`;
     },
   };
-}
-
-export function checklistView(items: Item[]): View {
-  return list('Checklist', ['Item', 'State', ['Finding', 'wrap']], items.map(itemRow), '');
-}
-
-function itemRow({ name, isMet, text }: Item): View[] {
-  const state = isMet === null ? 'unknown' : isMet ? 'met' : 'open';
-  return [name, html`<span class=${isMet === true ? 'tone-good' : 'tone-warn'}>${state}</span>`, text];
 }
 
 function alarms({ health, publishers }: Overview): View {

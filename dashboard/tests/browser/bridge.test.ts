@@ -41,6 +41,23 @@ test('tokens are not sent to an address that is reserved for the chain', async (
   assert.match(await refusal().innerText(), /^Nothing was sent\. The receiver is reserved/);
 });
 
+test('on a public L1, ETH is not sent into a rollup whose block 0 has unbacked ETH', async () => {
+  const network = { ...desk.api.scenario.network(), l1ChainId: 11_155_111 };
+  await page.route('**/api/v1/network', (route) => route.fulfill({ json: network }));
+  await page.route('**/api/v1/overview', async (route) =>
+    route.fulfill({ json: { ...(await (await route.fetch()).json() as object), network } }));
+  chains.network = network;
+  chains.unbacked = 10n ** 18n;
+  await page.goto(`${desk.url}/bridge`);
+  await deposit('2');
+  await refusal().getByText('1 ETH that no deposit backs').waitFor();
+  assert.equal(chains.sent.length, 0);
+
+  chains.unbacked = 0n;
+  await deposit('2');
+  await page.locator('.transfer[data-stage=sent]').waitFor();
+});
+
 for (const [symbol, address] of [['ETH', ''], ['USD', token.onL2]] as const) {
   test(`a deposit of ${symbol} that is confirmed after a reload is listed, and not sent twice`, async () => {
     await page.goto(`${desk.url}/bridge`);

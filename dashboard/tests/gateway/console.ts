@@ -90,8 +90,8 @@ async function createRollup(): Promise<string> {
   await picture('create');
   await submit('Create and pay', { budgetEther: '5', options: '{"dryRun":true}' });
   await sees('Check first makes a dry run.');
-  await submit('Check first', { options: '', slot: '6s' });
-  await sees('a proof needs 1 of 1 provers');
+  await submit('Check first', { options: '', slot: '6s', threshold: '1' });
+  await sees('The host accepts this plan');
   await picture('check');
   await press('Create and pay');
   await sees(/\(step \d+ of \d+\)/);
@@ -102,7 +102,6 @@ async function createRollup(): Promise<string> {
   const key = await secret();
   await follow('Preconf Cloud console');
   await sees('Balance on L1');
-  await sees('checklist for real money: provers');
   await picture('rollups');
   return key;
 }

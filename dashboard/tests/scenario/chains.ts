@@ -33,7 +33,10 @@ export class Chains {
   /** Answers a prompt to send. It may wait, or throw a wallet's error. */
   prompt: () => Promise<void> = () => Promise.resolve();
 
-  constructor(private readonly network: Network) {}
+  /** Wei that block 0 has given away. */
+  unbacked = 0n;
+
+  constructor(public network: Network) {}
 
   async inject(context: BrowserContext): Promise<void> {
     await context.exposeFunction('askWallet', (request: Request) =>
@@ -84,6 +87,7 @@ export class Chains {
     const isKnown = !data.startsWith(keccak256(toHex('FINALIZATION_PERIOD_SECONDS()')).slice(0, 10));
     switch (isKnown ? decodeFunctionData({ abi, data }).functionName : null) {
       case 'genesisTime': return word(Math.floor(Date.parse(this.network.timing.genesis) / 1000));
+      case 'unbackedEther': return word(this.unbacked);
       case 'portal': return pad(portal);
       case 'ended': return pad('0x00', { size: 64 });
       case 'remoteToken': return pad(token.onL1);

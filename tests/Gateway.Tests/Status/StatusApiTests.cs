@@ -355,8 +355,8 @@ public sealed class StatusApiTests
                 continue;
             }
 
-            // Nor has it an L1. Host.Tests reads the checklist, and the bridge page's test a token.
-            if (path is "/api/v1/checklist" or "/api/v1/tokens/{address}")
+            // Nor has it an L1. The bridge page's test reads a token.
+            if (path is "/api/v1/tokens/{address}")
             {
                 await chain.GetAsync(path.Replace("{address}", $"{chain.User(0)}"), HttpStatusCode.ServiceUnavailable);
                 continue;

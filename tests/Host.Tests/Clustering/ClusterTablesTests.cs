@@ -1,3 +1,8 @@
+using System.Net;
+using System.Net.Security;
+using System.Net.Sockets;
+using System.Security.Authentication;
+using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
 using Cloud.Cli.Clustering;
 using Cloud.Grains.Interfaces;
@@ -8,6 +13,7 @@ using Cloud.Harness;
 using Cloud.Protocol.Primitives;
 using Cloud.Silo;
 using Cloud.Silo.Clustering;
+using Cloud.Silo.Providers;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Npgsql;
@@ -19,6 +25,36 @@ namespace Cloud.Host.Tests.Clustering;
 public sealed class ClusterTablesTests
 {
     private static readonly GrainId Grain = GrainId.Create("validator", "one");
+
+    [Fact]
+    public async Task A_silo_refuses_a_connection_without_the_key_in_the_clusters_store()
+    {
+        CancellationToken token = TestContext.Current.CancellationToken;
+        await using PostgreSqlServer? server = await PostgreSqlServer.StartAsync();
+        Assert.SkipWhen(server is null, "PostgreSQL is not installed");
+        Assert.Null(await ClusterTables.CreateAsync(server.Connection, token));
+        using IHost silo = await StartAsync(server, token);
+        using X509Certificate2 shared = await ClusterCertificate.LoadAsync(
+            silo.Services.GetRequiredKeyedService<IGrainStorage>(Silo.SiloBuilderExtensions.ClusterStorage));
+        string pem = ClusterCertificate.CreatePem();
+        using X509Certificate2 strangers = X509Certificate2.CreateFromPem(pem, pem);
+
+        ILocalSiloDetails details = silo.Services.GetRequiredService<ILocalSiloDetails>();
+        Assert.True(await IsAdmittedAsync(details.SiloAddress.Endpoint.Port, shared, shared.Thumbprint, token));
+        foreach (int port in (int[])[details.SiloAddress.Endpoint.Port, details.GatewayAddress.Endpoint.Port])
+        {
+            Assert.False(await IsAdmittedAsync(port, strangers, shared.Thumbprint, token));
+            Assert.False(await IsAdmittedAsync(port, null, shared.Thumbprint, token));
+
+            // Without TLS it gets at most an alert, whose record has 7 bytes.
+            using TcpClient plain = new();
+            await plain.ConnectAsync(IPAddress.Loopback, port, token);
+            await plain.GetStream().WriteAsync(new byte[64], token);
+            Assert.InRange(await plain.GetStream().ReadAtLeastAsync(new byte[8], 8, false, token), 0, 7);
+        }
+
+        await silo.StopAsync(token);
+    }
 
     [Fact]
     public async Task Two_silos_find_each_other_and_of_two_that_create_one_state_one_fails()
@@ -149,6 +185,31 @@ public sealed class ClusterTablesTests
             byte[] bytes = new byte[length];
             random.NextBytes(bytes);
             return bytes;
+        }
+    }
+
+    /// <summary>Whether a port of a silo goes on with a connection, and sends Orleans' preamble.</summary>
+    private static async Task<bool> IsAdmittedAsync(
+        int port, X509Certificate2? own, string server, CancellationToken token)
+    {
+        using TcpClient client = new();
+        await client.ConnectAsync(IPAddress.Loopback, port, token);
+        await using SslStream tls =
+            new(client.GetStream(), false, (_, remote, _, _) => remote?.GetCertHashString() == server);
+        try
+        {
+            await tls.AuthenticateAsClientAsync(
+                new SslClientAuthenticationOptions
+                {
+                    TargetHost = "silo",
+                    LocalCertificateSelectionCallback = (_, _, _, _, _) => own,
+                },
+                token);
+            return await tls.ReadAsync(new byte[1], token) > 0;
+        }
+        catch (Exception refusal) when (refusal is IOException or AuthenticationException)
+        {
+            return false;
         }
     }
 

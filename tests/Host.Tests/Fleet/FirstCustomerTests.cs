@@ -71,16 +71,8 @@ public sealed class FirstCustomerTests : IDisposable
 
         Assert.Equal(3600, (await api.GetAsync("bakery/peer/genesis.json")).GetProperty("longestRest").GetInt32());
 
-        // What L1 has gives the checklist that the request gave.
-        JsonElement checklist = (await api.GetAsync("bakery/api/v1/checklist")).GetProperty("items");
-        Assert.True(JsonElement.DeepEquals(created.GetProperty("checklist"), checklist), $"{checklist}");
-        Assert.Contains("2 of 3 provers", $"{checklist}", StringComparison.Ordinal);
-        Assert.Contains("1 of 2 second provers", $"{checklist}", StringComparison.Ordinal);
-        Assert.Contains("4 of 4 seats", $"{created.GetProperty("warnings")}", StringComparison.Ordinal);
-        Assert.EndsWith(
-            "for real money: owner, council, archive, l1-endpoints, seats, payer.",
-            (await api.GetAsync(HostApi.Rollups))[0].GetProperty("warnings")[0].GetString(),
-            StringComparison.Ordinal);
+        string proving = $"{await api.GetAsync("bakery/api/v1/proving")}";
+        Assert.Contains($"{TestAccount.Of(50).Address}", proving, StringComparison.OrdinalIgnoreCase);
         Assert.Equal("bakery", (await api.GetAsync("bakery/api/v1/network")).GetProperty("name").GetString());
         Assert.Equal(
             [500_000, 50_000],

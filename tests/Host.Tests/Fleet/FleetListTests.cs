@@ -9,7 +9,6 @@ using Cloud.Host.Tests.Repair;
 using Cloud.Protocol.Batches;
 using Cloud.Replica.Genesis;
 using Cloud.Settlement.Alarms;
-using Cloud.Settlement.BlobStores;
 using Cloud.Settlement.Deployment;
 using Cloud.Silo;
 using Cloud.Silo.Health;
@@ -54,7 +53,7 @@ public sealed class FleetListTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Each_rollup_has_its_own_otlp_namespace_and_its_own_checklist()
+    public async Task Each_rollup_has_its_own_otlp_namespace()
     {
         Store(Path.Combine(Hosted, "bakery"), 1, 7357);
         Store(Path.Combine(Hosted, "dairy"), 2, 7358);
@@ -63,17 +62,7 @@ public sealed class FleetListTests : IAsyncLifetime
         Assert.Equal(["bakery", "dairy"], fleet.All.Select(static one => new ConfigurationBuilder()
             .AddInMemoryCollection(one.Options.Overrides).Build()
             .GetSection(OtlpOptions.Section).Get<OtlpOptions>()!.ServiceNamespace));
-        (_, string doctor, _) = await RepairTests.CloudAsync(_folder, "doctor", "--url", $"{fleet.Address}");
-        Assert.Matches(@"--url\s+HOST/NAME", doctor);
     }
-
-    [Theory]
-    [InlineData("data", false)]
-    [InlineData("./data/blobs/", false)]
-    [InlineData("data-blobs", true)]
-    [InlineData("https://account.example/blobs", true)]
-    public void Only_blobs_outside_the_data_folder_count_as_an_archive(string blobs, bool isArchive) =>
-        Assert.Equal(isArchive, BlobStoreAddress.IsOutside(blobs, "data/"));
 
     [Fact]
     public void The_list_warns_of_a_key_that_runs_dry_on_a_running_node()
@@ -193,7 +182,7 @@ public sealed class FleetListTests : IAsyncLifetime
         await using (RollupFleet fleet = await HostApi.StartAsync(Hosted, _l1.Address))
         {
             byte[] archive = Assert.IsType<FleetChange.Removed>(await fleet.ForceRemoveAsync("bakery", token)).Backup;
-            Assert.IsType<FleetChange.Done>(await fleet.AddAsync("moved", archive, token));
+            Assert.IsType<FleetChange.Done>(await fleet.AddAsync("moved", archive, isCurrent: true, token));
         }
 
         Assert.Equal(reorg, ReorgIn(moved));

@@ -25,7 +25,8 @@ public sealed partial class FleetTests
     public async Task A_name_with_control_characters_is_refused_without_repeating_them(string name)
     {
         await using RollupFleet fleet = await StartAsync();
-        FleetChange.Refused refused = Assert.IsType<FleetChange.Refused>(await fleet.AddAsync(name, default, _token));
+        FleetChange.Refused refused =
+            Assert.IsType<FleetChange.Refused>(await fleet.AddAsync(name, default, isCurrent: true, _token));
         Assert.Contains("cannot be a rollup's name", refused.What, StringComparison.Ordinal);
         Assert.DoesNotContain(refused.What, char.IsControl);
     }

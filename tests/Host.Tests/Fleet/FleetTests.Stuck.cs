@@ -23,7 +23,7 @@ public sealed partial class FleetTests
         byte[] bakery = await DeployAsync("bakery", 701, new GenesisAccount(User.Address, Ether));
         await using RollupFleet source = await StartAsync();
         await using RollupFleet target = await StartInAsync("target", [], new Uri(emptyBeacon.Urls.First()));
-        await source.AddAsync("bakery", bakery, _token);
+        await source.AddAsync("bakery", bakery, isCurrent: true, _token);
         await UntilAsync(async () => await ChainIdAsync(source, "bakery/rpc") == 701);
         await CallAsync(source, "", "eth_sendRawTransaction", Transfer(0).Raw.ToString());
 

@@ -25,6 +25,8 @@ internal sealed class HostApi(Uri address, string? hostName = null) : IDisposabl
 
     private readonly HttpClient _http = new() { BaseAddress = address, Timeout = Limit };
 
+    public Uri Address => _http.BaseAddress!;
+
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
     /// <summary>Starts a host in this process. Like the program's, its own plan funds well-known accounts.</summary>

@@ -1,4 +1,3 @@
-using Cloud.Deployment.Checklists;
 using Cloud.Deployment.Upgrades;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Contracts;
@@ -35,7 +34,7 @@ public sealed class SafeguardTests
         ["second provers need --standby-provers"] = new() { StandbySecondProvers = [First] },
         ["users could not leave"] = new() { GovernanceDelay = TimeSpan.FromDays(6) },
         ["at most 14 days"] = new() { Guardian = First, MaxPause = TimeSpan.FromDays(365) },
-        ["at most the close delay"] = new() { ChallengePeriod = TimeSpan.FromDays(18) },
+        ["at most the close delay"] = new() { ChallengePeriod = TimeSpan.FromDays(31) },
         ["smallest committee is 5"] = new() { MinCommittee = 5 },
         ["stake must be above 0"] = new() { Stake = UInt256.Zero },
         ["absence window"] = new() { AbsenceWindow = TimeSpan.FromMilliseconds(200) },
@@ -48,7 +47,7 @@ public sealed class SafeguardTests
     };
 
     [Fact]
-    public void On_a_public_L1_the_periods_are_days_and_the_way_out_opens_while_L1_has_the_last_blobs()
+    public void On_a_public_L1_the_periods_are_days_and_a_remedy_fits_into_the_close_delay_with_a_week_to_spare()
     {
         Assert.Empty(Mainnet.Check());
         RollupParameters p = ParametersOf(Mainnet);
@@ -56,7 +55,7 @@ public sealed class SafeguardTests
         Assert.InRange(Mainnet.SecondsToReact()!.Value, 7 * Day, 8 * Day);
         Assert.Equal(4 * Hour, (ulong)p.CallWindow * p.SlotDuration);
         Assert.Equal(
-            (3 * Day, Hour, 3 * Day, 16 * Day, 17 * Day, 4 * Day),
+            (3 * Day, Hour, 3 * Day, 16 * Day, 30 * Day, 4 * Day),
             (p.ChallengePeriod, p.ShortChallengePeriod, p.MaxPause, p.GovernanceDelay, p.CloseDelay, p.AbsenceWindow));
         Assert.Equal((2U, false), (p.MinCommittee, p.OpenRegistration));
     }
@@ -94,37 +93,22 @@ public sealed class SafeguardTests
     }
 
     [Fact]
-    public void What_endangers_real_money_is_named_on_a_public_L1_only()
+    public void Chosen_periods_and_rates_that_endanger_real_money_are_named_on_a_public_L1_only()
     {
         RollupPlan safe = Guarded(
             new() { Provers = [First, Second], Threshold = 1, SecondProvers = [Third, Fourth], SecondThreshold = 1 });
         Assert.Empty(safe.Risks());
+        Assert.Empty(Mainnet.Risks());
         Assert.Empty(Mainnet.For(31_337).Risks());
-        AssertRisk("one lost key", Guarded(safe.Safeguards with { Provers = [] }));
-        AssertRisk("one implementation", Guarded(safe.Safeguards with { SecondProvers = [], SecondThreshold = null }));
-        AssertRisk("every second prover", Guarded(safe.Safeguards with { SecondThreshold = 2 }));
         AssertRisk("gas target is above", safe with { Capacity = new() { MegagasPerSecond = 150 } });
         AssertRisk("before the owner can overrule", safe with { CloseDelay = TimeSpan.FromDays(10) });
         AssertRisk("fill the inbox", safe with { Slot = RollupPlan.EthereumSlot * 8 });
-        AssertRisk("nobody can overrule", Guarded(safe.Safeguards with { IsRenounced = true }));
         AssertRisk("only 1.8 days to react", Guarded(safe.Safeguards with { GovernanceDelay = TimeSpan.FromDays(10) }));
-        AssertRisk(
-            "both can fail together",
-            Guarded(safe.Safeguards with { StandbyProvers = [First], StandbySecondProvers = [Anvil.Rich] }));
-        AssertRisk("archive", safe with { CloseDelay = TimeSpan.FromDays(30) });
 
         static RollupPlan Guarded(RollupSafeguards safeguards) => Mainnet with { Safeguards = safeguards };
 
         static void AssertRisk(string risk, RollupPlan plan) =>
             Assert.Contains(risk, Assert.Single(plan.Risks()), StringComparison.Ordinal);
-    }
-
-    [Fact]
-    public void A_risk_that_the_checklist_names_is_not_given_beside_it()
-    {
-        RollupPlan plan = Mainnet with { Slot = RollupPlan.EthereumSlot * 8 };
-        Assert.Equal(3, plan.Risks().Count());
-        Assert.Contains("fill the inbox", Assert.Single(Checklist.OtherRisksOf(plan)), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -151,7 +135,8 @@ public sealed class SafeguardTests
         static string? FaultOf(GovernedChange waiting, GovernedChange next) => PartyRules.Check(
             next,
             new() { Calls = null!, Scheduled = [new(default, null!, default, 0, [waiting])] },
-            new(null!, Second, new([First], 1), [], true)).Fault;
+            new(null!, Second, new([First], 1), [], true),
+            isPublic: false).Fault;
     }
 
     [Fact]
@@ -161,7 +146,8 @@ public sealed class SafeguardTests
         (string? fault, _) = PartyRules.Check(
             new GovernedChange.SetOwner(Third),
             new() { Calls = null!, Scheduled = [new(default, null!, default, 0, [council])] },
-            new(null!, Second, new([First], 1), [], true));
+            new(null!, Second, new([First], 1), [], true),
+            isPublic: false);
         Assert.Contains("is the owner", fault, StringComparison.Ordinal);
     }
 

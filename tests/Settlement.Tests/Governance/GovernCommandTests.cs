@@ -51,7 +51,7 @@ public sealed class GovernCommandTests(Anvil anvil) : IClassFixture<Anvil>
         (int code, string output, string errors) =
             await RunAsync($"schedule provers --prover {Owner} --calldata --json", key: []);
         Assert.Equal((0, block), (code, (await anvil.HeadAsync()).Number));
-        Assert.Matches("^warning: every prover is needed.*\n$", errors);
+        Assert.Empty(errors);
         JsonElement printed = JsonElement.Parse(output);
         foreach (JsonElement one in printed.GetProperty("transactions").EnumerateArray())
         {

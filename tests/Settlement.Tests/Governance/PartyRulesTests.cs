@@ -21,10 +21,28 @@ public sealed class PartyRulesTests
         };
 
         Assert.Empty(RisksOf(named));
-        Assert.Contains("the standby shares", Assert.Single(RisksOf(standby)), StringComparison.Ordinal);
+        Assert.Contains($"one prover key ({At(4)})", Assert.Single(RisksOf(standby)), StringComparison.Ordinal);
 
         string[] RisksOf(ProverSet next) =>
-            PartyRules.Check(new GovernedChange.SetVerifier(At(9), next), state, details).Risks;
+            PartyRules.Check(new GovernedChange.SetVerifier(At(9), next), state, details, isPublic: true).Risks;
+    }
+
+    [Fact]
+    public void On_a_public_L1_a_change_that_opens_a_point_of_the_gate_is_refused()
+    {
+        GovernanceState state = new() { Calls = null!, Owner = At(7) };
+        GovernanceDetails details = new(null!, At(8), ProverSet.Of([At(1), At(2)], 1, [At(3), At(4)], 1), [], true);
+        (GovernedChange, string)[] changes =
+        [
+            (new GovernedChange.SetVerifier(At(9), new([At(1), At(2)], 1)), "preconf-prover"),
+            (new GovernedChange.SetVerifier(At(9), ProverSet.Of([At(1)], 1, [At(3), At(4)], 1)), "its loss"),
+            (new GovernedChange.SetOwner(default), "neither an owner nor a council"),
+        ];
+        foreach ((GovernedChange change, string fault) in changes)
+        {
+            Assert.Contains(fault, PartyRules.Check(change, state, details, true).Fault, StringComparison.Ordinal);
+            Assert.Null(PartyRules.Check(change, state, details, isPublic: false).Fault);
+        }
     }
 
     private static Address At(int number) => Anvil.AddressOf(TestRollup.Key($"party {number}"));

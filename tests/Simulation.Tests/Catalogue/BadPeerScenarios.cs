@@ -1,5 +1,6 @@
 using Cloud.Consensus.Feed;
 using Cloud.Consensus.Ports;
+using Cloud.Execution.Inclusion;
 using Cloud.Network.Gossiping;
 using Cloud.Network.Links;
 using Cloud.Network.Pulls;
@@ -203,6 +204,31 @@ public sealed class BadPeerScenarios
         await peer.SendAsync(new PeerFrame(FrameKind.Transactions, [], [
             .. Enumerable.Range(0, 20).Select(number => AnchoredTransaction.Encode(queued, HashOf(number)))]));
         Assert.InRange(relayed, 1, 2);
+    });
+
+    [Fact]
+    public void A_follower_neither_gets_nor_pulls_a_transaction_that_waits_with_conditions() => Run(async pipeline =>
+    {
+        ScriptedPeer follower = await ScriptedPeer.ConnectAsync(pipeline, 0);
+        List<(FrameKind, Hash256)> seen = [];
+        follower.OnFrame = frame => seen.AddRange(frame.Kind is FrameKind.Transactions or FrameKind.Answer
+            ? frame.Items.Select(item => (frame.Kind, Keccak256.Hash(item)))
+            : []);
+        Bytes[] raws = [.. Enumerable.Range(0, 3)
+            .Select(user => SimulatedPipeline.Transfer(pipeline.Genesis.Chain.ChainId, user, nonce: 1))];
+        Hash256[] hashes = [.. raws.Select(static raw => Keccak256.Hash(raw.Span))];
+        await pipeline.Replica(0).SubmitAsync([raws[0]], Later(hashes[0]));
+        ScriptedPeer other = await ScriptedPeer.ConnectAsync(pipeline, 0);
+        await other.SendAsync(new PeerFrame(FrameKind.Transactions, [], [
+            AnchoredTransaction.Encode(raws[1], new InclusionTerms(null, Later(hashes[1]))), raws[2].ToArray()]));
+        await pipeline.Delay(TimeSpan.FromSeconds(1));
+        Assert.All(hashes, hash => Assert.NotNull(pipeline.Replica(0).Pool.TermsOf(hash)));
+
+        await follower.SendAsync(new PeerRequest(RequestKind.Bodies) { Hashes = [.. hashes] }.ToFrame(1));
+        await pipeline.Delay(TimeSpan.FromSeconds(1));
+        Assert.Equal([(FrameKind.Transactions, hashes[2]), (FrameKind.Answer, hashes[2])], seen);
+
+        static Conditions Later(Hash256 hash) => new() { MinBlock = 1_000, Bundle = [new(hash, false)] };
     });
 
     [Fact]

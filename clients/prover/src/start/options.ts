@@ -11,7 +11,7 @@ Derives a rollup from L1 and executes it on ethereumjs. With a prover's key it e
   --data FOLDER         folder for the state
   --keystore FILE       the prover's key; without it nothing is signed
   --password-file FILE  its password (default: the variable PRECONF_KEY_PASSWORD)
-  --beacon URL[,URL]    beacon nodes, for blobs (default: as --l1)
+  --beacon URL[,URL]    beacon nodes, for blobs (default: the variable PRECONF_L1_BEACON, or as --l1)
   --blobs FOLDER|URL    a node's blob store, for blobs that L1 has pruned
   --gateway URL         verify this gateway's committed blocks, and report to it; can be repeated
   --snapshot FOLDER     a node's store of snapshots, from which an empty --data starts
@@ -30,6 +30,17 @@ function urls(option: string, list: string): string[] {
   const parts = list.split(',').map((part) => part.trim());
   demand(parts.every((url) => /^https?:\/\//.test(url) && URL.canParse(url)), `${option} needs http or https URLs`);
   return parts;
+}
+
+/** Every user of the machine can read arguments. Providers' keys have 20 characters or more, and are no plain words. */
+function refuseSecret(option: string, list: string | undefined, variable: string): void {
+  const hasSecret = ({ username, password, pathname, search }: URL) => username !== '' || password !== ''
+    || `${pathname}${search}`.split(/[/?&=]/).some((part) => part.length >= 20 && /[\dA-Z]/.test(part));
+  demand(
+    list === undefined || !urls(option, list).some((url) => hasSecret(new URL(url))),
+    `the URL of ${option} has a password or a key, and every user of this machine can read arguments. `
+      + `Leave the option out, and set ${variable}`,
+  );
 }
 
 function whole(option: string, text: string | undefined, least: number, most: number): number | undefined {
@@ -55,6 +66,8 @@ export function parseOptions(args: string[]) {
       workers: text, 'max-fee-gwei': text,
     },
   });
+  refuseSecret('--l1', values.l1, 'PRECONF_L1');
+  refuseSecret('--beacon', values.beacon, 'PRECONF_L1_BEACON');
   const { l1 = process.env.PRECONF_L1, rollup, data, keystore, blobs, snapshot, genesis } = values;
   demand(!!l1 && !!rollup && !!data, '--l1, --rollup and --data are required');
   demand(/^0x[\da-fA-F]{40}$/.test(rollup), '--rollup needs an address of 0x and 40 hex digits');
@@ -67,7 +80,7 @@ export function parseOptions(args: string[]) {
     l1: urls('--l1', l1),
     rollup: rollup.toLowerCase(),
     passwordFile: values['password-file'],
-    beacons: urls('--beacon', values.beacon ?? l1),
+    beacons: urls('--beacon', values.beacon ?? (process.env.PRECONF_L1_BEACON || l1)),
     gateways: [...new Set(values.gateway?.flatMap((list) => urls('--gateway', list)))],
     deploymentBlock: whole('--deployment-block', values['deployment-block'], 0, Number.MAX_SAFE_INTEGER),
     listen: { host, port: whole('The port of --listen', port, 0, 65_535)! },

@@ -1,0 +1,57 @@
+using Cloud.Deployment.Plans;
+using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Contracts;
+using Cloud.Settlement.Deployment;
+using Cloud.Settlement.Governance;
+using Cloud.Settlement.L1;
+
+namespace Cloud.Deployment.Validators;
+
+/// <summary>Asks <see cref="PublicGate"/> about a rollup as L1 has it now.</summary>
+internal static class RunningGate
+{
+    /// <summary>The open points, each with a command that works for this rollup if there is one.</summary>
+    /// <exception cref="IOException">L1 does not answer.</exception>
+    internal static async Task<OpenPoint[]> ReadAsync(
+        IL1Client l1, GovernanceState state, OwnKeys own, CancellationToken token)
+    {
+        Address rollup = state.Calls.Rollup;
+        GovernanceDetails details =
+            (await new GovernanceReader(l1, rollup).ReadDetailsAsync(state.Block, token).ConfigureAwait(false))
+            .OrThrow();
+        (Address payer, bool canPayerStop) = state.Rules.HasRemedies
+            ? await ReadPayerAsync(l1, state, token).ConfigureAwait(false)
+            : default;
+        GuardingParties parties = state.IsSwapped
+            ? new(state.Owner, details.StandbyProvers, details.Provers, state.Council)
+            : new(state.Owner, details.Provers, details.StandbyProvers, state.Council);
+        own = payer.IsZero ? own : own with { Others = [.. own.Others, payer] };
+        string first = state.Rules.HasRemedies ? "" : "cloud govern upgrade, and then ";
+        return
+        [
+            .. PublicGate.CheckParties(parties, own, isRenounced: state.Owner.IsZero)
+                .Concat(PublicGate.CheckSeats(!details.Terms[RollupTerm.OpenRegistration].IsZero, canPayerStop))
+                .Select(point => point with { Command = point.Command is null ? null : first + point.Command }),
+        ];
+    }
+
+    /// <summary>The payer is zero once the code has been upgraded.</summary>
+    private static async Task<(Address Payer, bool CanStop)> ReadPayerAsync(
+        IL1Client l1, GovernanceState state, CancellationToken token)
+    {
+        PinnedViews views = new(l1, state.Calls.Rollup, BlockTag.Of(state.Block), token);
+        Bytes answer =
+            views.Result(await views.CallAsync(RollupCalls.Query("registrar")).ConfigureAwait(false)).OrThrow();
+        AbiReader reader = new(answer.Span);
+        (Address payer, bool isAdmitted, UInt256 seats) = (reader.Address(), reader.Boolean(), reader.UInt256());
+        if (payer.IsZero || isAdmitted)
+        {
+            return (payer, !payer.IsZero);
+        }
+
+        SeatShare share =
+            (await SeatShare.ReadOfPayerAsync(l1, state.Calls.Rollup, payer, seats, token).ConfigureAwait(false))
+            .OrThrow();
+        return (payer, share.Seats > 0 && !share.IsTolerated);
+    }
+}

@@ -1,0 +1,50 @@
+using System.Text.Json;
+using Cloud.Gateway.Tests.Support;
+using Cloud.Protocol.Transactions;
+
+namespace Cloud.Gateway.Tests.Eth;
+
+/// <summary>Whoever had a waiting transaction of a bundle could send it alone.</summary>
+public sealed class PrivateBundleTests
+{
+    [Fact]
+    public async Task A_transaction_with_conditions_is_shown_to_nobody_until_it_has_run()
+    {
+        await using TestChain chain = await TestChain.StartAsync();
+        await using TestSocket socket = await TestSocket.OpenAsync(chain.Address);
+        string subscription = await socket.SubscribeAsync("newPendingTransactions");
+        string?[] filters =
+        [
+            (await chain.ResultAsync("eth_newPendingTransactionFilter")).GetString(),
+            (await chain.ResultAsync("eth_newPendingTransactionFilter", true)).GetString(),
+        ];
+        (Transaction bundled, Transaction queued, Transaction plain) =
+            (chain.Transfer(0, 0), chain.Transfer(0, 5), chain.Transfer(1, 0));
+        await chain.ResultAsync("eth_sendBundle", new { txs = (string[])[$"{bundled.Raw}"] });
+        await chain.ResultAsync("eth_sendRawTransactionConditional", $"{queued.Raw}", new { blockNumberMax = "0x99" });
+        await chain.SendAsync(plain);
+
+        Assert.Equal($"{plain.Hash}", (await socket.NextAsync(subscription)).GetString());
+        foreach (string? filter in filters)
+        {
+            Assert.Equal(1, (await chain.ResultAsync("eth_getFilterChanges", filter)).GetArrayLength());
+        }
+
+        foreach (string method in (string[])["txpool_content", "txpool_inspect"])
+        {
+            string content = $"{await chain.ResultAsync(method)}";
+            Assert.Contains($"{chain.User(1)}", content, StringComparison.OrdinalIgnoreCase);
+            Assert.DoesNotContain($"\"{chain.User(0)}\":", content, StringComparison.OrdinalIgnoreCase);
+        }
+
+        Assert.Equal(
+            """{"pending":{},"queued":{}}""", $"{await chain.ResultAsync("txpool_contentFrom", $"{chain.User(0)}")}");
+        Assert.Equal(JsonValueKind.Null, (await FindAsync("eth_getTransactionByHash")).ValueKind);
+        Assert.Equal("0x", (await FindAsync("eth_getRawTransactionByHash")).GetString());
+
+        await chain.SealAsync();
+        Assert.Equal($"{bundled.Raw}", (await FindAsync("eth_getRawTransactionByHash")).GetString());
+
+        Task<JsonElement> FindAsync(string method) => chain.ResultAsync(method, $"{bundled.Hash}");
+    }
+}

@@ -1,0 +1,72 @@
+using Cloud.Deployment.Plans;
+using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Deployment;
+using Cloud.Settlement.Tests.Support;
+using Cloud.Silo.Rollups;
+
+namespace Cloud.Settlement.Tests.Deployment;
+
+public sealed class PublicGateTests
+{
+    private static readonly (Address Owner, Address Payer, Address Prover) Key = (At(20), At(21), At(22));
+    private static readonly Deployer Node = new(1, true, "s3://blobs", new(Key.Prover, [Key.Payer]), false);
+
+    private static readonly RollupSafeguards Spares =
+        new() { Provers = [At(1), At(2)], Threshold = 1, SecondProvers = [At(3), At(4)], SecondThreshold = 1 };
+
+    private static readonly RollupSafeguards Standby =
+        new() { SecondProvers = [At(3)], StandbyProvers = [At(5)], StandbySecondProvers = [At(6)] };
+
+    private static readonly RollupPlan Safe = new() { ChainId = 424_242, Owner = Key.Owner, Safeguards = Spares };
+
+    [Fact]
+    public void The_default_plan_has_no_open_point_on_a_development_chain_and_all_at_once_elsewhere()
+    {
+        Deployer bare = new(1, false, null, OwnKeys.None, false);
+        Assert.Empty(PublicGate.Check(new(), bare with { L1ChainId = 31_337 }));
+        Assert.Equal(
+            ["chain-id", "password", "archive", "owner", "second-provers", "spare-provers"],
+            PublicGate.Check(new(), bare).Select(static point => point.Name));
+    }
+
+    [Fact]
+    public void A_spare_in_each_group_or_a_standby_is_enough()
+    {
+        Assert.Empty(Open(Spares));
+        Assert.Empty(Open(Standby));
+        Assert.Empty(Open(Spares with { Provers = [Key.Prover, At(2)] }));
+    }
+
+    [Fact]
+    public void A_key_that_every_proof_needs_is_an_open_point()
+    {
+        Assert.Equal(["spare-provers"], Open(Spares with { Threshold = null }));
+        Assert.Equal(["spare-provers"], Open(Spares with { SecondThreshold = 2 }));
+        Assert.Equal(["spare-provers"], Open(Standby with { StandbySecondProvers = [At(3)] }));
+        Assert.Equal(["spare-provers"], Open(Standby with { StandbyProvers = [Key.Prover] }));
+    }
+
+    [Fact]
+    public void The_node_and_the_payer_have_no_other_role()
+    {
+        Assert.Equal(["own-provers"], Open(Spares with { Provers = [At(1), Key.Payer] }));
+        Assert.Equal(["own-provers"], Open(Spares with { SecondProvers = [At(3), Key.Prover] }));
+        Assert.Equal(["own-provers"], Open(Standby with { StandbySecondProvers = [Key.Payer] }));
+        Assert.Equal("owner", Assert.Single(PublicGate.Check(Safe with { Owner = Key.Payer }, Node)).Name);
+        Assert.Equal("owner", Assert.Single(PublicGate.Check(Safe with { Owner = Key.Prover }, Node)).Name);
+    }
+
+    [Fact]
+    public void Options_that_give_one_party_the_chain_are_open_points()
+    {
+        Assert.Equal(["open-registration"], Open(Spares with { OpenRegistration = true }));
+        Assert.Equal(["council"], Open(Spares with { IsRenounced = true }));
+        Assert.Empty(Open(Spares with { IsRenounced = true, Council = At(7) }));
+        Assert.Equal(["owner-proves"], Open(Standby with { StandbyProvers = [Key.Owner] }));
+    }
+
+    private static Address At(int number) => Anvil.AddressOf(TestRollup.Key($"party {number}"));
+
+    private static IEnumerable<string> Open(RollupSafeguards safeguards) =>
+        PublicGate.Check(Safe with { Safeguards = safeguards }, Node).Select(static point => point.Name);
+}

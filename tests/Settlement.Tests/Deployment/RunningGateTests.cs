@@ -1,0 +1,54 @@
+using Cloud.Deployment.Plans;
+using Cloud.Deployment.Validators;
+using Cloud.Settlement.Contracts;
+using Cloud.Settlement.Governance;
+using Cloud.Settlement.Tests.Support;
+
+namespace Cloud.Settlement.Tests.Deployment;
+
+/// <summary>The gate's points in a rollup that exists.</summary>
+[Collection(AnvilCollection.Name)]
+[Trait("Category", "EndToEnd")]
+public sealed class RunningGateTests(Anvil anvil)
+{
+    [Fact]
+    public async Task The_payer_is_an_open_point_until_its_seats_cannot_make_a_third()
+    {
+        // Two more would be less than a third of the set, and half of a committee.
+        byte[] payer = await anvil.FundAsync(TestRollup.Key("payer"));
+        TestRollup rollup = await TestRollup.StartAsync(
+            anvil, 4, validators: 5, p => p with { Registrar = Anvil.AddressOf(payer), OpenRegistration = true });
+        Assert.NotNull(await FindAsync(rollup, "open-registration"));
+        await rollup.GovernAsync(
+            RollupSteps.Call("setTerm", new AbiTuple().Add((ulong)RollupTerm.OpenRegistration).Add(0UL)));
+        Assert.Null(await FindAsync(rollup, "open-registration"));
+        Assert.NotNull(await FindAsync(rollup, "payer-seats"));
+        await rollup.SendAsync(RollupCalls.Query("limitSeats", 2), key: payer);
+        Assert.NotNull(await FindAsync(rollup, "payer-seats"));
+        await rollup.SendAsync(RollupCalls.Query("limitSeats", 1), key: payer);
+        Assert.Null(await FindAsync(rollup, "payer-seats"));
+    }
+
+    [Fact]
+    public async Task A_payer_without_seats_is_an_open_point_while_it_can_exit_the_validators()
+    {
+        TestRollup rollup = await TestRollup.StartAsync(anvil, committee: 4);
+        await rollup.SendAsync(RollupCalls.Query("limitSeats", 0));
+        Assert.NotNull(await FindAsync(rollup, "payer-seats"));
+    }
+
+    [Fact]
+    public async Task Version_3_needs_its_upgrade_before_second_provers()
+    {
+        OpenPoint? point = await FindAsync(await TestRollup.StartAsync(anvil, 4, version: 3), "second-provers");
+        Assert.StartsWith("cloud govern upgrade, and then", point?.Command, StringComparison.Ordinal);
+    }
+
+    private async Task<OpenPoint?> FindAsync(TestRollup rollup, string name)
+    {
+        CancellationToken token = TestContext.Current.CancellationToken;
+        GovernanceState state = (await new GovernanceReader(anvil.Client, rollup.Address).ReadAsync(token)).OrThrow()!;
+        OpenPoint[] open = await RunningGate.ReadAsync(anvil.Client, state, OwnKeys.None, token);
+        return Array.Find(open, one => one.Name == name);
+    }
+}
