@@ -126,7 +126,7 @@ module storage 'core/storage.bicep' = {
   }
 }
 
-// The blobs of checkpoints, which L1 forgets after 18 days, and snapshots.
+// The archive: the blobs of checkpoints, which L1 forgets after 18 days, locks, snapshots and the lease.
 module archive 'core/storage.bicep' = {
   name: 'archive'
   scope: group
@@ -135,7 +135,7 @@ module archive 'core/storage.bicep' = {
     tags: tags
     name: '${abbreviations.storageStorageAccounts}a${token}'
     principalIds: [ identity.outputs.principalId, gatewayIdentity.outputs.principalId ]
-    containers: [ 'checkpoints', 'snapshots' ]
+    containers: [ 'checkpoints' ]
     keepsOldBlobs: true
   }
 }

@@ -144,6 +144,7 @@ install_test_tools() {
   [ -d /usr/lib/postgresql ] || missing+=(postgresql)
   install_debian "${missing[@]}"
   install_compose
+  install_s3
   install_bicep
   install_node22
   install_amsterdam
@@ -159,6 +160,16 @@ install_compose() {
     say "installing docker-compose"
     locked tools run_micromamba "$folder" docker-compose docker-compose \
       || say "docker-compose could not be installed; its test is left out"
+  fi
+}
+
+# SeaweedFS is the S3 server on which the archive is tested.
+install_s3() {
+  local folder="$root/artifacts/tools/s3"
+  if [ ! -x "$folder/bin/weed" ] && have micromamba; then
+    say "installing SeaweedFS"
+    locked tools run_micromamba "$folder" weed seaweedfs \
+      || say "SeaweedFS could not be installed; the tests on S3 are left out"
   fi
 }
 

@@ -4,6 +4,7 @@ using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Deployment;
 using Cloud.Settlement.L1;
 using Cloud.Settlement.Work;
+using Cloud.Silo.Archiving;
 using Cloud.Silo.Hosting;
 using Cloud.Silo.Rollups;
 using Cloud.Storage;
@@ -39,6 +40,25 @@ internal sealed class RollupCreation(string folder, CreationRecord record, Fleet
     internal string? Failure => _failure;
 
     private RollupPlan Defaults => record.L1ChainId is { } id ? options.Rollup.Plan.For(id) : options.Rollup.Plan;
+
+    /// <summary>All open points of a plan; null for none. It runs for the request, and before each attempt.</summary>
+    /// <remarks>The host makes the node's keys after the request, so no plan can name them.</remarks>
+    /// <exception cref="IOException">L1 does not answer.</exception>
+    internal static async Task<string?> CheckGateAsync(
+        RollupPlan plan, FleetOptions fleet, IL1Client client, ulong l1ChainId, CancellationToken token)
+    {
+        RollupHostOptions host = fleet.Rollup;
+        Deployer deployer = new(
+            l1ChainId,
+            !string.IsNullOrEmpty(host.KeyPassword),
+            host.Blobs,
+            new OwnKeys(default, [host.Payer.Address]),
+            await GuardingParties.IsKeyAsync(client, l1ChainId, plan.Safeguards.Council, token).ConfigureAwait(false));
+        OpenPoint? unfit =
+            await ArchiveCheck.FindFaultAsync(host.Blobs, fleet.Folder, l1ChainId, token).ConfigureAwait(false);
+        OpenPoint[] open = [.. PublicGate.Check(plan, deployer).Append(unfit).OfType<OpenPoint>()];
+        return open.Length == 0 ? null : string.Join('\n', open.AsEnumerable());
+    }
 
     /// <summary>The rollup, with the funds of its keys.</summary>
     /// <exception cref="RollupStartException">The host's own plan has changed, and no longer fits.</exception>
@@ -207,11 +227,11 @@ internal sealed class RollupCreation(string folder, CreationRecord record, Fleet
             throw new StorageException(StorageFault.CorruptFile, keysFile, "The file is missing.", "Put it back.");
         }
 
-        // The host may have restarted without its password since it accepted the request.
+        // The host may have restarted without its password or its archive since it accepted the request.
         ulong l1ChainId = await new L1Check(l1).ChainIdAsync(stopped).ConfigureAwait(false);
-        if (PublicGate.Check(plan, l1ChainId, host.KeyPassword).ToArray() is [_, ..] open)
+        if (await CheckGateAsync(plan, options, l1, l1ChainId, stopped).ConfigureAwait(false) is { } open)
         {
-            return new ProvisioningOutcome.Failed(string.Join(' ', open.AsEnumerable()), "");
+            return new ProvisioningOutcome.Failed(open, "");
         }
 
         RollupKeys keys = RollupKeys.LoadOrCreate(keysFile, plan.CommitteeSize, host.KeyPassword);

@@ -1,3 +1,4 @@
+using Cloud.Deployment.Plans;
 using Cloud.Protocol.Crypto;
 using Cloud.Settlement.BlobStores;
 using Cloud.Settlement.Deployment;
@@ -7,7 +8,7 @@ using Cloud.Storage;
 namespace Cloud.Silo.Archiving;
 
 /// <summary>Finds out whether a store can be an archive, before anything is paid or signed.</summary>
-public static class ArchiveCheck
+internal static class ArchiveCheck
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(2);
@@ -17,16 +18,32 @@ public static class ArchiveCheck
 
     private static TimeProvider Time => TimeProvider.System;
 
+    /// <summary>The gate's point for an archive that is named and cannot be used; null for none.</summary>
+    internal static async Task<OpenPoint?> FindFaultAsync(
+        string? address, string dataFolder, ulong l1ChainId, CancellationToken token)
+    {
+        try
+        {
+            await (string.IsNullOrWhiteSpace(address)
+                ? Task.CompletedTask
+                : RunAsync(ArchiveStore.Open(address), dataFolder, l1ChainId, token)).ConfigureAwait(false);
+            return null;
+        }
+        catch (StorageException unfit)
+        {
+            return new("archive", $"The archive (--blobs) is of no use. {unfit.Rule}", unfit.Remedy);
+        }
+    }
+
     /// <summary>Writes, replaces and deletes a file of a blob's size.</summary>
     /// <param name="store">The store.</param>
     /// <param name="dataFolder">The folder that it must outlive, which need not exist yet.</param>
     /// <param name="l1ChainId">L1's chain id. On a development chain the store may be anywhere.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <exception cref="StorageException">It cannot be the archive.</exception>
-    public static Task RunAsync(
+    internal static Task RunAsync(
         ArchiveStore store, string dataFolder, ulong l1ChainId, CancellationToken cancellationToken)
     {
-        ArgumentNullException.ThrowIfNull(store);
         return store.WithinAsync(Patience, Time, CheckAsync, cancellationToken);
 
         async Task CheckAsync(CancellationToken token)
@@ -53,16 +70,10 @@ public static class ArchiveCheck
     }
 
     /// <summary>Ties a new rollup to its archive, so that a start or a restore with another one is refused.</summary>
-    /// <param name="store">The archive.</param>
-    /// <param name="deployment">The rollup.</param>
-    /// <param name="dataFolder">Its data folder.</param>
-    /// <param name="cancellationToken">Ends the wait.</param>
     /// <exception cref="StorageException">The archive or the folder cannot be written.</exception>
-    public static async Task ClaimAsync(
+    internal static async Task ClaimAsync(
         ArchiveStore store, RollupDeployment deployment, string dataFolder, CancellationToken cancellationToken)
     {
-        ArgumentNullException.ThrowIfNull(store);
-        ArgumentNullException.ThrowIfNull(deployment);
         if (!FolderMarks.HasUsedArchive(dataFolder))
         {
             _ = await store.WithinAsync(
@@ -96,6 +107,6 @@ public static class ArchiveCheck
     private static StorageException Unfit(ArchiveStore store, string why) => new(
         StorageFault.AccessDenied,
         store.Address,
-        $"The archive {why}.",
+        $"The store {why}.",
         $"Name another place with --blobs: {ArchiveStore.Forms}.");
 }

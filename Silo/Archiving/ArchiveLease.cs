@@ -1,21 +1,20 @@
 using Cloud.Settlement.BlobStores;
-using Cloud.Silo.Rollups;
 using Cloud.Storage;
 
 namespace Cloud.Silo.Archiving;
 
 /// <summary>Lets one copy of an installation's keys sign, and tells a crash from an old copy. Thread-safe.</summary>
 /// <param name="store">The archive.</param>
-/// <param name="deployment">The installation.</param>
+/// <param name="name">The lease's file there.</param>
+/// <param name="l1Slot">The time between L1's blocks.</param>
 /// <param name="time">The machine's clock.</param>
 /// <param name="say">Told of a wait at the start.</param>
 internal sealed class ArchiveLease(
-    ArchiveStore store, RollupDeployment deployment, TimeProvider time, Action<string> say) : IDisposable
+    ArchiveStore store, string name, TimeSpan l1Slot, TimeProvider time, Action<string> say) : IDisposable
 {
     private static readonly TimeSpan ShortestPeriod = TimeSpan.FromSeconds(2);
     private static readonly Task<bool> Allowed = Task.FromResult(true);
 
-    private readonly string _name = Lease.NameOf(deployment);
     private readonly SemaphoreSlim _turn = new(1);
     private readonly TaskCompletionSource<StorageException> _lost =
         new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -25,8 +24,7 @@ internal sealed class ArchiveLease(
     private long _askedAt;
 
     /// <summary>The time between two renewals.</summary>
-    internal TimeSpan Period { get; } =
-        deployment.Genesis.Timing.L1Slot > ShortestPeriod ? deployment.Genesis.Timing.L1Slot : ShortestPeriod;
+    internal TimeSpan Period { get; } = l1Slot > ShortestPeriod ? l1Slot : ShortestPeriod;
 
     /// <summary>How long one exchange with the archive may take.</summary>
     internal TimeSpan Patience => Period * 2;
@@ -91,7 +89,7 @@ internal sealed class ArchiveLease(
             LeaseMark mark = await marks.BeginAsync(lease, own, isBehind: !own.Knows(lease)).ConfigureAwait(false);
             byte[] taken = LeaseOf(mark, marks.Place).Encode();
             if (await store.WithinAsync(
-                    Patience, time, ended => store.ReplaceAsync(_name, taken, found?.Version, ended), token)
+                    Patience, time, ended => store.ReplaceAsync(name, taken, found?.Version, ended), token)
                 .ConfigureAwait(false))
             {
                 break;
@@ -154,7 +152,7 @@ internal sealed class ArchiveLease(
     }
 
     private Task<(Lease Lease, string Version)?> ReadAsync(CancellationToken token) =>
-        Lease.ReadAsync(store, _name, token);
+        Lease.ReadAsync(store, name, token);
 
     /// <remarks>A write that hangs keeps the turn, so that a lost mount blocks one thread only.</remarks>
     private Task WriteAsync(bool isKept, CancellationToken token) => store.WithinAsync(
@@ -188,7 +186,7 @@ internal sealed class ArchiveLease(
         }
 
         Lease next = LeaseOf(mark with { Count = Math.Max(mark.Count, lease.Count) }, isKept ? _marks.Place : null);
-        return await store.ReplaceAsync(_name, next.Encode(), version, token).ConfigureAwait(false);
+        return await store.ReplaceAsync(name, next.Encode(), version, token).ConfigureAwait(false);
     }
 
     private Lease LeaseOf(LeaseMark mark, string? place) =>
@@ -201,5 +199,5 @@ internal sealed class ArchiveLease(
         StorageFault.VersionMismatch,
         store.Address,
         "The archive has nothing of this node, which has used one before: it is another rollup's, or not mounted.",
-        $"Correct --blobs, or copy the former archive there. If that is lost, write {{}} into its file {_name}.");
+        $"Correct --blobs, or copy the former archive there. If that is lost, write {{}} into its file {name}.");
 }

@@ -47,7 +47,7 @@ internal sealed class HostArchive(
         if (signs && silo.AddProviders is null)
         {
             await ArchiveCheck.WaitAsync(store, Folder, deployment.L1ChainId, Say, token).ConfigureAwait(false);
-            _lease = new ArchiveLease(store, deployment, TimeProvider.System, Say);
+            _lease = new(store, Lease.NameOf(deployment), deployment.Genesis.Timing.L1Slot, TimeProvider.System, Say);
         }
 
         NodeArchive archive =

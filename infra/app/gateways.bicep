@@ -104,7 +104,6 @@ resource gateways 'Microsoft.App/containerApps@2024-03-01' = [for i in range(0, 
             { name: 'Silo__ClientPort', value: string(31000 + firstPort + i) }
             { name: 'Silo__AdvertisedAddress', value: advertisedAddress }
             { name: 'Silo__BlockHistory', value: string(blockHistory) }
-            { name: 'Silo__Snapshots', value: '${archiveEndpoint}snapshots' }
             { name: 'Gateway__Limits__TrustedProxies', value: string(trustedProxies) }
           ]
           probes: [

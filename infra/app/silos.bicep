@@ -105,8 +105,6 @@ resource silos 'Microsoft.App/containerApps@2024-03-01' = [for i in range(0, cou
             { name: 'Silo__ClientPort', value: string(30000 + firstPort + i) }
             { name: 'Silo__AdvertisedAddress', value: advertisedAddress }
             { name: 'Silo__BlockHistory', value: string(blockHistory) }
-            { name: 'Silo__Snapshots', value: '${archiveEndpoint}snapshots' }
-            { name: 'Silo__SnapshotInterval', value: '06:00:00' }
           ]
           probes: [
             // The platform routes no port of an app that is not ready. A member needs its peers to become ready, and

@@ -109,18 +109,17 @@ internal sealed class ChainDrill(MadeChain chain, string folder, AnvilProcess an
     /// <returns>Seconds for the snapshot, and for the node until it is ready and has preconfirmed a transfer.</returns>
     internal async Task<(double Create, double Ready)> StartFromSnapshotAsync(CancellationToken token)
     {
-        (string store, string backup, string empty) =
-            (Path.Combine(folder, "snapshots"), Path.Combine(folder, "keys.tar.gz"), Path.Combine(folder, "restored"));
+        (string backup, string empty) = (Path.Combine(folder, "keys.tar.gz"), Path.Combine(folder, "restored"));
         await NodeProcess.RunCloudAsync(CloudLog, ["backup", backup, "--data", Data], token);
         await NodeProcess.RunCloudAsync(CloudLog, ["restore", backup, "--data", empty], token);
         long begin = Stopwatch.GetTimestamp();
         await NodeProcess.RunCloudAsync(
-            CloudLog, ["snapshot", "create", store, "--data", Data, "--l1", l1.Address], token);
+            CloudLog, ["snapshot", "create", Blobs, "--data", Data, "--l1", l1.Address], token);
         double create = Stopwatch.GetElapsedTime(begin).TotalSeconds;
         ulong head = await ReadL1HeadAsync(token);
         l1.Oldest = head - Math.Min(head, UnexpiredBlocks);
         begin = Stopwatch.GetTimestamp();
-        await using NodeProcess node = new(empty, l1.Address, Blobs, store);
+        await using NodeProcess node = new(empty, l1.Address, Blobs);
         await node.ReadyAsync(head, token);
         await PreconfirmAsync(node, token);
         return (create, Stopwatch.GetElapsedTime(begin).TotalSeconds);

@@ -22,10 +22,9 @@ internal sealed class NodeProcess : IAsyncDisposable
 
     /// <param name="data">The data folder. The log is a file beside it.</param>
     /// <param name="l1">L1's address.</param>
-    /// <param name="blobs">The store of blobs.</param>
-    /// <param name="snapshots">The store of snapshots; empty for none.</param>
+    /// <param name="blobs">The archive.</param>
     /// <param name="program">The program with its first arguments; null for this build's node.</param>
-    internal NodeProcess(string data, string l1, string blobs, string snapshots = "", Launch? program = null)
+    internal NodeProcess(string data, string l1, string blobs, Launch? program = null)
     {
         Address = Loopback.FreeAddress();
         _log = $"{data}.log";
@@ -36,11 +35,7 @@ internal sealed class NodeProcess : IAsyncDisposable
         {
             Arguments = [.. program.Arguments, "--data", data, "--l1", l1, "--blobs", blobs, "--listen", Address],
             Log = _log,
-            Variables = new(program.Variables)
-            {
-                ["PRECONF_L1_KEY"] = TestAccount.Of(0).PrivateKey,
-                ["Silo__Snapshots"] = snapshots,
-            },
+            Variables = new(program.Variables) { ["PRECONF_L1_KEY"] = TestAccount.Of(0).PrivateKey },
         };
         _node = launch.Start();
     }

@@ -3,7 +3,7 @@ using System.Text.Json.Nodes;
 namespace Cloud.Load.Chaos;
 
 /// <summary>The owner raises or lowers the gas target and the data limit, at a time among the faults.</summary>
-internal sealed class CapacityForks(Run run, Site site, CloudCommand cloud)
+internal sealed class CapacityForks(Run run, Site site)
 {
     private readonly Random _random = run.Scenario.RandomOf($"{Item.CapacityForks}");
 
@@ -19,18 +19,18 @@ internal sealed class CapacityForks(Run run, Site site, CloudCommand cloud)
         }
 
         // A fork needs the delay, a tenth of it for the execution, and the time of an exit. The commands take the rest.
-        JsonNode shown = await GovernAsync("show");
+        JsonNode shown = await site.GovernAsync("show");
         _time = DateTimeOffset.UtcNow
             + TimeSpan.FromSeconds((1.2 * (double)shown["delaySeconds"]!) + (double)shown["exitSeconds"]!);
         foreach (string name in (string[])[Either("gas-10", "gas-600"), Either("data-10", "data-900")])
         {
-            await GovernAsync("schedule", "fork", name, "--at", $"{_time.Value.ToUnixTimeSeconds()}");
+            await site.GovernAsync("schedule", "fork", name, "--at", $"{_time.Value.ToUnixTimeSeconds()}");
         }
 
-        foreach (JsonNode? change in (await GovernAsync("show"))["changes"]!.AsArray())
+        foreach (JsonNode? change in (await site.GovernAsync("show"))["changes"]!.AsArray())
         {
             await WaitUntilAsync((DateTimeOffset)change!["readyAt"]! + (2 * Run.L1Slot));
-            await GovernAsync("execute", $"{change["id"]}");
+            await site.GovernAsync("execute", $"{change["id"]}");
         }
     }
 
@@ -41,9 +41,6 @@ internal sealed class CapacityForks(Run run, Site site, CloudCommand cloud)
     internal Task PassAsync() => WaitUntilAsync(_time + (2 * Run.Slot));
 
     private string Either(string lower, string higher) => _random.Next(2) == 0 ? lower : higher;
-
-    private Task<JsonNode> GovernAsync(params string[] words) =>
-        cloud.AskAsync(CloudCommand.Owner, ["govern", .. words, "--data", site.Origin]);
 
     private Task WaitUntilAsync(DateTimeOffset? time) =>
         time - DateTimeOffset.UtcNow is { Ticks: > 0 } left ? Task.Delay(left, run.Token) : Task.CompletedTask;

@@ -67,7 +67,7 @@ internal static class ChaosCommand
                     .Select(seed => Scenario.Of(seed, it => wanted.Length > 0 || leftOut.Contains(Scenario.NameOf(it))))
                     .Select(one => one with
                     {
-                        Items = one.Items.Union(named.Length > 0 ? [.. wanted, Item.SecondProver] : wanted),
+                        Items = one.Items.Union(wanted),
                         Bugs = [.. bugs.Where(bug => named.Contains("all") || named.Contains(bug.Name))],
                         Blocks = arguments.GetValue(blocks),
                     }),

@@ -11,8 +11,10 @@ internal sealed class CloudCommand(Run run, PublicL1 l1)
 
     internal const string OperatorKey = "the-operator-key-of-the-chaos-drill";
 
-    /// <summary>Deploys the rollup, and owns it.</summary>
     internal static TestAccount Owner => TestAccount.Of(0);
+
+    /// <summary>Deploys the rollup, and keeps one seat.</summary>
+    internal static TestAccount Payer => TestAccount.Of(3);
 
     /// <summary>The connection string of the cluster's database; null without one.</summary>
     internal string? Database { get; set; }

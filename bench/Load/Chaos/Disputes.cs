@@ -20,7 +20,7 @@ internal sealed class Disputes(Run run, PublicL1 l1, Site site, CloudCommand clo
     /// <summary>Runs until the seed ends.</summary>
     internal async Task WatchAsync()
     {
-        for (JsonNode? found = null; site.SecondProver is not null; await run.WaitAsync(1))
+        for (JsonNode? found = null; ; await run.WaitAsync(1))
         {
             if (await run.UntilAsync(0, async () => (found = await FindAsync()) is not null) && !_isPlanted)
             {
@@ -117,7 +117,7 @@ internal sealed class Disputes(Run run, PublicL1 l1, Site site, CloudCommand clo
     private async Task MendAsync(Bug bug, bool mendsFirst)
     {
         Machine[] nodes = site.Prover is { } outside ? [.. site.Nodes, outside] : site.Nodes;
-        Machine[] faulty = bug.IsInNode ? nodes : [site.SecondProver!];
+        Machine[] faulty = bug.IsInNode ? nodes : [site.SecondProver];
         Array.ForEach(faulty, static machine => machine.Kill());
         File.Delete(run.PathOf(OrderFile));
 

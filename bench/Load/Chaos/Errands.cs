@@ -174,7 +174,7 @@ internal sealed class Errands(Run run, PublicL1 l1, Site site, CloudCommand clou
         Machine founder = site.Signers[0];
         await mishaps.InTurnAsync(async () =>
         {
-            await cloud.InsistAsync(CloudCommand.Owner, () => ["validator", "register", "--data", founder.Data]);
+            await cloud.InsistAsync(CloudCommand.Payer, () => ["validator", "register", "--data", founder.Data]);
             founder.Kill();
             founder.Start();
         });

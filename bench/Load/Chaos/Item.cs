@@ -12,7 +12,6 @@ internal enum Item
     Follower,
     Watchtower,
     TwoOfThreeProvers,
-    SecondProver,
 
     // Features.
     Continuous,
@@ -23,7 +22,6 @@ internal enum Item
     Bundles,
     Resting,
     PostingBatches,
-    Snapshots,
     Pruning,
     RemoteSigner,
     CapacityForks,
@@ -50,6 +48,8 @@ internal enum Item
     DamagedFile,
     FullDisk,
     Restore,
+    OldCopy,
+    ArchiveAway,
     Move,
     SignerAway,
     DatabaseAway,

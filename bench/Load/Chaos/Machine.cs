@@ -38,7 +38,10 @@ internal sealed class Machine : IDisposable
 
     internal Dictionary<string, string> Settings { get; } = [];
 
-    /// <summary>Counts the disks that it has lost. Nobody can report the promises that were only on those.</summary>
+    /// <summary>Null for a machine that has no validators.</summary>
+    internal MountedArchive? Archive { get; set; }
+
+    /// <summary>Counts the disks that it has lost. Of the promises on those, only the locked ones last.</summary>
     internal int Disk { get; set; }
 
     /// <summary>Whether a file was damaged, which may end a process that has it mapped.</summary>

@@ -26,6 +26,9 @@ internal sealed class Mishaps(Run run, Site site, CloudCommand cloud) : IDisposa
         Item.DamagedFile => InTurnAsync(() => DamageAsync(random)),
         Item.FullDisk => InTurnAsync(() => FillDiskAsync(random)),
         Item.Restore => InTurnAsync(() => RestoreAsync(random)),
+        Item.OldCopy => InTurnAsync(() => StartOldCopyAsync(random)),
+        Item.ArchiveAway => LastAsync(
+            "an archive is away", random, site.Signers[random.Next(site.Signers.Count)].Archive!.SetAway),
         Item.Move => InTurnAsync(MoveAsync),
         Item.Partition => CutAsync(random),
         Item.SignerAway => LastAsync("the signer is away", random, isOn => site.Signer!.IsAway = isOn),
@@ -106,7 +109,7 @@ internal sealed class Mishaps(Run run, Site site, CloudCommand cloud) : IDisposa
         {
             Machine victim = chosen ?? VictimOf(random);
             await StrikeAsync(victim, UnixSignal.Kill, random);
-            site.SecondProver?.Signal(UnixSignal.Kill);
+            site.SecondProver.Signal(UnixSignal.Kill);
             await LastAsync($"{victim} is down", random, isOn => (isOn ? (Action)victim.Kill : victim.Start)());
             await run.WaitAsync(random.NextDouble() * 2);
         }
@@ -183,6 +186,23 @@ internal sealed class Mishaps(Run run, Site site, CloudCommand cloud) : IDisposa
         Directory.Delete(victim.Data, recursive: true);
         run.Say($"{victim} has lost its disk");
         await cloud.InsistAsync(CloudCommand.Owner, () => ["restore", backup, "--data", victim.Data]);
+        victim.Start();
+    }
+
+    /// <summary>Goes back to a snapshot of the disk, as a virtual machine can. No command tells the node.</summary>
+    private async Task StartOldCopyAsync(Random random)
+    {
+        (Machine victim, string copy) = (site.Signers[random.Next(site.Signers.Count)], run.PathOf("old-copy"));
+        victim.Kill();
+        (int code, _, string errors) = await new Launch("cp", ["-a", victim.Data, copy]).RunAsync(run.Token);
+        victim.Start();
+        await run.WaitAsync(code == 0 ? 1 + SlotsOf(random) : throw new InvalidOperationException(errors));
+        await StrikeAsync(victim, UnixSignal.Kill, random);
+        victim.Kill();
+        victim.Disk++;
+        Directory.Delete(victim.Data, recursive: true);
+        Directory.Move(copy, victim.Data);
+        run.Say($"{victim} starts from an old copy");
         victim.Start();
     }
 

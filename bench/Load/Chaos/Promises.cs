@@ -10,14 +10,19 @@ namespace Cloud.Load.Chaos;
 /// <summary>What the nodes have told their users, to be held against the chain that L1 has in the end.</summary>
 internal sealed class Promises(Run run, Site site)
 {
+    // With whether it was locked.
     private readonly ConcurrentDictionary<Word, bool> _given = [];
     private readonly ConcurrentDictionary<(string Producer, string Position), string> _signed = [];
     private readonly ConcurrentDictionary<(Machine Node, string Chunk), bool> _isSigned = [];
 
+    // A node's own reports go with its disk.
+    private readonly ConcurrentDictionary<(Machine Node, Hash256 Transaction), bool> _heardBroken = [];
+
     internal int Count => _given.Keys.Count(static word => word.Place is not null);
 
     /// <summary>Records that a node has accepted a transaction.</summary>
-    internal void Accepted(Machine node, Hash256 transaction) => _given[new(node, node.Disk, transaction, null)] = true;
+    internal void Accepted(Machine node, Hash256 transaction) =>
+        _given.TryAdd(new(node, node.Disk, transaction, null), false);
 
     /// <summary>Reads a node's events until it is cancelled, also across the node's restarts.</summary>
     internal async Task ListenAsync(Machine node, CancellationToken token)
@@ -58,7 +63,9 @@ internal sealed class Promises(Run run, Site site)
 
         int reported = 0;
         foreach (IGrouping<Machine, Word> words in _given.Keys
-            .Where(word => word.Disk == word.Node.Disk && !(word.Place?.Slot > lastSlot))
+            .Where(word => word.Disk == word.Node.Disk
+                || (_given[word] && !_heardBroken.ContainsKey((word.Node, word.Transaction))))
+            .Where(word => !(word.Place?.Slot > lastSlot))
             .Where(word => !places.TryGetValue(word.Transaction, out var place) || (word.Place ?? place) != place)
             .GroupBy(word => site.Gateways.Contains(word.Node) ? word.Node : site.NextHost!))
         {
@@ -102,7 +109,12 @@ internal sealed class Promises(Run run, Site site)
 
     private async Task RecordAsync(Machine node, int disk, JsonObject change)
     {
-        string state = $"{change["state"]}";
+        (string state, Hash256 transaction) = ($"{change["state"]}", Hash256.Parse($"{change["hash"]}"));
+        if (change["broken"] is not null)
+        {
+            _heardBroken[(node, transaction)] = true;
+        }
+
         if (state is not ("preconfirmed" or "proposed" or "attested" or "locked")
             || change["rung"]?["detail"] is not JsonObject detail || detail["chunk"] is not { } chunk)
         {
@@ -110,7 +122,8 @@ internal sealed class Promises(Run run, Site site)
         }
 
         (ulong Slot, uint Chunk) place = ((ulong)detail["slot"]!, (uint)chunk);
-        _given[new(node, disk, Hash256.Parse($"{change["hash"]}"), place)] = true;
+        Word word = new(node, disk, transaction, place);
+        _given[word] = state == "locked" || _given.GetValueOrDefault(word);
         (string position, JsonNode? hash) = state == "preconfirmed"
             ? ($"flashblock {detail["flashblock"]} of {place}", detail["payloadHash"])
             : ($"chunk {place}", detail["chunkHash"]);

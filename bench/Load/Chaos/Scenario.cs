@@ -19,7 +19,7 @@ internal sealed record Scenario(int Seed, ImmutableSortedSet<Item> Items)
         (Bundles, 0.3, static it => !it.Has(CertifiedBatches)),
         (Resting, 0.2, null),
         (PostingBatches, 0.7, null),
-        (Snapshots, 0.3, null),
+        (ArchiveAway, 0.3, null),
         (Pruning, 0.3, null),
         (RemoteSigner, 0.35, static it => !it.Has(Item.Host)),
         (DemoMix, 0.3, null),
@@ -56,10 +56,10 @@ internal sealed record Scenario(int Seed, ImmutableSortedSet<Item> Items)
         (TwinMember, 0.65, static it => it.Has(Item.Operators) && !it.Has(Restore)),
         (WrongBody, 0.3, static it => !it.Has(PostingBatches) && !it.Has(TwinMember)),
         (Item.CapacityForks, 0.2, null),
-        (SecondProver, 0.3, null),
+        (OldCopy, 0.4, static it => !it.Has(TwinMember) && !it.Has(Restore)),
 
         // The founder has to list a slot of it, and a restore loses the list.
-        (HostedValidator, 0.5, static it => it.Has(Item.Operators) && !it.Has(Restore)),
+        (HostedValidator, 0.5, static it => it.Has(Item.Operators) && !it.Has(Restore) && !it.Has(OldCopy)),
         (HostedFollower, 0.15, static it => !it.Has(HostedValidator)),
 
         // It erases a withdrawal, and puts the owner's changes off for longer than a seed waits.
@@ -72,7 +72,7 @@ internal sealed record Scenario(int Seed, ImmutableSortedSet<Item> Items)
 
         // A committee of three bears no faulty key, and the other exits would be refused at this floor.
         (ExitBelowFloor, 0.2, static it =>
-            !it.Items.Overlaps([TwinMember, WrongBody, Restore, JoinAndExit, HostedValidator])),
+            !it.Items.Overlaps([TwinMember, WrongBody, Restore, OldCopy, JoinAndExit, HostedValidator])),
 
         // A node stops asking a stale endpoint, and so would not meet this one.
         (MuteEndpoint, 0.2, static it => !it.Has(StaleEndpoint)),

@@ -31,7 +31,7 @@ internal sealed class Seed : IAsyncDisposable
         _users = new Users(run, _site, _promises);
         _mishaps = new Mishaps(run, _site, cloud);
         _errands = new Errands(run, _l1, _site, cloud, _users, _mishaps);
-        _forks = new CapacityForks(run, _site, cloud);
+        _forks = new CapacityForks(run, _site);
         _disputes = new Disputes(run, _l1, _site, cloud, _users);
     }
 

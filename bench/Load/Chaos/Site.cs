@@ -27,13 +27,18 @@ internal sealed class Site(Run run, PublicL1 l1, CloudCommand cloud) : IAsyncDis
     /// <summary>Has nothing on L1 but what the treasury pays it.</summary>
     internal static readonly Address FeeRecipient = Address.Parse(new string('e', 40));
 
-    /// <summary>The third prover, which runs no process.</summary>
+    /// <summary>The third prover, or else the standby. It runs no process.</summary>
     internal static readonly TestAccount IdleProver = TestAccount.Of(31);
 
     private static readonly TestAccount OutsideProver = TestAccount.Of(30);
     private static readonly TestAccount SecondKey = TestAccount.Of(33);
+    private static readonly TestAccount SpareSecondKey = TestAccount.Of(34);
+    private static readonly TestAccount HostPayer = TestAccount.Of(1);
 
     private readonly List<Machine> _all = [];
+
+    // The first is the founder's, whose silos and hosts share it.
+    private readonly List<MountedArchive> _archives = [new()];
 
     /// <summary>The folder that <c>cloud deploy</c> wrote. No node runs on it.</summary>
     internal string Origin => run.PathOf("origin");
@@ -57,8 +62,8 @@ internal sealed class Site(Run run, PublicL1 l1, CloudCommand cloud) : IAsyncDis
     /// <summary>The second of the two provers that a proof needs; null where the node's own is enough.</summary>
     internal Machine? Prover { get; private set; }
 
-    /// <summary><c>preconf-prover</c>; null where proofs do without it.</summary>
-    internal Machine? SecondProver { get; private set; }
+    /// <summary><c>preconf-prover</c>.</summary>
+    internal Machine SecondProver { get; private set; } = null!;
 
     /// <summary>The host to which the rollup will move; null for none.</summary>
     internal Machine? NextHost { get; private set; }
@@ -81,6 +86,7 @@ internal sealed class Site(Run run, PublicL1 l1, CloudCommand cloud) : IAsyncDis
     public async ValueTask DisposeAsync()
     {
         _all.ForEach(static machine => machine.Dispose());
+        _archives.ForEach(static archive => archive.Dispose());
         foreach (IAsyncDisposable? part in (IAsyncDisposable?[])[Links, Signer, Database])
         {
             await (part?.DisposeAsync() ?? ValueTask.CompletedTask);
@@ -93,33 +99,38 @@ internal sealed class Site(Run run, PublicL1 l1, CloudCommand cloud) : IAsyncDis
         Keys = RollupKeys.LoadOrCreate(PlainKeys, validators);
         File.Copy(PlainKeys, KeyFileIn(Directory.CreateDirectory(Origin).FullName));
         Item profile = run.Scenario.Items.Single(static item => item is >= Item.Continuous and <= Item.Sequential);
-        Address[] provers = run.Has(Item.TwoOfThreeProvers)
-            ? [Keys.Prover.Address, OutsideProver.Address, IdleProver.Address]
-            : [];
+        string[] provers = run.Has(Item.TwoOfThreeProvers)
+            ?
+            [
+                "--prover", $"{Keys.Prover.Address}", "--prover", $"{OutsideProver.Address}",
+                "--prover", $"{IdleProver.Address}", "--second-prover", $"{SpareSecondKey.Address}",
+                "--second-threshold", "1",
+            ]
+            : ["--standby-provers", $"{IdleProver.Address}", "--standby-second-prover", $"{SpareSecondKey.Address}"];
         string[] words =
         [
             "deploy", "--data", Origin, "--committee", $"{validators}", "--profile", $"{profile}",
             "--l1-block", $"{Run.L1Slot}", "--slot", $"{Run.Slot}", "--max-backlog", $"{Run.Slot * 6}",
             "--epoch-slots", $"{EpochSlots}", "--withdrawal-delay", "10s", "--challenge-period", "20s",
             "--max-pause", "10s", "--governance-delay", "400s",
+            "--owner", $"{CloudCommand.Owner.Address}", "--blobs", _archives[0].Address,
+            "--second-prover", $"{SecondKey.Address}", .. provers,
             "--ingest", run.Has(Item.CertifiedBatches) ? "certified" : "leader",
 
             // Short chunks give many blocks for little CPU. A block keeps room for the largest transaction.
             .. run.Scenario.Blocks > 0 ? (string[])["--chunk", "1s", "--max-gas", "6"] : ["--chunk", "3s"],
-            .. run.Has(Item.SecondProver) ? (string[])["--second-prover", $"{SecondKey.Address}"] : [],
-            .. run.Has(Item.HostedValidator) ? (string[])["--open-registration"] : [],
             .. run.Has(Item.ExitBelowFloor) ? (string[])["--min-committee", $"{validators}"] : [],
             .. run.Has(Item.Fees) ? (string[])["--fee-recipient", $"{FeeRecipient}"] : [],
             .. run.Has(Item.Resting) ? (string[])["--longest-rest", "1h"] : [],
-            .. provers.SelectMany(static prover => (string[])["--prover", $"{prover}"]),
             .. run.Has(Item.ProverAwayPastWindow) ? (string[])["--proof-window", $"{ShortProofWindow}"] : [],
             .. run.Has(Item.StandingVeto)
                 ? (string[])["--proof-window", $"{ShortProofWindow}", "--close-delay", $"{Run.Slot * CloseSlots}"]
                 : [],
         ];
-        Deployment = await cloud.TryAsync(CloudCommand.Owner, words)
+        Deployment = await cloud.TryAsync(CloudCommand.Payer, words)
             ? RollupDeployment.Load(Origin)!
             : throw new SeedEndedException(Check.Start, "cloud deploy has failed");
+        await (run.Has(Item.HostedValidator) ? GiveHostSeatAsync() : Task.CompletedTask);
     }
 
     internal async Task StartAsync()
@@ -134,7 +145,7 @@ internal sealed class Site(Run run, PublicL1 l1, CloudCommand cloud) : IAsyncDis
         }
         else
         {
-            Signers.Add(run.Has(Item.Host) ? AddHost("host") : AddNode("node"));
+            Signers.Add(WithArchive(run.Has(Item.Host) ? AddHost("host") : AddNode("node"), isFounder: true));
             CopyOrigin(Signers[0], withKeys: true);
             Gateways = [.. Signers];
         }
@@ -193,6 +204,10 @@ internal sealed class Site(Run run, PublicL1 l1, CloudCommand cloud) : IAsyncDis
         return answer.IsSuccessStatusCode ? text : null;
     }
 
+    /// <summary>Runs <c>cloud govern</c> as the owner, before the faults.</summary>
+    internal Task<JsonNode> GovernAsync(params string[] words) =>
+        cloud.AskAsync(CloudCommand.Owner, ["govern", .. words, "--data", Origin]);
+
     internal void KillAll() => _all.ForEach(static machine => machine.Kill());
 
     /// <summary>Adds a follower whose only peer does not exist, and which has no snapshot and no file.</summary>
@@ -211,6 +226,27 @@ internal sealed class Site(Run run, PublicL1 l1, CloudCommand cloud) : IAsyncDis
         JsonNode file = JsonNode.Parse(File.ReadAllText(KeyFileIn(machine.Data)))!;
         file["validators"] = new JsonArray([.. keys.Select(static key => (JsonNode)Hex.Encode(key))]);
         File.WriteAllText(KeyFileIn(machine.Data), file.ToJsonString());
+    }
+
+    /// <summary>No node runs during the delay, which saves CPU.</summary>
+    private async Task GiveHostSeatAsync()
+    {
+        await GovernAsync("schedule", "seats", $"{HostPayer.Address}", "1");
+        JsonNode change = (await GovernAsync("show"))["changes"]![0]!;
+        await Task.Delay((DateTimeOffset)change["readyAt"]! + (2 * Run.L1Slot) - DateTimeOffset.UtcNow, run.Token);
+        await GovernAsync("execute", $"{change["id"]}");
+    }
+
+    private Machine WithArchive(Machine machine, bool isFounder)
+    {
+        if (!isFounder)
+        {
+            _archives.Add(new());
+        }
+
+        machine.Archive = _archives[isFounder ? 0 : ^1];
+        machine.Arguments.AddRange(["--blobs", machine.Archive.Address]);
+        return machine;
     }
 
     private void CopyOrigin(Machine machine, bool withKeys)
@@ -238,7 +274,7 @@ internal sealed class Site(Run run, PublicL1 l1, CloudCommand cloud) : IAsyncDis
     {
         Machine host = Configure(new Machine(run, name, $"{HostedName}/"));
         host.Arguments.AddRange(["--rollups", host.Node.Folder]);
-        host.Settings["PRECONF_L1_KEY"] = TestAccount.Of(1).PrivateKey;
+        host.Settings["PRECONF_L1_KEY"] = HostPayer.PrivateKey;
         host.Settings["Silo__Peers__AllowPrivateAddresses"] = "true";
         return host;
     }
@@ -264,12 +300,6 @@ internal sealed class Site(Run run, PublicL1 l1, CloudCommand cloud) : IAsyncDis
             settings["Silo__BlockHistory"] = settings["Silo__StateHistory"] = "64";
         }
 
-        if (run.Has(Item.Snapshots))
-        {
-            settings["Silo__Snapshots"] = Directory.CreateDirectory(run.PathOf("snapshots")).FullName;
-            settings["Silo__SnapshotInterval"] = Gateways.Count == 0 ? "1m" : "0s";
-        }
-
         return machine;
     }
 
@@ -277,8 +307,8 @@ internal sealed class Site(Run run, PublicL1 l1, CloudCommand cloud) : IAsyncDis
     private async Task AddOperatorsAsync()
     {
         int[] seats = run.Has(Item.SeveralSeats) ? [2, 1, 1] : [1, 1, 1, 1];
-        List<Machine> members = [.. seats.Select((_, i) => AddNode($"member-{(char)('a' + i)}"))];
-        Machine? twin = run.Has(Item.TwinMember) ? AddNode("twin") : null;
+        List<Machine> members = [.. seats.Select((_, i) => WithArchive(AddNode($"member-{(char)('a' + i)}"), i == 0))];
+        Machine? twin = run.Has(Item.TwinMember) ? WithArchive(AddNode("twin"), isFounder: false) : null;
         Links = new LinkProxy([.. _all.Select(static machine => machine.Node)]);
         await Links.StartAsync(run.Token);
         CopyOrigin(members[0], withKeys: true);
@@ -318,7 +348,7 @@ internal sealed class Site(Run run, PublicL1 l1, CloudCommand cloud) : IAsyncDis
         await cloud.TryAsync(CloudCommand.Owner, "cluster", "init");
         foreach (string name in (string[])["silo-a", "silo-b"])
         {
-            Machine silo = AddNode(name);
+            Machine silo = WithArchive(AddNode(name), isFounder: true);
             CopyOrigin(silo, withKeys: true);
             silo.Settings["Silo__GrainStorage"] = "PostgreSql";
             silo.Settings["Silo__StorageConnection"] = Database.Connection;
@@ -394,13 +424,13 @@ internal sealed class Site(Run run, PublicL1 l1, CloudCommand cloud) : IAsyncDis
         // A follower must name the host to which the rollup will move, too.
         if (run.Has(Item.Move))
         {
-            NextHost = AddHost("next-host");
+            NextHost = WithArchive(AddHost("next-host"), isFounder: true);
             Directory.Delete(NextHost.Data);
         }
 
         if (run.Has(Item.HostedValidator) || run.Has(Item.HostedFollower))
         {
-            GuestHost = AddHost("guest-host");
+            GuestHost = WithArchive(AddHost("guest-host"), isFounder: false);
             Directory.Delete(GuestHost.Data);
         }
 
@@ -417,11 +447,7 @@ internal sealed class Site(Run run, PublicL1 l1, CloudCommand cloud) : IAsyncDis
             Gateways = [.. Gateways, tower];
         }
 
-        if (run.Has(Item.SecondProver))
-        {
-            await AddSecondProverAsync();
-        }
-
+        await AddSecondProverAsync();
         if (run.Has(Item.TwoOfThreeProvers))
         {
             await l1.FundAsync(OutsideProver.Address);

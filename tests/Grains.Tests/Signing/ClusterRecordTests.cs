@@ -3,7 +3,9 @@ using Cloud.Grains.Signing;
 using Cloud.Grains.Tests.Support;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Messages;
+using Cloud.Settlement.BlobStores;
 using Cloud.Silo;
+using Cloud.Silo.Archiving;
 using Cloud.Silo.Clustering;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -21,7 +23,6 @@ public sealed class ClusterRecordTests : IDisposable
     private readonly List<SigningHost> _hosts = [];
     private readonly Clock _time = new();
     private readonly SigningHost _store;
-    private ulong? _checkpointed;
 
     public ClusterRecordTests()
     {
@@ -153,44 +154,35 @@ public sealed class ClusterRecordTests : IDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_process_without_its_folder_signs_only_if_another_one_runs(bool isAlone)
+    public async Task A_process_without_its_folder_signs_only_if_the_store_knows_the_archives_lease(bool isRestored)
     {
-        (SigningHost first, ClusterPulse pulse) = await JoinAsync("first");
-        await pulse.CheckAsync();
+        using ArchiveLease held = Lease(), next = Lease();
+        (SigningHost first, ClusterPulse pulse) = await JoinAsync("first", takeLease: Take(held));
         Action restore = Back();
         Assert.IsType<LedgerOutcome.Signed>(await (await first.OpenAsync()).SignAsync(Payload(0)));
-        if (isAlone)
+        await pulse.CheckAsync();
+        await held.RenewAsync(TestContext.Current.CancellationToken);
+        if (isRestored)
         {
             restore();
         }
 
-        // The first process has written a moment ago in both cases.
-        Task<(SigningHost, ClusterPulse)> joining = JoinAsync("next");
-        await _time.Waits.Task;
-        await (isAlone ? Task.CompletedTask : pulse.CheckAsync());
-        MoveTo(Slot + 1);
-        (SigningHost next, pulse) = await joining;
-        SigningLedger ledger = await next.OpenAsync();
+        // The lease has expired by then.
+        MoveTo(Slot + 2);
+        (SigningHost second, pulse) = await JoinAsync("next", takeLease: Take(next));
+        SigningLedger ledger = await second.OpenAsync();
         Assert.IsType<LedgerOutcome.Refused>(await ledger.SignAsync(Other(Payload(0))));
-        Assert.Equal(!isAlone, await ledger.SignAsync(Payload(0, Slot + 1)) is LedgerOutcome.Signed);
-        Assert.Equal(isAlone ? "may have been restored to an earlier time" : null, (await pulse.CheckAsync())?.State);
-        MoveTo(Slot + 9);
+        Assert.Equal(!isRestored, await ledger.SignAsync(Payload(0, Slot + 2)) is LedgerOutcome.Signed);
+        Assert.Equal(isRestored ? Restored : null, (await pulse.CheckAsync())?.State);
+        MoveTo(Slot + 11);
         Assert.Null(await pulse.CheckAsync());
-        Assert.IsType<LedgerOutcome.Signed>(await ledger.SignAsync(Payload(0, Slot + 9)));
-    }
+        Assert.IsType<LedgerOutcome.Signed>(await ledger.SignAsync(Payload(0, Slot + 11)));
 
-    [Theory]
-    [InlineData(Slot + 1, null)]
-    [InlineData(Slot + 2, Restored)]
-    [InlineData(Slot + 9, null)]
-    public async Task An_old_folder_learns_of_a_restore_from_a_checkpoint_while_the_store_was_silent(
-        ulong checkpointed, string? state)
-    {
-        await (await JoinAsync("first")).Pulse.CheckAsync();
-        MoveTo(Slot + 9);
-        (_, ClusterPulse pulse) = await JoinAsync("again", folder: "first");
-        _checkpointed = checkpointed;
-        Assert.Equal(state, (await pulse.CheckAsync())?.State);
+        ArchiveLease Lease() => new(
+            new FolderStore(Path.Combine(_folder, "archive")), "node", TimeSpan.FromSeconds(2), _time, static _ => { });
+
+        static Func<ILeaseMarks, CancellationToken, Task> Take(ArchiveLease lease) =>
+            (marks, token) => lease.TakeAsync(marks, hasUsedArchive: false, token);
     }
 
     private static FlashblockPayload Other(FlashblockPayload payload) =>
@@ -225,7 +217,8 @@ public sealed class ClusterRecordTests : IDisposable
         return host.Guard;
     }
 
-    private async Task<(SigningHost Host, ClusterPulse Pulse)> JoinAsync(string name, string? folder = null)
+    private async Task<(SigningHost Host, ClusterPulse Pulse)> JoinAsync(
+        string name, string? folder = null, Func<ILeaseMarks, CancellationToken, Task>? takeLease = null)
     {
         SigningHost host = new(_store, name, _time);
         _hosts.Add(host);
@@ -234,10 +227,8 @@ public sealed class ClusterRecordTests : IDisposable
             new SiloOptions { DataFolder = Directory.CreateDirectory(Path.Combine(_folder, folder ?? name)).FullName },
             _rollup.Settings,
             () => _members.Select(static member => new ClusterMember(SiloAddress.Zero, member.Value, member.Key)),
-            () => _checkpointed,
-            static _ => Task.FromResult(true),
             _time,
-            NullLogger<ClusterPulse>.Instance);
+            NullLogger<ClusterPulse>.Instance) { TakeLease = takeLease };
         await pulse.JoinAsync();
         _members[name] = SiloStatus.Active;
         return (host, pulse);

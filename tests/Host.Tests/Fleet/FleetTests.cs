@@ -81,8 +81,7 @@ public sealed partial class FleetTests : IAsyncLifetime, IDisposable
         Assert.Equal(HttpStatusCode.Unauthorized, await StatusOf(fleet, "brewery/operator/v1/keys", secret));
         Assert.Equal(HttpStatusCode.Unauthorized, await StatusOf(fleet, "operator/v1/rollups", secret));
 
-        await using RollupFleet target =
-            await StartInAsync("target", [.. WebhookSettings, new("Silo:Snapshots", Snapshots)]);
+        await using RollupFleet target = await StartInAsync("target", WebhookSettings, archive: Snapshots);
         await SnapshotBakeryAsync(fleet);
         await MoveBakeryAsync(fleet, target);
         Assert.Single(_said, line => line.StartsWith("bakery: starting from the snapshot", StringComparison.Ordinal));
@@ -159,7 +158,8 @@ public sealed partial class FleetTests : IAsyncLifetime, IDisposable
         StartInAsync("rollups", settings);
 
     private Task<RollupFleet> StartInAsync(
-        string folder, KeyValuePair<string, string?>[] settings, Uri? beacon = null) => RollupFleet.StartAsync(
+        string folder, KeyValuePair<string, string?>[] settings, Uri? beacon = null, string? archive = null) =>
+        RollupFleet.StartAsync(
         new FleetOptions
         {
             Folder = Path.Combine(_folder, folder),
@@ -174,6 +174,7 @@ public sealed partial class FleetTests : IAsyncLifetime, IDisposable
                 Payer = LocalL1.Rich,
                 L1 = [_l1.Address],
                 L1Beacon = beacon,
+                Blobs = archive,
                 Settings = new ConfigurationBuilder().AddInMemoryCollection(Realistic.BatchesOf(Realistic.Plan))
                     .AddInMemoryCollection([new("Gateway:Keys:OperatorKey", OperatorKey), .. settings]).Build(),
             },

@@ -45,9 +45,8 @@ public sealed class OpenProofTests : IDisposable
             },
             3,
             throughInbox: false);
-        (string store, string fresh) = (Path.Combine(_folder, "snapshots"), Path.Combine(_folder, "fresh"));
-        Dictionary<string, string?> settings = new() { ["Silo:Snapshots"] = store, ["Silo:SnapshotInterval"] = "20s" };
-        await StoppedChain.RunAsync(_folder, InstallAsync, settings, plan: plan);
+        (string store, string fresh) = (Path.Combine(_folder, "archive"), Path.Combine(_folder, "fresh"));
+        await StoppedChain.RunAsync(_folder, InstallAsync, plan: plan, archive: store);
 
         foreach (string name in (string[])[ReplicaFolder.Name, ReplicaFolder.FollowerName])
         {

@@ -84,19 +84,24 @@ public sealed class RepairTests(StoppedChain chain, ITestOutputHelper output)
     public async Task An_old_copy_of_the_folder_or_a_deleted_database_is_noticed_and_the_validators_sit_out(bool isCopy)
     {
         string folder = chain.Copy($"forgetful-{isCopy}");
+        string archive = $"{folder}-archive";
         if (isCopy)
         {
-            await MoveOnlyL1OnAsync(folder);
+            await MoveOnlyL1OnAsync(folder, archive);
         }
         else
         {
+            await StoppedChain.RunAsync(folder, static host => host.Replica.Synced, archive: archive);
             Directory.Delete(Path.Combine(folder, "grains"), recursive: true);
         }
 
         DateTimeOffset stopped =
             new(BitConverter.ToInt64(File.ReadAllBytes(Path.Combine(folder, "clock"))), TimeSpan.Zero);
 
-        List<string> said = await StoppedChain.RunAsync(folder, async host =>
+        List<string> said = await StoppedChain.RunAsync(folder, SitsOutAsync, archive: archive);
+        Assert.Equal(isCopy, said.Exists(line => line.Contains("is an old copy", StringComparison.Ordinal)));
+
+        async Task SitsOutAsync(RollupHost host)
         {
             Hash256 probe =
                 await StoppedChain.ProbeAsync(host, static status => status is TransactionStatus.Checkpointed);
@@ -105,9 +110,7 @@ public sealed class RepairTests(StoppedChain chain, ITestOutputHelper output)
                 host.Replica.View.FindTransaction(probe)!.Block.Header.Timestamp,
                 timetable.ChunkTimestamp(timetable.FirstUnsignedSlotAt(stopped) + 1, 0),
                 ulong.MaxValue);
-        });
-
-        Assert.Single(said, line => line.StartsWith("repair: The slashing-protection", StringComparison.Ordinal));
+        }
     }
 
     [Fact]
@@ -270,22 +273,21 @@ public sealed class RepairTests(StoppedChain chain, ITestOutputHelper output)
     }
 
     /// <summary>Runs another copy until L1 has a new slot, and gives that L1 to the folder.</summary>
-    private async Task MoveOnlyL1OnAsync(string folder)
+    private async Task MoveOnlyL1OnAsync(string folder, string archive)
     {
         string newer = chain.Copy("newer");
-        List<string> said = await StoppedChain.RunAsync(newer, static host =>
-        {
-            ulong slot = host.Replica.Timetable.Consensus.FirstUnsignedSlotAt(host.Clock.GetUtcNow());
-            return StoppedChain.UntilAsync(() => host.Replica.View.CheckpointedSlot > slot, host);
-        });
+        List<string> said = await StoppedChain.RunAsync(
+            newer,
+            static host =>
+            {
+                ulong slot = host.Replica.Timetable.Consensus.FirstUnsignedSlotAt(host.Clock.GetUtcNow());
+                return StoppedChain.UntilAsync(() => host.Replica.View.CheckpointedSlot > slot, host);
+            },
+            archive: archive);
         Assert.DoesNotContain(said, line => line.StartsWith("repair:", StringComparison.Ordinal));
 
-        foreach (string name in (string[])["l1", "blobs"])
-        {
-            Directory.Delete(Path.Combine(folder, name), recursive: true);
-            Directory.Move(Path.Combine(newer, name), Path.Combine(folder, name));
-        }
-
+        Directory.Delete(Path.Combine(folder, "l1"), recursive: true);
+        Directory.Move(Path.Combine(newer, "l1"), Path.Combine(folder, "l1"));
         File.Copy(Path.Combine(newer, "clock"), Path.Combine(folder, "clock"), overwrite: true);
     }
 

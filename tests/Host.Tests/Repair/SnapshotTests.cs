@@ -11,7 +11,6 @@ using Cloud.Replica.Statuses;
 using Cloud.Settlement.Alarms;
 using Cloud.Settlement.BlobStores;
 using Cloud.Settlement.Following;
-using Cloud.Silo;
 using Cloud.Silo.Hosting;
 using Cloud.Silo.Peering;
 using Cloud.Silo.Repair;
@@ -50,11 +49,6 @@ public sealed class SnapshotTests(StoppedChain chain) : IAsyncDisposable
     {
         string folder = chain.Copy("source");
         (string store, string backup, string restored) = ($"{folder}-store", $"{folder}.tar.gz", $"{folder}-restored");
-        Dictionary<string, string?> settings = new()
-        {
-            ["Silo:Snapshots"] = store,
-            ["Silo:SnapshotInterval"] = "00:00:01",
-        };
         await StoppedChain.RunAsync(folder, async host =>
         {
             // The first transaction is then in a checkpoint before the snapshot's.
@@ -99,13 +93,16 @@ public sealed class SnapshotTests(StoppedChain chain) : IAsyncDisposable
                 await host.Replica.Synced.WaitAsync(Token);
                 await RandomQuestions.AssertNoNullAsync(host, chain.First);
             },
-            new() { ["Silo:Snapshots"] = $"{store}-older" },
-            ExpiringBelow(deployment.DeploymentBlock + 1));
+            l1Route: ExpiringBelow(deployment.DeploymentBlock + 1),
+            archive: $"{store}-older");
         await AHostKeepsARollupThatCannotJudgeAnOldPromiseAsync(StoppedChain.OptionsOf(folder) with
         {
-            Overrides = new Dictionary<string, string?> { ["Silo:Snapshots"] = $"{store}-older" },
+            Blobs = $"{store}-older",
             L1Route = ExpiringBelow(deployment.DeploymentBlock + 1),
         });
+
+        string nodes = Path.Combine($"{deployment.Genesis.Rollup}", "nodes");
+        Directory.Move(Path.Combine($"{store}-older", nodes), Path.Combine(store, nodes));
 
         // L1 has by now expired every checkpoint before the snapshot's.
         await StoppedChain.RunAsync(
@@ -132,8 +129,8 @@ public sealed class SnapshotTests(StoppedChain chain) : IAsyncDisposable
 
                 chain.AssertRoot(host);
             },
-            settings,
-            ExpiringBelow(first.PostedIn - 1));
+            l1Route: ExpiringBelow(first.PostedIn - 1),
+            archive: store);
         Assert.Single(said, line => line.StartsWith("starting from the snapshot", StringComparison.Ordinal));
     }
 
@@ -177,14 +174,14 @@ public sealed class SnapshotTests(StoppedChain chain) : IAsyncDisposable
 
         // Without a snapshot a node begins at block 0, unless L1 lacks the deployment and no watcher has stored it.
         RollupDeployment expired = deployment with { DeploymentBlock = int.MaxValue };
-        SiloOptions mistyped = new() { Snapshots = Directory.CreateDirectory(Path.Combine(folder, "none")).FullName };
+        FolderStore mistyped = new(Path.Combine(folder, "none"));
         string empty = Directory.CreateDirectory(Path.Combine(folder, "empty")).FullName;
         List<string> said = [];
-        await new NodeSnapshots(mistyped, [], deployment, l1.Client, TimeProvider.System)
+        await new NodeSnapshots(new(), mistyped, [], deployment, l1.Client, TimeProvider.System)
             .InstallAsync(empty, [], said.Add, Token);
         Assert.EndsWith("from block 0.", Assert.Single(said), StringComparison.Ordinal);
         await Assert.ThrowsAsync<RollupStartException>(() =>
-            new NodeSnapshots(mistyped, [], expired, l1.Client, TimeProvider.System)
+            new NodeSnapshots(new(), mistyped, [], expired, l1.Client, TimeProvider.System)
                 .InstallAsync(empty, [], said.Add, Token));
         Assert.Empty(Directory.GetFileSystemEntries(empty));
 

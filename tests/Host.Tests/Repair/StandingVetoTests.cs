@@ -49,9 +49,6 @@ public sealed class StandingVetoTests : IDisposable
         bool hasSnapshots, string start)
     {
         Hash256 lost = default;
-        Dictionary<string, string?> settings = hasSnapshots
-            ? new() { ["Silo:Snapshots"] = Path.Combine(_folder, "snapshots"), ["Silo:SnapshotInterval"] = "20s" }
-            : OwnStateTests.ShortHistory;
         List<string> said = await StoppedChain.RunAsync(
             _folder,
             async host =>
@@ -76,8 +73,9 @@ public sealed class StandingVetoTests : IDisposable
                 Assert.Null(await reader.FindEndAsync(Cancel));
                 await UntilBookedAsync(host, host.Replica.View.CheckpointedSlot!.Value);
             },
-            settings,
-            plan: Plan);
+            hasSnapshots ? null : OwnStateTests.ShortHistory,
+            plan: Plan,
+            archive: hasSnapshots ? Path.Combine(_folder, "archive") : null);
 
         Assert.Contains(said, line => line.StartsWith(start, StringComparison.Ordinal));
         Assert.DoesNotContain(said, line => line.Contains("from block 0", StringComparison.Ordinal));

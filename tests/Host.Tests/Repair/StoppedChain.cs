@@ -119,7 +119,8 @@ public sealed class StoppedChain : IAsyncLifetime
         Func<RollupHost, Task> check,
         Dictionary<string, string?>? settings = null,
         Func<Uri, CancellationToken, Task<Uri>>? l1Route = null,
-        RollupPlan? plan = null)
+        RollupPlan? plan = null,
+        string? archive = null)
     {
         List<string> said = [];
         while (true)
@@ -130,6 +131,7 @@ public sealed class StoppedChain : IAsyncLifetime
                 Progress = said.Add,
                 Overrides = settings,
                 L1Route = l1Route,
+                Blobs = archive,
             };
             try
             {

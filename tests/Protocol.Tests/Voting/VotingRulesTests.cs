@@ -188,16 +188,12 @@ public sealed class VotingRulesTests
     }
 
     [Fact]
-    public void An_old_copy_of_a_database_skips_nothing_that_the_chain_has_locked_since()
+    public void A_restored_key_stands_in_only_once_its_node_has_the_locks_of_L1_and_of_its_archive()
     {
-        VotingState old = VotingState.New.AsUsed();
-        Situation behind = _rollup.Start with { Building = 9, OverdueBefore = 9, Skips = _rollup.SkipsOf(1) };
-        Assert.Null(_rollup.Decide(old, behind with { IsSyncing = true, FirstAfterStart = 11 }).Skip);
-        Assert.Equal(
-            new ViewId(5, 0), _rollup.Decide(old, behind with { IsSyncing = true, FirstAfterStart = 5 }).Skip?.From);
-
-        Situation synced = behind with { Chain = new ChainStanding { Anchor = _rollup.LandmarkOf("1a") } };
-        Assert.Equal(new ViewId(2, 0), _rollup.Decide(old, synced).Skip?.From);
+        VotingState restored = VotingState.New with { UnknownBefore = 2 };
+        Situation now = _closed with { Chain = _closed.Chain with { LapsedBefore = 2 } };
+        Assert.NotNull(_rollup.Decide(restored, now).StandIn);
+        Assert.Null(_rollup.Decide(restored, now with { IsSyncing = true }).StandIn);
     }
 
     [Theory]
