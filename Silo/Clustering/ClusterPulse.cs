@@ -33,6 +33,7 @@ internal sealed partial class ClusterPulse(
     private readonly string _file = Path.Combine(options.DataFolder, "cluster-writes");
 
     private bool _hasFile = true;
+    private volatile bool _hasLease;
 
     /// <summary>Takes the archive's lease once the process is in the record; null for a process without one.</summary>
     internal Func<ILeaseMarks, CancellationToken, Task>? TakeLease { get; init; }
@@ -61,6 +62,7 @@ internal sealed partial class ClusterPulse(
 
         await guard.WriteAsync(stored => stored.Upgrade(time.GetUtcNow())).ConfigureAwait(false);
         await (TakeLease?.Invoke(new ClusterMarks(guard), token) ?? Task.CompletedTask).ConfigureAwait(false);
+        _hasLease = TakeLease is not null;
     }
 
     /// <summary>One check; not to be called again before it has ended.</summary>
@@ -74,7 +76,7 @@ internal sealed partial class ClusterPulse(
         ClusterRecord record;
         try
         {
-            record = await guard.WriteAsync(stored => stored.Sweep(active, dead, time.GetUtcNow()))
+            record = await guard.WriteAsync(stored => Count(stored.Sweep(active, dead, time.GetUtcNow())))
                 .ConfigureAwait(false);
         }
         catch (Exception exception)
@@ -96,6 +98,10 @@ internal sealed partial class ClusterPulse(
                 $"{stranger} has announced no format",
                 "Stop that process, and upgrade it.") { IsBearable = true }
             : null;
+
+    /// <summary>Only holders of the lease count, or a restored store could catch up with it unnoticed.</summary>
+    private ClusterRecord Count(ClusterRecord record) =>
+        _hasLease ? record with { Lease = record.Lease with { Count = record.Lease.Count + 1 } } : record;
 
     private StoreFault? FindLoss()
     {

@@ -22,7 +22,7 @@ internal sealed record ClusterRecord
     /// <summary>The first slot that no key can have signed when writes were last found lost; 0 for never.</summary>
     public ulong SignFrom { get; init; }
 
-    /// <summary>The cluster's term in its archive. <see cref="Writes"/> stands for the count.</summary>
+    /// <summary>The cluster's term in its archive.</summary>
     public LeaseMark Lease { get; init; } = new();
 
     /// <summary>The processes, by name.</summary>

@@ -78,7 +78,7 @@ public sealed record RollupHostOptions
     /// <summary>Settings that count before variables; null for none.</summary>
     public IReadOnlyDictionary<string, string?>? Overrides { get; init; }
 
-    /// <summary>The archive, in one of <see cref="ArchiveStore.Forms"/>; null for none.</summary>
+    /// <summary>The archive, in one of <see cref="Settlement.BlobStores.ArchiveStore.Forms"/>; null for none.</summary>
     /// <remarks>On a public L1 a node with validators needs one.</remarks>
     public string? Blobs { get; init; }
 

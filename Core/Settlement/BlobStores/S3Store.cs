@@ -14,6 +14,10 @@ internal sealed class S3Store(Uri url, IAmazonS3 s3) : ArchiveStore
 
     public override string Address => url.ToString();
 
+    /// <summary>The host to which requests go.</summary>
+    internal string Server =>
+        new Uri(s3.DetermineServiceOperationEndpoint(RequestOf("file", [])).URL).Authority;
+
     public override Task WriteAsync(string name, byte[] content, CancellationToken cancellationToken) =>
         AskAsync(() => s3.PutObjectAsync(RequestOf(name, content), cancellationToken));
 
@@ -32,7 +36,13 @@ internal sealed class S3Store(Uri url, IAmazonS3 s3) : ArchiveStore
                 RequestChecksumCalculation = RequestChecksumCalculation.WHEN_REQUIRED,
                 ResponseChecksumValidation = ResponseChecksumValidation.WHEN_REQUIRED,
             };
-            config.ForcePathStyle = config.ServiceURL is not null;
+            if (config.ServiceURL is { } endpoint)
+            {
+                // Unless it is assigned, the SDK drops the environment's endpoint when it finds a region.
+                (config.ServiceURL, config.ForcePathStyle) = (endpoint, true);
+                config.AuthenticationRegion = FallbackRegionFactory.GetRegionEndpoint(false)?.SystemName;
+            }
+
             return new S3Store(url, new AmazonS3Client(config));
         }
         catch (AmazonClientException unset)
@@ -113,7 +123,7 @@ internal sealed class S3Store(Uri url, IAmazonS3 s3) : ArchiveStore
         }
         catch (Exception lost) when (lost is HttpRequestException or IOException or TimeoutException)
         {
-            throw Unreachable($"It cannot be reached: {PublicCause.Of(lost)}.", lost);
+            throw Unreachable($"{Server} cannot be reached: {PublicCause.Of(lost)}.", lost);
         }
     }
 }

@@ -31,12 +31,16 @@ public sealed class ArchiveServers : IAsyncDisposable
     internal async Task<ArchiveStore> OpenAsync(string kind, bool isReadOnly = false)
     {
         string name = $"a{Guid.NewGuid():N}";
-        return ArchiveStore.Open(kind switch
+        ArchiveStore store = ArchiveStore.Open(kind switch
         {
             "azure" => await CreateContainerAsync(name, isReadOnly),
             "s3" => await CreateBucketAsync(name, isReadOnly),
             _ => Path.Combine(_folder, name),
         });
+
+        // Before any request, so that none can leave this machine.
+        Assert.True(store is not S3Store bucket || bucket.Server == _s3!.Address.Authority);
+        return store;
     }
 
     private async Task<string> CreateContainerAsync(string name, bool isReadOnly)

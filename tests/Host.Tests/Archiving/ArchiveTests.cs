@@ -34,7 +34,7 @@ public sealed class ArchiveTests(ArchiveServers servers) : IClassFixture<Archive
     {
         ArchiveStore store = await servers.OpenAsync(kind);
         await ArchiveCheck.RunAsync(store, _folder, AnvilProcess.ChainId, Token);
-        Assert.Empty(await store.ListAsync("probes", Token));
+        Assert.Empty((await store.ListAsync("probes", Token)).Except([DirectoryLock.FileName]));
 
         await store.WriteAsync("rollup/index.json", [1], Token);
         await store.WriteAsync("rollup/index.json", [2, 3, 4], Token);
@@ -65,7 +65,7 @@ public sealed class ArchiveTests(ArchiveServers servers) : IClassFixture<Archive
             bool[] won = await Task.WhenAll(Enumerable.Range(0, 8)
                 .Select(i => Task.Run(() => store.ReplaceAsync("node/lease", [round, (byte)i], version, Token))));
             Assert.Single(won, static one => one);
-            Assert.Equal([round, (byte)Array.IndexOf(won, true)], await store.ReadAsync("node/lease", 10, Token));
+            Assert.Equal([round, (byte)Array.IndexOf(won, true)], (await store.ReadAsync("node/lease", 10, Token))!);
         }
     }
 

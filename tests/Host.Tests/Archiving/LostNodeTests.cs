@@ -68,6 +68,7 @@ public sealed class LostNodeTests : IAsyncLifetime, IDisposable
         string backup = Path.Combine(_safe.Folder, "backup.tar.gz");
         await _safe.OutputAsync("backup", backup, "--data", Data);
         await StartWithProversAsync(0);
+        await _safe.KeystoreOfAsync(User);
         _safe.Variables[PayerVariable] = User.PrivateKey;
         await _safe.OutputAsync(["deposit", "2", .. Bridge]);
 

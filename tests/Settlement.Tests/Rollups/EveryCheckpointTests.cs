@@ -168,7 +168,8 @@ public sealed class EveryCheckpointTests : IAsyncLifetime
         }.Sign(TestRollup.Key("user 0"));
         HandedOverPool pool = new(block, [new PooledTransaction(waiting.Raw.ToArray(), null)]);
         string archive = _scene.PathOf($"{name}.tar.gz");
-        await File.WriteAllBytesAsync(archive, RollupHandover.Pack(from, pool, Assert.Fail), _limit.Token);
+        await File.WriteAllBytesAsync(
+            archive, RollupHandover.Pack(from, pool, isDrained: true, Assert.Fail), _limit.Token);
         _ = RollupHandover.Unpack(archive, _scene.PathOf(name), TimeProvider.System.GetUtcNow());
         Assert.NotNull(HandedOverPool.Load(_scene.PathOf(name)));
         await RebuildAsync(name);
