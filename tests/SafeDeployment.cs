@@ -16,11 +16,12 @@ internal sealed class SafeDeployment : IAsyncDisposable
     public const string PasswordVariable = "PRECONF_KEY_PASSWORD";
     public const string PayerVariable = "PRECONF_L1_KEY";
 
+    private readonly string _archives = $"/dev/shm/archives-{Guid.NewGuid():N}";
     private readonly CancellationToken _token = TestContext.Current.CancellationToken;
 
     private SafeDeployment(AnvilProcess l1)
     {
-        L1 = l1;
+        (L1, Archive) = (l1, NewArchive());
         Variables = new()
         {
             ["PRECONF_L1"] = $"{l1.Address}",
@@ -61,8 +62,8 @@ internal sealed class SafeDeployment : IAsyncDisposable
 
     public string Data => Path.Combine(Folder, "data");
 
-    /// <summary>On another file system than <see cref="Folder"/>.</summary>
-    public string Archive { get; } = Directory.CreateDirectory($"/dev/shm/archive-{Guid.NewGuid():N}").FullName;
+    /// <summary>The founder's.</summary>
+    public string Archive { get; }
 
     /// <summary>L1, payer, password and archive, for commands, nodes and provers. A test may change them.</summary>
     public Dictionary<string, string> Variables { get; }
@@ -74,6 +75,9 @@ internal sealed class SafeDeployment : IAsyncDisposable
     public static async Task<SafeDeployment> StartAsync(params string[] anvil) => new(await AnvilProcess.StartAsync(
         ["--chain-id", $"{L1ChainId}", .. anvil is [] ? ["--block-time", "1"] : anvil],
         TestContext.Current.CancellationToken));
+
+    /// <summary>An empty folder on another file system than <see cref="Folder"/>.</summary>
+    public string NewArchive() => Directory.CreateDirectory(Path.Combine(_archives, $"{Guid.NewGuid():N}")).FullName;
 
     public Task<(int Code, string Output, string Errors)> CloudAsync(params string[] words) =>
         Launch.Cloud(words).With(Variables).RunAsync(_token);
@@ -114,6 +118,6 @@ internal sealed class SafeDeployment : IAsyncDisposable
     {
         await L1.DisposeAsync();
         Directory.Delete(Folder, recursive: true);
-        Directory.Delete(Archive, recursive: true);
+        Directory.Delete(_archives, recursive: true);
     }
 }

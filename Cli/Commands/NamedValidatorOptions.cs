@@ -41,7 +41,7 @@ internal sealed class NamedValidatorOptions
     public HttpClient? Connect(Terminal terminal, ParseResult arguments, FileInfo? passwordFile) =>
         _signer.Open(terminal, arguments, passwordFile);
 
-    /// <summary>The validators in the order of their options; null after an error was reported.</summary>
+    /// <summary>The signer's validators, and then those of other operators; null after an error was reported.</summary>
     public async Task<IL1Signer[]?> ReadAsync(
         Terminal terminal, ParseResult arguments, HttpClient http, RollupPlan plan, CancellationToken token)
     {
@@ -71,8 +71,8 @@ internal sealed class NamedValidatorOptions
         }
 
         Signature[] consents = arguments.GetValue(_consents) ?? [];
-        return
-            [.. named.Select(one => Array.Find(held, key => key.Address == one) ?? new NamedValidator(one, consents))];
+        IEnumerable<Address> others = named.Except(held.Select(static key => key.Address));
+        return [.. held, .. others.Select(address => new NamedValidator(address, consents))];
     }
 
     private static Signature[] ReadConsents(ArgumentResult result)

@@ -228,14 +228,16 @@ internal static partial class RollupCommand
         Terminal terminal, GatewayClient from, GatewayClient target, string rollup, byte[] content)
     {
         CancellationToken never = CancellationToken.None;
-        if (await PutAsync(terminal, target, rollup, content, isCurrent: true, never).ConfigureAwait(false) == ExitCode.Right)
+        if (await PutAsync(terminal, target, rollup, content, isCurrent: true, never)
+            .ConfigureAwait(false) == ExitCode.Right)
         {
             return ExitCode.Right;
         }
 
         // The answer may have been lost, and two processes with one rollup would sign against each other.
         if ((await HasAsync(target, rollup, never).ConfigureAwait(false)).IsThere == false
-            && await PutAsync(terminal, from, rollup, content, isCurrent: true, never).ConfigureAwait(false) == ExitCode.Right)
+            && await PutAsync(terminal, from, rollup, content, isCurrent: true, never)
+                .ConfigureAwait(false) == ExitCode.Right)
         {
             terminal.Console.WriteLine("it keeps running in the original process");
             return ExitCode.Wrong;
@@ -277,10 +279,12 @@ internal static partial class RollupCommand
     }
 
     private static async Task<int> PutAsync(
-        Terminal terminal, GatewayClient client, string name, byte[] backup, bool isCurrent, CancellationToken cancellationToken)
+        Terminal terminal, GatewayClient client, string name, byte[] backup, bool isCurrent,
+        CancellationToken cancellationToken)
     {
         string path = isCurrent ? $"{Path(name)}?current=true" : Path(name);
-        (byte[]? answer, string? refusal) = await client.OperateAsync(HttpMethod.Put, path, backup, cancellationToken).ConfigureAwait(false);
+        (byte[]? answer, string? refusal) =
+            await client.OperateAsync(HttpMethod.Put, path, backup, cancellationToken).ConfigureAwait(false);
         if (answer is null)
         {
             return Fail(terminal, refusal!);

@@ -160,8 +160,8 @@ internal sealed partial class FleetFront : IAsyncDisposable
         LimitBody(request, length);
         byte[] backup = new byte[length];
         await request.Body.ReadExactlyAsync(backup, request.HttpContext.RequestAborted).ConfigureAwait(false);
-        return ResultOf(
-            await _fleet.AddAsync(name, backup, current == true, request.HttpContext.RequestAborted).ConfigureAwait(false));
+        CancellationToken aborted = request.HttpContext.RequestAborted;
+        return ResultOf(await _fleet.AddAsync(name, backup, current == true, aborted).ConfigureAwait(false));
     }
 
     /// <summary>The body of a request with an idempotency key has been read already, within its own limit.</summary>

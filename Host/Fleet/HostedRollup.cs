@@ -1,6 +1,5 @@
 using Cloud.Duties;
 using Cloud.Gateway.Eth;
-using Cloud.Gateway.Status;
 using Cloud.Grains.Interfaces;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Node;

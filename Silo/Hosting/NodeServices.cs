@@ -137,7 +137,7 @@ internal sealed class NodeServices(NodeParts node, NodeRole role, SiloOptions si
         if (silo.IsClustered)
         {
             services.AddDuties(
-                all => ActivatorUtilities.CreateInstance<UnhostedValidators>(all, role.ExpectedOf(Genesis)));
+                all => ActivatorUtilities.CreateInstance<UnhostedValidators>(all, role.ExpectedOf(node.Deployment)));
         }
 
         services.AddTenants(node.Options.DataFolder, silo.IsClustered);

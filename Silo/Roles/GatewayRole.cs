@@ -18,8 +18,8 @@ internal sealed class GatewayRole(bool hasGenesisValidators) : NodeRole
             Assumed = hasGenesisValidators ? genesis.Validators : null,
         });
 
-    public override ImmutableArray<Address> ExpectedOf(GenesisConfig genesis) =>
-        hasGenesisValidators ? genesis.Validators : [];
+    public override ImmutableArray<Address> ExpectedOf(RollupDeployment deployment) =>
+        hasGenesisValidators ? deployment.FoundersValidators : [];
 
     public override void AddOperating(
         IServiceCollection services, OperatingServices operating, RollupDeployment deployment, SiloOptions silo) =>

@@ -30,7 +30,7 @@ internal abstract class NodeRole
     public virtual NodeKeys KeysOf(GenesisConfig genesis) => new(ValidatorsOf(genesis, [], null));
 
     /// <summary>The validators that its installation must host, even if no process has their keys.</summary>
-    public virtual ImmutableArray<Address> ExpectedOf(GenesisConfig genesis) => [];
+    public virtual ImmutableArray<Address> ExpectedOf(RollupDeployment deployment) => [];
 
     /// <summary>The keys whose balances are watched, by name.</summary>
     public virtual (string, Address)[] PayersOf(RollupNodeOptions options) => [];

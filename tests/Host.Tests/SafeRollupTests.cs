@@ -1,8 +1,10 @@
 using System.Collections.Immutable;
+using System.Text.Json;
 using System.Text.RegularExpressions;
 using Cloud.Deployment.Plans;
 using Cloud.Deployment.Validators;
 using Cloud.Harness;
+using Cloud.Host.Tests.Fleet;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Messages;
@@ -139,6 +141,8 @@ public sealed class SafeRollupTests : IAsyncLifetime
             [keys.Signers[0].Address, keys.Signers[1].Address, remote.Address, other.Address],
             Deployment.Genesis.Validators);
         Assert.Equal(1_000_000_000_000_000_000UL, await _safe.BalanceAsync(keys.Prover.Address));
+        Assert.Equal([other.Address], Deployment.Genesis.Validators.Except(Deployment.FoundersValidators));
+        await RunBothOperatorsAsync(signer, remote, other);
         await _safe.OutputAsync("validator", "register", "--data", _safe.Data);
         (code, _, string refusal) = await _safe.CloudAsync("validator", "register", "--data", _safe.Data);
         Assert.True(code != 0 && refusal.Contains("seat", StringComparison.Ordinal), refusal);
@@ -165,6 +169,40 @@ public sealed class SafeRollupTests : IAsyncLifetime
 
     private static IL1Signer SignerOf(TestAccount account) =>
         ((KeyResult.Loaded)LocalSigner.Create(Hex.Decode(account.PrivateKey))).Signer;
+
+    /// <summary>Runs the founder and the other operator, until both have locked a block.</summary>
+    private async Task RunBothOperatorsAsync(SignerServer signer, TestAccount remote, TestAccount other)
+    {
+        Dictionary<string, string> founders = new(_safe.Variables)
+        {
+            ["Silo__Keys__Signer"] = signer.Address,
+            ["Silo__Keys__Validators"] = $"{remote.Address}",
+        };
+        using HostProcess founder = new(_safe.Data, SiloPorts.FindFree(), founders);
+        await founder.StartedAsync();
+
+        string folder = Path.Combine(_safe.Folder, "member");
+        await _safe.OutputAsync("join", $"{founder.Address}", "--rollup", $"{Rollup}", "--data", folder, "--fund", "1");
+        Dictionary<string, string> members = new(_safe.Variables)
+        {
+            ["Silo__Keys__Validators"] = await _safe.KeystoreOfAsync(other),
+            ["PRECONF_BLOBS"] = _safe.NewArchive(),
+        };
+        using HostProcess member = new(folder, SiloPorts.FindFree(), members, "--join", $"{founder.Address}");
+        await member.StartedAsync();
+
+        // Without the signer's key, a quorum needs the other operator's.
+        signer.IsAway = true;
+        using HttpClient http = new() { BaseAddress = founder.Address };
+        ulong before = await TipAsync("proposed");
+        await HostApi.UntilAsync(async () => await TipAsync("locked") > before, TimeSpan.FromSeconds(1));
+        member.Terminate();
+        founder.Terminate();
+        await Task.WhenAll(member.EndedAsync(), founder.EndedAsync());
+
+        async Task<ulong> TipAsync(string name) => JsonElement.Parse(await http.GetStringAsync("api/v1/tips", _token))
+            .GetProperty(name).GetProperty("number").GetUInt64();
+    }
 
     /// <summary>Posts a checkpoint with an invented state, and the attestations of the whole committee.</summary>
     private async Task<(CheckpointRecord, Committee, BlobAttestations)> PostFalseStateAsync(RollupKeys keys)

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Cloud.Protocol.Primitives;
@@ -34,6 +35,12 @@ public sealed record RollupDeployment(ulong L1ChainId, ulong DeploymentBlock, Ha
 
     /// <summary>Whether the files came from a peer, so that the folder is a follower's or a joined member's.</summary>
     public bool IsAdopted { get; init; }
+
+    /// <summary>How many validators at the end of the genesis file's list belong to other operators.</summary>
+    internal int OtherValidators { get; init; }
+
+    /// <summary>The validators of the genesis file whose keys the founder's installation has.</summary>
+    internal ImmutableArray<Address> FoundersValidators => [.. Genesis.Validators.SkipLast(OtherValidators)];
 
     /// <summary>The contract's version when the files were written. Up to 3 it follows from the addresses.</summary>
     public ulong Version
@@ -88,6 +95,9 @@ public sealed record RollupDeployment(ulong L1ChainId, ulong DeploymentBlock, Ha
                 FeeRecipient = OptionalAddress(json, "feeRecipient"),
                 Governor = OptionalAddress(json, "governor"),
                 Version = json["version"] is null ? 0 : Field(json, "version", value => value.GetValue<ulong>()),
+                OtherValidators = json["otherValidators"] is null
+                    ? 0
+                    : Field(json, "otherValidators", value => value.GetValue<int>()),
                 IsAdopted = json["adopted"] is not null && Field(json, "adopted", value => value.GetValue<bool>()),
             };
         }
@@ -132,6 +142,11 @@ public sealed record RollupDeployment(ulong L1ChainId, ulong DeploymentBlock, Ha
             ["proofWindow"] = ProofWindow,
             ["genesisStateRoot"] = GenesisStateRoot.ToString(),
         };
+        if (OtherValidators > 0)
+        {
+            json["otherValidators"] = OtherValidators;
+        }
+
         (string, Address?)[] optional = [("owner", Owner), ("feeRecipient", FeeRecipient), ("governor", Governor)];
         foreach ((string name, Address? address) in optional)
         {

@@ -199,7 +199,7 @@ internal static class PublicGate
     }
 }
 
-/// <summary>One reason why <see cref="PublicGate"/> refuses a plan, or why a rollup that runs raises an alarm.</summary>
+/// <summary>One reason why <see cref="PublicGate"/> refuses a plan, or why a running rollup has an alarm.</summary>
 /// <param name="Name">The same for all findings of one rule.</param>
 /// <param name="What">A sentence that says what is wrong, and why.</param>
 /// <param name="Remedy">A sentence with the option that meets it in a plan.</param>

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Cloud.Deployment.Provisioning;
 using Cloud.Execution.Processing;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Genesis;
@@ -264,6 +265,7 @@ public sealed class RollupProvisioner
             Governor = run.Contracts.Addresses[RollupPart.Governor],
             Owner = plan.Owner,
             FeeRecipient = plan.FeeRecipient,
+            OtherValidators = keys.Signers.Count(static key => key is NamedValidator),
         });
     }
 

@@ -209,7 +209,7 @@ public sealed partial class TransactionPool
         }
     }
 
-    /// <summary>As <see cref="TryGet"/>, for an answer to anybody: one that waits with conditions is not found.</summary>
+    /// <summary>As <see cref="TryGet"/>, for strangers: it does not find one that waits with conditions.</summary>
     public bool TryGetPublic(in Hash256 hash, [NotNullWhen(true)] out Transaction? transaction)
     {
         lock (_gate)
