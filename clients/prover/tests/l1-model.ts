@@ -48,6 +48,11 @@ export class Model {
     this.emit('EpochProven', number, number, hash);
   }
 
+  /** In the current block. */
+  mend(number: number, ahead: Hex): void {
+    this.emit('CheckpointMended', number, zeroHash, ahead);
+  }
+
   revoke(kept: number): void {
     this.revocations.push([kept, ++this.number, 0]);
     this.emit('ChainPruned', kept, this.chain.length - 1);

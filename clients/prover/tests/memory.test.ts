@@ -7,7 +7,7 @@ import { fixed, toHex, word } from '../dist/base/bytes.js';
 import * as rlp from '../dist/base/rlp.js';
 import { Machine } from '../dist/evm/machine.js';
 import { Endpoints } from '../dist/l1/endpoints.js';
-import { messagesOf } from '../dist/l1/ledger.js';
+import { entryAt, hasMend, mendAt, mendCount, messagesOf } from '../dist/l1/ledger.js';
 import type { Watcher } from '../dist/l1/watcher.js';
 import { blockZero } from '../dist/rules/block-zero.js';
 import { decodeBlock, encodeHeader } from '../dist/rules/header.js';
@@ -52,6 +52,28 @@ test('deposits that wait for a proof are read in parts, and stay on disk until i
   restarted.rebase(3, () => undefined);
   assert.equal(entries - store.entries, 1999);
   assert.deepEqual(messagesAfter(restarted, 2000), expected(2000));
+});
+
+test('mends stay on disk until a later checkpoint is the base', async (t) => {
+  const { model, store, watcher, restart } = await open(t);
+  const aheadOf = (index: number) => toHex(fixed(index, 3200));
+  for (let i = 0; i < 1500; i++, model.number++) model.mend(1, aheadOf(i));
+  await catchUp(watcher);
+  const before = heapMiB();
+  const restarted = restart();
+  await catchUp(restarted);
+  assert.ok(heapMiB() - before < 2);
+
+  const { ledger } = restarted.view!;
+  const entry = entryAt(ledger, 1)!;
+  assert.equal(mendCount(entry), 1500);
+  for (const index of [0, 700, 1499]) {
+    const { ahead, origin } = mendAt(ledger, entry, index);
+    assert.equal(ahead, aheadOf(index));
+    assert.ok(hasMend(ledger, entry, origin) && !hasMend(ledger, entry, { ...origin, blockHash: aheadOf(0) }));
+  }
+  restarted.rebase(2, () => undefined);
+  assert.deepEqual(store.names('mend/'), []);
 });
 
 test('logs that are too long for one answer come in two', async (t) => {

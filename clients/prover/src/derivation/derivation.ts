@@ -2,7 +2,7 @@ import { describe, Unavailable } from '../base/errors.js';
 import { Crashed } from '../base/pool.js';
 import type { BlockStore } from '../chain/block-store.js';
 import { idOf, type Origin } from '../l1/contracts.js';
-import { baseOf, entryAt, type Entry, type Ledger } from '../l1/ledger.js';
+import { baseOf, entryAt, hasMend, type Entry, type Ledger } from '../l1/ledger.js';
 import type { View, Watcher } from '../l1/watcher.js';
 import type { Genesis } from '../rules/genesis.js';
 import type { Tip } from '../rules/plan.js';
@@ -57,7 +57,8 @@ export const isVerdict = ({ kind }: Stop): boolean => ['invalid', 'unreadable', 
 export const tipName = (number: number): string => `tip/${sortable(number)}`;
 const sourceName = (number: number): string => `source/${sortable(number)}`;
 const isSamePosting = (a: Entry, b: Entry): boolean => idOf(a.origin) === idOf(b.origin);
-const newestEventOf = ({ origin, mends }: Entry): string => idOf(mends.at(-1)?.origin ?? origin);
+const newestEventOf = ({ origin, shelved, mends }: Entry): string =>
+  idOf(mends.at(-1)?.origin ?? shelved?.newest ?? origin);
 
 /** No false mend moves `since`, or a stranger could put off objections and vetoes. */
 function sinceOf(before: Stop | undefined, { kind }: Failure, { start, end }: Span): number {
@@ -161,9 +162,7 @@ export class Derivation {
       const [entry, source] = [entryAt(ledger, number + 1), this.sources.get(number + 1)];
       if (!entry || source?.posting !== idOf(entry.origin)) return number;
       const { mend } = source;
-      if (mend && (mend.block > lastMendBlock || entry.mends.every(({ origin }) => idOf(origin) !== idOf(mend)))) {
-        return number;
-      }
+      if (mend && (mend.block > lastMendBlock || !hasMend(ledger, entry, mend))) return number;
     }
   }
 

@@ -5,7 +5,7 @@ import type { Verifier } from '../chain/verifier.js';
 import type { BlobReader } from '../l1/blobs.js';
 import { idOf, type Origin } from '../l1/contracts.js';
 import {
-  committeeOf, entryAt, inHashAt, messagesOf, postingOf, type Entry, type Ledger, type Mend,
+  committeeOf, entryAt, inHashAt, mendAt, mendCount, messagesOf, postingOf, type Entry, type Ledger,
 } from '../l1/ledger.js';
 import { faultOfAttestations } from '../rules/attestations.js';
 import { blockOf, readBody, requireConsistent, type Checkpoint } from '../rules/body.js';
@@ -25,23 +25,42 @@ export type Steps<Result> = AsyncGenerator<{ kind: 'unmended' | 'unavailable'; r
 
 /** A string says why the blobs do not decode. */
 type Body = { isBatch: boolean; checkpoints: Checkpoint[] } | string;
-/** By the mend's event. */
-type Tried = Map<string, 'fit' | 'unfit' | 'unavailable'>;
+type Result = 'fit' | 'unfit' | 'unavailable' | undefined;
+
+interface Tried {
+  /** By the mend's index, so that each takes a few bytes. */
+  results: Result[];
+  /** The results up to a count are valid for as long as L1 has that event as the last of them. */
+  marks: { count: number; event: string }[];
+}
 
 /** After so many first tries one missing mend is requested again, since a flood need not end. */
 const triesPerRetry = 16;
 
-/** One pass over the mends that may fit. The caller notes each result in `tried` before it takes the next. */
-function* queueOf({ mends }: Entry, tried: Tried): Generator<Mend> {
-  const has = (state?: 'fit' | 'unavailable') => ({ origin }: Mend) => tried.get(idOf(origin)) === state;
-  const missed = mends.filter(has('unavailable'));
+/** Drops the results of the mends that a reorganisation may have replaced. */
+function resultsOf(tried: Tried, ledger: Ledger, entry: Entry): Result[] {
+  const eventOf = (count: number): string => idOf(mendAt(ledger, entry, count - 1).origin);
+  const all = mendCount(entry);
+  tried.results.length = tried.marks.find(({ count, event }) => count <= all && eventOf(count) === event)?.count ?? 0;
+  tried.results.length = all;
+  tried.marks = [all, entry.shelved?.count ?? 0].filter(Boolean).map((count) => ({ count, event: eventOf(count) }));
+  return tried.results;
+}
+
+const indexesOf = (results: Result[], sought: Result): number[] =>
+  [...results.keys()].filter((index) => results[index] === sought);
+
+/** One pass over the mends that may fit. The caller notes each result before it takes the next index. */
+function* queueOf(results: Result[]): Generator<number> {
+  const isMissing = (index: number): boolean => results[index] === 'unavailable';
+  const missed = indexesOf(results, 'unavailable');
   const retries = [...missed];
-  for (const [index, mend] of [...mends.filter(has('fit')), ...mends.filter(has(undefined))].entries()) {
-    const turn = (index + 1) % triesPerRetry === 0 ? [mend, ...retries.splice(0, 1)] : [mend];
+  for (const [tries, index] of [...indexesOf(results, 'fit'), ...indexesOf(results, undefined)].entries()) {
+    const turn = (tries + 1) % triesPerRetry === 0 ? [index, ...retries.splice(0, 1)] : [index];
     yield* turn;
-    retries.push(...turn.filter(has('unavailable')));
+    retries.push(...turn.filter(isMissing));
   }
-  yield* missed.filter(has('unavailable'));
+  yield* missed.filter(isMissing);
 }
 
 function reasonOf(error: unknown): string {
@@ -83,7 +102,8 @@ export class Judge {
     // A fork inside a batch may have changed the format of the blobs that all its checkpoints share.
     requireKnownRules(rules, last.slot);
     if (this.posting?.blobsHash !== last.blobsHash) {
-      this.posting = { blobsHash: last.blobsHash, blobs: await this.blobs.ofPosting(last), tried: new Map() };
+      const blobs = await this.blobs.ofPosting(last);
+      this.posting = { blobsHash: last.blobsHash, blobs, tried: { results: [], marks: [] } };
     }
     const { blobs, tried } = this.posting;
     if (!isInsideBatch(entry)) {
@@ -91,34 +111,38 @@ export class Judge {
       if (reason !== undefined) return { kind: 'invalid', reason };
     }
     const own = await select(this.posting.body ??= decode(blobs), entry, together.length > 1);
-    const { checkpoint = own, mend } = typeof own === 'string' ? yield* this.findMend(entry, tried) : {};
+    const { checkpoint = own, mend } = typeof own === 'string' ? yield* this.findMend(ledger, entry, tried) : {};
     if (typeof checkpoint === 'string') return { kind: 'unreadable', reason: checkpoint };
     const tip = await this.execute(rules, ledger, entry, checkpoint, parent);
     return typeof tip === 'string' ? { kind: 'diverged', reason: tip } : { kind: 'followed', tip, mend };
   }
 
   /** All mends that fit hold the same blocks, so one without blobs hides no later one. */
-  private async *findMend(entry: Entry, tried: Tried): Steps<{ checkpoint?: Checkpoint; mend?: Origin }> {
-    const lacking = new Set(entry.mends.filter(({ origin }) => tried.get(idOf(origin)) === 'unavailable'));
+  private async *findMend(
+    ledger: Ledger, entry: Entry, tried: Tried,
+  ): Steps<{ checkpoint?: Checkpoint; mend?: Origin }> {
+    const results = resultsOf(tried, ledger, entry);
+    const lacking = new Set(indexesOf(results, 'unavailable'));
     let missing = new Unavailable('the blobs of a mend cannot be had');
     let tries = 0;
-    for (const mend of queueOf(entry, tried)) {
+    for (const index of queueOf(results)) {
       if (tries++ > 0) {
         // A missing mend is this prover's own trouble. A stranger's further mends must not turn it into a veto.
         yield lacking.size === 0
           ? { kind: 'unmended', reason: 'its own blobs are unreadable, and its mends are being tried' }
           : { kind: 'unavailable', reason: describe(missing) };
       }
-      lacking.delete(mend);
+      lacking.delete(index);
+      const mend = mendAt(ledger, entry, index);
       try {
         const body = decode(await this.blobs.ofMend(mend));
         const checkpoint = typeof body === 'string' ? body : await find(body.checkpoints, entry);
-        tried.set(idOf(mend.origin), typeof checkpoint === 'string' ? 'unfit' : 'fit');
+        results[index] = typeof checkpoint === 'string' ? 'unfit' : 'fit';
         if (typeof checkpoint !== 'string') return { checkpoint, mend: mend.origin };
       } catch (error) {
         if (!(error instanceof Unavailable)) throw error;
-        tried.set(idOf(mend.origin), 'unavailable');
-        lacking.add(mend);
+        results[index] = 'unavailable';
+        lacking.add(index);
         missing = error;
       }
     }

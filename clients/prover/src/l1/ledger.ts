@@ -2,7 +2,7 @@
 import type { Hex } from '../base/bytes.js';
 import { inHashAfter, mostDeposits, type Message } from '../rules/deposits.js';
 import { isInsideBatch, proofStatements, type Domain, type Posted } from '../rules/statements.js';
-import type { Event, Origin } from './contracts.js';
+import { idOf, type Event, type Origin } from './contracts.js';
 import { BaseRevoked } from './revocations.js';
 
 export interface Mend {
@@ -13,6 +13,8 @@ export interface Mend {
 
 export interface Entry extends Posted {
   origin: Origin;
+  /** Its first mends are on the shelf, and the others in `mends`. */
+  shelved?: { count: number; newest: Origin };
   mends: readonly Mend[];
 }
 
@@ -24,11 +26,12 @@ export interface Proof {
 
 export type Queued = Message & { block: number };
 
-/** The messages that are on disk, since any number of them can wait for a checkpoint or for a proof. */
+/** The messages and mends that are on disk, since any number of them can wait for a checkpoint or for a proof. */
 export interface Shelf {
-  /** The index of the newest one. */
+  /** The index of the newest message. */
   last: number;
   read(index: number): Queued;
+  mend(number: number, index: number): Mend;
 }
 
 export interface Ledger {
@@ -63,6 +66,26 @@ export function entryAt(ledger: Ledger, number: number): Entry | undefined {
 /** Both ends are included, and `from` is not below the base. */
 export function entriesOf(ledger: Ledger, from: number, to: number): Entry[] {
   return ledger.checkpoints.slice(from - baseOf(ledger).number, to - baseOf(ledger).number + 1);
+}
+
+export const mendCount = ({ shelved, mends }: Entry): number => (shelved?.count ?? 0) + mends.length;
+
+/** The oldest one has the index 0. */
+export function mendAt(ledger: Ledger, { number, shelved, mends }: Entry, index: number): Mend {
+  return mends[index - (shelved?.count ?? 0)] ?? ledger.shelf!.mend(number, index);
+}
+
+export function hasMend(ledger: Ledger, entry: Entry, sought: Origin): boolean {
+  if (entry.mends.some(({ origin }) => idOf(origin) === idOf(sought))) return true;
+  let [low, high] = [0, entry.shelved?.count ?? 0];
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    const { origin } = mendAt(ledger, entry, middle);
+    const order = origin.block - sought.block || origin.logIndex - sought.logIndex;
+    if (order === 0) return origin.blockHash === sought.blockHash;
+    [low, high] = order < 0 ? [middle + 1, high] : [low, middle];
+  }
+  return false;
 }
 
 /** The checkpoints that one call has posted together with this one. */

@@ -6,7 +6,8 @@ import { sortable, type Store } from '../state/store.js';
 import { challengePeriodTerm, Contract, eventsOf, topicOf } from './contracts.js';
 import { widestRange, type Endpoints, type L1Block } from './endpoints.js';
 import {
-  baseOf, Incomplete, ledgerAt, messageCount, tipOf, withBase, withEvents, type Ledger, type Queued,
+  baseOf, Incomplete, ledgerAt, mendCount, messageCount, tipOf, withBase, withEvents,
+  type Entry, type Ledger, type Mend, type Queued,
 } from './ledger.js';
 import { BaseRevoked, isRevoked, revocationsOf } from './revocations.js';
 
@@ -50,6 +51,12 @@ const stuckMs = 120_000;
 const stepBytes = 16 * 2 ** 20;
 
 const messageName = (index: number): string => `message/${sortable(index)}`;
+const mendsName = (number: number): string => `mend/${sortable(number)}/`;
+
+function withMendsShelved(entry: Entry): Entry {
+  const newest = entry.mends.at(-1)?.origin;
+  return newest ? { ...entry, shelved: { count: mendCount(entry), newest }, mends: [] } : entry;
+}
 
 export const settledBlockOf = ({ head, finalized }: Pick<View, 'head' | 'finalized'>): number =>
   Math.min(Math.max(finalized, head.number - firmBlocks), head.number - settlingBlocks);
@@ -95,12 +102,20 @@ export class Watcher {
   }
 
   private save({ ledger, ...rest }: Settled, alongside?: () => void): void {
-    const stored = { ...rest, ledger: { ...ledger, shelf: undefined, inbox: [] }, shelved: messageCount(ledger) };
+    const lean = { ...ledger, checkpoints: ledger.checkpoints.map(withMendsShelved), shelf: undefined, inbox: [] };
+    const stored = { ...rest, ledger: lean, shelved: messageCount(ledger) };
     this.store.write(() => {
       for (const message of ledger.inbox) this.store.put(messageName(message.index), message);
       // The base's last message stays, because a view from before reads the running hash there.
       for (let index = baseOf(this.settled.ledger).depositCount; index < baseOf(ledger).depositCount; index++) {
         this.store.remove(messageName(index));
+      }
+      for (const { number, shelved, mends } of ledger.checkpoints) {
+        mends.forEach((mend, index) => this.store.put(`${mendsName(number)}${(shelved?.count ?? 0) + index}`, mend));
+      }
+      // The base's mends stay too.
+      for (let number = baseOf(this.settled.ledger).number; number < baseOf(ledger).number; number++) {
+        for (const name of this.store.names(mendsName(number))) this.store.remove(name);
       }
       this.store.put<Stored>('settled', stored);
       alongside?.();
@@ -109,12 +124,14 @@ export class Watcher {
   }
 
   private withShelf({ ledger, shelved = 0, ...rest }: Stored): Settled {
-    const read = (index: number): Queued => {
-      const message = this.store.get<Queued>(messageName(index));
-      if (!message) throw new Error(`--data no longer has message ${index}`);
-      return message;
+    const get = <T>(name: string): T => {
+      const record = this.store.get<T>(name);
+      if (!record) throw new Error(`--data no longer has ${name}`);
+      return record;
     };
-    return { ...rest, ledger: { ...ledger, shelf: { last: shelved, read } } };
+    const read = (index: number) => get<Queued>(messageName(index));
+    const mend = (number: number, index: number) => get<Mend>(`${mendsName(number)}${index}`);
+    return { ...rest, ledger: { ...ledger, shelf: { last: shelved, read, mend } } };
   }
 
   private distrust(): void {
