@@ -1,59 +1,44 @@
 using System.Net;
 using System.Text.Json;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.L1;
-using Cloud.Silo;
-using Cloud.Testing.L1;
-using Cloud.Tests;
 
 namespace Cloud.Host.Tests.Fleet;
 
 /// <summary>Requests with an idempotency key, at a host that is killed.</summary>
 [Trait("Category", "EndToEnd")]
-public sealed class RepeatedRequestTests : IDisposable
+public sealed class RepeatedRequestTests
 {
     private const string Validators = "bakery/operator/v1/validators";
 
-    private readonly string _folder = Directory.CreateTempSubdirectory("repeated-request-").FullName;
     private readonly CancellationToken _token = TestContext.Current.CancellationToken;
-    private readonly int _port = SiloPorts.FindFree();
-    private HostProcess? _host;
-
-    public void Dispose()
-    {
-        _host?.Dispose();
-        Directory.Delete(_folder, recursive: true);
-    }
 
     [Fact]
     [Trait("Category", "Long")]
     public async Task A_stake_is_paid_once_although_the_host_is_killed_between_the_payment_and_the_answer()
     {
-        await using LocalL1 l1 =
-            await Realistic.StartL1Async(Path.Combine(_folder, "l1"), DateTimeOffset.UtcNow, _token);
-        await l1.RunAsync(TimeSpan.FromSeconds(1), _token);
-        await RestartAsync();
-        using HostApi api = new(_host!.Address);
+        await using KilledHost host = await KilledHost.CreateAsync(TimeSpan.FromSeconds(1));
+        await host.RestartAsync();
+        using HostApi api = new(host.Address);
         object bakery = new { name = "bakery", committee = 1, predeploys = false };
         (HttpStatusCode status, JsonElement created) = await RepeatAsync(HostApi.Rollups, bakery, "creation");
         Assert.True(status == HttpStatusCode.Created, $"{created}");
         UInt256 stake = UInt256.Parse((await api.GetAsync($"{Validators}/price")).GetProperty("stakeWei").GetString()!);
-        (UInt256 before, ulong nonce) = (await BalanceAsync(), await NonceAsync());
+        (UInt256 before, ulong nonce) = (await host.BalanceAsync(), await host.NonceAsync());
 
         // L1 makes no block until the host is dead, so the request cannot be answered.
-        await l1.RunAsync(TimeSpan.Zero, _token);
+        await host.L1.RunAsync(TimeSpan.Zero, _token);
         Task lost = api.SendAsync(HttpMethod.Post, Validators, "{}", once: "stake");
-        await HostApi.UntilAsync(async () => await NonceAsync() > nonce);
-        _host.KillNow();
+        await HostApi.UntilAsync(async () => await host.NonceAsync() > nonce);
+        host.KillNow();
         await Assert.ThrowsAsync<HttpRequestException>(() => lost);
-        await l1.RunAsync(TimeSpan.FromSeconds(1), _token);
-        await RestartAsync();
+        await host.L1.RunAsync(TimeSpan.FromSeconds(1), _token);
+        await host.RestartAsync();
 
         (status, JsonElement registered) = await RepeatAsync(Validators, "{}", "stake");
         Assert.True(status == HttpStatusCode.OK, $"{registered}");
-        UInt256 spent = before - await BalanceAsync();
+        UInt256 spent = before - await host.BalanceAsync();
         Assert.True(spent > stake && spent < stake * 2UL, $"{spent} wei");
-        Assert.Equal(nonce + 1, await NonceAsync());
+        Assert.Equal(nonce + 1, await host.NonceAsync());
         string?[] hosted = [.. (await api.GetAsync(Validators)).EnumerateArray().Select(static one => one.GetString())];
         Assert.Equal(2, hosted.Length);
         Assert.Contains(registered.GetProperty("validator").GetString(), hosted);
@@ -64,9 +49,9 @@ public sealed class RepeatedRequestTests : IDisposable
         Assert.Equal($"{created.GetProperty("key")}", $"{outcome.GetProperty("answer").GetProperty("key")}");
         Assert.DoesNotContain(
             created.GetProperty("key").GetProperty("secret").GetString()!,
-            await File.ReadAllTextAsync(Path.Combine(_folder, "rollups", ".requests.json"), _token),
+            await File.ReadAllTextAsync(Path.Combine(host.Folder, "rollups", ".requests.json"), _token),
             StringComparison.Ordinal);
-        _host.KillNow();
+        host.KillNow();
 
         async Task<(HttpStatusCode Status, JsonElement Body)> RepeatAsync(string path, object body, string once)
         {
@@ -76,24 +61,6 @@ public sealed class RepeatedRequestTests : IDisposable
                     is not (HttpStatusCode.Conflict or HttpStatusCode.ServiceUnavailable),
                 TimeSpan.FromMilliseconds(500));
             return reply;
-        }
-
-        async Task<ulong> NonceAsync() =>
-            (await l1.Client.GetNonceAsync(LocalL1.Rich.Address, BlockTag.Pending, _token)).Require();
-
-        async Task<UInt256> BalanceAsync() =>
-            (await l1.Client.GetBalanceAsync(LocalL1.Rich.Address, BlockTag.Latest, _token)).Require();
-
-        async Task RestartAsync()
-        {
-            _host?.Dispose();
-            _host = new HostProcess(
-                _folder,
-                _port,
-                new Dictionary<string, string> { ["Gateway__Keys__OperatorKey"] = HostApi.Key },
-                "--rollups", Path.Combine(_folder, "rollups"), "--l1", l1.Address.ToString(), "--l1-block", "1s",
-                "--slot", "4s", "--chunk", "1s");
-            await _host.SaidAsync("Create one");
         }
     }
 }
