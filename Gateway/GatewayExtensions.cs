@@ -23,6 +23,7 @@ using Cloud.Replica.Work;
 using Cloud.Settlement.Proving;
 using Cloud.Tenants;
 using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.ResponseCompression;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
@@ -165,7 +166,10 @@ public static class GatewayExtensions
         // Kestrel would read 1 MiB ahead for each connection, also while its client reads no answer.
         services.AddOptions<SocketTransportOptions>().Configure<LimitOptions>(
             static (sockets, limits) => sockets.MaxReadBufferSize = Math.Max(64 << 10, 2L * limits.MaxHeaderBytes));
-        services.Configure<KestrelServerOptions>(server => server.ConfigureEndpointDefaults(endpoint => endpoint.Use(next => connection => SocketTransport.ServeAsync(connection, () => next(connection)))));
+        services.AddOptions<KestrelServerOptions>().Configure<MemoryBudget, LimitOptions>(
+            static (server, memory, limits) => server.ConfigureEndpointDefaults(endpoint => endpoint
+                .Use((connection, next) => ConnectionMemory.ServeAsync(connection, memory, limits, next))
+                .Use(next => connection => SocketTransport.ServeAsync(connection, () => next(connection)))));
         services.TryAddSingleton(TimeProvider.System);
         services.AddMetrics();
         services.AddSingleton<GatewayMetrics>();

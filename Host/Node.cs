@@ -232,11 +232,13 @@ internal static class Node
             return Done;
         }
 
-        if (first != load && options.Duration is null)
+        if (first != load)
         {
-            // Stopped by hand: a demonstration has nothing to report.
+            // Stopped by hand. Nothing more reaches L1, so a report would count the newest transactions as lost.
             await ((Task)load).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            return Done;
+            return options.Duration is null
+                ? Done
+                : Fail("the load was stopped before all of it was on L1", "let it run to its end for a report");
         }
 
         return Show(await load.ConfigureAwait(false), options);

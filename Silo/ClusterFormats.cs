@@ -1,3 +1,5 @@
+using Cloud.Storage;
+
 namespace Cloud.Silo;
 
 /// <summary>The formats of what the processes of a cluster share.</summary>
@@ -17,10 +19,7 @@ internal static class ClusterFormats
     /// <summary>The committee decides each chunk by votes and commits, which records and tallies hold.</summary>
     internal const int Votes = 5;
 
-    /// <summary>Operators' requests are stored by their idempotency key, and an order to stake names its key.</summary>
-    internal const int Requests = 6;
-
     internal const int Oldest = Records;
 
-    internal const int Newest = Requests;
+    internal const int Newest = StoredFormat.Number;
 }

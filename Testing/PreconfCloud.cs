@@ -135,10 +135,11 @@ public sealed class PreconfCloud : IAsyncDisposable
         where TStatus : TransactionStatus => Replica.WaitForAsync<TStatus>(transaction, cancellationToken);
 
     /// <summary>Waits until everything that was accepted is on L1, then moves both chains' clocks forward. No promise is broken by it.</summary>
-    /// <remarks>It returns when the newest block has the new time, or after six slots if the chain builds none.</remarks>
+    /// <remarks>It returns when the newest block has the new time, or after six slots if the chain may idle.</remarks>
     /// <param name="by">By how much.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <exception cref="InvalidOperationException">The chain is on an L1 that is not its own.</exception>
+    /// <exception cref="TimeoutException">The clocks have moved, and no block has come in six slots.</exception>
     public async Task AdvanceTimeAsync(TimeSpan by, CancellationToken cancellationToken = default)
     {
         if (_l1 is null)
@@ -154,9 +155,21 @@ public sealed class PreconfCloud : IAsyncDisposable
         ulong now = (ulong)Clock.GetUtcNow().ToUnixTimeSeconds();
         TimeSpan patience = Replica.Timetable.Consensus.Timing.Slot * SlotsAfterJump;
         long begun = TimeProvider.System.GetTimestamp();
-        while (Replica.View.Latest.Header.Timestamp < now && L1Faults is not { IsDead: true }
-            && TimeProvider.System.GetElapsedTime(begun) < patience)
+        while (Replica.View.Latest.Header.Timestamp is var latest && latest < now && L1Faults is not { IsDead: true })
         {
+            if (TimeProvider.System.GetElapsedTime(begun) >= patience)
+            {
+                if (TimeSpan.FromSeconds(now - latest) < Replica.Options.LongestRest)
+                {
+                    return;
+                }
+
+                string causes = string.Join(' ', Host.Alarms.Active.Select(one => $"{one.Kind.Name}: {one.Cause}"));
+                throw new TimeoutException(
+                    $"The clocks have moved, but the chain has built no block in {SlotsAfterJump} slots. "
+                    + (causes.Length > 0 ? causes : "No alarm is active, so the machine may be too busy."));
+            }
+
             await Task.Delay(Poll, TimeProvider.System, cancellationToken).ConfigureAwait(false);
         }
     }

@@ -26,6 +26,19 @@ internal static class Realistic
     internal static Task<LocalL1> StartL1Async(string folder, DateTimeOffset begin, CancellationToken token) =>
         LocalL1.StartWithAsync(folder, begin, Habits, token);
 
+    /// <summary>Moves the clocks of a chain that the test may have stopped, so that no block need follow.</summary>
+    internal static async Task AdvanceStoppedAsync(PreconfCloud cloud, TimeSpan by, CancellationToken token)
+    {
+        try
+        {
+            await cloud.AdvanceTimeAsync(by, token);
+        }
+        catch (TimeoutException)
+        {
+            // The clocks have moved.
+        }
+    }
+
     /// <summary>Starts a chain, by default of <see cref="Plan"/>.</summary>
     internal static Task<PreconfCloud> StartAsync(PreconfCloudOptions options, CancellationToken token) =>
         PreconfCloud.StartAsync(

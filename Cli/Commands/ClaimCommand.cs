@@ -3,6 +3,7 @@ using System.CommandLine.Parsing;
 using Cloud.Cli.CommandLine;
 using Cloud.Cli.Funds;
 using Cloud.Execution.State;
+using Cloud.Migrations;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Chains;
 using Cloud.Settlement.BlobStores;
@@ -122,6 +123,7 @@ internal static class ClaimCommand
             BlobArchive blobs =
                 new(arguments.GetValue(archive) is { } named ? new BlobStorePair(own, named) : own, source);
             LastState ended = await LastState.FindAsync(session.Rollup, blobs, cancellationToken).ConfigureAwait(false);
+            new FolderMigration(folder.FullName, terminal.Errors.WriteLine).Run();
             string rebuilt = Path.Combine(folder.FullName, "claim");
             if (arguments.GetValue(snapshot) is { } store && !Directory.Exists(rebuilt)
                 && await SnapshotCommand.InstallAsync(

@@ -6,6 +6,7 @@ using System.Text.Json;
 using Cloud.Cli.CommandLine;
 using Cloud.Cli.Funds;
 using Cloud.Deployment.Checklists;
+using Cloud.Migrations;
 using Cloud.Protocol.Crypto;
 using Cloud.Replica.Recovery;
 using Cloud.Silo;
@@ -91,6 +92,7 @@ internal static class DoctorCommand
         try
         {
             deployment.CheckGenesis(data.FullName);
+            new FolderMigration(data.FullName, terminal.Errors.WriteLine).Run();
             IReadOnlyList<FolderCheck> checks = FolderCheck.Run(data.FullName, cancellationToken);
             return Show(terminal, [.. checks.Select(one => new Finding(one.Store, one.Found, one.Remedy))], isJson);
         }

@@ -2,6 +2,7 @@ using System.CommandLine;
 using Cloud.Gateway;
 using Cloud.Gateway.Http;
 using Cloud.Gateway.Relays;
+using Cloud.Migrations;
 using Cloud.Protocol.Inputs;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
@@ -47,6 +48,7 @@ internal static class RelayCommand
         }
 
         string? key = CommonOptions.KeyFor(url);
+        builder.Services.AddTenantFiles();
         builder.Services.AddFlashblockRelay(new RelayOptions(new Uri(url), string.IsNullOrEmpty(key) ? null : key), builder.Configuration);
         await using WebApplication application = builder.Build();
         application.MapFlashblockRelay();

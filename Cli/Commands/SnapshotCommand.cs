@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Cloud.Migrations;
 using Cloud.Replica.Snapshots;
 using Cloud.Settlement.BlobStores;
 using Cloud.Settlement.JsonRpc;
@@ -38,10 +39,13 @@ internal static class SnapshotCommand
             using FailoverJsonRpc? rpc = L1Options.Connect(terminal, arguments.GetValue(l1));
             SnapshotManifest? written = null;
             if (rpc is null || !await TryAsync(terminal, arguments.GetRequiredValue(store), deployment, async target =>
+            {
+                new FolderMigration(folder.FullName, terminal.Errors.WriteLine).Run();
                 written = await new SnapshotWriter(target, deployment, new L1Client(rpc), terminal.Time)
                 {
                     Warned = terminal.Warn,
-                }.CreateAsync(folder.FullName, cancellationToken).ConfigureAwait(false)).ConfigureAwait(false))
+                }.CreateAsync(folder.FullName, cancellationToken).ConfigureAwait(false);
+            }).ConfigureAwait(false))
             {
                 return ExitCode.Unusable;
             }

@@ -2,6 +2,7 @@ using Cloud.Cli.CommandLine;
 using Cloud.Duties;
 using Cloud.Execution.Pool;
 using Cloud.Execution.State;
+using Cloud.Migrations;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Inputs;
 using Cloud.Protocol.Primitives;
@@ -119,6 +120,7 @@ internal static class ProverProcess
         }
 
         using DirectoryLock folder = DirectoryLock.Take(settings.Data.FullName);
+        new FolderMigration(settings.Data.FullName, terminal.Errors.WriteLine).RunLocked();
         published?.Save(settings.Data.FullName);
         ProverState state = new(settings.Data.FullName, terminal);
         using WorldState world = state.Open(genesis);

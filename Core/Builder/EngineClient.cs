@@ -3,6 +3,7 @@ using System.Net.WebSockets;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Cloud.Execution.Ordering;
+using Cloud.Protocol.Inputs;
 using Cloud.Protocol.Primitives;
 using Cloud.Silo.Builders;
 using static System.FormattableString;
@@ -79,6 +80,6 @@ internal sealed class EngineClient(BuilderSettings settings, EngineSecret secret
 
         // JSON is UTF-8, whatever charset the header names.
         byte[] answer = await response.EnsureSuccessStatusCode().Content.ReadAsByteArrayAsync(token);
-        return JsonSerializer.Deserialize<JsonElement>(answer);
+        return JsonSerializer.Deserialize<JsonElement>(answer).Readable();
     }
 }

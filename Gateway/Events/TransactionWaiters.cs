@@ -53,7 +53,7 @@ internal sealed class TransactionWaiters : INodeEventSink
         switch (nodeEvent)
         {
             case ReplicaEvent.FlashblockShown shown:
-                Found(BlockJson.ViewOf(shown.Pending), shown.Pending.Counts.Length > 1 ? shown.Pending.Counts[^2] : 0);
+                Found(BlockJson.ViewOf(shown.Pending), shown.Pending.FirstNew);
                 break;
             case ReplicaEvent.ChunkExecuted executed:
                 Found(BlockJson.ViewOf(executed.Block), 0);

@@ -75,7 +75,7 @@ internal sealed class RpcHttpEndpoint(
             response.ContentType = Json;
             await AnswerWriter.WriteAsync(context, output.Written, time).ConfigureAwait(false);
         }
-        catch (BufferFullException full) when (full.Error == RpcError.NoMemory)
+        catch (BufferFullException full) when (full.IsOfShare)
         {
             await WriteErrorAsync(response, StatusCodes.Status429TooManyRequests, full.Error).ConfigureAwait(false);
         }

@@ -5,4 +5,7 @@ namespace Cloud.Gateway.JsonRpc;
 internal sealed class BufferFullException(RpcError error) : Exception(error.Message)
 {
     public RpcError Error => error;
+
+    /// <summary>Whether the bound is the client's share of the memory, which can have room again later.</summary>
+    public bool IsOfShare { get; init; }
 }

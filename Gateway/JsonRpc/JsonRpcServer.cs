@@ -67,7 +67,7 @@ internal sealed partial class JsonRpcServer
         using MemoryLease? parsed = request.Length > MemoryLease.Free ? _memory.Lease(session.Client) : null;
         if (parsed?.TryResize((long)ParsedPerByte * request.Length) == false)
         {
-            return RefuseUnread(output, RpcError.NoMemory);
+            return RefuseUnread(output, RpcError.NoMemory(parsed));
         }
 
         JsonDocument document;

@@ -75,7 +75,7 @@ internal sealed class PooledBuffer(int limit, MemoryLease? memory = null) : IBuf
             : throw new BufferFullException(RpcError.TooLarge(limit));
         if (memory?.TryResize(size) == false)
         {
-            throw new BufferFullException(RpcError.NoMemory);
+            throw new BufferFullException(RpcError.NoMemory(memory)) { IsOfShare = true };
         }
 
         byte[] larger = size > MaxPooled ? GC.AllocateUninitializedArray<byte>(size) : ArrayPool<byte>.Shared.Rent(size);

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Cloud.Duties.Memory;
 using Cloud.Gateway.Limits;
 
 namespace Cloud.Gateway.JsonRpc;
@@ -33,7 +34,7 @@ internal sealed record RpcError(int Code, string Message, string? Data = null)
     public static RpcError Server(string detail) => new(RpcErrorCode.Server, detail);
 
     /// <summary>The client has used up its share of the memory budget.</summary>
-    public static RpcError NoMemory { get; } = Limit(ClientMemory.NoRoom);
+    public static RpcError NoMemory(MemoryLease full) => Limit(ClientMemory.NoRoom(full));
 
     /// <summary>An answer is longer than a limit in bytes.</summary>
     public static RpcError TooLarge(int limit) =>

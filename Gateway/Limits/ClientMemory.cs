@@ -6,11 +6,12 @@ namespace Cloud.Gateway.Limits;
 /// <param name="budget">The gateway's budget.</param>
 internal sealed class ClientMemory(MemoryBudget budget)
 {
-    /// <summary>Why a request, an answer or a push is refused. It fits into a WebSocket's close frame.</summary>
-    public const string NoRoom = "memory limit: this client's requests and unread answers have used up its share";
-
     // A filter's or a subscription's own objects, without its addresses, topics and hashes.
     private const int FilterBytes = 1024;
+
+    /// <summary>Why a request, an answer or a push is refused. It fits into a WebSocket's close frame.</summary>
+    public static string NoRoom(MemoryLease full) =>
+        $"memory limit: this client's requests and unread answers have used up its share of {full.Limit} bytes";
 
     /// <summary>For one request, answer or queue of pushes.</summary>
     public MemoryLease Lease(in ClientId client) => new(budget[MemoryPart.Answers], client.Partition);

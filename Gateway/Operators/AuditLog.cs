@@ -21,8 +21,11 @@ internal sealed partial class AuditLog(
     private readonly ClientLimiter _refusals = new(time);
     private readonly Lock _gate = new();
 
-    /// <summary>The entries at the end of an audit file, oldest first.</summary>
-    public static IEnumerable<AuditEntry> ReadTail(string path)
+    /// <summary>The import of the entries at the end of an audit file, if it has any.</summary>
+    public static ITenantCommand[] ImportOf(string path) =>
+        ReadTail(path).ToArray() is [_, ..] entries ? [new ImportAudit([.. entries])] : [];
+
+    private static IEnumerable<AuditEntry> ReadTail(string path)
     {
         if (!File.Exists(path))
         {

@@ -1,22 +1,21 @@
 using System.Collections.Immutable;
 using Cloud.Duties;
 using Cloud.Gateway.Keys;
-using Cloud.Gateway.Webhooks;
 using Cloud.Settlement.Alarms;
 using Cloud.Tenants;
 using Microsoft.Extensions.Logging;
 
 namespace Cloud.Gateway.Operators;
 
-/// <summary>Imports old files, keeps the gateway's copy of the keys current, and reports its usage.</summary>
+/// <summary>Runs the imports, keeps the gateway's copy of the keys current, and reports its usage.</summary>
 internal sealed partial class TenantSync(
     ITenantStore store,
     KeyCache keys,
     UsageBook usage,
     KeyOptions keyOptions,
-    WebhookOptions webhookOptions,
     ILogger<TenantSync> logger,
-    AlarmRegistry? alarms = null) : IDutyService
+    AlarmRegistry? alarms = null,
+    TenantImports? imports = null) : IDutyService
 {
     // The store answers a watch at the next change. Asking again after this time is the poll behind that push.
     private static readonly TimeSpan WatchTimeout = TimeSpan.FromSeconds(5);
@@ -33,7 +32,8 @@ internal sealed partial class TenantSync(
 
     // The clock of a local L1 stands still while the process starts and stops.
     private readonly TimeProvider _time = TimeProvider.System;
-    private readonly ImmutableArray<ITenantCommand> _imports = TenantFiles.Read(keyOptions, webhookOptions);
+    private readonly ImmutableArray<ITenantCommand> _imports =
+        [.. imports?.Commands ?? [], .. AuditLog.ImportOf(keyOptions.AuditFile)];
 
     /// <inheritdoc/>
     /// <remarks>A gateway may start before any silo, so a failure here is tried again in the background.</remarks>
@@ -134,3 +134,6 @@ internal sealed partial class TenantSync(
     [LoggerMessage(Level = LogLevel.Warning, Message = "The last usage of API keys was not stored: {Reason}")]
     private partial void LogUnreported(string reason);
 }
+
+/// <summary>What start-up code has the tenants' store import. Repeating the commands changes nothing.</summary>
+internal sealed record TenantImports(ImmutableArray<ITenantCommand> Commands);

@@ -186,7 +186,8 @@ internal sealed class StatusEndpoints(
             using MemoryLease unread = memory.Lease(client);
             if (!unread.TryResize(body.Length))
             {
-                await Problems.WriteAsync(context, Problems.RateLimited(ClientMemory.NoRoom, TimeSpan.FromSeconds(1)))
+                string noRoom = ClientMemory.NoRoom(unread);
+                await Problems.WriteAsync(context, Problems.RateLimited(noRoom, TimeSpan.FromSeconds(1)))
                     .ConfigureAwait(false);
                 return;
             }

@@ -1,4 +1,6 @@
 using System.Collections.Immutable;
+using Cloud.Duties.Memory;
+using Cloud.Gateway.Limits;
 using Cloud.Gateway.Metrics;
 using Microsoft.Extensions.Logging;
 
@@ -9,7 +11,7 @@ namespace Cloud.Gateway.Subscriptions;
 /// Their cost is the number of subscriptions times the size of a block, and a client chooses both. So they are served
 /// beside the event pump, on one thread at a time, and a costly client delays only itself.
 /// </remarks>
-internal sealed partial class ClientLane(GatewayMetrics metrics, TimeProvider time, ILogger logger)
+internal sealed partial class ClientLane(MemoryLease memory, GatewayMetrics metrics, TimeProvider time, ILogger logger)
     : IThreadPoolWorkItem
 {
     /// <summary>The kind under which metrics count subscriptions.</summary>
@@ -18,10 +20,13 @@ internal sealed partial class ClientLane(GatewayMetrics metrics, TimeProvider ti
     private readonly Queue<Delivery> _waiting = [];
     private ImmutableList<Subscriber> _subscribers = [];
 
+    // Of the deliveries behind the one that is being served. They keep their blocks in memory.
+    private long _bytes;
+
     // How many subscriptions it has of each kind.
     private readonly int[] _counts = new int[Enum.GetValues<SubscriptionKind>().Length];
 
-    /// <summary>How far a subscription may fall behind. Waiting deliveries keep their blocks in memory.</summary>
+    /// <summary>How far a subscription may fall behind.</summary>
     public static TimeSpan MaxDelay { get; } = TimeSpan.FromSeconds(30);
 
     public ImmutableList<Subscriber> Subscribers => Volatile.Read(ref _subscribers);
@@ -30,9 +35,10 @@ internal sealed partial class ClientLane(GatewayMetrics metrics, TimeProvider ti
 
     public void Remove(Subscriber subscriber) => Change(subscriber, -1);
 
-    /// <summary>Queues a delivery, if the client has a subscription of its kind.</summary>
+    /// <summary>Queues a delivery for the subscriptions of its kind, or ends them if it finds no room.</summary>
     public void Post(Delivery delivery)
     {
+        string refusal;
         lock (_waiting)
         {
             if (_counts[(int)delivery.Kind] == 0)
@@ -41,14 +47,28 @@ internal sealed partial class ClientLane(GatewayMetrics metrics, TimeProvider ti
             }
 
             // A delivery stays in the queue while it is served, so an empty queue has no thread.
-            _waiting.Enqueue(delivery);
-            if (_waiting.Count > 1)
+            if (_waiting.Count == 0)
             {
+                _waiting.Enqueue(delivery);
+                ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
                 return;
             }
+
+            if (memory.TryResize(_bytes + delivery.Bytes))
+            {
+                _waiting.Enqueue(delivery);
+                _bytes += delivery.Bytes;
+                return;
+            }
+
+            refusal = ClientMemory.NoRoom(memory);
         }
 
-        ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+        foreach (Subscriber subscriber in Subscribers.Where(one => one.Kind == delivery.Kind && !one.IsEnded))
+        {
+            metrics.SlowClient(Metric);
+            subscriber.Close(refusal);
+        }
     }
 
     /// <summary>Serves the oldest delivery, and lets other work run before the next.</summary>
@@ -64,7 +84,9 @@ internal sealed partial class ClientLane(GatewayMetrics metrics, TimeProvider ti
         lock (_waiting)
         {
             _waiting.Dequeue();
-            if (_waiting.Count == 0)
+            _bytes -= _waiting.TryPeek(out Delivery? next) ? next.Bytes : 0;
+            _ = memory.TryResize(_bytes);
+            if (next is null)
             {
                 return;
             }

@@ -30,6 +30,9 @@ internal sealed class Delivery(SubscriptionKind kind, BlockView block, int first
 
     public SubscriptionKind Kind => kind;
 
+    /// <summary>The memory of the transactions and receipts that are new in it.</summary>
+    public required long Bytes { get; init; }
+
     /// <summary>The event's sequence number.</summary>
     public required long Sequence { get; init; }
 

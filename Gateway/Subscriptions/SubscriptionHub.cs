@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Text.Json;
+using Cloud.Duties.Memory;
 using Cloud.Gateway.Events;
 using Cloud.Gateway.JsonRpc;
 using Cloud.Gateway.Metrics;
@@ -35,7 +36,7 @@ internal sealed class SubscriptionHub(
         subscriber.Since = Math.Max(node.View.Sequence, node.Events.Newest);
         lock (_gate)
         {
-            _lanes.GetOrAdd(subscriber.Client, _ => new ClientLane(metrics, time, logger)).Add(subscriber);
+            _lanes.GetOrAdd(subscriber.Client, LaneOf).Add(subscriber);
             ref Subscriber[] list = ref _byKind[(int)subscriber.Kind];
             list = [.. list, subscriber];
         }
@@ -84,6 +85,9 @@ internal sealed class SubscriptionHub(
         }
     }
 
+    private ClientLane LaneOf(string client) =>
+        new(new MemoryLease(node.Memory[MemoryPart.Answers], client), metrics, time, logger);
+
     private Subscriber[] Of(SubscriptionKind kind) => Volatile.Read(ref _byKind[(int)kind]);
 
     private void Push(SubscriptionKind kind, Action<Utf8JsonWriter> write, bool isFull = false)
@@ -118,8 +122,11 @@ internal sealed class SubscriptionHub(
             return;
         }
 
+        (long kept, long logs) =
+            HeldBytes.Of(block.Transactions.AsSpan()[first..], block.Receipts.AsSpan()[first..], []);
         Delivery delivery = new(kind, block, first, writer)
         {
+            Bytes = kept + logs,
             Sequence = _sequence,
             Timestamp = time.GetTimestamp(),
             IsRemoved = isRemoved,
@@ -152,15 +159,14 @@ internal sealed class SubscriptionHub(
     private void PushFlashblock(PendingBlock pending, bool endsFrame)
     {
         BlockView block = BlockJson.ViewOf(pending);
-        int first = pending.Counts.Length > 1 ? pending.Counts[^2] : 0;
         if (endsFrame)
         {
             // The whole block each time: at a steady interval, however often something is added to it.
             Push(SubscriptionKind.Flashblocks, json => BlockJson.WriteBlock(json, block, isFull: true));
         }
 
-        Post(SubscriptionKind.FlashblockTransactions, block, first);
-        Post(SubscriptionKind.PendingLogs, block, first);
+        Post(SubscriptionKind.FlashblockTransactions, block, pending.FirstNew);
+        Post(SubscriptionKind.PendingLogs, block, pending.FirstNew);
     }
 
     private void Remove(Subscriber subscriber)

@@ -104,7 +104,7 @@ internal sealed class PushConnection : IPushConnection, IAsyncDisposable
             long queued = _isSending ? _queuedBytes + message.Size : 0;
             refusal = _queuedBytes + message.Length > MaxQueuedBytes
                 ? $"client too slow: more than {MaxQueuedBytes} bytes wait"
-                : _memory.TryResize(queued + _sendingBytes) ? null : ClientMemory.NoRoom;
+                : _memory.TryResize(queued + _sendingBytes) ? null : ClientMemory.NoRoom(_memory);
             if (refusal is null && _isSending)
             {
                 (_queue ??= []).Enqueue(message);

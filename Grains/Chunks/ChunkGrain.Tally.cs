@@ -24,6 +24,8 @@ internal sealed partial class ChunkGrain
 
     public override async Task OnDeactivateAsync(DeactivationReason reason, CancellationToken cancellationToken)
     {
+        Hold(0);
+
         // Nobody waited for it, and the next activation begins with what is stored.
         await _lastStore.WaitAsync(cancellationToken)
             .ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);

@@ -37,6 +37,7 @@ internal sealed partial class ChunkGrain(
     ILogger<ChunkGrain> logger) : Grain, IChunkGrain
 {
     private readonly List<Flashblock> _flashblocks = [];
+    private long _flashblockBytes;
     private ulong _slot;
     private uint _index;
     private bool _isPosition;
@@ -47,6 +48,9 @@ internal sealed partial class ChunkGrain(
     private RollupGrains Grains => field ??= new RollupGrains(GrainFactory, rollup.Context.Rollup);
 
     private DateTimeOffset Now => time.GetUtcNow();
+
+    /// <summary>The proposal counts twice, since the state has its encoding.</summary>
+    private long HeldBytes => _flashblockBytes + (2 * (_full?.HeldBytes ?? 0));
 
     public override Task OnActivateAsync(CancellationToken cancellationToken)
     {
@@ -102,6 +106,8 @@ internal sealed partial class ChunkGrain(
         }
 
         _flashblocks.Add(flashblock);
+        _flashblockBytes += 1024 + payload.Diff.Transactions.Sum(static raw => 64L + raw.Length);
+        Hold(HeldBytes);
         return MessageReply.Accepted;
     }
 
@@ -202,6 +208,17 @@ internal sealed partial class ChunkGrain(
         return hashes.IsDefaultOrEmpty ? [] : FeedAnswers.Bodies(hashes, hash => _bodies?.GetValueOrDefault(hash) ?? Bytes.Empty);
     }
 
+    private void Hold(long bytes)
+    {
+        if (_isPosition)
+        {
+            ServiceProvider.GetService<HeldChunks>()?.Resize(
+                (_slot, _index),
+                bytes,
+                () => GrainContext.Deactivate(new(DeactivationReasonCode.ApplicationRequested, "Memory is short.")));
+        }
+    }
+
     private ChunkProposal Stored(ChunkProposal proposal) => _full is { } full && full.Header.Hash == proposal.Header.Hash ? full : proposal;
 
     private void Added(ChunkProposal proposal, ProposalOutcome outcome)
@@ -251,6 +268,7 @@ internal sealed partial class ChunkGrain(
         }
 
         _full = proposal;
+        Hold(HeldBytes);
         if (proposal.Bodies is { } bodies)
         {
             // Validation has compared each with its hash.

@@ -1,8 +1,11 @@
 using System.Net;
+using Cloud.Duties.Memory;
 using Cloud.Gateway.Http;
+using Cloud.Gateway.Limits;
 using Cloud.Gateway.Status;
 using Cloud.Silo.Hosting;
 using Cloud.Silo.Operating;
+using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Hosting.Server.Features;
 using Microsoft.AspNetCore.Http.Features;
@@ -36,7 +39,14 @@ internal sealed partial class FleetFront : IAsyncDisposable
         _fleet = fleet;
         _key = new HostKeyFilter(options.OperatorKey);
         WebApplicationBuilder builder = WebHosts.CreateBuilder();
-        builder.WebHost.UseUrls(options.Listen).ConfigureKestrel(static server => server.AddServerHeader = false);
+        bool hasProxy = fleet.ReadSettings()["Gateway:Limits:TrustedProxies"] is not (null or "0");
+        LimitOptions limits = new() { TrustedProxies = hasProxy ? 1 : 0 };
+        builder.WebHost.UseUrls(options.Listen).ConfigureKestrel(server =>
+        {
+            server.AddServerHeader = false;
+            server.ConfigureEndpointDefaults(endpoint => endpoint.Use(
+                (connection, next) => ConnectionMemory.ServeAsync(connection, MemoryBudget.Process, limits, next)));
+        });
         builder.Logging.SetMinimumLevel(options.Rollup.LogLevel).AddFilter("Microsoft", LogLevel.Warning).AddFilter("Yarp", LogLevel.Error);
         builder.Services.AddHttpForwarder();
         _application = builder.Build();

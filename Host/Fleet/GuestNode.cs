@@ -15,14 +15,14 @@ namespace Cloud.Host.Fleet;
 /// One run of a customer's node in another operator's rollup. It is a member while L1 has a stake of its validators,
 /// and otherwise a follower.
 /// </summary>
-internal sealed class GuestNode(RollupHostOptions options, IL1Client l1)
+internal sealed class GuestNode(RollupHostOptions options, IL1Client l1, RollupDeployment deployment)
 {
     private static readonly TimeSpan MineLimit = TimeSpan.FromMinutes(2);
     private static readonly TimeSpan ReceiptPoll = TimeSpan.FromMilliseconds(250);
 
-    private readonly RollupDeployment _deployment = RollupDeployment.Load(options.DataFolder)!;
+    private readonly RollupDeployment _deployment = deployment;
     private readonly RollupKeys _keys = RollupKeys.LoadOrCreateOn(
-        RollupDeployment.Load(options.DataFolder)!.L1ChainId,
+        deployment.L1ChainId,
         Path.Combine(options.DataFolder, RollupKeys.FileName),
         0,
         options.KeyPassword);
@@ -33,6 +33,11 @@ internal sealed class GuestNode(RollupHostOptions options, IL1Client l1)
 
     // The contract refused the registration at the last attempt, and none that was signed can still be mined.
     private volatile bool _isRefused;
+
+    public GuestNode(RollupHostOptions options, IL1Client l1)
+        : this(options, l1, RollupDeployment.Load(options.DataFolder)!)
+    {
+    }
 
     /// <summary>Whether this run is a member's.</summary>
     internal bool Signs { get; private set; }

@@ -6,6 +6,7 @@ using System.Threading.Channels;
 using Cloud.Builder;
 using Cloud.Execution.Ordering;
 using Cloud.Gateway.Http;
+using Cloud.Protocol.Inputs;
 using Cloud.Replica.Node;
 using Cloud.Silo.Hosting;
 using Microsoft.AspNetCore.Builder;
@@ -97,8 +98,8 @@ internal sealed partial class EngineServer : IHostedService, IAsyncDisposable
     {
         try
         {
-            JsonElement body = await JsonSerializer.DeserializeAsync<JsonElement>(
-                context.Request.Body, cancellationToken: context.RequestAborted);
+            JsonElement body = (await JsonSerializer.DeserializeAsync<JsonElement>(
+                context.Request.Body, cancellationToken: context.RequestAborted)).Readable();
             return body.ValueKind != JsonValueKind.Array ? await _methods.AnswerAsync(body)
                 : body.GetArrayLength() > MaxBatch ? EngineMethods.Error(-32600, "A batch has at most 1000 calls.")
                 : new JsonArray(await Task.WhenAll(body.EnumerateArray().Select(_methods.AnswerAsync)));

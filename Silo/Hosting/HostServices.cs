@@ -6,6 +6,7 @@ using Cloud.Gateway.Operators;
 using Cloud.Gateway.Status;
 using Cloud.Grains.Feed;
 using Cloud.Grains.Interfaces;
+using Cloud.Migrations;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Genesis;
 using Cloud.Settlement.Deployment;
@@ -68,7 +69,7 @@ internal sealed class HostServices(RollupHostOptions options, SiloOptions silo, 
         builder.Configuration["Gateway:Status:L1ChainId"] ??=
             Parts.Deployment.L1ChainId.ToString(CultureInfo.InvariantCulture);
         _ = RoleChoice.ServesUsers(silo)
-            ? services.AddGateway(builder.Configuration)
+            ? services.AddGateway(builder.Configuration).AddTenantFiles()
             : services.AddMetricsExport().AddAlarms();
         services.AddHealthChecks().AddCheck<NodeHealthCheck>("silo", tags: [HealthEndpoints.ReadyTag]);
         AddWatches(services);

@@ -1,6 +1,7 @@
 using Cloud.Consensus.Node;
 using Cloud.Duties;
 using Cloud.Gateway.Status;
+using Cloud.Grains.Chunks;
 using Cloud.Grains.Hosting;
 using Cloud.Grains.Interfaces;
 using Cloud.Grains.Validators;
@@ -46,6 +47,7 @@ internal sealed class NodeServices(NodeParts node, NodeRole role, SiloOptions si
     private void AddChain(IServiceCollection services)
     {
         services.AddSingleton(node.Replica);
+        services.AddSingleton(new HeldChunks(node.Replica.Memory.OpenHistory()));
         services.AddSingleton(node.Alarms);
         if (node.Publisher is not null)
         {

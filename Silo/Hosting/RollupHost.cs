@@ -3,6 +3,7 @@ using Cloud.Duties;
 using Cloud.Gateway;
 using Cloud.Gateway.Health;
 using Cloud.Gateway.Http;
+using Cloud.Migrations;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Chains;
@@ -182,6 +183,7 @@ public sealed class RollupHost : IAsyncDisposable
 
         DirectoryLock folder = DirectoryLock.Take(_options.DataFolder);
         Own(() => folder.Dispose());
+        _ = new FolderMigration(_options.DataFolder).Check();
         PeerStart start =
             new(_options.DataFolder, _peering.Clients, () => HostL1.Connect(_options.L1), _options.Progress)
             {
@@ -297,6 +299,8 @@ public sealed class RollupHost : IAsyncDisposable
         Own(repair.Dispose);
         Node = await repair.OpenAsync(async () =>
         {
+            // In here, so that damage which it finds is repaired.
+            new FolderMigration(folder, say).RunLocked();
             if (!isNew)
             {
                 await snapshots.InstallAsync(folder, repair.FormerReplicas, say, token).ConfigureAwait(false);

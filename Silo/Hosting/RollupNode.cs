@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Cloud.Duties.Memory;
 using Cloud.Execution.Pool;
 using Cloud.Execution.State;
+using Cloud.Migrations;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Chains;
@@ -19,7 +20,6 @@ using Cloud.Silo.Hosting;
 using Cloud.Silo.Keys;
 using Cloud.Silo.Publishing;
 using Cloud.Silo.Roles;
-using Cloud.Silo.States.Version1;
 using Cloud.Storage;
 using Microsoft.Extensions.Hosting;
 
@@ -59,8 +59,12 @@ public sealed class RollupNode : IAsyncDisposable
     /// <param name="time">The clock.</param>
     /// <returns>The node, to be disposed after the host.</returns>
     /// <exception cref="StorageException">The folder is in use, damaged, full, or of another rollup.</exception>
-    public static Task<RollupNode> OpenAsync(RollupDeployment deployment, RollupKeys? keys, IL1Client client, RollupNodeOptions options, TimeProvider time) =>
-        OpenAsAsync(RoleChoice.OfFounder(keys), deployment, client, options, time);
+    public static Task<RollupNode> OpenAsync(RollupDeployment deployment, RollupKeys? keys, IL1Client client, RollupNodeOptions options, TimeProvider time)
+    {
+        ArgumentNullException.ThrowIfNull(options);
+        new FolderMigration(options.DataFolder).Run();
+        return OpenAsAsync(RoleChoice.OfFounder(keys), deployment, client, options, time);
+    }
 
     /// <summary>Takes one more validator's key, which signs from the next slot on in which the validator has duties.</summary>
     /// <param name="validator">The key.</param>
@@ -90,10 +94,6 @@ public sealed class RollupNode : IAsyncDisposable
         // The first proofs of a process take seconds where the machine is busy, and the first checkpoint has a deadline.
         Task ready = Task.Run(static () => BlobSidecarBuilder.Build([new byte[BlobSidecar.BlobLength]], parallelism: 1));
         GenesisConfig genesis = deployment.Genesis;
-        if (!options.SharesStorage)
-        {
-            Version1Migration.Run(Path.Combine(folder, LocalProviders.Folder), genesis.Rollup);
-        }
 
         // After a failure the journal is replayed with the stored forks, and new blocks wait for the next reading.
         GovernanceWatch governance = new(client, genesis.Rollup, genesis.Chain, Path.Combine(folder, ForksFile))

@@ -1,8 +1,8 @@
 using System.Net;
 using Cloud.Consensus.Cluster;
+using Cloud.Migrations.Version1;
 using Cloud.Silo.Clustering;
 using Cloud.Silo.Roles;
-using Cloud.Silo.States.Version1;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;

@@ -12,9 +12,6 @@ internal static class GrainRecord
     /// <summary>Name of the file's format; a program that knows another one refuses the file.</summary>
     internal const string FileFormat = "grains 3";
 
-    /// <summary>That of data folders 2 to 4. Their releases would drop a key's votes from its record.</summary>
-    internal const string EarlierFileFormat = "grains 2";
-
     internal const int HeaderLength = 1 + EtagLength;
 
     private const byte Format = 2;

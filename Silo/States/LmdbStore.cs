@@ -26,7 +26,6 @@ internal sealed class LmdbStore
             MapSize = Math.Min(FirstSize, options.MaxSize),
             MaxMapSize = options.MaxSize,
             Format = GrainRecord.FileFormat,
-            Extends = GrainRecord.EarlierFileFormat,
             HasChecksums = true,
         });
     }

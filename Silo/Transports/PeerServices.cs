@@ -5,6 +5,7 @@ using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
 using Cloud.Consensus.Signing;
 using Cloud.Duties;
+using Cloud.Duties.Memory;
 using Cloud.Grains.Hosting;
 using Cloud.Grains.Interfaces;
 using Cloud.Network.Links;
@@ -72,6 +73,7 @@ internal static class PeerServices
             all.GetRequiredService<SiloTurns>(),
             all.GetRequiredService<AlarmRegistry>(),
             SiloMeter.Of(all),
+            all.GetService<MemoryBudget>(),
             all.GetRequiredService<DutyScope>() with { Logger = all.GetRequiredService<ILogger<PeerNetwork>>() });
     }
 }

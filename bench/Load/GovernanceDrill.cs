@@ -91,7 +91,15 @@ internal static class GovernanceDrill
 
     private static async Task StopAsync(DrillChain chain, ulong unknown, CancellationToken token)
     {
-        await AdvanceAsync(chain, unknown, token);
+        try
+        {
+            await AdvanceAsync(chain, unknown, token);
+        }
+        catch (TimeoutException)
+        {
+            // No block follows this fork.
+        }
+
         await chain.UntilAsync("the node says that it has stopped", () => chain.HasAlarm("rules-unknown"));
         await CreateAsync(chain);
         await Task.Delay(Plan.Slot * 3, token);

@@ -10,7 +10,8 @@ public sealed partial class LayoutTests
     [
         "Protocol", "Storage", "Duties", "Execution", "L1", "Bridge", "Deployment", "Settlement", "GplContracts",
         "Traffic", "Replica", "Builder", "Consensus", "Network", "Tenants",
-        "Grains.Interfaces", "Grains", "Gateway", "Silo", "Cli", "EpochProver", "DevNet", "Testing", "Host",
+        "Grains.Interfaces", "Grains", "Gateway", "Migrations",
+        "Silo", "Cli", "EpochProver", "DevNet", "Testing", "Host",
     ];
 
     [Fact]

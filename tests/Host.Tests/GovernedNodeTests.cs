@@ -53,7 +53,8 @@ public sealed class GovernedNodeTests
         Assert.Equal(3, (await http.GetFromJsonAsync<JsonElement>("/api/v1/committee", token))
             .GetProperty("members").GetArrayLength());
 
-        await AdvanceAsync(TimeSpan.FromDays(1));
+        TimeoutException stopped = await Assert.ThrowsAsync<TimeoutException>(() => AdvanceAsync(TimeSpan.FromDays(1)));
+        Assert.Contains(fork.Name, stopped.Message, StringComparison.Ordinal);
         await UntilAsync(() => cloud.Host.Alarms.Active.Any(
             alarm => alarm.Kind.Name == "rules-unknown" && alarm.Cause.Contains(fork.Name, StringComparison.Ordinal)));
         ulong slot = cloud.Replica.Timetable.Consensus.BuildingSlotAt(cloud.Clock.GetUtcNow())!.Value;

@@ -158,6 +158,17 @@ public sealed class HostTests : IDisposable
         Assert.Contains("--password-file", errors, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task A_run_that_waits_for_L1_ends_at_SIGTERM_and_reports_no_loss()
+    {
+        using HostProcess host = new(Path.Combine(_data, "chain"), SiloPorts.FindFree(), "--duration", "1s");
+        await host.SaidAsync("== load: waiting until everything is on L1");
+        host.Terminate();
+        (int exitCode, string errors) = await host.EndedAsync(TimeSpan.FromSeconds(45));
+        Assert.Equal(1, exitCode);
+        Assert.StartsWith("error: the load was stopped before all of it was on L1", errors, StringComparison.Ordinal);
+    }
+
     /// <summary>In real time a busy machine makes a posting late, which raises the mean gas.</summary>
     [Fact]
     [Trait("Time", "Driven")]

@@ -242,34 +242,6 @@ public sealed class JournalTests
         Assert.Equal(StorageFault.VersionMismatch, other.Fault);
     }
 
-    [Theory]
-    [InlineData(0)]
-    [InlineData(2)]
-    public async Task A_journal_of_an_extended_format_keeps_its_records_and_refuses_the_earlier_program(int records)
-    {
-        using TemporaryFolder folder = new();
-        JournalOptions earlier = new() { Format = "a/1" };
-        JournalOptions later = new() { Format = "a/2", Extends = "a/1" };
-        await using (Journal journal = Journal.Open(folder.Path, earlier, out _))
-        {
-            for (int record = 0; record < records; record++)
-            {
-                await journal.AppendAsync(new byte[1]);
-            }
-        }
-
-        Assert.Equal(records, Journal.Check(folder.Path, later).Records);
-        await Journal.Open(folder.Path, earlier, out _).DisposeAsync();
-        await using (Journal journal = Journal.Open(folder.Path, later, out _))
-        {
-            Assert.Equal(records, await journal.AppendAsync(new byte[1]));
-        }
-
-        StorageException refusal = Assert.Throws<StorageException>(() => Journal.Open(folder.Path, earlier, out _));
-        Assert.Equal("The file holds a/2, and this program reads a/1.", refusal.Rule);
-        Assert.Equal(records + 1, Journal.Check(folder.Path, later).Records);
-    }
-
     [Fact]
     public async Task A_full_disk_fails_the_append_and_the_journal_goes_on_when_there_is_room()
     {

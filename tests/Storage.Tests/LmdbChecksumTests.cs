@@ -70,16 +70,11 @@ public sealed class LmdbChecksumTests : IDisposable
     }
 
     [Fact]
-    public void A_file_without_checksums_gets_them_once_and_keeps_its_records()
+    public void A_file_without_checksums_is_refused_where_they_are_needed_and_keeps_its_records()
     {
         Fill(Plain);
-        using (LmdbEnvironment environment = LmdbEnvironment.Open(_folder.Path, Checked))
-        {
-            Assert.True(environment.CheckRecords() > Records);
-        }
-
-        ReadAll(Checked);
-        ReadAll(Checked with { IsReadOnly = true });
+        Assert.Equal(StorageFault.VersionMismatch, Assert.Throws<StorageException>(() => ReadAll(Checked)).Fault);
+        ReadAll(Plain);
     }
 
     [Theory]

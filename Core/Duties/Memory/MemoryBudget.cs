@@ -5,7 +5,7 @@ namespace Cloud.Duties.Memory;
 /// <summary>The bytes that outside input may make a process, or one of its rollups, hold. Thread-safe.</summary>
 /// <remarks>
 /// Each kind of data has a fixed part of the process's memory limit, so that a flood of one kind takes nothing from
-/// another. The parts add up to 19/32. The rest is for the runtime, the state's caches and garbage.
+/// another. The parts add up to 21/32. The rest is for the runtime, the state's caches and garbage.
 /// </remarks>
 internal sealed class MemoryBudget : IDisposable
 {
@@ -13,7 +13,7 @@ internal sealed class MemoryBudget : IDisposable
     private const double RollupFraction = 7.0 / 8;
 
     // In 32nds of the memory limit, in the order of MemoryPart.
-    private static readonly ImmutableArray<int> Sizes = [5, 2, 2, 1, 2, 4, 1, 2];
+    private static readonly ImmutableArray<int> Sizes = [5, 2, 2, 1, 2, 4, 1, 2, 2];
 
     private readonly ImmutableArray<MemoryShare> _parts;
 
@@ -80,4 +80,7 @@ internal enum MemoryPart
 
     /// <summary>What peers, members and senders on L1 make a node keep, such as queues and evidence.</summary>
     Peers,
+
+    /// <summary>Open connections, without their requests and answers.</summary>
+    Connections,
 }

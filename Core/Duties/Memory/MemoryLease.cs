@@ -13,6 +13,9 @@ internal sealed class MemoryLease(MemoryShare part, string owner) : IDisposable
 
     private MemoryShare? _share;
 
+    /// <summary>The owner's share in bytes, after <see cref="TryResize"/> has failed.</summary>
+    public long Limit => _share!.OwnerLimit;
+
     /// <summary>Sets the buffer's size, unless it would grow beyond the owner's share.</summary>
     public bool TryResize(long bytes)
     {

@@ -47,6 +47,9 @@ internal sealed class MemoryShare : IDisposable
         }
     }
 
+    /// <summary>The <see cref="Limit"/> of all that its owner holds, for a share from <see cref="OpenFor"/>.</summary>
+    public long OwnerLimit => _parent!.Limit;
+
     /// <summary>Opens a share below this one.</summary>
     /// <param name="fraction">Above 0 and at most 1: how much it may use of what its siblings leave.</param>
     public MemoryShare Open(double fraction)

@@ -4,7 +4,6 @@ using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Rlp;
-using Cloud.Protocol.Transactions;
 using Cloud.Storage;
 using Cloud.Storage.Lmdb;
 using static Cloud.Execution.Blocks.BlockRecords;
@@ -17,7 +16,7 @@ namespace Cloud.Execution.Blocks;
 /// </summary>
 public sealed class BlockStore : IBlockReader, IDisposable
 {
-    private const string Format = "preconf-blocks/2";
+    private const string Format = "preconf-blocks/3";
     private const int NumberLength = sizeof(ulong);
 
     private readonly LmdbEnvironment _environment;
@@ -29,9 +28,6 @@ public sealed class BlockStore : IBlockReader, IDisposable
     private readonly TransactionSegments _segments;
     private readonly LmdbDatabase _headers;
     private readonly LmdbDatabase _ancestors;
-
-    // Places of transactions by hash, as formats 1 and 2 of the data folder have them. Nothing is added to it.
-    private readonly LmdbDatabase _formerTransactions;
 
     private BlockStore(LmdbEnvironment environment)
     {
@@ -47,7 +43,6 @@ public sealed class BlockStore : IBlockReader, IDisposable
             environment.OpenDatabase("transaction shards"));
         _headers = environment.OpenDatabase(Headers);
         _ancestors = environment.OpenDatabase(Ancestors);
-        _formerTransactions = environment.OpenDatabase("transactions");
     }
 
     /// <summary>Number of the newest block; null without any.</summary>
@@ -99,7 +94,6 @@ public sealed class BlockStore : IBlockReader, IDisposable
         LmdbEnvironment environment = LmdbEnvironment.Open(directory, new LmdbOptions
         {
             Format = Format,
-            Migration = new LmdbMigration("preconf-blocks/1", static _ => { }),
             HasChecksums = true,
             IsReadOnly = isReadOnly,
             SyncMode = syncMode,
@@ -267,14 +261,8 @@ public sealed class BlockStore : IBlockReader, IDisposable
     public bool TryFindTransaction(in Hash256 hash, out TransactionPlace place)
     {
         using LmdbReadTransaction transaction = _environment.BeginRead();
-        if (_transactions.TryFind(transaction, in hash, out place) || _segments.TryFind(transaction, in hash, out place))
-        {
-            return true;
-        }
-
-        bool found = transaction.TryGet(_formerTransactions, Hash256.AsSpan(in hash), out ReadOnlySpan<byte> stored);
-        place = found ? ReadPlace(stored) : default;
-        return found;
+        return _transactions.TryFind(transaction, in hash, out place)
+            || _segments.TryFind(transaction, in hash, out place);
     }
 
     /// <summary>Reads a block's receipts.</summary>
@@ -322,9 +310,6 @@ public sealed class BlockStore : IBlockReader, IDisposable
 
     /// <summary>Closes the files.</summary>
     public void Dispose() => _environment.Dispose();
-
-    private static TransactionPlace ReadPlace(ReadOnlySpan<byte> stored) =>
-        new(BinaryPrimitives.ReadUInt64BigEndian(stored), BinaryPrimitives.ReadInt32BigEndian(stored[NumberLength..]));
 
     /// <summary>Encodes a block, and returns the write that appends it.</summary>
     private Action<LmdbWriteTransaction> Appending(Block block, IReadOnlyList<Receipt> receipts)
@@ -433,17 +418,6 @@ public sealed class BlockStore : IBlockReader, IDisposable
 
     private void Remove(LmdbWriteTransaction transaction, ulong number)
     {
-        foreach (Transaction included in transaction.Count(_formerTransactions) > 0 ? Load(transaction, number)?.Transactions ?? [] : [])
-        {
-            Hash256 name = included.Hash;
-
-            // A deposit may come twice with the same hash only by a faulty source; the place that is there then is the later one's.
-            if (transaction.TryGet(_formerTransactions, Hash256.AsSpan(in name), out ReadOnlySpan<byte> place) && ReadPlace(place).BlockNumber == number)
-            {
-                transaction.Delete(_formerTransactions, Hash256.AsSpan(in name));
-            }
-        }
-
         Hash256 hash = HashOf(transaction, number);
         Span<byte> key = stackalloc byte[NumberLength];
         BinaryPrimitives.WriteUInt64BigEndian(key, number);

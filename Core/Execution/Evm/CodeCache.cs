@@ -6,9 +6,6 @@ namespace Cloud.Execution.Evm;
 /// <summary>Compiled code by its hash. Past a bound in bytes the least recently used goes. Thread-safe.</summary>
 public sealed class CodeCache
 {
-    /// <summary>Default bound: 256 MiB.</summary>
-    public const long DefaultMaxBytes = 256L << 20;
-
     private readonly Lock _gate = new();
     private readonly Dictionary<Key, LinkedListNode<Entry>> _entries = [];
     private readonly LinkedList<Entry> _byUse = new();
@@ -16,7 +13,7 @@ public sealed class CodeCache
 
     /// <summary>An empty cache.</summary>
     /// <param name="maxBytes">How much memory the cached code may take, in bytes; at least 1.</param>
-    public CodeCache(long maxBytes = DefaultMaxBytes)
+    public CodeCache(long maxBytes)
         : this(new MemoryShare(maxBytes)) => ArgumentOutOfRangeException.ThrowIfLessThan(maxBytes, 1);
 
     private CodeCache(MemoryShare memory) => _memory = memory;

@@ -3,6 +3,7 @@ using System.Net.Http.Headers;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Cloud.Duties;
+using Cloud.Protocol.Inputs;
 using Cloud.Settlement.L1;
 
 namespace Cloud.Settlement.JsonRpc;
@@ -83,7 +84,7 @@ public sealed class HttpJsonRpc : IJsonRpc, IDisposable
         try
         {
             using JsonDocument document = JsonDocument.Parse(body);
-            reply = document.RootElement.Clone();
+            reply = document.RootElement.Readable().Clone();
         }
         catch (JsonException)
         {

@@ -3,6 +3,7 @@ using System.Net.WebSockets;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Cloud.Duties;
+using Cloud.Protocol.Inputs;
 using Cloud.Settlement.L1;
 
 namespace Cloud.Settlement.JsonRpc;
@@ -193,7 +194,7 @@ public sealed class WebSocketJsonRpc : IJsonRpc, IDisposable
             try
             {
                 using JsonDocument document = JsonDocument.Parse(message);
-                reply = document.RootElement.Clone();
+                reply = document.RootElement.Readable().Clone();
             }
             catch (JsonException)
             {

@@ -46,7 +46,7 @@ internal sealed class Gossip(
         }
 
         byte[] wire = item.Encode();
-        if (pool.TryAdd(item, Keccak256.Hash(wire), rules.ExpiryOf(item.Key)) && isUrgent)
+        if (pool.TryAdd(item, Keccak256.Hash(wire), wire.Length, rules.ExpiryOf(item.Key)) && isUrgent)
         {
             router.Broadcast(FrameKind.Gossip, [wire]);
         }
@@ -76,7 +76,7 @@ internal sealed class Gossip(
             byte[] wire = item.Encode();
             Hash256 hash = Keccak256.Hash(wire);
             if (!pool.HasEncoding(hash) && rules.IsCurrent(item.Key) && await rules.VerifyAsync(item) is ({ } valid, _)
-                && pool.TryAdd(valid, hash, rules.ExpiryOf(item.Key)))
+                && pool.TryAdd(valid, hash, wire.Length, rules.ExpiryOf(item.Key)))
             {
                 fresh.Add((valid.Key, wire));
             }
@@ -109,7 +109,7 @@ internal sealed class Gossip(
                 metrics.OnMessage("rejected");
                 peer.Penalize(fault);
             }
-            else if (valid is not null && pool.TryAdd(valid, hash, rules.ExpiryOf(valid.Key)))
+            else if (valid is not null && pool.TryAdd(valid, hash, wire.Length, rules.ExpiryOf(valid.Key)))
             {
                 metrics.OnMessage("accepted");
                 accepted.Add(valid);

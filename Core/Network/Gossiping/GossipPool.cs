@@ -1,5 +1,7 @@
 using System.Buffers.Binary;
+using Cloud.Duties.Memory;
 using Cloud.Protocol.Crypto;
+using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Rlp;
 using Cloud.Protocol.Voting;
@@ -12,6 +14,9 @@ namespace Cloud.Network.Gossiping;
 /// <param name="time">The clock.</param>
 internal sealed class GossipPool(Func<ulong> neededFrom, TimeProvider time)
 {
+    // A message's objects, and its places in the tables.
+    private const int EntryBytes = 768;
+
     private readonly Lock _gate = new();
     private readonly Dictionary<GossipKey, List<Entry>> _positions = [];
     private readonly HashSet<Hash256> _encodings = [];
@@ -23,6 +28,11 @@ internal sealed class GossipPool(Func<ulong> neededFrom, TimeProvider time)
 
     // The last slot of each member's skips, and of both kinds of stand-ins. Those that end far below count nowhere.
     private readonly Dictionary<(Address Signer, uint Kind), ulong> _newestSkips = [];
+
+    private long _bytes;
+
+    /// <summary>Counts the messages; null for nowhere. The committee needs each one, so links get less.</summary>
+    internal MemoryShare? Memory { get; init; }
 
     /// <summary>Pulsed for each new receipt of a batch.</summary>
     internal Signal Receipts { get; } = new(time);
@@ -65,10 +75,15 @@ internal sealed class GossipPool(Func<ulong> neededFrom, TimeProvider time)
         }
     }
 
-    /// <summary>Adds a verified message, if it is wanted.</summary>
-    internal bool TryAdd(GossipItem item, Hash256 encoding, DateTimeOffset expiry)
+    /// <summary>Adds a verified message, whose encoding has a hash and a length, if it is wanted.</summary>
+    internal bool TryAdd(GossipItem item, Hash256 encoding, int length, DateTimeOffset expiry)
     {
-        Entry entry = new(item.Stripped(), encoding, time.GetUtcNow());
+        GossipItem kept = item.Stripped();
+        long whole = ReferenceEquals(kept.Message, item.Message) ? length : 0;
+        Entry entry = new(kept, encoding, time.GetUtcNow())
+        {
+            Bytes = EntryBytes + ((kept.Message as ChunkProposal)?.HeldBytes ?? whole),
+        };
         lock (_gate)
         {
             Expire(entry.At);
@@ -78,6 +93,7 @@ internal sealed class GossipPool(Func<ulong> neededFrom, TimeProvider time)
             }
 
             ListOf(_positions, item.Key).Add(entry);
+            Resize(entry.Bytes);
             _encodings.Add(encoding);
             _expiries.Enqueue(entry, expiry);
             if (!item.Key.IsTransient)
@@ -239,11 +255,18 @@ internal sealed class GossipPool(Func<ulong> neededFrom, TimeProvider time)
     private Hash256? FindCertified(GossipKey key) =>
         key.CertifiedBy is { } certificate ? _positions.GetValueOrDefault(certificate)?[0].Item.Subject : null;
 
+    private void Resize(long change)
+    {
+        _bytes += change;
+        Memory?.Resize(_bytes);
+    }
+
     private void Expire(DateTimeOffset now)
     {
         while (_expiries.TryPeek(out Entry? entry, out DateTimeOffset expiry) && expiry < now)
         {
             _expiries.Dequeue();
+            Resize(-entry.Bytes);
             _encodings.Remove(entry.Encoding);
             Remove(_positions, entry.Item.Key, entry);
             Remove(_slots, entry.Item.Key.Slot, entry);
@@ -269,6 +292,8 @@ internal sealed class GossipPool(Func<ulong> neededFrom, TimeProvider time)
         internal Hash256 Encoding => encoding;
 
         internal DateTimeOffset At => at;
+
+        internal long Bytes { get; init; }
 
         internal ulong Id => _id ??= IdOf(item.Subject.ToArray());
 

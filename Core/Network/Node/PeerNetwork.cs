@@ -8,6 +8,7 @@ using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
 using Cloud.Consensus.Signing;
 using Cloud.Duties;
+using Cloud.Duties.Memory;
 using Cloud.Grains.Hosting;
 using Cloud.Network.Gossiping;
 using Cloud.Network.Links;
@@ -55,6 +56,7 @@ internal sealed class PeerNetwork : IFrameHandler
         SiloTurns turns,
         AlarmRegistry alarms,
         Meter? meter,
+        MemoryBudget? memory,
         DutyScope scope)
     {
         (_options, _replica, _turns, _scope) = (options, replica, turns, scope);
@@ -64,6 +66,7 @@ internal sealed class PeerNetwork : IFrameHandler
         Router = new PeerRouter(handshake, options, metrics, scope);
         Pool = new GossipPool(() => replica.Node.View.NeededFrom, time)
         {
+            Memory = memory?[MemoryPart.Peers].Open(1),
             PassedFrom = slot => replica.Node.View.Views.All.Select(static known => known.Proposal.Next).Concat(
             [
                 default,

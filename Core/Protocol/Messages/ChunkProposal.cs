@@ -40,6 +40,10 @@ public sealed record ChunkProposal : IMessage<ChunkProposal>
     /// <summary>The transactions' encodings, or null where receivers fetch them.</summary>
     public ImmutableArray<Bytes>? Bodies { get; }
 
+    /// <summary>An estimate of its memory.</summary>
+    internal long HeldBytes => 2048 + ((long)Hash256.Length * Header.Transactions.Length)
+        + (Bodies?.Sum(static body => 64L + body.Length) ?? 0);
+
     /// <inheritdoc/>
     public static Decoded<ChunkProposal> Decode(ReadOnlySpan<byte> encoded) => FieldReader.Decode(encoded, MaxLength, Read);
 

@@ -47,7 +47,7 @@ internal sealed class SecondExecutions(
         PendingBlock block = session.Block!;
         if (session.Second is { } second)
         {
-            second.Add(block.Transactions[block.Counts[^2]..], block.Header);
+            second.Add(block.Transactions[block.FirstNew..], block.Header);
         }
         else
         {

@@ -49,8 +49,8 @@ public sealed class ExecutedBlock
     internal (long Kept, long LongLogs) Bytes =>
         _bytes ??= HeldBytes.Of(Transactions.AsSpan(), Receipts.AsSpan(), (Changes ?? []).AsSpan());
 
-    /// <summary>Whether its long logs are in a <see cref="LogFile"/>.</summary>
-    internal bool HasLogsOnDisk { get; set; }
+    /// <summary>Where its long logs are in the <see cref="LogFile"/>; null while they are in memory.</summary>
+    internal long? LogsAt { get; set; }
 
     /// <summary>Height.</summary>
     public ulong Number => Header.Number;

@@ -5,53 +5,76 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Cloud.Replica.Chains;
 
-/// <summary>Moves the packed logs of a block that is not stored yet from memory to a file.</summary>
+/// <summary>Holds the packed logs of blocks that are not stored yet, as a ring. One writer, any readers.</summary>
 /// <remarks>
 /// The receipts read their logs from there, so every holder of them lets go of the memory at once. The file has no
-/// name and is never flushed, because a restart executes these blocks again. The system frees it with its handle, which
-/// the GC closes after the last of the receipts.
+/// name and is never flushed, because a restart executes these blocks again.
 /// </remarks>
-internal sealed class LogFile(string path, SafeFileHandle file)
+/// <param name="folder">Where the file is created, at the first write.</param>
+/// <param name="capacity">Its length in bytes, which it exceeds by at most one receipt's logs.</param>
+internal sealed class LogFile(string folder, long capacity) : IDisposable
 {
-    /// <summary>Writes the file into a folder.</summary>
+    private readonly string _path = Path.Combine(folder, $"logs-{Guid.NewGuid():N}");
+    private SafeFileHandle? _file;
+    private long _end;
+
+    /// <summary>The bytes that were ever written, which is the position of the next logs.</summary>
+    public long End => Volatile.Read(ref _end);
+
+    /// <summary>Whether so many more bytes overwrite nothing from a position on.</summary>
+    public bool HasRoom(long bytes, long keptFrom) => End + bytes - keptFrom <= capacity;
+
     /// <exception cref="StorageException">The file cannot be written.</exception>
-    public static void Move(ImmutableArray<Receipt> receipts, string folder)
+    public void Move(ImmutableArray<Receipt> receipts)
     {
-        string path = Path.Combine(folder, $"logs-{Guid.NewGuid():N}");
         try
         {
-            LogFile file = new(path, File.OpenHandle(path, FileMode.CreateNew, FileAccess.ReadWrite));
-            File.Delete(path);
-            long offset = 0;
+            if (_file is null)
+            {
+                _file = File.OpenHandle(_path, FileMode.CreateNew, FileAccess.ReadWrite);
+                File.Delete(_path);
+            }
+
             foreach (PackedLogs logs in receipts.Select(static receipt => receipt.PackedLogs).OfType<PackedLogs>())
             {
-                logs.MoveTo(file.Write(logs.Read(), offset));
-                offset += logs.Length;
+                logs.MoveTo(Write(logs.Read()));
             }
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
-            throw StorageException.From(path, exception);
+            throw StorageException.From(_path, exception);
         }
     }
 
+    public void Dispose() => _file?.Dispose();
+
     /// <returns>What reads the bytes back.</returns>
-    private Func<byte[]> Write(byte[] bytes, long offset)
+    private Func<byte[]> Write(byte[] bytes)
     {
-        RandomAccess.Write(file, bytes, offset);
-        (int length, uint checksum) = (bytes.Length, Crc32C.Of(bytes));
-        return () => Read(offset, length, checksum);
+        (long position, int length, uint checksum) = (End, bytes.Length, Crc32C.Of(bytes));
+        Volatile.Write(ref _end, position + length);
+        RandomAccess.Write(_file!, bytes, position % capacity);
+        return () => Read(position, length, checksum);
     }
 
-    private byte[] Read(long offset, int length, uint checksum)
+    private byte[] Read(long position, int length, uint checksum)
     {
         byte[] bytes = GC.AllocateUninitializedArray<byte>(length);
-        return RandomAccess.Read(file, bytes, offset) == length && Crc32C.Of(bytes) == checksum
-            ? bytes
-            : throw new StorageException(
+        if (RandomAccess.Read(_file!, bytes, position % capacity) == length && Crc32C.Of(bytes) == checksum)
+        {
+            return bytes;
+        }
+
+        throw HasRoom(0, position)
+            ? new StorageException(
                 StorageFault.InputOutput,
-                path,
+                _path,
                 "The disk has not returned the logs that were written to it.",
-                "Check the disk, and start the node again. It then executes the block again.");
+                "Check the disk, and start the node again. It then executes the block again.")
+            : new StorageException(
+                StorageFault.LimitExceeded,
+                _path,
+                $"The block has left the memory, and {capacity} bytes of newer logs have replaced its logs.",
+                "Read the block again.");
     }
 }

@@ -28,6 +28,9 @@ public sealed class PendingBlock
     /// <summary>How many transactions the block has after each flashblock.</summary>
     public required ImmutableArray<int> Counts { get => Own.Counts; init => Own.Counts = value; }
 
+    /// <summary>The index of the first transaction of its newest flashblock.</summary>
+    internal int FirstNew => Counts.Length > 1 ? Counts[^2] : 0;
+
     /// <summary>All transactions so far.</summary>
     public required ImmutableArray<Transaction> Transactions { get => Own.Transactions; init => Own.Transactions = value; }
 

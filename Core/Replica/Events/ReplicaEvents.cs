@@ -185,7 +185,7 @@ public sealed class ReplicaEvents
 
     private static long BytesOfNewest(PendingBlock pending)
     {
-        int first = pending.Counts.Length > 1 ? pending.Counts[^2] : 0;
+        int first = pending.FirstNew;
         (long kept, long logs) = HeldBytes.Of(
             pending.Transactions.AsSpan(first..), pending.Receipts.AsSpan(first..), pending.Changes.AsSpan(^1..));
         return kept + logs;

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Cloud.Duties.Memory;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Tallies;
@@ -10,7 +11,7 @@ namespace Cloud.Replica.Feed;
 /// <summary>Brings chunks into order: each is delivered once, after the one that it stands on. What is missing is pulled. A pure state machine, not safe for several threads.</summary>
 /// <remarks>
 /// <para>Streams may lose, repeat and reorder. A chunk that comes before its parent waits for it; parents are pulled with growing waits until their slot's attestation deadline.</para>
-/// <para>Memory: positions of the slots that are followed, with at most two chunks each, and at most <see cref="FeedOptions.MaxHeldChunks"/> chunks that wait.</para>
+/// <para>Memory: positions of the slots that are followed, with at most two chunks each, and the chunks that wait, within <see cref="Memory"/>.</para>
 /// </remarks>
 public sealed class FeedFollower
 {
@@ -26,7 +27,6 @@ public sealed class FeedFollower
     private readonly Dictionary<Hash256, Want> _blockWants = [];
     private ImmutableArray<FeedEffect>.Builder _effects = ImmutableArray.CreateBuilder<FeedEffect>();
     private Hash256 _head;
-    private int _held;
 
     /// <summary>Starts at a block of the chain.</summary>
     /// <param name="context">The rollup.</param>
@@ -49,7 +49,12 @@ public sealed class FeedFollower
     public ulong Floor { get; private set; }
 
     /// <summary>How many chunks wait for the block that they stand on.</summary>
-    public int Held => _held;
+    public int Held => _waiting.Values.Sum(static children => children.Count);
+
+    /// <summary>Counts those chunks; null for no bound. One always finds room, so that catching up goes on.</summary>
+    internal MemoryShare? Memory { get; init; }
+
+    private long HeldBytes => _waiting.Values.Sum(static children => children.Sum(static child => child.Bytes));
 
     /// <summary>How many positions and blocks are being pulled, or will be.</summary>
     public int Missing => _wants.Count + _blockWants.Count;
@@ -265,7 +270,11 @@ public sealed class FeedFollower
 
         foreach ((Hash256 parent, List<Candidate> children) in _waiting.ToArray())
         {
-            _held -= children.RemoveAll(child => child.Proposal.Header.Slot < floor);
+            if (children.RemoveAll(child => child.Proposal.Header.Slot < floor) > 0)
+            {
+                Memory?.Resize(HeldBytes);
+            }
+
             if (children.Count == 0)
             {
                 _waiting.Remove(parent);
@@ -327,10 +336,13 @@ public sealed class FeedFollower
             return new FeedOutcome.Delivered();
         }
 
-        if (_held >= _options.MaxHeldChunks && !Evict(header, now))
+        while (_waiting.Count > 0 && Memory?.TryResize(HeldBytes + candidate.Bytes) == false)
         {
-            Drop(candidate, now);
-            return new FeedOutcome.LimitReached(nameof(FeedOptions.MaxHeldChunks));
+            if (!Evict(header, now))
+            {
+                Drop(candidate, now);
+                return new FeedOutcome.LimitReached(nameof(Memory));
+            }
         }
 
         candidate.IsPlaced = true;
@@ -340,7 +352,7 @@ public sealed class FeedFollower
         }
 
         children.Add(candidate);
-        _held++;
+        Memory?.Resize(HeldBytes);
         RequireBelow(header, now);
         return new FeedOutcome.Held();
     }
@@ -363,7 +375,7 @@ public sealed class FeedFollower
                 continue;
             }
 
-            _held -= children.Count;
+            Memory?.Resize(HeldBytes);
             foreach (Candidate child in children)
             {
                 _blocks[child.BlockHash] = child.Proposal.Header.Slot;
@@ -400,7 +412,7 @@ public sealed class FeedFollower
             _waiting.Remove(parent);
         }
 
-        _held--;
+        Memory?.Resize(HeldBytes);
         Drop(furthest, now);
         return true;
     }
@@ -511,6 +523,8 @@ public sealed class FeedFollower
         internal Hash256 Hash => proposal.Header.Hash;
 
         internal Hash256 BlockHash => blockHash;
+
+        internal long Bytes { get; } = proposal.HeldBytes;
 
         /// <summary>Whether it was delivered or waits to be.</summary>
         internal bool IsPlaced { get; set; }

@@ -5,9 +5,6 @@ namespace Cloud.Replica.Feed;
 /// <summary>Bounds and waits of the feed's followers.</summary>
 public sealed record FeedOptions
 {
-    /// <summary>Most chunks that wait for the block that they stand on.</summary>
-    public int MaxHeldChunks { get; init; } = 256;
-
     /// <summary>Most flashblocks that wait for those before them (flashblocks 4.2).</summary>
     public int MaxHeldFlashblocks { get; init; } = 1024;
 

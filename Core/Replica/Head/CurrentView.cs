@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Cloud.Replica.Chains;
 using Cloud.Replica.Journaling;
 using Cloud.Replica.Views;
@@ -28,11 +29,13 @@ internal sealed class CurrentView(IChainStorage storage, BlockTree tree, Pending
         if (_isStale)
         {
             _isStale = false;
+            ImmutableArray<PendingBlock> open = pending.Above(tree.Head.Hash);
+            tree.Memory.CountOpen(open);
             Volatile.Write(ref _view, new ReplicaView(
                 storage,
                 tree.Index,
                 tree.Chain,
-                pending.Above(tree.Head.Hash),
+                open,
                 tree.Tips.Tips,
                 tree.Tips.Landed.Count > 0 ? tree.Tips.Landed[^1].Number : tree.Tips.Restart.Checkpoint,
                 tree.Tips.L1Head,

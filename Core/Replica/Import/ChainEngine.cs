@@ -437,8 +437,15 @@ internal sealed class ChainEngine
     }
 
     /// <summary>Orders chunks on top of where the chain starts.</summary>
-    private FeedFollower FollowFeed() =>
-        new(_genesis.Context, _timetable, _tree.Tips.Restart.Block.Hash, _tree.Tips.Restart.Slot ?? 0, _options.Feed);
+    private FeedFollower FollowFeed()
+    {
+        _tree.Memory.Waiting.Resize(0);
+        ChainStart start = _tree.Tips.Restart;
+        return new(_genesis.Context, _timetable, start.Block.Hash, start.Slot ?? 0, _options.Feed)
+        {
+            Memory = _tree.Memory.Waiting,
+        };
+    }
 
     /// <summary>Orders flashblocks on top of where the chain starts.</summary>
     private FlashblockFollower FollowFlashblocks() =>

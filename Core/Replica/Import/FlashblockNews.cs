@@ -26,7 +26,7 @@ internal sealed class FlashblockNews(
     {
         journal.Record(new NodeRecord.Shown(now, flashblock));
         PendingBlock block = session.Block!;
-        int first = block.Counts.Length > 1 ? block.Counts[^2] : 0;
+        int first = block.FirstNew;
         for (int i = first; i < block.Transactions.Length; i++)
         {
             Hash256 hash = block.Transactions[i].Hash;

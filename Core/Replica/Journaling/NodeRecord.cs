@@ -15,8 +15,8 @@ namespace Cloud.Replica.Journaling;
 /// <summary>A record of a node's journal: an input that changed something, in the order in which it was handled. Handling all of them again gives the same node.</summary>
 internal abstract record NodeRecord(DateTimeOffset At)
 {
-    /// <summary>How a node's journal is opened. Data folders of formats 1 to 4 have version 2.</summary>
-    internal static JournalOptions Options { get; } = new() { Format = "preconf-node/3", Extends = "preconf-node/2" };
+    /// <summary>How a node's journal is opened.</summary>
+    internal static JournalOptions Options { get; } = new() { Format = "preconf-node/3" };
 
     /// <summary>The node starts here: what came before is settled.</summary>
     internal record Base(DateTimeOffset At, ChainStart Start) : NodeRecord(At);

@@ -447,6 +447,7 @@ public sealed partial class ReplicaNode : IBuildingReplica, IVotingReplica, IImp
             await _ownJournal.DisposeAsync();
         }
 
+        _tree.Memory.Dispose();
         _promises.Dispose();
         _termFile?.Dispose();
         _ownStorage?.Dispose();

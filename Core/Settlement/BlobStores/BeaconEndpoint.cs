@@ -4,6 +4,7 @@ using System.Globalization;
 using System.Net;
 using System.Text.Json;
 using Cloud.Duties;
+using Cloud.Protocol.Inputs;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.JsonRpc;
 using Cloud.Settlement.L1;
@@ -217,7 +218,9 @@ internal sealed class BeaconEndpoint : IBlobSource, IDisposable
         (HttpStatusCode status, byte[] body) = await SendAsync(path, cancellationToken).ConfigureAwait(false);
         if (status is >= HttpStatusCode.OK and < HttpStatusCode.Ambiguous)
         {
-            return (JsonDocument.Parse(new ReadOnlySequence<byte>(body)), "");
+            JsonDocument reply = JsonDocument.Parse(new ReadOnlySequence<byte>(body));
+            _ = reply.RootElement.Readable();
+            return (reply, "");
         }
 
         // What is only wrong now must not be taken for an answer.
@@ -252,7 +255,7 @@ internal sealed class BeaconEndpoint : IBlobSource, IDisposable
         try
         {
             using JsonDocument reply = JsonDocument.Parse(body);
-            return reply.RootElement.ValueKind == JsonValueKind.Object
+            return reply.RootElement.Readable().ValueKind == JsonValueKind.Object
                 && reply.RootElement.TryGetProperty("message", out JsonElement message)
                 && message.ToString() is { Length: > 0 } words
                 ? $"HTTP status {(int)status}, {(words.Length > MaxWords ? words[..MaxWords] : words)}"

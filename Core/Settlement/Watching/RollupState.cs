@@ -174,6 +174,10 @@ public sealed record RollupState
             ? this with { Inbox = Inbox.Forget(proven - ProvenMessagesKept) }
             : this;
 
+    /// <summary>Leaves the older messages to a shelf; null for a reader that stores nothing.</summary>
+    internal RollupState Shelve(IInboxShelf? shelf) =>
+        shelf is null || Inbox.Bytes <= Inbox.KeptBytes ? this : this with { Inbox = Inbox.Shelve(shelf) };
+
     /// <summary>Forgets old committees. A checkpoint that can still be posted or proven is of a later epoch.</summary>
     /// <param name="epochSlots">The slots of an epoch; null forgets none.</param>
     internal RollupState ForgetProvenCommittees(ulong? epochSlots) =>

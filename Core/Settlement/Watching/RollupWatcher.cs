@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Cloud.Protocol.Committees;
+using Cloud.Protocol.Deposits;
 using Cloud.Settlement.L1;
 using Cloud.Settlement.L1Events;
 
@@ -82,6 +83,9 @@ public sealed class RollupWatcher : IWatchSteps
 
     /// <summary>Where it began to read, if that is after the deployment; null else, and after a restart.</summary>
     internal LogPoint? Origin { get; private set; }
+
+    /// <summary>Where its owner stores the messages of each poll; null for nowhere.</summary>
+    internal IInboxShelf? Shelf { get; init; }
 
     /// <summary>Removes the proofs above a checkpoint from the owner's log, which saves reading L1 again.</summary>
     internal Func<Revocations, ulong, bool> TryRevokeStored { get; init; } = static (_, _) => false;
@@ -215,7 +219,8 @@ public sealed class RollupWatcher : IWatchSteps
                     _client.Endpoint, $"an event of {foreign.Address} was given for {_options.Rollup}");
             }
 
-            (WatchedBlock watched, string? fault) = WatchedBlock.Of(header, [.. inBlock], state, _options.EpochSlots);
+            (WatchedBlock watched, string? fault) =
+                WatchedBlock.Of(header, [.. inBlock], state, _options.EpochSlots, Shelf);
             if (fault is not null)
             {
                 _isContradicted = true;
@@ -438,7 +443,7 @@ public sealed class RollupWatcher : IWatchSteps
             }
 
             (WatchedBlock watched, string? fault) =
-                WatchedBlock.Of(header, own, added.LastOrDefault()?.After ?? State, _options.EpochSlots);
+                WatchedBlock.Of(header, own, added.LastOrDefault()?.After ?? State, _options.EpochSlots, Shelf);
             if (fault is not null)
             {
                 return await BlameAsync(head, $"in block {number} {fault}", cancellationToken).ConfigureAwait(false);

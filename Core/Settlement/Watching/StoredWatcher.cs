@@ -19,7 +19,7 @@ public sealed class StoredWatcher : IDisposable
 
     private static readonly LmdbOptions Store = new()
     {
-        Format = "preconf-cloud watcher 1",
+        Format = "preconf-cloud watcher 2",
         MapSize = 1L << 26,
         MaxDatabases = 2,
 
@@ -273,11 +273,11 @@ public sealed class StoredWatcher : IDisposable
     {
         if (log.Place is not { } place)
         {
-            return new RollupWatcher(_l1, Options) { TryRevokeStored = TryRevoke };
+            return new RollupWatcher(_l1, Options) { TryRevokeStored = TryRevoke, Shelf = log.Deposits };
         }
 
         (RollupState state, List<WatchedBlock> blocks) = log.RestoreNewest(place);
-        return new RollupWatcher(_l1, Options, place, state, blocks) { TryRevokeStored = TryRevoke };
+        return new(_l1, Options, place, state, blocks) { TryRevokeStored = TryRevoke, Shelf = log.Deposits };
     }
 
     private bool TryRevoke(Revocations revoked, ulong kept) =>

@@ -94,39 +94,6 @@ internal static class WatchCodec
         return new LoggedBlock(header, logs, reader.ReadUInt64());
     });
 
-    internal static byte[] Encode(InboxMessage message) => RecordFields.Encode(writer =>
-    {
-        writer.Write(message.Index);
-        writer.WriteAddress(message.Sender);
-        writer.WriteAddress(message.To);
-        writer.WriteUInt256(message.Value);
-        writer.Write(message.GasLimit);
-        writer.WriteData(message.Data.Span);
-        if (message.Alias is { } alias)
-        {
-            writer.WriteHash(alias);
-        }
-
-        writer.Write(message.Timestamp);
-    });
-
-    internal static InboxMessage DecodeMessage(byte[] value) => RecordFields.Decode(
-        value,
-        static reader => new InboxMessage(
-            reader.ReadUInt64(),
-            reader.ReadAddress(),
-            reader.ReadAddress(),
-            reader.ReadUInt256(),
-            reader.ReadUInt64(),
-            reader.ReadData())
-        {
-            // Both are optional, and the length of the rest tells them apart.
-            Alias = reader.BaseStream.Length - reader.BaseStream.Position >= Hash256.Length
-                ? reader.ReadHash()
-                : (Hash256?)null,
-            Timestamp = reader.BaseStream.Position < reader.BaseStream.Length ? reader.ReadUInt64() : 0,
-        });
-
     internal static byte[] Encode(L1TransactionData transaction) => RecordFields.Encode(writer =>
     {
         writer.WriteHash(transaction.Hash);

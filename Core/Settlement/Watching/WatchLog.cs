@@ -20,7 +20,6 @@ internal sealed class WatchLog(RecordStore store, WatcherOptions options)
     private const byte Heads = 1;
     private const byte Blocks = 2;
     private const byte Snapshots = 3;
-    private const byte Messages = 4;
     private const byte Orphans = 5;
     private const byte CheckpointHeights = 6;
     private const byte BlockHeights = 7;
@@ -34,11 +33,17 @@ internal sealed class WatchLog(RecordStore store, WatcherOptions options)
     /// <summary>The most records that one read loads.</summary>
     private const int Page = 1024;
 
+    /// <summary>A replay ends with the block that passes so many stored bytes.</summary>
+    private const int PageBytes = 8 << 20;
+
     private static readonly byte[] OriginKey = RecordKey.Of(Heads, 1);
     private static readonly byte[] GapKey = RecordKey.Of(Heads, 2);
 
     private ulong _ordinal;
     private ((L1BlockRef?, ulong, int) Of, RollupState State)? _final;
+
+    /// <summary>The messages from L1. Any thread may read them.</summary>
+    public StoredInbox Deposits { get; } = new(store);
 
     /// <summary>How far L1 was read; null while nothing is stored.</summary>
     public WatchPlace? Place { get; private set; }
@@ -84,7 +89,7 @@ internal sealed class WatchLog(RecordStore store, WatcherOptions options)
                         reader.ReadRef(), reader.ReadRef(), reader.ReadBoolean() ? reader.ReadRef() : null),
                         reader.ReadUInt64()));
         Origin = Place is not null && store.Find(OriginKey) is { } origin
-            ? WatchCodec.DecodePoint(origin, FillInbox)
+            ? WatchCodec.DecodePoint(origin, Deposits.Fill)
             : null;
         SetGap(Origin is not null && store.Find(GapKey) is { } gap
             ? RecordFields.Decode(gap, static reader => new LogGap(reader.ReadUInt64(), reader.ReadUInt64()))
@@ -207,7 +212,7 @@ internal sealed class WatchLog(RecordStore store, WatcherOptions options)
     public LogPoint Restore(ulong height)
     {
         LogPoint point = store.ReadBelow(Snapshots, height + 1, 1) is [var snapshot]
-            ? WatchCodec.DecodePoint(snapshot.Value, FillInbox)
+            ? WatchCodec.DecodePoint(snapshot.Value, Deposits.Fill)
             : Start;
         while (point.Next <= height)
         {
@@ -230,10 +235,12 @@ internal sealed class WatchLog(RecordStore store, WatcherOptions options)
     public (List<WatchedBlock> Blocks, LogPoint After) Replay(LogPoint point, ulong last)
     {
         List<WatchedBlock> blocks = [];
-        foreach ((_, byte[] value) in store.Read(Blocks, point.Next, last, Page))
+        IReadOnlyList<(ulong Number, byte[] Value)> page = store.Read(Blocks, point.Next, last, Page, PageBytes);
+        foreach ((_, byte[] value) in page)
         {
             (L1Block header, ImmutableArray<L1Log> logs, ulong ordinal) = WatchCodec.DecodeBlock(value);
-            (WatchedBlock block, string? fault) = WatchedBlock.Of(header, logs, point.State, options.EpochSlots);
+            (WatchedBlock block, string? fault) =
+                WatchedBlock.Of(header, logs, point.State, options.EpochSlots, Deposits);
             if (fault is not null || ordinal != point.Ordinal + (logs.IsEmpty ? 0UL : 1UL))
             {
                 throw store.Damaged($"A stored L1 block before block {header.Number} is missing.");
@@ -243,7 +250,7 @@ internal sealed class WatchLog(RecordStore store, WatcherOptions options)
             point = new LogPoint(header.Number + 1, block.After, ordinal);
         }
 
-        if (blocks.Count == Page)
+        if (blocks.Count == Page || page.Sum(static one => (long)one.Value.Length) >= PageBytes)
         {
             return (blocks, point);
         }
@@ -355,7 +362,10 @@ internal sealed class WatchLog(RecordStore store, WatcherOptions options)
     {
         for (ulong index = after + 1; index <= inbox.Count; index++)
         {
-            yield return (RecordKey.Of(Messages, index), WatchCodec.Encode(inbox[index]));
+            foreach ((byte[] Key, byte[]? Value) record in StoredInbox.RecordsOf(inbox[index], inbox.HashAt(index)))
+            {
+                yield return record;
+            }
         }
     }
 
@@ -409,16 +419,6 @@ internal sealed class WatchLog(RecordStore store, WatcherOptions options)
         : stored ?? new LogGap(Origin.Next, Origin.State.Pending.Number);
 
     private LoggedBlock? FindIndexed(byte[] key) => store.Find(key) is { } height ? FindBlock(HeightIn(height)) : null;
-
-    private Inbox FillInbox(Inbox inbox, ulong count, Hash256 inHash)
-    {
-        while (inbox.Count < count && store.Find(RecordKey.Of(Messages, inbox.Count + 1)) is { } message)
-        {
-            inbox = inbox.Add(WatchCodec.DecodeMessage(message));
-        }
-
-        return inbox.InHash == inHash ? inbox : throw store.Damaged($"Deposit {inbox.Count + 1} is missing.");
-    }
 
     private byte[] EncodeHead(WatchPlace place, ulong ordinal) => RecordFields.Encode(writer =>
     {

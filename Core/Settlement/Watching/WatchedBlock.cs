@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Cloud.Protocol.Deposits;
 using Cloud.Settlement.Contracts;
 using Cloud.Settlement.L1;
 
@@ -13,10 +14,11 @@ public sealed record WatchedBlock(L1Block Header, ImmutableArray<(RollupEvent Ev
 {
     /// <summary>Applies a block's logs. The fault says what is impossible about one of them.</summary>
     internal static (WatchedBlock Block, string? Fault) Of(
-        L1Block header, ImmutableArray<L1Log> logs, RollupState before, ulong? epochSlots = null)
+        L1Block header, ImmutableArray<L1Log> logs, RollupState before, ulong? epochSlots = null,
+        IInboxShelf? shelf = null)
     {
         // Before the events, so that the state after the block has the messages of each checkpoint posted in it.
-        RollupState state = before.ForgetProvenMessages().ForgetProvenCommittees(epochSlots);
+        RollupState state = before.ForgetProvenMessages().ForgetProvenCommittees(epochSlots).Shelve(shelf);
         ImmutableArray<(RollupEvent Event, L1Log Log)> events = [.. logs.Select(log => (RollupEvent.Read(log), log))];
         foreach ((RollupEvent read, L1Log log) in events)
         {

@@ -322,7 +322,6 @@ public sealed class Journal : IJournal
         string? tornFile = null;
         long tornBytes = 0;
         long next = -1;
-        bool isCurrent = false;
         for (int i = 0; i < paths.Length; i++)
         {
             bool last = i == paths.Length - 1;
@@ -345,8 +344,7 @@ public sealed class Journal : IJournal
                 throw Damaged(paths[i], 0);
             }
 
-            isCurrent = format == _options.Format;
-            if (!isCurrent && format != _options.Extends)
+            if (format != _options.Format)
             {
                 throw new StorageException(
                     StorageFault.VersionMismatch, paths[i], $"The file holds {format}, and this program reads {_options.Format}.", "Use the program's other version, or another folder.");
@@ -405,15 +403,8 @@ public sealed class Journal : IJournal
 
             // The process before may have left records that it never flushed.
             _file.Flush();
-            if (!isCurrent && newest.FirstSequence == _nextSequence)
-            {
-                // It has no records, so the next file takes its name.
-                _file.Dispose();
-                _segments.Remove(newest);
-            }
         }
-
-        if (repairs && !isCurrent)
+        else if (repairs)
         {
             BeginSegment();
         }

@@ -6,10 +6,6 @@ public sealed record JournalOptions
     /// <summary>Name and version of what the records hold. Written into every file and compared when it is opened; at most 64 bytes of UTF-8.</summary>
     public string Format { get; init; } = "";
 
-    /// <summary>An earlier format whose records are valid in this one too; null for none.</summary>
-    /// <remarks>Opening such a journal begins a file of the new format, which an earlier program refuses.</remarks>
-    public string? Extends { get; init; }
-
     /// <summary>Longest record in bytes.</summary>
     public int MaxRecordLength { get; init; } = 16 << 20;
 

@@ -158,7 +158,7 @@ public sealed unsafe class LmdbEnvironment : IDisposable
         }
 
         using LmdbReadTransaction reading = BeginRead();
-        LmdbDatabase database = reading.FindDatabase(name) ?? throw OlderFormat();
+        LmdbDatabase database = reading.FindDatabase(name) ?? throw Lacks(name);
         reading.KeepDatabases();
         return database;
     }
@@ -335,8 +335,8 @@ public sealed unsafe class LmdbEnvironment : IDisposable
         }
     }
 
-    private StorageException OlderFormat() => new(
-        StorageFault.VersionMismatch, _file, "The file has an older format.", "Start the node once to migrate it.");
+    private StorageException Lacks(string database) => new(
+        StorageFault.VersionMismatch, _file, $"The file has no table {database} yet.", "Start the node once.");
 
     private void CheckFile()
     {
@@ -411,7 +411,7 @@ public sealed unsafe class LmdbEnvironment : IDisposable
     {
         if (!_options.IsReadOnly)
         {
-            Write(transaction => LmdbFormat.Upgrade(this, transaction, _options));
+            Write(transaction => LmdbFormat.Check(this, transaction, _options));
             string marker = Path.Combine(Directory, MarkerFileName);
             if (HasChecksums && !File.Exists(marker))
             {
@@ -422,11 +422,7 @@ public sealed unsafe class LmdbEnvironment : IDisposable
         }
 
         using LmdbReadTransaction reading = BeginRead();
-        string stored = LmdbFormat.Read(this, reading) ?? "no format";
-        if (_options.Format is { } format && stored != format && stored != _options.Extends)
-        {
-            throw stored == _options.Migration?.From ? OlderFormat() : LmdbFormat.Mismatch(this, stored, format);
-        }
+        LmdbFormat.Check(this, reading, _options);
     }
 
     private void Enter()

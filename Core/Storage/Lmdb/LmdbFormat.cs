@@ -38,8 +38,8 @@ internal static class LmdbFormat
                 : stored;
     }
 
-    /// <summary>Brings a new or older file to the format of the options, and refuses any other.</summary>
-    internal static void Upgrade(LmdbEnvironment environment, LmdbWriteTransaction transaction, LmdbOptions options)
+    /// <summary>Gives a new file the format of the options, and refuses a file of any other.</summary>
+    internal static void Check(LmdbEnvironment environment, LmdbTransaction transaction, LmdbOptions options)
     {
         string? stored = Read(environment, transaction);
         if (options.Format is not { } format)
@@ -47,26 +47,32 @@ internal static class LmdbFormat
             return;
         }
 
-        if (stored is not null && stored != format && stored != options.Extends)
+        if (transaction is LmdbWriteTransaction writing && transaction.ListDatabases().Count == 0)
         {
-            (options.Migration is { } migration && migration.From == stored
-                ? migration
-                : throw Mismatch(environment, stored, format)).Change(transaction);
+            Write(environment, writing, format, options.HasChecksums);
         }
-
-        bool addsChecksums = options.HasChecksums && !environment.HasChecksums;
-        if (addsChecksums)
+        else if (stored != format)
         {
-            transaction.ListDatabases().ForEach(name => AddChecksums(transaction, transaction.OpenDatabase(name)));
-            environment.HasChecksums = true;
+            throw Mismatch(environment, stored ?? "no format", format);
+        }
+        else if (options.HasChecksums && !environment.HasChecksums)
+        {
+            throw Mismatch(environment, stored, format + Suffix);
+        }
+    }
+
+    /// <summary>Names the file's format. With checksums, all of its records must have them already.</summary>
+    internal static void Write(
+        LmdbEnvironment environment, LmdbWriteTransaction transaction, string format, bool hasChecksums)
+    {
+        environment.HasChecksums = hasChecksums;
+        if (hasChecksums)
+        {
             _ = transaction.OpenDatabase(ChecksumsDatabase);
         }
 
-        if (addsChecksums || stored != format)
-        {
-            byte[] text = Encoding.UTF8.GetBytes(environment.HasChecksums ? format + Suffix : format);
-            transaction.Put(transaction.OpenDatabase(FormatDatabase), FormatKey, text);
-        }
+        byte[] text = Encoding.UTF8.GetBytes(hasChecksums ? format + Suffix : format);
+        transaction.Put(transaction.OpenDatabase(FormatDatabase), FormatKey, text);
     }
 
     /// <summary>Writes the list of databases, after one was added.</summary>
@@ -75,7 +81,7 @@ internal static class LmdbFormat
         DatabasesKey,
         Encoding.UTF8.GetBytes(string.Join('\n', transaction.ListDatabases())));
 
-    internal static StorageException Mismatch(LmdbEnvironment environment, string stored, string format) => new(
+    private static StorageException Mismatch(LmdbEnvironment environment, string stored, string format) => new(
         StorageFault.VersionMismatch,
         environment.DataFile,
         $"The file holds {stored}, and this program reads {format}.",
@@ -85,20 +91,4 @@ internal static class LmdbFormat
         transaction.TryGet(transaction.FindDatabase(database)!.Value, key, out ReadOnlySpan<byte> value)
             ? Encoding.UTF8.GetString(value)
             : null;
-
-    private static void AddChecksums(LmdbWriteTransaction transaction, LmdbDatabase database)
-    {
-        using LmdbCursor cursor = transaction.OpenCursor(database);
-        for (bool more = cursor.MoveToFirst(); more; more = cursor.MoveNext())
-        {
-            byte[] key = cursor.Key.ToArray();
-            byte[] stored = new byte[RecordChecksums.StoredLength(cursor.Value.Length)];
-            cursor.Value.CopyTo(RecordChecksums.RoomOf(stored));
-            RecordChecksums.Seal(stored, RecordChecksums.SeedOf(key, stored.Length));
-            transaction.Put(database, key, stored);
-
-            // The write may have split the cursor's page.
-            _ = cursor.MoveToAtLeast(key);
-        }
-    }
 }

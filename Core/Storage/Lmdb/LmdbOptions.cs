@@ -21,18 +21,10 @@ public sealed record LmdbOptions
     /// <summary>Name and version of what is stored. Written when the file is made, and compared when it is opened; null for no check.</summary>
     public string? Format { get; init; }
 
-    /// <summary>An earlier format whose records are valid in this one too; null for none.</summary>
-    /// <remarks>Such a file only gets the new name, which an earlier program refuses.</remarks>
-    public string? Extends { get; init; }
-
-    /// <summary>What is done with a file of an older format; null where it is refused.</summary>
-    public LmdbMigration? Migration { get; init; }
-
     /// <summary>Whether each record has checksums, which every read verifies. Needs <see cref="Format"/>.</summary>
-    /// <remarks>A file without them gets them when it is opened, in one transaction.</remarks>
     public bool HasChecksums { get; init; }
 
-    /// <summary>Whether to read the file beside the process that owns it. Nothing is created or migrated.</summary>
+    /// <summary>Whether to read the file beside the process that owns it. Nothing is created.</summary>
     public bool IsReadOnly { get; init; }
 
     /// <summary>How long growing the map waits for open read transactions to end.</summary>

@@ -55,18 +55,23 @@ public sealed class RecordStore : IDisposable
     /// <param name="first">The lowest number.</param>
     /// <param name="last">The highest number.</param>
     /// <param name="limit">The most records to return.</param>
+    /// <param name="bytes">It ends with the record that brings the values to so many bytes.</param>
     /// <returns>The records.</returns>
     /// <exception cref="StorageException">A record is damaged.</exception>
-    public IReadOnlyList<(ulong Number, byte[] Value)> Read(byte table, ulong first, ulong last, int limit)
+    public IReadOnlyList<(ulong Number, byte[] Value)> Read(
+        byte table, ulong first, ulong last, int limit, long bytes = long.MaxValue)
     {
         List<(ulong, byte[])> found = [];
         using LmdbReadTransaction transaction = _environment.BeginRead();
         using LmdbCursor cursor = transaction.OpenCursor(_records);
         for (bool has = cursor.MoveToAtLeast(RecordKey.Of(table, first));
-            has && found.Count < limit && RecordKey.NumberOf(table, cursor.Key) is { } number && number <= last;
+            has && found.Count < limit && bytes > 0
+                && RecordKey.NumberOf(table, cursor.Key) is { } number && number <= last;
             has = cursor.MoveNext())
         {
-            found.Add((number, cursor.Value.ToArray()));
+            byte[] value = cursor.Value.ToArray();
+            found.Add((number, value));
+            bytes -= value.Length;
         }
 
         return found;

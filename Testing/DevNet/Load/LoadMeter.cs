@@ -119,21 +119,21 @@ internal sealed class LoadMeter : ILoadWatch
     }
 
     /// <summary>Waits until every accepted transaction is on L1, but no longer than a limit.</summary>
-    internal async Task SettleAsync(TimeSpan limit)
+    internal async Task SettleAsync(TimeSpan limit, CancellationToken token)
     {
         // From now on there may be nothing to build chunks of.
         Volatile.Write(ref _isIdle, true);
         long start = _real.GetTimestamp();
         while (_real.GetElapsedTime(start) < limit && !_rollup.Replica.Completion.IsCompleted && (HasUnposted() || _transactions.Any(transaction => !IsSettled(transaction.Key, transaction.Value))))
         {
-            await Task.Delay(Poll, _real).ConfigureAwait(false);
+            await Task.Delay(Poll, _real, token).ConfigureAwait(false);
         }
 
         // What else the newest turn gave comes after the statuses: the checkpoint itself.
         long newest = _rollup.Replica.Events.Newest;
         while (_real.GetElapsedTime(start) < limit && !_rollup.Replica.Completion.IsCompleted && !Volatile.Read(ref _fellBehind) && Volatile.Read(ref _taken) < newest)
         {
-            await Task.Delay(Poll, _real).ConfigureAwait(false);
+            await Task.Delay(Poll, _real, token).ConfigureAwait(false);
         }
 
         // What is on L1 is not lost; how long it takes to be proven and final is only reported.
@@ -141,14 +141,14 @@ internal sealed class LoadMeter : ILoadWatch
         long onL1 = _real.GetTimestamp();
         while (_real.GetElapsedTime(onL1) < limit * 2 && !_rollup.Replica.Completion.IsCompleted && CountUnfinalized() > 0)
         {
-            await Task.Delay(Poll, _real).ConfigureAwait(false);
+            await Task.Delay(Poll, _real, token).ConfigureAwait(false);
         }
 
         // One that a reorg takes back is never found.
         start = _real.GetTimestamp();
         while (!FindLanded() && _real.GetElapsedTime(start) < ViewLag)
         {
-            await Task.Delay(Poll, _real).ConfigureAwait(false);
+            await Task.Delay(Poll, _real, token).ConfigureAwait(false);
         }
     }
 

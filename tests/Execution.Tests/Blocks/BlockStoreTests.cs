@@ -56,36 +56,6 @@ public sealed class BlockStoreTests
     }
 
     [Fact]
-    public void Transactions_that_an_older_format_has_in_a_tree_are_found_also_after_their_blocks_are_pruned()
-    {
-        using TemporaryFolder folder = new();
-        (Block Block, ImmutableArray<Receipt> Receipts)[] chain = Chain(3);
-        using (BlockStore before = BlockStore.Open(folder.Path, LmdbSyncMode.None))
-        {
-            before.Append(chain[0].Block, chain[0].Receipts);
-        }
-
-        Hash256 old = chain[0].Block.Transactions[2].Hash;
-        using (LmdbEnvironment environment = LmdbEnvironment.Open(folder.Path, new LmdbOptions()))
-        {
-            environment.Write(transaction =>
-            {
-                transaction.Clear(transaction.OpenDatabase("transaction runs"));
-                transaction.Put(transaction.OpenDatabase("transactions"), old.ToArray(), [0, 0, 0, 0, 0, 0, 0, 100, 0, 0, 0, 2]);
-                transaction.Put(transaction.OpenDatabase("format"), "format"u8, "preconf-blocks/1"u8);
-            });
-        }
-
-        using BlockStore store = BlockStore.Open(folder.Path, LmdbSyncMode.None);
-        store.Append(chain[1].Block, chain[1].Receipts);
-        store.Append(chain[2].Block, chain[2].Receipts);
-        Assert.True(store.TryFindTransaction(old, out TransactionPlace place));
-        Assert.Equal(new TransactionPlace(100, 2), place);
-        Assert.Equal(2, store.RemoveBefore(102));
-        Assert.Equal([true, true, true], chain.Select(link => store.TryFindTransaction(link.Block.Transactions[2].Hash, out _)));
-    }
-
-    [Fact]
     public void A_reorg_takes_back_blocks_with_all_that_leads_to_them()
     {
         using TemporaryFolder folder = new();

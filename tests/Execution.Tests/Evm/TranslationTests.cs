@@ -5,7 +5,7 @@ namespace Cloud.Execution.Tests.Evm;
 
 public sealed class TranslationTests : IDisposable
 {
-    private readonly CodeCache _cache = new();
+    private readonly CodeCache _cache = new(256L << 20);
     private readonly TestMachine _machine;
 
     public TranslationTests() => _machine = new TestMachine(cache: _cache);

@@ -5,6 +5,7 @@ using System.Text.Json;
 using Cloud.Gateway.Keys;
 using Cloud.Gateway.Tests.Status;
 using Cloud.Harness;
+using Cloud.Migrations;
 using Cloud.Tenants;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -311,7 +312,7 @@ public sealed class KeyRightsTests : IDisposable
     private Task<StatusChain> StartAsync(string operatorKey = Host) => StatusChain.StartAsync(builder =>
     {
         builder.Configuration["Gateway:Keys:OperatorKey"] = operatorKey;
-        builder.Services.AddSingleton<ITenantStore>(_store);
+        builder.Services.AddSingleton<ITenantStore>(_store).AddTenantFiles();
         builder.Configuration["Gateway:Keys:AuditFile"] = Path.Combine(_folder, "audit.jsonl");
         builder.Configuration["Gateway:Keys:File"] = KeysFile;
         builder.Configuration["Gateway:Webhooks:File"] = Path.Combine(_folder, "webhooks.json");

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Sockets;
 using System.Text.Json;
 using Cloud.Duties.Memory;
 using Cloud.Gateway.Eth;
@@ -45,6 +46,51 @@ public sealed class ClientFairnessTests
         time.Advance(ClientLane.MaxDelay + TimeSpan.FromSeconds(1));
         stuck.GoOn.Set();
         Assert.Contains("behind", await stuck.Reason.Task.WaitAsync(Patience, Token), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Blocks_that_wait_for_a_stuck_subscription_end_it_when_they_exceed_the_clients_share()
+    {
+        await using HeavyChain chain = await HeavyChain.StartAsync(mebibytes: 64, time: new ManualTime());
+        using StuckConnection stuck = new();
+        MemoryShare memory = new(1 << 20);
+        using Subscriber slow = new(SubscriptionKind.Logs, "0x1", stuck, memory, new MemoryLease(memory, "slow"))
+        {
+            Client = "slow",
+        };
+        slow.Release();
+        using IDisposable subscription = chain.Services.GetRequiredService<SubscriptionHub>().Add(slow);
+
+        for (int block = 0; block < 6; block++)
+        {
+            await chain.SendAsync(HeavyChain.Logger, 40_000);
+            await chain.SealAsync();
+        }
+
+        Assert.Matches(@"^memory limit: .* share of \d+ bytes$", await stuck.Reason.Task.WaitAsync(Patience, Token));
+        stuck.GoOn.Set();
+        await TestChain.UntilAsync(() => chain.BytesOfAnswers == 0);
+    }
+
+    [Fact]
+    public async Task Connections_that_send_nothing_are_refused_beyond_their_share_until_others_close()
+    {
+        await using HeavyChain chain = await HeavyChain.StartAsync(mebibytes: 16);
+        MemoryShare part = chain.Node.Memory[MemoryPart.Connections];
+        List<TcpClient> idle = [];
+        while (part.Used + ConnectionMemory.Bytes <= part.Limit)
+        {
+            long before = part.Used;
+            idle.Add(new TcpClient(chain.Address.Host, chain.Address.Port));
+            await TestChain.UntilAsync(() => part.Used > before);
+        }
+
+        using TcpClient refused = new(chain.Address.Host, chain.Address.Port);
+        using StreamReader answer = new(refused.GetStream());
+        Assert.Matches($"(?s)^HTTP/1.1 503 .* share of {part.Limit} bytes$", await answer.ReadToEndAsync(Token));
+        idle.ForEach(static client => client.Dispose());
+        await TestChain.UntilAsync(() => part.Used < part.Limit / 2);
+        Assert.Equal("0x0", (await chain.ResultAsync("eth_blockNumber")).GetString());
     }
 
     [Fact]

@@ -1,7 +1,7 @@
 using Cloud.Gateway.Keys;
-using Cloud.Gateway.Operators;
 using Cloud.Gateway.Tests.Support;
 using Cloud.Gateway.Webhooks;
+using Cloud.Migrations;
 using Cloud.Tenants;
 
 namespace Cloud.Gateway.Tests.Limits;

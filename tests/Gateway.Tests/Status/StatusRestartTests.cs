@@ -7,7 +7,6 @@ using Cloud.Gateway.Operators;
 using Cloud.Gateway.Status;
 using Cloud.Gateway.Status.Documents;
 using Cloud.Gateway.Tests.Support;
-using Cloud.Gateway.Webhooks;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
@@ -255,7 +254,7 @@ public sealed class StatusRestartTests : IDisposable
         await File.AppendAllTextAsync(options.AuditFile, "{\"at\":\"20", token);
 
         MemoryTenantStore store = new(TimeProvider.System);
-        ITenantCommand import = Assert.Single(TenantFiles.Read(options, new WebhookOptions()));
+        ITenantCommand import = Assert.Single(AuditLog.ImportOf(options.AuditFile));
         await store.ExecuteAsync(import, token);
         await store.ExecuteAsync(import, token);
         Assert.Equal(entry, Assert.Single(await Open(store).ReadAsync(10, token)));

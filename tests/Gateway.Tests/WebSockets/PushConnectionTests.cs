@@ -13,7 +13,10 @@ public sealed class PushConnectionTests
 {
     [Theory]
     [InlineData(64 << 10, 1 << 30, "client too slow: more than 65536 bytes wait")]
-    [InlineData(1 << 30, 160 << 10, "memory limit: this client's requests and unread answers have used up its share")]
+    [InlineData(
+        1 << 30,
+        160 << 10,
+        "memory limit: this client's requests and unread answers have used up its share of 81920 bytes")]
     public async Task T13_S55_a_client_that_lags_is_told_so_and_closed_and_nobody_else_waits(
         long maxQueuedBytes, long memoryLimit, string reason)
     {

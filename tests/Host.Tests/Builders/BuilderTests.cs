@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Http.Json;
 using System.Text.Json.Nodes;
+using Cloud.Builder;
 using Cloud.Execution.Ordering;
 using Cloud.Harness;
 using Cloud.Protocol.Primitives;
@@ -130,6 +131,12 @@ public sealed class BuilderTests : IAsyncLifetime
         await UntilBuiltByAsync("builder");
         using HttpResponseMessage stranger = await _http.PostAsync(new Uri(Url), null, Token);
         Assert.Equal(HttpStatusCode.Unauthorized, stranger.StatusCode);
+        using HttpRequestMessage unreadable = new(HttpMethod.Post, Url);
+        unreadable.Content = new StringContent("""{"id":"\ud800","method":"eth_chainId"}""");
+        byte[] secret = Hex.Decode((await File.ReadAllTextAsync(Secret, Token)).Trim());
+        unreadable.Headers.Add("Authorization", new EngineSecret(secret, TimeProvider.System).Authorization());
+        using HttpResponseMessage refusal = await _http.SendAsync(unreadable, Token);
+        Assert.Contains("-32700", await refusal.Content.ReadAsStringAsync(Token), StringComparison.Ordinal);
 
         // The mempool would take the first one first: it is earlier, and has the higher tip.
         for (ulong nonce = 0; ; nonce++)

@@ -42,7 +42,7 @@ public sealed class NodeAlarmTests
         // Past the epochs whose committees are drawn. Each further jump is one more slot for the alarms' rules.
         while (!IsActive("no-committee") || !IsActive("chain-stalled"))
         {
-            await cloud.AdvanceTimeAsync(TimeSpan.FromMinutes(2), token);
+            await Realistic.AdvanceStoppedAsync(cloud, TimeSpan.FromMinutes(2), token);
             await Task.Delay(TimeSpan.FromSeconds(1), token);
         }
 

@@ -1,3 +1,4 @@
+using Cloud.Duties.Memory;
 using Cloud.Network.Gossiping;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Voting;
@@ -39,7 +40,7 @@ public sealed class GossipPoolTests
     {
         foreach (GossipItem skip in Enumerable.Range(1, 1000).Select(static to => SkipFrom(0, (ulong)to)))
         {
-            Assert.True(_pool.TryAdd(skip, skip.Subject, DateTimeOffset.MaxValue));
+            Assert.True(_pool.TryAdd(skip, skip.Subject, 0, DateTimeOffset.MaxValue));
         }
 
         Assert.Equal((int)SkipBook.SlotsKept, _pool.Inventory().Count);
@@ -50,14 +51,25 @@ public sealed class GossipPoolTests
     public void A_later_stand_in_does_not_keep_out_that_of_a_restored_key()
     {
         GossipItem later = SkipFrom(12, to: 31, SkipKind.StandIn);
-        Assert.True(_pool.TryAdd(later, later.Subject, DateTimeOffset.MaxValue));
+        Assert.True(_pool.TryAdd(later, later.Subject, 0, DateTimeOffset.MaxValue));
         Assert.True(_pool.Wants(SkipFrom(0, to: 9, SkipKind.StandIn)));
         Assert.False(_pool.Wants(SkipFrom(1, to: 9, SkipKind.StandIn)));
+    }
+
+    [Fact]
+    public void A_message_counts_against_the_budget_until_it_expires()
+    {
+        MemoryShare memory = new(1 << 20);
+        GossipPool pool = new(static () => 0, TimeProvider.System) { Memory = memory };
+        Assert.True(pool.TryAdd(SkipFrom(1), SkipFrom(1).Subject, 5000, DateTimeOffset.MinValue));
+        Assert.InRange(memory.Used, 5000, 6000);
+        Assert.Empty(pool.Inventory());
+        Assert.Equal(0, memory.Used);
     }
 
     private static GossipItem SkipFrom(ulong slot, ulong to = 100, SkipKind kind = SkipKind.Bonded) => GossipItem.Of(
         new Skip(new SigningContext(1, default), new SkipRange(new ViewId(slot, 0), to, kind), default));
 
     private static bool Add(GossipPool pool, ulong from) =>
-        pool.TryAdd(SkipFrom(from), SkipFrom(from).Subject, DateTimeOffset.MaxValue);
+        pool.TryAdd(SkipFrom(from), SkipFrom(from).Subject, 0, DateTimeOffset.MaxValue);
 }

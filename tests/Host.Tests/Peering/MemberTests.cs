@@ -81,7 +81,7 @@ public sealed class MemberTests : IAsyncLifetime
 
         // Then the committee is one key of each party, so that every quorum needs both.
         await CloudAsync("validator", "exit", $"{_founder.Deployment.Genesis.Validators[1]}", "--force");
-        await _founder.AdvanceTimeAsync(TimeSpan.FromMinutes(1), Token);
+        await Realistic.AdvanceStoppedAsync(_founder, TimeSpan.FromMinutes(1), Token);
         await using RollupHost member = await RollupHost.StartAsync(Options(Participation.Member), Token);
         Assert.Equal([validator], member.Node.Validators.AsEnumerable());
 

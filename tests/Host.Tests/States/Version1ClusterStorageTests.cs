@@ -1,10 +1,10 @@
 using Cloud.Grains.Interfaces;
 using Cloud.Grains.Signing;
+using Cloud.Migrations.Version1;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Signing;
 using Cloud.Silo.States;
-using Cloud.Silo.States.Version1;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Serialization;
 using Orleans.Serialization.Serializers;

@@ -4,13 +4,13 @@ using Cloud.Grains.Interfaces;
 using Cloud.Grains.Signing;
 using Cloud.Grains.State;
 using Cloud.Grains.Tallies;
+using Cloud.Migrations;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Signing;
 using Cloud.Silo;
 using Cloud.Silo.Rollups;
 using Cloud.Silo.States;
-using Cloud.Silo.States.Version1;
 using Cloud.Storage;
 using Cloud.Storage.Lmdb;
 using Microsoft.Extensions.DependencyInjection;
@@ -34,8 +34,8 @@ public sealed class Version1Tests : IDisposable
         RollupDeployment deployment = RollupDeployment.Load(data)!;
         (Address rollup, SigningDomains domains) = (deployment.Genesis.Rollup, new SigningDomains(deployment.Genesis.Context));
         string grains = Path.Combine(data, "grains");
-        Version1Migration.Run(grains, rollup);
-        Version1Migration.Run(grains, rollup);
+        new FolderMigration(data).Run();
+        new FolderMigration(data).Run();
 
         using ServiceProvider services = new ServiceCollection().AddSerializer().BuildServiceProvider();
         using LmdbGrainStorage storage = new(
@@ -67,7 +67,7 @@ public sealed class Version1Tests : IDisposable
     {
         string data = await StoredFolder.UnpackAsync(1, _folder);
         string grains = Path.Combine(data, "grains");
-        Version1Migration.Run(grains, RollupDeployment.Load(data)!.Genesis.Rollup);
+        new FolderMigration(data).Run();
         StorageException refusal = Assert.Throws<StorageException>(() => LmdbEnvironment.Open(grains, new LmdbOptions { Format = "grains 1" }));
         Assert.Equal((StorageFault.VersionMismatch, "The file holds grains 3, and this program reads grains 1."), (refusal.Fault, refusal.Rule));
     }

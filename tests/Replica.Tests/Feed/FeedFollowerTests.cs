@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Cloud.Duties.Memory;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Tallies;
@@ -221,14 +222,16 @@ public sealed class FeedFollowerTests
     [Fact]
     public void Held_chunks_are_bounded_and_the_furthest_gives_way()
     {
-        _feed = new FeedFollower(_rollup.Context, _rollup.Timetable.Consensus, GenesisBlock, options: new FeedOptions { MaxHeldChunks = 2 });
         ImmutableArray<ChunkHeader> chunks = _rollup.Chunks(1, 5);
+        MemoryShare memory = new(2 * _rollup.Propose(chunks[0]).HeldBytes);
+        _feed = new FeedFollower(_rollup.Context, _rollup.Timetable.Consensus, GenesisBlock) { Memory = memory };
         Arrive(chunks[4]);
         Arrive(chunks[2]);
         Assert.IsType<FeedOutcome.Held>(Arrive(chunks[1]));
-        Assert.Equal(2, _feed.Held);
-        Assert.Equal(new FeedOutcome.LimitReached(nameof(FeedOptions.MaxHeldChunks)), Arrive(chunks[3]));
+        Assert.Equal((2, memory.Limit), (_feed.Held, memory.Used));
+        Assert.Equal(new FeedOutcome.LimitReached(nameof(FeedFollower.Memory)), Arrive(chunks[3]));
         Arrive(chunks[0]);
+        Assert.Equal(0, memory.Used);
         Assert.Equal(chunks.Take(3), Delivered);
         _now = _now.AddMilliseconds(50);
         Tick();
@@ -269,7 +272,10 @@ public sealed class FeedFollowerTests
         Gen<int> held = Gen.Choose(2, 12);
         Prop.ForAll(arrivals.Zip(held).ToArbitrary(), input =>
         {
-            FeedFollower feed = new(_rollup.Context, _rollup.Timetable.Consensus, GenesisBlock, options: new FeedOptions { MaxHeldChunks = input.Item2 });
+            FeedFollower feed = new(_rollup.Context, _rollup.Timetable.Consensus, GenesisBlock)
+            {
+                Memory = new MemoryShare(input.Item2 * proposals[0].HeldBytes),
+            };
             List<Hash256> delivered = [];
             DateTimeOffset now = _rollup.During(3);
             void Take(FeedStep step)

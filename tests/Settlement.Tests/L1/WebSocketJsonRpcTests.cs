@@ -27,8 +27,10 @@ public sealed class WebSocketJsonRpcTests(Anvil anvil)
         Assert.IsType<L1Failure.Refused>(Assert.IsType<L1Result<Bytes>.Failed>(await client.GetCodeAsync(Anvil.Rich, BlockTag.Of(ulong.MaxValue), Cancel)).Failure);
     }
 
-    [Fact]
-    public async Task After_a_broken_connection_the_next_call_makes_another_one()
+    [Theory]
+    [InlineData(null)]
+    [InlineData("""{"id":1,"error":{"message":"\ud800"}}""")]
+    public async Task After_a_broken_connection_the_next_call_makes_another_one(string? unreadable)
     {
         using HttpListener server = new();
         server.Prefixes.Add($"http://127.0.0.1:{SiloPorts.FindFree()}/");
@@ -43,7 +45,10 @@ public sealed class WebSocketJsonRpcTests(Anvil anvil)
                     await socket.ReceiveAsync(new byte[1000], Cancel);
                     if (id == 1)
                     {
-                        await socket.CloseOutputAsync(WebSocketCloseStatus.EndpointUnavailable, null, Cancel);
+                        await (unreadable is null
+                            ? socket.CloseOutputAsync(WebSocketCloseStatus.EndpointUnavailable, null, Cancel)
+                            : socket.SendAsync(
+                                Encoding.UTF8.GetBytes(unreadable), WebSocketMessageType.Text, true, Cancel));
                         continue;
                     }
 
@@ -54,7 +59,8 @@ public sealed class WebSocketJsonRpcTests(Anvil anvil)
         using WebSocketJsonRpc rpc = new(SocketOf(new Uri(server.Prefixes.Single())), TimeSpan.FromMinutes(1), 1 << 20, TimeProvider.System);
         L1Client client = new(rpc);
         L1Failure failure = Assert.IsType<L1Result<ulong>.Failed>(await client.GetChainIdAsync(Cancel)).Failure;
-        Assert.Contains("--l1", Assert.IsType<L1Failure.Unreachable>(failure).Message, StringComparison.Ordinal);
+        Assert.IsType(unreadable is null ? typeof(L1Failure.Unreachable) : typeof(L1Failure.BadReply), failure);
+        Assert.Contains(unreadable is null ? "--l1" : "no JSON", failure.Message, StringComparison.Ordinal);
         Assert.Equal(7UL, (await client.GetChainIdAsync(Cancel)).Require());
         await serving;
     }

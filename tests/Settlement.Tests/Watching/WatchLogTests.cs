@@ -54,6 +54,56 @@ public sealed class WatchLogTests
     }
 
     [Fact]
+    public void Deposits_that_no_proof_covers_are_read_from_disk_also_after_a_restart()
+    {
+        using TemporaryFolder folder = new();
+        using RecordStore store = RecordStore.Open(
+            folder.Path, new LmdbOptions { Format = "test", SyncMode = LmdbSyncMode.None, Remedy = "None." });
+        WatcherOptions options = new() { Rollup = Rollup, GenesisHash = default, SnapshotInterval = 64 };
+        WatchLog log = new(store, options);
+        log.Load();
+        (RollupState state, Inbox whole, byte[] data) = (log.Start.State, Inbox.Empty, new byte[200_000]);
+        for (ulong number = 1; number <= 140; number++)
+        {
+            L1Block header = new(number, Word(number), Word(number - 1), number, default, 0, 0, 0);
+            InboxMessage message = new(number, default, default, 1, 21_000, data) { Timestamp = number };
+            whole = whole.Add(message.QueuedAt(header.Hash, 1));
+            L1Log queued = new(
+                Rollup,
+                [ContractArtifact.Rollup.Topic("DepositQueued"), Word(number), default, default],
+                new AbiTuple().Add(1UL).Add(21_000UL).AddBytes(data).Add(whole.InHash).Encode(),
+                number,
+                header.Hash,
+                default,
+                1);
+            WatchedBlock block = WatchedBlock.Of(header, [queued], state, shelf: log.Deposits).Block;
+            L1BlockRef id = new(number, header.Hash);
+            log.Append([new WatchStep.Added(block)], [], new WatchPlace(id, id, null));
+            state = block.After;
+        }
+
+        WatchLog reopened = new(store, options);
+        reopened.Load();
+        Assert.InRange(reopened.Replay(reopened.Start, 140).Blocks.Count, 1, 50);
+        Hash256 alias = whole[2].Alias!.Value;
+        foreach (Inbox inbox in (Inbox[])[state.Inbox, reopened.Restore(140).State.Inbox, state.Inbox.Forget(1)])
+        {
+            Assert.InRange(inbox.Bytes, 1, Inbox.KeptBytes + (2 * data.Length));
+            for (ulong count = 2; count <= 140; count++)
+            {
+                Assert.Equal((count, whole[count]), (inbox.CountAt(whole.HashAt(count)), inbox[count]));
+            }
+
+            Assert.Equal((whole.Resolve(alias), null), (inbox.Resolve(alias), inbox.CountAt(alias)));
+        }
+
+        // An earlier value knows no later message, and none calls a message unknown that the disk has lost.
+        Assert.Null(reopened.Restore(70).State.Inbox.CountAt(whole.HashAt(71)));
+        log.Clear();
+        Assert.Throws<IOException>(() => state.Inbox.CountAt(whole.HashAt(2)));
+    }
+
+    [Fact]
     public async Task A_reader_of_old_blocks_is_told_after_each_final_proof_that_it_can_forget_the_checkpoints()
     {
         using TemporaryFolder folder = new();

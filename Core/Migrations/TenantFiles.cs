@@ -1,15 +1,26 @@
 using System.Collections.Immutable;
 using System.Text.Json;
 using Cloud.Gateway.Keys;
+using Cloud.Gateway.Operators;
 using Cloud.Gateway.Webhooks;
 using Cloud.Storage;
 using Cloud.Tenants;
+using Microsoft.Extensions.DependencyInjection;
 
-namespace Cloud.Gateway.Operators;
+namespace Cloud.Migrations;
 
-/// <summary>Reads the files in which earlier releases kept keys, usage, webhooks and audit.</summary>
+/// <summary>Imports the files in which formats 1 to 3 keep keys, usage and webhooks.</summary>
+/// <remarks>
+/// It is no step of a folder: settings name the files, and their target is the tenants' store, which opens with the
+/// silo. The store ignores what it has imported before, so each start repeats the import.
+/// </remarks>
 internal static class TenantFiles
 {
+    /// <summary>Has a gateway or a relay import them before it serves a key.</summary>
+    public static IServiceCollection AddTenantFiles(this IServiceCollection services) => services.AddSingleton(
+        static all => new TenantImports(
+            Read(all.GetRequiredService<KeyOptions>(), all.GetRequiredService<WebhookOptions>())));
+
     /// <summary>The commands that import what the settings name. Repeating them changes nothing.</summary>
     /// <exception cref="InvalidDataException">A file holds something else.</exception>
     /// <exception cref="StorageException">A file cannot be read.</exception>
@@ -19,11 +30,6 @@ internal static class TenantFiles
         if (Read<KeyUsage>(keys.UsageFile, "usage of API keys") is [_, ..] usage)
         {
             commands.Add(new ImportUsage(KeyCache.HashOf(DurableFile.Read(keys.UsageFile)), usage));
-        }
-
-        if (AuditLog.ReadTail(keys.AuditFile).ToImmutableArray() is [_, ..] audit)
-        {
-            commands.Add(new ImportAudit(audit));
         }
 
         ImportConfig config = new(Read<ApiKey>(keys.File, "API keys"), Read<StoredWebhook>(webhooks.File, "web-hooks"));

@@ -4,7 +4,7 @@ using Cloud.Grains.Signing;
 using Cloud.Grains.Tallies;
 using Orleans.Serialization;
 
-namespace Cloud.Silo.States.Version1;
+namespace Cloud.Migrations.Version1;
 
 /// <summary>The grain states that files of the format "grains 1" hold.</summary>
 internal static class Version1States

@@ -3,60 +3,52 @@ using System.Globalization;
 using System.Text;
 using Cloud.Grains.Interfaces;
 using Cloud.Grains.State;
+using Cloud.Migrations.Steps;
 using Cloud.Protocol.Primitives;
+using Cloud.Silo.Rollups;
+using Cloud.Storage;
 using Cloud.Storage.Lmdb;
 using Microsoft.Extensions.DependencyInjection;
+using Orleans.Providers;
 using Orleans.Serialization;
 
-namespace Cloud.Silo.States.Version1;
+namespace Cloud.Migrations.Version1;
 
-/// <summary>Turns grain states of the format "grains 1", whose keys do not name a rollup, into those of today. All of it is one transaction: the file is of the one format or of the other.</summary>
-internal static class Version1Migration
+/// <summary>Format 1 has grain states in another encoding, under keys that name no rollup.</summary>
+internal sealed class GrainKeysStep : StoreStep
 {
-    private const string FileFormat = "grains 1";
+    public override string Name => "naming the rollup in the grain states";
 
-    /// <summary>Migrates the file in a folder where it is of the old format; does nothing where it is of today's, or there is none.</summary>
-    /// <param name="directory">The folder.</param>
-    /// <param name="rollup">The rollup whose states they are.</param>
-    /// <exception cref="Cloud.Storage.StorageException">The folder cannot be used. Nothing was changed.</exception>
-    internal static void Run(string directory, in Address rollup)
+    protected override bool IsDue(string format, bool hasChecksums) => format == "grains 1";
+
+    protected override (string Format, bool HasChecksums) Change(OpenStore store)
     {
-        if (!Directory.Exists(directory))
-        {
-            return;
-        }
-
         using ServiceProvider services = new ServiceCollection().AddSerializer().BuildServiceProvider();
         Serializer serializer = services.GetRequiredService<Serializer>();
-        Address of = rollup;
-        LmdbEnvironment.Open(directory, new LmdbOptions
-        {
-            Format = GrainRecord.FileFormat,
-            Extends = GrainRecord.EarlierFileFormat,
-            Migration = new LmdbMigration(FileFormat, transaction =>
-            {
-                foreach (string storage in (string[])[GrainStates.Storage, Orleans.Providers.ProviderConstants.DEFAULT_STORAGE_PROVIDER_NAME])
-                {
-                    Move(transaction, storage, of, serializer);
-                }
-            }),
-        }).Dispose();
+        Address rollup = RollupDeployment.Load(store.Folder)?.Genesis.Rollup ?? throw new StorageException(
+            StorageFault.VersionMismatch,
+            store.Folder,
+            "The folder has grain states, and does not name their rollup.",
+            "Put the rollup's genesis.json and rollup.json back.");
+        Move(store.Transaction, GrainStates.Storage, rollup, serializer);
+        Move(store.Transaction, ProviderConstants.DEFAULT_STORAGE_PROVIDER_NAME, rollup, serializer);
+        return ("grains 2", store.HasChecksums);
     }
 
     private static void Move(LmdbWriteTransaction transaction, string storage, in Address rollup, Serializer serializer)
     {
         LmdbDatabase old = transaction.OpenDatabase($"grains:{storage}");
-        LmdbDatabase states = transaction.OpenDatabase(GrainRecord.DatabaseOf(storage));
+        LmdbDatabase states = transaction.OpenDatabase($"states:{storage}");
         using (LmdbCursor cursor = transaction.OpenCursor(old))
         {
             for (bool isOn = cursor.MoveToFirst(); isOn; isOn = cursor.MoveNext())
             {
                 (string state, string type, string key) = PartsOf(cursor.Key);
-                GrainId grain = GrainId.Create(type, KeyOf(type, key, rollup));
+                byte[] named = [.. cursor.Key[..4], .. Encoding.UTF8.GetBytes(state + type + KeyOf(type, key, rollup))];
 
                 // Encoded before the map is written to, after which views of it may no longer hold.
                 byte[] record = Convert(state, cursor.Value, serializer);
-                transaction.Put(states, GrainRecord.KeyOf(state, grain), record);
+                transaction.Put(states, named, record);
             }
         }
 
@@ -83,13 +75,16 @@ internal static class Version1Migration
     private static byte[] Convert(string state, ReadOnlySpan<byte> record, Serializer serializer)
     {
         Version1Reader reader = Version1States.Open(record);
-        return state switch
+        byte[] body = state switch
         {
-            GrainStates.Ledger => GrainRecord.Of(serializer, Version1States.Ledger(ref reader), Guid.NewGuid()),
-            GrainStates.Tally => GrainRecord.Of(serializer, Version1States.Tally(ref reader), Guid.NewGuid()),
-            GrainStates.Faults => GrainRecord.Of(serializer, Version1States.Faults(ref reader), Guid.NewGuid()),
-            GrainStates.Publications => GrainRecord.Of(serializer, Version1States.Publications(ref reader), Guid.NewGuid()),
+            GrainStates.Ledger => serializer.SerializeToArray(Version1States.Ledger(ref reader)),
+            GrainStates.Tally => serializer.SerializeToArray(Version1States.Tally(ref reader)),
+            GrainStates.Faults => serializer.SerializeToArray(Version1States.Faults(ref reader)),
+            GrainStates.Publications => serializer.SerializeToArray(Version1States.Publications(ref reader)),
             _ => throw new SerializerException($"'{state}' is not the name of a state."),
         };
+
+        // The record's format, its version, and the state.
+        return [2, .. Guid.NewGuid().ToByteArray(), .. body];
     }
 }

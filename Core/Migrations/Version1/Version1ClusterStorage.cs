@@ -3,7 +3,7 @@ using Cloud.Grains.Signing;
 using Cloud.Protocol.Primitives;
 using Orleans.Storage;
 
-namespace Cloud.Silo.States.Version1;
+namespace Cloud.Migrations.Version1;
 
 /// <summary>Storage of a cluster that may hold states of format version 1, whose keys do not name a rollup. What must outlive an upgrade is taken over when its grain reads it for the first time.</summary>
 /// <remarks>Tallies stay behind: certificates went out, and silos have what was proposed.</remarks>

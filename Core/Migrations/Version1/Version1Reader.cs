@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using Orleans.Serialization;
 
-namespace Cloud.Silo.States.Version1;
+namespace Cloud.Migrations.Version1;
 
 /// <summary>Reads the encoding of states in files of the format "grains 1". References begin with a byte: 0 for null, 1 for a value. Never reads past the end.</summary>
 internal ref struct Version1Reader(ReadOnlySpan<byte> data)

@@ -1,0 +1,17 @@
+using Cloud.Protocol.Primitives;
+
+namespace Cloud.Protocol.Deposits;
+
+/// <summary>The stored messages from L1, of which an <see cref="Inbox"/> reads its older ones. Thread-safe.</summary>
+internal interface IInboxShelf
+{
+    /// <summary>Whether it has a message with that index, and that running hash after it.</summary>
+    bool Has(ulong index, Hash256 inHash);
+
+    /// <summary>A message, and the running hash after it.</summary>
+    /// <exception cref="IOException">It is missing or damaged.</exception>
+    (InboxMessage Message, Hash256 InHash) Read(ulong index);
+
+    /// <summary>The index of the message that has or had a running hash or an alias; null for none.</summary>
+    ulong? Find(Hash256 name);
+}
