@@ -59,6 +59,8 @@ export async function serve(t: TestContext, answer: (body: string, request: Inco
       response.end(Buffer.isBuffer(result) ? result : JSON.stringify(result));
     })
     .catch((error: unknown) => response.writeHead(500).end(String(error))));
+  // It shares the test's thread, so after a long step its idle timer would close a connection that is in use again.
+  server.keepAliveTimeout = 0;
   await once(server.listen(0, '127.0.0.1'), 'listening');
   t.after(() => server.close().closeAllConnections());
   return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;

@@ -1,4 +1,5 @@
 using Cloud.Execution.Blocks;
+using Cloud.Migrations;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Views;
 using Cloud.Testing;
@@ -21,6 +22,7 @@ public sealed class HistoryTests : IDisposable
     public async Task Blocks_that_an_earlier_release_deleted_come_back_from_blobs_while_the_node_runs()
     {
         string data = await StoredFolder.UnpackAsync(1, _folder);
+        new FolderMigration(data).Run();
         string blocks = Path.Combine(data, "replica", "chain", "blocks");
         string whole = Path.Combine(_folder, "whole");
         Directory.Move(blocks, whole);
