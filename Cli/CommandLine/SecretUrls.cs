@@ -8,6 +8,9 @@ internal static class SecretUrls
     /// <summary>The variable with L1's beacon nodes.</summary>
     public const string BeaconVariable = "PRECONF_L1_BEACON";
 
+    /// <summary>The variable with the archive's address.</summary>
+    public const string ArchiveVariable = "PRECONF_BLOBS";
+
     // Providers' keys have 21 characters or more. Their other parts of a path are shorter, or words in lower case.
     private const int LeastKeyLength = 20;
 
@@ -16,9 +19,14 @@ internal static class SecretUrls
         ["--l1"] = "PRECONF_L1",
         ["--l1-beacon"] = BeaconVariable,
         ["--beacon"] = BeaconVariable,
+        ["--blobs"] = ArchiveVariable,
     };
 
-    /// <summary>Finds an option of L1 whose URL has a password or a key. The refusal does not repeat it.</summary>
+    /// <summary>The archive that the environment names; null for none.</summary>
+    public static string? Archive =>
+        Environment.GetEnvironmentVariable(ArchiveVariable) is { Length: > 0 } address ? address : null;
+
+    /// <summary>Finds an option whose URL has a password or a key. The refusal does not repeat it.</summary>
     /// <param name="arguments">As the shell gives them.</param>
     public static (string What, string Remedy)? Find(string[] arguments)
     {

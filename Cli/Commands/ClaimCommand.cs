@@ -3,6 +3,7 @@ using System.CommandLine.Parsing;
 using Cloud.Cli.CommandLine;
 using Cloud.Cli.Funds;
 using Cloud.Execution.State;
+using Cloud.Migrations;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Chains;
 using Cloud.Settlement.BlobStores;
@@ -23,7 +24,8 @@ internal static class ClaimCommand
         Option<Uri?> beacon = new("--beacon") { Description = "L1's beacon node, for blobs that the data folder does not have (default: PRECONF_L1_BEACON)", CustomParser = OptionValues.Server };
         Option<IBlobStore?> archive = new("--blobs")
         {
-            Description = "The rollup's archive, for the blobs that the data folder does not have",
+            Description = "The rollup's archive, for the blobs that the data folder does not have "
+                + $"(default: {SecretUrls.ArchiveVariable})",
             Arity = ArgumentArity.ExactlyOne,
             CustomParser = OpenArchive,
         };
@@ -119,9 +121,11 @@ internal static class ClaimCommand
                 ? new BeaconBlobSource(new BeaconOptions { Endpoint = node, SecondsPerSlot = (ulong)deployment.Genesis.Timing.L1Slot.TotalSeconds }, terminal.Time)
                 : null;
             FolderStore own = new(Path.Combine(folder.FullName, "blobs"));
-            BlobArchive blobs =
-                new(arguments.GetValue(archive) is { } named ? new BlobStorePair(own, named) : own, source);
+            IBlobStore? named =
+                arguments.GetValue(archive) ?? (SecretUrls.Archive is { } address ? ArchiveStore.Open(address) : null);
+            BlobArchive blobs = new(named is null ? own : new BlobStorePair(own, named), source);
             LastState ended = await LastState.FindAsync(session.Rollup, blobs, cancellationToken).ConfigureAwait(false);
+            new FolderMigration(folder.FullName, terminal.Errors.WriteLine).Run();
             string rebuilt = Path.Combine(folder.FullName, "claim");
             if (arguments.GetValue(snapshot) is { } store && !Directory.Exists(rebuilt)
                 && await SnapshotCommand.InstallAsync(

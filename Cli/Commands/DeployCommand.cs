@@ -74,7 +74,8 @@ internal static class DeployCommand
         };
         Option<string?> blobs = new("--blobs")
         {
-            Description = $"The node's archive: {ArchiveStore.Forms}. A public L1 needs one",
+            Description = $"The node's archive: {ArchiveStore.Forms}. A public L1 needs one "
+                + $"(default: {SecretUrls.ArchiveVariable})",
         };
         Option<FileInfo?> keystore = KeyOptions.Keystore();
         Option<FileInfo?> password = KeyOptions.PasswordFile();
@@ -158,7 +159,7 @@ internal static class DeployCommand
             Request request = new(plan, (ulong?)arguments.GetValue(chainId), arguments.GetRequiredValue(data))
             {
                 PasswordFile = arguments.GetValue(password),
-                Archive = arguments.GetValue(blobs),
+                Archive = arguments.GetValue(blobs) ?? SecretUrls.Archive,
                 Payer = payer,
                 Validators = validators,
                 IsDry = isDry,
@@ -409,7 +410,7 @@ internal static class DeployCommand
         {
             terminal.Console.WriteLine($"rollup {deployment.Genesis.Rollup} is deployed on L1 chain {l1ChainId}; its keys and genesis are in {data.FullName}");
             terminal.Console.WriteLine($"its chain id is {plan.ChainId}");
-            string blobs = archive is null ? "" : $" --blobs {archive.Address}";
+            string blobs = archive is null || request.Archive == SecretUrls.Archive ? "" : $" --blobs {archive.Address}";
             terminal.Say($"run it with: {Launcher.Node} --l1 URL --data {data.FullName}{blobs}");
         }
 

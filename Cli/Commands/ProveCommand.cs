@@ -24,7 +24,10 @@ internal static class ProveCommand
             Description = "Folder that all provers share for their signatures (default: they approve on L1, which "
                 + "needs contract version 3)",
         };
-        Option<string?> blobs = new("--blobs") { Description = "The rollup's archive, for blobs that L1 has pruned" };
+        Option<string?> blobs = new("--blobs")
+        {
+            Description = $"The rollup's archive, for blobs that L1 has pruned (default: {SecretUrls.ArchiveVariable})",
+        };
         ProverKeyOptions key = new();
         Option<string> payerVariable = new("--payer-env")
         {
@@ -68,7 +71,7 @@ internal static class ProveCommand
             Genesis = arguments.GetValue(genesis),
             Data = arguments.GetRequiredValue(data),
             Shares = arguments.GetValue(shares),
-            Blobs = arguments.GetValue(blobs),
+            Blobs = arguments.GetValue(blobs) ?? SecretUrls.Archive,
             PayerVariable = arguments.GetValue(payerVariable),
             Until = arguments.GetValue(until),
         };

@@ -35,7 +35,7 @@ internal static class ArchiveCheck
         }
     }
 
-    /// <summary>Writes, replaces and deletes a file of a blob's size.</summary>
+    /// <summary>Writes, replaces, lists and deletes a file of a blob's size.</summary>
     /// <param name="store">The store.</param>
     /// <param name="dataFolder">The folder that it must outlive, which need not exist yet.</param>
     /// <param name="l1ChainId">L1's chain id. On a development chain the store may be anywhere.</param>
@@ -61,6 +61,7 @@ internal static class ArchiveCheck
                 && !await store.ReplaceAsync(name, [1], version: null, token).ConfigureAwait(false)
                 && await store.ReplaceAsync(name, [2], first, token).ConfigureAwait(false)
                 && !await store.ReplaceAsync(name, [3], first, token).ConfigureAwait(false);
+            _ = await store.ListAsync("probes", token).ConfigureAwait(false);
             await store.DeleteAsync(name, token).ConfigureAwait(false);
             if (!isConditional)
             {

@@ -72,7 +72,8 @@ internal sealed class ArchiveLease(
 
             if (lease.Place is not null && (marks.IsShared || lease.Place != marks.Place))
             {
-                watched ??= (found!.Value.Version, (lease.RenewedAt < now ? lease.RenewedAt : now) + Expiry);
+                // The lease's age proves nothing: the archive may have been away for its holder too.
+                watched ??= (found!.Value.Version, now + Expiry);
                 if (watched.Value.Version != found!.Value.Version)
                 {
                     throw Taken("Another node has this node's keys, and is running: it renews their lease.");

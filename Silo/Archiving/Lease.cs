@@ -21,7 +21,7 @@ internal sealed record Lease
     /// <summary>The holder's <see cref="ILeaseMarks.Place"/>; null after a clean stop.</summary>
     public string? Place { get; init; }
 
-    /// <summary>By the holder's clock.</summary>
+    /// <summary>By the holder's clock. It makes each renewal a new version of the file.</summary>
     public DateTimeOffset RenewedAt { get; init; }
 
     /// <summary>What a <see cref="LeaseMark"/> remembers of the lease that it replaces.</summary>

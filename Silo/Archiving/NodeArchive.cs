@@ -296,6 +296,9 @@ internal sealed class NodeArchive : ILockArchive, IBlobStore
         await Store.WithinAsync(
             Lease!.Patience, Time, ended => Store.WriteAsync($"{_lockFolder}/{name}", held.Encode(), ended), token)
             .ConfigureAwait(false);
+
+        // As for blobs. Whoever takes the lease after this renewal lists the lock.
+        await Lease.RenewAsync(token).ConfigureAwait(false);
         _locks[name] = held.Checkpoint.Slot;
         return true;
     }

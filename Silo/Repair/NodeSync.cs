@@ -86,6 +86,7 @@ internal sealed partial class NodeSync(
             }
 
             // Until the sync ends, the validators build nothing, and stand in for no slot.
+            List<LockCertificate> archived = await ReadArchivedAsync(stoppingToken).ConfigureAwait(false);
             _ = await RecallInboxAsync(l1.View).ConfigureAwait(false);
             WatcherView seen = l1.View;
             string[] setAside = [.. repair.Replaced.Select(static replaced => replaced.Folder)];
@@ -95,7 +96,7 @@ internal sealed partial class NodeSync(
             int broken = await replica.SyncRevisedAsync(
                     seen.Head.Number,
                     setAside,
-                    await ReadArchivedAsync(seen, stoppingToken).ConfigureAwait(false),
+                    archived,
                     old => redrawn.Revise(old, seen),
                     peerTimeout,
                     LogUnreadable,
@@ -118,11 +119,19 @@ internal sealed partial class NodeSync(
     }
 
     /// <summary>The archive's locks that the replica lacks. It gets their blocks from the blobs.</summary>
-    private async Task<List<LockCertificate>> ReadArchivedAsync(WatcherView seen, CancellationToken token)
+    private async Task<List<LockCertificate>> ReadArchivedAsync(CancellationToken token)
     {
-        List<LockCertificate> locks = [];
-        foreach ((string name, LockCertificate? held) in
-            archive is null ? [] : await archive.ReadLocksAsync(replica.View, token).ConfigureAwait(false))
+        List<(string Name, LockCertificate? Lock)> found =
+            archive is null ? [] : await archive.ReadLocksAsync(replica.View, token).ConfigureAwait(false);
+
+        // An old copy's stored view of L1 lacks the newer committees.
+        while (!l1.HasReadL1 && found.Exists(one => one.Lock is { } held && !redrawn.IsValid(held, l1.View!)))
+        {
+            await Task.Delay(Poll, time, token).ConfigureAwait(false);
+        }
+
+        (WatcherView seen, List<LockCertificate> locks) = (l1.View!, []);
+        foreach ((string name, LockCertificate? held) in found)
         {
             if (held is not null && redrawn.IsValid(held, seen))
             {

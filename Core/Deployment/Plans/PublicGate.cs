@@ -165,6 +165,18 @@ internal static class PublicGate
                 "Leave out --chain-id to draw one, or give one that no other chain has.");
         }
 
+        // A plan that is not sound has its own refusal, and no parameters.
+        if (plan.Safeguards.Council.IsZero && plan.Check().IsEmpty
+            && plan.ParametersFrom(DateTimeOffset.UnixEpoch.AddDays(365), default) is var terms
+            && terms.CloseDelay <= terms.GovernanceDelay)
+        {
+            yield return new(
+                "close-delay",
+                "The close delay is no longer than the governance delay, so one prover's vetoes can end the chain "
+                    + "before the owner can overrule them.",
+                "Give a longer --close-delay, or name a --council.");
+        }
+
         if (!deployer.HasPassword)
         {
             yield return new(

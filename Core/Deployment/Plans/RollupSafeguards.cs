@@ -243,12 +243,6 @@ public sealed record RollupSafeguards
     /// <param name="rules">The rules of the contract.</param>
     internal IEnumerable<string> Risks(RollupParameters parameters, ContractRules rules)
     {
-        if (!IsRenounced && parameters.CloseDelay <= parameters.GovernanceDelay)
-        {
-            yield return "the close delay is no longer than the governance delay, so one prover's veto can end the "
-                + "chain before the owner can overrule it";
-        }
-
         ulong toReact = ReactionTime.Of(rules, parameters.GovernanceDelay, parameters.ExitTime, parameters.MaxPause);
         if (!IsRenounced && toReact < ReactionTime.Wanted)
         {

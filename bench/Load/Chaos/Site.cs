@@ -30,6 +30,9 @@ internal sealed class Site(Run run, PublicL1 l1, CloudCommand cloud) : IAsyncDis
     /// <summary>The third prover, or else the standby. It runs no process.</summary>
     internal static readonly TestAccount IdleProver = TestAccount.Of(31);
 
+    /// <summary>A close delay below the governance delay needs a council. This one never acts.</summary>
+    private static readonly Address IdleCouncil = Address.Parse(new string('c', 40));
+
     private static readonly TestAccount OutsideProver = TestAccount.Of(30);
     private static readonly TestAccount SecondKey = TestAccount.Of(33);
     private static readonly TestAccount SpareSecondKey = TestAccount.Of(34);
@@ -124,9 +127,14 @@ internal sealed class Site(Run run, PublicL1 l1, CloudCommand cloud) : IAsyncDis
             .. run.Has(Item.Resting) ? (string[])["--longest-rest", "1h"] : [],
             .. run.Has(Item.ProverAwayPastWindow) ? (string[])["--proof-window", $"{ShortProofWindow}"] : [],
             .. run.Has(Item.StandingVeto)
-                ? (string[])["--proof-window", $"{ShortProofWindow}", "--close-delay", $"{Run.Slot * CloseSlots}"]
+                ? (string[])
+                [
+                    "--proof-window", $"{ShortProofWindow}", "--close-delay", $"{Run.Slot * CloseSlots}",
+                    "--council", $"{IdleCouncil}",
+                ]
                 : [],
         ];
+        await l1.AskAsync("anvil_setCode", $"{IdleCouncil}", "0x00");
         Deployment = await cloud.TryAsync(CloudCommand.Payer, words)
             ? RollupDeployment.Load(Origin)!
             : throw new SeedEndedException(Check.Start, "cloud deploy has failed");

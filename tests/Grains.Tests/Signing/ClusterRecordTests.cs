@@ -167,19 +167,18 @@ public sealed class ClusterRecordTests : IDisposable
             restore();
         }
 
-        // The lease has expired by then.
         MoveTo(Slot + 2);
         (SigningHost second, pulse) = await JoinAsync("next", takeLease: Take(next));
         SigningLedger ledger = await second.OpenAsync();
         Assert.IsType<LedgerOutcome.Refused>(await ledger.SignAsync(Other(Payload(0))));
-        Assert.Equal(!isRestored, await ledger.SignAsync(Payload(0, Slot + 2)) is LedgerOutcome.Signed);
+        Assert.Equal(!isRestored, await ledger.SignAsync(Payload(0, Slot + 4)) is LedgerOutcome.Signed);
         Assert.Equal(isRestored ? Restored : null, (await pulse.CheckAsync())?.State);
-        MoveTo(Slot + 11);
+        MoveTo(Slot + 13);
         Assert.Null(await pulse.CheckAsync());
-        Assert.IsType<LedgerOutcome.Signed>(await ledger.SignAsync(Payload(0, Slot + 11)));
+        Assert.IsType<LedgerOutcome.Signed>(await ledger.SignAsync(Payload(0, Slot + 13)));
 
         ArchiveLease Lease() => new(
-            new FolderStore(Path.Combine(_folder, "archive")), "node", TimeSpan.FromSeconds(2), _time, static _ => { });
+            new FolderStore(Path.Combine(_folder, "archive")), "node", TimeSpan.Zero, _time, _ => MoveTo(Slot + 4));
 
         static Func<ILeaseMarks, CancellationToken, Task> Take(ArchiveLease lease) =>
             (marks, token) => lease.TakeAsync(marks, hasUsedArchive: false, token);

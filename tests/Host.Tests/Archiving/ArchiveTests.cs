@@ -123,6 +123,9 @@ public sealed class ArchiveTests(ArchiveServers servers) : IClassFixture<Archive
         ArchiveStore store = await servers.OpenAsync(kind);
         ArchiveLease first = await TakeAsync(store, "first");
         Copy("first", "second");
+
+        // The archive was away for both, so the lease is old.
+        _time.Now += 100 * Period;
         _time.Meanwhile = () => first.RenewAsync(Token);
         StorageException refusal = await Assert.ThrowsAsync<StorageException>(() => TakeAsync(store, "second"));
         Assert.Contains("is running", refusal.Rule, StringComparison.Ordinal);
@@ -169,7 +172,7 @@ public sealed class ArchiveTests(ArchiveServers servers) : IClassFixture<Archive
     /// <summary>A wait of one period passes at once. The longer ones limit real exchanges, so they are real.</summary>
     private sealed class Clock : TimeProvider
     {
-        internal DateTimeOffset Now { get; private set; } = DateTimeOffset.UnixEpoch.AddYears(56);
+        internal DateTimeOffset Now { get; set; } = DateTimeOffset.UnixEpoch.AddYears(56);
 
         /// <summary>What another process does in each period.</summary>
         internal Func<Task>? Meanwhile { get; set; }

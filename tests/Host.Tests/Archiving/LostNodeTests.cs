@@ -82,9 +82,11 @@ public sealed class LostNodeTests : IAsyncLifetime, IDisposable
         await StartNodeAsync();
         await UntilProvenAsync();
 
-        // The node starts from an hour-old copy.
+        // The node starts from an hour-old copy. Only L1 runs in that hour, which saves CPU.
         string old = await CopyAsync("old");
+        _secondProver!.Kill();
         await PassAsync(TimeSpan.FromHours(1));
+        await StartWithProversAsync(0);
         await LockAndKillAsync();
         Directory.Delete(Data, recursive: true);
         Directory.Move(old, Data);
@@ -93,7 +95,9 @@ public sealed class LostNodeTests : IAsyncLifetime, IDisposable
         await UntilProvenAsync();
 
         // A second copy starts beside it.
-        using (HostProcess twin = new(await CopyAsync("twin"), SiloPorts.FindFree(), _safe.Variables))
+        string copy = await CopyAsync("twin");
+        await StartNodeAsync();
+        using (HostProcess twin = new(copy, SiloPorts.FindFree(), _safe.Variables))
         {
             await AssertRefusedAsync(twin, "Another node has this node's keys");
         }
@@ -171,13 +175,12 @@ public sealed class LostNodeTests : IAsyncLifetime, IDisposable
         return (_node = new(Data, SiloPorts.FindFree(), _safe.Variables)).StartedAsync();
     }
 
-    /// <summary>Copies the folder as a snapshot of the disk would, and starts the node again.</summary>
+    /// <summary>Ends the node, and copies its folder as a snapshot of the disk would.</summary>
     private async Task<string> CopyAsync(string name)
     {
         string copy = Path.Combine(_safe.Folder, name);
         _node!.KillNow();
         Assert.Equal(0, (await new Launch("cp", ["-a", Data, copy]).RunAsync(_token)).Code);
-        await StartNodeAsync();
         return copy;
     }
 
