@@ -227,7 +227,7 @@ internal sealed class ChallengeCommand(Terminal terminal)
             return null;
         }
 
-        if (new ProofVerifier().Verify(proof) is { IsValid: false })
+        if (new ProofVerifier().Verify(proof) is { IsSound: false })
         {
             terminal.Fail($"{file.Name} is not a valid proof", $"{Launcher.Cli} verify says what is wrong with it");
             return null;

@@ -1,15 +1,18 @@
 using System.CommandLine;
-using System.Globalization;
 using Cloud.Cli.CommandLine;
+using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Proofs;
+using Cloud.Settlement.JsonRpc;
+using Cloud.Settlement.L1;
+using Cloud.Settlement.Promises;
 using Cloud.Settlement.Slashing;
 using Spectre.Console;
 
 namespace Cloud.Cli.Commands;
 
-/// <summary><c>cloud verify proof.json</c>: checks a proof without a network.</summary>
+/// <summary><c>cloud verify proof.json</c>: checks a proof against L1, or against a given committee.</summary>
 internal static class VerifyCommand
 {
     /// <summary>Makes the command.</summary>
@@ -20,14 +23,20 @@ internal static class VerifyCommand
         Option<string?> rollup = new("--rollup") { Description = "Expected rollup contract" };
         Option<string?> committee = new("--committee") { Description = "Commitment of the epoch's committee, as the contract on L1 has it" };
         Option<int?> slots = new("--slots-per-epoch") { Description = "Slots per epoch, at least 1", CustomParser = result => OptionValues.Number(result, 1, int.MaxValue) };
+        Option<IReadOnlyList<Uri>?> l1 = L1Options.L1();
         Option<bool> json = CommonOptions.Json();
-        Command command = new("verify", "Checks a proof offline. Exit code 0: all offline checks pass; 1: a check fails; 2: no proof, or a bad argument.")
+        Command command = new(
+            "verify",
+            "Checks a proof against L1, or offline against --committee, and names the highest status that it has "
+            + "checked. Exit code 0: valid; 1: a check fails, or nothing could be checked; 2: no proof, a bad "
+            + "argument, or L1 does not answer.")
         {
-            file, chain, rollup, committee, slots, json,
+            file, l1, chain, rollup, committee, slots, json,
         };
         command.SetAction((arguments, cancellationToken) => RunAsync(
             terminal,
             arguments.GetRequiredValue(file),
+            arguments.GetValue(l1),
             arguments.GetValue(chain),
             arguments.GetValue(rollup),
             arguments.GetValue(committee),
@@ -38,7 +47,8 @@ internal static class VerifyCommand
     }
 
     private static async Task<int> RunAsync(
-        Terminal terminal, FileInfo file, ulong? chain, string? rollup, string? committee, int? slots, bool isJson, CancellationToken cancellationToken)
+        Terminal terminal, FileInfo file, IReadOnlyList<Uri>? l1, ulong? chain, string? rollup, string? committee,
+        int? slots, bool isJson, CancellationToken cancellationToken)
     {
         Address contract = default;
         Hash256 commitment = default;
@@ -59,6 +69,25 @@ internal static class VerifyCommand
             CommitteeCommitment = committee is null ? null : commitment,
             SlotsPerEpoch = slots,
         };
+        if (l1 is not null || !string.IsNullOrWhiteSpace(Environment.GetEnvironmentVariable(L1Options.L1Variable)))
+        {
+            using FailoverJsonRpc? rpc = L1Options.Connect(terminal, l1);
+            if (rpc is null)
+            {
+                return ExitCode.Unusable;
+            }
+
+            try
+            {
+                trust = await ProofOnL1.ReadAsync(new L1Client(rpc), proof, trust, cancellationToken)
+                    .ConfigureAwait(false);
+            }
+            catch (IOException failure)
+            {
+                return L1Options.Fail(terminal, new L1Failure.Unavailable(failure.Message));
+            }
+        }
+
         ProofVerdict verdict = new ProofVerifier(trust).Verify(proof);
         if (isJson)
         {
@@ -70,16 +99,21 @@ internal static class VerifyCommand
                 chainId = proof.Context.ChainId,
                 rollup = proof.Context.Rollup.ToString(),
                 committee = verdict.Committee?.ToString(),
+                sender = verdict.Sender?.ToString(),
                 verdict.Succeeded,
+                logs = verdict.Receipt?.Logs.Select(static log => new
+                {
+                    address = log.Address.ToString(),
+                    topics = log.Topics.Select(static topic => topic.ToString()),
+                    data = log.Data.ToString(),
+                }),
                 rungs = verdict.Rungs.Select((rung, i) => new
                 {
                     rung.Status,
                     rung.IsValid,
-                    fault = rung.IsValid ? null : rung.Fault.ToString(),
+                    fault = rung.IsSound ? null : rung.Fault.ToString(),
                     rung.Detail,
-                    liable = LiabilityOf(proof, verdict, i) is { } liable
-                        ? new { producer = liable.Producer is not null, members = liable.Members }
-                        : null,
+                    liable = rung.IsValid && Liability.Of(proof.Rungs[i]) is { } ? new { producer = true, members = 0 } : null,
                     toConfirm = rung.ToConfirm is { } anchor
                         ? new { anchor.Checkpoint, payloadHash = anchor.PayloadHash.ToString(), anchor.BlockNumber, blockHash = anchor.BlockHash.ToString(), transaction = anchor.Transaction?.ToString() }
                         : null,
@@ -88,66 +122,66 @@ internal static class VerifyCommand
         }
         else
         {
-            Show(terminal, proof, verdict, trust);
+            Show(terminal, proof, verdict, isRollupGiven: rollup is not null);
         }
 
         return verdict.IsValid ? ExitCode.Right : ExitCode.Wrong;
     }
 
-    private static Liability? LiabilityOf(TransactionProof proof, ProofVerdict verdict, int rung) =>
-        verdict.Rungs[rung].IsValid ? Liability.Of(proof.Rungs[rung], proof.Committee) : null;
-
-    /// <summary>The sum needs L1, so an offline check names only who pays.</summary>
-    private static void ShowLiability(Terminal terminal, TransactionProof proof, ProofVerdict verdict)
-    {
-        if (verdict.IsValid && LiabilityOf(proof, verdict, verdict.Rungs.Length - 1) is { } liable)
-        {
-            string signers = string.Create(CultureInfo.InvariantCulture, $"at least {liable.Members} of the signers");
-            string who = liable.Members == 0 ? "only the producer"
-                : liable.Producer is null ? signers
-                : $"the producer and {signers}";
-            terminal.Console.MarkupLineInterpolated(
-                $"[yellow]note[/]   slashable     signing twice costs {who} a penalty, not the whole stake");
-            terminal.Console.MarkupLine(
-                "                     only a second message of the same kind at the same slot and position counts");
-        }
-    }
-
-    private static void Show(Terminal terminal, TransactionProof proof, ProofVerdict verdict, ProofTrust trust)
+    private static void Show(Terminal terminal, TransactionProof proof, ProofVerdict verdict, bool isRollupGiven)
     {
         terminal.Console.MarkupLineInterpolated($"transaction {proof.Transaction} of chain {proof.Context.ChainId}, rollup {proof.Context.Rollup}");
         foreach (RungVerdict rung in verdict.Rungs)
         {
             if (rung.IsValid)
             {
-                terminal.Console.MarkupLineInterpolated($"[green]right[/]  {rung.Status,-13} {rung.Detail}");
+                terminal.Console.MarkupLineInterpolated($"[green]right[/]      {rung.Status,-13} {rung.Detail}");
+            }
+            else if (rung.IsSound)
+            {
+                string need = rung.ToConfirm is not null ? "needs L1"
+                    : proof.Committee is null ? "the proof names no committee"
+                    : "needs L1 or --committee";
+                terminal.Console.MarkupLineInterpolated($"[yellow]unchecked[/]  {rung.Status,-13} {need}");
             }
             else
             {
-                terminal.Console.MarkupLineInterpolated($"[red]WRONG[/]  {rung.Status,-13} {rung.Fault}: {rung.Detail}");
-            }
-        }
-
-        ShowLiability(terminal, proof, verdict);
-        if (verdict.Committee is { } committee && trust.CommitteeCommitment is null)
-        {
-            terminal.Console.MarkupLineInterpolated($"[yellow]check[/]  committee     the rollup contract has the commitment {committee} for the epoch");
-        }
-
-        if (verdict.Committee is null && trust.CommitteeCommitment is not null)
-        {
-            terminal.Console.MarkupLine("[yellow]note[/]   committee     not checked: the proof shows none");
-        }
-
-        foreach (RungVerdict rung in verdict.Rungs)
-        {
-            if (rung.ToConfirm is { } anchor)
-            {
                 terminal.Console.MarkupLineInterpolated(
-                    CultureInfo.InvariantCulture, $"[yellow]check[/]  {rung.Status,-13} L1 block {anchor.BlockNumber} ({anchor.BlockHash}) shows checkpoint {anchor.Checkpoint} with hash {anchor.PayloadHash}");
+                    $"[red]WRONG[/]      {rung.Status,-13} {rung.Fault}: {rung.Detail}");
             }
         }
 
-        terminal.Console.MarkupLineInterpolated($"{(verdict.IsValid ? $"valid: {verdict.Proven}" : verdict.Proven is { } shown ? $"not valid; shown up to {shown}" : "not valid")}");
+        if (!verdict.IsValid)
+        {
+            string why = verdict.IsSound ? $": nothing is checked; set {L1Options.L1Variable}, or give --committee"
+                : verdict.Proven is { } shown ? $"; shown up to {shown}"
+                : "";
+            terminal.Console.MarkupLineInterpolated($"not valid{why}");
+            return;
+        }
+
+        if (verdict.Sender is { } sender)
+        {
+            terminal.Console.MarkupLineInterpolated($"sender     {sender}");
+        }
+
+        foreach (Log log in verdict.Receipt?.Logs ?? [])
+        {
+            terminal.Console.MarkupLineInterpolated($"log        {log.Address} {string.Join(' ', log.Topics)} {log.Data}");
+        }
+
+        if (Liability.Of(proof.Rungs.Last(rung => rung.Status == verdict.Proven)) is not null)
+        {
+            terminal.Console.MarkupLine("note       signing twice costs the producer a penalty, not its whole stake;");
+            terminal.Console.MarkupLine(
+                "           only a second message of the same kind at the same slot and position counts");
+        }
+
+        if (!isRollupGiven)
+        {
+            terminal.Console.MarkupLine("note       anybody can deploy a rollup: name the one you mean with --rollup");
+        }
+
+        terminal.Console.MarkupLineInterpolated($"valid: {verdict.Proven}");
     }
 }

@@ -1,36 +1,47 @@
 using System.Collections.Immutable;
+using System.Text.Json.Serialization;
 using Cloud.Gateway.Status.Documents;
 using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Crypto;
+using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Transactions;
+using Cloud.Protocol.Voting;
+using Cloud.Replica.Chain;
+using Cloud.Replica.Statuses;
+using Cloud.Replica.Views;
 
 namespace Cloud.Gateway.Status;
 
-/// <summary>What the gateway saw of a chunk.</summary>
-internal sealed class ChunkRecord(ulong slot, uint index, ulong number, Address producer, DateTimeOffset openedAt)
+/// <summary>What is known of a chunk besides its block. It is stored with its slot.</summary>
+internal sealed class ChunkRecord
 {
-    // As many as the public stream has frames of a local chunk. With one for each transaction, the remembered slots of a chain at 200 a second take 300 MiB.
-    private const int FlashblocksWithoutProofs = 10;
+    public required ulong Slot { get; init; }
 
-    public ulong Slot => slot;
+    public required uint Index { get; init; }
 
-    public uint Index => index;
+    public required ulong Number { get; init; }
 
-    public ulong Number => number;
+    /// <summary>How many chunks its slot had before it. This tells rivals apart.</summary>
+    public int Ordinal { get; init; }
 
-    public Address Producer { get; set; } = producer;
+    public Address Producer { get; set; }
 
-    public DateTimeOffset OpenedAt => openedAt;
+    public DateTimeOffset OpenedAt { get; init; }
 
+    /// <summary>Null until it is sealed, and while only its block is known.</summary>
     public Hash256? Hash { get; set; }
 
     public Hash256? BlockHash { get; set; }
 
-    public BlockHeader? Header { get; set; }
+    /// <summary>Null until it is sealed. The chain has no header of a chunk that has left it.</summary>
+    public BlockFields? Block { get; set; }
+
+    public Hash256 InHash { get; set; }
 
     public bool IsLast { get; set; }
 
-    /// <summary>The producer's signature of the sealed chunk; the default for one that was read from L1.</summary>
+    /// <summary>The producer's signature of the sealed chunk; the default for one from L1, or adopted.</summary>
     public Signature Signature { get; set; }
 
     public bool IsPruned { get; set; }
@@ -38,9 +49,6 @@ internal sealed class ChunkRecord(ulong slot, uint index, ulong number, Address 
     public bool IsAbandoned { get; set; }
 
     public int Transactions { get; set; }
-
-    /// <summary>Its transactions, for as long as the steps of any are remembered.</summary>
-    public ImmutableArray<Hash256> Remembered { get; set; } = [];
 
     public ulong GasUsed { get; set; }
 
@@ -55,42 +63,52 @@ internal sealed class ChunkRecord(ulong slot, uint index, ulong number, Address 
     /// <summary>When the committed tip reached it; null while it is above that tip.</summary>
     public DateTimeOffset? CommittedAt { get; set; }
 
-    public List<FlashblockDocument> Flashblocks { get; } = [];
+    /// <summary>When its transactions reached each status from attested on.</summary>
+    public Dictionary<Tip, DateTimeOffset> Reached { get; init; } = [];
 
-    /// <summary>Who signed the chunk; null before there is a certificate. Stays when the certificate itself goes.</summary>
-    public Bytes? Signers { get; set; }
+    public ChunkCertificate? Certificate { get; set; }
 
-    public int Attestations { get; set; }
+    /// <summary>The newest certificate from while it was built; null once there is one of the whole chunk.</summary>
+    public FlashblockCertificate? EarlyCertificate { get; set; }
 
-    /// <summary>Signed messages, for proofs; null where they are not kept any more.</summary>
-    public ChunkProofs? Proofs { get; private set; } = new();
+    public CommitProof? Commit { get; set; }
+
+    /// <summary>A few of its flashblocks, once its body is deleted.</summary>
+    public ImmutableArray<FlashblockDocument> Outline { get; set; } = [];
+
+    /// <summary>Null while it is only on disk: see <see cref="SlotStore.BodyOf"/>.</summary>
+    [JsonIgnore]
+    public ChunkBody? Body { get; set; }
 
     public bool IsLive => !IsPruned && !IsAbandoned;
 
     public bool IsSealed => BlockHash is not null;
 
-    /// <summary>Lets go of the signed messages. Of the flashblocks a few stay, each with the transactions of those that were left out before it.</summary>
-    public void ForgetProofs()
+    public bool IsSigned => !Signature.R.IsZero;
+
+    public TransactionPlace Place => new(Slot, Index, Hash ?? default, new BlockId(Number, BlockHash ?? default));
+
+    public void Seal(BlockHeader header, Hash256 hash, ImmutableArray<Transaction> transactions, DateTimeOffset at)
     {
-        Proofs = null;
-        int count = Flashblocks.Count;
-        if (count <= FlashblocksWithoutProofs)
-        {
-            return;
-        }
-
-        for (int kept = 0, from = 0; kept < FlashblocksWithoutProofs; kept++)
-        {
-            int transactions = 0;
-            for (int end = (kept + 1) * count / FlashblocksWithoutProofs; from < end; from++)
-            {
-                transactions += Flashblocks[from].Transactions;
-            }
-
-            Flashblocks[kept] = Flashblocks[from - 1] with { Transactions = transactions };
-        }
-
-        Flashblocks.RemoveRange(FlashblocksWithoutProofs, count - FlashblocksWithoutProofs);
-        Flashblocks.TrimExcess();
+        (BlockHash, Block, GasUsed) = (hash, BlockFields.Of(header), header.GasUsed);
+        (Transactions, Size) = (transactions.Length, transactions.Sum(static one => (long)one.Raw.Length));
+        (SealedAt, ExecutedAt) = (SealedAt ?? at, at);
     }
+
+    public void Sign(ChunkHeader header, Signature signature) => (Hash, InHash, IsLast, Producer, Signature) =
+        (header.Hash, header.InHash, header.IsLast, header.Producer, signature);
+
+    /// <summary>Puts its header together from its block, so that nothing stored grows with the transactions.</summary>
+    public ChunkHeader HeaderOf(BlockView block) => new(
+        Slot, Producer, Index, IsLast, InHash, block.Header, [.. block.Transactions.Select(static one => one.Hash)]);
+
+    /// <summary>What documents show of a block's header.</summary>
+    internal sealed record BlockFields(Hash256 ParentHash, Hash256 StateRoot, UInt256 BaseFee, ulong Timestamp)
+    {
+        public static BlockFields Of(BlockHeader header) =>
+            new(header.ParentHash, header.StateRoot, header.BaseFeePerGas, header.Timestamp);
+    }
+
+    /// <summary>A quorum's commits, and the headers from their proposal down to this chunk's.</summary>
+    internal sealed record CommitProof(ViewCertificate Certificate, ImmutableArray<CheckpointHeader> Headers);
 }

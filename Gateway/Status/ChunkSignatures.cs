@@ -10,28 +10,28 @@ namespace Cloud.Gateway.Status;
 internal static class ChunkSignatures
 {
     /// <summary>Those of every chunk that was at the position, and the votes of the slot's lock.</summary>
-    public static SignaturesDocument Of(SlotRecord slot, uint index)
+    public static SignaturesDocument Of(SlotStore slots, SlotRecord slot, uint index)
     {
         List<SignedDocument> items = [];
         foreach (ChunkRecord chunk in slot.Chunks.Where(chunk => chunk.Index == index))
         {
-            foreach ((Statement flashblock, Signature signature) in chunk.Proofs?.FlashblockSignatures ?? [])
+            foreach ((Statement flashblock, Signature signature) in slots.BodyOf(chunk).Signatures)
             {
                 items.Add(Of(flashblock, [signature]));
             }
 
-            if (chunk is { Hash: { } hash, Signature.R.IsZero: false })
+            if (chunk is { Hash: { } hash, IsSigned: true })
             {
                 items.Add(Of(new Statement(Duty.ChunkProposal(slot.Slot, index), hash), [chunk.Signature]));
             }
 
-            if (chunk.Proofs?.Certificate is { } certificate)
+            if (chunk.Certificate is { } certificate)
             {
                 items.Add(Of(certificate.Statement, certificate.Signers.Signatures));
             }
         }
 
-        if (slot.Checkpoint?.Lock?.Certificate is { } votes)
+        if (slot.Checkpoint?.Lock is { } votes)
         {
             items.Add(Of(votes.Statement, votes.Signers.Signatures));
         }

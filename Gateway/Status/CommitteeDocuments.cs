@@ -169,7 +169,7 @@ internal sealed class CommitteeDocuments(
     /// <returns>Null where it is not known.</returns>
     private static Attendance? AttendanceOf(SlotRecord? record, Committee? committee, in Address member)
     {
-        if (record?.Attendance?.TryGetValue(member, out MemberAttendance reported) == true)
+        if (record?.AttendanceOf(member) is { } reported)
         {
             return reported.Attendance;
         }
@@ -177,7 +177,7 @@ internal sealed class CommitteeDocuments(
         int position = committee?.IndexOf(member) ?? -1;
         foreach (ChunkRecord chunk in position < 0 ? [] : record?.Chunks ?? [])
         {
-            if (chunk.Signers is { } signers && position / 8 < signers.Length && (signers.Span[position / 8] & (1 << (position % 8))) != 0)
+            if (chunk.Certificate?.Signers.Contains(position) == true)
             {
                 return Attendance.Sent;
             }

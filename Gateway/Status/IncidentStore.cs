@@ -11,7 +11,7 @@ using Cloud.Storage.Records;
 namespace Cloud.Gateway.Status;
 
 /// <summary>Reorganisations, broken promises and proven faults, newest first. Not thread-safe.</summary>
-/// <remarks>With an archive it forgets none, and ids never repeat. Without one it has the newest of each.</remarks>
+/// <remarks>It forgets none, and ids never repeat.</remarks>
 internal sealed class IncidentStore
 {
     /// <summary>Bytes of encoded evidence for each offender and offence: about 1,000 pairs of signatures.</summary>
@@ -20,27 +20,19 @@ internal sealed class IncidentStore
 
     private const int NewestReorgsKept = 8;
 
-    private readonly int _capacity;
-    private readonly StatusArchive? _archive;
-    private readonly List<ReorgDocument> _reorgs = [];
-    private readonly List<BrokenPromiseDocument> _broken = [];
-    private readonly List<EvidenceDocument> _evidence = [];
+    private readonly StatusArchive _archive;
     private ulong _last;
 
-    public IncidentStore(StatusOptions options, StatusArchive? archive)
+    public IncidentStore(StatusArchive archive)
     {
-        (_capacity, _archive) = (options.MaxIncidents, archive);
-        if (archive is not null)
-        {
-            byte[] tables =
-                [StatusArchive.Reorgs, StatusArchive.Broken, StatusArchive.Evidence, StatusArchive.SpentIds];
-            _last = tables.Max(archive.LastOf);
-            _reorgs.AddRange(Reorgs(null).Take(NewestReorgsKept).Reverse());
-        }
+        _archive = archive;
+        byte[] tables = [StatusArchive.Reorgs, StatusArchive.Broken, StatusArchive.Evidence, StatusArchive.SpentIds];
+        _last = tables.Max(archive.LastOf);
+        NewestReorgs = [.. Reorgs(null).Take(NewestReorgsKept)];
     }
 
     /// <summary>The few reorganisations of an overview, without a read from disk.</summary>
-    public IEnumerable<ReorgDocument> NewestReorgs => Enumerable.Reverse(_reorgs).Take(NewestReorgsKept);
+    public ImmutableArray<ReorgDocument> NewestReorgs { get; private set; }
 
     /// <summary>Bytes of evidence that were kept. It is read with the first new piece, since that is rare.</summary>
     private Dictionary<(Address, Offence), long> EvidenceBytes => field ??= Evidences(null)
@@ -70,25 +62,21 @@ internal sealed class IncidentStore
     }
 
     /// <summary>Reorganisations before the one with an id; all for null.</summary>
-    public IEnumerable<ReorgDocument> Reorgs(string? before) => _archive is null
-        ? Before(_reorgs, before, static item => item.Id)
-        : Read<ReorgDocument>(StatusArchive.Reorgs, BoundOf(before, 'r'));
+    public IEnumerable<ReorgDocument> Reorgs(string? before) =>
+        Read<ReorgDocument>(StatusArchive.Reorgs, BoundOf(before, 'r'));
 
     /// <summary>Broken promises before the one with an id; all for null.</summary>
-    public IEnumerable<BrokenPromiseDocument> Broken(string? before) => _archive is null
-        ? Before(_broken, before, static item => item.Id)
-        : Read<BrokenPromiseDocument>(StatusArchive.Broken, BoundOf(before, 'b'));
+    public IEnumerable<BrokenPromiseDocument> Broken(string? before) =>
+        Read<BrokenPromiseDocument>(StatusArchive.Broken, BoundOf(before, 'b'));
 
     /// <summary>Proven faults before the one with an id; all for null.</summary>
-    public IEnumerable<EvidenceDocument> Evidences(string? before) => _archive is null
-        ? Before(_evidence, before, static item => item.Id)
-        : Read<EvidenceDocument>(StatusArchive.Evidence, before is null ? ulong.MaxValue : FindEvidence(before) ?? 0)
+    public IEnumerable<EvidenceDocument> Evidences(string? before) =>
+        Read<EvidenceDocument>(StatusArchive.Evidence, before is null ? ulong.MaxValue : FindEvidence(before) ?? 0)
             .Select(WithFault);
 
     /// <summary>The broken promises of a transaction, oldest first.</summary>
     public ImmutableArray<BrokenPromiseDocument> BrokenOf(Hash256 transaction) =>
-        _archive is null ? [.. _broken.Where(broken => broken.Transaction == transaction)]
-        : ReadBroken(_archive.Find(KeyOfBroken(transaction)));
+        ReadBroken(_archive.Find(KeyOfBroken(transaction)));
 
     /// <summary>Keeps a reorganisation under the next id.</summary>
     /// <param name="reorg">The reorganisation, with any id.</param>
@@ -103,8 +91,8 @@ internal sealed class IncidentStore
         }
 
         reorg = reorg with { Id = NextId('r') };
-        Push(_reorgs, reorg);
-        _archive?.Put(RecordKey.Of(StatusArchive.Reorgs, _last), StatusJson.Write(reorg));
+        NewestReorgs = [reorg, .. NewestReorgs.Take(NewestReorgsKept - 1)];
+        _archive.Put(RecordKey.Of(StatusArchive.Reorgs, _last), StatusJson.Write(reorg));
         return reorg;
     }
 
@@ -114,12 +102,6 @@ internal sealed class IncidentStore
     /// <returns>Null if an earlier process has dealt with it.</returns>
     public BrokenPromiseDocument? TryAdd(BrokenPromiseDocument broken, bool isReplayed)
     {
-        if (_archive is null)
-        {
-            Push(_broken, broken with { Id = NextId('b') });
-            return _broken[^1];
-        }
-
         ImmutableArray<BrokenPromiseDocument> earlier = BrokenOf(broken.Transaction);
 
         // A replay may not know which status was lost, so the reason identifies a break too.
@@ -137,7 +119,7 @@ internal sealed class IncidentStore
     }
 
     /// <summary>Whether a proven fault is kept.</summary>
-    public bool HasEvidence(string id) => _evidence.Exists(known => known.Id == id) || FindEvidence(id) is not null;
+    public bool HasEvidence(string id) => FindEvidence(id) is not null;
 
     /// <summary>Keeps a proven fault.</summary>
     /// <returns>False where it was known, or its offender has used up the room for that offence.</returns>
@@ -150,12 +132,6 @@ internal sealed class IncidentStore
         }
 
         EvidenceBytes[(evidence.Offender, evidence.Offence)] = used + evidence.Encoded.Length;
-        if (_archive is null)
-        {
-            Push(_evidence, evidence);
-            return true;
-        }
-
         _archive.Put([
             (RecordKey.Of(StatusArchive.Evidence, ++_last), StatusJson.Write(evidence)),
             (KeyOfEvidence(evidence.Id), BitConverter.GetBytes(_last))]);
@@ -164,10 +140,6 @@ internal sealed class IncidentStore
         _archive.Flush();
         return true;
     }
-
-    private static IEnumerable<T> Before<T>(List<T> items, string? before, Func<T, string> id) => before is null
-        ? Enumerable.Reverse(items)
-        : Enumerable.Reverse(items).SkipWhile(item => id(item) != before).Skip(1);
 
     private static ulong BoundOf(string? before, char kind) =>
         before is null ? ulong.MaxValue
@@ -195,22 +167,13 @@ internal sealed class IncidentStore
             : document;
 
     /// <summary>A replay of a compacted journal can show what never happened, so the stored incidents count.</summary>
-    private bool IsOld(DateTimeOffset at) => at < _archive?.Before.At;
+    private bool IsOld(DateTimeOffset at) => at < _archive.Before.At;
 
     private ulong? FindEvidence(string id) =>
-        _archive?.Find(KeyOfEvidence(id)) is { } number ? BitConverter.ToUInt64(number) : null;
+        _archive.Find(KeyOfEvidence(id)) is { } number ? BitConverter.ToUInt64(number) : null;
 
     private IEnumerable<T> Read<T>(byte table, ulong bound) =>
-        _archive!.ReadBelow(table, bound).Select(static record => StatusJson.Read<T>(record.Value));
+        _archive.ReadBelow(table, bound).Select(static record => StatusJson.Read<T>(record.Value));
 
     private string NextId(char kind) => string.Create(CultureInfo.InvariantCulture, $"{kind}{++_last}");
-
-    private void Push<T>(List<T> list, T item)
-    {
-        list.Add(item);
-        if (list.Count > _capacity)
-        {
-            list.RemoveAt(0);
-        }
-    }
 }

@@ -1,8 +1,10 @@
 using System.Collections.Immutable;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Node;
+using Cloud.Settlement.Blobs;
 using Cloud.Settlement.Costs;
 using Cloud.Settlement.L1;
+using Cloud.Settlement.L1Events;
 using Cloud.Settlement.Publishing;
 using Cloud.Settlement.Rollups;
 using Cloud.Settlement.Slashing;
@@ -12,7 +14,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Cloud.Gateway.Status;
 
 /// <summary>What the host's settlement knows: L1 as its watcher saw it last, the publisher's ledger, and the transactions that carry checkpoints. Empty where the host posts nothing.</summary>
-internal sealed class SettlementBook
+internal sealed class SettlementBook : IDisposable
 {
     private const int MaxPostings = 2048;
     private const int PostingsPerRefresh = 8;
@@ -25,6 +27,10 @@ internal sealed class SettlementBook
     private readonly IPublisherSource? _cluster;
     private readonly IL1Client? _client;
     private readonly L1CostReader? _costs;
+
+    // The reader of costs is not thread-safe, and decoding blobs takes a core. Anybody may ask for either.
+    private readonly SemaphoreSlim _readingCost = new(1, 1);
+    private readonly SemaphoreSlim _readingBlobs = new(1, 1);
     private readonly TimeProvider _time;
     private readonly Queue<Hash256> _order = [];
     private ImmutableArray<(DateTimeOffset At, LaneAlarm Alarm)> _alarms = [];
@@ -99,7 +105,7 @@ internal sealed class SettlementBook
     public ulong L1ChainId => Volatile.Read(ref _l1ChainId);
 
     /// <summary>The least that L1 takes for a contradiction of a promise, in wei; null if it is not known.</summary>
-    public UInt256? SlashableOf(Liability? liability) => Stakes.SlashableOf(liability, Present.View?.State);
+    public UInt256? SlashableOf(Liability liability) => Stakes.SlashableOf(liability, Present.View?.State);
 
     /// <summary>Reads what is new.</summary>
     /// <param name="cancellationToken">Gives up.</param>
@@ -128,6 +134,66 @@ internal sealed class SettlementBook
         }
 
         Volatile.Write(ref _present, new(view, ledger, keys, postings, market) { ClusterLedger = _cluster?.Ledger });
+    }
+
+    /// <summary>The cost of a posting of any age; null if L1 does not give it.</summary>
+    public Task<PostingCost?> ReadCostAsync(PostedCheckpoint posted, CancellationToken token) => InTurnAsync(
+        _readingCost,
+        async () => (await _costs!.ReadAsync(posted, token).ConfigureAwait(false) as L1Result<PostingCost>.Ok)?.Value,
+        token);
+
+    /// <summary>A slot's checkpoint of any age, from its blobs; null if they cannot be read.</summary>
+    public Task<CheckpointData?> ReadSlotAsync(ulong slot, CancellationToken token) => InTurnAsync(
+        _readingBlobs, async () => (await _l1!.ReadSlotAsync(slot, token).ConfigureAwait(false))?.Data, token);
+
+    /// <summary>Adds to a checkpoint that is on L1 what the watcher knows of it, and its cost if that is read.</summary>
+    /// <param name="record">The checkpoint.</param>
+    /// <param name="isProven">Whether the chain shows it as proven.</param>
+    public void Describe(CheckpointRecord record, bool isProven)
+    {
+        if (_l1 is null || record is not { IsOnL1: true, Number: { } number })
+        {
+            return;
+        }
+
+        PostedCheckpoint? posted = _l1.View?.State.Find(record.Hash) ?? record.Posted ?? _l1.FindPosted(number);
+        if (posted != record.Posted && posted?.Record.PayloadHash == record.Hash)
+        {
+            (record.Posted, record.LandedIn, record.Cost) = (posted, posted.Block, null);
+        }
+
+        if (record is { Cost: null, Posted: { } known }
+            && Present.Postings.GetValueOrDefault(known.Transaction) is { } posting && posting.Block == known.Block)
+        {
+            record.Cost = posting.Cost;
+        }
+
+        if (isProven && record.ProvenIn is null
+            && _l1.Watcher.Find(log => log.FindProof(number) is { } at ? log.FindBlock(at.Number)?.Header : null)
+                is { } block)
+        {
+            record.ProvenIn = new L1BlockRef(block.Number, block.Hash);
+            record.ProvenAt ??= ChainRecall.TimeOf(block.Timestamp);
+        }
+    }
+
+    public void Dispose()
+    {
+        _readingCost.Dispose();
+        _readingBlobs.Dispose();
+    }
+
+    private static async Task<T> InTurnAsync<T>(SemaphoreSlim turn, Func<Task<T>> read, CancellationToken token)
+    {
+        await turn.WaitAsync(token).ConfigureAwait(false);
+        try
+        {
+            return await read().ConfigureAwait(false);
+        }
+        finally
+        {
+            turn.Release();
+        }
     }
 
     private static Address? KeyOf(LaneAlarm alarm) => alarm switch
@@ -159,8 +225,7 @@ internal sealed class SettlementBook
 
             read++;
             PostedCheckpoint posted = view.State.Checkpoints[i];
-            if (!(await _costs!.ReadAsync(posted, cancellationToken).ConfigureAwait(false))
-                .TryGet(out PostingCost? cost, out _))
+            if (await ReadCostAsync(posted, cancellationToken).ConfigureAwait(false) is not { } cost)
             {
                 continue;
             }

@@ -26,8 +26,4 @@ internal sealed record SettlementSnapshot(
 /// <summary>An L1 transaction that carries a checkpoint.</summary>
 /// <param name="Block">Where it was mined.</param>
 /// <param name="Cost">What it cost, and for which checkpoints.</param>
-internal sealed record L1Posting(L1BlockRef Block, PostingCost Cost)
-{
-    /// <summary>Versioned hashes.</summary>
-    public ImmutableArray<Hash256> Blobs => Cost.Blobs;
-}
+internal sealed record L1Posting(L1BlockRef Block, PostingCost Cost);

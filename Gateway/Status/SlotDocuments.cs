@@ -2,8 +2,6 @@ using System.Collections.Immutable;
 using Cloud.Gateway.Status.Documents;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Faults;
-using Cloud.Protocol.Locks;
-using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Tallies;
 using Cloud.Protocol.Time;
@@ -14,7 +12,6 @@ using Cloud.Settlement.Blobs;
 using Cloud.Settlement.Costs;
 using Cloud.Settlement.L1Events;
 using Cloud.Settlement.Publishing;
-using Cloud.Settlement.Slashing;
 using Cloud.Settlement.Watching;
 
 namespace Cloud.Gateway.Status;
@@ -31,14 +28,14 @@ internal sealed class SlotDocuments(
     /// <summary>The slot whose frame runs; null before the first one.</summary>
     public ulong? BuildingSlot(DateTimeOffset now) => node.Timetable.Consensus.BuildingSlotAt(now);
 
-    public IEnumerable<ulong> Newest(DateTimeOffset now)
+    public IEnumerable<ulong> Newest(DateTimeOffset now, ulong? before = null)
     {
-        if (BuildingSlot(now) is not { } building)
+        if (BuildingSlot(now) is not { } building || before == 0)
         {
             yield break;
         }
 
-        ulong newest = Math.Max(building, slots.Last ?? building);
+        ulong newest = Math.Min(Math.Max(building, slots.Last ?? building), before - 1 ?? ulong.MaxValue);
         ulong oldest = slots.Oldest;
         for (ulong slot = newest; slot >= oldest; slot--)
         {
@@ -97,7 +94,7 @@ internal sealed class SlotDocuments(
             chunks.Count(chunk => chunk.CertifiedAt is not null),
             chunks.Sum(chunk => (long)chunk.Transactions),
             gas,
-            record?.PreconfirmedMs(),
+            record?.PreconfirmedMs,
             record?.AttestedMs(),
             checkpoint,
             record?.IsReorged ?? false);
@@ -105,9 +102,9 @@ internal sealed class SlotDocuments(
 
     private CheckpointRefDocument RefOf(CheckpointRecord record, ReplicaView view)
     {
-        Hash256 hash = record.Header.Hash;
+        Hash256 hash = record.Hash;
         bool isLocked = !record.IsOnL1
-            && view.Locks.Any(held => held.Checkpoint.Slot == record.Header.Slot && held.Checkpoint.Hash == hash);
+            && view.Locks.Any(held => held.Checkpoint.Slot == record.Slot && held.Checkpoint.Hash == hash);
         return new(record.Number, hash, StateOf(record, view), isLocked);
     }
 
@@ -153,9 +150,9 @@ internal sealed class SlotDocuments(
         chunk.SealedAt,
         chunk.ExecutedAt,
         chunk.CertifiedAt,
-        chunk.Attestations,
+        chunk.Certificate?.Signers.Count ?? 0,
         committees.OfSlot(chunk.Slot)?.Quorum ?? Quorum.Of(node.Genesis.Committee.CommitteeSize),
-        withFlashblocks ? [.. chunk.Flashblocks] : [])
+        !withFlashblocks ? [] : chunk.Outline.IsEmpty ? slots.BodyOf(chunk).Flashblocks : chunk.Outline)
     {
         // It is stored after the seal, so an event would have it on some gateways only.
         BuiltBy = withFlashblocks ? builder?.FindBuiltBy(chunk.Slot, chunk.Index) : null,
@@ -190,7 +187,7 @@ internal sealed class SlotDocuments(
     public ChunkDetailDocument? DetailOf(ChunkRecord chunk, ReplicaView view)
     {
         BlockView? block = chunk.BlockHash is { } hash ? view.FindBlock(hash) : view.FindBlock(chunk.Number);
-        if ((chunk.Header ?? block?.Header) is not { } header)
+        if ((chunk.Block ?? (block is null ? null : ChunkRecord.BlockFields.Of(block.Header))) is not { } header)
         {
             return null;
         }
@@ -200,25 +197,36 @@ internal sealed class SlotDocuments(
         {
             ParentHash = header.ParentHash,
             StateRoot = header.StateRoot,
-            BaseFee = header.BaseFeePerGas,
+            BaseFee = header.BaseFee,
             Timestamp = header.Timestamp,
             TransactionHashes = block is null ? [] : [.. block.Transactions.Select(transaction => transaction.Hash)],
-            Members = chunk.Signers is { } signers && committee is not null
+            Members = chunk.Certificate?.Signers is { } signers && committee is not null
                 ? [.. committee.Members.Select((member, i) => new MemberAttendanceDocument(
-                    member,
-                    i / 8 < signers.Length && (signers.Span[i / 8] & (1 << (i % 8))) != 0
-                        ? Attendance.Sent
-                        : Attendance.Missed,
-                    null))]
+                    member, signers.Contains(i) ? Attendance.Sent : Attendance.Missed, null))]
                 : [],
-            Checkpoint = slots.Find(chunk.Slot)?.Checkpoint is { } checkpoint
+            Checkpoint = chunk.Number > 0 && slots.Find(chunk.Slot)?.Checkpoint is { } checkpoint
                 ? RefOf(checkpoint, view)
                 : null,
         };
     }
 
+    /// <summary>Block 0 is no chunk of any slot. It is shown as the first one of slot 0, without a producer.</summary>
+    public ChunkDetailDocument? DetailOfGenesis(ReplicaView view)
+    {
+        if (view.FindBlock(0UL) is not { } block)
+        {
+            return null;
+        }
+
+        DateTimeOffset at = ChainRecall.TimeOf(block.Header.Timestamp);
+        ChunkRecord chunk = new() { Slot = 0, Index = 0, Number = 0, OpenedAt = at, IsLast = true, Body = new() };
+        chunk.Seal(block.Header, block.Hash, [], at);
+        return DetailOf(chunk, view);
+    }
+
     public CheckpointState StateOf(CheckpointRecord record, ReplicaView view)
     {
+        settlement.Describe(record, isProven: record.LastBlock.Number <= slots.Tips.Proven.Number);
         if (record.IsInvalidated)
         {
             return CheckpointState.Invalidated;
@@ -234,12 +242,12 @@ internal sealed class SlotDocuments(
         {
             return last <= view.Tips.Finalized.Number ? CheckpointState.Finalized
                 : last <= view.Tips.Proven.Number ? CheckpointState.Proven
-                : DepthOf(record, view) >= options.LandedDepth ? CheckpointState.Landed
+                : DepthOf(record.LandedIn, view) >= options.LandedDepth ? CheckpointState.Landed
                 : CheckpointState.Mined;
         }
 
         PublicationLedger ledger = settlement.Present.Ledger;
-        Hash256 hash = record.Header.Hash;
+        Hash256 hash = record.Hash;
         if (ledger.History.LastOrDefault(ended => ended.Job.Checkpoint == hash) is { } ended)
         {
             return ended.End switch
@@ -262,79 +270,67 @@ internal sealed class SlotDocuments(
             : CheckpointState.Proposed;
     }
 
-    public ulong? DepthOf(CheckpointRecord record, ReplicaView view)
+    public ulong? DepthOf(L1BlockRef? block, ReplicaView view)
     {
-        L1BlockRef? block = PostedOf(record)?.Block ?? record.LandedIn;
         ulong? head = settlement.Present.View?.Head.Number ?? view.L1Head?.Number;
         return block is { } landed && head >= landed.Number ? head - landed.Number + 1 : null;
     }
 
-    public PostedCheckpoint? PostedOf(CheckpointRecord record)
-    {
-        if (record.IsOnL1 && settlement.Present.View?.State.Find(record.Header.Hash) is { } posted)
-        {
-            record.Posted = posted;
-        }
-
-        return record.IsOnL1 ? record.Posted : null;
-    }
-
     public CheckpointDocument DocumentOf(CheckpointRecord record, ReplicaView view)
     {
-        SettlementSnapshot present = settlement.Present;
-        PostedCheckpoint? posted = PostedOf(record);
-        L1Posting? posting = posted is null ? null : present.Postings.GetValueOrDefault(posted.Transaction);
-        SlotRecord? slot = slots.Find(record.Header.Slot);
-        ChunkRecord[] chunks = slot is null ? [] : [.. slot.Shown().Where(chunk => chunk.IsLive && chunk.Index < record.Header.Chunks)];
-        Committee? committee = committees.OfSlot(record.Header.Slot);
+        CheckpointState state = StateOf(record, view);
+        PostedCheckpoint? posted = record.Posted;
+        if (AttemptsOf(record, posted?.Transaction, settlement.Present.Ledger) is { IsEmpty: false } attempts)
+        {
+            record.Attempts = attempts;
+        }
+
+        SlotRecord? slot = slots.Find(record.Slot);
+        ChunkRecord[] chunks = slot is null ? [] : [.. slot.Shown().Where(chunk => chunk.IsLive && chunk.Index < record.Chunks)];
+        Committee? committee = committees.OfSlot(record.Slot);
         return new CheckpointDocument(
             posted?.Number ?? record.Number,
-            record.Header.Hash,
-            record.Header.Slot,
-            StateOf(record, view),
-            committee?.ProposerAt(record.Header.Slot) ?? (chunks.Length > 0 ? chunks[0].Producer : default),
-            record.Header.FirstBlock,
+            record.Hash,
+            record.Slot,
+            state,
+            committee?.ProposerAt(record.Slot) ?? (chunks.Length > 0 ? chunks[0].Producer : default),
+            record.FirstBlock,
             record.LastBlock,
-            record.Header.Chunks,
+            record.Chunks,
             chunks.Sum(chunk => (long)chunk.Transactions),
-            record.Header.GasUsed,
-            record.Header.StateRoot,
+            record.GasUsed,
+            record.StateRoot,
             record.IsOnL1 && record.Skipped is null ? committee?.Quorum ?? 0 : 0,
             committee?.Quorum ?? Quorum.Of(node.Genesis.Committee.CommitteeSize),
             record.ProposedAt,
             record.AttestedAt,
-            record.Lock is var (votes, lockedAt)
+            record.Lock is { } votes
                 ? new LockDocument(
-                    lockedAt,
+                    record.LockedAt ?? node.Timetable.Consensus.FrameEnd(record.Slot),
                     votes.Signers.Count,
                     settlement.Stakes.SumOf(committee, votes.Signers),
-                    SlashableOf(votes))
+                    Slashable: null)
                 : null,
-            posted is { Timestamp: > 0 } ? DateTimeOffset.FromUnixTimeSeconds((long)Math.Min(posted.Timestamp, 253_402_300_799)) : record.LandedAt,
-            posted?.Block ?? record.LandedIn,
-            posted is { Transaction.IsZero: false } ? posted.Transaction : null,
-            DepthOf(record, view),
-            posting is null ? [] : BlobsOf(posting, posted!),
-            AttemptsOf(record.Header, posted?.Transaction, present.Ledger),
-            posting is null ? null : CostOf(posting, posted!),
+            posted is null ? record.LandedAt : ChainRecall.TimeOf(posted.Timestamp),
+            record.LandedIn,
+            posted?.Transaction,
+            DepthOf(record.LandedIn, view),
+            record.Cost is { } cost ? BlobsOf(cost, posted!) : [],
+            record.Attempts,
+            CostOf(record),
             record.ProvenAt,
             record.ProvenIn,
             record.Skipped,
             record.Lock is not null && node.Options.Chain.Late is { } late
-                ? node.Timetable.Consensus.SlotStart(late.FirstClosed(record.Header.Slot))
-                : node.Timetable.Deadlines(record.Header.Slot).PublishBy);
+                ? node.Timetable.Consensus.SlotStart(late.FirstClosed(record.Slot))
+                : node.Timetable.Deadlines(record.Slot).PublishBy);
     }
 
-    /// <summary>The least that L1 takes for a second lock of the slot, in wei; null if it is not known.</summary>
-    public UInt256? SlashableOf(LockCertificate votes) => committees.OfSlot(votes.Checkpoint.Slot) is { } committee
-        ? settlement.SlashableOf(Liability.OfLock(votes.Checkpoint.Slot, committee, votes.Signers.Bitmap))
-        : null;
-
-    private ImmutableArray<BlobDocument> BlobsOf(L1Posting posting, PostedCheckpoint posted)
+    private ImmutableArray<BlobDocument> BlobsOf(PostingCost posting, PostedCheckpoint posted)
     {
         // All blobs but the one with the body's end are full; what that one holds is told only where the body's length is known here.
         // A batch skips no slot.
-        long body = posting.Cost.Checkpoints
+        long body = posting.Checkpoints
             .SelectMany(number => slots.Find(posted.Record.Slot + number - posted.Number)?.Chunks ?? [])
             .Where(chunk => chunk.IsLive).Sum(chunk => chunk.Size);
         int capacity = BlobFrame.BlobCapacity;
@@ -342,15 +338,14 @@ internal sealed class SlotDocuments(
         return [.. posting.Blobs.Select((hash, i) => new BlobDocument(hash, i != end ? capacity : Math.Clamp(body - ((posting.Blobs.Length - 1L) * capacity), 0, capacity), capacity))];
     }
 
-    /// <summary>A checkpoint's share of its posting's cost.</summary>
-    public static L1CostDocument CostOf(L1Posting posting, PostedCheckpoint checkpoint)
-    {
-        L1Cost share = posting.Cost.ShareOf(checkpoint.Number);
-        return new L1CostDocument(share.Gas, share.Wei, share.BlobGas, share.BlobWei);
-    }
+    /// <summary>A checkpoint's share of its posting's cost; null while that is not known.</summary>
+    public static L1CostDocument? CostOf(CheckpointRecord? record) =>
+        record is { Cost: { } cost, Posted: { } posted } && cost.ShareOf(posted.Number) is var share
+            ? new L1CostDocument(share.Gas, share.Wei, share.BlobGas, share.BlobWei)
+            : null;
 
     private static ImmutableArray<AttemptDocument> AttemptsOf(
-        CheckpointHeader checkpoint, Hash256? mined, PublicationLedger ledger)
+        CheckpointRecord checkpoint, Hash256? mined, PublicationLedger ledger)
     {
         ImmutableArray<AttemptDocument>.Builder attempts = ImmutableArray.CreateBuilder<AttemptDocument>();
         foreach (LaneState lane in ledger.Lanes)

@@ -1,41 +1,72 @@
 using System.Collections.Immutable;
+using System.Text.Json.Serialization;
 using Cloud.Gateway.Status.Documents;
-using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Tallies;
-using Cloud.Replica.Chain;
 using Cloud.Replica.Events;
-using Cloud.Settlement.L1Events;
-using Cloud.Settlement.Watching;
 
 namespace Cloud.Gateway.Status;
 
-/// <summary>What the gateway saw of a slot.</summary>
-internal sealed class SlotRecord(ulong slot)
+/// <summary>What is known of a slot. <see cref="StoredForm"/> says how it is stored.</summary>
+internal sealed class SlotRecord
 {
     private const int MaxSamples = 1024;
 
     private readonly List<double> _preconfirmed = [];
-    private double? _preconfirmedMedian;
 
-    public ulong Slot => slot;
+    public required ulong Slot { get; init; }
 
     /// <summary>Its chunks in the order in which they came, pruned and abandoned ones too.</summary>
-    public List<ChunkRecord> Chunks { get; } = [];
+    public List<ChunkRecord> Chunks { get; init; } = [];
 
     /// <summary>Certificates that came before their chunks were executed here, by chunk: in a cluster the committee is often quicker than a gateway.</summary>
+    [JsonIgnore]
     public Dictionary<Hash256, ReplicaEvent.ChunkCertified> EarlyCertificates { get; } = [];
 
     public CheckpointRecord? Checkpoint { get; set; }
 
     public bool IsReorged { get; set; }
 
-    /// <summary>What the members did, by address; null where only certificates tell.</summary>
-    public ImmutableDictionary<Address, MemberAttendance>? Attendance { get; set; }
+    /// <summary>What the members did; empty where only certificates tell.</summary>
+    public ImmutableArray<MemberAttendance> Attendance { get; set; } = [];
+
+    /// <summary>The median time from pending to preconfirmed.</summary>
+    public double? PreconfirmedMs { get => field ??= Median(_preconfirmed); set; }
 
     /// <summary>The summary that was told last.</summary>
+    [JsonIgnore]
     public SlotSummaryDocument? Told { get; set; }
+
+    /// <summary>Whether there is nothing to store.</summary>
+    public bool IsEmpty => Chunks.Count == 0 && Checkpoint is null;
+
+    public ChunkRecord Add(uint index, ulong number, Address producer, DateTimeOffset at)
+    {
+        Chunks.Add(
+            new() { Slot = Slot, Index = index, Number = number, Ordinal = Chunks.Count, Producer = producer, OpenedAt = at });
+        return Chunks[^1];
+    }
+
+    /// <summary>The record of its checkpoint, made where it has none, or another one.</summary>
+    public CheckpointRecord CheckpointOf(CheckpointHeader header)
+    {
+        Checkpoint = Checkpoint?.Hash == header.Hash ? Checkpoint : new CheckpointRecord
+        {
+            Hash = header.Hash,
+            Slot = Slot,
+            FirstBlock = header.FirstBlock,
+            LastBlock = new(header.FirstBlock + header.Chunks - 1, header.BlockHash),
+            GasUsed = header.GasUsed,
+            StateRoot = header.StateRoot,
+        };
+        Checkpoint.Header = header;
+        return Checkpoint;
+    }
+
+    /// <summary>Null where nothing was reported of a member.</summary>
+    public MemberAttendance? AttendanceOf(Address member) =>
+        Attendance.FirstOrDefault(one => one.Member == member) is var found && found.Member == member ? found : null;
 
     /// <summary>The chunk at a place; null where there is none that counts.</summary>
     public ChunkRecord? Live(uint index) => Chunks.FindLast(chunk => chunk.Index == index && chunk.IsLive);
@@ -48,17 +79,15 @@ internal sealed class SlotRecord(ulong slot)
         if (_preconfirmed.Count < MaxSamples)
         {
             _preconfirmed.Add(took.TotalMilliseconds);
-            _preconfirmedMedian = null;
+            PreconfirmedMs = null;
         }
     }
-
-    public double? PreconfirmedMs() => _preconfirmedMedian ??= Median(_preconfirmed);
 
     public double? AttestedMs() => Median([.. Chunks.Where(chunk => chunk is { CertifiedAt: not null, SealedAt: not null }).Select(chunk => (chunk.CertifiedAt - chunk.SealedAt)!.Value.TotalMilliseconds)]);
 
     /// <summary>From the seal of the checkpoint's last chunk until a member's attestation of it arrived.</summary>
     public double? AfterSealMs(in Address member) =>
-        Attendance?.GetValueOrDefault(member).At is { } at && Checkpoint is { Header.Chunks: var count }
+        AttendanceOf(member)?.At is { } at && Checkpoint is { Chunks: var count }
         && Chunks.FindLast(chunk => chunk.Index == count - 1)?.SealedAt is { } sealedAt
             ? Math.Max(0, (at - sealedAt).TotalMilliseconds)
             : null;
@@ -74,49 +103,4 @@ internal sealed class SlotRecord(ulong slot)
         Array.Sort(sorted);
         return Math.Round(sorted[sorted.Length / 2], 1);
     }
-}
-
-/// <summary>What the gateway saw of a slot's checkpoint.</summary>
-internal sealed class CheckpointRecord(CheckpointHeader header)
-{
-    public CheckpointHeader Header => header;
-
-    public DateTimeOffset? ProposedAt { get; set; }
-
-    public ulong? Number { get; set; }
-
-    public SkipReason? Skipped { get; set; }
-
-    public bool IsOnL1 { get; set; }
-
-    /// <summary>Whether its landing comes from the replay of the node's journal, or from a rebuild.</summary>
-    public bool WasLandedInReplay { get; set; }
-
-    public bool IsInvalidated { get; set; }
-
-    public L1BlockRef? LandedIn { get; set; }
-
-    public DateTimeOffset? LandedAt { get; set; }
-
-    public L1BlockRef? ProvenIn { get; set; }
-
-    public DateTimeOffset? ProvenAt { get; set; }
-
-    public L1BlockRef? FinalIn { get; set; }
-
-    public DateTimeOffset? FinalAt { get; set; }
-
-    public BlockId LastBlock => new(header.FirstBlock + header.Chunks - 1, header.BlockHash);
-
-    /// <summary>What the contract has, as it was seen last.</summary>
-    public PostedCheckpoint? Posted { get; set; }
-
-    /// <summary>When its quorum's attestations came to the node.</summary>
-    public DateTimeOffset? AttestedAt { get; set; }
-
-    /// <summary>The votes that lock it, and when they came.</summary>
-    public (LockCertificate Certificate, DateTimeOffset At)? Lock { get; set; }
-
-    /// <summary>The document that was told last.</summary>
-    public CheckpointDocument? Told { get; set; }
 }

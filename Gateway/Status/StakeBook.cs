@@ -19,18 +19,15 @@ internal sealed class StakeBook(IL1Client? client, TimeProvider time)
     private volatile Penalties? _penalties;
     private DateTimeOffset _penaltiesAt = DateTimeOffset.MinValue;
 
-    /// <summary>The least that L1 takes for a contradiction of a promise, in wei.</summary>
-    /// <param name="liability">Who pays for it; null if that is not known.</param>
+    /// <summary>The least that L1 takes if a producer signs a second version, in wei. A fault costs once.</summary>
+    /// <param name="liability">What it has signed.</param>
     /// <param name="state">The contract, which has the faults that are paid for; null if it is not read yet.</param>
-    /// <returns>Null where the penalties or a stake are not known yet, or nobody reads L1 here.</returns>
-    public UInt256? SlashableOf(Liability? liability, RollupState? state)
-    {
-        ImmutableDictionary<Address, (UInt256 Stake, DateTimeOffset At)> stakes = Volatile.Read(ref _stakes);
-        return _penalties is not { } penalties ? null : liability?.Least(
-            penalties,
-            member => stakes.TryGetValue(member, out (UInt256 Stake, DateTimeOffset At) known) ? known.Stake : null,
-            (member, fault) => state?.FindPunishment(member, fault.Kind, fault.Slot) is not null);
-    }
+    /// <returns>Null where the penalties or the stake are not known yet, or nobody reads L1 here.</returns>
+    public UInt256? SlashableOf(Liability liability, RollupState? state) =>
+        _penalties is not { } penalties || state is null
+        || !Volatile.Read(ref _stakes).TryGetValue(liability.Producer, out (UInt256 Stake, DateTimeOffset) known) ? null
+        : state.FindPunishment(liability.Producer, (byte)liability.Message, liability.Slot) is not null ? UInt256.Zero
+        : penalties.Of(penalties.Equivocation, known.Stake);
 
     /// <summary>What the signers of a certificate have at stake together, in wei.</summary>
     /// <param name="committee">Their committee.</param>

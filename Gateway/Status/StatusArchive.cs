@@ -4,7 +4,7 @@ using Cloud.Storage.Records;
 
 namespace Cloud.Gateway.Status;
 
-/// <summary>What the status API keeps for good, on disk. Thread-safe.</summary>
+/// <summary>The store of statuses, proofs and incidents. Thread-safe.</summary>
 /// <remarks>
 /// Writes are collected and committed together, since one event can break tens of thousands of promises. What a crash
 /// loses comes again when the node replays its journal. Reads throw a <see cref="StorageException"/> for a
@@ -17,11 +17,23 @@ internal sealed class StatusArchive : IDisposable
     public const byte BrokenByTransaction = 4;
     public const byte Evidence = 5;
     public const byte EvidenceById = 6;
-    public const byte Checkpoints = 7;
-    public const byte Chunks = 8;
+
+    /// <summary>What releases before the table of slots have stored of checkpointed blocks. Only read.</summary>
+    public const byte Checkpoints = 7, Chunks = 8;
 
     /// <summary>Keys without values. No incident gets an id up to the highest of them.</summary>
     public const byte SpentIds = 9;
+
+    public const byte Slots = 10;
+    public const byte SlotsByHash = 11;
+    public const byte Bodies = 12;
+
+    /// <summary>By slot, when the finalized tip came there. The bodies up to it are deleted some time later.</summary>
+    public const byte Finalizations = 13;
+    public const byte Accepted = 14;
+
+    /// <summary>The last event that the slots and the accepted transactions include.</summary>
+    public const byte Saved = 15;
 
     private const byte Progress = 1;
     private const int Page = 64;
@@ -40,13 +52,15 @@ internal sealed class StatusArchive : IDisposable
 
     private readonly Lock _gate = new();
     private readonly RecordStore _store;
+    private readonly string? _temporary;
     private readonly Dictionary<string, (byte[] Key, byte[]? Value)> _pending = [];
     private StatusProgress _handled;
     private StatusProgress _stored;
 
-    /// <summary>Opens a folder, and creates it if it is missing.</summary>
-    public StatusArchive(string folder)
+    /// <summary>Opens a folder, and creates it if it is missing. Null is for a temporary one.</summary>
+    public StatusArchive(string? folder)
     {
+        folder ??= _temporary = Directory.CreateTempSubdirectory("preconf-status-").FullName;
         _store = RecordStore.Open(folder, Options);
         try
         {
@@ -89,12 +103,12 @@ internal sealed class StatusArchive : IDisposable
 
     public void Put(byte[] key, byte[] value) => Put([(key, value)]);
 
-    /// <summary>Puts records that go into the same commit.</summary>
-    public void Put(ReadOnlySpan<(byte[] Key, byte[] Value)> records)
+    /// <summary>Puts records that go into the same commit. A null value deletes one.</summary>
+    public void Put(ReadOnlySpan<(byte[] Key, byte[]? Value)> records)
     {
         lock (_gate)
         {
-            foreach ((byte[] key, byte[] value) in records)
+            foreach ((byte[] key, byte[]? value) in records)
             {
                 _pending[Convert.ToHexString(key)] = (key, value);
             }
@@ -108,7 +122,7 @@ internal sealed class StatusArchive : IDisposable
         {
             foreach ((byte[] key, byte[] value) in some)
             {
-                if (key is [Reorgs or Broken or Evidence or Checkpoints or Chunks or SpentIds, ..])
+                if (key is [Reorgs or Broken or Evidence or (>= Checkpoints and < Saved), ..])
                 {
                     Put(key, value);
                 }
@@ -140,7 +154,14 @@ internal sealed class StatusArchive : IDisposable
     }
 
     /// <summary>The highest number in a table; 0 for an empty one.</summary>
-    public ulong LastOf(byte table) => _store.ReadBelow(table, ulong.MaxValue, 1) is [var last] ? last.Number : 0;
+    public ulong LastOf(byte table) => FindBelow(table, ulong.MaxValue) ?? 0;
+
+    /// <summary>The highest committed number of a table below a number; null for none.</summary>
+    public ulong? FindBelow(byte table, ulong bound) => _store.ReadBelow(table, bound, 1) is [var one] ? one.Number : null;
+
+    /// <summary>The lowest committed records of a table, up to a number.</summary>
+    public IReadOnlyList<(ulong Number, byte[] Value)> ReadFirst(byte table, ulong last, int limit) =>
+        _store.Read(table, 0, last, limit);
 
     /// <summary>Commits what was put.</summary>
     public void Flush()
@@ -164,6 +185,11 @@ internal sealed class StatusArchive : IDisposable
                 {
                     Commit();
                 }
+            }
+
+            if (Directory.Exists(_temporary))
+            {
+                Directory.Delete(_temporary, recursive: true);
             }
         }
     }

@@ -1,8 +1,10 @@
 using System.Collections.Immutable;
 using System.Globalization;
 using Cloud.Gateway.Status.Documents;
+using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Proofs;
+using Cloud.Replica.Statuses;
 using Cloud.Replica.Views;
 using Cloud.Settlement.Publishing;
 
@@ -11,6 +13,9 @@ namespace Cloud.Gateway.Status;
 /// <content>What the status API asks.</content>
 internal sealed partial class StatusBook
 {
+    /// <summary>The most slots with chunks that one list of checkpoints reads.</summary>
+    private const int SearchedSlots = 1024;
+
     /// <summary>Addresses of the validators whose keys this installation holds.</summary>
     public ImmutableHashSet<Address> Hosted
     {
@@ -26,7 +31,7 @@ internal sealed partial class StatusBook
     /// <summary>A transaction's ladder; null where it is not known here.</summary>
     public TransactionDocument? Transaction(in Hash256 hash)
     {
-        lock (_gate)
+        using (Enter())
         {
             return _ladders.Transaction(in hash);
         }
@@ -35,54 +40,67 @@ internal sealed partial class StatusBook
     /// <summary>What an event about a transaction would tell now; null where it is not known here.</summary>
     public TransactionEventDocument? PresentOf(in Hash256 hash)
     {
-        lock (_gate)
+        using (Enter())
         {
             return _ladders.PresentOf(in hash);
         }
     }
 
-    /// <summary>Reads what the proof of a checkpointed transaction needs from blobs, unless it is here.</summary>
-    public Task FetchProofAsync(Hash256 transaction, CancellationToken cancellationToken)
+    /// <summary>The event about a transaction's step.</summary>
+    public TransactionEventDocument EventOf(StatusChange change, StatusEntry? before)
     {
-        if (_node.View.FindTransaction(in transaction)?.Block is not { IsPending: false } block)
+        using (Enter())
         {
-            return Task.CompletedTask;
+            return _ladders.TransactionEventOf(change, before);
+        }
+    }
+
+    /// <summary>Reads what the proof of a checkpointed transaction needs from blobs, unless it is stored.</summary>
+    public async Task FetchProofAsync(Hash256 transaction, CancellationToken token)
+    {
+        ulong? lacking;
+        using (Enter())
+        {
+            lacking = _proofs.FindLacking(in transaction);
         }
 
-        lock (_gate)
+        if (lacking is { } slot && await _settlement.ReadSlotAsync(slot, token).ConfigureAwait(false) is { } data)
         {
-            // The node's event is on its way, and will store the chunk with its signature.
-            if (block.Number > _progress.Checkpointed && _slots.At(block.Number) is { Signature.R.IsZero: false })
+            using (Enter())
             {
-                return Task.CompletedTask;
+                SlotRecord record = _slots.Open(slot);
+                record.CheckpointOf(data.Header);
+                foreach (ChunkHeader header in data.Chunks.Select(static chunk => chunk.Header))
+                {
+                    Hash256 block = header.Block.ComputeHash();
+                    record.Chunks.Find(chunk => chunk.BlockHash == block && !chunk.IsSigned)?.Sign(header, default);
+                }
             }
         }
-
-        return _archivedProofs.FetchAsync(block, cancellationToken);
     }
 
-    /// <inheritdoc cref="TransactionDocuments.Proof"/>
+    /// <inheritdoc cref="TransactionProofs.Find"/>
     public TransactionProof? Proof(in Hash256 hash, TransactionState? rung, out bool isKnown)
     {
-        lock (_gate)
+        using (Enter())
         {
-            return _ladders.Proof(in hash, rung, out isKnown);
+            return _proofs.Find(in hash, rung, out isKnown);
         }
     }
 
-    /// <inheritdoc cref="TransactionDocuments.CommitProof"/>
+    /// <inheritdoc cref="TransactionProofs.FindCommit"/>
     public TransactionProof? CommitProof(in Hash256 hash, out bool isKnown)
     {
-        lock (_gate)
+        using (Enter())
         {
-            return _ladders.CommitProof(in hash, out isKnown);
+            return _proofs.FindCommit(in hash, out isKnown);
         }
     }
 
     /// <summary>Transactions from an account that are remembered, newest first.</summary>
     public ImmutableArray<AddressTransactionDocument> TransactionsOf(in Address address, int limit)
     {
-        lock (_gate)
+        using (Enter())
         {
             return _ladders.Of(in address, limit);
         }
@@ -91,7 +109,7 @@ internal sealed partial class StatusBook
     /// <summary>The committee of an epoch and what its members did in the newest slots.</summary>
     public CommitteeDocument? Committee(ulong? epoch, int slots)
     {
-        lock (_gate)
+        using (Enter())
         {
             return _members.Committee(epoch, slots);
         }
@@ -100,7 +118,7 @@ internal sealed partial class StatusBook
     /// <summary>A validator's record.</summary>
     public ValidatorDocument? Validator(in Address address, int slots)
     {
-        lock (_gate)
+        using (Enter())
         {
             return _members.Validator(in address, slots);
         }
@@ -128,7 +146,7 @@ internal sealed partial class StatusBook
     /// <summary>Whether a proven fault is listed.</summary>
     public bool HasEvidence(string id)
     {
-        lock (_gate)
+        using (Enter())
         {
             return _incidents.HasEvidence(id);
         }
@@ -138,7 +156,7 @@ internal sealed partial class StatusBook
     public OverviewDocument Overview(NetworkDocument network, string position, HealthDocument health, ImmutableArray<PublisherDocument> publishers)
     {
         DateTimeOffset now = _time.GetUtcNow();
-        lock (_gate)
+        using (Enter())
         {
             ReplicaView view = _node.View;
             ulong? building = _documents.BuildingSlot(now);
@@ -157,7 +175,7 @@ internal sealed partial class StatusBook
                 _metrics.Rate(now),
                 publishers,
                 health,
-                [.. _incidents.NewestReorgs],
+                _incidents.NewestReorgs,
                 _node.RunAhead is { } ahead
                     ? new(ahead.Slots, ahead.Bounds.MaxSlots, ahead.OldestSlot, ahead.FindStop() is not null)
                     : null);
@@ -168,7 +186,7 @@ internal sealed partial class StatusBook
     public HeartbeatDocument Heartbeat(string position)
     {
         DateTimeOffset now = _time.GetUtcNow();
-        lock (_gate)
+        using (Enter())
         {
             return new HeartbeatDocument(now, Log.LastId, position, _documents.BuildingSlot(now), _metrics.Rate(now), PoolOf());
         }
@@ -193,10 +211,10 @@ internal sealed partial class StatusBook
     public PageDocument<SlotSummaryDocument> Slots(ulong? before, int limit)
     {
         DateTimeOffset now = _time.GetUtcNow();
-        lock (_gate)
+        using (Enter())
         {
             ReplicaView view = _node.View;
-            return Page(_documents.Newest(now).SkipWhile(slot => slot >= (before ?? ulong.MaxValue)), limit, slot => _documents.SummaryOf(slot, _slots.Find(slot), view, now), slot => Text(slot));
+            return Page(_documents.Newest(now, before), limit, slot => _documents.SummaryOf(slot, _slots.Find(slot), view, now), slot => Text(slot));
         }
     }
 
@@ -207,9 +225,9 @@ internal sealed partial class StatusBook
     public SlotDocument? Slot(ulong slot, out bool isPruned)
     {
         DateTimeOffset now = _time.GetUtcNow();
-        lock (_gate)
+        using (Enter())
         {
-            isPruned = slot < _slots.Oldest;
+            isPruned = slot < _slots.Oldest && _slots.Find(slot) is null;
             bool exists = !isPruned && _documents.BuildingSlot(now) is { } newest && (slot <= newest || _slots.Find(slot) is not null);
             return exists ? _documents.DocumentOf(slot, _node.View, now) : null;
         }
@@ -218,7 +236,7 @@ internal sealed partial class StatusBook
     /// <summary>A chunk with its transactions.</summary>
     public ChunkDetailDocument? Chunk(ulong slot, uint index)
     {
-        lock (_gate)
+        using (Enter())
         {
             return _slots.Find(slot) is { } record && record.Shown().FirstOrDefault(chunk => chunk.Index == index) is { } chunk ? _documents.DetailOf(chunk, _node.View) : null;
         }
@@ -227,69 +245,60 @@ internal sealed partial class StatusBook
     /// <summary>The signatures about a chunk position; null where the slot is not remembered.</summary>
     public SignaturesDocument? Signatures(ulong slot, uint index)
     {
-        lock (_gate)
+        using (Enter())
         {
-            return _slots.Find(slot) is { } record ? ChunkSignatures.Of(record, index) : null;
+            return _slots.Find(slot) is { } record ? ChunkSignatures.Of(_slots, record, index) : null;
         }
     }
 
     /// <summary>The chunk at a height.</summary>
     public ChunkDetailDocument? Chunk(ulong number)
     {
-        lock (_gate)
+        using (Enter())
         {
-            return _slots.At(number) is { } chunk ? _documents.DetailOf(chunk, _node.View) : null;
+            return number == 0 ? _documents.DetailOfGenesis(_node.View)
+                : _slots.At(number) is { } chunk ? _documents.DetailOf(chunk, _node.View) : null;
         }
     }
 
     /// <summary>The place of a chunk.</summary>
     /// <param name="hash">The chunk's hash.</param>
     /// <returns>Null where it is not remembered.</returns>
-    public (ulong Slot, uint Chunk)? FindChunk(in Hash256 hash)
+    public (ulong Slot, uint Chunk)? FindChunk(Hash256 hash)
     {
-        lock (_gate)
+        using (Enter())
         {
-            foreach (SlotRecord slot in _slots.Newest)
-            {
-                foreach (ChunkRecord chunk in slot.Chunks)
-                {
-                    if (chunk.Hash == hash)
-                    {
-                        return (slot.Slot, chunk.Index);
-                    }
-                }
-            }
-
-            return null;
+            return _slots.Find(hash)?.Chunks.Find(one => one.Hash == hash) is { } chunk ? (chunk.Slot, chunk.Index) : null;
         }
     }
 
     /// <summary>A page of checkpoints.</summary>
     public PageDocument<CheckpointDocument> Checkpoints(ulong? before, int limit)
     {
-        lock (_gate)
+        using (Enter())
         {
             ReplicaView view = _node.View;
-            return Page(
-                _slots.Newest.Where(record => record.Checkpoint is not null && record.Slot < (before ?? ulong.MaxValue)), limit, record => _documents.DocumentOf(record.Checkpoint!, view), record => Text(record.Slot));
+            return Page(CheckpointsBelow(before ?? ulong.MaxValue), limit, record => _documents.DocumentOf(record, view), record => Text(record.Slot));
         }
     }
 
     /// <summary>A checkpoint by its number on L1 or its hash.</summary>
     public CheckpointDocument? Checkpoint(ulong? number, Hash256? hash)
     {
-        lock (_gate)
+        using (Enter())
         {
-            CheckpointRecord? record = hash is { } wanted
-                ? _slots.FindCheckpoint(wanted)
-                : _slots.All.Select(slot => slot.Checkpoint).LastOrDefault(checkpoint => checkpoint is { IsOnL1: true } && checkpoint.Number == number);
-            return record is null ? null : _documents.DocumentOf(record, _node.View);
+            bool IsWanted(CheckpointRecord? one) => hash is null ? one is { IsOnL1: true } && one.Number == number : one?.Hash == hash;
+            SlotRecord? slot = hash is { } wanted ? _slots.Find(wanted)
+                : (_slots.Cached.FirstOrDefault(one => IsWanted(one.Checkpoint))?.Slot
+                    ?? _settlement.L1?.FindPosted(number!.Value)?.Record.Slot) is { } posted ? _slots.Find(posted)
+                : null;
+            return IsWanted(slot?.Checkpoint) ? _documents.DocumentOf(slot!.Checkpoint!, _node.View) : null;
         }
     }
 
     private PageDocument<T> Incidents<T>(Func<IEnumerable<T>> newest, int limit, Func<T, string> id)
     {
-        lock (_gate)
+        using (Enter())
         {
             return Page(newest(), limit, item => item, id);
         }
@@ -307,10 +316,24 @@ internal sealed partial class StatusBook
     /// <summary>The newest ones, and L1's tip however many wait for a batch above it.</summary>
     private CheckpointRecord[] CheckpointsOfOverview()
     {
-        var all = _slots.Newest.Select(static slot => slot.Checkpoint).OfType<CheckpointRecord>();
-        CheckpointRecord[] newest = [.. all.Take(OverviewItems)];
-        return all.FirstOrDefault(static one => one.IsOnL1) is { } tip && !newest.Contains(tip)
-            ? [.. newest[..^1], tip]
-            : newest;
+        CheckpointRecord[] newest = [.. CheckpointsBelow(ulong.MaxValue).Take(OverviewItems)];
+        return newest is [.. var above, _] && !newest.Any(static one => one.IsOnL1)
+            && _slots.At(_slots.Tips.Checkpointed.Number) is { } last && _slots.Find(last.Slot)?.Checkpoint is { } tip
+                ? [.. above, tip]
+                : newest;
+    }
+
+    private IEnumerable<CheckpointRecord> CheckpointsBelow(ulong slot) =>
+        _slots.Below(slot).Take(SearchedSlots).Select(static one => one.Checkpoint).OfType<CheckpointRecord>();
+
+    /// <summary>Takes the lock. What earlier requests have read from disk makes room first.</summary>
+    private Lock.Scope Enter()
+    {
+        lock (_gate)
+        {
+            MakeRoom();
+        }
+
+        return _gate.EnterScope();
     }
 }

@@ -6,14 +6,17 @@ using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Proofs;
+using Cloud.Protocol.Transactions;
 using Cloud.Replica.Chain;
 using Cloud.Replica.Chains;
 using Cloud.Replica.Events;
 using Cloud.Replica.Node;
 using Cloud.Replica.Statuses;
 using Cloud.Replica.Views;
-using Cloud.Settlement.L1Events;
+using Cloud.Settlement.Costs;
+using Cloud.Settlement.Watching;
 using Cloud.Storage;
+using Cloud.Storage.Records;
 using Microsoft.Extensions.Logging;
 
 namespace Cloud.Gateway.Status;
@@ -22,7 +25,16 @@ namespace Cloud.Gateway.Status;
 /// <remarks>An event and what it changes are applied together, so that a document and the newest event's id that were read together fit.</remarks>
 internal sealed partial class StatusBook : IDisposable
 {
-    private const int OverviewItems = 32;
+    private const int OverviewItems = SlotStore.Watched;
+
+    /// <summary>Slots that a start reads. A checkpoint can wait for its batch for some dozens of them.</summary>
+    private const int RestoredSlots = 128;
+
+    /// <summary>The most blocks of one move of a tip that get events: the newest ones.</summary>
+    private const ulong MaxMove = 65_536;
+
+    /// <summary>How long changes below locked wait. The journal keeps their causes, and a crash replays them.</summary>
+    private static readonly TimeSpan SaveInterval = TimeSpan.FromSeconds(5);
 
     private readonly Lock _gate = new();
     private readonly ReplicaNode _node;
@@ -37,14 +49,31 @@ internal sealed partial class StatusBook : IDisposable
     private readonly TransactionDocuments _ladders;
     private readonly CommitteeDocuments _members;
     private readonly PublisherDocuments _publishers;
-    private readonly DateTimeOffset _startedAt;
-    private readonly StatusArchive? _archive;
-    private readonly ArchivedProofs _archivedProofs;
+    private readonly StatusOptions _options;
+    private readonly StatusArchive _archive;
+    private readonly ChainRecall _recall;
+    private readonly TransactionSteps _steps;
+    private readonly TransactionProofs _proofs;
     private readonly SettlementBook _settlement;
+    private readonly ulong _firstSlot;
 
     // Sequence of the node's newest event when the book was made, and of the last one that was handled.
     private readonly long _backlog;
     private long _handled;
+
+    // The node's newest block at that time, until those events are handled.
+    private ulong? _backlogBlock;
+
+    // The tips are those of a view with the events up to this one.
+    private long _tipsFrom;
+
+    // The last event that the slots include: as an earlier process has stored them, as this one has, and in memory.
+    // Its time counts first, since a compaction of the journal gives old events new numbers.
+    private readonly (long Ticks, long Sequence) _restored;
+    private (long Ticks, long Sequence) _saved;
+    private (long Ticks, long Sequence) _included;
+    private DateTimeOffset _saveAt;
+    private DateTimeOffset _landedAt;
 
     // While set, documents are brought up to date and no event is emitted: an earlier process has emitted them.
     private bool _isReplay;
@@ -57,52 +86,54 @@ internal sealed partial class StatusBook : IDisposable
     private ulong? _restoredThrough;
     private bool _awaitsL1;
     private BreakReason? _lastBreak;
-    private StatusHistory _lastHistory;
 
-    /// <summary>Makes a book that knows what the node has in memory.</summary>
+    // The later steps of the stored chunk whose transactions are emitted, until a tip moves.
+    private (ChunkRecord? Chunk, List<StatusEntry> Steps) _shared;
+
+    /// <summary>Opens the store.</summary>
     public StatusBook(ReplicaNode node, StatusOptions options, CommitteeBook committees, SettlementBook settlement, EventLog log, ChainMetrics metrics, TimeProvider time,
         MemoryBudget memory, ILogger<StatusBook> logger, StatusFolder? folder = null, IBuilderBook? builder = null)
     {
-        _logger = logger;
-        _node = node;
-        _time = time;
-        _slots = new SlotStore(options, memory.OpenHistory());
-        _transactions = new TransactionStore(options, memory.OpenHistory());
-        _settlement = settlement;
-        _archive = folder is null ? null : new StatusArchive(folder.Path);
+        (_logger, _node, _time, _options, Log) = (logger, node, time, options, log);
+        (_settlement, _committees) = (settlement, committees);
+        ReplicaView view = node.View;
+        (_backlog, _backlogBlock, _tipsFrom) = (node.Events.Newest, view.Latest.Number, view.Sequence);
+        _archive = new StatusArchive(folder?.Path);
         try
         {
-            _incidents = new IncidentStore(options, _archive);
+            _recall = new ChainRecall(node, committees, settlement, _archive);
+            _slots = new SlotStore(node, options, _archive, _recall, memory.OpenHistory()) { Tips = view.Tips };
+            _transactions = new TransactionStore(options, _archive, memory.OpenHistory());
+            _incidents = new IncidentStore(_archive);
+            foreach ((ulong slot, _) in _archive.ReadBelow(StatusArchive.Slots, ulong.MaxValue).Take(RestoredSlots))
+            {
+                _slots.Open(slot);
+            }
+
+            _restored = _saved = _included = _archive.Find(RecordKey.Of(StatusArchive.Saved, 0)) is { } saved
+                ? RecordFields.Decode(saved, static reader => (reader.ReadInt64(), reader.ReadInt64()))
+                : default;
         }
         catch
         {
-            _archive?.Dispose();
+            _archive.Dispose();
             throw;
         }
 
-        _archivedProofs = new ArchivedProofs(_archive, settlement, node);
-        _backlog = node.Events.Newest;
-        _progress = _archive?.Before ?? default;
-        _isRebuilding = node.View.Tips.Checkpointed.Number < _progress.Checkpointed;
-        _committees = committees;
+        (_restoredThrough, _awaitsL1) = (_slots.Last, true);
+        _progress = _archive.Before;
+        _isRebuilding = view.Tips.Checkpointed.Number < _progress.Checkpointed;
         _metrics = new StatusMetrics(metrics);
         _documents = new SlotDocuments(node, options, committees, settlement, _slots, builder);
-        _ladders = new TransactionDocuments(node, committees, settlement, _slots, _transactions, _incidents, _documents, _archivedProofs, time);
+        _steps = new TransactionSteps(node, settlement, _slots, _incidents);
+        _proofs = new TransactionProofs(node, committees, settlement, _slots, _recall, _steps);
+        _ladders = new TransactionDocuments(node, committees, settlement, _slots, _transactions, _incidents, _documents, _steps);
         _members = new CommitteeDocuments(node, committees, settlement, _slots, _incidents, _documents, time);
         _publishers = new PublisherDocuments(node, settlement);
-        Log = log;
-        ReplicaView view = node.View;
-        foreach (ExecutedBlock block in view.Recent)
-        {
-            Note(block, block.Header.Timestamp > long.MaxValue / 2 ? time.GetUtcNow() : DateTimeOffset.FromUnixTimeSeconds((long)Math.Min(block.Header.Timestamp, 253_402_300_799)));
-        }
-
-        AssumeCommits(view);
-        _startedAt = time.GetUtcNow();
+        _landedAt = time.GetUtcNow();
+        _firstSlot = BuildingSlot(_landedAt) ?? 0;
         _metrics.Observe(node, settlement, log, CheckpointAge);
-        _slots.ProvenThrough = view.Tips.Proven.Number;
-        _slots.FinalThrough = view.Tips.Finalized.Number;
-        _slots.BeginAt(BuildingSlot(_startedAt) ?? 0);
+        SkipThrough(0);
     }
 
     /// <summary>The committee whose slot is being built; empty where it is not known.</summary>
@@ -121,9 +152,13 @@ internal sealed partial class StatusBook : IDisposable
             StatusProgress before = _progress;
             _progress = before.After(nodeEvent, _isReplay || _isRebuilding);
             _isRebuilding &= _progress.Slot == before.Slot;
-            _archive?.Advance(_progress);
+            _archive.Advance(_progress);
+            (long, long) position = (nodeEvent.At.UtcTicks, nodeEvent.Sequence);
             switch (nodeEvent)
             {
+                // A certificate that came before its chunk is not stored.
+                case not ReplicaEvent.ChunkCertified when _isReplay && position.CompareTo(_restored) <= 0:
+                    break;
                 case ReplicaEvent.TransactionAccepted accepted:
                     _transactions.Accept(accepted.Transaction, accepted.Sender);
                     break;
@@ -149,14 +184,14 @@ internal sealed partial class StatusBook : IDisposable
                     Certify(certified);
                     break;
                 case ReplicaEvent.FlashblockCertified certified:
-                    if (_slots.Find(certified.Certificate.Slot)?.Live(certified.Certificate.Chunk) is { Proofs: not null } building)
+                    if (_slots.Open(certified.Certificate.Slot).Live(certified.Certificate.Chunk) is { Certificate: null } building)
                     {
-                        _slots.AddProof(building, proofs => proofs.Add(certified.Certificate));
+                        building.EarlyCertificate = certified.Certificate;
                     }
 
                     break;
                 case ReplicaEvent.CheckpointProposed proposed:
-                    _slots.CheckpointOf(proposed.Header).ProposedAt ??= nodeEvent.At;
+                    CheckpointOf(proposed.Header).ProposedAt ??= nodeEvent.At;
                     TellCheckpoint(proposed.Header.Slot);
                     break;
                 case ReplicaEvent.CheckpointLocked locked:
@@ -166,7 +201,7 @@ internal sealed partial class StatusBook : IDisposable
                     Land(landed, nodeEvent.At);
                     break;
                 case ReplicaEvent.StatusChanged changed:
-                    Change(changed.Change);
+                    Change(changed.Change, changed.History);
                     break;
                 case ReplicaEvent.TipMoved moved:
                     Move(moved, nodeEvent.At);
@@ -188,6 +223,13 @@ internal sealed partial class StatusBook : IDisposable
             {
                 (_restoredThrough, _awaitsL1) = (_slots.Last, true);
             }
+
+            _included = position.CompareTo(_included) > 0 ? position : _included;
+            EndBacklog();
+            if (nodeEvent is not ReplicaEvent.StatusChanged)
+            {
+                MakeRoom();
+            }
         }
     }
 
@@ -197,16 +239,22 @@ internal sealed partial class StatusBook : IDisposable
         lock (_gate)
         {
             _handled = Math.Max(_handled, sequence);
+            EndBacklog();
         }
     }
 
     /// <summary>Stores what is not stored yet.</summary>
     public void Dispose()
     {
-        _archivedProofs.Dispose();
         try
         {
-            _archive?.Dispose();
+            using (_archive)
+            {
+                lock (_gate)
+                {
+                    Collect([]);
+                }
+            }
         }
         catch (StorageException failure)
         {
@@ -218,10 +266,26 @@ internal sealed partial class StatusBook : IDisposable
     [LoggerMessage(Level = LogLevel.Error, Message = "The newest incidents and proofs were not stored: {Cause}")]
     private static partial void LogUnstored(ILogger logger, string cause);
 
+    /// <summary>Commits what has changed, if that is due.</summary>
+    public void Save(DateTimeOffset now)
+    {
+        lock (_gate)
+        {
+            if (now >= _saveAt)
+            {
+                List<(byte[] Key, byte[]? Value)> changes = [];
+                _slots.Expire(now, changes);
+                Collect(changes);
+                _saveAt = now + SaveInterval;
+            }
+        }
+
+        _archive.Flush();
+    }
+
     /// <summary>Tells of what time alone changes: phases and results of slots, and what L1 says of checkpoints.</summary>
     public void Tick()
     {
-        _archive?.Flush();
         DateTimeOffset now = _time.GetUtcNow();
         lock (_gate)
         {
@@ -234,19 +298,43 @@ internal sealed partial class StatusBook : IDisposable
             _slots.Open(building);
 
             // The checkpoints of a batch are mined long after their slots.
-            foreach (SlotRecord record in _slots.Newest.Where(static (record, age) =>
-                age < OverviewItems || record.Checkpoint?.Told?.State == CheckpointState.Mined).ToArray())
+            foreach (SlotRecord record in _slots.Cached.Where((record, age) => age < OverviewItems
+                || (record.Checkpoint is { IsOnL1: true, Told: null or { State: CheckpointState.Mined } } mined
+                    && mined.LastBlock.Number > _slots.Tips.Proven.Number)).ToArray())
             {
-                _isReplay = _awaitsL1 && record.Slot <= _restoredThrough;
-                if (record.Checkpoint is not null)
-                {
-                    TellCheckpoint(record.Slot);
-                }
-
+                _isReplay = (_awaitsL1 && record.Slot <= _restoredThrough) || (record.Told is null && record.Slot < _firstSlot);
+                TellCheckpoint(record.Slot);
                 TellSlot(record, now);
             }
 
             _awaitsL1 &= _settlement.L1 is not null && _settlement.Present.View is null;
+        }
+    }
+
+    /// <summary>Asks L1 for the cost of a cached checkpoint that was proven before this process could read it.</summary>
+    /// <param name="hash">The checkpoint; null for any.</param>
+    /// <param name="token">Ends the wait.</param>
+    public async Task ReadCostAsync(Hash256? hash, CancellationToken token)
+    {
+        CheckpointRecord? lacking;
+        PostedCheckpoint? posted;
+        lock (_gate)
+        {
+            lacking = _slots.Cached.Select(static slot => slot.Checkpoint).FirstOrDefault(one =>
+                one is { Cost: null, IsCostAsked: false, Posted: not null, ProvenIn: not null } && one.Hash == (hash ?? one.Hash));
+            posted = lacking?.Posted;
+        }
+
+        if (posted is not null)
+        {
+            PostingCost? cost = await _settlement.ReadCostAsync(posted, token).ConfigureAwait(false);
+            lock (_gate)
+            {
+                if (_slots.Open(lacking!.Slot).Checkpoint is { } record && record.Posted == posted)
+                {
+                    (record.Cost, record.IsCostAsked) = (record.Cost ?? cost, true);
+                }
+            }
         }
     }
 
@@ -257,10 +345,8 @@ internal sealed partial class StatusBook : IDisposable
         {
             foreach (SlotAttendance slot in slots)
             {
-                if (_slots.Find(slot.Slot) is { } record)
-                {
-                    record.Attendance = slot.Members.ToImmutableDictionary(member => member.Member);
-                }
+                _slots.Open(slot.Slot).Attendance = slot.Members;
+                MakeRoom();
             }
         }
     }
@@ -269,61 +355,83 @@ internal sealed partial class StatusBook : IDisposable
     {
         lock (_gate)
         {
-            DateTimeOffset since = _startedAt;
-            foreach (SlotRecord slot in _slots.All)
-            {
-                since = slot.Checkpoint is { IsOnL1: true, LandedAt: { } at } && at > since ? at : since;
-            }
-
-            return Math.Max(0, (_time.GetUtcNow() - since).TotalSeconds);
+            return Math.Max(0, (_time.GetUtcNow() - _landedAt).TotalSeconds);
         }
     }
 
-    /// <summary>Events were missed: what the node has in memory is taken, and the readers begin anew.</summary>
+    /// <summary>Events were missed: the chain stands in for them, and the readers begin anew.</summary>
     public void HandleGap()
     {
         lock (_gate)
         {
             ReplicaView view = _node.View;
-            foreach (ExecutedBlock block in view.Recent)
-            {
-                Note(block, _time.GetUtcNow());
-            }
-
-            AssumeCommits(view);
+            (_slots.Tips, _tipsFrom) = (view.Tips, view.Sequence);
+            _slots.Recall(view.Latest.Number);
         }
 
         Log.Tell(EventNames.Reset, new ResetDocument("too-old", Log.LastId, Log.LastId));
     }
 
+    private void EndBacklog()
+    {
+        if (_handled >= _backlog && _backlogBlock is { } newest)
+        {
+            _slots.Recall(newest);
+            _backlogBlock = null;
+        }
+    }
+
+    private void MakeRoom()
+    {
+        if (_slots.IsFull)
+        {
+            Collect([]);
+        }
+    }
+
+    /// <summary>Hands all changes to the archive for one commit, with the last event that they include.</summary>
+    private void Collect(List<(byte[] Key, byte[]? Value)> changes)
+    {
+        _slots.Save(changes);
+        _transactions.Save(changes);
+        if (_saved != _included)
+        {
+            _saved = _included;
+            changes.Add((RecordKey.Of(StatusArchive.Saved, 0), RecordFields.Encode(writer =>
+            {
+                writer.Write(_saved.Ticks);
+                writer.Write(_saved.Sequence);
+            })));
+        }
+
+        _archive.Put([.. changes]);
+        _slots.Trim();
+    }
+
+    private CheckpointRecord CheckpointOf(CheckpointHeader header) => _slots.Open(header.Slot).CheckpointOf(header);
+
     private void Show(ReplicaEvent.FlashblockShown shown, DateTimeOffset at)
     {
         FlashblockPayload payload = shown.Flashblock.Payload;
         SlotRecord slot = _slots.Open(payload.Slot);
-        ChunkRecord? record = slot.Live(payload.Chunk);
-        if (record is null || record.Number != payload.BlockNumber)
-        {
-            record = _slots.Open(slot, payload.Chunk, payload.BlockNumber, payload.Producer, at);
-        }
-
-        if (record.Flashblocks is [.., var newest] && newest.Index >= payload.Index)
+        ChunkRecord record = slot.Live(payload.Chunk) is { } open && open.Number == payload.BlockNumber
+            ? open
+            : _slots.Place(slot.Add(payload.Chunk, payload.BlockNumber, payload.Producer, at));
+        ChunkBody body = _slots.BodyOf(record, ChunkBody.FlashblockBytes);
+        if (body.Newest >= payload.Index)
         {
             return;
         }
 
-        record.Transactions = shown.Pending.Counts.Length > payload.Index ? shown.Pending.Counts[(int)payload.Index] : shown.Pending.Transactions.Length;
-        record.GasUsed = payload.Diff.GasUsed;
-        foreach (Bytes transaction in payload.Diff.Transactions)
+        int end = shown.Pending.Counts.Length > payload.Index ? shown.Pending.Counts[(int)payload.Index] : shown.Pending.Transactions.Length;
+        if (!record.IsSealed)
         {
-            record.Size += transaction.Length;
+            (record.Transactions, record.GasUsed) = (end, payload.Diff.GasUsed);
+            record.Size += payload.Diff.Transactions.Sum(static transaction => (long)transaction.Length);
         }
 
-        DateTimeOffset emitted = DateTimeOffset.FromUnixTimeMilliseconds((long)Math.Min(payload.EmittedAt, 253_402_300_799_000));
-        FlashblockDocument document = new(
-            payload.Slot, payload.Chunk, payload.Index, payload.BlockNumber, payload.Hash, emitted, at, payload.Diff.Transactions.Length, record.Transactions, payload.Diff.GasUsed, payload.IsLast);
-        record.Flashblocks.Add(document);
-        record.SealedAt = payload.IsLast ? emitted : record.SealedAt;
-        _slots.AddProof(record, proofs => proofs.Add(shown.Flashblock, record.Transactions - payload.Diff.Transactions.Length));
+        FlashblockDocument document = body.Add(shown.Flashblock, end, at);
+        record.SealedAt = payload.IsLast ? document.EmittedAt : record.SealedAt;
         Emit(EventNames.Flashblock, document);
         if (payload.Index == 0)
         {
@@ -362,28 +470,16 @@ internal sealed partial class StatusBook : IDisposable
             record = null;
         }
 
-        record ??= _slots.Open(slot, header.Index, block.Number, header.Producer, at);
+        record ??= slot.Add(header.Index, block.Number, header.Producer, at);
+        record.IsPruned = false;
+        _slots.Place(record);
         if (record.IsSealed)
         {
-            record.IsPruned = false;
-            _slots.Place(block.Number, record);
             return null;
         }
 
-        record.Hash = header.Hash;
-        record.BlockHash = block.Hash;
-        record.Header = block.Header;
-        _transactions.Place(record, header.Transactions);
-        record.IsLast = header.IsLast;
-        record.Signature = proposal.Signature;
-        record.Producer = header.Producer;
-        record.Transactions = block.Transactions.Length;
-        record.GasUsed = block.Header.GasUsed;
-        record.Size = block.Transactions.Sum(transaction => (long)transaction.Raw.Length);
-        record.SealedAt ??= at;
-        record.ExecutedAt = at;
-        _slots.AddProof(record, proofs => proofs.Add(proposal));
-        _slots.Place(block.Number, record);
+        record.Seal(block.Header, block.Hash, block.Transactions, at);
+        record.Sign(header, proposal.Signature);
         return record;
     }
 
@@ -405,24 +501,8 @@ internal sealed partial class StatusBook : IDisposable
         }
 
         record.CertifiedAt ??= at;
-        record.Attestations = certificate.Signers.Count;
-        record.Signers = certificate.Signers.Bitmap;
-        if (record.Proofs is { Certificate: null })
-        {
-            _slots.AddProof(record, proofs => proofs.Add(certificate));
-        }
-
+        (record.Certificate, record.EarlyCertificate) = (record.Certificate ?? certificate, null);
         TellChunk(record);
-    }
-
-    /// <summary>The events of earlier commits may be gone. One that still comes corrects the time.</summary>
-    private void AssumeCommits(ReplicaView view)
-    {
-        foreach (ChunkRecord chunk in _slots.All.SelectMany(static slot => slot.Chunks)
-            .Where(chunk => chunk.IsLive && chunk.Number <= view.Committed?.Number))
-        {
-            chunk.CommittedAt ??= chunk.ExecutedAt;
-        }
     }
 
     private void Commit(ReplicaEvent.CommitMoved moved)
@@ -431,11 +511,11 @@ internal sealed partial class StatusBook : IDisposable
         int depth = 0;
         for (BlockId block = moved.To;
             block.Number > moved.From.Number && _slots.Find(block) is { Number: var number } chunk;
-            block = new BlockId(number - 1, chunk.Header!.ParentHash))
+            block = new BlockId(number - 1, chunk.Block!.ParentHash))
         {
             // A rival that came later may have taken its height here.
-            (chunk.CommittedAt, chunk.IsPruned) = (moved.At, false);
-            _slots.Place(number, chunk);
+            (chunk.CommittedAt, chunk.IsPruned) = (chunk.CommittedAt ?? moved.At, false);
+            _slots.Place(chunk);
             while (depth < headers.Length && headers[depth].FirstBlock > number)
             {
                 depth++;
@@ -445,7 +525,7 @@ internal sealed partial class StatusBook : IDisposable
             if (moved.Certificate is { } commits && depth < Math.Min(headers.Length, ProofRung.Committed.MaxHeaders)
                 && number < headers[depth].FirstBlock + headers[depth].Chunks)
             {
-                _slots.AddProof(chunk, proofs => proofs.Add(commits, headers[..(depth + 1)]));
+                chunk.Commit = new(commits, headers[..(depth + 1)]);
             }
         }
 
@@ -454,8 +534,9 @@ internal sealed partial class StatusBook : IDisposable
 
     private void Lock(ReplicaEvent.CheckpointLocked locked, DateTimeOffset at)
     {
-        CheckpointRecord record = _slots.CheckpointOf(locked.Certificate.Checkpoint);
-        record.Lock ??= (locked.Certificate, at);
+        CheckpointRecord record = CheckpointOf(locked.Certificate.Checkpoint);
+        record.Lock ??= locked.Certificate;
+        record.LockedAt ??= at;
         record.AttestedAt ??= locked.AttestedAt;
         if (locked.AttestedAt is { } attested)
         {
@@ -467,31 +548,32 @@ internal sealed partial class StatusBook : IDisposable
 
     private void Land(ReplicaEvent.CheckpointLanded landed, DateTimeOffset at)
     {
-        CheckpointRecord record = _slots.CheckpointOf(landed.Header);
+        CheckpointRecord record = CheckpointOf(landed.Header);
         record.Number = landed.Number;
         record.Skipped = landed.Skipped;
         record.IsOnL1 = true;
         record.IsInvalidated = false;
-        record.WasLandedInReplay = _isReplay || _isRebuilding;
+        record.IsRestored = _isReplay || _isRebuilding;
         record.LandedAt ??= at;
+        _landedAt = at > _landedAt ? at : _landedAt;
         _metrics.Landed();
         TellCheckpoint(landed.Header.Slot);
     }
 
-    private void Change(StatusChange change)
+    /// <param name="change">The change.</param>
+    /// <param name="history">The transaction's steps with it; none for one whose block the node has stored.</param>
+    private void Change(StatusChange change, StatusHistory history)
     {
-        StatusHistory history = _transactions.HistoryOf(change.Transaction);
-        StatusEntry? before = history.Last;
-        StatusEntry entry = new(change.Status, change.At, change.Broken);
-        if (before == entry
-            || (entry is { Broken: null, Status.Level: >= 6 } && before?.Status.Level == entry.Status.Level))
+        ChunkRecord? chunk = TransactionStatuses.SealedPlaceOf(change.Status) is { ChunkHash.IsZero: false } place
+            ? _slots.Open(place.Slot).Chunks.FindLast(one => one.BlockHash == place.Block.Hash)
+            : null;
+        history = history.Last is null ? HistoryOf(change, chunk) : history;
+        StatusEntry? before = history.Previous;
+        if (chunk is not null)
         {
-            return;
+            Keep(change, history, chunk);
         }
 
-        _lastHistory = history.Append(in entry, in _lastHistory);
-        _transactions.Remember(change.Transaction, _lastHistory);
-        NoteL1(change.Status);
         bool isNewIncident = false;
         if (change.Broken is { } reason)
         {
@@ -516,7 +598,55 @@ internal sealed partial class StatusBook : IDisposable
 
         if (isNewIncident || (!_isReplay && (!_isRebuilding || change.Broken is not null || change.Status.Level < 2)))
         {
-            Log.Add(new TransactionStep(_ladders, change.Transaction, _lastHistory));
+            Log.Add(new TransactionStep(this, change.Transaction, history));
+        }
+    }
+
+    /// <summary>A stored transaction's own steps, its chunk's newest one, and a change.</summary>
+    private StatusHistory HistoryOf(StatusChange change, ChunkRecord? chunk)
+    {
+        StatusHistory history = default;
+        if (chunk is not null)
+        {
+            _shared = _shared.Chunk == chunk ? _shared : (chunk, _steps.Of(chunk));
+            history = _slots.BodyOf(chunk).StepsOf(change.Transaction);
+            int last = _shared.Steps.FindLastIndex(step => change.Broken is not null || step.Status.IsBelow(change.Status));
+            history = last < 0 ? history : history.Append(_shared.Steps[last], default);
+        }
+
+        return history.Append(new StatusEntry(change.Status, change.At, change.Broken), default);
+    }
+
+    /// <summary>Keeps a step from attested on. A rebuild repeats steps, so the first time counts until a break.</summary>
+    private void Keep(StatusChange change, StatusHistory history, ChunkRecord chunk)
+    {
+        (Tip tip, L1Proof proof) = change.Status switch
+        {
+            TransactionStatus.Attested { Flashblock: null } => (Tip.Attested, default),
+            TransactionStatus.Locked => (Tip.Locked, default),
+            TransactionStatus.Checkpointed landed => (Tip.Checkpointed, landed.Proof),
+            TransactionStatus.Proven proven => (Tip.Proven, proven.Proof),
+            TransactionStatus.Finalized final => (Tip.Finalized, final.Proof),
+            _ => (Tip.Proposed, default(L1Proof)),
+        };
+        for (Tip lost = tip + 1; change.Broken is not null && lost <= Tip.Finalized; lost++)
+        {
+            chunk.Reached.Remove(lost);
+        }
+
+        if (tip == Tip.Attested && (change.Broken is not null || !chunk.Reached.ContainsKey(tip)))
+        {
+            _slots.BodyOf(chunk, ChunkBody.StepsBytes).Add(change.Transaction, history);
+        }
+        else if (tip > Tip.Attested && (change.Broken is not null || !chunk.Reached.ContainsKey(tip)))
+        {
+            chunk.Reached[tip] = change.At;
+        }
+
+        if (_slots.Open(chunk.Slot).Checkpoint is { } record && record.Hash == proof.PayloadHash)
+        {
+            record.LandedIn = tip == Tip.Checkpointed ? proof.Block : record.LandedIn;
+            record.ProvenIn = tip >= Tip.Proven ? proof.Block : record.ProvenIn;
         }
     }
 
@@ -529,10 +659,7 @@ internal sealed partial class StatusBook : IDisposable
             return lost.WasInBlock ? TransactionState.Preconfirmed : TransactionState.Pending;
         }
 
-        // Under load the node remembers more transactions than this index.
-        ImmutableArray<StatusEntry> steps = before is null ? _node.FindReport(change.Transaction)?.History ?? [] : [];
-        int at = steps.IndexOf(new StatusEntry(change.Status, change.At, change.Broken));
-        TransactionStatus held = before?.Status ?? (at > 0 ? steps[at - 1].Status : change.Status);
+        TransactionStatus held = before?.Status ?? change.Status;
 
         // A chunk can be committed without attestations of its own, as an adopted one is.
         return held is TransactionStatus.Proposed { Place.Block: var block }
@@ -543,7 +670,7 @@ internal sealed partial class StatusBook : IDisposable
 
     private void Count(StatusChange change, StatusEntry? first, StatusEntry? before)
     {
-        // A backlog can have more transactions than are remembered. These were counted when they were promised.
+        // The first steps of a stored transaction may be unknown. It was counted when it was promised.
         if (before is null ? change.Status.Level < 5 : before.Value.Status.Level < 2)
         {
             _metrics.Promised(change.At);
@@ -554,126 +681,108 @@ internal sealed partial class StatusBook : IDisposable
             TimeSpan took = change.At - accepted;
             TransactionState rung = StatusDocuments.StateOf(change.Status);
             _metrics.Reached(rung, took, change.At);
-            if (change.Status is TransactionStatus.Preconfirmed preconfirmed && _slots.Find(preconfirmed.Slot) is { } slot)
+            if (change.Status is TransactionStatus.Preconfirmed preconfirmed)
             {
-                slot.NotePreconfirmed(took);
+                _slots.Open(preconfirmed.Slot).NotePreconfirmed(took);
             }
-        }
-    }
-
-    /// <summary>A status on L1 says in which block.</summary>
-    private void NoteL1(TransactionStatus status)
-    {
-        switch (status)
-        {
-            case TransactionStatus.Checkpointed { Proof: var proof } when _slots.FindCheckpoint(proof.PayloadHash) is { } record:
-                record.Number ??= proof.Number;
-                record.LandedIn = proof.Block;
-                break;
-            case TransactionStatus.Proven { Proof: var proof } when _slots.FindCheckpoint(proof.PayloadHash) is { } record:
-                record.ProvenIn = proof.Block;
-                break;
-            case TransactionStatus.Finalized { Proof: var proof } when _slots.FindCheckpoint(proof.PayloadHash) is { } record:
-                record.FinalIn = proof.Block;
-                break;
-            default:
-                break;
         }
     }
 
     private void Move(ReplicaEvent.TipMoved moved, DateTimeOffset at)
     {
         Emit(EventNames.Tip, new TipEventDocument(moved.Tip, moved.From, moved.To, at));
-        bool isBack = moved.To.Number < moved.From.Number;
-        _slots.ProvenThrough = moved.Tip == Tip.Proven ? moved.To.Number : _slots.ProvenThrough;
-        _slots.FinalThrough = moved.Tip == Tip.Finalized ? moved.To.Number : _slots.FinalThrough;
+        (Tip tip, bool isBack) = (moved.Tip, moved.To.Number < moved.From.Number);
         (ulong low, ulong high) = isBack ? (moved.To.Number, moved.From.Number) : (moved.From.Number, moved.To.Number);
-        List<ChunkRecord> touched = [];
-        for (ulong number = low + 1; number <= high && high - low <= 65_536; number++)
+        _slots.Tips = moved.Sequence > _tipsFrom ? _slots.Tips.With(tip, moved.To) : _slots.Tips;
+        (_shared, _saveAt) = (default, tip >= Tip.Locked ? default : _saveAt);
+        List<ChunkRecord> fallen = [], untold = [];
+        for (ulong number = Math.Max(low, high - Math.Min(high, MaxMove)) + 1; number <= high; number++)
         {
-            if (_slots.At(number) is { } record)
+            MakeRoom();
+            if (_slots.At(number, recalls: false) is not { } chunk)
             {
-                if (!isBack && moved.Tip == Tip.Proposed && record.IsPruned && record.BlockHash is { } hash && _node.View.FindBlock(hash) is not null)
-                {
-                    record.IsPruned = false;
-                }
+                continue;
+            }
 
-                touched.Add(record);
-                if (moved.Tip != Tip.Proposed)
+            if (isBack)
+            {
+                chunk.Reached.Remove(tip);
+                fallen.AddRange(chunk is { IsLive: true, IsSealed: true } ? [chunk] : []);
+            }
+            else if (tip == Tip.Proposed)
+            {
+                chunk.IsPruned &= chunk.BlockHash is not { } hash || _node.View.FindBlock(hash) is null;
+            }
+            else if (tip != Tip.Locked && chunk.IsLive && chunk.Reached.TryAdd(tip, at) && tip >= Tip.Proven)
+            {
+                untold.AddRange(chunk.Transactions > 0 && !_isReplay && !_isRebuilding ? [chunk] : []);
+            }
+
+            // After a rebuild the finalized tip passes old chunks again.
+            if (tip != Tip.Proposed && !(tip == Tip.Finalized && chunk.Reached.GetValueOrDefault(tip) != at))
+            {
+                TellChunk(chunk);
+                if (tip >= Tip.Checkpointed && _slots.Open(chunk.Slot).Checkpoint is { } checkpoint
+                    && checkpoint.LastBlock.Number == number)
                 {
-                    TellChunk(record);
+                    Settle(checkpoint, tip, isBack, at);
+                    TellCheckpoint(chunk.Slot);
                 }
             }
         }
 
-        if (moved.Tip >= Tip.Checkpointed)
+        Raise(untold, tip, at);
+        if (tip == Tip.Finalized)
         {
-            foreach (ulong slot in touched.Select(record => record.Slot).Distinct())
-            {
-                if (_slots.Find(slot) is { } record && record.Checkpoint is { } checkpoint)
-                {
-                    Settle(checkpoint, moved.Tip, isBack, at, _node.View.L1Head);
-                    if (!isBack && moved.Tip == Tip.Checkpointed && checkpoint.Number is { } number)
-                    {
-                        _archivedProofs.Add(number, checkpoint.Header, [.. record.Shown().Where(
-                            chunk => chunk.IsLive && chunk.Index < checkpoint.Header.Chunks)]);
-                    }
-
-                    TellCheckpoint(slot);
-                    if (!isBack && moved.Tip >= Tip.Proven)
-                    {
-                        Raise(touched.FindAll(chunk => chunk.Slot == slot && chunk.IsLive), checkpoint, moved.Tip, at);
-                    }
-                }
-            }
+            _slots.Finalize(high, at);
         }
 
-        List<ChunkRecord> fallen = touched.FindAll(record => record.IsLive && record.IsSealed);
+        // Once a block is on L1, no event tells more of it. A block that replaces a pruned one has its own events.
+        _recall.Through = tip == Tip.Checkpointed && _backlogBlock is null ? Math.Max(_recall.Through, moved.To.Number)
+            : tip == Tip.Proposed && moved.Removed is [var first, ..] ? Math.Min(_recall.Through, first.Number - 1)
+            : _recall.Through;
+
         // The locked tip falls with another one, which is told.
-        if (isBack && moved.Tip is not (Tip.Proposed or Tip.Locked) && fallen.Count > 0 && _lastBreak is { } reason)
+        if (tip is not (Tip.Proposed or Tip.Locked) && fallen.Count > 0 && _lastBreak is { } reason)
         {
             Tell(new ReorgDocument(
-                "", at, "fell-back", moved.Tip, fallen[0].Slot, [.. fallen.Select(PlaceOf)], fallen.Sum(record => record.Transactions), StatusDocuments.Of(reason)));
+                "", at, "fell-back", tip, fallen[0].Slot, [.. fallen.Select(PlaceOf)], fallen.Sum(record => record.Transactions), StatusDocuments.Of(reason)));
         }
     }
 
-    /// <summary>The node tells no statuses of transactions that it has settled: those go on with their checkpoint.</summary>
-    private void Raise(List<ChunkRecord> chunks, CheckpointRecord checkpoint, Tip tip, DateTimeOffset at)
+    /// <summary>The node tells no statuses of transactions that it has settled. The newest of them get events here.</summary>
+    private void Raise(List<ChunkRecord> chunks, Tip tip, DateTimeOffset at)
     {
-        L1Proof proof = TransactionDocuments.ProofOf(checkpoint);
+        long left = chunks.Sum(static chunk => (long)chunk.Transactions);
         foreach (ChunkRecord chunk in chunks)
         {
-            TransactionPlace place = new(chunk.Slot, chunk.Index, chunk.Hash ?? default, new BlockId(chunk.Number, chunk.BlockHash ?? default));
-            TransactionStatus status = tip == Tip.Proven ? new TransactionStatus.Proven(place, proof) : new TransactionStatus.Finalized(place, proof);
-            foreach (Hash256 hash in chunk.Remembered)
+            if ((left -= chunk.Transactions) < _options.MaxTransactions && _node.View.FindBlock(chunk.Number) is { } block)
             {
-                if (_transactions.HistoryOf(in hash) is { Last: { Status.Level: >= 5 } last } && last.Status.Order < status.Order && !_node.FollowsStatus(in hash))
+                TransactionStatus status = TransactionSteps.StatusOf(tip, chunk, _steps.CheckpointOf(chunk.Slot));
+                foreach (Transaction transaction in block.Transactions)
                 {
-                    Change(new StatusChange(hash, status, null, at));
+                    Change(new StatusChange(transaction.Hash, status, null, at), default);
                 }
             }
         }
     }
 
-    private static void Settle(CheckpointRecord checkpoint, Tip tip, bool isBack, DateTimeOffset at, L1BlockRef? head)
+    private void Settle(CheckpointRecord checkpoint, Tip tip, bool isBack, DateTimeOffset at)
     {
-        if (isBack)
+        if (isBack && tip == Tip.Checkpointed)
         {
-            checkpoint.IsOnL1 &= tip != Tip.Checkpointed;
-            checkpoint.LandedAt = tip == Tip.Checkpointed ? null : checkpoint.LandedAt;
-            checkpoint.LandedIn = tip == Tip.Checkpointed ? null : checkpoint.LandedIn;
-            checkpoint.ProvenAt = tip <= Tip.Proven ? null : checkpoint.ProvenAt;
-            checkpoint.ProvenIn = tip <= Tip.Proven ? null : checkpoint.ProvenIn;
-            return;
+            checkpoint.Unpost();
         }
-
-        if (tip == Tip.Proven)
+        else if (isBack)
         {
-            checkpoint.ProvenAt = at;
-            checkpoint.ProvenIn ??= head;
+            (checkpoint.ProvenAt, checkpoint.ProvenIn) = (null, null);
         }
-
-        checkpoint.FinalAt = tip == Tip.Finalized ? at : checkpoint.FinalAt;
+        else if (tip == Tip.Proven)
+        {
+            checkpoint.ProvenAt = _isRebuilding ? checkpoint.ProvenAt : at;
+            _settlement.Describe(checkpoint, isProven: true);
+            checkpoint.ProvenIn ??= _node.View.L1Head;
+        }
     }
 
     private void Prune(ReplicaEvent.Pruned pruned, DateTimeOffset at)
@@ -687,6 +796,7 @@ internal sealed partial class StatusBook : IDisposable
             if (slot.Chunks.Find(chunk => chunk.BlockHash == block.Hash) is { } record)
             {
                 (record.IsPruned, record.CommittedAt) = (true, null);
+                record.Reached.Clear();
                 lost.Add(record);
                 TellChunk(record);
             }
@@ -737,7 +847,7 @@ internal sealed partial class StatusBook : IDisposable
     private bool EmitIncident(string name, object document)
     {
         // A process can be killed after its node has journaled the cause, and before it has emitted the incident.
-        bool isNews = !_isReplay || (_archive is not null && _archive.Before != default);
+        bool isNews = !_isReplay || _archive.Before != default;
         if (isNews)
         {
             Log.Add(name, document);
@@ -755,7 +865,7 @@ internal sealed partial class StatusBook : IDisposable
             CheckpointDocument document = _documents.DocumentOf(checkpoint, _node.View);
 
             // Details of a restored checkpoint come back one by one, and were emitted before the restart.
-            bool isRestored = checkpoint.IsOnL1 && checkpoint.WasLandedInReplay;
+            bool isRestored = checkpoint.IsOnL1 && checkpoint.IsRestored;
             if (checkpoint.Told is not { } told
                 || (isRestored ? told.State != document.State : !IsSame(told, document)))
             {

@@ -283,7 +283,7 @@ internal sealed class StatusEndpoints(
         string tags = $"pending, latest, attested, {committed}locked, safe, proven, finalized";
         return number is not { } wanted ? Problems.Invalid("block", $"A height, a hash, or one of {tags} is expected.")
             : book.Chunk(wanted) is { } document ? document
-            : wanted <= view.Latest.Number ? Problems.Pruned($"The chunk of block {wanted} is no longer retained; JSON-RPC may still have the block.")
+            : wanted <= view.Latest.Number ? Problems.Pruned($"The chunk of block {wanted} is no longer retained.")
             : wanted == ulong.MaxValue && view.LacksOldBlocks ? Problems.NotReady($"The blocks before {view.Oldest} are still being restored.")
             : Problems.NotFound("There is no such block.");
     }
@@ -327,7 +327,7 @@ internal sealed class StatusEndpoints(
         }
 
         string name = context.Request.Query["rung"].ToString();
-        if (name == CommitProofs.Rung)
+        if (name == TransactionProofs.Committed)
         {
             return book.CommitProof(in hash, out bool isKnown) is { } proof ? Download(context, proof)
                 : isKnown ? Problems.NoProof("The transaction is not committed, or this gateway lacks the certificate.")
@@ -400,7 +400,18 @@ internal sealed class StatusEndpoints(
             return Problems.Invalid("checkpoint", "A number on L1 or the hash of the header is expected.");
         }
 
-        return book.Checkpoint(isNumber ? number : null, isNumber ? null : hash) is { } document ? document : Problems.NotFound("There is no such checkpoint here.");
+        return book.Checkpoint(isNumber ? number : null, isNumber ? null : hash) switch
+        {
+            null => Problems.NotFound("There is no such checkpoint here."),
+            { Cost: null, ProvenIn: not null } old => WithCostAsync(old),
+            var document => document,
+        };
+
+        async Task<object> WithCostAsync(CheckpointDocument old)
+        {
+            await book.ReadCostAsync(old.Hash, context.RequestAborted).ConfigureAwait(false);
+            return book.Checkpoint(null, old.Hash) ?? old;
+        }
     }
 
     private object CommitteeAnswer(HttpContext context)
@@ -519,7 +530,7 @@ internal sealed class StatusEndpoints(
             matches.Add(new SearchMatchDocument("checkpoint", hash.ToString(), $"Checkpoint of slot {checkpoint.Slot}"));
         }
 
-        if (book.FindChunk(in hash) is var (slot, chunk))
+        if (book.FindChunk(hash) is var (slot, chunk))
         {
             matches.Add(new SearchMatchDocument("chunk", $"{slot}/{chunk}", $"Chunk {chunk} of slot {slot}"));
         }

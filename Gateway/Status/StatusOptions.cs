@@ -9,16 +9,16 @@ public sealed class StatusOptions
     /// <summary>Name of the network, for people.</summary>
     public string Name { get; set; } = "Preconf Cloud";
 
-    /// <summary>Most slots that are remembered with their chunks, from 8.</summary>
+    /// <summary>Most slots that are cached with their chunks, from 8. The others are read from disk.</summary>
     public int MaxSlots { get; set; } = 1024;
 
-    /// <summary>Most transactions whose ladder is remembered with all its times, from 100.</summary>
+    /// <summary>Most transactions that are listed by their sender, from 100.</summary>
     public int MaxTransactions { get; set; } = 50_000;
 
-    /// <summary>Most bytes of signed messages that are kept for proofs beyond what the node keeps, from 1 MiB.</summary>
+    /// <summary>Most bytes of cached slots and signed messages, from 1 MiB.</summary>
     public long MaxProofBytes { get; set; } = 128 << 20;
 
-    /// <summary>Most reorganisations, broken promises and proven faults that are remembered, of each kind, from 16.</summary>
+    /// <summary>Has no effect: all incidents are on disk.</summary>
     public int MaxIncidents { get; set; } = 4096;
 
     /// <summary>Most events that are kept for those who come back, transactions apart from all others, from 64.</summary>

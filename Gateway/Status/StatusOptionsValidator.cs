@@ -12,7 +12,6 @@ internal sealed class StatusOptionsValidator : IValidateOptions<StatusOptions>
         Least(options.MaxSlots, 8, nameof(StatusOptions.MaxSlots));
         Least(options.MaxTransactions, 100, nameof(StatusOptions.MaxTransactions));
         Least(options.MaxProofBytes, 1 << 20, nameof(StatusOptions.MaxProofBytes));
-        Least(options.MaxIncidents, 16, nameof(StatusOptions.MaxIncidents));
         Least(options.MaxEvents, 64, nameof(StatusOptions.MaxEvents));
         Least(options.MaxQueuedEvents, 64, nameof(StatusOptions.MaxQueuedEvents));
         Least(options.MaxStreams, 1, nameof(StatusOptions.MaxStreams));

@@ -31,12 +31,13 @@ internal sealed partial class StatusPump(
     private bool _hasChecked;
 
     /// <inheritdoc/>
-    /// <remarks>Health, attendance and faults have loops of their own, because L1 or a silo may not answer.</remarks>
+    /// <remarks>Saving, health, attendance and faults have loops of their own, because L1 or a silo may not answer.</remarks>
     public IEnumerable<DutyLoop> Loops()
     {
         _closing = drain.Token.UnsafeRegister(static state => ((StatusBook)state!).Log.Close("shutdown"), book);
         PollTimes beats = new(TimeSpan.FromSeconds(1) / _pace.BeatsPerSecond, time);
         PollTimes polls = new(TimeSpan.FromSeconds(_pace.Seconds), time);
+        PollTimes saves = new(TimeSpan.FromSeconds(1), time);
         PollTimes checks = new(TimeSpan.FromSeconds(_pace.Seconds), time);
         PollTimes blocks = new(node.Genesis.Timing.L1Slot, time);
         TimeSpan first = TimeSpan.FromSeconds(1) / _pace.BeatsPerSecond;
@@ -46,6 +47,7 @@ internal sealed partial class StatusPump(
         [
             new EventCursor(node, time, Handle, Skip) { After = 0 }.Loop("index-statuses"),
             new(new DutyKind("status-beat"), BeatAsync, beats.NextAsync) { WaitsFirst = true },
+            new(new DutyKind("store-statuses"), SaveAsync, saves.NextAsync) { WaitsFirst = true },
             new(new DutyKind("check-health"), CheckHealthAsync, NextCheckAsync) { WaitsFirst = true },
             new(new DutyKind("read-attendance"), ReadAttendanceAsync, polls.NextAsync) { WaitsFirst = true },
             new(new DutyKind("read-faults"), ReadFaultsAsync, blocks.NextAsync) { WaitsFirst = true },
@@ -97,10 +99,17 @@ internal sealed partial class StatusPump(
         {
             await settlement.RefreshAsync(stoppingToken).ConfigureAwait(false);
             await settlement.Stakes.RefreshAsync(node.Genesis.Rollup, book.Members, stoppingToken).ConfigureAwait(false);
+            await book.ReadCostAsync(null, stoppingToken).ConfigureAwait(false);
             TellPublishers();
         }
 
         book.Tick();
+    }
+
+    private Task SaveAsync(CancellationToken stoppingToken)
+    {
+        book.Save(time.GetUtcNow());
+        return Task.CompletedTask;
     }
 
     private async Task CheckHealthAsync(CancellationToken stoppingToken)

@@ -6,11 +6,11 @@ using Cloud.Replica.Views;
 namespace Cloud.Gateway.Status;
 
 /// <summary>Stands in the event log for the document of a transaction's newest step, until a reader wants it: most are never read.</summary>
-internal readonly record struct TransactionStep(TransactionDocuments Documents, Hash256 Transaction, StatusHistory History)
+internal readonly record struct TransactionStep(StatusBook Book, Hash256 Transaction, StatusHistory History)
 {
     public TransactionEventDocument ToDocument()
     {
         StatusEntry last = History.Last!.Value;
-        return Documents.TransactionEventOf(new StatusChange(Transaction, last.Status, last.Broken, last.At), History.Previous);
+        return Book.EventOf(new StatusChange(Transaction, last.Status, last.Broken, last.At), History.Previous);
     }
 }

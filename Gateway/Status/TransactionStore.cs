@@ -1,96 +1,130 @@
-using System.Collections.Immutable;
 using Cloud.Duties.Memory;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
-using Cloud.Replica.Views;
+using Cloud.Storage.Records;
 
 namespace Cloud.Gateway.Status;
 
-/// <summary>How transactions climbed, and who sent them; as many as are remembered. Not safe for several threads.</summary>
-/// <param name="options">How many.</param>
-/// <param name="memory">A transaction can have 128 KiB and never pay, so their number alone is no bound.</param>
-internal sealed class TransactionStore(StatusOptions options, MemoryShare memory)
+/// <summary>The newest transactions that the node has accepted, by hash and by sender. Not thread-safe.</summary>
+/// <remarks>They are stored in the order of their arrival, since a key for each would be a random write.</remarks>
+internal sealed class TransactionStore
 {
-    private readonly Dictionary<Hash256, StatusHistory> _histories = [];
-    private readonly Queue<Hash256> _historyOrder = [];
-    private readonly Dictionary<Address, Queue<Hash256>> _bySender = [];
-    private readonly Dictionary<Hash256, (Address Sender, Transaction Transaction)> _accepted = [];
-    private readonly Queue<ChunkRecord> _placed = [];
-    private long _bytes;
-    private bool _hasForgotten;
+    /// <summary>About the bytes of memory for each, with its indexes.</summary>
+    private const int EntryBytes = 384;
 
-    /// <summary>The steps of a transaction; none where it is not remembered.</summary>
-    public StatusHistory HistoryOf(in Hash256 transaction) => _histories.GetValueOrDefault(transaction);
+    private readonly StatusOptions _options;
+    private readonly MemoryShare _memory;
+    private readonly Dictionary<Hash256, Sent> _byHash = [];
+    private readonly Dictionary<Address, Queue<Sent>> _bySender = [];
+    private readonly Queue<Sent> _all = [];
+    private readonly List<Sent> _unsaved = [];
 
-    /// <summary>A transaction that was accepted here; null where it is not remembered.</summary>
-    public Transaction? Find(in Hash256 transaction) => _accepted.TryGetValue(transaction, out (Address Sender, Transaction Transaction) accepted) ? accepted.Transaction : null;
+    // The stored pages, oldest first. A page's number counts the transactions up to its last one.
+    private readonly Queue<ulong> _pages = [];
+    private ulong _saved;
+
+    public TransactionStore(StatusOptions options, StatusArchive archive, MemoryShare memory)
+    {
+        (_options, _memory) = (options, memory);
+        foreach ((ulong number, byte[] page) in archive.ReadFirst(StatusArchive.Accepted, ulong.MaxValue, int.MaxValue))
+        {
+            _pages.Enqueue(_saved = number);
+            foreach (Sent sent in RecordFields.Decode(page, static reader => reader.ReadList(Sent.Read)))
+            {
+                Add(sent);
+            }
+        }
+    }
+
+    /// <summary>Null where it was not accepted here, or too long ago.</summary>
+    public Sent? Find(in Hash256 transaction) => _byHash.GetValueOrDefault(transaction);
 
     /// <summary>Transactions from an account, newest first.</summary>
-    public IEnumerable<Hash256> SentBy(in Address sender) => _bySender.TryGetValue(sender, out Queue<Hash256>? theirs) ? theirs.Reverse() : [];
+    public IEnumerable<Sent> SentBy(in Address sender) => _bySender.GetValueOrDefault(sender)?.Reverse() ?? [];
 
-    /// <summary>Keeps the steps of a transaction.</summary>
-    public void Remember(in Hash256 transaction, StatusHistory history)
-    {
-        int known = _histories.Count;
-        _histories[transaction] = history;
-        if (_histories.Count > known)
-        {
-            _historyOrder.Enqueue(transaction);
-            ForgetOldest();
-        }
-    }
-
-    private void ForgetOldest()
-    {
-        long maxBytes = memory.Limit;
-        while (_historyOrder.Count > options.MaxTransactions || (_bytes > maxBytes && _historyOrder.Count > 0))
-        {
-            Hash256 oldest = _historyOrder.Dequeue();
-            _histories.Remove(oldest);
-            _hasForgotten = true;
-            if (_accepted.Remove(oldest, out (Address Sender, Transaction Transaction) sent)
-                && _bySender.TryGetValue(sent.Sender, out Queue<Hash256>? theirs))
-            {
-                _bytes -= sent.Transaction.Raw.Length;
-                theirs.Dequeue();
-                if (theirs.Count == 0)
-                {
-                    _bySender.Remove(sent.Sender);
-                }
-            }
-        }
-
-        memory.Resize(_bytes);
-    }
-
-    /// <summary>Notes the transactions of a sealed chunk in its record, so that its block need not be read again when they are proven and final.</summary>
-    public void Place(ChunkRecord chunk, ImmutableArray<Hash256> transactions)
-    {
-        // After a restart chunks are known before their steps.
-        while (_placed.TryPeek(out ChunkRecord? oldest) && (oldest.Slot + (ulong)options.MaxSlots < chunk.Slot
-            || (_hasForgotten && !oldest.Remembered.Any(_histories.ContainsKey))))
-        {
-            _placed.Dequeue().Remembered = [];
-        }
-
-        chunk.Remembered = transactions;
-        _placed.Enqueue(chunk);
-    }
-
-    /// <summary>Notes a transaction that was accepted here.</summary>
     public void Accept(Transaction transaction, in Address sender)
     {
-        Hash256 hash = transaction.Hash;
-        if (_accepted.TryAdd(hash, (sender, transaction)))
+        if (Sent.Of(transaction, sender) is var sent && Add(sent))
         {
-            if (!_bySender.TryGetValue(sender, out Queue<Hash256>? theirs))
+            _unsaved.Add(sent);
+        }
+    }
+
+    /// <summary>Lists a page with the new ones, and the deletion of the pages that are forgotten.</summary>
+    public void Save(List<(byte[] Key, byte[]? Value)> changes)
+    {
+        if (_unsaved.Count > 0)
+        {
+            _pages.Enqueue(_saved += (ulong)_unsaved.Count);
+            byte[] page = RecordFields.Encode(writer => writer.WriteList(_unsaved, Sent.Write));
+            changes.Add((RecordKey.Of(StatusArchive.Accepted, _saved), page));
+            _unsaved.Clear();
+        }
+
+        while (_pages.TryPeek(out ulong oldest) && oldest + (ulong)_all.Count <= _saved)
+        {
+            changes.Add((RecordKey.Of(StatusArchive.Accepted, _pages.Dequeue()), null));
+        }
+    }
+
+    private bool Add(Sent sent)
+    {
+        if (!_byHash.TryAdd(sent.Hash, sent))
+        {
+            return false;
+        }
+
+        if (!_bySender.TryGetValue(sent.From, out Queue<Sent>? theirs))
+        {
+            _bySender.Add(sent.From, theirs = []);
+        }
+
+        theirs.Enqueue(sent);
+        _all.Enqueue(sent);
+        for (long most = Math.Min(_options.MaxTransactions, _memory.Limit / EntryBytes); _all.Count > most;)
+        {
+            Sent oldest = _all.Dequeue();
+            _byHash.Remove(oldest.Hash);
+            _bySender[oldest.From].Dequeue();
+            if (_bySender[oldest.From].Count == 0)
             {
-                _bySender.Add(sender, theirs = []);
+                _bySender.Remove(oldest.From);
+            }
+        }
+
+        _memory.Resize((long)_all.Count * EntryBytes);
+        return true;
+    }
+
+    /// <summary>What documents show of a transaction. Its data can have 128 KiB, and is not kept.</summary>
+    internal sealed record Sent(Hash256 Hash, Address From, Address? To, ulong Nonce, UInt256 Value, byte Type, ulong Gas)
+    {
+        public static Sent Of(Transaction one, Address sender) =>
+            new(one.Hash, sender, one.To, one.Nonce, one.Value, (byte)one.Type, one.GasLimit);
+
+        public static Sent Read(BinaryReader reader) => new(
+            reader.ReadHash(),
+            reader.ReadAddress(),
+            reader.ReadBoolean() ? reader.ReadAddress() : null,
+            reader.ReadUInt64(),
+            reader.ReadUInt256(),
+            reader.ReadByte(),
+            reader.ReadUInt64());
+
+        public static void Write(BinaryWriter writer, Sent sent)
+        {
+            writer.WriteHash(sent.Hash);
+            writer.WriteAddress(sent.From);
+            writer.Write(sent.To is not null);
+            if (sent.To is { } to)
+            {
+                writer.WriteAddress(to);
             }
 
-            theirs.Enqueue(hash);
-            _bytes += transaction.Raw.Length;
-            Remember(hash, HistoryOf(hash));
+            writer.Write(sent.Nonce);
+            writer.WriteUInt256(sent.Value);
+            writer.Write(sent.Type);
+            writer.Write(sent.Gas);
         }
     }
 }

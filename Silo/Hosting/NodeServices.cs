@@ -82,6 +82,7 @@ internal sealed class NodeServices(NodeParts node, NodeRole role, SiloOptions si
             services.GetRequiredService<ILogger<HistoryBackfill>>()));
         services.AddDuties(services => new HistoryHorizon(
             node.Deployment,
+            node.Replica,
             node.Replica.Disk!,
             services.GetRequiredService<RollupL1>().Watcher,
             node.Time));

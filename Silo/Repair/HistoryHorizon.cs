@@ -1,5 +1,6 @@
 using Cloud.Duties;
 using Cloud.Replica.Chains;
+using Cloud.Replica.Node;
 using Cloud.Replica.Snapshots;
 using Cloud.Settlement.Alarms;
 using Cloud.Settlement.Watching;
@@ -10,11 +11,16 @@ namespace Cloud.Silo.Repair;
 /// <summary>Lets the replica prune up to the newest checkpoint that L1 cannot take back, and no further.</summary>
 /// <remarks>A repair begins there (<see cref="OwnState"/>), and reports the promises of the later blocks.</remarks>
 /// <param name="deployment">The rollup.</param>
+/// <param name="replica">The replica.</param>
 /// <param name="storage">The replica's storage.</param>
 /// <param name="watcher">The node's watcher.</param>
 /// <param name="time">The clock.</param>
 internal sealed class HistoryHorizon(
-    RollupDeployment deployment, DiskChainStorage storage, StoredWatcher watcher, TimeProvider time) : IDutyService
+    RollupDeployment deployment,
+    ReplicaNode replica,
+    DiskChainStorage storage,
+    StoredWatcher watcher,
+    TimeProvider time) : IDutyService
 {
     private static readonly AlarmKind Stalled = new(
         "pruning-stalled",
@@ -47,6 +53,9 @@ internal sealed class HistoryHorizon(
         _safe = await StartPoint
             .FindLastSafeAsync(deployment, watcher.Client, proven, _safe, view.Head.Timestamp, token)
             .ConfigureAwait(false);
-        storage.KeepsFrom = StartPoint.DownFrom(watcher, _safe).FirstOrDefault()?.LastBlock ?? 0;
+
+        // The tag finalized also waits for L1's finality, and its block and state must be there.
+        storage.KeepsFrom = Math.Min(
+            StartPoint.DownFrom(watcher, _safe).FirstOrDefault()?.LastBlock ?? 0, replica.View.Tips.Finalized.Number);
     }
 }

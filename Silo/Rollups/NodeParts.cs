@@ -185,6 +185,7 @@ internal sealed class NodeParts : IAsyncDisposable
                 Context = Deployment.Genesis.Context,
                 Clock = Clock,
                 Calls = Calls,
+                HasVetoes = Deployment.Rules.HasVetoes,
                 FindLock = Replica.FindLockAsync,
                 Alarms = Alarms,
                 PollInterval = Options.L1Poll,

@@ -2,6 +2,7 @@ using System.Text.Json;
 using Cloud.Cli.Commands;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Proofs;
 using Cloud.Protocol.Signing;
 using Spectre.Console;
 
@@ -10,6 +11,10 @@ namespace Cloud.Cli.Tests;
 public sealed class CloudCommandTests : IDisposable
 {
     private static readonly string Sample = Path.Combine(AppContext.BaseDirectory, "sample-proof.json");
+
+    /// <summary>The commitment of the sample's committee.</summary>
+    internal static string Committee =>
+        $"{((ProofReading.Ok)TransactionProofJson.Read(File.ReadAllBytes(Sample))).Proof.Committee!.Commitment()}";
 
     private readonly string _folder = Directory.CreateTempSubdirectory("cli-tests-").FullName;
 
@@ -74,42 +79,40 @@ public sealed class CloudCommandTests : IDisposable
         Assert.Contains("--chain is 'mainnet'; it is a number such as 7357 or 0x1cbd.", errors, StringComparison.Ordinal);
         using JsonDocument proof = JsonDocument.Parse(await File.ReadAllTextAsync(Sample, TestContext.Current.CancellationToken));
         ulong chain = proof.RootElement.GetProperty("chainId").GetUInt64();
-        (code, _, _) = await RunAsync("verify", Sample, "--chain", $"0x{chain:x}");
+        (code, _, _) = await RunAsync("verify", Sample, "--chain", $"0x{chain:x}", "--committee", Committee);
         Assert.Equal(0, code);
     }
 
     [Fact]
-    public async Task A_right_proof_is_right_and_names_what_to_confirm_on_L1()
+    public async Task Without_L1_a_proof_is_valid_only_with_a_committee_and_only_below_checkpointed()
     {
-        (int code, string output, _) = await RunAsync("verify", Sample, "--json");
-        using JsonDocument verdict = JsonDocument.Parse(output);
-        Assert.Equal(0, code);
-        Assert.True(verdict.RootElement.GetProperty("isValid").GetBoolean());
-        Assert.Equal("finalized", verdict.RootElement.GetProperty("proven").GetString());
-        Assert.Contains(verdict.RootElement.GetProperty("rungs").EnumerateArray(), rung => rung.GetProperty("toConfirm").ValueKind == JsonValueKind.Object);
-        (code, output, _) = await RunAsync("verify", Sample);
-        Assert.Equal(0, code);
-        Assert.Contains("valid: finalized", output, StringComparison.Ordinal);
+        (int code, string output, _) = await RunAsync("verify", Sample);
+        Assert.Equal(1, code);
+        Assert.Contains("not valid: nothing is checked", output, StringComparison.Ordinal);
+        (code, output, _) = await RunAsync("verify", Sample, "--committee", Committee, "--json");
+        JsonElement verdict = JsonElement.Parse(output);
+        Assert.Equal((0, "attested"), (code, verdict.GetProperty("proven").GetString()));
+        Assert.Equal(
+            [true, true, true, false, false, false],
+            verdict.GetProperty("rungs").EnumerateArray().Select(rung => rung.GetProperty("isValid").GetBoolean()));
     }
 
     [Fact]
     public async Task A_proof_says_whom_a_contradiction_of_each_status_costs_stake()
     {
-        (_, string output, _) = await RunAsync("verify", Sample, "--json");
+        (_, string output, _) = await RunAsync("verify", Sample, "--committee", Committee, "--json");
         IEnumerable<string> liable = JsonElement.Parse(output).GetProperty("rungs").EnumerateArray()
             .Select(static rung => rung.GetProperty("liable"))
             .Select(static who => who.ValueKind == JsonValueKind.Null
                 ? "nobody"
                 : $"{who.GetProperty("producer")} {who.GetProperty("members")}");
-        Assert.Equal(["True 0", "True 0", "True 2", "nobody", "nobody", "nobody"], liable);
+        Assert.Equal(["True 0", "True 0", "True 0", "nobody", "nobody", "nobody"], liable);
     }
 
     [Fact]
     public async Task The_note_on_slashing_names_the_only_fault_that_costs_the_penalty()
     {
-        string locked = Path.Combine(
-            AppContext.BaseDirectory, "../../../../clients/verify/tests/sample-proof-locked.json");
-        (_, string output, _) = await RunAsync("verify", locked);
+        (_, string output, _) = await RunAsync("verify", Sample, "--committee", Committee);
         Assert.Contains(
             "only a second message of the same kind at the same slot and position counts",
             string.Join(' ', output.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries)),
@@ -148,8 +151,8 @@ public sealed class CloudCommandTests : IDisposable
         using JsonDocument proof = JsonDocument.Parse(text);
         string other = Path.Combine(_folder, "other.json");
         await File.WriteAllTextAsync(other, text.Replace(proof.RootElement.GetProperty("transaction").GetString()!, $"0x{new string('1', 64)}", StringComparison.Ordinal), TestContext.Current.CancellationToken);
-        Assert.Equal(1, (await RunAsync("verify", other)).Code);
-        Assert.Equal(1, (await RunAsync("verify", Sample, "--chain", "1")).Code);
+        Assert.Equal(1, (await RunAsync("verify", other, "--committee", Committee)).Code);
+        Assert.Equal(1, (await RunAsync("verify", Sample, "--chain", "1", "--committee", Committee)).Code);
         Assert.Equal(1, (await RunAsync("verify", Sample, "--committee", $"0x{new string('2', 64)}")).Code);
     }
 

@@ -75,7 +75,7 @@ public sealed class ForeignInputTests : IDisposable
         string file = Path.Combine(_folder, "proof.json");
         await File.WriteAllTextAsync(file, proof.ReplaceLineEndings("\r\n"), Encoding.GetEncoding(encoding), Cancel);
 
-        Assert.Equal(
-            "finalized", (await CloudProcess.JsonAsync(Nothing, "verify", file)).GetProperty("proven").GetString());
+        string[] command = ["verify", file, "--committee", CloudCommandTests.Committee];
+        Assert.Equal("attested", (await CloudProcess.JsonAsync(Nothing, command)).GetProperty("proven").GetString());
     }
 }

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Cloud.Harness;
 using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Proofs;
 using Cloud.Protocol.Transactions;
 using Cloud.Silo;
 using Cloud.Testing;
@@ -121,11 +122,15 @@ public sealed class MainJobTests : IDisposable
         string cloud = Path.Combine(AppContext.BaseDirectory, "cloud.dll");
         string proof = Path.Combine(_data, $"{hash}.json");
         await Command.OutputAsync(_data, Nothing, "dotnet", cloud, "tx", hash, "--url", host.Address.ToString(), "--proof", proof);
-        using JsonDocument verdict = JsonDocument.Parse(await Command.OutputAsync(_data, Nothing, "dotnet", cloud, "verify", proof, "--json"));
+        byte[] text = await File.ReadAllBytesAsync(proof, TestContext.Current.CancellationToken);
+        TransactionProof read = Assert.IsType<ProofReading.Ok>(TransactionProofJson.Read(text)).Proof;
+        Assert.Contains(read.Rungs, static rung => rung is ProofRung.Checkpointed);
+        string committee = $"{read.Committee!.Commitment()}";
+        using JsonDocument verdict = JsonDocument.Parse(await Command.OutputAsync(_data, Nothing, "dotnet", cloud, "verify", proof, "--committee", committee, "--json"));
         Assert.True(verdict.RootElement.GetProperty("isValid").GetBoolean());
         string rung = verdict.RootElement.GetProperty("proven").GetString()!;
-        Assert.Contains(rung, (string[])["checkpointed", "proven", "finalized"]);
-        Assert.Contains($"valid: {rung}", await Command.OutputAsync(Path.Combine(root, "clients/verify"), Nothing, "node", "--import", "tsx", "src/cli.ts", proof), StringComparison.Ordinal);
+        Assert.Contains(rung, (string[])["proposed", "attested"]);
+        Assert.Contains($"valid: {rung}", await Command.OutputAsync(Path.Combine(root, "clients/verify"), Nothing, "node", "--import", "tsx", "src/cli.ts", proof, "--committee", committee), StringComparison.Ordinal);
     }
 
     /// <summary>Waits until a slot is built and has a chunk or two of several.</summary>

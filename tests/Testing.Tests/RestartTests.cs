@@ -61,8 +61,8 @@ public sealed class RestartTests : IDisposable
         TransactionProof proof = await ProofAsync(third, old);
         Assert.IsType<ProofRung.Proposed>(proof.Rungs[0]);
         ProofVerdict verdict = new ProofVerifier().Verify(proof);
-        Assert.True(verdict.IsValid, string.Join(" ", verdict.Rungs));
-        Assert.Equal("checkpointed", verdict.Proven);
+        Assert.True(verdict.IsSound, string.Join(" ", verdict.Rungs));
+        Assert.Equal("checkpointed", verdict.Rungs[^1].Status);
 
         Hash256 fresh = await _http.SendAsync(third, 1, 0, Cancel);
         Assert.Contains(fresh.ToString(), await FirstTransactionEventAsync(third), StringComparison.Ordinal);

@@ -53,22 +53,23 @@ public sealed class StatusTests : IDisposable
             TransactionProof proof = Assert.IsType<ProofReading.Ok>(TransactionProofJson.Read(text)).Proof;
             BatchCertificate quorum = Assert.Single(proof.Rungs) is ProofRung.Ordered ordered ? ordered.List : ((ProofRung.Stored)proof.Rungs[0]).Certificate;
             Assert.Equal((scheme, status == "ordered"), (quorum.Scheme, quorum.Header.Terms is not null));
-            Assert.Equal(status, new ProofVerifier().Verify(proof).Proven);
-            await VerifyInTypeScriptAsync(text, status);
+            ProofVerifier verifier = new(new() { CommitteeCommitment = proof.Committee!.Commitment() });
+            Assert.Equal(status, verifier.Verify(proof).Proven);
+            await VerifyInTypeScriptAsync(cloud, text, status);
 
             JsonNode changed = JsonNode.Parse(text)!;
             byte[] signatures = quorum.Signatures.ToArray();
             signatures[^5] ^= 1;
             changed["rungs"]![0]![signed]!.ReplaceWith(Hex.Encode((quorum with { Signatures = signatures }).Encode()));
             byte[] forged = JsonSerializer.SerializeToUtf8Bytes(changed);
-            Assert.Null(new ProofVerifier().Verify(Assert.IsType<ProofReading.Ok>(TransactionProofJson.Read(forged)).Proof).Proven);
-            await VerifyInTypeScriptAsync(forged, null);
+            Assert.Null(verifier.Verify(Assert.IsType<ProofReading.Ok>(TransactionProofJson.Read(forged)).Proof).Proven);
+            await VerifyInTypeScriptAsync(cloud, forged, null);
         }
     }
 
     [Fact]
     [Trait("Time", "Driven")]
-    public async Task Every_rung_is_proven_offline_and_the_checkpoint_shows_its_L1_transaction_blobs_attempts_and_cost()
+    public async Task Every_rung_is_proven_and_the_checkpoint_shows_its_L1_transaction_blobs_attempts_and_cost()
     {
         _limit.CancelAfter(Limit);
         await using PreconfCloud cloud = await Realistic.StartAsync(
@@ -89,11 +90,12 @@ public sealed class StatusTests : IDisposable
                 Context = cloud.Deployment.Genesis.Context,
                 CommitteeCommitment = proof.Committee is { } committee ? l1.State.Committees[committee.Epoch].Commitment() : null,
                 SlotsPerEpoch = cloud.Deployment.Genesis.Committee.SlotsPerEpoch,
+                StatusesOnL1 = 3,
             };
             ProofVerdict verdict = new ProofVerifier(trust).Verify(proof);
             Assert.True(verdict.IsValid, $"{name}: {string.Join("; ", verdict.Rungs.Select(item => $"{item.Status} {item.Fault} {item.Detail}"))}");
             Assert.Equal(name, verdict.Proven);
-            await VerifyInTypeScriptAsync(text, name);
+            await VerifyInTypeScriptAsync(cloud, text, name);
             if (proof.Rungs.OfType<ProofRung.Checkpointed>().SingleOrDefault() is { L1: var anchor })
             {
                 L1TransactionData posted = (await cloud.L1Client.GetTransactionAsync(anchor.Transaction!.Value, _limit.Token)).Require()!;
@@ -203,7 +205,7 @@ public sealed class StatusTests : IDisposable
             name => Assert.Contains($"\n{name}{{", text, StringComparison.Ordinal));
     }
 
-    private async Task VerifyInTypeScriptAsync(byte[] proof, string? rung)
+    private async Task VerifyInTypeScriptAsync(PreconfCloud cloud, byte[] proof, string? rung)
     {
         string root = Checkout.Root;
         if (!Directory.Exists(Path.Combine(root, "clients/verify/node_modules")))
@@ -215,7 +217,7 @@ public sealed class StatusTests : IDisposable
         try
         {
             await File.WriteAllBytesAsync(file, proof, _limit.Token);
-            (int code, string said) = await RunAsync(Path.Combine(root, "clients/verify"), ["--import", "tsx", "src/cli.ts", file]);
+            (int code, string said) = await RunAsync(Path.Combine(root, "clients/verify"), ["--import", "tsx", "src/cli.ts", file, "--l1", $"{cloud.L1!.Address}"]);
             Assert.True(rung is null ? code == 1 : code == 0 && said.Contains($"valid: {rung}", StringComparison.Ordinal), said);
         }
         finally

@@ -213,9 +213,10 @@ const installVerifier = (name, source) => {
   copyFileSync(join(root, 'clients', 'verify', 'tests', 'sample-proof.json'), join(project, 'proof.json'));
   writeFileSync(join(project, 'package.json'), '{ "type": "module", "private": true }');
   run('npm', ['install', '--no-audit', '--no-fund', '--loglevel=error', source], project);
-  assert.match(run(join(project, 'node_modules', '.bin', 'preconf-verify'), ['proof.json'], project), /^valid: finalized$/m);
-  const use = "import { verify } from 'preconf-cloud-verify'; import { readFileSync } from 'node:fs'; console.log(verify(JSON.parse(readFileSync('proof.json', 'utf8'))).isValid)";
-  assert.equal(run('node', ['--input-type=module', '--eval', use], project), 'true\n');
+  const use = "import { verify } from 'preconf-cloud-verify'; import { readFileSync } from 'node:fs'; console.log(verify(JSON.parse(readFileSync('proof.json', 'utf8'))).committee)";
+  const committee = run('node', ['--input-type=module', '--eval', use], project).trim();
+  const command = join(project, 'node_modules', '.bin', 'preconf-verify');
+  assert.match(run(command, ['proof.json', '--committee', committee], project), /^valid: attested$/m);
   const installed = join(project, 'node_modules', 'preconf-cloud-verify');
   const { exports } = JSON.parse(readFileSync(join(installed, 'package.json'), 'utf8'));
   assert.ok(existsSync(join(installed, exports['.'].types)));

@@ -38,4 +38,7 @@ public enum ProofFault
 
     /// <summary>The rung below it is missing or proves nothing.</summary>
     NoFooting,
+
+    /// <summary>L1 does not show the checkpoint with this status.</summary>
+    NotOnL1,
 }

@@ -146,7 +146,7 @@ public abstract record ProofRung
         public override string Status => "proven";
     }
 
-    /// <summary>The proof is in a final L1 block.</summary>
+    /// <summary>In a final L1 block, the proof has outlasted its challenge period without a veto.</summary>
     /// <param name="L1">Where L1 shows it.</param>
     public sealed record Finalized(L1Anchor L1) : ProofRung
     {

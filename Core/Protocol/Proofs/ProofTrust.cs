@@ -3,7 +3,7 @@ using Cloud.Protocol.Primitives;
 
 namespace Cloud.Protocol.Proofs;
 
-/// <summary>What a verifier takes for granted. Whatever is null is reported for the reader to check instead.</summary>
+/// <summary>What a verifier takes for granted. Without a committee or L1, no status is valid.</summary>
 public sealed record ProofTrust
 {
     /// <summary>The rollup that the proof must be of.</summary>
@@ -14,6 +14,9 @@ public sealed record ProofTrust
 
     /// <summary>Slots of an epoch, with which the slot must be of the committee's epoch.</summary>
     public int? SlotsPerEpoch { get; init; }
+
+    /// <summary>How many of checkpointed, proven and finalized L1 shows of the proof's checkpoint, 0 to 3.</summary>
+    public int? StatusesOnL1 { get; init; }
 
     /// <summary>Takes nothing for granted.</summary>
     public static ProofTrust None { get; } = new();

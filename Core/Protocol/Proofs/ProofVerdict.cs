@@ -1,17 +1,30 @@
 using System.Collections.Immutable;
+using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Primitives;
 
 namespace Cloud.Protocol.Proofs;
 
 /// <summary>What checking a proof gave.</summary>
 /// <param name="Rungs">One for each rung, in order.</param>
-/// <param name="Committee">Commitment of the committee whose signatures were checked; null for none. To be compared with L1 where it was not trusted beforehand.</param>
-/// <param name="Succeeded">Whether the transaction ran to its end; null where no receipt was proven.</param>
-public sealed record ProofVerdict(ImmutableArray<RungVerdict> Rungs, Hash256? Committee, bool? Succeeded)
+/// <param name="Committee">Commitment of the committee that the proof names; null for none.</param>
+public sealed record ProofVerdict(ImmutableArray<RungVerdict> Rungs, Hash256? Committee)
 {
-    /// <summary>Whether there is a rung, and all of them are valid.</summary>
-    public bool IsValid => !Rungs.IsEmpty && Rungs.All(rung => rung.IsValid);
+    /// <summary>Whether there is a rung, and none has a fault.</summary>
+    public bool IsSound => !Rungs.IsEmpty && Rungs.All(static rung => rung.IsSound);
 
-    /// <summary>The highest status below which, and with which, everything is valid; null for none.</summary>
-    public string? Proven => Rungs.TakeWhile(rung => rung.IsValid).LastOrDefault()?.Status;
+    /// <summary>Whether it is sound, and proves a status.</summary>
+    public bool IsValid => IsSound && Proven is not null;
+
+    /// <summary>The highest valid status below every fault; null for none.</summary>
+    public string? Proven =>
+        Rungs.TakeWhile(static rung => rung.IsSound).LastOrDefault(static rung => rung.IsValid)?.Status;
+
+    /// <summary>Who signed the transaction; null unless the proof is valid and has the transaction's bytes.</summary>
+    public Address? Sender { get; init; }
+
+    /// <summary>The transaction's receipt; null unless the proof is valid and has it.</summary>
+    public Receipt? Receipt { get; init; }
+
+    /// <summary>Whether the transaction ran to its end; null without a receipt.</summary>
+    public bool? Succeeded => Receipt?.Succeeded;
 }

@@ -8,6 +8,7 @@ using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Transactions;
 using Cloud.Protocol.Voting;
 
 namespace Cloud.Protocol.Proofs;
@@ -15,6 +16,8 @@ namespace Cloud.Protocol.Proofs;
 /// <summary>Checks proofs of a transaction's status, without state, network or clock.</summary>
 public sealed class ProofVerifier
 {
+    private static readonly TransactionRules AnyTransaction = new() { AllowDeposits = true, MaxLength = int.MaxValue };
+
     private readonly ProofTrust _trust;
 
     /// <summary>Makes a verifier.</summary>
@@ -33,10 +36,31 @@ public sealed class ProofVerifier
         {
             verdicts.Add(_trust.Context is { } context && context != proof.Context
                 ? new RungVerdict(rung.Status, ProofFault.OtherRollup, $"the proof is of chain {proof.Context.ChainId}, rollup {proof.Context.Rollup}", null)
-                : walk.Check(rung));
+                : Confirm(rung, walk.Check(rung), proof));
         }
 
-        return new ProofVerdict(verdicts.MoveToImmutable(), proof.Committee?.Commitment(), walk.Succeeded);
+        ProofVerdict verdict = new(verdicts.MoveToImmutable(), proof.Committee?.Commitment());
+        return verdict.IsValid ? verdict with { Sender = SenderOf(walk.Raw), Receipt = walk.Receipt } : verdict;
+    }
+
+    private static Address? SenderOf(Bytes raw) =>
+        Transaction.Decode(raw.Span, AnyTransaction) is TransactionDecoding.Decoded { Transaction: var transaction }
+        && transaction.TryGetSender(out Address sender) ? sender : null;
+
+    /// <summary>Compares a sound rung with what is trusted.</summary>
+    private RungVerdict Confirm(ProofRung rung, RungVerdict verdict, TransactionProof proof)
+    {
+        (int needed, string lack) = rung switch
+        {
+            ProofRung.Checkpointed => (1, "L1 does not have this checkpoint, or has removed it"),
+            ProofRung.Proven => (2, "L1 has no proof of this checkpoint"),
+            ProofRung.Finalized => (3, "in L1's final block, no proof of it has outlasted its challenge period"),
+            _ => (0, ""),
+        };
+        return !verdict.IsSound ? verdict
+            : needed == 0 ? verdict with { IsValid = _trust.CommitteeCommitment is { } && proof.Committee is { } }
+            : _trust.StatusesOnL1 < needed ? new RungVerdict(rung.Status, ProofFault.NotOnL1, lack, null)
+            : verdict with { IsValid = _trust.StatusesOnL1 is not null };
     }
 
     private string? CheckCommittee(TransactionProof proof)
@@ -80,7 +104,10 @@ public sealed class ProofVerifier
         private L1Anchor? _landed;
         private L1Anchor? _proven;
 
-        public bool? Succeeded { get; private set; }
+        /// <summary>The transaction as it was signed; empty where only its hash is shown.</summary>
+        public Bytes Raw { get; private set; }
+
+        public Receipt? Receipt { get; private set; }
 
         public RungVerdict Check(ProofRung rung) => rung switch
         {
@@ -167,7 +194,7 @@ public sealed class ProofVerifier
             {
                 if (Keccak256.Hash(transaction.Span) == proof.Transaction)
                 {
-                    _flashblock = payload;
+                    (_flashblock, Raw) = (payload, transaction);
                     return new RungVerdict(
                         rung.Status,
                         ProofFault.None,
@@ -210,8 +237,8 @@ public sealed class ProofVerifier
                     return Fail(rung, ProofFault.ReceiptNotProven, "the receipt is not the one that the block's receipts root commits to");
                 }
 
-                Succeeded = receipt!.Succeeded;
-                outcome = receipt.Succeeded ? ", where it succeeded" : ", where it failed";
+                Receipt = receipt;
+                outcome = receipt!.Succeeded ? ", where it succeeded" : ", where it failed";
             }
 
             _chunk = header;
@@ -256,6 +283,7 @@ public sealed class ProofVerifier
                 return Fail(rung, ProofFault.TransactionMissing, $"the block does not hold the transaction at place {rung.TransactionIndex}");
             }
 
+            Raw = value;
             return CheckQuorum(rung, certificate.Check, out string detail)
                 ?? new RungVerdict(rung.Status, ProofFault.None, $"{detail} signed the chunk up to flashblock {certificate.Index}", null);
         }
@@ -310,7 +338,7 @@ public sealed class ProofVerifier
         /// <summary>Checks a chunk for which a checkpoint's header stands, in place of its producer.</summary>
         private RungVerdict? CheckUnsigned(ProofRung rung, ProofRung.Proposed chunk) =>
             chunk.Chunk.Context != proof.Context ? Fail(rung, ProofFault.OtherRollup, "the chunk is of another rollup")
-            : CheckContent(chunk) is { IsValid: false } wrong ? Fail(rung, wrong.Fault, wrong.Detail)
+            : CheckContent(chunk) is { IsSound: false } wrong ? Fail(rung, wrong.Fault, wrong.Detail)
             : null;
 
         private RungVerdict Check(ProofRung.Checkpointed rung)
@@ -376,7 +404,10 @@ public sealed class ProofVerifier
             }
 
             reached = anchor;
-            return new RungVerdict(rung.Status, ProofFault.None, $"to be confirmed in L1 block {anchor.BlockNumber}", anchor);
+            string detail = rung is ProofRung.Proven
+                ? $"the contract has accepted a proof of checkpoint {_landed!.Checkpoint}"
+                : "L1 is final, and no veto can take that proof back";
+            return new RungVerdict(rung.Status, ProofFault.None, detail, anchor);
         }
 
         private static string Members(int signers, Committee committee) => $"{signers} of {committee.Size} members of the committee (quorum {committee.Quorum})";

@@ -9,6 +9,7 @@ using Cloud.Protocol.Voting;
 using Cloud.Replica.Chain;
 using Cloud.Replica.Chains;
 using Cloud.Replica.Statuses;
+using Cloud.Replica.Views;
 
 namespace Cloud.Replica.Events;
 
@@ -92,6 +93,9 @@ public abstract record ReplicaEvent
     {
         /// <summary>Whether the transaction's block is on disk, so that the node keeps no history of it.</summary>
         internal bool IsOfParked { get; init; }
+
+        /// <summary>The transaction's steps up to this one; none if it is parked.</summary>
+        internal StatusHistory History { get; set; }
     }
 
     /// <summary>The head of a view moved.</summary>

@@ -70,7 +70,7 @@ public sealed partial class ChainTips
     {
         Overrule();
         ForgetDerived();
-        if (_root.Block.Number > Math.Max(Tips.Finalized.Number, _start.Number) && !_landed.All.Any(checkpoint => checkpoint.Skipped is null && checkpoint.LastBlock == _root.Block))
+        if (_root.Block.Number > Math.Max(_firm.Number, _start.Number) && !_landed.All.Any(checkpoint => checkpoint.Skipped is null && checkpoint.LastBlock == _root.Block))
         {
             // Memory starts at a checkpoint that L1 has no longer.
             _effects.Add(new ChainEffect.RebuildNeeded(_landed.Floor));
@@ -109,7 +109,7 @@ public sealed partial class ChainTips
             }
         }
 
-        ulong proven = Math.Max(Tips.Finalized.Number, _startProven.Number);
+        ulong proven = Math.Max(_firm.Number, _startProven.Number);
         foreach (LandedCheckpoint checkpoint in _landed.All.Take(checkpoints))
         {
             if (checkpoint.ProvenIn is null)
@@ -297,7 +297,7 @@ public sealed partial class ChainTips
             Attested = At(attested),
             Locked = At(locked),
             Checkpointed = At(checkpointed),
-            Proven = proven > _root.Block.Number ? At(proven) : ProvenBelow(proven, tips),
+            Proven = proven > _root.Block.Number ? At(proven) : ProvenBelow(proven),
         };
 
         HashSet<Hash256> kept = [];
@@ -393,7 +393,7 @@ public sealed partial class ChainTips
         {
             if (checkpoint.Skipped is null && checkpoint.LastBlock.Number > from && checkpoint.Header.FirstBlock <= to)
             {
-                proofs.Add(tip == Tip.Proven ? checkpoint.Landed with { Block = checkpoint.ProvenIn!.Value } : checkpoint.Landed);
+                proofs.Add(tip >= Tip.Proven ? checkpoint.Landed with { Block = checkpoint.ProvenIn!.Value } : checkpoint.Landed);
             }
         }
 
@@ -414,9 +414,9 @@ public sealed partial class ChainTips
     }
 
     /// <summary>The proven tip where it is at or below the block at which memory starts.</summary>
-    private BlockId ProvenBelow(ulong number, TipSet tips) =>
+    private BlockId ProvenBelow(ulong number) =>
         number == _root.Block.Number ? _root.Block
-        : number == tips.Finalized.Number ? tips.Finalized
+        : number == _firm.Number ? _firm
         : number == _startProven.Number ? _startProven
         : _landed.All.First(checkpoint => checkpoint.LastBlock.Number == number).LastBlock;
 

@@ -34,6 +34,12 @@ public sealed partial class ChainTips
     private ulong? _overThrough;
     private LandedCheckpoint? _waiting;
     private ChainStart _settled;
+
+    // The newest block whose proof is in a final L1 block. Only a veto can take it back, so memory need not wait.
+    private BlockId _firm;
+
+    // The newest block that L1 has reported as beyond every veto. This chain may not have come that far.
+    private BlockId _unchallenged;
     private readonly BlockId _start;
     private readonly BlockId _startProven;
     private ImmutableArray<ChainEffect>.Builder _effects = ImmutableArray.CreateBuilder<ChainEffect>();
@@ -59,6 +65,7 @@ public sealed partial class ChainTips
         _startProven = start.Proven ?? start.Block;
         (_ground, _top, _topNumber) = (SettledTip, SettledTip, start.Block.Number);
         Tips = new TipSet(start.Block, start.Block, start.Block, start.Proven ?? start.Block, start.Finalized ?? start.Block) { Locked = start.Block };
+        _firm = _unchallenged = Tips.Finalized;
     }
 
     /// <summary>The head of every view.</summary>
@@ -272,6 +279,7 @@ public sealed partial class ChainTips
         L1Update.Block block => ObserveBlock(block, keepsUnpublished),
         L1Update.Reorged reorged => Observe(reorged),
         L1Update.Finalized final => Observe(final),
+        L1Update.Unchallenged unchallenged => Observe(unchallenged),
         _ => throw new ArgumentOutOfRangeException(nameof(update)),
     };
 
@@ -365,21 +373,44 @@ public sealed partial class ChainTips
             return Step(new ChainOutcome.Ignored(ChainIgnoreReason.NothingDue));
         }
 
-        ImmutableArray<ChainChunk> chunks = [.. Chunks.TakeWhile(chunk => chunk.Block.Number <= last.LastBlock.Number)];
-        ImmutableArray<L1Proof> proofs =
-            [.. _landed.All.TakeWhile(checkpoint => checkpoint.Number <= last.Number).Select(checkpoint => checkpoint.Landed with { Block = checkpoint.ProvenIn!.Value })];
-        BlockId from = Tips.Finalized;
-        Tips = Tips with { Finalized = last.LastBlock };
-        if (!chunks.IsEmpty)
-        {
-            _effects.Add(new ChainEffect.Reached(Tip.Finalized, chunks, proofs));
-        }
-
-        _effects.Add(new ChainEffect.TipMoved(Tip.Finalized, from, last.LastBlock));
+        _firm = last.LastBlock;
+        MoveFinalized(final.HasVetoes && _unchallenged.Number < _firm.Number ? _unchallenged : _firm);
         SettleThrough(last.LastBlock.Number);
         _landed.Settle(last.Number);
         AnchorLocks();
         return Step(ChainOutcome.Accepted.Instance);
+    }
+
+    private ChainStep Observe(L1Update.Unchallenged update)
+    {
+        BlockId last = new(LastBlockOf(update.Last), update.Last.BlockHash);
+        if (last.Number <= _unchallenged.Number)
+        {
+            return Step(new ChainOutcome.Ignored(ChainIgnoreReason.Duplicate));
+        }
+
+        _unchallenged = last;
+        if (last.Number > _firm.Number && last.Number <= _start.Number)
+        {
+            // After a restart the checkpoints up to the start are not here, and their proofs move no tip.
+            _firm = last;
+            Choose(null);
+        }
+
+        MoveFinalized(last.Number < _firm.Number ? last : _firm);
+        return Step(ChainOutcome.Accepted.Instance);
+    }
+
+    /// <summary>The tip never moves back.</summary>
+    private void MoveFinalized(BlockId to)
+    {
+        BlockId from = Tips.Finalized;
+        if (to.Number > from.Number)
+        {
+            Tips = Tips with { Finalized = to };
+            ReportRise(Tip.Finalized, from.Number, to.Number, _landed.All);
+            _effects.Add(new ChainEffect.TipMoved(Tip.Finalized, from, to));
+        }
     }
 
     private void Apply(L1BlockRef block, RollupChange change)

@@ -18,6 +18,6 @@ public enum Tip
     /// <summary>Covered by a proof on L1.</summary>
     Proven,
 
-    /// <summary>Its proof is in a final L1 block.</summary>
+    /// <summary>In a final L1 block, its proof has outlasted its challenge period without a veto.</summary>
     Finalized,
 }

@@ -24,4 +24,15 @@ public readonly record struct TipSet(BlockId Proposed, BlockId Attested, BlockId
         Tip.Finalized => Finalized,
         _ => throw new ArgumentOutOfRangeException(nameof(tip), tip, null),
     };
+
+    /// <summary>These tips with another head of one view.</summary>
+    internal TipSet With(Tip tip, BlockId head) => tip switch
+    {
+        Tip.Proposed => this with { Proposed = head },
+        Tip.Attested => this with { Attested = head },
+        Tip.Locked => this with { Locked = head },
+        Tip.Checkpointed => this with { Checkpointed = head },
+        Tip.Proven => this with { Proven = head },
+        _ => this with { Finalized = head },
+    };
 }

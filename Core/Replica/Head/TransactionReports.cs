@@ -1,9 +1,6 @@
 using System.Collections.Immutable;
 using Cloud.Execution.Pool;
 using Cloud.Protocol.Blocks;
-using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Flashblocks;
-using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
 using Cloud.Replica.Chain;
@@ -13,11 +10,10 @@ using Cloud.Replica.Views;
 
 namespace Cloud.Replica.Node;
 
-/// <summary>Where transactions stand, and what proves it. Reads only what is durable; safe for use by several threads.</summary>
+/// <summary>Where transactions stand. Reads only what is durable; safe for use by several threads.</summary>
 internal sealed class TransactionReports(
     CurrentView current,
     TransactionHistories histories,
-    ProofBook proofs,
     IChainStorage storage,
     TransactionPool pool)
 {
@@ -44,37 +40,6 @@ internal sealed class TransactionReports(
     /// <summary>The status of a settled block's transactions, also where the block is pruned.</summary>
     internal TransactionStatus StatusOf(BlockHeader block) =>
         StoredStatus(current.Value, new BlockId(block.Number, block.ComputeHash()));
-
-    internal ProofMaterial? FindProof(in Hash256 hash)
-    {
-        ReplicaView view = current.Value;
-        if (view.FindTransaction(in hash) is not { } found)
-        {
-            return null;
-        }
-
-        ExecutedBlock? block = view.Recent.FirstOrDefault(executed => executed.Hash == found.Block.Hash && executed.Proposal is not null);
-        Flashblock? flashblock = proofs.FlashblockWith(found.Block.Number, in hash);
-        if (block is null)
-        {
-            return flashblock is null ? null : new ProofMaterial(hash, flashblock, null, null, [], null, null, null);
-        }
-
-        ChunkHeader header = block.Proposal!.Header;
-        (CheckpointHeader Header, Signature? Signature)? checkpoint = proofs.CheckpointOf(header.Slot);
-        ImmutableArray<Hash256> chunks = checkpoint is { } known
-            ? [.. view.Recent.Where(executed => executed.Slot == header.Slot).Select(executed => executed.Proposal!.Header.Hash).Take((int)known.Header.Chunks)]
-            : [];
-        return new ProofMaterial(
-            hash,
-            flashblock,
-            block.Proposal.WithoutBodies(),
-            proofs.CertificateOf(header.Hash),
-            chunks,
-            checkpoint?.Header,
-            checkpoint?.Signature,
-            proofs.LandingOf(block.Hash));
-    }
 
     internal ImmutableArray<Bytes> FindTransactions(ReadOnlySpan<Hash256> hashes)
     {

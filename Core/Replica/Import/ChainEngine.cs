@@ -39,7 +39,6 @@ internal sealed class ChainEngine
     private readonly CurrentView _view;
     private readonly PoolFollower _poolFollower;
     private readonly TransactionStatuses _statuses;
-    private readonly ProofBook _proofs;
     private readonly FeedPulls _pulls;
     private readonly ChunkExecutions _chunks;
     private readonly ChunkVerifier _verifier;
@@ -72,7 +71,6 @@ internal sealed class ChainEngine
         CurrentView view,
         PoolFollower poolFollower,
         TransactionStatuses statuses,
-        ProofBook proofs,
         FeedPulls pulls,
         ChunkExecutions chunks,
         ChunkVerifier verifier,
@@ -95,7 +93,6 @@ internal sealed class ChainEngine
         _view = view;
         _poolFollower = poolFollower;
         _statuses = statuses;
-        _proofs = proofs;
         _pulls = pulls;
         _chunks = chunks;
         _verifier = verifier;
@@ -351,9 +348,6 @@ internal sealed class ChainEngine
                     break;
                 case ChainEffect.Reached { Tip: Tip.Proposed } reached:
                     added.AddRange(reached.Chunks.Select(chunk => _tree.Find(chunk.Block.Hash)!));
-                    break;
-                case ChainEffect.Reached reached:
-                    _proofs.Add(reached);
                     break;
                 case ChainEffect.TipMoved moved:
                     _view.Change();

@@ -33,8 +33,13 @@ internal static class L1UpdateCodec
                 Write(writer, reorged.Ancestor);
                 break;
             case L1Update.Finalized final:
-                writer.Write(3UL);
+                writer.Write(final.HasVetoes ? 4UL : 3UL);
                 Write(writer, final.Id);
+                break;
+            case L1Update.Unchallenged unchallenged:
+                writer.Write(5UL);
+                Write(writer, unchallenged.Id);
+                writer.Write(unchallenged.Last.Encode());
                 break;
             default:
                 throw new ArgumentOutOfRangeException(nameof(update));
@@ -73,8 +78,13 @@ internal static class L1UpdateCodec
                 return new L1Update.Block(id, parent, new DateTimeOffset((long)ticks, TimeSpan.Zero), changes.ToImmutable()) { IsAfterGap = isAfterGap };
             case 2:
                 return new L1Update.Reorged(id);
-            case 3:
-                return new L1Update.Finalized(id);
+            case 3 or 4:
+                return new L1Update.Finalized(id) { HasVetoes = kind == 4 };
+            case 5:
+                return fields.TryReadString(out ReadOnlySpan<byte> encoded)
+                    && CheckpointHeader.Decode(encoded) is Decoded<CheckpointHeader>.Ok { Value: var last }
+                        ? new L1Update.Unchallenged(id, last)
+                        : null;
             default:
                 return null;
         }

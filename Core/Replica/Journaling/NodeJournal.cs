@@ -101,9 +101,9 @@ internal sealed class NodeJournal(IJournal journal, string folder, ReplicaEvents
         foreach (ReplicaEvent replicaEvent in _unshown)
         {
             // Not in the turn: nobody may read a status that a crash could take back, nor one whose block the view does not have yet.
-            if (replicaEvent is ReplicaEvent.StatusChanged { Change: { } change, IsOfParked: false })
+            if (replicaEvent is ReplicaEvent.StatusChanged { Change: { } change, IsOfParked: false } changed)
             {
-                histories.Add(change);
+                changed.History = histories.Add(change);
             }
         }
 

@@ -224,7 +224,6 @@ internal sealed class ReplicaDriver(
                 foreach (RollupChange.CheckpointLanded landed in block.Changes.OfType<RollupChange.CheckpointLanded>())
                 {
                     SkipReason? skipped = step.Effects.OfType<ChainEffect.CheckpointSkipped>().FirstOrDefault(effect => effect.Number == landed.Number)?.Reason;
-                    proofs.Add(landed.Header, null);
                     _journal.Raise(new ReplicaEvent.CheckpointLanded(landed.Number, landed.Header, skipped), now);
                 }
             }
@@ -286,13 +285,12 @@ internal sealed class ReplicaDriver(
         };
     }
 
-    /// <summary>Tells proofs and subscribers a slot's checkpoint, once.</summary>
+    /// <summary>Tells subscribers a slot's checkpoint, once.</summary>
     private void Note(CheckpointProposal checkpoint, DateTimeOffset now)
     {
         if (checkpoints.Find(checkpoint.Header.Slot)?.Header != checkpoint.Header)
         {
             checkpoints.Add(checkpoint);
-            proofs.Add(checkpoint.Header, checkpoint.IsClosing ? null : checkpoint.Signature);
             _journal.Raise(new ReplicaEvent.CheckpointProposed(checkpoint.Header), now);
         }
     }

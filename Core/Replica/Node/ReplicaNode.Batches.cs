@@ -73,7 +73,7 @@ public sealed partial class ReplicaNode
             : [];
 
         bool IsAttested(ChainChunk one) => one.Block.Number <= _tree.Tips.Tips.Attested.Number
-            || _proofs.CertificateOf(one.Header.Hash) is not null
+            || _proofs.IsCertified(one.Header.Hash)
             || _attested.Find(one.Slot, one.Index)?.BlockHash == one.Block.Hash;
     }
 

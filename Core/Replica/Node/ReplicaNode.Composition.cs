@@ -130,7 +130,7 @@ public sealed partial class ReplicaNode
         _view = new CurrentView(storage, _tree, pending, inbox, _journal);
         _postable = bounds is null ? null : new(new(bounds, consensus), consensus, _tree, _view, inbox, time);
         RunAhead = backlog is null ? null : _postable;
-        _reports = new TransactionReports(_view, _histories, _proofs, storage, Pool);
+        _reports = new TransactionReports(_view, _histories, storage, Pool);
 
         // Attestation has its own lane, so that the quorum does not wait for an import.
         _secondLane = new WorkLane(_work, _turns);
@@ -170,7 +170,7 @@ public sealed partial class ReplicaNode
         _news = new FlashblockNews(_journal, _tree, _view, _proofs, _attested, statuses, poolFollower);
         _engine = new ChainEngine(
             genesis, consensus, options, _turns, _lane, _journal, _tree, pending, _running, _view, poolFollower,
-            statuses, _proofs, _pulls, _chunks, _verifier, _verdicts, _second, _checkpoints, _news, settled,
+            statuses, _pulls, _chunks, _verifier, _verdicts, _second, _checkpoints, _news, settled,
             services.Alarms);
 
         // Production.

@@ -378,7 +378,7 @@ public sealed partial class ReplicaNode : IBuildingReplica, IVotingReplica, IImp
 
     /// <summary>What the journal has of a slot that was being built when the process ended; null where nothing of it is here.</summary>
     public Task<SlotResumption?> FindResumptionAsync(ulong slot, Address producer) =>
-        _turns.AskAsync(_ => _own.FindResumption(slot, producer, chunk => _proofs.CertificateOf(in chunk) is not null));
+        _turns.AskAsync(_ => _own.FindResumption(slot, producer, _proofs.IsCertified));
 
     /// <summary>Builds a chunk, flashblock by flashblock: each is signed, journaled, shown and only then emitted. Computes beside the caller.</summary>
     /// <param name="request">What to build. One chunk at a time.</param>
@@ -411,9 +411,6 @@ public sealed partial class ReplicaNode : IBuildingReplica, IVotingReplica, IImp
 
     /// <summary>Whether the node tells it when a transaction's status changes; not any more where its block is settled.</summary>
     public bool FollowsStatus(in Hash256 hash) => _histories.Find(in hash).Last is not null;
-
-    /// <summary>What shows that a transaction stands where its status says; null where it is in no block in memory.</summary>
-    public ProofMaterial? FindProof(in Hash256 hash) => _reports.FindProof(in hash);
 
     /// <summary>The signed flashblocks of a chunk in memory, from index 0: to answer pulls and those who resume.</summary>
     public ImmutableArray<Flashblock> FindFlashblocks(ulong slot, uint chunk) => _proofs.ShownOf(slot, chunk);

@@ -1,4 +1,6 @@
 using System.Collections.Immutable;
+using Cloud.Replica.Chain;
+using Cloud.Replica.Genesis;
 using Cloud.Settlement.L1;
 using Cloud.Settlement.Proving;
 using Cloud.Silo.Rollups;
@@ -147,6 +149,11 @@ public sealed class SnapshotInstaller(SnapshotStore store, RollupDeployment depl
         IAsyncEnumerable<byte[]> parts = AsyncEnumerable.Range(1, manifest.Parts.Length - 1)
             .Select(async (int part, CancellationToken _) =>
                 await store.ReadPartAsync(manifest, part, token).ConfigureAwait(false));
+        if (deployment.Rules.HasVetoes && folders.Replica is not null)
+        {
+            folders = folders with { Finalized = new BlockId(0, GenesisWorld.HashOf(deployment.Genesis)) };
+        }
+
         await folders.CreateAsync(proven.Posted, proven.Header, blocks, parts).ConfigureAwait(false);
     }
 }

@@ -20,17 +20,22 @@ internal sealed record StartFolders(string Follower, string? Replica)
     /// <summary>A later state of the same chain, whose history the replica keeps; null for none.</summary>
     internal string? Archive { get; init; }
 
+    /// <summary>The finalized tip until L1 is asked, if a veto can still take the checkpoint back.</summary>
+    internal BlockId? Finalized { get; init; }
+
     internal static StartFolders OfNode(string dataFolder) =>
         new(Path.Combine(dataFolder, ReplicaFolder.FollowerName), Path.Combine(dataFolder, ReplicaFolder.Name));
 
     /// <summary>Writes the journal of a replica whose stored blocks end with a proven checkpoint.</summary>
-    internal static async Task WriteJournalAsync(string replica, PostedCheckpoint posted, CheckpointHeader header)
+    internal static async Task WriteJournalAsync(
+        string replica, PostedCheckpoint posted, CheckpointHeader header, BlockId? finalized = null)
     {
         ChainStart start = new(
             new BlockId(header.FirstBlock + header.Chunks - 1, header.BlockHash),
             header.Slot,
             posted.Number,
             posted.Block,
+            Finalized: finalized,
             CheckpointHash: header.Hash,
             InHash: header.InHash);
         NodeRecord first =
@@ -80,7 +85,7 @@ internal sealed record StartFolders(string Follower, string? Replica)
                     copy.Verify();
                 }
 
-                await WriteJournalAsync(newReplica, posted, header).ConfigureAwait(false);
+                await WriteJournalAsync(newReplica, posted, header, Finalized).ConfigureAwait(false);
                 MoveIfMissing(newReplica, Replica);
             }
 

@@ -125,7 +125,7 @@ public abstract record TransactionStatus
         public override int Level => 6;
     }
 
-    /// <summary>Its proof is in a final L1 block.</summary>
+    /// <summary>In a final L1 block, its proof has outlasted its challenge period without a veto.</summary>
     /// <param name="Place">Where.</param>
     /// <param name="Proof">Where L1 shows it.</param>
     public sealed record Finalized(TransactionPlace Place, L1Proof Proof) : TransactionStatus

@@ -16,7 +16,7 @@ internal sealed class TransactionHistories(int maxDropped)
     /// <summary>Gets each change, on the writer's thread; null for nobody.</summary>
     internal Action<StatusChange>? Added { get; set; }
 
-    internal void Add(StatusChange change)
+    internal StatusHistory Add(StatusChange change)
     {
         Added?.Invoke(change);
         lock (_gate)
@@ -37,6 +37,8 @@ internal sealed class TransactionHistories(int maxDropped)
                 }
             }
         }
+
+        return _newest;
     }
 
     internal StatusHistory Find(in Hash256 transaction)

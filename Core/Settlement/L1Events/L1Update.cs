@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Cloud.Protocol.Deposits;
+using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 
 namespace Cloud.Settlement.L1Events;
@@ -31,5 +32,14 @@ public abstract record L1Update
 
     /// <summary>A block and those before it can never be reorganised.</summary>
     /// <param name="Id">The block.</param>
-    public sealed record Finalized(L1BlockRef Id) : L1Update;
+    public sealed record Finalized(L1BlockRef Id) : L1Update
+    {
+        /// <summary>Whether the contract has vetoes, so that these blocks' proofs wait to be unchallenged.</summary>
+        public bool HasVetoes { get; init; }
+    }
+
+    /// <summary>In a final block, a proof and all earlier ones have outlasted their challenge periods.</summary>
+    /// <param name="Id">That block.</param>
+    /// <param name="Last">The proof's last checkpoint.</param>
+    public sealed record Unchallenged(L1BlockRef Id, CheckpointHeader Last) : L1Update;
 }

@@ -50,7 +50,7 @@ public sealed class PromiseChallenge(SignedPromise promise, SlotOnL1 l1, L1Sende
         State.Committees.GetValueOrDefault(l1.Deployed.Clock.EpochOf(promise.SignedIn)) is { } committee
         && (promise.Proof.Committee is { } named
             ? named.Commitment() != committee.Commitment()
-            : Liability.Of(promise.Proof.Rungs[0], null)?.Producer is { } producer
+            : Liability.Of(promise.Proof.Rungs[0])?.Producer is { } producer
                 && producer != committee.ProposerAt(promise.Slot));
 
     private RollupState State => l1.View.State;

@@ -20,6 +20,9 @@ public sealed class ProofReader(IL1Client client, Address rollup)
 
     private delegate T Decoder<out T>(ref AbiReader reader);
 
+    /// <summary>The block as of which proofs and vetoes are read, if not the newest.</summary>
+    internal BlockTag Block { get; init; } = BlockTag.Latest;
+
     /// <summary>Reads the verifier, its provers, the standby and the challenge periods.</summary>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <returns>The terms.</returns>
@@ -194,7 +197,7 @@ public sealed class ProofReader(IL1Client client, Address rollup)
     private async Task<Bytes?> CallAsync(Address contract, Bytes data, CancellationToken token)
     {
         L1Result<CallOutcome> result = await client
-            .CallAsync(new L1Call(contract, data), BlockTag.Latest, token).ConfigureAwait(false);
+            .CallAsync(new L1Call(contract, data), Block, token).ConfigureAwait(false);
         return result.TryGet(out CallOutcome? outcome, out L1Failure? failure)
             ? (outcome as CallOutcome.Returned)?.Data
             : throw new IOException(failure.Message);

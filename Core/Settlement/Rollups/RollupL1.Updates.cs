@@ -4,6 +4,7 @@ using Cloud.Settlement.Contracts;
 using Cloud.Settlement.Following;
 using Cloud.Settlement.L1;
 using Cloud.Settlement.L1Events;
+using Cloud.Settlement.Proving;
 using Cloud.Settlement.Watching;
 
 namespace Cloud.Settlement.Rollups;
@@ -40,7 +41,7 @@ public sealed partial class RollupL1
         L1Update? update = step switch
         {
             WatchStep.Reorged reorged => new L1Update.Reorged(reorged.Ancestor),
-            WatchStep.Finalized finalized => new L1Update.Finalized(finalized.Block),
+            WatchStep.Finalized finalized => new L1Update.Finalized(finalized.Block) { HasVetoes = _options.HasVetoes },
             WatchStep.Added added => await BlockOfAsync(added.Block, mended, cancellationToken).ConfigureAwait(false),
             _ => throw new InvalidOperationException($"Unknown step {step}."),
         };
@@ -50,6 +51,21 @@ public sealed partial class RollupL1
         }
 
         return update;
+    }
+
+    /// <summary>A failure holds up nothing else, and the next final block is asked again.</summary>
+    private async Task<L1Update?> FindUnchallengedAsync(
+        UnchallengedProofs proofs, WatcherView view, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await proofs.FindNewAsync(view, cancellationToken).ConfigureAwait(false);
+        }
+        catch (IOException failure)
+        {
+            Failed?.Invoke(new L1Failure.Unavailable($"The finalized tip waits. {failure.Message}"));
+            return null;
+        }
     }
 
     private async Task<L1Update.Block?> BlockOfAsync(

@@ -11,6 +11,7 @@ using Cloud.Settlement.Contracts;
 using Cloud.Settlement.Following;
 using Cloud.Settlement.L1;
 using Cloud.Settlement.L1Events;
+using Cloud.Settlement.Proving;
 using Cloud.Settlement.Publishing;
 using Cloud.Settlement.Watching;
 using Cloud.Settlement.Work;
@@ -205,6 +206,7 @@ public sealed partial class RollupL1 : IL1, IDisposable
         WatchReader reader = new(_watcher, after);
         L1BlockRef? last = after;
         HashSet<PostedCheckpoint> mended = [];
+        UnchallengedProofs proofs = new(_watcher, _reader);
         while (true)
         {
             Task polled = _watcher.Polled;
@@ -225,6 +227,12 @@ public sealed partial class RollupL1 : IL1, IDisposable
                     L1Update.Reorged reorged => reorged.Ancestor,
                     _ => last,
                 };
+            }
+
+            if (_options.HasVetoes && reader is { View: { } view, Problem: null } && view.Head.Hash == last?.Hash
+                && await FindUnchallengedAsync(proofs, view, cancellationToken).ConfigureAwait(false) is { } final)
+            {
+                yield return final;
             }
 
             if (reader.Behind == 0 || reader.Problem is not null || steps.IsEmpty)
@@ -292,22 +300,23 @@ public sealed partial class RollupL1 : IL1, IDisposable
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <returns>Its number and content; null if L1 has none, or its blobs cannot be read.</returns>
     public async Task<(ulong Number, CheckpointData Data)?> ReadSlotAsync(
-        ulong slot, CancellationToken cancellationToken = default)
+        ulong slot, CancellationToken cancellationToken = default) =>
+        FindFrom(slot) is { } posted && posted.Record.Slot == slot
+        && await _reader.ReadProvenAsync(posted, cancellationToken).ConfigureAwait(false)
+            is CheckpointReading.Readable readable ? (posted.Number, readable.Data) : null;
+
+    /// <summary>L1's first checkpoint of a slot of any age, or of a later one; null for none.</summary>
+    internal PostedCheckpoint? FindFrom(ulong slot)
     {
+        PostedCheckpoint? first = null;
         for ((ulong low, ulong high) = (1, View?.State.Pending.Number ?? 0); low <= high;)
         {
             ulong number = low + ((high - low) / 2);
-            PostedCheckpoint? posted = _watcher.Find(log => log.FindCheckpoint(number));
-            if (posted?.Record.Slot == slot)
-            {
-                return await _reader.ReadProvenAsync(posted, cancellationToken).ConfigureAwait(false)
-                    is CheckpointReading.Readable readable ? (number, readable.Data) : null;
-            }
-
-            (low, high) = posted?.Record.Slot > slot ? (low, number - 1) : (number + 1, high);
+            PostedCheckpoint? posted = FindPosted(number);
+            (first, low, high) = posted?.Record.Slot >= slot ? (posted, low, number - 1) : (first, number + 1, high);
         }
 
-        return null;
+        return first;
     }
 
     /// <inheritdoc/>
@@ -327,7 +336,7 @@ public sealed partial class RollupL1 : IL1, IDisposable
     }
 
     /// <summary>The checkpoint that L1 has under a number, of any age; null for none, or without a view.</summary>
-    private PostedCheckpoint? FindPosted(ulong number) => View?.State is not { } state ? null
+    internal PostedCheckpoint? FindPosted(ulong number) => View?.State is not { } state ? null
         : number >= state.Proven.Number ? state.At(number)
         : _watcher.Find(log => log.FindCheckpoint(number));
 

@@ -35,6 +35,9 @@ public sealed record RollupL1Options
     /// <summary>Refuses to pack what would skip a called checkpoint; null before contract version 3.</summary>
     public CallRule? Calls { get; init; }
 
+    /// <summary>See <see cref="Contracts.ContractRules.HasVetoes"/>.</summary>
+    public bool HasVetoes { get; init; }
+
     /// <summary>Finds the lock of a slot, which can name its blobs; null where no locks are known.</summary>
     public Func<ulong, Task<LockCertificate?>>? FindLock { get; init; }
 

@@ -1,17 +1,18 @@
 #!/usr/bin/env node
 import { readFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
-import { verify, type Trust } from './verify.js';
+import { verify, verifyOnL1, type Trust } from './verify.js';
 
-const usage = `Usage: preconf-verify PROOF.json [--chain ID] [--rollup ADDRESS] [--committee COMMITMENT] [--slots-per-epoch N] [--json]
+const usage = `Usage: preconf-verify PROOF.json [--l1 URL] [--chain ID] [--rollup ADDRESS] [--committee COMMITMENT] [--slots-per-epoch N] [--json]
 
-Checks a proof offline. Exit code 0: everything that can be checked offline is right; 1: it is not; 2: no proof, or bad arguments.
-What the options do not name is printed to be compared with L1.`;
+Checks a proof against L1 (--l1, or the variable PRECONF_L1), or offline against --committee, and names the highest status
+that it has checked. Exit code 0: valid; 1: a check fails, or nothing could be checked; 2: no proof, bad arguments, or L1
+does not answer.`;
 
 try {
   const { values, positionals } = parseArgs({
     allowPositionals: true,
-    options: { chain: { type: 'string' }, rollup: { type: 'string' }, committee: { type: 'string' }, 'slots-per-epoch': { type: 'string' }, json: { type: 'boolean' }, help: { type: 'boolean' } },
+    options: { l1: { type: 'string' }, chain: { type: 'string' }, rollup: { type: 'string' }, committee: { type: 'string' }, 'slots-per-epoch': { type: 'string' }, json: { type: 'boolean' }, help: { type: 'boolean' } },
   });
   const [file] = positionals;
   if (values.help === true || file === undefined || positionals.length > 1) {
@@ -22,33 +23,36 @@ try {
     ...(values.chain === undefined ? {} : { chainId: whole(values.chain, '--chain') }), ...(values.rollup === undefined ? {} : { rollup: values.rollup }), ...(values.committee === undefined ? {} : { committee: values.committee }),
     ...(values['slots-per-epoch'] === undefined ? {} : { slotsPerEpoch: whole(values['slots-per-epoch'], '--slots-per-epoch') }),
   };
-  const verdict = verify(JSON.parse(readText(file)), trust);
+  const document: unknown = JSON.parse(readText(file));
+  // The node takes a list of endpoints in this variable.
+  const [l1 = ''] = (values.l1 ?? process.env['PRECONF_L1'] ?? '').trim().split(',');
+  const verdict = l1 === '' ? verify(document, trust) : await verifyOnL1(document, l1, trust);
   if (values.json === true) {
     console.log(JSON.stringify(verdict, null, 2));
   } else {
-    for (const rung of verdict.rungs) {
-      console.log(`${rung.fault === null ? 'right' : 'WRONG'}  ${rung.status.padEnd(13)} ${rung.fault === null ? '' : `${rung.fault}: `}${rung.detail}`);
+    console.log(`transaction ${verdict.transaction} of chain ${verdict.chainId}, rollup ${verdict.rollup}`);
+    for (const { status, isValid, fault, detail, toConfirm } of verdict.rungs) {
+      const need = toConfirm !== null ? 'needs L1' : verdict.committee === null ? 'the proof names no committee' : 'needs L1 or --committee';
+      const [mark, text] = isValid ? ['right', detail] : fault === null ? ['unchecked', need] : ['WRONG', `${fault}: ${detail}`];
+      console.log(`${mark.padEnd(10)} ${status.padEnd(13)} ${text}`);
     }
-    const liable = verdict.isValid ? verdict.rungs.at(-1)!.liable : null;
-    if (liable !== null) {
-      const signers = `at least ${liable.members} of the signers`;
-      const quorum = liable.producer ? `the producer and ${signers}` : signers;
-      const who = liable.members === 0 ? 'only the producer' : quorum;
-      console.log(`note   slashable     signing twice costs ${who} a penalty, not the whole stake`);
-      console.log('                     only a second message of the same kind at the same slot and position counts');
+    if (verdict.sender !== null) {
+      console.log(`sender     ${verdict.sender}`);
     }
-    if (verdict.committee === null && trust.committee !== undefined) {
-      console.log('note   committee     not checked: the proof shows none');
+    for (const log of verdict.logs ?? []) {
+      console.log(`log        ${[log.address, ...log.topics, log.data].join(' ')}`);
     }
-    if (verdict.committee !== null && trust.committee === undefined) {
-      console.log(`check  committee     the rollup contract has the commitment ${verdict.committee} for the epoch`);
+    if (verdict.isValid && verdict.rungs.find((rung) => rung.status === verdict.proven)!.liable !== null) {
+      console.log('note       signing twice costs the producer a penalty, not its whole stake;');
+      console.log('           only a second message of the same kind at the same slot and position counts');
     }
-    for (const { status, toConfirm } of verdict.rungs) {
-      if (toConfirm !== null) {
-        console.log(`check  ${status.padEnd(13)} L1 block ${toConfirm.blockNumber} (${toConfirm.blockHash}) shows checkpoint ${toConfirm.checkpoint} with hash ${toConfirm.payloadHash}`);
-      }
+    if (verdict.isValid && trust.rollup === undefined) {
+      console.log('note       anybody can deploy a rollup: name the one you mean with --rollup');
     }
-    console.log(verdict.isValid ? `valid: ${verdict.proven}` : `not valid${verdict.proven === null ? '' : `; shown up to ${verdict.proven}`}`);
+    const isSound = verdict.rungs.every((rung) => rung.fault === null);
+    const shown = verdict.proven === null ? '' : `; shown up to ${verdict.proven}`;
+    const why = isSound ? ': nothing is checked; set PRECONF_L1, or give --committee' : shown;
+    console.log(verdict.isValid ? `valid: ${verdict.proven}` : `not valid${why}`);
   }
   process.exitCode = verdict.isValid ? 0 : 1;
 } catch (error) {

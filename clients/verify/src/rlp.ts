@@ -82,3 +82,20 @@ export function number(item: Item | undefined): bigint {
   }
   return value.reduce((sum, byte) => sum * 256n + BigInt(byte), 0n);
 }
+
+/** Encodes an unsigned number. */
+export function integer(value: bigint): Uint8Array {
+  const digits = digitsOf(value);
+  return Uint8Array.from(value > 0n && value < 0x80n ? digits : [0x80 + digits.length, ...digits]);
+}
+
+/** Encodes a list of encoded items. */
+export function encodeList(items: Uint8Array[]): Uint8Array {
+  const body = items.flatMap((item) => [...item]);
+  const length = digitsOf(BigInt(body.length));
+  return Uint8Array.from((body.length <= 55 ? [0xc0 + body.length] : [0xf7 + length.length, ...length]).concat(body));
+}
+
+function digitsOf(value: bigint): number[] {
+  return value === 0n ? [] : [...digitsOf(value >> 8n), Number(value & 0xffn)];
+}

@@ -2,20 +2,29 @@ import { bls12_381 } from '@noble/curves/bls12-381.js';
 import { secp256k1 } from '@noble/curves/secp256k1.js';
 import { keccak_256 } from '@noble/hashes/sha3.js';
 import { bytesToHex, concatBytes, hexToBytes, utf8ToBytes } from '@noble/hashes/utils.js';
-import { bytes, decode, fields, number, type Item } from './rlp.js';
+import { readL1 } from './l1.js';
+import { bytes, decode, encodeList, fields, integer, number, type Item } from './rlp.js';
 
 export const format = 'preconf-proof/1';
 
-/** What is taken for granted. Whatever is absent is reported for the reader to check. */
+/** What is taken for granted. Without a committee or L1, no status is valid. */
 export interface Trust {
   chainId?: number;
   rollup?: string;
   /** What the rollup contract keeps of the epoch's committee. */
   committee?: string;
   slotsPerEpoch?: number;
+  /** How many of checkpointed, proven and finalized L1 shows of the proof's checkpoint. `verifyOnL1` reads it. */
+  statusesOnL1?: number;
 }
 
-/** What has to be looked up on L1. */
+export interface Log {
+  address: string;
+  topics: string[];
+  data: string;
+}
+
+/** What a rung claims about L1. */
 export interface L1Anchor {
   checkpoint: number;
   payloadHash: string;
@@ -28,12 +37,14 @@ export interface L1Anchor {
 /** Who pays a penalty on L1 for a second signed message of the same kind at the same slot and position. */
 export interface Liability {
   producer: boolean;
-  /** How many of the signers a second quorum must include. */
+  /** Always 0: a quorum can break its promise without a second message of that kind. */
   members: number;
 }
 
 export interface RungVerdict {
   status: string;
+  /** Whether it has no fault, and a trusted committee has signed it or L1 shows it. */
+  isValid: boolean;
   fault: string | null;
   detail: string;
   /** Null for a status that does not rest on signatures which can be contradicted. */
@@ -43,15 +54,30 @@ export interface RungVerdict {
 
 export interface Verdict {
   rungs: RungVerdict[];
-  /** Commitment of the committee whose signatures were checked; to be compared with L1 where it was not trusted before. */
+  /** The transaction's hash. */
+  transaction: string;
+  chainId: number;
+  rollup: string;
+  /** Commitment of the committee that the proof names. */
   committee: string | null;
-  /** Whether the transaction ran to its end; null where no receipt is proven. */
+  /** Who signed the transaction; null unless the proof is valid and has the transaction's bytes. */
+  sender: string | null;
+  /** Whether the transaction ran to its end; null unless the proof is valid and has the receipt. */
   succeeded: boolean | null;
+  /** Null as for `succeeded`. */
+  logs: Log[] | null;
+  /** Whether no rung has a fault, and one is valid. */
   isValid: boolean;
-  /** The highest status that is shown. */
+  /** The highest valid status below every fault. */
   proven: string | null;
 }
 
+/** Why L1 may lack each status that only it can confirm, in their order. */
+const onL1 = new Map([
+  ['checkpointed', 'L1 does not have this checkpoint, or has removed it'],
+  ['proven', 'L1 has no proof of this checkpoint'],
+  ['finalized', "in L1's final block, no proof of it has outlasted its challenge period"],
+]);
 const order = ['stored', 'ordered', 'preconfirmed', 'proposed', 'attested', 'committed', 'locked', 'checkpointed', 'proven', 'finalized'];
 const kinds = { Flashblock: 1, ChunkProposal: 2, ChunkCertificate: 6, CheckpointCertificate: 7, FlashblockCertificate: 11, LockCertificate: 12, BatchCertificate: 16, BlsKey: 18, ViewCertificate: 21 } as const;
 const stored = 1n;
@@ -120,25 +146,51 @@ export function verify(document: unknown, trust: Trust = {}): Verdict {
       if ((trust.chainId !== undefined && trust.chainId !== chainId) || (trust.rollup !== undefined && trust.rollup.toLowerCase() !== rollup)) {
         throw new Fault('other-rollup', `the proof is of chain ${chainId}, rollup ${rollup}`);
       }
-      return { status, fault: null, ...walk.check(status, rung), liable: walk.liable(status, rung) };
+      const checked = walk.check(status, rung);
+      const needed = [...onL1.keys()].indexOf(status) + 1;
+      if (needed > (trust.statusesOnL1 ?? needed)) {
+        throw new Fault('not-on-l1', onL1.get(status)!);
+      }
+      const isValid = needed > 0 ? trust.statusesOnL1 !== undefined : trust.committee !== undefined && committee !== null;
+      const isLiable = isValid && ['preconfirmed', 'proposed', 'attested'].includes(status);
+      return { status, isValid, fault: null, ...checked, liable: isLiable ? { producer: true, members: 0 } : null };
     } catch (error) {
-      return { status, fault: error instanceof Fault ? error.fault : 'malformed', detail: error instanceof Error ? error.message : String(error), liable: null, toConfirm: null };
+      return { status, isValid: false, fault: error instanceof Fault ? error.fault : 'malformed', detail: error instanceof Error ? error.message : String(error), liable: null, toConfirm: null };
     }
   });
   const firstBad = rungs.findIndex((rung) => rung.fault !== null);
   const good = firstBad < 0 ? rungs : rungs.slice(0, firstBad);
-  return { rungs, committee: committee?.commitment ?? null, succeeded: walk.succeeded, isValid: rungs.length > 0 && firstBad < 0, proven: good.at(-1)?.status ?? null };
+  const proven = good.filter((rung) => rung.isValid).at(-1)?.status ?? null;
+  const isValid = firstBad < 0 && proven !== null;
+  const receipt = isValid ? walk.receipt : null;
+  return {
+    rungs, transaction, chainId, rollup, committee: committee?.commitment ?? null,
+    sender: isValid && walk.raw !== null ? senderOf(walk.raw) : null,
+    succeeded: receipt?.succeeded ?? null, logs: receipt?.logs ?? null, isValid, proven,
+  };
+}
+
+/** Checks a proof against the contract that it names. Also throws if L1's JSON-RPC at `url` does not answer. */
+export async function verifyOnL1(document: unknown, url: string, trust: Trust = {}): Promise<Verdict> {
+  const { rollup, committee, rungs } = verify(document);
+  const epoch = committee === null ? 0 : (document as { committee: { epoch: number } }).committee.epoch;
+  const anchor = rungs.find((rung) => rung.status === 'checkpointed')?.toConfirm ?? null;
+  const read = await readL1(url, rollup, epoch, anchor);
+  // A given committee that differs from the proof's stays, and so fails it.
+  const named = trust.committee?.toLowerCase() ?? committee;
+  return verify(document, { ...trust, ...read, ...(named === null || named === committee ? {} : { committee: named }) });
 }
 
 /** One proof on its way up the ladder. */
 class Walk {
-  succeeded: boolean | null = null;
+  /** The transaction as it was signed; null where only its hash is shown. */
+  raw: Uint8Array | null = null;
+  receipt: { succeeded: boolean; logs: Log[] } | null = null;
   #flashblock: { slot: bigint; producer: string; chunk: bigint; block: bigint } | null = null;
   #chunk: Chunk | null = null;
   #checkpoint: string | null = null;
   #landed: L1Anchor | null = null;
   #proven: L1Anchor | null = null;
-  #overlap = 0;
 
   constructor(
     private readonly chainId: bigint, private readonly rollup: string, private readonly transaction: string, private readonly committee: Committee | null, private readonly trust: Trust,
@@ -155,17 +207,6 @@ class Walk {
       case 'attested': return { detail: rung['header'] === undefined ? this.#attested(rung) : this.#attestedFlashblock(rung), toConfirm: null };
       case 'checkpointed': return this.#checkpointed(rung);
       default: return this.#anchored(status, rung);
-    }
-  }
-
-  /** For the rung that was checked last. The contract takes no attestations of flashblocks as evidence. */
-  liable(status: string, rung: Record<string, unknown>): Liability | null {
-    switch (status) {
-      case 'preconfirmed':
-      case 'proposed': return { producer: true, members: 0 };
-      case 'attested': return { producer: true, members: rung['header'] === undefined ? this.#overlap : 0 };
-      case 'locked': return { producer: false, members: this.#overlap };
-      default: return null;
     }
   }
 
@@ -234,8 +275,9 @@ class Walk {
     const field = fields(payload, 11);
     const [slot, producer, chunk, index, block] = [number(field[0]), address(field[1]), number(field[2]), number(field[3]), number(field[5])];
     this.#producer('Flashblock', [word(slot), word(chunk), word(index), keccak_256(payload!.raw)], bytes(signature, 65), producer, slot);
-    const transactions = fields(fields(field[10], 9)[5]);
-    if (!transactions.some((item) => toHex(keccak_256(bytes(item))) === this.transaction)) {
+    const transactions = fields(fields(field[10], 9)[5]).map((item) => bytes(item));
+    this.raw = transactions.find((raw) => toHex(keccak_256(raw)) === this.transaction) ?? null;
+    if (this.raw === null) {
       throw new Fault('transaction-missing', 'the flashblock does not hold the transaction');
     }
     this.#flashblock = { slot, producer, chunk, block };
@@ -263,12 +305,12 @@ class Walk {
     const nodes = array(rung['receiptNodes'], 'receiptNodes', 64).map((node) => byteString(node, 'receiptNodes'));
     let outcome = '';
     if (receipt.length > 0 || nodes.length > 0) {
-      const value = follow(bytes(header[5], 32), indexKey(place), nodes);
+      const value = follow(bytes(header[5], 32), integer(BigInt(place)), nodes);
       if (value === null || toHex(value) !== toHex(receipt)) {
         throw new Fault('receipt-not-proven', "the receipt is not the one that the block's receipts root commits to");
       }
-      this.succeeded = number(fields(decode(receipt[0]! < 0x80 ? receipt.subarray(1) : receipt), 4)[0]) === 1n;
-      outcome = this.succeeded ? ', where it succeeded' : ', where it failed';
+      this.receipt = receiptOf(receipt);
+      outcome = this.receipt.succeeded ? ', where it succeeded' : ', where it failed';
     }
     this.#chunk = chunk;
     return `${chunk.producer} signed chunk ${chunk.index} of slot ${chunk.slot}, block ${chunk.block}, with the transaction at place ${place}${outcome}`;
@@ -303,10 +345,11 @@ class Walk {
     }
     const place = natural(rung['transactionIndex'], 'transactionIndex');
     const nodes = array(rung['transactionNodes'], 'transactionNodes', 64).map((node) => byteString(node, 'transactionNodes'));
-    const value = follow(bytes(header[4], 32), indexKey(place), nodes);
+    const value = follow(bytes(header[4], 32), integer(BigInt(place)), nodes);
     if (value === null || toHex(keccak_256(value)) !== this.transaction) {
       throw new Fault('transaction-missing', `the block does not hold the transaction at place ${place}`);
     }
+    this.raw = value;
     const signed = this.#quorum('FlashblockAttestation', [word(slot), word(BigInt(producer)), word(chunk), word(index), hash], signers, slot);
     return `${signed} signed the chunk up to flashblock ${index}`;
   }
@@ -402,7 +445,10 @@ class Walk {
       throw new Fault('other-place', 'the L1 block is older than the checkpoint, or of another one');
     }
     this.#proven = anchor;
-    return { detail: `to be confirmed in L1 block ${anchor.blockNumber}`, toConfirm: anchor };
+    const detail = status === 'proven'
+      ? `the contract has accepted a proof of checkpoint ${below.checkpoint}`
+      : 'L1 is final, and no veto can take that proof back';
+    return { detail, toConfirm: anchor };
   }
 
   #footing(): Chunk {
@@ -494,7 +540,6 @@ class Walk {
     if (signers.length < committee.quorum) {
       throw new Fault('no-quorum', `${signers.length} signed, the quorum is ${committee.quorum}`);
     }
-    this.#overlap = signers.length + committee.quorum - committee.members.length;
     return { signers, words: `${signers.length} of ${committee.members.length} members of the committee (quorum ${committee.quorum})` };
   }
 }
@@ -505,6 +550,38 @@ function verifyBls(purpose: 'SIG' | 'POP', signature: Uint8Array, message: Uint8
     return bls12_381.verify(signature, message, bls12_381.aggregatePublicKeys(keys), { DST: `BLS_${purpose}_BLS12381G2_XMD:SHA-256_SSWU_RO_POP_` });
   } catch {
     return false;
+  }
+}
+
+/** A deposit's receipt has two more fields. */
+function receiptOf(encoded: Uint8Array): { succeeded: boolean; logs: Log[] } {
+  const [status, , , logs] = fields(decode(encoded[0]! < 0x80 ? encoded.subarray(1) : encoded), 4, 5, 6);
+  return {
+    succeeded: number(status) === 1n,
+    logs: fields(logs).map((log) => {
+      const [emitter, topics, data] = fields(log, 3);
+      return { address: address(emitter), topics: fields(topics).map((one) => toHex(bytes(one, 32))), data: toHex(bytes(data)) };
+    }),
+  };
+}
+
+/** Null for bytes that are no transaction, which a faulty producer can sign. */
+function senderOf(raw: Uint8Array): string | null {
+  try {
+    const type = raw.subarray(0, raw[0]! < 0x80 ? 1 : 0);
+    const field = fields(decode(raw.subarray(type.length)));
+    if (type[0] === 0x7e) {
+      return address(field[1]);
+    }
+    const [v, r, s] = field.slice(-3).map((item) => BigInt(`0x0${bytesToHex(bytes(item))}`)) as [bigint, bigint, bigint];
+    // EIP-155 folds the chain id into v, and signs it with two empty fields.
+    const isFolded = type.length === 0 && v >= 35n;
+    const tail = isFolded ? [integer((v - 35n) / 2n), integer(0n), integer(0n)] : [];
+    const digest = keccak_256(concatBytes(type, encodeList([...field.slice(0, -3).map((item) => item.raw), ...tail])));
+    const parity = type.length > 0 ? v : (v + 1n) % 2n;
+    return recover(digest, concatBytes(word(r), word(s), Uint8Array.of(27 + Number(parity))));
+  } catch {
+    return null;
   }
 }
 
@@ -592,15 +669,6 @@ function follow(root: Uint8Array, key: Uint8Array, nodes: readonly Uint8Array[])
       return null;
     }
   }
-}
-
-/** The key of a list's trie: the index in RLP. */
-function indexKey(index: number): Uint8Array {
-  if (index === 0) {
-    return Uint8Array.of(0x80);
-  }
-  const value = fromHex(`0x${index.toString(16).padStart(index.toString(16).length + (index.toString(16).length % 2), '0')}`);
-  return value.length === 1 && value[0]! < 0x80 ? value : concatBytes(Uint8Array.of(0x80 + value.length), value);
 }
 
 function anchorOf(rung: Record<string, unknown>): L1Anchor {

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { decode } from '../src/rlp.js';
-import { verify } from '../src/verify.js';
+import { verify as verifyWith, type Trust } from '../src/verify.js';
 
 const file = fileURLToPath(new URL('./sample-proof.json', import.meta.url));
 const folder = fileURLToPath(new URL('..', import.meta.url));
@@ -21,6 +21,13 @@ interface Sample {
 }
 
 const sample = () => JSON.parse(readFileSync(file, 'utf8')) as Sample;
+const committeeOf = (proof: unknown) => verifyWith(proof).committee ?? '0x';
+/** As if L1 had the proof's committee, and all its statuses. */
+const verify = (proof: unknown, trust: Trust = {}) =>
+  verifyWith(proof, { committee: committeeOf(proof), statusesOnL1: 3, ...trust });
+const command = (...parameters: string[]) => spawnSync(
+  process.execPath, ['--import', 'tsx', 'src/cli.ts', ...parameters],
+  { cwd: folder, encoding: 'utf8', env: { ...process.env, PRECONF_L1: '' } });
 const flipped = (hex: string, nibble: number) => hex.slice(0, nibble) + (parseInt(hex[nibble]!, 16) ^ 1).toString(16) + hex.slice(nibble + 1);
 const faultOf = (proof: Sample, status: string, trust = {}) => verify(proof, trust).rungs.find((rung) => rung.status === status)?.fault;
 
@@ -29,6 +36,20 @@ test('the proof that the service writes is valid in every rung', () => {
   assert.deepEqual(verdict.rungs.map((rung) => [rung.status, rung.fault]), ['preconfirmed', 'proposed', 'attested', 'checkpointed', 'proven', 'finalized'].map((status) => [status, null]));
   assert.deepEqual([verdict.isValid, verdict.proven, verdict.succeeded], [true, 'finalized', true]);
   assert.equal(verdict.rungs.filter((rung) => rung.toConfirm !== null).length, 3);
+});
+
+test('only what was checked is named', () => {
+  const told = (trust: Trust) => {
+    const verdict = verifyWith(sample(), trust);
+    return [verdict.isValid, verdict.proven, verdict.succeeded, verdict.rungs.filter((rung) => rung.isValid).length];
+  };
+  const committee = committeeOf(sample());
+  assert.deepEqual(told({}), [false, null, null, 0]);
+  assert.deepEqual(told({ committee }), [true, 'attested', true, 3]);
+  assert.deepEqual(told({ committee, statusesOnL1: 1 }), [false, 'checkpointed', null, 4]);
+  assert.equal(faultOf(sample(), 'finalized', { statusesOnL1: 2 }), 'not-on-l1');
+  const anybodys = { ...sample(), committee: undefined, rungs: sample().rungs.slice(0, 2) };
+  assert.equal(verifyWith(anybodys, { committee }).isValid, false);
 });
 
 test('a quorum that signed the chunk while it was built is shown by the header that it signed', () => {
@@ -51,7 +72,7 @@ test('each status names whom a contradiction costs stake', () => {
     const proof: unknown = JSON.parse(readFileSync(new URL(`./sample-proof-${name}.json`, import.meta.url), 'utf8'));
     return verify(proof).rungs.map((rung) => [rung.liable?.producer, rung.liable?.members]);
   };
-  assert.deepEqual(liable('locked'), [[true, 0], [true, 0], [true, 2], [false, 2]]);
+  assert.deepEqual(liable('locked'), [[true, 0], [true, 0], [true, 0], [undefined, undefined]]);
   assert.deepEqual(liable('early'), [[true, 0], [true, 0]]);
 });
 
@@ -193,12 +214,13 @@ test('RLP is read in its shortest form only', () => {
 });
 
 test('the command tells by its exit code', () => {
-  const run = (...parameters: string[]) => spawnSync(process.execPath, ['--import', 'tsx', 'src/cli.ts', ...parameters], { cwd: folder, encoding: 'utf8' });
+  const run = (...parameters: string[]) => command(...parameters, '--committee', committeeOf(sample()));
   const good = run(file);
   assert.equal(good.status, 0, good.stderr);
-  assert.match(good.stdout, /valid: finalized/);
-  const locked = run('tests/sample-proof-locked.json');
-  assert.match(locked.stdout, /only a second message of the same kind at the same slot and position counts/);
+  assert.match(good.stdout, /^valid: attested$/m);
+  assert.match(good.stdout, /only a second message of the same kind at the same slot and position counts/);
+  assert.equal(command(file).status, 1);
+  assert.equal(run(file, '--l1', 'no address').status, 2);
   assert.equal(run(file, '--chain', '1').status, 1);
   const missing = run('nothing.json');
   assert.equal(missing.status, 2);
@@ -213,7 +235,7 @@ test('the command reads a proof that was saved with a byte order mark', (context
   for (const bytes of [Buffer.from(text), Buffer.from(text, 'utf16le'), Buffer.from(text, 'utf16le').swap16()]) {
     const saved = join(scratch, 'proof.json');
     writeFileSync(saved, bytes);
-    const run = spawnSync(process.execPath, ['--import', 'tsx', 'src/cli.ts', saved], { cwd: folder, encoding: 'utf8' });
-    assert.match(run.stdout, /valid: finalized/, run.stderr);
+    const run = command(saved, '--committee', committeeOf(sample()));
+    assert.match(run.stdout, /valid: attested/, run.stderr);
   }
 });

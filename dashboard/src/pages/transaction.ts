@@ -76,7 +76,7 @@ function transactionView(
         ${(withdrawals?.withdrawals ?? []).map((withdrawal) => panel('Withdrawal', withdrawalFacts(withdrawal, execution),
           { aside: withdrawal.step === 'paid' ? nothing : onward }))}
         ${transaction.l1Cost === null ? nothing : panel('Share of L1 cost', facts(['Gas', count(Math.round(transaction.l1Cost.gas))], ['Blob gas', count(Math.round(transaction.l1Cost.blobGas))], ['Cost', ether(transaction.l1Cost.wei)]))}
-        ${panel('Check it yourself', html`<p class="prose">Each proof is a document that needs no network and no trust in this gateway: signatures, Merkle paths, and what to look up on L1.</p><pre class="code"><code>cloud verify proof-${transaction.hash.slice(2, 10)}.json</code></pre>`)}
+        ${panel('Check it yourself', html`<p class="prose">Each proof is a document that needs no trust in this gateway. The verifier checks it against the L1 of PRECONF_L1.</p><pre class="code"><code>cloud verify proof-${transaction.hash.slice(2, 10)}.json</code></pre>`)}
       </div>
     </div>
     ${execution.show((loaded) => loaded.details())}`;

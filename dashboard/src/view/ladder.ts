@@ -18,8 +18,8 @@ const meaning: Record<Rung, { holds: string; risk: string }> = {
   attested: { holds: 'A quorum of the committee signed the chunk.', risk: 'Holds unless the slot is not posted in time.' },
   locked: { holds: 'A quorum voted for the checkpoint, so that whoever has it may put it on L1, also after its slot.', risk: 'Holds unless nobody publishes it before the chain skips it.' },
   checkpointed: { holds: 'In a checkpoint on L1 with its data in blobs.', risk: 'Holds unless L1 reorganises or the checkpoint is shown to be bad.' },
-  proven: { holds: 'Covered by a proof on L1.', risk: 'Holds unless L1 reorganises.' },
-  finalized: { holds: 'Its proof is in a final L1 block.', risk: 'Nothing takes it back.' },
+  proven: { holds: 'Covered by a proof on L1.', risk: 'Holds unless L1 reorganises or a prover vetoes in the challenge period.' },
+  finalized: { holds: 'L1 is final, and the challenge period has passed without a veto.', risk: 'Nothing takes it back.' },
 };
 
 /** A transaction's way up, rung by rung, from the weakest promise to the strongest. */

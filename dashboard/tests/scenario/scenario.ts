@@ -405,8 +405,7 @@ export class Scenario {
       this.#checkpointEvent(slot, checkpoint);
     }
     if (inFrame === 1000) {
-      const slashable = String(BigInt(2 * quorum - this.members.length) * 17n * 10n ** 16n);
-      checkpoint.lock = { at: this.#iso(), votes: quorum, stake: String(BigInt(quorum) * 10n ** 18n), slashable };
+      checkpoint.lock = { at: this.#iso(), votes: quorum, stake: String(BigInt(quorum) * 10n ** 18n), slashable: null };
       for (const chunk of slot.items) {
         chunk.state = 'locked';
         this.#chunkEvent(chunk);

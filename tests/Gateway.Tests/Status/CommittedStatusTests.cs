@@ -100,7 +100,11 @@ public sealed class CommittedStatusTests
         await chain.Node.LockArrivedAsync(new LockCertificate(chain.Genesis.Context, adopted, votes));
         await chain.GetAsync($"/api/v1/transactions/{hash}/proof?rung=locked", HttpStatusCode.NotFound);
         await chain.LandAsync(adopted);
-        await chain.GetAsync($"/api/v1/transactions/{hash}/proof?rung=checkpointed", HttpStatusCode.NotFound);
+        JsonElement landed = await chain.GetAsync($"/api/v1/transactions/{hash}/proof?rung=checkpointed");
+        TransactionProof proof = Assert.IsType<ProofReading.Ok>(
+            TransactionProofJson.Read(Encoding.UTF8.GetBytes(landed.GetRawText()))).Proof;
+        Assert.NotNull(Assert.IsType<ProofRung.Checkpointed>(Assert.Single(proof.Rungs)).UnsignedChunk);
+        Assert.True(new ProofVerifier().Verify(proof).IsSound);
     }
 
     [Fact]

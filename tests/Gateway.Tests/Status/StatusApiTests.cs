@@ -71,7 +71,7 @@ public sealed class StatusApiTests
         Hash256 hash = await chain.SendAsync(chain.Transfer(0, 0));
         await ClimbAsync(chain);
         await StateAsync(chain, hash, "finalized");
-        ProofTrust trust = new() { Context = chain.Genesis.Context, CommitteeCommitment = chain.Committee.Commitment(), SlotsPerEpoch = 32 };
+        ProofTrust trust = new() { Context = chain.Genesis.Context, CommitteeCommitment = chain.Committee.Commitment(), SlotsPerEpoch = 32, StatusesOnL1 = 3 };
         foreach (string rung in Rungs)
         {
             JsonElement proof = await chain.GetAsync($"/api/v1/transactions/{hash}/proof?rung={rung}");
@@ -85,7 +85,10 @@ public sealed class StatusApiTests
             Assert.Equal(rung == "preconfirmed" ? null : true, verdict.Succeeded);
             ProofVerdict other = new ProofVerifier(trust).Verify(read with { Transaction = Hash256.Parse($"0x{new string('1', 64)}") });
             Assert.False(other.IsValid);
-            await VerifyInTypeScriptAsync(text, chain, rung);
+            Assert.Equal(chain.User(0), verdict.Sender);
+
+            // This chain has no L1 to ask.
+            await VerifyInTypeScriptAsync(text, chain, Rungs[Math.Min(Array.IndexOf(Rungs, rung), 2)]);
         }
     }
 
@@ -125,7 +128,7 @@ public sealed class StatusApiTests
         await using StatusChain chain = await StatusChain.StartAsync();
         string hash = $"0x{new string('1', 64)}";
         foreach ((string path, HttpStatusCode status, string type) in ((string, HttpStatusCode, string)[])[
-            ("slots/x", HttpStatusCode.BadRequest, "invalid-parameter"), ("slots/18446744073709551615", HttpStatusCode.NotFound, "not-found"), ("slots/0/chunks/9", HttpStatusCode.Gone, "pruned"), ("slots/1/chunks/9", HttpStatusCode.NotFound, "not-found"), ("slots/0", HttpStatusCode.Gone, "pruned"),
+            ("slots/x", HttpStatusCode.BadRequest, "invalid-parameter"), ("slots/18446744073709551615", HttpStatusCode.NotFound, "not-found"), ("slots/1/chunks/9", HttpStatusCode.NotFound, "not-found"),
             ("slots/0/chunks/1024", HttpStatusCode.BadRequest, "invalid-parameter"), ("blocks/newest", HttpStatusCode.BadRequest, "invalid-parameter"), ("blocks/77", HttpStatusCode.NotFound, "not-found"),
             ($"transactions/{hash}", HttpStatusCode.NotFound, "not-found"), ("transactions/0x12", HttpStatusCode.BadRequest, "invalid-parameter"),
             ($"transactions/{hash}/proof", HttpStatusCode.NotFound, "not-found"), ($"transactions/{hash}/proof?rung=pending", HttpStatusCode.BadRequest, "invalid-parameter"),
@@ -186,7 +189,7 @@ public sealed class StatusApiTests
         _schemas.Answers("/api/v1/transactions/{hash}", final);
         JsonElement proof = await chain.GetAsync($"/api/v1/transactions/{hash}/proof");
         TransactionProof read = Assert.IsType<ProofReading.Ok>(TransactionProofJson.Read(JsonSerializer.SerializeToUtf8Bytes(proof))).Proof;
-        Assert.Equal("finalized", new ProofVerifier().Verify(read).Proven);
+        Assert.Equal("finalized", new ProofVerifier(new() { StatusesOnL1 = 3 }).Verify(read).Proven);
     }
 
     [Fact]
@@ -261,8 +264,8 @@ public sealed class StatusApiTests
             path = $"/api/v1/slots?limit=4&before={page.GetProperty("next").GetString()}";
         }
 
-        Assert.Equal(Enumerable.Range(1, seen.Count).Reverse(), seen);
-        Assert.InRange(seen.Count, 9, 12);
+        Assert.Equal(Enumerable.Range(0, seen.Count).Reverse(), seen);
+        Assert.InRange(seen.Count, 10, 13);
     }
 
     [Fact]
@@ -328,6 +331,7 @@ public sealed class StatusApiTests
                 "--committee", $"{chain.Committee.Commitment()}", "--slots-per-epoch", "32", "--json");
             using JsonDocument verdict = JsonDocument.Parse(output);
             Assert.Equal(rung, verdict.RootElement.GetProperty("proven").GetString());
+            Assert.Equal($"{chain.User(0)}", verdict.RootElement.GetProperty("sender").GetString(), ignoreCase: true);
         }
         finally
         {

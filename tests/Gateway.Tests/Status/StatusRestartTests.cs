@@ -118,7 +118,7 @@ public sealed class StatusRestartTests : IDisposable
         {
             Assert.Equal(before.Before, after.Before);
             Assert.Equal(86_400_000_000UL, after.LastOf(StatusArchive.SpentIds));
-            Assert.Single(new IncidentStore(new StatusOptions(), after).BrokenOf(hash));
+            Assert.Single(new IncidentStore(after).BrokenOf(hash));
         }
 
         await using StatusChain moved = await StatusChain.StartAsync(builder => builder.Services.AddSingleton(copy));
@@ -140,7 +140,7 @@ public sealed class StatusRestartTests : IDisposable
         using (StatusArchive archive = new(damaged))
         {
             archive.Advance(new StatusProgress(now, 7, 8));
-            IncidentStore before = new(new StatusOptions(), archive);
+            IncidentStore before = new(archive);
             Assert.Equal("b3", Array.ConvertAll<byte, string>([1, 1, 2], one => Add(before, one))[^1]);
         }
 
@@ -149,7 +149,7 @@ public sealed class StatusRestartTests : IDisposable
         copy.Salvage(damaged, now);
 
         using StatusArchive salvaged = new(copy.Path);
-        IncidentStore after = new(new StatusOptions(), salvaged);
+        IncidentStore after = new(salvaged);
         Assert.Equal(new StatusProgress(now, 7, 8), salvaged.Before);
         Assert.Equal(["b2", "b1"], after.Broken(null).Select(static broken => broken.Id));
         Assert.Equal(["b1", "b2"], after.BrokenOf(Keccak256.Hash([1])).Select(static broken => broken.Id));
@@ -186,12 +186,12 @@ public sealed class StatusRestartTests : IDisposable
         (Address first, Address second) = (Address.Parse(new string('a', 40)), Address.Parse(new string('b', 40)));
         using (StatusArchive archive = new(_folder))
         {
-            IncidentStore before = new(new StatusOptions(), archive);
+            IncidentStore before = new(archive);
             Assert.Equal(4, Enumerable.Range(0, 10).Count(i => before.TryAdd(Piece(i, first))));
         }
 
         using StatusArchive again = new(_folder);
-        IncidentStore after = new(new StatusOptions(), again);
+        IncidentStore after = new(again);
         Assert.False(after.TryAdd(Piece(10, first)));
         Assert.True(after.TryAdd(Piece(11, second)));
         Assert.True(after.TryAdd(Piece(12, first) with { Offence = Offence.DuplicateChunkProposal }));
@@ -202,10 +202,9 @@ public sealed class StatusRestartTests : IDisposable
     }
 
     [Fact]
-    public void All_incidents_stay_beyond_the_bound_of_memory_and_a_replay_adds_only_what_was_not_stored()
+    public void All_incidents_stay_and_a_replay_adds_only_what_was_not_stored()
     {
         const int Count = 200;
-        StatusOptions options = new() { MaxIncidents = 16 };
         BreakReasonDocument reason = new("slot-unpublished", "Late.") { L1Block = new(7, Keccak256.Hash([7])) };
         Evidence equivocation = new Evidence.Equivocation(
             new SigningContext(1, Address.Parse(new string('c', 40))),
@@ -217,7 +216,7 @@ public sealed class StatusRestartTests : IDisposable
         EvidenceDocument evidence = StatusDocuments.Of(equivocation, new SigningDomains(equivocation.Context), At(1));
         using (StatusArchive first = new(_folder))
         {
-            IncidentStore before = new(options, first);
+            IncidentStore before = new(first);
             for (int i = 1; i <= Count; i++)
             {
                 first.Advance(new StatusProgress(At(i), 0, 0));
@@ -228,7 +227,7 @@ public sealed class StatusRestartTests : IDisposable
         }
 
         using StatusArchive second = new(_folder);
-        IncidentStore after = new(options, second);
+        IncidentStore after = new(second);
 
         Assert.Equal(
             Enumerable.Range(1, Count).Reverse().Select(i => BrokenAt(i) with { Id = $"b{i}" }), after.Broken(null));

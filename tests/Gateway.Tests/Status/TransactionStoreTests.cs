@@ -8,20 +8,26 @@ namespace Cloud.Gateway.Tests.Status;
 public sealed class TransactionStoreTests
 {
     [Fact]
-    public void Large_transactions_are_forgotten_by_their_size_long_before_their_number_is_reached()
+    public void The_newest_transactions_that_fit_the_budget_are_listed_by_sender_also_after_a_restart()
     {
-        TransactionStore store = new(new StatusOptions(), new MemoryShare(128 << 20));
-        TransactionFields large = new() { ChainId = 901, Data = new byte[1 << 20] };
-        byte[] key = [.. new byte[31], 1];
+        using StatusArchive archive = new(null);
+        MemoryShare memory = new(40_000);
+        TransactionStore store = new(new StatusOptions(), archive, memory);
         List<Hash256> sent = [];
-        for (ulong nonce = 0; nonce < 140; nonce++)
+        for (ulong nonce = 0; nonce < 300; nonce++)
         {
-            Transaction transaction = (large with { Nonce = nonce }).Sign(key);
+            Transaction transaction = new TransactionFields { ChainId = 901, Nonce = nonce }.Sign([.. new byte[31], 1]);
             store.Accept(transaction, default);
             sent.Add(transaction.Hash);
+            List<(byte[] Key, byte[]? Value)> changes = [];
+            store.Save(changes);
+            archive.Put([.. changes]);
         }
 
-        Assert.Equal(sent[^127..], sent.Where(hash => store.Find(in hash) is not null));
-        Assert.Equal(sent[^127..], store.SentBy(default).Reverse());
+        archive.Flush();
+        Assert.InRange(memory.Used, 30_000, 40_000);
+        TransactionStore again = new(new StatusOptions(), archive, new MemoryShare(1 << 20));
+        Assert.Equal(sent[^104..], again.SentBy(default).Reverse().Select(static one => one.Hash));
+        Assert.Equal(store.SentBy(default), again.SentBy(default));
     }
 }

@@ -45,7 +45,7 @@ public sealed class StandingVetoTests : IDisposable
     [InlineData(true, "starting from the snapshot")]
     [InlineData(false, "The node begins with its own state")]
     [Trait("Category", "Long")]
-    public async Task The_node_goes_back_to_an_old_state_reports_what_was_final_and_has_it_proven_again(
+    public async Task The_node_goes_back_to_an_old_state_reports_what_was_proven_and_has_it_proven_again(
         bool hasSnapshots, string start)
     {
         Hash256 lost = default;
@@ -61,9 +61,10 @@ public sealed class StandingVetoTests : IDisposable
                     await StoppedChain.UntilAsync(() => host.Replica.View.Tips.Finalized.Number > 4, host);
                     await SendUntilAsync(host, () => hasSnapshots || host.Replica.View.OldestState > 0);
                     await VetoNewestProofAsync(host);
-                    lost = await StoppedChain.ProbeAsync(host, static status => status is TransactionStatus.Finalized);
+                    lost = await StoppedChain.ProbeAsync(host, static status => status is TransactionStatus.Proven);
                     ulong vetoed = host.Replica.View.Latest.Number;
                     await SendUntilAsync(host, () => host.Replica.View.Latest.Number > vetoed + 80);
+                    Assert.IsType<TransactionStatus.Proven>(host.Replica.FindReport(lost)?.Status);
                     await StoppedChain.UntilAsync(static () => false, host);
                 }
 

@@ -9,6 +9,7 @@ using Cloud.Replica.Node;
 using Cloud.Replica.Statuses;
 using Cloud.Replica.Views;
 using Cloud.Settlement.Deployment;
+using Cloud.Settlement.Promises;
 using Cloud.Silo.Hosting;
 using Cloud.Silo.Repair;
 using Cloud.Silo.Rollups;
@@ -230,8 +231,9 @@ public sealed class StoppedChain : IAsyncLifetime
         using HttpClient http = new() { BaseAddress = host.Address };
         byte[] text =
             await http.GetByteArrayAsync(new Uri($"api/v1/transactions/{First}/proof", UriKind.Relative));
-        ProofVerdict verdict =
-            new ProofVerifier().Verify(Assert.IsType<ProofReading.Ok>(TransactionProofJson.Read(text)).Proof);
+        TransactionProof proof = Assert.IsType<ProofReading.Ok>(TransactionProofJson.Read(text)).Proof;
+        ProofVerdict verdict = new ProofVerifier(
+            await ProofOnL1.ReadAsync(host.L1Client, proof, ProofTrust.None, CancellationToken.None)).Verify(proof);
         Assert.Equal((true, "finalized", true), (verdict.IsValid, verdict.Proven, verdict.Succeeded));
 
         object[] search = [Contract.ToString(), 0, 10];

@@ -41,7 +41,7 @@ public sealed class ProofVerifierTests
         TransactionProof proof = _sample.Early;
         string written = Encoding.UTF8.GetString(TransactionProofJson.Write(proof)) + "\n";
         Assert.Equal(File.ReadAllText(Path.Combine(Samples, "sample-proof-early.json")), written);
-        ProofVerdict verdict = new ProofVerifier().Verify(Assert.IsType<ProofReading.Ok>(TransactionProofJson.Read(Encoding.UTF8.GetBytes(written))).Proof);
+        ProofVerdict verdict = Verify(Assert.IsType<ProofReading.Ok>(TransactionProofJson.Read(Encoding.UTF8.GetBytes(written))).Proof);
         Assert.All(verdict.Rungs, rung => Assert.True(rung.IsValid, rung.Detail));
         Assert.Equal("attested", verdict.Proven);
 
@@ -58,7 +58,7 @@ public sealed class ProofVerifierTests
         TransactionProof proof = _sample.Locked;
         string written = Encoding.UTF8.GetString(TransactionProofJson.Write(proof)) + "\n";
         Assert.Equal(File.ReadAllText(Path.Combine(Samples, "sample-proof-locked.json")), written);
-        ProofVerdict verdict = new ProofVerifier().Verify(Assert.IsType<ProofReading.Ok>(TransactionProofJson.Read(Encoding.UTF8.GetBytes(written))).Proof);
+        ProofVerdict verdict = Verify(Assert.IsType<ProofReading.Ok>(TransactionProofJson.Read(Encoding.UTF8.GetBytes(written))).Proof);
         Assert.All(verdict.Rungs, rung => Assert.True(rung.IsValid, rung.Detail));
         Assert.Equal("locked", verdict.Proven);
 
@@ -78,7 +78,7 @@ public sealed class ProofVerifierTests
         byte[] written = TransactionProofJson.Write(_sample.Agreed(isCommit));
         Assert.Equal(File.ReadAllText(Path.Combine(Samples, sample)), Encoding.UTF8.GetString(written) + "\n");
         TransactionProof read = Assert.IsType<ProofReading.Ok>(TransactionProofJson.Read(written)).Proof;
-        RungVerdict verdict = Assert.Single(new ProofVerifier().Verify(read).Rungs);
+        RungVerdict verdict = Assert.Single(Verify(read).Rungs);
         Assert.Equal(("committed", fault), (verdict.Status, verdict.Fault));
     }
 
@@ -108,7 +108,7 @@ public sealed class ProofVerifierTests
         ProofRung.Proposed chunk = (ProofRung.Proposed)_sample.Proof.Rungs[1] with { Chunk = Unsigned(_sample.Chunk) };
         byte[] written = TransactionProofJson.Write(With(chunk));
         ProofVerdict verdict =
-            new ProofVerifier().Verify(Assert.IsType<ProofReading.Ok>(TransactionProofJson.Read(written)).Proof);
+            Verify(Assert.IsType<ProofReading.Ok>(TransactionProofJson.Read(written)).Proof);
         Assert.Equal((true, "finalized", true), (verdict.IsValid, verdict.Proven, verdict.Succeeded));
 
         AssertFault(ProofFault.NotCommitted, 0, With(chunk with { Chunk = Unsigned(_sample.Chunk.WithLast(true)) }));
@@ -130,10 +130,33 @@ public sealed class ProofVerifierTests
         };
     }
 
+    [Theory]
+    [InlineData(false, null, false, null)]
+    [InlineData(true, null, true, "attested")]
+    [InlineData(true, 0, false, "attested")]
+    [InlineData(true, 1, false, "checkpointed")]
+    [InlineData(true, 2, false, "proven")]
+    [InlineData(false, 3, true, "finalized")]
+    public void Only_what_was_checked_is_named(bool hasCommittee, int? statusesOnL1, bool isValid, string? proven)
+    {
+        Hash256? committee = hasCommittee ? _sample.Rollup.Committee.Commitment() : null;
+        ProofVerdict verdict = new ProofVerifier(new() { CommitteeCommitment = committee, StatusesOnL1 = statusesOnL1 })
+            .Verify(_sample.Proof);
+        Assert.Equal((isValid, proven, isValid), (verdict.IsValid, verdict.Proven, verdict.Receipt is not null));
+    }
+
+    [Fact]
+    public void A_signature_of_a_producer_without_a_committee_proves_nothing()
+    {
+        ProofTrust trust = new() { CommitteeCommitment = _sample.Rollup.Committee.Commitment() };
+        TransactionProof anybodys = _sample.Proof with { Committee = null, Rungs = _sample.Proof.Rungs[..2] };
+        Assert.True(new ProofVerifier(trust).Verify(anybodys) is { IsSound: true, IsValid: false });
+    }
+
     [Fact]
     public void Every_rung_of_a_sound_proof_is_valid()
     {
-        ProofVerdict verdict = new ProofVerifier().Verify(_sample.Proof);
+        ProofVerdict verdict = Verify(_sample.Proof);
         Assert.All(verdict.Rungs, rung => Assert.True(rung.IsValid, rung.Detail));
         Assert.Equal("finalized", verdict.Proven);
         Assert.True(verdict.Succeeded);
@@ -145,7 +168,7 @@ public sealed class ProofVerifierTests
     public void A_failed_transaction_is_proven_to_have_failed()
     {
         ProofRung.Proposed rung = new(_sample.Rollup.Propose(_sample.Chunk), 3, _sample.Receipts[3].Encode(), _sample.Path(3));
-        ProofVerdict verdict = new ProofVerifier().Verify(_sample.Proof with { Transaction = _sample.Chunk.Transactions[3], Rungs = [rung] });
+        ProofVerdict verdict = Verify(_sample.Proof with { Transaction = _sample.Chunk.Transactions[3], Rungs = [rung] });
         Assert.True(verdict.IsValid);
         Assert.False(verdict.Succeeded);
     }
@@ -214,7 +237,7 @@ public sealed class ProofVerifierTests
         AssertFault(ProofFault.NotCommitted, 3, _sample.With(checkpointed with { Chunks = [] }));
         AssertFault(ProofFault.OtherPlace, 3, _sample.With(checkpointed with { L1 = checkpointed.L1 with { PayloadHash = default } }));
         AssertFault(ProofFault.NoQuorum, 3, _sample.With(checkpointed with { Certificate = checkpointed.Certificate! with { Attestation = AttestationKind.Stored } }));
-        Assert.True(new ProofVerifier().Verify(_sample.With(checkpointed with { Certificate = null })).IsValid);
+        Assert.True(Verify(_sample.With(checkpointed with { Certificate = null })).IsValid);
     }
 
     [Fact]
@@ -231,7 +254,7 @@ public sealed class ProofVerifierTests
         byte[] text = TransactionProofJson.Write(_sample.Proof);
         TransactionProof read = Assert.IsType<ProofReading.Ok>(TransactionProofJson.Read(text)).Proof;
         Assert.Equal(text, TransactionProofJson.Write(read));
-        Assert.True(new ProofVerifier().Verify(read).IsValid);
+        Assert.True(Verify(read).IsValid);
     }
 
     [Fact]
@@ -258,7 +281,7 @@ public sealed class ProofVerifierTests
 
             if (TransactionProofJson.Read(mutated) is ProofReading.Ok { Proof: var proof } && proof.Transaction != _sample.Transaction)
             {
-                Assert.False(new ProofVerifier().Verify(proof).IsValid);
+                Assert.False(Verify(proof).IsValid);
             }
         }
     }
@@ -271,9 +294,13 @@ public sealed class ProofVerifierTests
     public void Text_that_is_no_proof_is_refused_with_the_reason(string text, string reason) =>
         Assert.StartsWith(reason, Assert.IsType<ProofReading.Refused>(TransactionProofJson.Read(System.Text.Encoding.UTF8.GetBytes(text))).Reason, StringComparison.Ordinal);
 
+    /// <summary>As if L1 had the proof's committee, and all its statuses.</summary>
+    private static ProofVerdict Verify(TransactionProof proof) =>
+        new ProofVerifier(new() { CommitteeCommitment = proof.Committee?.Commitment(), StatusesOnL1 = 3 }).Verify(proof);
+
     private static void AssertFault(ProofFault fault, int rung, TransactionProof proof, ProofTrust? trust = null)
     {
-        ImmutableArray<RungVerdict> verdicts = new ProofVerifier(trust).Verify(proof).Rungs;
+        ImmutableArray<RungVerdict> verdicts = (trust is null ? Verify(proof) : new ProofVerifier(trust).Verify(proof)).Rungs;
         Assert.Equal(fault, verdicts[rung].Fault);
     }
 }

@@ -13,6 +13,40 @@ public sealed class ChainTipsTests
     private readonly ChainDriver _d = new();
 
     [Fact]
+    public void A_proof_that_can_be_vetoed_leaves_memory_and_is_finalized_later_also_after_a_restart()
+    {
+        ImmutableArray<ChainChunk> chunks = _d.Slot(1, 3);
+        _d.Execute(chunks.AsSpan());
+        CheckpointHeader header = _d.Close(chunks.AsSpan());
+        _d.L1(36, ChainDriver.Landed(1, header));
+        L1BlockRef proven = _d.L1(48, new RollupChange.EpochProven(1));
+        _d.Apply(tips => tips.Observe(new L1Update.Finalized(proven) { HasVetoes = true }));
+        Assert.Equal((0UL, chunks[2].Block, 0), (_d.Tips.Tips.Finalized.Number, _d.Tips.Tips.Proven, _d.Tips.Count));
+
+        foreach (ChainTips tips in (ChainTips[])[new(_d.Rollup.Timetable, _d.Tips.Restart), _d.Tips])
+        {
+            Assert.Equal(0UL, tips.Tips.Finalized.Number);
+            ChainStep step = tips.Observe(new L1Update.Unchallenged(proven, header));
+            Assert.Equal(chunks[2].Block, Assert.IsType<ChainEffect.TipMoved>(Assert.Single(step.Effects)).To);
+            Assert.Equal(chunks[2].Block, new ChainTips(_d.Rollup.Timetable, tips.Restart).Tips.Finalized);
+        }
+    }
+
+    [Fact]
+    public void A_chain_that_catches_up_is_finalized_as_far_as_it_has_come()
+    {
+        ImmutableArray<ChainChunk> chunks = _d.Slot(1, 3);
+        CheckpointHeader header = _d.Close(chunks.AsSpan());
+        _d.L1(36, ChainDriver.Landed(1, header));
+        L1BlockRef proven = _d.L1(48, new RollupChange.EpochProven(1));
+        _d.Apply(tips => tips.Observe(new L1Update.Unchallenged(proven, header)));
+        Assert.Equal(0UL, _d.Tips.Tips.Finalized.Number);
+        _d.Execute(chunks.AsSpan());
+        _d.Apply(tips => tips.Observe(new L1Update.Finalized(proven) { HasVetoes = true }));
+        Assert.Equal(chunks[2].Block, _d.Tips.Tips.Finalized);
+    }
+
+    [Fact]
     public void Case_01_a_slot_goes_through_all_tips()
     {
         ImmutableArray<ChainChunk> chunks = _d.Slot(1, 3);

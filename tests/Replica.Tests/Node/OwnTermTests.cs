@@ -38,7 +38,7 @@ public sealed class OwnTermTests
         await journal.Appended;
         await Task.Delay(Moment, _time);
         Assert.Empty(node.Node.FindFlashblocks(1, 0));
-        Assert.Null(node.Node.FindProof(in hash));
+        Assert.IsType<TransactionStatus.Pending>(node.StatusOf(hash));
         Assert.Empty(node.Emitted);
 
         journal.Release();

@@ -345,14 +345,6 @@ public sealed class ReplicaNodeTests
         await node.Node.L1MovedAsync(NodeRollup.L1(101, 14, "", new RollupChange.CheckpointLanded(1, checkpoint, AttestationVerdict.Valid)));
         TransactionStatus.Checkpointed landed = Assert.IsType<TransactionStatus.Checkpointed>(node.StatusOf(hash));
         Assert.Equal(101UL, landed.Proof.Block.Number);
-        ProofMaterial proof = node.Node.FindProof(in hash)!;
-        Assert.Equal(node.Emitted[0], proof.Flashblock);
-        Assert.Equal(chunk.Header, proof.Proposal!.Header);
-        Assert.NotNull(proof.Certificate);
-        Assert.Equal([chunk.Header.Hash], proof.Chunks);
-        Assert.Equal(checkpoint, proof.Checkpoint);
-        Assert.Equal(proposal.Signature, proof.CheckpointSignature);
-        Assert.Equal(landed.Proof, proof.Landed);
 
         for (ulong number = 102; number <= 104; number++)
         {

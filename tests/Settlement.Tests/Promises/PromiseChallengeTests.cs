@@ -61,8 +61,7 @@ public sealed class PromiseChallengeTests : IAsyncLifetime
         SignedPromise promise = PromiseOf(first, signers: 0..3);
         SignedStatement[] other = [.. SignedStatement.In(PromiseOf(second, signers: 1..4).Proof)];
         Penalties penalties = (await Penalties.ReadAsync(_anvil.Client, _rollup.Address, Cancel)).Require();
-        UInt256? shown = Liability.Of(promise.Proof.Rungs[1], Committee)!
-            .Least(penalties, _ => _rollup.Parameters.Stake, static (_, _) => false);
+        UInt256 shown = penalties.Of(penalties.Equivocation, _rollup.Parameters.Stake);
 
         ChallengeStep.Slashed[] quoted = Slashed(await SlashAsync(promise, other, isDryRun: true));
         Assert.Equal(0UL, (await _anvil.Client.GetNonceAsync(User, BlockTag.Pending, Cancel)).Require());
@@ -70,8 +69,8 @@ public sealed class PromiseChallengeTests : IAsyncLifetime
         ChallengeStep.Slashed[] done = Slashed(await SlashAsync(promise, other));
 
         Assert.Equal([Committee.ProposerAt(1), .. Committee.Members[1..3]], done.Select(step => step.Validator));
-        Assert.Equal(shown, Sum(done, step => step.Penalty));
-        Assert.Equal(Penalty * 3UL, shown);
+        Assert.Equal((Liability.Of(promise.Proof.Rungs[1])!.Producer, shown), (done[0].Validator, done[0].Penalty));
+        Assert.Equal(Penalty * 3UL, Sum(done, step => step.Penalty));
         Assert.Equal(quoted.Select(step => (step.Penalty, step.Reward)), done.Select(s => (s.Penalty, s.Reward)));
         Assert.All(quoted.Zip(done), pair => Assert.True(pair.First.Expense.Gas >= pair.Second.Expense.Gas));
         Assert.Equal(before + Sum(done, step => step.Reward) - Sum(done, s => s.Expense.Wei), await BalanceAsync());
@@ -233,7 +232,7 @@ public sealed class PromiseChallengeTests : IAsyncLifetime
 
         byte[] file = TransactionProofJson.Write(new(_rollup.Context, chunk.Transactions[0], Committee, [.. rungs]));
         TransactionProof proof = Assert.IsType<ProofReading.Ok>(TransactionProofJson.Read(file)).Proof;
-        Assert.True(new ProofVerifier().Verify(proof).IsValid);
+        Assert.True(new ProofVerifier().Verify(proof).IsSound);
         return SignedPromise.Of(proof)!;
     }
 
@@ -251,7 +250,7 @@ public sealed class PromiseChallengeTests : IAsyncLifetime
             [chunk.Hash],
             new ProofRung.Proposed(new ChunkProposal(_rollup.Context, chunk, default), 0, default, []));
         TransactionProof proof = new(_rollup.Context, chunk.Transactions[0], Committee, [rung]);
-        Assert.True(new ProofVerifier().Verify(proof).IsValid);
+        Assert.True(new ProofVerifier().Verify(proof).IsSound);
         return SignedPromise.Of(proof)!;
     }
 

@@ -1,0 +1,67 @@
+using Cloud.Protocol.Messages;
+using Cloud.Settlement.Following;
+using Cloud.Settlement.L1;
+using Cloud.Settlement.L1Events;
+using Cloud.Settlement.Watching;
+
+namespace Cloud.Settlement.Proving;
+
+/// <summary>Follows which proofs nothing can take back any more. Not thread-safe.</summary>
+/// <remarks>
+/// It asks the contract as of L1's final block, and by that block's time. A newer block would not do, since a
+/// reorganisation can bring back a veto that was lifted.
+/// </remarks>
+internal sealed class UnchallengedProofs(StoredWatcher watcher, CheckpointReader checkpoints)
+{
+    // The last checkpoint that was reported, or 0; null before the first answer.
+    private ulong? _known;
+    private ulong _askedAt;
+
+    /// <summary>Asks L1 once for each final block, while a proof waits.</summary>
+    /// <returns>Null if nothing is new.</returns>
+    /// <exception cref="IOException">L1 does not answer.</exception>
+    internal async Task<L1Update.Unchallenged?> FindNewAsync(WatcherView view, CancellationToken token)
+    {
+        ulong height = Math.Min(view.FinalizedNumber, view.Head.Number);
+        if (height <= _askedAt || view.State.Proven.Number <= (_known ?? 0))
+        {
+            return null;
+        }
+
+        ulong proven = watcher.Find(log => log.RestoreFinal(height))?.Proven.Number ?? 0;
+        _askedAt = height;
+        if (proven <= (_known ?? 0))
+        {
+            return null;
+        }
+
+        L1Block final = view.Blocks.FirstOrDefault(block => block.Number == height)
+            ?? (await watcher.Client.GetBlockAsync(BlockTag.Of(height), token).ConfigureAwait(false)).OrThrow()
+            ?? throw new IOException($"L1 lacks its final block {height}.");
+        ProofReader proofs = new(watcher.Client, watcher.Options.Rollup) { Block = BlockTag.Of(height) };
+        ulong last =
+            _known ?? await proofs.FindLastBeyondVetoAsync(proven, 0, final.Timestamp, token).ConfigureAwait(false);
+        while (last < proven
+            && await proofs.ReadProofAsync(last + 1, token).ConfigureAwait(false) is { IsVetoed: false } next
+            && next.PayableAt <= final.Timestamp)
+        {
+            last = next.To;
+        }
+
+        L1Update.Unchallenged? update = last > (_known ?? 0)
+            ? new(new L1BlockRef(height, final.Hash), await ReadHeaderAsync(last, token).ConfigureAwait(false))
+            : null;
+        _known = last;
+        return update;
+    }
+
+    private async Task<CheckpointHeader> ReadHeaderAsync(ulong number, CancellationToken token)
+    {
+        PostedCheckpoint posted = watcher.Find(log => log.FindCheckpoint(number))
+            ?? throw new IOException($"The posting of checkpoint {number} is not read from L1 yet.");
+        return HeaderSearch.FindStored(watcher, posted)
+            ?? (await checkpoints.ReadProvenAsync(posted, token).ConfigureAwait(false)
+                as CheckpointReading.Readable)?.Data.Header
+            ?? throw new IOException($"Neither calldata nor blobs give the header of checkpoint {number}.");
+    }
+}

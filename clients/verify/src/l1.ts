@@ -1,0 +1,120 @@
+import { keccak_256 } from '@noble/hashes/sha3.js';
+import { bytesToHex, utf8ToBytes } from '@noble/hashes/utils.js';
+
+interface Posting {
+  checkpoint: number;
+  payloadHash: string;
+  blockNumber: number;
+}
+
+interface Block {
+  number: string;
+  timestamp: string;
+}
+
+interface Event {
+  blockNumber: string;
+  topics: string[];
+  data: string;
+}
+
+/** Blocks for each request of logs. Providers refuse longer ranges. */
+const page = 500n;
+const timeoutMs = 30_000;
+const challengePeriodTerm = 9n;
+
+const hashOf = (signature: string) => `0x${bytesToHex(keccak_256(utf8ToBytes(signature)))}`;
+const quantity = (value: bigint) => `0x${value.toString(16)}`;
+const digits = (value: bigint) => value.toString(16).padStart(64, '0');
+const wordsOf = (data: string) => (data.slice(2).match(/.{64}/g) ?? []).map((word) => BigInt(`0x${word}`));
+
+const posted = hashOf('CheckpointProposed(uint256,bytes32,bytes32,uint64,uint64)');
+const invalidated = hashOf('CheckpointInvalidated(uint256,bytes32,uint8,address)');
+const pruned = hashOf('ChainPruned(uint256,uint256)');
+const proven = hashOf('EpochProven(uint256,uint256,bytes32)');
+
+/** Asks a rollup's contract for an epoch's committee, and for how far a checkpoint has come. */
+export async function readL1(url: string, rollup: string, epoch: number, posting: Posting | null) {
+  const contract = new Contract(url, rollup);
+  const [version] = await contract.call('VERSION()');
+  const [slots] = await contract.call('epochSlots()');
+  const [committee] = await contract.call('committees(uint256)', BigInt(epoch));
+  return {
+    committee: `0x${digits(committee)}`,
+    slotsPerEpoch: Number(slots),
+    statusesOnL1: posting === null ? 0 : await countStatuses(contract, version, posting),
+  };
+}
+
+/** Follows the checkpoint's number up to its proof, since a removed checkpoint frees its number. */
+async function countStatuses(contract: Contract, version: bigint, posting: Posting): Promise<number> {
+  const number = BigInt(posting.checkpoint);
+  const head = BigInt(await contract.ask<string>('eth_blockNumber'));
+  // After the list's offset and length, each revocation has the last checkpoint that stayed, its block and its time.
+  const revocations = version < 4n ? [] : (await contract.call('revocations()')).slice(2);
+  const isRevoked = (to: bigint, block: bigint) =>
+    revocations.some((kept, i) => i % 3 === 0 && kept < to && block <= revocations[i + 1]!);
+  let isPosted = false;
+  for (let from = BigInt(posting.blockNumber); from <= head; from += page) {
+    const range = { fromBlock: quantity(from), toBlock: quantity(from + page <= head ? from + page - 1n : head) };
+    const filter = { address: contract.address, topics: [[posted, invalidated, pruned, proven]], ...range };
+    for (const event of await contract.ask<Event[]>('eth_getLogs', filter)) {
+      const [[kind, first = '0', second = '0'], block] = [event.topics, BigInt(event.blockNumber)];
+      if (kind === posted && BigInt(first) === number) {
+        isPosted = second.toLowerCase() === posting.payloadHash;
+      } else if (kind === pruned ? wordsOf(event.data)[0]! < number : kind === invalidated && BigInt(first) <= number) {
+        isPosted = false;
+      } else if (kind === proven && BigInt(second) >= number && !isRevoked(BigInt(second), block)) {
+        return !isPosted ? 0 : await isFinal(contract, version, number, block) ? 3 : 2;
+      }
+    }
+  }
+  return isPosted ? 1 : 0;
+}
+
+/** A veto of an earlier proof takes the later ones back too, so those must be beyond their periods as well. */
+async function isFinal(contract: Contract, version: bigint, number: bigint, provenIn: bigint): Promise<boolean> {
+  const final = await contract.ask<Block | null>('eth_getBlockByNumber', 'finalized', false);
+  if (final === null || BigInt(final.number) < provenIn) {
+    return false;
+  }
+  if (version < 3n) {
+    return true;
+  }
+  const now = BigInt(final.timestamp);
+  const [period] = await contract.call('term(uint8)', challengePeriodTerm, final.number);
+  for (let covered = number; covered > 0n;) {
+    const [from, , payableAt = 0n, , , isVetoed] = await contract.call('proofOf(uint256)', covered, final.number);
+    if (isVetoed !== 0n || payableAt > now || from > covered) {
+      return false;
+    }
+    covered = payableAt + period <= now ? 0n : from - 1n;
+  }
+  return true;
+}
+
+class Contract {
+  constructor(private readonly url: string, readonly address: string) {}
+
+  async call(signature: string, argument?: bigint, block = 'latest'): Promise<[bigint, ...bigint[]]> {
+    const data = hashOf(signature).slice(0, 10) + (argument === undefined ? '' : digits(argument));
+    const [first, ...rest] = wordsOf(await this.ask<string>('eth_call', { to: this.address, data }, block));
+    if (first === undefined) {
+      throw new Error(`L1 has no rollup at ${this.address}`);
+    }
+    return [first, ...rest];
+  }
+
+  /** No message has the URL, which often holds a key. */
+  async ask<T>(method: string, ...params: unknown[]): Promise<T> {
+    const body = JSON.stringify({ jsonrpc: '2.0', id: 1, method, params });
+    const headers = { 'content-type': 'application/json' };
+    const answer = await fetch(this.url, { method: 'POST', headers, body, signal: AbortSignal.timeout(timeoutMs) })
+      .then((response) => response.json() as Promise<{ result?: T; error?: { message?: string } } | null>)
+      .catch(() => null);
+    if (answer?.result === undefined) {
+      throw new Error(`L1 does not answer ${method}: ${answer?.error?.message ?? 'check its URL'}`);
+    }
+    return answer.result;
+  }
+}
