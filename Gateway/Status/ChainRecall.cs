@@ -90,7 +90,8 @@ internal sealed class ChainRecall(
             && archive.Find(RecordKey.Of(StatusArchive.Checkpoints, checkpoint)) is { } listed)
         {
             (_, byte[] encoded, ImmutableArray<Hash256> hashes) = RecordFields.Decode(
-                listed, static reader => (reader.ReadUInt64(), reader.ReadData(), reader.ReadList(RecordFields.ReadHash)));
+                listed,
+                static reader => (reader.ReadUInt64(), reader.ReadData(), reader.ReadList(RecordFields.ReadHash)));
             known.Header = StoredForm.Require(CheckpointHeader.Decode(encoded));
             (chunk.Producer, chunk.IsLast, chunk.Signature) = (producer, isLast, signature);
             foreach (ChunkRecord one in slot.Chunks.Where(one => one.IsLive && one.Index < hashes.Length))
@@ -119,7 +120,8 @@ internal sealed class ChainRecall(
 
     private void AddCheckpoint(SlotRecord slot, ChunkRecord last, ReplicaView view)
     {
-        if (slot.Checkpoint?.Lock is null && view.Locks.FirstOrDefault(one => one.Checkpoint.Slot == slot.Slot) is { } held)
+        if (slot.Checkpoint?.Lock is null
+            && view.Locks.FirstOrDefault(one => one.Checkpoint.Slot == slot.Slot) is { } held)
         {
             slot.CheckpointOf(held.Checkpoint).Lock = held;
         }
@@ -133,10 +135,12 @@ internal sealed class ChainRecall(
                 Slot = slot.Slot,
                 FirstBlock = last.Number - last.Index,
                 LastBlock = new BlockId(last.Number, last.BlockHash ?? default),
-                GasUsed = slot.Chunks.Where(static one => one.IsLive).Aggregate(0UL, static (sum, one) => sum + one.GasUsed),
+                GasUsed = slot.Chunks.Where(static one => one.IsLive)
+                    .Aggregate(0UL, static (sum, one) => sum + one.GasUsed),
                 StateRoot = last.Block?.StateRoot ?? default,
             };
-            (slot.Checkpoint.IsOnL1, slot.Checkpoint.IsInvalidated, slot.Checkpoint.Number) = (true, false, posted.Number);
+            (slot.Checkpoint.IsOnL1, slot.Checkpoint.IsInvalidated, slot.Checkpoint.Number) =
+                (true, false, posted.Number);
         }
     }
 

@@ -62,7 +62,8 @@ internal sealed class ChunkBody
             int count = _flashblocks.Count, length = Math.Min(count, OutlineLength);
             return [.. Enumerable.Range(0, length).Select(i =>
             {
-                (Shown first, Shown last) = (_flashblocks[i * count / length], _flashblocks[((i + 1) * count / length) - 1]);
+                (Shown first, Shown last) =
+                    (_flashblocks[i * count / length], _flashblocks[((i + 1) * count / length) - 1]);
                 return last.Document with { Transactions = last.End - first.First };
             })];
         }
@@ -128,7 +129,8 @@ internal sealed class ChunkBody
     }
 
     /// <summary>Keeps the steps of a transaction that has become attested.</summary>
-    public void Add(in Hash256 transaction, StatusHistory steps) => (_steps[KeyOf(in transaction)], IsChanged) = (steps, true);
+    public void Add(in Hash256 transaction, StatusHistory steps) =>
+        (_steps[KeyOf(in transaction)], IsChanged) = (steps, true);
 
     /// <summary>None until it is attested.</summary>
     public StatusHistory StepsOf(in Hash256 transaction) => _steps.GetValueOrDefault(KeyOf(in transaction));
@@ -225,7 +227,8 @@ internal sealed class ChunkBody
         ImmutableArray<Hash256> Hashes() => reader.ReadList(RecordFields.ReadHash);
 
         TransactionPlace Place() => new(
-            reader.ReadUInt64(), reader.ReadUInt32(), reader.ReadHash(), new BlockId(reader.ReadUInt64(), reader.ReadHash()));
+            reader.ReadUInt64(), reader.ReadUInt32(), reader.ReadHash(),
+            new BlockId(reader.ReadUInt64(), reader.ReadHash()));
     }
 
     /// <summary>A flashblock, and the places of its transactions in the block: from the first, up to the end.</summary>

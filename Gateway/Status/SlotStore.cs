@@ -4,7 +4,6 @@ using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Chain;
 using Cloud.Replica.Node;
-using Cloud.Replica.Views;
 using Cloud.Storage.Records;
 
 namespace Cloud.Gateway.Status;

@@ -3,6 +3,7 @@ using Cloud.Gateway.Status.Documents;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Committees;
+using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Proofs;
@@ -46,9 +47,11 @@ internal sealed class TransactionProofs(
         };
         (ulong slot, List<ProofRung> rungs) = shown > top ? (0, [])
             : shown < TransactionState.Preconfirmed ? BatchRungs(held, shown)
-            : found is not null && slots.At(found.Block.Number) is { } chunk ? (chunk.Slot, RungsOf(chunk, found, shown))
+            : found is not null && slots.At(found.Block.Number) is { } chunk
+            ? (chunk.Slot, RungsOf(chunk, found, shown))
             : (0, []);
-        if (rungs is not [.., var highest] || (rung is { } wanted && highest.Status != TransactionDocuments.NameOf(wanted)))
+        if (rungs is not [.., var highest]
+            || (rung is { } wanted && highest.Status != TransactionDocuments.NameOf(wanted)))
         {
             return null;
         }
@@ -70,8 +73,10 @@ internal sealed class TransactionProofs(
     {
         TransactionView? found = node.View.FindTransaction(in hash);
         isKnown = !steps.Of(in hash, found).IsEmpty;
-        return found is not null && slots.At(found.Block.Number) is { CommittedAt: { } at, Commit: var (commits, headers) } chunk
-            && Locate(headers[^1], chunk, found) is var (hashes, own) && committees.OfSlot(commits.View.Slot) is { } committee
+        return found is not null
+            && slots.At(found.Block.Number) is { CommittedAt: { } at, Commit: var (commits, headers) } chunk
+            && Locate(headers[^1], chunk, found) is var (hashes, own)
+            && committees.OfSlot(commits.View.Slot) is { } committee
                 ? new(
                     node.Genesis.Context,
                     hash,
@@ -174,7 +179,7 @@ internal sealed class TransactionProofs(
         L1Anchor AnchorIn(L1BlockRef block) => new(number, closed.Hash, block.Number, block.Hash, null, []);
     }
 
-    /// <summary>The hashes to which a checkpoint commits, and a chunk as it has it; null if they are not known.</summary>
+    /// <summary>The hashes to which a checkpoint commits, and a chunk as it has it; null if unknown.</summary>
     private (ImmutableArray<Hash256> Hashes, ChunkHeader Own)? Locate(
         CheckpointHeader checkpoint, ChunkRecord chunk, TransactionView found)
     {
@@ -184,7 +189,8 @@ internal sealed class TransactionProofs(
         ChunkHeader own = chunk.HeaderOf(found.Block);
 
         // An adopted checkpoint can have its last block with another flag than this node has seen.
-        if (!checkpoint.CommitsTo(hashes.AsSpan()) && all[^1] is { } last && node.View.FindBlock(last.Number) is { } block)
+        if (!checkpoint.CommitsTo(hashes.AsSpan()) && all[^1] is { } last
+            && node.View.FindBlock(last.Number) is { } block)
         {
             ChunkHeader end = last.HeaderOf(block).WithLast(!last.IsLast);
             (hashes, own) = (hashes.SetItem(hashes.Length - 1, end.Hash), last == chunk ? end : own);
@@ -194,9 +200,10 @@ internal sealed class TransactionProofs(
     }
 
     /// <summary>The rung that shows a transaction and its receipt in a chunk.</summary>
-    private ProofRung.Proposed Proposed(ChunkHeader chunk, Protocol.Crypto.Signature signature, TransactionView found) => new(
+    private ProofRung.Proposed Proposed(ChunkHeader chunk, Signature signature, TransactionView found) => new(
         new ChunkProposal(node.Genesis.Context, chunk, signature),
         found.Index,
         found.Receipt.Encode(),
-        OrderedTrie.Prove(found.Block.Receipts, static (receipt, writer) => receipt.WriteEnvelope(writer), found.Index));
+        OrderedTrie.Prove(
+            found.Block.Receipts, static (receipt, writer) => receipt.WriteEnvelope(writer), found.Index));
 }

@@ -1,5 +1,7 @@
 using System.Text.Json.Nodes;
+using Cloud.Harness;
 using Cloud.Host.Tests.Fleet;
+using Cloud.Host.Tests.Repair;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
 using Cloud.Settlement.JsonRpc;
@@ -40,6 +42,7 @@ public sealed class StatusDocumentTests : IDisposable
             Accounts = 3,
         };
         await (await PreconfCloud.StartAsync(deployment, Cancel)).DisposeAsync();
+        Hash256 kept;
         string[] paths;
         List<string> before;
         using (HostProcess first = Start(l1))
@@ -49,9 +52,11 @@ public sealed class StatusDocumentTests : IDisposable
             Hash256 dropped = await SendAsync(first, Transfer(chain, 1, nonce: 5, fee: 1));
             Hash256 waiting = await SendAsync(first, Transfer(chain, 1, nonce: 5, fee: 2));
             Hash256 broken = await SendAsync(first, Transfer(chain, 0, nonce: 0, fee: 1));
-            await ReorganiseAsync(l1, (ulong)(await UntilAsync(broken, "checkpointed"))["detail"]!["l1Block"]!["number"]!);
-            await HostApi.UntilAsync(async () => (await GetAsync($"transactions/{broken}"))["broken"]!.AsArray().Count > 0);
-            Hash256 kept = await SendAsync(first, Transfer(chain, 2, nonce: 0, fee: 1));
+            await ReorganiseAsync(
+                l1, (ulong)(await UntilAsync(broken, "checkpointed"))["detail"]!["l1Block"]!["number"]!);
+            await HostApi.UntilAsync(async () =>
+                (await GetAsync($"transactions/{broken}"))["broken"]!.AsArray().Count > 0);
+            kept = await SendAsync(first, Transfer(chain, 2, nonce: 0, fee: 1));
             await UntilAsync(broken, "finalized");
             await UntilAsync(kept, "finalized");
             Assert.Equal("dropped", $"{(await GetAsync($"transactions/{dropped}"))["state"]}");
@@ -66,13 +71,12 @@ public sealed class StatusDocumentTests : IDisposable
             await next.StartedAsync();
 
             // Stakes are read from L1 again.
-            await HostApi.UntilAsync(async () => (await GetAsync(paths[2])).ToJsonString().Contains("\"slashable\"", StringComparison.Ordinal));
+            await HostApi.UntilAsync(async () => (await GetAsync(paths[2])).ToJsonString()
+                .Contains("\"slashable\"", StringComparison.Ordinal));
             Assert.All(before.Zip(await ReadAsync(paths)), static pair => Assert.Equal(pair.First, pair.Second));
-            if (!isLast)
-            {
-                next.Terminate();
-                Assert.Equal(0, (await next.EndedAsync()).ExitCode);
-            }
+            await (isLast ? VerifyAsync(l1, kept, TestAccount.Of(2)) : Task.CompletedTask);
+            next.Terminate();
+            Assert.Equal(0, (await next.EndedAsync()).ExitCode);
         }
     }
 
@@ -113,11 +117,13 @@ public sealed class StatusDocumentTests : IDisposable
     /// <summary>Every resource about the transactions, and about all that is finalized.</summary>
     private async Task<string[]> ListAsync(Hash256[] transactions)
     {
-        List<string> paths = [.. transactions.Select(static hash => $"transactions/{hash}"), "reorgs", "broken-promises", "evidence"];
+        List<string> paths =
+            [.. transactions.Select(static hash => $"transactions/{hash}"), "reorgs", "broken-promises", "evidence"];
         foreach (Hash256 hash in transactions)
         {
             JsonNode status = await GetAsync($"transactions/{hash}");
-            paths.AddRange([$"search?q={hash}", $"addresses/{status["from"]}", $"transactions/{hash}/withdrawals"]);
+            paths.AddRange([$"search?q={hash}", $"addresses/{status["from"]}"]);
+            paths.AddRange(status["dropped"] is null ? [$"transactions/{hash}/withdrawals"] : []);
             paths.AddRange(status["rungs"]!.AsArray().Append(status["committed"])
                 .Select(static rung => (string?)rung?["proof"]?["href"]).OfType<string>());
         }
@@ -130,7 +136,8 @@ public sealed class StatusDocumentTests : IDisposable
         {
             JsonNode block = await GetAsync($"blocks/{number}");
             string chunk = $"slots/{block["slot"]}/chunks/{block["index"]}";
-            paths.AddRange([$"blocks/{number}", $"slots/{block["slot"]}", chunk, $"{chunk}/signatures", $"search?q={block["hash"]}"]);
+            paths.AddRange([$"blocks/{number}", $"slots/{block["slot"]}", $"search?q={block["hash"]}"]);
+            paths.AddRange([chunk, $"{chunk}/signatures"]);
             paths.AddRange(number <= checkpoints ? [$"checkpoints/{number}"] : []);
         }
 
@@ -152,7 +159,8 @@ public sealed class StatusDocumentTests : IDisposable
 
     private async Task<Hash256> SendAsync(HostProcess host, Transaction transaction)
     {
-        await HostApi.UntilAsync(async () => $"{(await GetAsync($"addresses/{TestAccount.Of(2).Address}"))["balance"]}" != "0");
+        await HostApi.UntilAsync(async () =>
+            $"{(await GetAsync($"addresses/{TestAccount.Of(2).Address}"))["balance"]}" != "0");
         await host.AskAsync(_http, "eth_sendRawTransaction", transaction.Raw.ToString());
         return transaction.Hash;
     }
@@ -165,6 +173,38 @@ public sealed class StatusDocumentTests : IDisposable
         return rung!;
     }
 
-    private async Task<JsonNode> GetAsync(string path) =>
-        JsonNode.Parse(await _http.GetStringAsync(new Uri(new Uri($"http://127.0.0.1:{_port}/api/v1/"), path), Cancel))!;
+    /// <summary>Both verifiers confirm a finalized transaction on L1. Under another number it is not there.</summary>
+    private async Task VerifyAsync(LocalL1 l1, Hash256 transaction, TestAccount sender)
+    {
+        JsonNode proof = await GetAsync($"transactions/{transaction}/proof");
+        string file = Path.Combine(_folder, "proof.json");
+        string[] options = [file, "--l1", $"{l1.Address}", "--json"];
+        await File.WriteAllTextAsync(file, proof.ToJsonString(), Cancel);
+        string[] verdicts =
+        [
+            (await RepairTests.CloudAsync(_folder, ["verify", .. options])).Output,
+            await Command.NodeJsAsync("clients/verify", ["--import", "tsx", "src/cli.ts", .. options]),
+        ];
+        Assert.All(verdicts.Select(static text => JsonNode.Parse(text)!), verdict => Assert.Equal(
+            ("finalized", sender.Address, "[]"),
+            ($"{verdict["proven"]}", Address.Parse($"{verdict["sender"]}"), verdict["logs"]!.ToJsonString())));
+
+        foreach (JsonNode anchor in proof["rungs"]!.AsArray().Select(static rung => rung!["l1"]).OfType<JsonNode>())
+        {
+            anchor["checkpoint"] = (ulong)anchor["checkpoint"]! + 1;
+        }
+
+        await File.WriteAllTextAsync(file, proof.ToJsonString(), Cancel);
+        (int code, string output, _) = await RepairTests.CloudAsync(_folder, ["verify", .. options]);
+        Assert.Equal((1, "attested"), (code, $"{JsonNode.Parse(output)!["proven"]}"));
+    }
+
+    private async Task<JsonNode> GetAsync(string path)
+    {
+        using HttpResponseMessage response =
+            await _http.GetAsync(new Uri(new Uri($"http://127.0.0.1:{_port}/api/v1/"), path), Cancel);
+        string text = await response.Content.ReadAsStringAsync(Cancel);
+        Assert.True(response.IsSuccessStatusCode, $"{path}: {text}");
+        return JsonNode.Parse(text)!;
+    }
 }

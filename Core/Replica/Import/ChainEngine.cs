@@ -19,7 +19,6 @@ using Cloud.Replica.Journaling;
 using Cloud.Replica.Settling;
 using Cloud.Replica.Statuses;
 using Cloud.Replica.Turns;
-using Cloud.Replica.Views;
 using Cloud.Settlement.Alarms;
 
 namespace Cloud.Replica.Node;

@@ -45,11 +45,13 @@ internal static class ProofOnL1
         IL1Client client, Address rollup, ContractRules rules, L1Anchor anchor, CancellationToken token)
     {
         ulong head = (await client.GetHeadAsync(token).ConfigureAwait(false)).OrThrow().Number;
+        ProofReader proofs = new(client, rollup);
         (ulong number, bool isPosted) = (anchor.Checkpoint, false);
         for (ulong from = anchor.BlockNumber; from <= head; from += Page)
         {
             LogFilter range = new(rollup, from, Math.Min(head, from + Page - 1));
-            foreach (L1Log log in (await Revocations.GetLogsAsync(client, range, token).ConfigureAwait(false)).OrThrow())
+            foreach (L1Log log in
+                (await Revocations.GetLogsAsync(client, range, token).ConfigureAwait(false)).OrThrow())
             {
                 switch (RollupEvent.Read(log))
                 {
@@ -73,7 +75,8 @@ internal static class ProofOnL1
         async Task<bool> IsFinalAsync(ulong provenIn) =>
             (await client.GetBlockAsync(BlockTag.Finalized, token).ConfigureAwait(false)).OrThrow() is { } final
             && final.Number >= provenIn
-            && (!rules.HasVetoes || await new ProofReader(client, rollup) { Block = BlockTag.Of(final.Number) }
-                .FindBeyondVetoAsync(number, 0, final.Timestamp, token).ConfigureAwait(false) is not null);
+            && (!rules.HasVetoes
+                || (await proofs.FindBeyondVetoAsync(number, 0, final.Timestamp, token).ConfigureAwait(false) is { }
+                    && !await proofs.WasLiftedAfterAsync(final.Timestamp, token).ConfigureAwait(false)));
     }
 }

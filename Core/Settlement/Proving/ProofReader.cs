@@ -20,9 +20,6 @@ public sealed class ProofReader(IL1Client client, Address rollup)
 
     private delegate T Decoder<out T>(ref AbiReader reader);
 
-    /// <summary>The block as of which proofs and vetoes are read, if not the newest.</summary>
-    internal BlockTag Block { get; init; } = BlockTag.Latest;
-
     /// <summary>Reads the verifier, its provers, the standby and the challenge periods.</summary>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <returns>The terms.</returns>
@@ -170,6 +167,12 @@ public sealed class ProofReader(IL1Client client, Address rollup)
         return last;
     }
 
+    /// <summary>Whether a veto may have been lifted after a Unix time. A reorganisation can undo that.</summary>
+    internal async Task<bool> WasLiftedAfterAsync(ulong time, CancellationToken token) => time < Decode(
+        await CallAsync(rollup, RollupCalls.Query("payoutOf", 0UL), token).ConfigureAwait(false),
+        static (ref reader) => reader.UInt64(),
+        2 * Word);
+
     /// <summary>The places of the provers that have approved a statement on L1.</summary>
     internal async Task<ImmutableHashSet<int>> ReadApprovalsAsync(
         ProvingTerms terms, Hash256 statement, CancellationToken cancellationToken)
@@ -197,7 +200,7 @@ public sealed class ProofReader(IL1Client client, Address rollup)
     private async Task<Bytes?> CallAsync(Address contract, Bytes data, CancellationToken token)
     {
         L1Result<CallOutcome> result = await client
-            .CallAsync(new L1Call(contract, data), Block, token).ConfigureAwait(false);
+            .CallAsync(new L1Call(contract, data), BlockTag.Latest, token).ConfigureAwait(false);
         return result.TryGet(out CallOutcome? outcome, out L1Failure? failure)
             ? (outcome as CallOutcome.Returned)?.Data
             : throw new IOException(failure.Message);

@@ -8,8 +8,8 @@ namespace Cloud.Settlement.Proving;
 
 /// <summary>Follows which proofs nothing can take back any more. Not thread-safe.</summary>
 /// <remarks>
-/// It asks the contract as of L1's final block, and by that block's time. A newer block would not do, since a
-/// reorganisation can bring back a veto that was lifted.
+/// Periods count by the time of L1's final block: every veto that can still come is then in a final block. It reads
+/// the newest state, since many endpoints keep no other, and so waits until the last lift of a veto is final too.
 /// </remarks>
 internal sealed class UnchallengedProofs(StoredWatcher watcher, CheckpointReader checkpoints)
 {
@@ -38,7 +38,7 @@ internal sealed class UnchallengedProofs(StoredWatcher watcher, CheckpointReader
         L1Block final = view.Blocks.FirstOrDefault(block => block.Number == height)
             ?? (await watcher.Client.GetBlockAsync(BlockTag.Of(height), token).ConfigureAwait(false)).OrThrow()
             ?? throw new IOException($"L1 lacks its final block {height}.");
-        ProofReader proofs = new(watcher.Client, watcher.Options.Rollup) { Block = BlockTag.Of(height) };
+        ProofReader proofs = new(watcher.Client, watcher.Options.Rollup);
         ulong last =
             _known ?? await proofs.FindLastBeyondVetoAsync(proven, 0, final.Timestamp, token).ConfigureAwait(false);
         while (last < proven
@@ -48,7 +48,13 @@ internal sealed class UnchallengedProofs(StoredWatcher watcher, CheckpointReader
             last = next.To;
         }
 
-        L1Update.Unchallenged? update = last > (_known ?? 0)
+        bool isNew = last > (_known ?? 0);
+        if (isNew && await proofs.WasLiftedAfterAsync(final.Timestamp, token).ConfigureAwait(false))
+        {
+            return null;
+        }
+
+        L1Update.Unchallenged? update = isNew
             ? new(new L1BlockRef(height, final.Hash), await ReadHeaderAsync(last, token).ConfigureAwait(false))
             : null;
         _known = last;

@@ -82,23 +82,25 @@ async function isFinal(contract: Contract, version: bigint, number: bigint, prov
     return true;
   }
   const now = BigInt(final.timestamp);
-  const [period] = await contract.call('term(uint8)', challengePeriodTerm, final.number);
+  const [period] = await contract.call('term(uint8)', challengePeriodTerm);
   for (let covered = number; covered > 0n;) {
-    const [from, , payableAt = 0n, , , isVetoed] = await contract.call('proofOf(uint256)', covered, final.number);
+    const [from, , payableAt = 0n, , , isVetoed] = await contract.call('proofOf(uint256)', covered);
     if (isVetoed !== 0n || payableAt > now || from > covered) {
       return false;
     }
     covered = payableAt + period <= now ? 0n : from - 1n;
   }
-  return true;
+  // A reorganisation can bring back a veto whose lift is not final.
+  const [, , vetoLiftedAt = now + 1n] = await contract.call('payoutOf(uint256)', 0n);
+  return vetoLiftedAt <= now;
 }
 
 class Contract {
   constructor(private readonly url: string, readonly address: string) {}
 
-  async call(signature: string, argument?: bigint, block = 'latest'): Promise<[bigint, ...bigint[]]> {
+  async call(signature: string, argument?: bigint): Promise<[bigint, ...bigint[]]> {
     const data = hashOf(signature).slice(0, 10) + (argument === undefined ? '' : digits(argument));
-    const [first, ...rest] = wordsOf(await this.ask<string>('eth_call', { to: this.address, data }, block));
+    const [first, ...rest] = wordsOf(await this.ask<string>('eth_call', { to: this.address, data }, 'latest'));
     if (first === undefined) {
       throw new Error(`L1 has no rollup at ${this.address}`);
     }

@@ -13,7 +13,8 @@ public sealed class ChunkBodyTests
 {
     private static readonly SigningContext Context = new(7357, Address.Parse(new string('1', 40)));
     private static readonly Address Producer = Address.Parse(new string('2', 40));
-    private static readonly Signature Signature = Secp256k1.Sign([.. Enumerable.Repeat((byte)7, 32)], Keccak256.OfEmptyRlpString);
+    private static readonly Signature Signature =
+        Secp256k1.Sign([.. Enumerable.Repeat((byte)7, 32)], Keccak256.OfEmptyRlpString);
 
     [Fact]
     public void Flashblocks_are_put_together_from_the_block_as_they_were_signed_also_from_disk()
@@ -61,7 +62,8 @@ public sealed class ChunkBodyTests
             Enumerable.Range(1, listed).Select(first => body.Outline.Take(first).Sum(static one => one.Transactions)));
     }
 
-    private static ImmutableArray<Transaction> Transactions(int count) => [.. Enumerable.Range(0, count).Select(nonce => new TransactionFields
+    private static ImmutableArray<Transaction> Transactions(int count) =>
+        [.. Enumerable.Range(0, count).Select(nonce => new TransactionFields
     {
         ChainId = 7357,
         Nonce = (ulong)nonce,
@@ -72,7 +74,10 @@ public sealed class ChunkBodyTests
     private static Flashblock Flashblock(uint index, ImmutableArray<Transaction> transactions) => new(
         Context,
         new FlashblockPayload(
-            4, Producer, 1, index, FlashblockPayload.PayloadIdOf(4, 1), 42, default, index == 1, 1_800_000_000_000, null,
-            new FlashblockDiff(default, default, Bloom.Empty, 21_000, default, [.. transactions.Select(transaction => transaction.Raw)], [], default, null)),
+            4, Producer, 1, index, FlashblockPayload.PayloadIdOf(4, 1), 42,
+            default, index == 1, 1_800_000_000_000, null,
+            new FlashblockDiff(
+                default, default, Bloom.Empty, 21_000, default,
+                [.. transactions.Select(transaction => transaction.Raw)], [], default, null)),
         Signature);
 }

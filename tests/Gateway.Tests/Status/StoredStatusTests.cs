@@ -76,7 +76,8 @@ public sealed class StoredStatusTests : IDisposable
         _schemas.Matches("ChunkDetail", block);
         _schemas.Matches("ChunkDetail", await chain.GetAsync("/api/v1/blocks/0"));
         Assert.Equal(JsonValueKind.Null, block.GetProperty("hash").ValueKind);
-        Assert.Equal((slot, $"{hash}"), (block.GetProperty("slot").GetUInt64(), $"{block.GetProperty("transactionHashes")[0]}"));
+        Assert.Equal(
+            (slot, $"{hash}"), (block.GetProperty("slot").GetUInt64(), $"{block.GetProperty("transactionHashes")[0]}"));
         Assert.Equal(1, (await chain.GetAsync($"/api/v1/slots/{slot}")).GetProperty("transactions").GetInt32());
         Assert.Equal("finalized", $"{(await chain.GetAsync($"/api/v1/transactions/{hash}")).GetProperty("state")}");
     }
@@ -91,7 +92,8 @@ public sealed class StoredStatusTests : IDisposable
         Hash256 hash = await chain.SendAsync(chain.Transfer(0, nonce));
         await chain.ShowAsync(hash);
         await StatusApiTests.ClimbAsync(chain);
-        await chain.GetUntilAsync($"/api/v1/transactions/{hash}", one => one.GetProperty("state").ValueEquals("finalized"));
+        await chain.GetUntilAsync(
+            $"/api/v1/transactions/{hash}", one => one.GetProperty("state").ValueEquals("finalized"));
         return hash;
     }
 
@@ -100,7 +102,8 @@ public sealed class StoredStatusTests : IDisposable
         List<string> documents = [];
         foreach (string path in paths)
         {
-            documents.Add(WithoutDepth(JsonNode.Parse((await chain.GetAsync($"/api/v1/{path}")).GetRawText()))!.ToJsonString());
+            documents.Add(
+                WithoutDepth(JsonNode.Parse((await chain.GetAsync($"/api/v1/{path}")).GetRawText()))!.ToJsonString());
         }
 
         return [.. documents];
