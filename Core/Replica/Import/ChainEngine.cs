@@ -19,7 +19,6 @@ using Cloud.Replica.Journaling;
 using Cloud.Replica.Settling;
 using Cloud.Replica.Statuses;
 using Cloud.Replica.Turns;
-using Cloud.Replica.Views;
 using Cloud.Settlement.Alarms;
 
 namespace Cloud.Replica.Node;
@@ -39,7 +38,6 @@ internal sealed class ChainEngine
     private readonly CurrentView _view;
     private readonly PoolFollower _poolFollower;
     private readonly TransactionStatuses _statuses;
-    private readonly ProofBook _proofs;
     private readonly FeedPulls _pulls;
     private readonly ChunkExecutions _chunks;
     private readonly ChunkVerifier _verifier;
@@ -72,7 +70,6 @@ internal sealed class ChainEngine
         CurrentView view,
         PoolFollower poolFollower,
         TransactionStatuses statuses,
-        ProofBook proofs,
         FeedPulls pulls,
         ChunkExecutions chunks,
         ChunkVerifier verifier,
@@ -95,7 +92,6 @@ internal sealed class ChainEngine
         _view = view;
         _poolFollower = poolFollower;
         _statuses = statuses;
-        _proofs = proofs;
         _pulls = pulls;
         _chunks = chunks;
         _verifier = verifier;
@@ -351,9 +347,6 @@ internal sealed class ChainEngine
                     break;
                 case ChainEffect.Reached { Tip: Tip.Proposed } reached:
                     added.AddRange(reached.Chunks.Select(chunk => _tree.Find(chunk.Block.Hash)!));
-                    break;
-                case ChainEffect.Reached reached:
-                    _proofs.Add(reached);
                     break;
                 case ChainEffect.TipMoved moved:
                     _view.Change();

@@ -167,6 +167,12 @@ public sealed class ProofReader(IL1Client client, Address rollup)
         return last;
     }
 
+    /// <summary>Whether a veto may have been lifted after a Unix time. A reorganisation can undo that.</summary>
+    internal async Task<bool> WasLiftedAfterAsync(ulong time, CancellationToken token) => time < Decode(
+        await CallAsync(rollup, RollupCalls.Query("payoutOf", 0UL), token).ConfigureAwait(false),
+        static (ref reader) => reader.UInt64(),
+        2 * Word);
+
     /// <summary>The places of the provers that have approved a statement on L1.</summary>
     internal async Task<ImmutableHashSet<int>> ReadApprovalsAsync(
         ProvingTerms terms, Hash256 statement, CancellationToken cancellationToken)

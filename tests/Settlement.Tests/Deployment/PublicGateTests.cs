@@ -63,6 +63,10 @@ public sealed class PublicGateTests
         Assert.Equal(["council"], Open(Spares with { IsRenounced = true }));
         Assert.Empty(Open(Spares with { IsRenounced = true, Council = At(7) }));
         Assert.Equal(["owner-proves"], Open(Standby with { StandbyProvers = [Key.Owner] }));
+
+        RollupPlan hasty = Safe.For(1) with { CloseDelay = TimeSpan.FromDays(10) };
+        Assert.Equal("close-delay", Assert.Single(PublicGate.Check(hasty, Node)).Name);
+        Assert.Empty(PublicGate.Check(hasty with { Safeguards = hasty.Safeguards with { Council = At(7) } }, Node));
     }
 
     private static Address At(int number) => Anvil.AddressOf(TestRollup.Key($"party {number}"));

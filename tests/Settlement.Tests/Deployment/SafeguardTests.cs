@@ -101,7 +101,6 @@ public sealed class SafeguardTests
         Assert.Empty(Mainnet.Risks());
         Assert.Empty(Mainnet.For(31_337).Risks());
         AssertRisk("gas target is above", safe with { Capacity = new() { MegagasPerSecond = 150 } });
-        AssertRisk("before the owner can overrule", safe with { CloseDelay = TimeSpan.FromDays(10) });
         AssertRisk("fill the inbox", safe with { Slot = RollupPlan.EthereumSlot * 8 });
         AssertRisk("only 1.8 days to react", Guarded(safe.Safeguards with { GovernanceDelay = TimeSpan.FromDays(10) }));
 
