@@ -43,9 +43,6 @@ public sealed partial class SiloOptions
     /// <summary>Whether to accept transactions although the second provers dispute the chain.</summary>
     public bool IgnoresDisputes { get; set; }
 
-    /// <summary>Has no effect: this release starts its own format at once, and runs beside no earlier one.</summary>
-    public int ClusterFormat { get; set; } = ClusterFormats.Newest;
-
     /// <summary>The TCP port between silos, 1 to 65535; by default 11111 in a cluster, and a free one on loopback where there is one process only.</summary>
     public int? SiloPort { get; set; }
 
@@ -91,9 +88,6 @@ public sealed partial class SiloOptions
 
     /// <summary>Whether this installation reports other parties' absent validators on L1, and removes them.</summary>
     public bool ReportsAbsent { get; set; } = true;
-
-    /// <summary>Has no effect: what the committee has made final holds on every rollup whose contract allows it.</summary>
-    public bool HoldsLocks { get; set; } = true;
 
     /// <summary>How long the chain may go without a block, and L1 without a checkpoint, where nobody uses it, up to a day; zero for a checkpoint in each slot. It goes on with the next transaction. An hour where a process hosts many rollups.</summary>
     /// <remarks>It is for a new rollup, and for one whose genesis file has no such time.</remarks>

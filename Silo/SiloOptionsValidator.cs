@@ -32,11 +32,6 @@ public sealed class SiloOptionsValidator : IValidateOptions<SiloOptions>
             options.StorageTimeout >= TimeSpan.FromSeconds(1) && options.StorageTimeout <= TimeSpan.FromMinutes(1),
             nameof(options.StorageTimeout),
             "must be from 00:00:01 to 00:01:00");
-        Require(
-            failures,
-            options.ClusterFormat is >= ClusterFormats.Oldest and <= ClusterFormats.Newest,
-            nameof(options.ClusterFormat),
-            $"must be from {ClusterFormats.Oldest} to {ClusterFormats.Newest}, and has no effect: remove it");
         Require(failures, options.LongestRest >= TimeSpan.Zero && options.LongestRest <= TimeSpan.FromDays(1), nameof(options.LongestRest), "must be from 00:00:00 to 1.00:00:00");
         Require(
             failures, !(options.MaxPostDelay < TimeSpan.Zero), nameof(options.MaxPostDelay), "must not be negative");

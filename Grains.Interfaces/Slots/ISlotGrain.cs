@@ -38,12 +38,6 @@ public interface ISlotGrain : IGrainWithStringKey
     [AlwaysInterleave]
     Task Certified([Immutable] FlashblockCertificate certificate);
 
-    /// <summary>Always refuses: a slot's checkpoint follows from its final chunks.</summary>
-    /// <param name="proposal">The proposal.</param>
-    /// <returns>The refusal.</returns>
-    [Alias("Propose")]
-    Task<MessageReply> Propose([Immutable] CheckpointProposal proposal);
-
     /// <summary>Counts sign-offs of the checkpoint, or votes to lock it.</summary>
     /// <param name="batch">At most <see cref="FeedLimits.MaxAttestations"/>.</param>
     /// <returns>What was done with each.</returns>

@@ -31,13 +31,6 @@ public interface IValidatorGrain : IGrainWithStringKey
     [AlwaysInterleave]
     Task<AttestReply<ChunkAttestation>> Attest([Immutable] ChunkToAttest chunk);
 
-    /// <summary>Always refuses: a validator signs off checkpoints in <see cref="Vote"/>.</summary>
-    /// <param name="checkpoint">The checkpoint and what checking it gave.</param>
-    /// <returns>The refusal.</returns>
-    [Alias("AttestCheckpoint")]
-    [AlwaysInterleave]
-    Task<AttestReply<CheckpointAttestation>> Attest([Immutable] CheckpointToAttest checkpoint);
-
     /// <summary>Votes, commits, skips and signs off by the voting rules, and by what its node knows.</summary>
     /// <param name="valid">The hashes of the proposals and checkpoints that were executed for this validator.</param>
     /// <returns>What it has signed that is still needed.</returns>
@@ -59,13 +52,6 @@ public interface IValidatorGrain : IGrainWithStringKey
     [AlwaysInterleave]
     Task<AttestReply<CheckpointAttestation>> Lock(
         [Immutable] CheckpointProposal proposal, [Immutable] ImmutableArray<Hash256> blobs);
-
-    /// <summary>Always refuses: a validator skips slots in <see cref="Vote"/>.</summary>
-    /// <param name="slot">The slot.</param>
-    /// <returns>The refusal.</returns>
-    [Alias("Enter")]
-    [AlwaysInterleave]
-    Task<EntryReply> Enter(ulong slot);
 
     /// <summary>Attests a chunk under construction that the silo's replica has executed up to a flashblock.</summary>
     /// <param name="flashblock">How far.</param>

@@ -77,9 +77,6 @@ internal sealed partial class SlotGrain
         }
     }
 
-    public Task<MessageReply> Propose(CheckpointProposal proposal) => Task.FromResult(
-        new MessageReply(MessageOutcome.Rejected, "No checkpoint is proposed. It follows from the final chunks."));
-
     public async Task<LockCertificate?> FindLock() => await Tally() is null ? null : _stored!.Lock;
 
     private async Task<ImmutableArray<MessageReply>> CountAsync(

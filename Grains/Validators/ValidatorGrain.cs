@@ -59,8 +59,6 @@ internal sealed partial class ValidatorGrain(
     TimeProvider time,
     ILogger<ValidatorGrain> logger) : Grain, IValidatorGrain
 {
-    private const string ByVotingOnly = "A validator signs off and skips by the voting rules alone, when it is asked to vote.";
-
     private readonly SortedDictionary<ulong, ProposerDuty> _duties = [];
     private Address _self;
     private bool _isValidator;
@@ -84,8 +82,8 @@ internal sealed partial class ValidatorGrain(
                 ledgerState, shelf, keys.Find(_self), rollup, options.SignFrom, node.Pulse.IsChainNew,
                 transport.Signing, logger);
             _member = node.NewMember(_self, _ledger);
-            _voter = options.Mode == AttestationMode.Fisherman ? null : node.NewVoter(_self, _ledger);
-            if (keys.Find(_self) is { } key && node.Batches is { } batches && options.Mode != AttestationMode.Fisherman)
+            _voter = node.NewVoter(_self, _ledger);
+            if (keys.Find(_self) is { } key && node.Batches is { } batches)
             {
                 _batchSigner = node.NewBatchSigner(batches, _ledger, key);
                 _batchProducer = node.NewBatchProducer(batches, _ledger, _self);
@@ -149,7 +147,7 @@ internal sealed partial class ValidatorGrain(
             _duties.Remove(slot);
         }
 
-        if (canSign && options.Mode != AttestationMode.Fisherman && rollup.IsNear(slot, time.GetUtcNow())
+        if (canSign && rollup.IsNear(slot, time.GetUtcNow())
             && !_duties.ContainsKey(slot)
             && await committees.OfSlot(slot) is Committee committee && committee.ProposerAt(slot) == _self
             && time.GetUtcNow() <= rollup.Timetable.Consensus.AttestationDeadline(slot)
@@ -191,9 +189,6 @@ internal sealed partial class ValidatorGrain(
         _member?.Attest(chunk.Proposal, chunk.BlockHash, chunk.Verdict).Map(ToReply)
         ?? Stranger<ChunkAttestation>(chunk.Proposal.Header.Slot, chunk.Proposal.Header.Index);
 
-    public Task<AttestReply<CheckpointAttestation>> Attest(CheckpointToAttest checkpoint) =>
-        Task.FromResult(new AttestReply<CheckpointAttestation>(null, ByVotingOnly));
-
     public async Task<VoteReply> Vote(ImmutableArray<Hash256> valid)
     {
         ForgetEndedDuties();
@@ -206,8 +201,6 @@ internal sealed partial class ValidatorGrain(
 
     public Task<AttestReply<CheckpointAttestation>> Lock(CheckpointProposal proposal, ImmutableArray<Hash256> blobs) =>
         VoteToLock(proposal, new LockedBlobs(blobs));
-
-    public Task<EntryReply> Enter(ulong slot) => Task.FromResult(new EntryReply(0, [], ByVotingOnly));
 
     public Task<SignReply> Attest(FlashblockToAttest flashblock) =>
         _member?.Attest(flashblock.ToPrefix())
@@ -257,7 +250,7 @@ internal sealed partial class ValidatorGrain(
 
     public async Task<LockedBatchReply> SignLockedBatch(Hash256 first, Hash256 last, Hash256 blobsHash)
     {
-        if (!_hasKey || options.Mode == AttestationMode.Fisherman)
+        if (!_hasKey)
         {
             return new LockedBatchReply([], LockedBatchFault.NoKey);
         }

@@ -27,7 +27,7 @@ using Orleans.Placement;
 namespace Cloud.Grains.Hosting;
 
 /// <summary>Adds the slot pipeline to a silo.</summary>
-public static class PipelineSiloBuilderExtensions
+internal static class PipelineSiloBuilderExtensions
 {
     /// <summary>
     /// Adds what the pipeline's grains need. Storage <see cref="GrainStates.Storage"/> and streams
@@ -41,22 +41,7 @@ public static class PipelineSiloBuilderExtensions
     /// <param name="l1">
     /// L1. What is to be published goes into the host's <see cref="Settlement.Publishing.PublicationQueue"/>.
     /// </param>
-    /// <param name="options">What this process decides by itself; null for the defaults.</param>
-    /// <returns>The same silo.</returns>
-    public static ISiloBuilder AddSlotPipeline(
-        this ISiloBuilder silo,
-        RollupSettings rollup,
-        ICommitteeSource committees,
-        IValidatorKeys keys,
-        ReplicaOpener replica,
-        Func<IServiceProvider, IL1> l1,
-        PipelineOptions? options = null)
-    {
-        ArgumentNullException.ThrowIfNull(silo);
-        return silo.AddPipeline(rollup, committees, keys, replica, l1, TransportChoice.Of(options ?? new()));
-    }
-
-    /// <summary>The same as <see cref="AddSlotPipeline"/>, with a transport that the caller has chosen.</summary>
+    /// <param name="transport">How it reaches other silos, and what it decides by itself.</param>
     internal static ISiloBuilder AddPipeline(
         this ISiloBuilder silo,
         RollupSettings rollup,

@@ -109,9 +109,6 @@ public sealed record RollupNodeOptions
     /// <summary>How long checkpoints wait to save money, as <see cref="PostDelay.Of"/> gives it.</summary>
     public TimeSpan MaxPostDelay { get; init; }
 
-    /// <summary>Has no effect, see <see cref="SiloOptions.HoldsLocks"/>.</summary>
-    public bool HoldsLocks { get; init; }
-
     /// <summary>Adds the links, and the time that the network takes if the node has peers or the setting.</summary>
     internal RollupNodeOptions WithPeers(NodePeering peering, ConsensusTiming timing) =>
         peering.Clients.IsEmpty && peering.Propagation is null ? this with { Peering = peering } : this with

@@ -78,7 +78,7 @@ internal sealed class ClusteredTransport : IGossip, ISyncStatus, IMembership, IH
             scope);
         _streams = new FeedSender(_queues, services, rollup, _name, scope.Runner);
         _copies = new FlashblockCopies(chunkTallies, options, turns, scope);
-        _relay = new ProposalRelay(_streams, _peers, _queues, _copies, rollup, options, replica, scope.Runner);
+        _relay = new ProposalRelay(_streams, _peers, _queues, _copies, rollup, replica, scope.Runner);
         _gossip = new TransactionGossip(_streams, options, replica, validators, scope);
 
         // Every member of a rollup with batches works on transactions, not only the proposer.

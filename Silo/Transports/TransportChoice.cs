@@ -32,13 +32,8 @@ internal sealed class TransportChoice
             : options with { ResendTransactionsAfter = DefaultResend },
         AddSpreadingCluster);
 
-    /// <summary>The transport that the mode flags of the options ask for. Only this method reads them.</summary>
-    internal static TransportChoice Of(PipelineOptions options) => options switch
-    {
-        { IsAlone: true, HasOtherSilos: false } => Local(options),
-        { SpreadsValidators: true } => new(options, AddSpreadingCluster),
-        _ => new(options, AddCluster),
-    };
+    /// <summary>A cluster that moves no validator and keeps its options, so that a test decides about both.</summary>
+    internal static TransportChoice Unbalanced(PipelineOptions options) => new(options, AddCluster);
 
     /// <summary>The same, as one installation among others. It adds an <see cref="IPeerRouter"/> for links.</summary>
     internal TransportChoice WithPeers(PeerOptions peers) => new(_options, _add, peers);

@@ -10,7 +10,7 @@ public sealed partial class LayoutTests
     [
         "Protocol", "Storage", "Duties", "Execution", "L1", "Bridge", "Deployment", "Settlement", "GplContracts",
         "Traffic", "Replica", "Builder", "Consensus", "Network", "Tenants",
-        "Grains.Interfaces", "Grains", "Gateway", "Silo", "Cli", "EpochProver", "DevNet", "Testing", "Host",
+        "Grains.Interfaces", "Grains", "Gateway", "Silo", "Cli", "DevNet", "Testing", "Host",
     ];
 
     [Fact]
@@ -85,13 +85,6 @@ public sealed partial class LayoutTests
 
         Assert.Empty(others.Keys);
     }
-
-    [Fact]
-    public void Only_the_choice_of_the_transport_reads_the_released_mode_flags() => Assert.Equal(
-        ["Silo/Transports/TransportChoice.cs"],
-        Repository.ProductProjects.Keys.SelectMany(Repository.SourceFiles)
-            .Where(source => ModeFlagUse().IsMatch(File.ReadAllText(source)))
-            .Select(Repository.Relative));
 
     [Fact]
     public void Only_the_choice_of_the_role_reads_the_role() => Assert.Equal(
@@ -240,10 +233,6 @@ public sealed partial class LayoutTests
         + @"|\)\s+: I(Archive|Committees|\w+Tallies|FeedSender|Peer|Publisher|Slasher|Validators?"
         + @"|Gossip|Handover|Membership|SyncStatus)\b")]
     private static partial Regex SiloWide();
-
-    [GeneratedRegex(@"\.(IsAlone|HasOtherSilos|SpreadsValidators|BacksOff)\b"
-        + @"|\b(IsAlone|HasOtherSilos|SpreadsValidators|BacksOff)(:| = )")]
-    private static partial Regex ModeFlagUse();
 
     /// <summary>A role by name or by type, the watchtower's key, or a test of whether there are keys.</summary>
     [GeneratedRegex(@"\bParticipation\.\w|\bSiloRole\.(Silo|Gateway)\b|(?<!Settings|_settings)\.Watchtower\b"

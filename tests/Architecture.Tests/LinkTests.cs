@@ -5,13 +5,6 @@ namespace Cloud.Architecture.Tests;
 /// <summary>Links between pages, and the pages that programs, scripts and alerts name.</summary>
 public sealed partial class LinkTests
 {
-    /// <summary>Pages that released programs, scripts and alerts name.</summary>
-    private static readonly string[] Released =
-    [
-        "access", "backlog", "benchmarks", "governance", "hosting", "members", "monitoring", "operators", "peers",
-        "protocol", "settings", "simulation", "status-api", "testing",
-    ];
-
     private static readonly string[] Unsearched = ["node_modules", "artifacts", "dist", "data", "builder-data", ".git"];
 
     private static readonly string[] Sources =
@@ -28,19 +21,10 @@ public sealed partial class LinkTests
     [Fact]
     public void Every_page_that_a_program_a_script_or_an_alert_names_exists() => Assert.Empty(
         from file in Files(Repository.Root)
-        where Sources.Contains(Path.GetExtension(file)) && Repository.Relative(file) != "docs/README.md"
+        where Sources.Contains(Path.GetExtension(file))
         from Match named in NamedPage().Matches(File.ReadAllText(file))
         where !Leads(Path.Combine(Repository.Root, "README.md"), named.Value)
         select $"{Repository.Relative(file)}: {named.Value}");
-
-    [Fact]
-    public void A_page_that_a_release_names_is_in_its_place_or_in_the_table_of_moved_pages()
-    {
-        string contents = File.ReadAllText(Path.Combine(Repository.Root, "docs", "README.md"));
-        Assert.All(Released, name => Assert.True(
-            File.Exists(Path.Combine(Repository.Root, "docs", $"{name}.md"))
-            || Regex.IsMatch(contents, $@"^\| [^|]*`docs/{name}\.md`[^|]* \| .*\]\(", RegexOptions.Multiline)));
-    }
 
     [Fact]
     public void The_table_of_contents_has_every_page()

@@ -12,7 +12,6 @@ using Cloud.Settlement.Watching;
 using Cloud.Silo.Hosting;
 using Cloud.Testing.L1;
 using Cloud.Tests;
-using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Cloud.Host.Tests;
@@ -137,11 +136,6 @@ public sealed class MissingCheckpointTests : IDisposable
             Payer = LocalL1.Rich,
             OwnL1 = Realistic.OwnL1(),
             Listen = "http://127.0.0.1:0",
-
-            // The setting is accepted, and has no effect.
-            Settings = new ConfigurationBuilder()
-                .AddInMemoryCollection([new("Silo:HoldsLocks", "false")])
-                .Build(),
         },
         _limit.Token);
 }

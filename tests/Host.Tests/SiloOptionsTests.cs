@@ -57,7 +57,6 @@ public sealed class SiloOptionsTests
     [InlineData(nameof(SiloOptions.FeeRecipient))]
     [InlineData(nameof(SiloOptions.ProbeInterval))]
     [InlineData(nameof(SiloOptions.StorageTimeout))]
-    [InlineData(nameof(SiloOptions.ClusterFormat))]
     public void A_bad_setting_is_refused_by_its_name(string option)
     {
         SiloOptions options = new() { StorageConnection = "Host=127.0.0.1" };
@@ -89,9 +88,6 @@ public sealed class SiloOptionsTests
                 break;
             case nameof(SiloOptions.StorageTimeout):
                 options.StorageTimeout = TimeSpan.Zero;
-                break;
-            case nameof(SiloOptions.ClusterFormat):
-                options.ClusterFormat = ClusterFormats.Oldest - 1;
                 break;
             default:
                 options.GrainStorage = (GrainStorageKind)99;

@@ -13,8 +13,6 @@ import { chainId, http, keys, until, ws } from './support.mjs';
 const root = process.env.ROOT ?? fileURLToPath(new URL('../..', import.meta.url));
 const base = new URL(http).origin;
 const cloud = ['release', 'debug'].map((kind) => join(root, 'artifacts/bin/Cli', kind, 'cloud.dll')).find(existsSync) ?? 'the command line, which is not built';
-// Those that tell their options without building anything.
-const scripts = ['differential.sh', 'faults.sh', 'run.sh', 'test.sh'];
 // A contract that logs its caller at each call.
 const logger = '0x600a600c600039600a6000f333600052602a60206000a1';
 
@@ -170,7 +168,7 @@ const recordCommands = async (found, { hash }) => {
   const options = (name, help) => {
     for (const [, option] of help.matchAll(/^\s+(?:-\S+, )*(--[a-z0-9-]+)/gm)) found[`${name} ${option}`] = 'option';
   };
-  for (const script of scripts) options(`./${script}`, await program('bash', script, '--help'));
+  options('./run.sh', await program('bash', 'run.sh', '--help'));
   const describe = async (...command) => {
     const help = await program('dotnet', cloud, ...command, '--help');
     options(['cloud', ...command].join(' '), help);

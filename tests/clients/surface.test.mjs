@@ -14,7 +14,7 @@ const isEmpty = (found, path) => {
   return false;
 };
 
-test('methods, routes, JSON keys, commands and options of the first release are there', async () => {
+test('the released methods, routes, JSON keys, commands and options are there', async () => {
   const found = await record();
   const missing = Object.keys(released).filter((path) => !found[path] && !isEmpty(found, path));
   const changed = Object.keys(released).filter((path) => found[path] && found[path] !== released[path] && ![found[path], released[path]].includes('null'));

@@ -6,8 +6,7 @@ import test from 'node:test';
 import { encodeFunctionData, parseAbi, parseEther, toFunctionSelector, toHex } from 'viem';
 import { folder, freePort, pathOf, startChain, startNode, until, weth } from './support.mjs';
 
-// Only a chain without locks abandons blocks that miss L1.
-const { chain, rollup, sequencer, url, l1, l2 } = await startChain({ Silo__HoldsLocks: 'false' });
+const { chain, rollup, sequencer, url, l1, l2 } = await startChain();
 const depositor = l1.account.address;
 const variables = (last) =>
   ({ CHAIN_ID: `${chain.id}`, RPC_URL: url, WETH: weth, DEPOSITOR: depositor, LAST_BLOCK: `${last ?? ''}` });

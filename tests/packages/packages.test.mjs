@@ -180,27 +180,6 @@ ${cluster}
     }
 }
 `);
-  // Callers of AddSlotPipeline, with the namespaces of the second release and with those of the third.
-  const pipelines = {
-    Second: ['Cloud.Grains.Signing'],
-    Third: ['Cloud.Consensus.Settings', 'Cloud.Consensus.Signing', 'Cloud.Grains.State'],
-  };
-  for (const [name, namespaces] of Object.entries(pipelines)) {
-    writeFileSync(join(project, `${name}.cs`), `${namespaces.map((space) => `using ${space};`).join('\n')}
-using Cloud.Grains.Hosting;
-
-public static class ${name}Release
-{
-    public const string Storage = GrainStates.Storage;
-
-    public static void Add(Orleans.Hosting.ISiloBuilder silo, RollupSettings rollup, IValidatorSigner signer)
-    {
-        IValidatorKeys keys = new LocalValidatorKeys([signer]);
-        silo.AddSlotPipeline(rollup, null!, keys, null!, _ => null!, new PipelineOptions());
-    }
-}
-`);
-  }
   // The manual's examples take a minute each, so by default they are only compiled.
   const [filter, count] = process.env.WITH_CLUSTER ? [[], 3] : [['--filter', 'An_account_sends_money'], 1];
   assert.match(run('dotnet', ['test', ...filter], project), new RegExp(`(Passed|succeeded):\\s+${count}`));

@@ -55,8 +55,7 @@ internal sealed class FlashblockAttester(
             return;
         }
 
-        if (!options.AttestsFlashblocks || options.Isolated || options.Mode != AttestationMode.PerChunk
-            || !_cadence.EndsFrame(payload) || payload.IsLast)
+        if (!options.AttestsFlashblocks || options.Isolated || !_cadence.EndsFrame(payload) || payload.IsLast)
         {
             return;
         }

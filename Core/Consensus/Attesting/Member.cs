@@ -16,12 +16,11 @@ internal sealed class Member(
     Address self,
     ISigningLedger ledger,
     RollupSettings rollup,
-    PipelineOptions options,
     ILocal<IVotingReplica> replica,
     ICommittees committees,
     DutyScope scope)
 {
-    private readonly MemberMachine _machine = new(self, rollup.Timetable.Consensus, options.Mode);
+    private readonly MemberMachine _machine = new(self, rollup.Timetable.Consensus);
 
     // Requests that have not ended, by number. The value is made when another request joins.
     private readonly Dictionary<long, TaskCompletionSource<MemberOutcome>?> _running = [];

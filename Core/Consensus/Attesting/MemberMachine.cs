@@ -13,9 +13,9 @@ namespace Cloud.Consensus.Attesting;
 /// with the highest attested block, decision, ledger. Each request has one effect outstanding, and the steps of
 /// different requests may interleave in any order.
 /// </remarks>
-internal sealed class MemberMachine(Address self, ConsensusTimetable timetable, AttestationMode mode)
+internal sealed class MemberMachine(Address self, ConsensusTimetable timetable)
 {
-    private readonly AttestationDuty _attesting = new(self, timetable, mode);
+    private readonly AttestationDuty _attesting = new(self, timetable);
     private readonly MemberAnswers _chunks = new(timetable);
     private readonly Dictionary<long, Progress> _running = [];
 

@@ -19,7 +19,6 @@ internal sealed class ProposalRelay(
     GossipQueues queues,
     FlashblockCopies copies,
     RollupSettings rollup,
-    PipelineOptions options,
     ILocal<IReplicaReader> replica,
     DutyRunner duties)
 {
@@ -49,7 +48,7 @@ internal sealed class ProposalRelay(
     }
 
     internal void Send(ChunkProposal proposal) =>
-        streams.Publish(FeedTopic.Chunks, (options.InlineBodies ? proposal : proposal.WithoutBodies()).Encode());
+        streams.Publish(FeedTopic.Chunks, proposal.WithoutBodies().Encode());
 
     internal void Send(ImmutableArray<Skip> skips) =>
         streams.Publish(FeedTopic.Votes, [.. skips.Select(static skip => skip.Encode())]);

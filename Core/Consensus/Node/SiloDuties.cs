@@ -84,7 +84,7 @@ internal sealed class SiloDuties : ITransportInbox
             residents, certificates, packer, _pulse, work, rollup, replica, prompt, slotTallies, _requests, scope);
         VotingInbox votes = new(certificates, locks, _pulse, work, rollup, replica, prompt, scope);
         VoterCalls voters =
-            new(residents, votes, certificates, isolated, transport.Gossip, slotTallies, options, _requests, scope);
+            new(residents, votes, certificates, isolated, transport.Gossip, slotTallies, _requests, scope);
         Adoptions adoptions =
             new(residents, _pulse, _source, transport.Handover, chunkTallies, rollup, options, replica, scope);
         _agreement = new Agreement(
@@ -163,7 +163,7 @@ internal sealed class SiloDuties : ITransportInbox
     // What a validator's grain runs. Each is made in a turn of that grain, whose scheduler it keeps.
 
     internal Member NewMember(Address self, ISigningLedger ledger) =>
-        new(self, ledger, _rollup, _options, Local, _committees, _scope);
+        new(self, ledger, _rollup, Local, _committees, _scope);
 
     internal Voter NewVoter(Address self, ISigningLedger ledger) => new(self, ledger, _pulse, _rollup);
 

@@ -1,5 +1,4 @@
 using Cloud.Duties;
-using Cloud.Protocol.Attesting;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Proposing;
 
@@ -8,9 +7,6 @@ namespace Cloud.Grains.Hosting;
 /// <summary>What a process decides by itself about its part in the slot pipeline. Nothing here changes what others accept.</summary>
 public sealed record PipelineOptions
 {
-    /// <summary>What the validators of this process sign.</summary>
-    public AttestationMode Mode { get; init; } = AttestationMode.PerChunk;
-
     /// <summary>The first slot in which the validators of this process sign: after a restore nobody knows what they signed before.</summary>
     public ulong SignFrom { get; init; }
 
@@ -25,9 +21,6 @@ public sealed record PipelineOptions
 
     /// <summary>What its proposers decide by themselves.</summary>
     public ProposerOptions Proposer { get; init; } = new();
-
-    /// <summary>Whether chunks carry their transactions on the stream. Otherwise hashes, since every replica follows the stream of transactions.</summary>
-    public bool InlineBodies { get; init; }
 
     /// <summary>Whether each validator re-executes every chunk by itself, on a fork of its own. Otherwise those of one process share one re-execution.</summary>
     public bool Isolated { get; init; }
@@ -59,29 +52,11 @@ public sealed record PipelineOptions
     /// <summary>How long a chunk's grain may take to answer a copy of its flashblocks. No flashblock waits for it.</summary>
     public TimeSpan FlashblockReplication { get; init; } = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>
-    /// Whether this process is the whole cluster: <c>AddSlotPipeline</c> then chooses the local transport, which sends
-    /// nothing. A <c>RollupNode</c> chooses by its storage instead.
-    /// </summary>
-    public bool IsAlone { get; init; }
-
     /// <summary>How long what is in no hurry waits at the end of a slot: packing for L1, and clearing old slots. A small part of a slot, and another for each rollup of a process.</summary>
     public TimeSpan Stagger { get; init; }
 
     /// <summary>The same before a sealed chunk is attested: a part of the time between two attestations of its flashblocks.</summary>
     public TimeSpan ChunkStagger { get; init; }
-
-    /// <summary>
-    /// Whether other silos go on where this one dies: <c>AddSlotPipeline</c> then chooses the clustered transport, also
-    /// with <see cref="IsAlone"/>. A <c>RollupNode</c> chooses by its storage instead.
-    /// </summary>
-    public bool HasOtherSilos { get; init; }
-
-    /// <summary>
-    /// Whether the clustered transport of <c>AddSlotPipeline</c> takes validators from silos that have more. That of a
-    /// <c>RollupNode</c> always does.
-    /// </summary>
-    public bool SpreadsValidators { get; init; }
 
     /// <summary>
     /// How long an own transaction waits in the pool before it is sent to the other silos again, since a stream may

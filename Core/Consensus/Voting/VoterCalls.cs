@@ -21,7 +21,6 @@ internal sealed class VoterCalls(
     IsolatedVerdicts? isolated,
     IGossip gossip,
     ISlotTallies slotTallies,
-    PipelineOptions options,
     Requests requests,
     DutyScope scope)
 {
@@ -46,8 +45,7 @@ internal sealed class VoterCalls(
             _voters.Remove(gone);
         }
 
-        foreach ((Address key, IValidator validator) in residents.Validators.Where(
-            _ => options.Mode != AttestationMode.Fisherman))
+        foreach ((Address key, IValidator validator) in residents.Validators)
         {
             Calls voter = _voters.TryGetValue(key, out Calls? known) ? known : _voters[key] = new Calls();
             voter.IsDue |= isNew || known is null || (isBeat && voter.Answer?.IsComplete != true);

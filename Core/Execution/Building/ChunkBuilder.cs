@@ -7,7 +7,7 @@ using Cloud.Protocol.Transactions;
 
 namespace Cloud.Execution.Building;
 
-/// <summary>Builds one chunk, flashblock by flashblock, from the transaction pool. Not safe for several threads, but for <see cref="RequestSeal"/>.</summary>
+/// <summary>Builds one chunk, flashblock by flashblock, from the transaction pool. Not safe for several threads.</summary>
 /// <remarks>
 /// The steps are <see cref="Fill"/>, <see cref="Close"/>, then the caller signs, journals and emits, then <see cref="Confirm"/>; <see cref="RunAsync"/> does them at their times.
 /// Best transactions first, at the moment of selection; what is in a flashblock never moves. Between two transactions the clock is read, so that a flashblock is late
@@ -37,7 +37,6 @@ public sealed partial class ChunkBuilder : IDisposable
     private readonly ChunkExecution _execution;
     private readonly ITransactionSource _selection;
     private readonly List<StateChanges> _changes = [];
-    private readonly TaskCompletionSource _sealRequested = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly ChunkLimits _limits;
     private readonly FlashblockPace _pace;
     private Task _emitting = Task.CompletedTask;
@@ -102,19 +101,6 @@ public sealed partial class ChunkBuilder : IDisposable
     /// <summary>Told of transactions that made the EVM throw: defects of ours or of the disk, never of the transaction. They are left out.</summary>
     public Action<Transaction, Exception>? Faulted { get; set; }
 
-    /// <summary>The default <see cref="EmissionBudget"/>.</summary>
-    public static TimeSpan DefaultEmissionBudget { get; } = TimeSpan.FromMilliseconds(10);
-
-    /// <summary>Has no effect. It stays because programs outside can name it.</summary>
-    public TimeSpan EmissionBudget { get; set; } = DefaultEmissionBudget;
-
-    /// <summary>Whether <see cref="EmissionBudget"/> has a limit. Setting it gives the default, or none.</summary>
-    public bool BacksOff
-    {
-        get => EmissionBudget < TimeSpan.MaxValue;
-        set => EmissionBudget = value ? DefaultEmissionBudget : TimeSpan.MaxValue;
-    }
-
     /// <summary>Told of each transaction that was taken, with its gas.</summary>
     internal Action<ulong>? Executed { get; set; }
 
@@ -154,9 +140,6 @@ public sealed partial class ChunkBuilder : IDisposable
             throw;
         }
     }
-
-    /// <summary>Asks for the chunk's end: the flashblock under construction becomes the last one. May be called from any thread.</summary>
-    public void RequestSeal() => _sealRequested.TrySetResult();
 
     /// <summary>Builds to the end. Not to be called on a grain's turn: it computes for long stretches, and comes back to where it was called after each wait.</summary>
     /// <remarks>
@@ -243,7 +226,7 @@ public sealed partial class ChunkBuilder : IDisposable
         {
             cancellationToken.ThrowIfCancellationRequested();
             ChunkLimits used = _execution.UsedOf(_plan);
-            if (_sealRequested.Task.IsCompleted || !HasRoom(in _limits, in used))
+            if (!HasRoom(in _limits, in used))
             {
                 return FillOutcome.ChunkFull;
             }
@@ -483,7 +466,7 @@ public sealed partial class ChunkBuilder : IDisposable
     {
         using CancellationTokenSource stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         Task delay = Task.Delay(wait, _time, stop.Token);
-        Task[] events = forArrival ? [delay, _sealRequested.Task, _selection.WhenArrived()] : [delay, _sealRequested.Task];
+        Task[] events = forArrival ? [delay, _selection.WhenArrived()] : [delay];
         events = forEmission ? [.. events, _emitting] : events;
         bool isOnThreadPool = TaskScheduler.Current == TaskScheduler.Default && SynchronizationContext.Current is null;
         await (isOnThreadPool ? Task.WhenAny(events) : FirstOfAsync(events));

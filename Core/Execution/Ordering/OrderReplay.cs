@@ -9,7 +9,10 @@ using Cloud.Storage;
 
 namespace Cloud.Execution.Ordering;
 
-/// <summary>A <see cref="FixedOrderCheck"/> that can go on when its block has grown. One thread at a time.</summary>
+/// <summary>
+/// Checks that a valid block leaves out only what falls out by the rule of <see cref="FixedOrder"/>. It can go on when
+/// the block has grown. One thread at a time.
+/// </summary>
 internal sealed class OrderReplay(
     FixedOrder order, int from, IStateLayer parent, ChunkContext context, Action<Transaction, Exception> faulted)
     : IDisposable

@@ -9,24 +9,6 @@ public sealed partial class TransactionPool
     /// <summary>What builders get, and in which order; null for everything, by its tip.</summary>
     public ISelectionOrder? Order { get; init; }
 
-    /// <summary>Tells builders that transactions have got their rank.</summary>
-    public void Ranked(ReadOnlySpan<Hash256> transactions)
-    {
-        lock (_gate)
-        {
-            foreach (PoolSelection selection in _selections)
-            {
-                foreach (ref readonly Hash256 hash in transactions)
-                {
-                    if (_byHash.TryGetValue(hash, out PoolEntry? entry))
-                    {
-                        selection.Notify(entry.Sender);
-                    }
-                }
-            }
-        }
-    }
-
     /// <summary>Transactions that could run now and have no rank: the best tips first, each sender's by nonce.</summary>
     /// <param name="waitOf">How long a sender's first one must have waited. Called under the pool's lock.</param>
     /// <param name="maxCount">Most transactions.</param>

@@ -15,9 +15,6 @@ internal readonly record struct AccountRecord(Account Account, Hash256 StorageRo
     /// <summary>Longest stored form in bytes.</summary>
     public const int MaxStoredLength = 3 + 8 + 32 + 32 + 32;
 
-    /// <summary>Longest RLP in bytes.</summary>
-    public const int MaxRlpLength = 2 + 9 + 33 + 33 + 33;
-
     private const byte HasCode = 1;
     private const byte HasStorage = 2;
 

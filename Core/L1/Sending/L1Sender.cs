@@ -80,18 +80,6 @@ public sealed class L1Sender
 
     private PublishingPolicy Bounds => FeeCap is { } ceiling ? Policy with { MaxFeeCap = ceiling } : Policy;
 
-    /// <summary>The gas that a transaction may have at present, so that no node finds that it could cost too much.</summary>
-    /// <param name="cancellationToken">Ends the wait.</param>
-    /// <returns>Gas; without an answer of L1, which the next transaction will report, as much as any may have.</returns>
-    public async Task<ulong> GetMostGasAsync(CancellationToken cancellationToken = default) =>
-        (await _client.GetHeadAsync(cancellationToken).ConfigureAwait(false)).TryGet(out L1Block? head, out _)
-        && (await _market.ReadAsync(head, hasBlobs: false, Policy.L1BlockTime, cancellationToken).ConfigureAwait(false))
-            .TryGet(out MarketFees market, out _)
-        && Bounds.Suggest(market).FeeCap is { IsZero: false } feeCap
-        && PublishingPolicy.MostFee / feeCap is { IsUInt64: true } gas
-            ? (ulong)gas
-            : ulong.MaxValue;
-
     /// <summary>Sends a transaction with a fixed gas limit, without a simulation, and waits until it is mined.</summary>
     /// <param name="to">Whom it calls; null creates a contract.</param>
     /// <param name="data">Calldata, or creation code.</param>

@@ -12,9 +12,8 @@ namespace Cloud.Protocol.Attesting;
 /// </remarks>
 /// <param name="member">The validator.</param>
 /// <param name="timetable">The rollup's timetable.</param>
-/// <param name="mode">What it signs.</param>
 /// <param name="kind">What its signatures say.</param>
-public sealed class AttestationDuty(Address member, ConsensusTimetable timetable, AttestationMode mode = AttestationMode.PerChunk, AttestationKind kind = AttestationKind.Executed)
+public sealed class AttestationDuty(Address member, ConsensusTimetable timetable, AttestationKind kind = AttestationKind.Executed)
 {
     private readonly HashSet<uint> _signed = [];
     private readonly Dictionary<uint, FlashblockPrefix> _prefixes = [];
@@ -37,8 +36,7 @@ public sealed class AttestationDuty(Address member, ConsensusTimetable timetable
     {
         ArgumentNullException.ThrowIfNull(chunk);
         NoneReason? reason = Common(chunk.Slot, verdict == ChunkVerdict.Valid, committee, now)
-            ?? (mode == AttestationMode.CheckpointOnly ? NoneReason.CheckpointOnly
-                : chunk.Slot < _newest ? NoneReason.OlderSlot
+            ?? (chunk.Slot < _newest ? NoneReason.OlderSlot
                 : chunk.Slot == _newest && _signed.Contains(chunk.Index) ? NoneReason.AlreadySigned
                 : (Own is not null && !agreesWithOwn) || Contradicts(chunk) ? NoneReason.ContradictsOwn
                 : null);
@@ -75,8 +73,7 @@ public sealed class AttestationDuty(Address member, ConsensusTimetable timetable
         ArgumentNullException.ThrowIfNull(prefix);
         FlashblockPrefix? known = prefix.Slot == _prefixSlot ? _prefixes.GetValueOrDefault(prefix.Chunk) : null;
         NoneReason? reason = Common(prefix.Slot, isValid: true, committee, now)
-            ?? (mode == AttestationMode.CheckpointOnly ? NoneReason.CheckpointOnly
-                : prefix.Slot < _newest || prefix.Slot < _prefixSlot ? NoneReason.OlderSlot
+            ?? (prefix.Slot < _newest || prefix.Slot < _prefixSlot ? NoneReason.OlderSlot
                 : (prefix.Slot == _newest && _signed.Contains(prefix.Chunk)) || known?.Index >= prefix.Index ? NoneReason.AlreadySigned
                 : (Own is not null && !agreesWithOwn) || (known is not null && (known.Producer, known.ParentHash) != (prefix.Producer, prefix.ParentHash)) ? NoneReason.ContradictsOwn
                 : null);
@@ -114,8 +111,7 @@ public sealed class AttestationDuty(Address member, ConsensusTimetable timetable
     private NoneReason? Common(ulong slot, bool isValid, Committee committee, DateTimeOffset now)
     {
         ArgumentNullException.ThrowIfNull(committee);
-        return mode == AttestationMode.Fisherman ? NoneReason.Fisherman
-            : committee.IndexOf(member) < 0 ? NoneReason.NotInCommittee
+        return committee.IndexOf(member) < 0 ? NoneReason.NotInCommittee
             : now > timetable.AttestationDeadline(slot) ? NoneReason.TooLate
             : !isValid ? NoneReason.NotValid
             : null;

@@ -3,12 +3,6 @@ namespace Cloud.Protocol.Attesting;
 /// <summary>Why a validator does not sign.</summary>
 public enum NoneReason
 {
-    /// <summary>It only watches.</summary>
-    Fisherman,
-
-    /// <summary>It signs checkpoints only.</summary>
-    CheckpointOnly,
-
     /// <summary>It is not in the slot's committee.</summary>
     NotInCommittee,
 

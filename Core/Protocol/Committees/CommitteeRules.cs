@@ -28,19 +28,9 @@ public sealed record CommitteeRules(int SlotsPerEpoch, int CommitteeSize, int Va
     /// <returns>Counted from 0.</returns>
     public ulong EpochOf(ulong slot) => slot / (ulong)SlotsPerEpoch;
 
-    /// <summary>The epoch whose start fixes the validator set of an epoch.</summary>
-    /// <param name="epoch">Any epoch.</param>
-    /// <returns>The epoch <see cref="ValidatorSetLag"/> before; the first epochs use the set at genesis.</returns>
-    public ulong ValidatorSetEpoch(ulong epoch) => epoch > (ulong)ValidatorSetLag ? epoch - (ulong)ValidatorSetLag : 0;
-
-    /// <summary>The epoch whose L1 randomness seeds an epoch.</summary>
-    /// <param name="epoch">Any epoch.</param>
-    /// <returns>The epoch <see cref="RandaoLag"/> before; the first epochs use the randomness at genesis.</returns>
-    public ulong RandaoEpoch(ulong epoch) => epoch > (ulong)RandaoLag ? epoch - (ulong)RandaoLag : 0;
-
     /// <summary>The seed of an epoch: keccak256(abi.encode(uint256 epoch, bytes32 randao)).</summary>
     /// <param name="epoch">Any epoch.</param>
-    /// <param name="randao">PREVRANDAO of the first L1 block of <see cref="RandaoEpoch"/>.</param>
+    /// <param name="randao">PREVRANDAO of the first L1 block of the epoch <see cref="RandaoLag"/> before it.</param>
     /// <returns>The seed for <see cref="CommitteeSampler"/>.</returns>
     public static Hash256 Seed(ulong epoch, in Hash256 randao)
     {

@@ -14,17 +14,6 @@ public sealed record SignedEntry(ulong Slot, ulong UnlockedFrom, Signature Signa
     /// <summary>What the member signed.</summary>
     public Statement Statement => StatementOf(Slot, UnlockedFrom);
 
-    /// <summary>What a member has to say of the slots before one that it enters.</summary>
-    /// <param name="slot">The slot.</param>
-    /// <param name="signed">What its ledger has.</param>
-    /// <param name="lapsed">An attestation of these is left out. Only a lock could still get them to L1, and who enters votes for none; a quorum that told of it could never hand over to the next committee.</param>
-    /// <returns>See <see cref="UnlockedFrom"/>.</returns>
-    public static ulong UnlockedFromOf(ulong slot, IEnumerable<Duty> signed, LapsedSlots lapsed) => signed
-        .Where(duty => duty.Kind == MessageKind.CheckpointAttestation && duty.Slot < slot && (duty.Attestation == AttestationKind.Locked || !lapsed.Contains(duty.Slot)))
-        .Select(duty => duty.Slot + 1)
-        .DefaultIfEmpty()
-        .Max();
-
     /// <summary>What a member signs.</summary>
     /// <param name="slot">The slot.</param>
     /// <param name="unlockedFrom">See <see cref="UnlockedFrom"/>.</param>

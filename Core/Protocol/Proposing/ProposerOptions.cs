@@ -11,7 +11,4 @@ public sealed record ProposerOptions
 
     /// <summary>Whether a slot without transactions gets one empty chunk at its end, and so a checkpoint, unless the chain may rest.</summary>
     public bool BuildCheckpointIfEmpty { get; init; } = true;
-
-    /// <summary>Has no effect: a proposer waits for no certificate of a chunk.</summary>
-    public bool ExpectsCertificates { get; init; } = true;
 }

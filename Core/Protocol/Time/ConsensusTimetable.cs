@@ -143,20 +143,6 @@ public sealed class ConsensusTimetable
     /// <returns>The window without the clock tolerance.</returns>
     public TimeWindow ChunkAttestationWindow(ulong slot, uint index) => new(ChunkOpening(slot, index), AttestationDeadline(slot));
 
-    /// <summary>When a sign-off is on time. A later one counts all the same.</summary>
-    /// <param name="slot">Any slot number.</param>
-    /// <returns>The window without the clock tolerance.</returns>
-    public TimeWindow CheckpointAttestationWindow(ulong slot) => new(FrameStart(slot), AttestationDeadline(slot));
-
-    /// <summary>When earlier releases took a lock vote. No rule reads it.</summary>
-    /// <param name="slot">Any slot number.</param>
-    /// <returns>The window without the clock tolerance.</returns>
-    public TimeWindow LockWindow(ulong slot)
-    {
-        ulong window = (ulong)Timing.InclusionWindow + LateSlots;
-        return new(FrameStart(slot), AttestationDeadline(slot > ulong.MaxValue - window ? ulong.MaxValue : slot + window));
-    }
-
     /// <summary>The last instant to receive a proposal of the slot.</summary>
     /// <param name="slot">Any slot number.</param>
     /// <returns>The instant without the clock tolerance.</returns>
@@ -166,15 +152,6 @@ public sealed class ConsensusTimetable
     /// <param name="slot">Any slot number.</param>
     /// <returns>The instant.</returns>
     public DateTimeOffset AttestationDeadline(ulong slot) => At(slot, AttestationDeadlineOffset);
-
-    /// <summary>When a proposer of an earlier release turned to a prefix. No rule reads it.</summary>
-    /// <param name="slot">The slot.</param>
-    /// <returns>Three L1 blocks before the attestation deadline, but no earlier than half way to it.</returns>
-    public DateTimeOffset PrefixDeadline(ulong slot)
-    {
-        DateTimeOffset last = AttestationDeadline(slot);
-        return last - TimeSpan.FromTicks(Math.Min(3 * Timing.L1Slot.Ticks, (last - ReceiveDeadline(slot)).Ticks / 2));
-    }
 
     /// <summary>The first instant at which a checkpoint may be sent to L1: earlier, it could be mined before its slot and fail.</summary>
     /// <param name="slot">Any slot number.</param>

@@ -33,12 +33,6 @@ public sealed class MessageValidator
         _limits = limits;
     }
 
-    /// <summary>The outcome for an input that does not decode: an oversized one is dropped, any other is blamed on its sender.</summary>
-    /// <param name="refusal">Why it does not decode.</param>
-    /// <returns>The outcome.</returns>
-    public static Validity OfUndecodable(DecodeRefusal refusal) =>
-        refusal is DecodeRefusal.TooLarge ? new Validity.Ignored(IgnoreReason.Oversized) : new Validity.Rejected(RejectReason.Undecodable, PeerPenalty.LowTolerance);
-
     /// <summary>Checks a chunk proposal.</summary>
     /// <param name="proposal">The message.</param>
     /// <param name="committee">Who may propose in its slot.</param>
@@ -74,22 +68,6 @@ public sealed class MessageValidator
             ?? CheckKnown(committee)
             ?? (proposal.LastChunk is { } chunk ? CheckLastChunk(header, chunk, signer, committee, now) : null)
             ?? (Validity)new Validity.Accepted(signer);
-    }
-
-    /// <summary>Checks a checkpoint that this installation has accepted or made before, however long ago.</summary>
-    /// <param name="proposal">The message. An unsigned one proves nothing, and must not come from a stranger.</param>
-    /// <param name="committee">The committee of its slot.</param>
-    /// <param name="now">The present.</param>
-    /// <returns>The outcome.</returns>
-    public Validity Revalidate(CheckpointProposal proposal, Committee committee, DateTimeOffset now)
-    {
-        ArgumentNullException.ThrowIfNull(proposal);
-        ArgumentNullException.ThrowIfNull(committee);
-        ulong slot = proposal.Header.Slot;
-        return proposal is { IsClosing: true, LastChunk: null }
-            ? CheckContext(proposal.Context) ?? CheckClosingTime(slot, now)
-                ?? (Validity)new Validity.Accepted(committee.ProposerAt(slot))
-            : Validate(proposal, new SlotCommittee.Known(committee), _timetable.CheckpointWindow(slot).Nearest(now));
     }
 
     /// <summary>Checks an attestation of a chunk.</summary>
@@ -148,10 +126,6 @@ public sealed class MessageValidator
 
     private static Validity.Rejected? CheckKnown(SlotCommittee committee) =>
         committee is SlotCommittee.Unknown ? Reject(RejectReason.CommitteeUnknown, PeerPenalty.LowTolerance) : null;
-
-    /// <summary>The proposer has its slot to itself until the receive deadline.</summary>
-    private Validity.Rejected? CheckClosingTime(ulong slot, DateTimeOffset now) =>
-        now < _timetable.ReceiveDeadline(slot) ? Reject(RejectReason.OutsideWindow, PeerPenalty.HighTolerance) : null;
 
     private Validity.Rejected? CheckContext(SigningContext context) =>
         context == _domains.Context ? null : Reject(RejectReason.ForeignContext, PeerPenalty.LowTolerance);

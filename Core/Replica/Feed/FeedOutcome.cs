@@ -43,9 +43,6 @@ public abstract record FeedOutcome
     /// <param name="Limit">Chunks per slot.</param>
     public sealed record IndexTooHigh(uint Index, int Limit) : FeedOutcome;
 
-    /// <summary>Never given. A chunk on an invalid one is delivered, and waits for its parent in vain.</summary>
-    public sealed record InvalidAncestor : FeedOutcome;
-
     /// <summary>As many wait as may, all of them for less. It is pulled when it is its turn.</summary>
     /// <param name="Limit">Name of the option.</param>
     public sealed record LimitReached(string Limit) : FeedOutcome;

@@ -8,9 +8,6 @@ public sealed record ChainOptions
     /// <summary>Most chunks above the oldest one in memory, side branches included. Beyond it the oldest checkpointed ones are settled early.</summary>
     public int MaxChunks { get; init; } = 4096;
 
-    /// <summary>Has no effect. The feed and the offers each bring at most two rivals for a position.</summary>
-    public int MaxBranches { get; init; } = 8;
-
     /// <summary>Most certificates that are kept for chunks which are not executed yet.</summary>
     public int MaxEarlyCertificates { get; init; } = 1024;
 

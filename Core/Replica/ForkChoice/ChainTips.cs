@@ -98,9 +98,6 @@ public sealed partial class ChainTips
     /// <summary>The first slot whose checkpoint the next L1 block can take without a lock.</summary>
     public ulong LandsFrom => _overThrough + 1 ?? 0;
 
-    /// <summary>The slots above L1's newest checkpoint whose windows a settled L1 block has closed.</summary>
-    public LapsedSlots Lapsed => LapsedBefore(ulong.MaxValue);
-
     /// <summary>How many chunks are in memory, side branches included.</summary>
     public int Count => _nodes.Count - 1;
 

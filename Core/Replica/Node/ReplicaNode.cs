@@ -336,28 +336,6 @@ public sealed partial class ReplicaNode : IBuildingReplica, IVotingReplica, IImp
     /// <summary>The last checkpoint on L1 with good attestations, and whether others stand above it.</summary>
     public Task<L1Tip> FindL1TipAsync() => _turns.AskAsync(_ => _driver.FindL1Tip());
 
-    /// <summary>The checkpoint that ends with a block: the one on L1, the proposed one, or what the chunks of its slot up to the block would give.</summary>
-    /// <param name="block">Hash of the block.</param>
-    /// <returns>Hash of the checkpoint's header; null where the block is not executed here.</returns>
-    public Task<Hash256?> FindCheckpointAsync(Hash256 block) =>
-        _turns.AskAsync(_ => _tree.Find(in block) is { } executed ? _checkpoints.EndingWith(executed).Hash : (Hash256?)null);
-
-    /// <summary>Whether a checkpoint can never get to L1.</summary>
-    /// <param name="checkpoint">Hash of its header.</param>
-    /// <returns>False also for one that is there, or that is not known.</returns>
-    public Task<bool> IsVoidAsync(Hash256 checkpoint) => _turns.AskAsync(
-        _ => _tree.Tips.IsRuledOut(checkpoint) && !_tree.Tips.IsLanded(checkpoint)
-            && checkpoint != _tree.Tips.Restart.CheckpointHash);
-
-    /// <summary>Finds the slots that settled L1 blocks have passed without a checkpoint.</summary>
-    /// <returns>None where the replica is behind L1.</returns>
-    public Task<LapsedSlots> FindLapsedSlotsAsync() => _turns.AskAsync(_ => _tree.Tips.Lapsed);
-
-    /// <summary>Whether a checkpoint is in the chain for good, as far as L1 allows: locked, or deep in L1.</summary>
-    /// <param name="checkpoint">Hash of its header; zero for the chain's start.</param>
-    /// <returns>False for one that L1 takes in its slot's window only.</returns>
-    public Task<bool> IsHeldAsync(Hash256 checkpoint) => _turns.AskAsync(_ => _tree.Tips.IsHeld(in checkpoint));
-
     /// <summary>The proposal of a slot's checkpoint, without its last chunk.</summary>
     /// <param name="slot">The slot.</param>
     /// <param name="checkpoint">Hash of the checkpoint's header.</param>

@@ -80,9 +80,6 @@ public sealed record ReplicaOptions
     /// <summary>How long the chain may go without a block where nothing happens on it; zero where each slot has one.</summary>
     public TimeSpan LongestRest { get; init; }
 
-    /// <summary>Has no effect: building never calls the GC. It stays because programs outside can name it.</summary>
-    public bool PacesCollector { get; init; } = true;
-
     /// <summary>Checks every option.</summary>
     /// <returns>One sentence for each broken rule, with the option's name; none where all is well.</returns>
     public IReadOnlyList<string> Validate()

@@ -1,4 +1,3 @@
-using Cloud.Execution.Building;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Flashblocks;
 
@@ -7,12 +6,6 @@ namespace Cloud.Replica.Node;
 /// <summary>What a producer does with its flashblocks: the ledger's signature before, the stream after.</summary>
 public interface IFlashblockPublisher
 {
-    /// <summary>Has no effect. It stays because programs outside can name it.</summary>
-    bool IsAlone => false;
-
-    /// <summary>Has no effect. It stays because programs outside can name it.</summary>
-    TimeSpan EmissionBudget => IsAlone ? TimeSpan.MaxValue : ChunkBuilder.DefaultEmissionBudget;
-
     /// <summary>Whether the journal must have a payload before <see cref="SignAsync"/> is asked for it.</summary>
     /// <remarks>
     /// It need not if signing stores the payload, or if a signature exists only in this process until it is emitted.

@@ -187,18 +187,11 @@ public sealed class ChunkBuilderTests
     }
 
     [Fact]
-    public void The_seal_can_be_asked_for_and_later_flashblocks_do_not_exist()
+    public void No_flashblock_follows_the_last_one()
     {
         ChunkFixture fixture = new(Genesis);
         using ChunkBuilder builder = fixture.Builder();
-        List<BuiltFlashblock> flashblocks = fixture.Build(builder, flashblock =>
-        {
-            if (flashblock.Index == 2)
-            {
-                builder.RequestSeal();
-            }
-        });
-        Assert.Equal(4, flashblocks.Count);
+        List<BuiltFlashblock> flashblocks = fixture.Build(builder);
         Assert.True(flashblocks[^1].IsLast);
         Assert.Throws<InvalidOperationException>(() => builder.Fill(TestContext.Current.CancellationToken));
         Assert.Throws<InvalidOperationException>(() => builder.Close(FillOutcome.TimeUp));

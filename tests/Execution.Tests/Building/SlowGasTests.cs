@@ -181,8 +181,11 @@ public sealed class SlowGasTests
         Assert.Equal(hashes[39], FindOmitted([.. hashes[..39], .. hashes[50..]]));
         Assert.Equal(hashes[50], FindOmitted([.. hashes[..40], hashes[51]]));
 
-        Hash256? FindOmitted(Hash256[] included) =>
-            FixedOrderCheck.FindOmitted(order, 0, fixture.Parent, fixture.Context, [.. included], Fail);
+        Hash256? FindOmitted(Hash256[] included)
+        {
+            using OrderReplay replay = new(order, 0, fixture.Parent, fixture.Context, Fail);
+            return replay.FindOmitted([.. included]);
+        }
     }
 
     [Fact]
@@ -197,7 +200,8 @@ public sealed class SlowGasTests
             fixture.Builder(fixture.Plan with { Ordering = order.After([]), MaxTransactionGas = due.GasLimit });
 
         Assert.Equal([due.Hash], CloseEarly(builder));
-        Assert.Null(FixedOrderCheck.FindOmitted(order, 0, fixture.Parent, fixture.Context, [due.Hash], Fail));
+        using OrderReplay replay = new(order, 0, fixture.Parent, fixture.Context, Fail);
+        Assert.Null(replay.FindOmitted([due.Hash]));
     }
 
     [Fact]

@@ -142,7 +142,7 @@ public sealed class MemberMachineTests
     private static MemberOutcome.Declined DeclineOf(MemberEffect effect) =>
         Assert.IsType<MemberOutcome.Declined>(Assert.IsType<MemberEffect.Answer>(effect).Outcome);
 
-    private MemberMachine Start(Address self) => new(self, Timetable, AttestationMode.PerChunk);
+    private MemberMachine Start(Address self) => new(self, Timetable);
 
     private MemberRequest.Chunk Chunk(uint index, string variant = "")
     {

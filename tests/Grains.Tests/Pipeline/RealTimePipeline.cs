@@ -16,6 +16,7 @@ using Cloud.Protocol.Time;
 using Cloud.Protocol.Transactions;
 using Cloud.Replica.Genesis;
 using Cloud.Replica.Node;
+using Cloud.Silo.Transports;
 using Cloud.Simulation.Doubles;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
@@ -146,7 +147,7 @@ internal sealed class RealTimePipeline : IAsyncDisposable
             AddStorage(silo, GrainStates.Storage);
             AddStorage(silo, "PubSubStore");
             silo.AddMemoryStreams(FeedStreams.Provider);
-            silo.AddSlotPipeline(
+            silo.AddPipeline(
                 Settings,
                 new FixedCommittees(Genesis.Committee, Genesis.Validators, Genesis.Randao),
                 Keys,
@@ -157,7 +158,10 @@ internal sealed class RealTimePipeline : IAsyncDisposable
                     return replica;
                 },
                 _ => L1,
-                Silos == 1 ? null : new PipelineOptions { HasOtherSilos = true, SpreadsValidators = true, Heartbeat = Heartbeat, ResendTransactionsAfter = TimeSpan.FromSeconds(1) });
+                Silos == 1
+                    ? TransportChoice.Unbalanced(new())
+                    : TransportChoice.Clustered(
+                        new() { Heartbeat = Heartbeat, ResendTransactionsAfter = TimeSpan.FromSeconds(1) }));
             silo.AddSimulatedPublisher(Genesis.Rollup, _ => L1);
             if (Environment.GetEnvironmentVariable("PIPELINE_LOG") is { } log)
             {

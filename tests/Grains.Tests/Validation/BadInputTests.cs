@@ -117,17 +117,6 @@ public sealed class BadInputTests : IClassFixture<PipelineCluster>
     }
 
     [Fact]
-    public async Task A_checkpoint_proposal_of_an_earlier_release_is_refused_with_its_last_chunk()
-    {
-        CheckpointProposal old =
-            _rollup.ProposeCheckpoint([_rollup.Propose(_index)], count: _index + 1, holdsLast: true);
-        ISlotGrain slot = _cluster.Grains.Slot(TestRollup.Slot);
-        Assert.Equal(MessageOutcome.Rejected, (await slot.Propose(old)).Outcome);
-        Assert.Null((await slot.View())!.Proposal);
-        Assert.Empty((await Chunk.Pull())!.Proposals);
-    }
-
-    [Fact]
     public async Task A_sign_off_and_a_vote_before_their_slot_are_refused()
     {
         ChunkProposal last = _rollup.Propose(_index, slot: TestRollup.Slot + 1);

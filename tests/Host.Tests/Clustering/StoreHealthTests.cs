@@ -36,7 +36,7 @@ public sealed class StoreHealthTests : IDisposable
         Assert.SkipWhen(server is null, "PostgreSQL is not installed");
         Assert.Null(await ClusterTables.CreateAsync(server.Connection, _token));
         await using LocalL1 l1 = await DeployAsync();
-        await using (RollupHost silo = await StartAsync(l1, "PostgreSql", server.Connection, ClusterFormats.Logs))
+        await using (RollupHost silo = await StartAsync(l1, "PostgreSql", server.Connection))
         {
             await UntilAsync(silo, null);
             Assert.Equal(ClusterFormats.Newest, silo.Services.GetRequiredService<ClusterGuard>().Format);
@@ -126,8 +126,7 @@ public sealed class StoreHealthTests : IDisposable
         return l1;
     }
 
-    private Task<RollupHost> StartAsync(
-        LocalL1 l1, string kind, string connection, int format = ClusterFormats.Newest) =>
+    private Task<RollupHost> StartAsync(LocalL1 l1, string kind, string connection) =>
         RollupHost.StartAsync(
             new RollupHostOptions
             {
@@ -141,7 +140,6 @@ public sealed class StoreHealthTests : IDisposable
                     ["Silo:Role"] = "Silo",
                     ["Silo:GrainStorage"] = kind,
                     ["Silo:StorageConnection"] = connection,
-                    ["Silo:ClusterFormat"] = $"{format}",
                     ["Silo:AdvertisedAddress"] = "127.0.0.1",
                     ["Silo:SiloPort"] = $"{SiloPorts.FindFree()}",
                     ["Silo:ClientPort"] = $"{SiloPorts.FindFree()}",

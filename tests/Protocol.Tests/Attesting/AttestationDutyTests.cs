@@ -70,17 +70,13 @@ public sealed class AttestationDutyTests
     }
 
     [Fact]
-    public void Case_44_older_slots_outsiders_and_watchers_sign_nothing()
+    public void Case_44_older_slots_and_outsiders_sign_nothing()
     {
         Assert.IsType<DutyDecision.Attest>(Decide(_rollup.Header(2, 0)));
         Assert.Equal(new DutyDecision.None(NoneReason.OlderSlot), Decide(_rollup.Header(1, 5)));
 
-        AttestationDuty fisherman = new(Me, _rollup.Timetable.Consensus, AttestationMode.Fisherman);
-        Assert.Equal(new DutyDecision.None(NoneReason.Fisherman), Decide(_rollup.Header(1, 0), duty: fisherman));
         AttestationDuty outsider = new(_rollup.Outsider, _rollup.Timetable.Consensus);
         Assert.Equal(new DutyDecision.None(NoneReason.NotInCommittee), Decide(_rollup.Header(1, 0), duty: outsider));
-        AttestationDuty lazy = new(Me, _rollup.Timetable.Consensus, AttestationMode.CheckpointOnly);
-        Assert.Equal(new DutyDecision.None(NoneReason.CheckpointOnly), Decide(_rollup.Header(1, 0), duty: lazy));
     }
 
     [Fact]

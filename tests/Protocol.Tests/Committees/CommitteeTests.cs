@@ -95,11 +95,9 @@ public sealed class CommitteeTests
     }
 
     [Fact]
-    public void The_first_epochs_use_genesis_and_later_ones_lag()
+    public void An_epoch_has_32_slots()
     {
         CommitteeRules rules = CommitteeRules.Default;
-        Assert.Equal([0ul, 0ul, 0ul, 1ul, 8ul], new[] { 0ul, 1ul, 2ul, 3ul, 10ul }.Select(rules.ValidatorSetEpoch));
-        Assert.Equal([0ul, 0ul, 0ul, 1ul, 8ul], new[] { 0ul, 1ul, 2ul, 3ul, 10ul }.Select(rules.RandaoEpoch));
         Assert.Equal([0ul, 0ul, 1ul], new[] { 0ul, 31ul, 32ul }.Select(rules.EpochOf));
     }
 

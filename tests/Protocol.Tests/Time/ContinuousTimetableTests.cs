@@ -167,7 +167,6 @@ public sealed class ContinuousTimetableTests
 
             ProposerDeadlines plan = table.Deadlines(slot);
             Assert.True(consensus.CheckpointWindow(slot).Contains(plan.CheckpointReceived));
-            Assert.True(consensus.CheckpointAttestationWindow(slot).Contains(plan.ValidationDone + table.Budgets.Propagation));
             Assert.True(plan.ValidationDone + table.Budgets.Propagation <= plan.L1Send);
             Assert.True(plan.L1Send <= consensus.AttestationDeadline(slot));
             Assert.True(consensus.ReceiveDeadline(slot) + consensus.Timing.Chunk <= consensus.SyncedDeadline(slot));

@@ -90,7 +90,6 @@ public sealed class TimetableTableTests
         Assert.Equal(attestation, Text(consensus.AttestationDeadline(number) - frame));
         Assert.Equal(attestationFromSlot, Text(consensus.AttestationDeadline(number) - slotStart));
         Assert.Equal(deadZone, Text(table.DeadZone));
-        Assert.Equal(new TimeWindow(frame, consensus.AttestationDeadline(number)), consensus.CheckpointAttestationWindow(number));
     }
 
     [Fact]

@@ -44,15 +44,6 @@ public sealed class MessageValidatorTests
         Assert.Equal(new Validity.Accepted(Outsider), Validator.Validate(Flashblock(Payload(producer: Outsider), Outsider), Nobody, Now));
     }
 
-    [Fact]
-    public void What_does_not_decode_is_blamed_and_what_is_oversized_is_dropped()
-    {
-        Decoded<ChunkAttestation>.Refused broken = Assert.IsType<Decoded<ChunkAttestation>.Refused>(ChunkAttestation.Decode([0xc1]));
-        Decoded<ChunkAttestation>.Refused large = Assert.IsType<Decoded<ChunkAttestation>.Refused>(ChunkAttestation.Decode(new byte[6000]));
-        Assert.Equal(new Validity.Rejected(RejectReason.Undecodable, PeerPenalty.LowTolerance), MessageValidator.OfUndecodable(broken.Reason));
-        Assert.Equal(new Validity.Ignored(IgnoreReason.Oversized), MessageValidator.OfUndecodable(large.Reason));
-    }
-
     // 1. A foreign context. The signatures fit no key, so any attempt to recover one would show as another reason.
     [Fact]
     public void A_foreign_context_is_rejected_before_any_signature_is_looked_at()

@@ -48,7 +48,7 @@ public sealed class ReplicaNodeTests
         Hash256 behindGap = await node.SubmitAsync(_rollup.Send(_rollup.Accounts[0], 1));
         for (DateTimeOffset end = _rollup.Timetable.Consensus.FrameStart(8) + TimeSpan.FromMinutes(2); _time.GetUtcNow() < end;)
         {
-            await node.Node.FindLapsedSlotsAsync();
+            await node.Node.FindL1TipAsync();
             await Task.Delay(TimeSpan.FromSeconds(1), _time);
         }
 

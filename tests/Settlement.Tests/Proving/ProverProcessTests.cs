@@ -195,7 +195,7 @@ public sealed class ProverProcessTests(Anvil anvil) : IClassFixture<Anvil>
         (int code, string text) = await RunAsync(
             0, "--l1", $"{anvil.Address}", "--rollup", $"{Anvil.Rich}", "--data", Path.Combine(folder.Path, "data"),
             "--genesis", Path.Combine(folder.Path, "missing.json"));
-        Assert.Equal(1, code);
+        Assert.Equal(ExitCode.Unusable, code);
         Assert.Contains("error: --genesis: there is no file", text, StringComparison.Ordinal);
     }
 

@@ -149,13 +149,13 @@ internal sealed class ProvingScene : IDisposable
     /// <summary>Runs the real program, <c>cloud prove</c>, with a prover's key in the variable PROVER_KEY.</summary>
     public static async Task<(int Code, string Output)> RunAsync(int prover, params string[] arguments)
     {
-        string program = Path.Combine(AppContext.BaseDirectory, "preconf-prover.dll");
+        string program = Path.Combine(AppContext.BaseDirectory, "cloud.dll");
         (int code, string output, string errors) = await Command.RunAsync(
             TimeSpan.FromMinutes(4),
             Environment.CurrentDirectory,
             new Dictionary<string, string?> { ["PROVER_KEY"] = Hex.Encode(TestRollup.Key($"prover {prover}")) },
             "dotnet",
-            [program, .. arguments, "--key-env", "PROVER_KEY"]);
+            [program, "prove", .. arguments, "--key-env", "PROVER_KEY"]);
         return (code, output + errors);
     }
 

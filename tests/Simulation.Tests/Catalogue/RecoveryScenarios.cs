@@ -499,55 +499,6 @@ public sealed class RecoveryScenarios
     });
 
     [Fact]
-    public void Case_44_A_fisherman_verifies_and_signs_nothing() => PipelineTest.Run(
-        async pipeline =>
-        {
-            await pipeline.UntilSlot(2, TimeSpan.FromSeconds(2));
-
-            // A right chunk, of a proposer elsewhere: it is executed in every silo.
-            ChunkProposal chunk = ForgedChunks.OnHead(pipeline, 2, header => header);
-            Assert.Equal(Grains.Interfaces.Feed.MessageOutcome.Accepted, (await pipeline.Grains.Chunk(2, 0).Propose(chunk)).Outcome);
-            await pipeline.UntilSlot(3);
-            for (int silo = 0; silo < 3; silo++)
-            {
-                Assert.Contains(pipeline.Events(silo), happened => happened is ReplicaEvent.ChunkExecuted { Block.Slot: 2 });
-            }
-
-            Assert.Equal(0, (await pipeline.Grains.Chunk(2, 0).Pull())!.Signers);
-            Assert.Equal(0, pipeline.Invariants.Signatures);
-        },
-        new PipelineSetup { OptionsOf = _ => new Cloud.Grains.Hosting.PipelineOptions { Mode = AttestationMode.Fisherman, Heartbeat = TimeSpan.FromSeconds(1) } });
-
-    [Fact]
-    public void Case_44_A_fisherman_reports_an_invalid_chunk_and_signs_nothing_all_the_same() => PipelineTest.Run(
-        async pipeline =>
-        {
-            Address bad = pipeline.ProposerOf(2);
-            pipeline.Invariants.Misbehaving.Add(bad);
-            await pipeline.UntilSlot(2, TimeSpan.FromSeconds(2));
-            ChunkProposal forged = ForgedChunks.OnHead(
-                pipeline, 2, header => header with { StateRoot = new Hash256(Enumerable.Repeat((byte)7, 32).ToArray()) });
-            Assert.Equal(Grains.Interfaces.Feed.MessageOutcome.Accepted, (await pipeline.Grains.Chunk(2, 0).Propose(forged)).Outcome);
-            await pipeline.UntilSlot(3);
-            Assert.Equal(Offence.InvalidChunkProposal, Assert.Single(await pipeline.Grains.Slasher().Faults(bad)).Offence);
-            Assert.Equal(0, (await pipeline.Grains.Chunk(2, 0).Pull())!.Signers);
-            Assert.Equal(0, pipeline.Invariants.Signatures);
-        },
-        new PipelineSetup { OptionsOf = _ => new Cloud.Grains.Hosting.PipelineOptions { Mode = AttestationMode.Fisherman, Heartbeat = TimeSpan.FromSeconds(1) } });
-
-    [Fact]
-    public void Mode_CheckpointOnly_certifies_checkpoints_without_attesting_chunks() => PipelineTest.Run(
-        async pipeline =>
-        {
-            pipeline.Load(12);
-            await pipeline.UntilSlot(5);
-            Assert.True(pipeline.Landed().Count() >= 3);
-            Assert.DoesNotContain(pipeline.Events(0), happened => happened is ReplicaEvent.ChunkCertified);
-            await pipeline.SettleAsync();
-        },
-        new PipelineSetup { OptionsOf = _ => new Cloud.Grains.Hosting.PipelineOptions { Mode = AttestationMode.CheckpointOnly, Heartbeat = TimeSpan.FromSeconds(1) } });
-
-    [Fact]
     public void Mode_Isolated_lets_every_validator_execute_by_itself() => PipelineTest.Run(
         async pipeline =>
         {

@@ -15,10 +15,11 @@ public sealed class ReexecutionScenarios
 {
     private static readonly Address Payee = Address.Parse("0x00000000000000000000000000000000000fee01");
 
+    private static readonly PipelineSetup OneProcess = new PipelineSetup().On(SimulatedTransport.Local);
+
     private static readonly PipelineOptions Alone = new()
     {
         Heartbeat = TimeSpan.FromSeconds(1),
-        IsAlone = true,
         AttestsFlashblocks = true,
     };
 
@@ -59,7 +60,7 @@ public sealed class ReexecutionScenarios
             await pipeline.SettleAsync();
             Assert.DoesNotContain(pipeline.Landed(), static landed => landed.Header.Slot == 2);
         },
-        new PipelineSetup { Silos = 1, Options = Alone with { Isolated = isolated, FeeRecipient = Payee } });
+        OneProcess with { Options = Alone with { Isolated = isolated, FeeRecipient = Payee } });
 
     [Fact]
     public void Every_flashblock_is_executed_a_second_time_and_attested_while_its_chunk_is_open() => PipelineTest.Run(
@@ -73,7 +74,7 @@ public sealed class ReexecutionScenarios
             Assert.Contains(pipeline.Events(0), static seen => seen is ReplicaEvent.FlashblockCertified);
             Assert.InRange(pipeline.Replica(0).OpenForks, 0, 1);
         },
-        new PipelineSetup { Silos = 1, Options = Alone });
+        OneProcess with { Options = Alone });
 
     [Fact]
     public void A_slot_keeps_its_fee_recipient_when_the_process_restarts_with_another_one()
@@ -92,6 +93,6 @@ public sealed class ReexecutionScenarios
                 Assert.Equal((pipeline.ProposerOf(2), Payee), (Of(2).FeeRecipient, Of(3).FeeRecipient));
                 Assert.True(Of(2).Chunks > 2);
             },
-            new PipelineSetup { Silos = 1, OptionsOf = _ => Alone with { FeeRecipient = recipient } });
+            OneProcess with { OptionsOf = _ => Alone with { FeeRecipient = recipient } });
     }
 }

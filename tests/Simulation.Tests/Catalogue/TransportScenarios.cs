@@ -24,31 +24,6 @@ public sealed class TransportScenarios
     private static readonly PipelineSetup Local = new PipelineSetup().On(SimulatedTransport.Local);
     private static readonly PipelineSetup Clustered = new PipelineSetup().On(SimulatedTransport.Clustered);
 
-    [Theory]
-    [InlineData(true, false, false, typeof(LocalTransport))]
-    [InlineData(true, true, false, typeof(ClusteredTransport))]
-    [InlineData(false, false, false, typeof(ClusteredTransport))]
-    [InlineData(false, true, true, typeof(ClusteredTransport))]
-    public void The_released_flags_choose_the_transport(bool isAlone, bool hasOthers, bool spreads, Type expected) =>
-        PipelineTest.Run(
-            async pipeline =>
-            {
-                IServiceProvider services = pipeline.Context.Silos[0].Services;
-                Assert.IsType(expected, services.GetRequiredService<TransportPorts>().Gossip);
-                Assert.Equal(spreads, services.GetService<ValidatorSpread>() is not null);
-                await pipeline.Until(() => pipeline.Node(0).HasCaughtUp);
-            },
-            new PipelineSetup
-            {
-                Silos = 1,
-                Options = new PipelineOptions
-                {
-                    IsAlone = isAlone,
-                    HasOtherSilos = hasOthers,
-                    SpreadsValidators = spreads,
-                },
-            });
-
     [Fact]
     public void One_process_sends_no_gossip_and_keeps_flashblocks_only_in_its_journal() => PipelineTest.Run(
         async pipeline =>

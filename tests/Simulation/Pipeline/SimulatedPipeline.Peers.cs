@@ -5,6 +5,7 @@ using Cloud.Network.Ports;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.L1Events;
 using Cloud.Silo.Transports;
+using Cloud.Simulation.Doubles;
 using Cloud.Simulation.Peering;
 using Microsoft.Extensions.DependencyInjection;
 

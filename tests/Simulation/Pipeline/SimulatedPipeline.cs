@@ -531,7 +531,7 @@ public sealed partial class SimulatedPipeline
         };
         TransportChoice transport = isLocal ? TransportChoice.Local(options)
             : Setup.DetectsFailures ? TransportChoice.Clustered(options)
-            : TransportChoice.Of(options);
+            : TransportChoice.Unbalanced(options);
         AddInstallation(number, silo, transport);
         silo.AddSimulatedPublisher(Genesis.Rollup, OpenL1, isOnlyProcess: isLocal);
         if (Setup.HasMetrics)

@@ -1,10 +1,11 @@
 using System.Collections.Frozen;
 using System.Collections.Immutable;
+using Cloud.Consensus.Signing;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 
-namespace Cloud.Consensus.Signing;
+namespace Cloud.Simulation.Doubles;
 
 /// <summary>Validator keys in this process's memory.</summary>
 public sealed class LocalValidatorKeys : IValidatorKeys

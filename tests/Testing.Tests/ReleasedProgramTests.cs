@@ -1,0 +1,101 @@
+using System.Reflection;
+using System.Text.RegularExpressions;
+using Cloud.Execution.Ordering;
+using Cloud.Harness;
+using Cloud.Protocol.Transactions;
+using Microsoft.CodeAnalysis;
+using Microsoft.CodeAnalysis.CSharp;
+
+namespace Cloud.Testing.Tests;
+
+/// <summary>The programs in the user docs of the last release, taken from its commit, against today's code.</summary>
+[Trait("Category", "EndToEnd")]
+[Trait("Time", "Driven")]
+public sealed class ReleasedProgramTests
+{
+    private const string Release = "30d341c2";
+
+    // What a project of dotnet new xunit has.
+    private const string ImplicitUsings = """
+        global using System;
+        global using System.Collections.Generic;
+        global using System.Linq;
+        global using System.Threading.Tasks;
+        global using Xunit;
+        """;
+
+    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(15);
+
+    private static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public async Task A_program_with_a_test_chain_compiles_and_runs(int number)
+    {
+        string[] programs = await ReadProgramsAsync("docs/build/test-chain.md", "csharp");
+        Assert.Equal(2, programs.Length);
+
+        // Only the page's first program shows the usings.
+        string usings = number == 0 ? "" : programs[0].Split("\n\n")[0];
+        MethodInfo main = Compile(usings + programs[number], OutputKind.ConsoleApplication).EntryPoint!;
+        await Task.Run(() => main.Invoke(null, [Array.Empty<string>()]), Token).WaitAsync(Limit, Token);
+    }
+
+    [Fact]
+    public async Task The_builder_policy_compiles_and_orders()
+    {
+        string program = Assert.Single(await ReadProgramsAsync("docs/operate/builders.md", "csharp"));
+        Type type = Assert.Single(Compile(program, OutputKind.DynamicallyLinkedLibrary).GetExportedTypes());
+        BuilderCandidate small = Candidate(21_000);
+        BuilderCandidate large = Candidate(50_000);
+        Assert.Equal([small, large], ((IBuilderPolicy)Activator.CreateInstance(type)!).Order([large, small]));
+
+        static BuilderCandidate Candidate(ulong gas) =>
+            new(TestAccount.Of(0).Sign(new TransactionFields { ChainId = 1, GasLimit = gas }), default);
+    }
+
+    /// <summary>The tests of the guides run today's scripts. One that has changed needs a run of its own.</summary>
+    [Theory]
+    [InlineData("docs/build/first-transaction.md")]
+    [InlineData("docs/build/bridge.md")]
+    [InlineData("clients/verify/README.md")]
+    public async Task The_scripts_are_still_those_of_the_guides(string page)
+    {
+        string[] scripts = await ReadProgramsAsync(page, "js");
+        string today = await File.ReadAllTextAsync(Checkout.PathOf(page), Token);
+        Assert.NotEmpty(scripts);
+        Assert.All(scripts, script => Assert.Contains(script, today, StringComparison.Ordinal));
+    }
+
+    private static async Task<string[]> ReadProgramsAsync(string page, string language)
+    {
+        Dictionary<string, string?> none = [];
+        (int lookup, _, _) = await Command.RunAsync(Checkout.Root, none, "git", "cat-file", "-e", Release);
+        Assert.SkipWhen(lookup != 0, $"this copy lacks the commit {Release}");
+        string text = await Command.OutputAsync(Checkout.Root, none, "git", "show", $"{Release}:{page}");
+        return
+        [
+            .. Regex.Matches(text, $"^```{language}\n(.*?)^```$", RegexOptions.Multiline | RegexOptions.Singleline)
+                .Select(static block => block.Groups[1].Value),
+        ];
+    }
+
+    private static Assembly Compile(string program, OutputKind kind)
+    {
+        string[] libraries = ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(Path.PathSeparator);
+        CSharpCompilation compilation = CSharpCompilation.Create(
+            $"Program{Guid.NewGuid():N}",
+            [Parse(ImplicitUsings), Parse(program)],
+            libraries.Select(static file => MetadataReference.CreateFromFile(file)),
+            new CSharpCompilationOptions(kind));
+        using MemoryStream image = new();
+        Assert.Empty(
+            from found in compilation.Emit(image, cancellationToken: Token).Diagnostics
+            where found.Severity == DiagnosticSeverity.Error
+            select $"{found}");
+        return Assembly.Load(image.ToArray());
+
+        static SyntaxTree Parse(string text) => CSharpSyntaxTree.ParseText(text, cancellationToken: Token);
+    }
+}
