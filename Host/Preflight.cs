@@ -111,10 +111,15 @@ internal static class Preflight
 
         try
         {
-            (password, bool isExact) = PasswordFile.Read(File.ReadAllBytes(file));
+            password = KeystoreFile.PasswordIn(File.ReadAllText(file));
+
+            // The decoder gives one sign for all bytes that are not UTF-8, and zeros for UTF-16 without a mark.
+            bool isExact = !password.AsSpan().ContainsAny('\ufffd', '\0');
             if (!isExact && !RollupKeys.IsSealed(Path.Combine(options.Data, RollupKeys.FileName)))
             {
-                return ($"{file} is not in UTF-8: other passwords could decrypt the keys", PasswordFile.Remedy);
+                return (
+                    $"{file} is not in UTF-8: other passwords could decrypt the keys",
+                    "save the file as UTF-8, and try again");
             }
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using System.Text;
 using System.Text.Json;
 using System.Text.Unicode;
 using Cloud.Duties.Memory;
@@ -27,9 +28,6 @@ internal sealed partial class JsonRpcServer
     private readonly ILogger<JsonRpcServer> _logger;
     private readonly JsonDocumentOptions _documents;
 
-    /// <summary>Editors and PowerShell put it before UTF-8.</summary>
-    private static ReadOnlySpan<byte> ByteOrderMark => [0xef, 0xbb, 0xbf];
-
     /// <summary>Makes a server.</summary>
     public JsonRpcServer(
         RpcMethodTable methods, RpcOptions options, RateGate rates, ClientMemory memory, GatewayMetrics metrics,
@@ -53,9 +51,9 @@ internal sealed partial class JsonRpcServer
     /// <returns>Whether there is a response.</returns>
     public async ValueTask<RpcReply> HandleAsync(ReadOnlyMemory<byte> request, RpcSession session, PooledBuffer output, CancellationToken cancellationToken)
     {
-        if (request.Span.StartsWith(ByteOrderMark))
+        if (request.Span.StartsWith(Encoding.UTF8.Preamble))
         {
-            request = request[ByteOrderMark.Length..];
+            request = request[Encoding.UTF8.Preamble.Length..];
         }
 
         if (!Utf8.IsValid(request.Span))

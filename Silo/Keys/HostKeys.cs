@@ -107,7 +107,7 @@ internal sealed class HostKeys : IDisposable
     {
         try
         {
-            return PasswordFile.Read(File.ReadAllBytes(file)).Text;
+            return KeystoreFile.PasswordIn(File.ReadAllText(file));
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {

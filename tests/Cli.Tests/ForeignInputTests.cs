@@ -47,7 +47,6 @@ public sealed class ForeignInputTests : IDisposable
 
         JsonElement created = await CloudProcess.JsonAsync(windows, "keys", "create", "--folder", _folder);
 
-        // A password that ends in a carriage return is tried only as it is.
         string keystore = await File.ReadAllTextAsync(created.GetProperty("file").GetString()!, Cancel);
         Assert.IsType<KeyResult.Refused>(KeystoreFile.Decrypt(keystore, $"{Password}\r"));
         Assert.IsType<KeyResult.Loaded>(KeystoreFile.Decrypt(keystore, Password));
@@ -57,7 +56,8 @@ public sealed class ForeignInputTests : IDisposable
     public void Keys_that_were_encrypted_with_the_carriage_return_still_open()
     {
         string keystore = KeystoreFile.Encrypt(Hex.Decode(TestAccount.Of(3).PrivateKey), $"{Password}\r");
-        KeyResult.Loaded opened = Assert.IsType<KeyResult.Loaded>(KeystoreFile.Decrypt(keystore, Password));
+        KeyResult.Loaded opened =
+            Assert.IsType<KeyResult.Loaded>(KeystoreFile.Decrypt(keystore, KeystoreFile.PasswordIn($"{Password}\r")));
         Assert.Equal(TestAccount.Of(3).Address, opened.Signer.Address);
 
         string file = Path.Combine(_folder, RollupKeys.FileName);

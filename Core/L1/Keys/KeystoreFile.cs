@@ -33,7 +33,9 @@ public static class KeystoreFile
     public static string PasswordIn(string text)
     {
         ArgumentNullException.ThrowIfNull(text);
-        return text.TrimEnd('\r', '\n');
+
+        // A carriage return without a line feed ends no line. It stays, since keys can be encrypted with one.
+        return text.EndsWith('\n') ? text.TrimEnd('\r', '\n') : text;
     }
 
     /// <summary>Decrypts a keystore whose key is wanted as it is.</summary>
@@ -69,29 +71,23 @@ public static class KeystoreFile
                 return new KeyResult.Refused("the keystore holds no 32-byte key with a 16-byte iv");
             }
 
-            // A password from a .env file with Windows line ends has encrypted keys with its carriage return.
-            // Editors leave blanks at the end of a password file; these can also be part of the password.
-            string[] candidates = password.EndsWith('\r')
-                ? [password]
-                : [password, password.TrimEnd(), password + '\r'];
-            foreach (string candidate in candidates.Distinct())
+            if (Derive(crypto, Encoding.UTF8.GetBytes(password), out byte[] derived) is { } refusal)
             {
-                if (Derive(crypto, Encoding.UTF8.GetBytes(candidate), out byte[] derived) is { } refusal)
-                {
-                    return refusal;
-                }
-
-                Hash256 mac =
-                    Keccak256.HashPair(derived.AsSpan(CipherKeyLength, DerivedLength - CipherKeyLength), ciphertext);
-                if (CryptographicOperations.FixedTimeEquals(Hash256.AsSpan(in mac), Bytes(crypto, "mac")))
-                {
-                    CipherInPlace(derived.AsSpan(0, CipherKeyLength), iv, ciphertext);
-                    key = ciphertext;
-                    return LocalSigner.Create(ciphertext);
-                }
+                return refusal;
             }
 
-            return new KeyResult.Refused("the password does not open the keystore, or the file is damaged");
+            Hash256 mac =
+                Keccak256.HashPair(derived.AsSpan(CipherKeyLength, DerivedLength - CipherKeyLength), ciphertext);
+            if (!CryptographicOperations.FixedTimeEquals(Hash256.AsSpan(in mac), Bytes(crypto, "mac")))
+            {
+                return new KeyResult.Refused(password != password.TrimEnd()
+                    ? "the password does not open the keystore; it ends with a blank, which counts as a part of it"
+                    : "the password does not open the keystore, or the file is damaged");
+            }
+
+            CipherInPlace(derived.AsSpan(0, CipherKeyLength), iv, ciphertext);
+            key = ciphertext;
+            return LocalSigner.Create(ciphertext);
         }
         catch (Exception exception) when (exception is JsonException or FormatException or InvalidOperationException or OverflowException)
         {

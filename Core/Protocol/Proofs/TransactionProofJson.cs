@@ -95,7 +95,8 @@ public static class TransactionProofJson
 
         try
         {
-            using JsonDocument document = JsonDocument.Parse(Inputs.Utf8Text.Of(text), ReaderOptions);
+            using StreamReader reader = new(new MemoryStream(text.ToArray()));
+            using JsonDocument document = JsonDocument.Parse(reader.ReadToEnd(), ReaderOptions);
             return new Parser().Parse(document.RootElement);
         }
         catch (JsonException exception)

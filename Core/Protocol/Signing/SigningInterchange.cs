@@ -122,7 +122,8 @@ public static class SigningInterchange
 
         try
         {
-            using JsonDocument document = JsonDocument.Parse(Utf8Text.Of(json), ReaderOptions);
+            using StreamReader text = new(new MemoryStream(json.ToArray()));
+            using JsonDocument document = JsonDocument.Parse(text.ReadToEnd(), ReaderOptions);
             InterchangeRefusal? refusal = Read(document.RootElement, out SigningHistory? history);
             return refusal is null ? new InterchangeReading.Ok(history!) : new InterchangeReading.Refused(refusal);
         }

@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using System.Security.Cryptography;
 using System.Text.Json;
-using Cloud.Protocol.Inputs;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.BlobStores;
 using Cloud.Settlement.Watching;
@@ -48,7 +47,9 @@ public sealed class SnapshotStore(INamedStore store, Address rollup)
                 return [];
             }
 
-            return JsonSerializer.Deserialize<Index>(Utf8Text.Of(content).Span, Json) is { Format: Format } index
+            using StreamReader reader = new(new MemoryStream(content.ToArray()));
+            string text = await reader.ReadToEndAsync(cancellationToken).ConfigureAwait(false);
+            return JsonSerializer.Deserialize<Index>(text, Json) is { Format: Format } index
                 && index.Snapshots.All(static one => one is { Parts.Length: > 0 })
                 ? index.Snapshots
                 : throw new JsonException("It has another format.");

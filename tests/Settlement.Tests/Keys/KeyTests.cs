@@ -62,9 +62,22 @@ public sealed class KeyTests
     public void Scrypt_gives_the_values_of_RFC_7914(string password, string salt, int n, int r, int p, string expected) =>
         Assert.Equal(expected, Convert.ToHexStringLower(Settlement.Keys.Scrypt.Derive(Hex.Decode(password), Hex.Decode(salt), n, r, p, 64)));
 
-    [Fact]
-    public void Blanks_after_the_password_in_its_file_do_not_keep_a_keystore_shut() =>
-        Assert.IsType<KeyResult.Loaded>(KeystoreFile.Decrypt(Pbkdf2, KeystoreFile.PasswordIn($"{Password} \n \n")));
+    [Theory]
+    [InlineData("\n")]
+    [InlineData("\r\n\r\n")]
+    public void Line_ends_in_a_file_are_no_part_of_the_password(string end) =>
+        Assert.IsType<KeyResult.Loaded>(KeystoreFile.Decrypt(Pbkdf2, KeystoreFile.PasswordIn(Password + end)));
+
+    [Theory]
+    [InlineData(" \n", true)]
+    [InlineData("\t", true)]
+    [InlineData("x\n", false)]
+    public void A_password_that_fails_with_a_blank_at_its_end_says_so(string end, bool isBlank)
+    {
+        KeyResult.Refused refused =
+            Assert.IsType<KeyResult.Refused>(KeystoreFile.Decrypt(Pbkdf2, KeystoreFile.PasswordIn(Password + end)));
+        Assert.Equal(isBlank, refused.Message.Contains("ends with a blank", StringComparison.Ordinal));
+    }
 
     [Fact]
     public void A_keystore_that_cannot_be_opened_says_why_and_no_secret()
