@@ -34,6 +34,12 @@ public sealed class BenchRun
     /// <summary>The node that a subject with processes starts.</summary>
     public string Node { get; init; } = BuiltNode;
 
+    /// <summary>Whether the run only shows that the subject works. Its figures then mean nothing.</summary>
+    public bool IsShort { get; init; }
+
+    /// <summary>The first of the ports of a cluster that a subject starts; the 210 above it are used too.</summary>
+    public int Port { get; init; }
+
     internal RealisticOptions Realistic { get; init; } = new();
 
     /// <summary>The node as the build left it, which is not precompiled.</summary>
@@ -41,6 +47,19 @@ public sealed class BenchRun
 
     /// <summary>What was measured so far.</summary>
     public IReadOnlyList<Measurement> Measurements => _measurements;
+
+    /// <summary>Chooses a size or a duration.</summary>
+    internal T Size<T>(T full, T whenShort) => IsShort ? whenShort : full;
+
+    /// <summary>Fails with all goals that are not met. A short run has none.</summary>
+    internal void Judge(params (bool IsMet, string Goal)[] goals)
+    {
+        string[] missed = [.. goals.Where(static goal => !goal.IsMet).Select(static goal => goal.Goal)];
+        if (missed.Length > 0 && !IsShort)
+        {
+            throw new GoalMissedException($"Missed: {string.Join("; ", missed)}.");
+        }
+    }
 
     /// <summary>Measures how often an operation runs in a second, and the peer's operation in turns with it.</summary>
     /// <param name="name">What is measured.</param>

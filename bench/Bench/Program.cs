@@ -41,6 +41,15 @@ internal static class Program
         };
         Option<FileInfo?> json = new("--json") { Description = "Write the measurements to this file as an array of {name, ours, peer, ratio, unit}" };
         Option<double> seconds = new("--seconds") { Description = "Approximate duration of each measurement", DefaultValueFactory = _ => 0.5 };
+        Option<bool> isShort = new("--short")
+        {
+            Description = "Only show that the subject works: small sizes, no goals, and figures that mean nothing",
+        };
+        Option<int> port = new("--port")
+        {
+            Description = "For cluster and ingest: the first port; the 210 above it are used too",
+            DefaultValueFactory = _ => 8500,
+        };
         Option<bool> precise = new("--precise") { Description = "Run the subject's BenchmarkDotNet benchmarks instead; takes minutes" };
         Option<string?> cell = new("--cell")
         {
@@ -52,7 +61,7 @@ internal static class Program
         };
         Option<FileInfo> node = new("--program")
         {
-            Description = "For cluster, flood, pipeline and realistic: the preconf-cloud.dll to start",
+            Description = "For cluster, flood, ingest, pipeline and realistic: the preconf-cloud.dll to start",
         };
         node.AcceptExistingOnly();
         delay.Validators.Add(result =>
@@ -89,6 +98,8 @@ internal static class Program
         command.Add(name);
         command.Add(json);
         command.Add(seconds);
+        command.Add(isShort);
+        command.Add(port);
         command.Add(precise);
         command.Add(cell);
         command.Add(delay);
@@ -97,13 +108,15 @@ internal static class Program
         command.SetAction((parsed, cancellation) =>
         {
             ISubject subject = subjects.Single(subject => subject.Name == parsed.GetValue(name));
-            TimeSpan budget = TimeSpan.FromSeconds(parsed.GetValue(seconds));
+            TimeSpan budget = TimeSpan.FromSeconds(parsed.GetValue(isShort) ? 0.01 : parsed.GetValue(seconds));
             return parsed.GetValue(precise)
                 ? Task.FromResult(RunPrecisely(subject))
                 : RunAsync(
                     subject,
                     new(budget, Console.Out)
                     {
+                        IsShort = parsed.GetValue(isShort),
+                        Port = parsed.GetValue(port),
                         Cell = parsed.GetValue(cell) ?? "",
                         DatabaseDelayMs = parsed.GetValue(delay),
                         Node = parsed.GetValue(node)?.FullName ?? BenchRun.BuiltNode,
@@ -118,9 +131,20 @@ internal static class Program
     private static async Task<int> RunAsync(ISubject subject, BenchRun run, FileInfo? json, CancellationToken cancellation)
     {
         int code = 0;
+
+        // The longest subject, realistic, takes under two hours.
+        TimeSpan limit = run.Size(TimeSpan.FromHours(6), TimeSpan.FromMinutes(30));
+        using CancellationTokenSource timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        timeout.CancelAfter(limit);
         try
         {
-            await subject.RunAsync(run, cancellation);
+            await subject.RunAsync(run, timeout.Token);
+        }
+        catch (OperationCanceledException) when (timeout.IsCancellationRequested)
+        {
+            await Console.Error.WriteLineAsync(
+                cancellation.IsCancellationRequested ? "interrupted" : $"error: it has not ended in {limit}");
+            code = 1;
         }
         catch (Exception e) when (e is NativeLibraryMissingException or GoalMissedException)
         {

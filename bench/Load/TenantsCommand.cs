@@ -1,4 +1,5 @@
 using System.CommandLine;
+using PostgreSqlServer = Cloud.Harness.PostgreSqlServer;
 
 namespace Cloud.Load;
 
@@ -8,21 +9,24 @@ internal static class TenantsCommand
     internal static Command Create(
         Option<FileInfo> program, Option<string> database, Option<int> port, Option<bool> log)
     {
+        Option<bool> isShort = DrillOptions.Short();
         Command command = new("tenants", "Keys, a quota and a webhook over two gateways on PostgreSQL, with kill -9")
         {
-            program, database, port, log,
+            program, database, port, log, isShort,
         };
         command.SetAction(async (arguments, cancellation) =>
         {
-            if (arguments.GetRequiredValue(database).Length == 0)
+            string named = arguments.GetRequiredValue(database);
+            await using PostgreSqlServer? own = named.Length == 0 ? await PostgreSqlServer.StartAsync() : null;
+            if (named.Length == 0 && own is null)
             {
-                await Console.Error.WriteLineAsync("error: no database is named; give --database or PRECONF_DATABASE");
+                await Console.Error.WriteLineAsync("error: PostgreSQL is not installed; install it, or give --database");
                 return 2;
             }
 
             using TenantsRun run = new(new SiloRunOptions(
                 arguments.GetRequiredValue(program).FullName,
-                arguments.GetRequiredValue(database),
+                own?.Connection ?? named,
                 Silos: 1,
                 Validators: 1,
                 Tps: 0,
@@ -32,7 +36,8 @@ internal static class TenantsCommand
                 Slot: TimeSpan.FromSeconds(12),
                 Chunk: TimeSpan.FromSeconds(1),
                 arguments.GetValue(port),
-                arguments.GetValue(log)));
+                arguments.GetValue(log)),
+                arguments.GetValue(isShort));
             return await run.RunAsync(cancellation);
         });
         return command;

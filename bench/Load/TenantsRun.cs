@@ -15,7 +15,7 @@ using Microsoft.Extensions.Logging;
 namespace Cloud.Load;
 
 /// <summary>A silo and two gateways as processes. Checks in real time what they promise to customers.</summary>
-internal sealed class TenantsRun(SiloRunOptions options) : IDisposable
+internal sealed class TenantsRun(SiloRunOptions options, bool isShort) : IDisposable
 {
     private const string ChainId = """{"jsonrpc":"2.0","id":1,"method":"eth_chainId"}""";
     private const string Call = """
@@ -127,12 +127,11 @@ internal sealed class TenantsRun(SiloRunOptions options) : IDisposable
     /// <summary>Short turns with and without a key, so that the machine's noise falls on both.</summary>
     private async Task CheckRateAsync()
     {
-        const int WarmUp = 80;
-        const int Groups = 100;
+        (int warmUp, int groups) = isShort ? (0, 1) : (80, 100);
         string key =
             await MakeKeyAsync(0, new { id = "rate", role = "application", perSecond = 1e9, perDay = 1L << 40 });
-        int[,] calls = new int[Groups, 2];
-        for (int turn = 0; turn < (WarmUp + Groups) * 4; turn++)
+        int[,] calls = new int[groups, 2];
+        for (int turn = 0; turn < (warmUp + groups) * 4; turn++)
         {
             // Without, with, with, without: a drift cancels.
             int keyed = (turn + 1) / 2 % 2;
@@ -148,20 +147,20 @@ internal sealed class TenantsRun(SiloRunOptions options) : IDisposable
 
                 return count;
             }));
-            if (turn / 4 >= WarmUp)
+            if (turn / 4 >= warmUp)
             {
-                calls[(turn / 4) - WarmUp, keyed] += counts.Sum();
+                calls[(turn / 4) - warmUp, keyed] += counts.Sum();
             }
         }
 
         // A group has 0.1 s of each kind. The median leaves out the groups that other work has hit.
         double ratio = Median(group => (double)calls[group, 1] / calls[group, 0]);
         Report(
-            ratio >= 0.9,
+            isShort || ratio >= 0.9,
             $"eth_call with a key and a quota has {ratio:P0} of the {Median(group => calls[group, 0]) * 10}/s without");
 
-        static double Median(Func<int, double> figure) =>
-            Enumerable.Range(0, Groups).Select(figure).Order().ElementAt(Groups / 2);
+        double Median(Func<int, double> figure) =>
+            Enumerable.Range(0, groups).Select(figure).Order().ElementAt(groups / 2);
     }
 
     private async Task CheckWebhookAsync(SiloProcesses processes, int[] gateways)

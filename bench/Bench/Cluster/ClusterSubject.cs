@@ -20,12 +20,10 @@ public sealed class ClusterSubject : ISubject
     private const int Silos = 3;
     private const int Validators = 4;
     private const int Users = 100;
-    private const int Port = 8500;
     private const int MeasuredSlots = 2;
     private const int StandbyDelayMs = 2;
     private const int MostAddedMs = 7;
     private const int MostTailRatio = 5;
-    private static readonly int[] Rates = [20, 200];
 
     // Transactions a second, for one slot each. Each silo has to propose before its code is compiled.
     private static readonly int[] WarmUp = [20, 50, 100, 200, 200, 200, 200];
@@ -50,10 +48,10 @@ public sealed class ClusterSubject : ISubject
         using SlowLink way = new("127.0.0.1", server.Port) { DelayMs = StandbyDelayMs };
         await using PostgreSqlServer standby = await server.StartStandbyAsync(SiloPorts.FindFree(), way.Port);
         SiloRunOptions alone =
-            new(bench.Node, "", 0, Validators, 0, 0, default, default, Slot, TimeSpan.FromSeconds(2), Port, false);
+            new(bench.Node, "", 0, Validators, 0, 0, default, default, Slot, TimeSpan.FromSeconds(2), bench.Port, false);
         SiloRunOptions cluster = alone with
         {
-            Silos = Silos,
+            Silos = bench.Size(Silos, 1),
             Database = server.Connection,
 
             // Processes that compile on the same processors must not take each other for dead.
@@ -65,18 +63,18 @@ public sealed class ClusterSubject : ISubject
             return;
         }
 
-        Figures[] one = await MeasureAsync(alone, [null], cancellation);
-        Figures[] many = await MeasureAsync(cluster, [null], cancellation);
+        Figures[] one = await MeasureAsync(bench, alone, [null], cancellation);
+        Figures[] many = await MeasureAsync(bench, cluster, [null], cancellation);
         foreach ((Figures ours, Figures peer) in many.Zip(one))
         {
             Add(bench, ours, peer);
             bench.AddLowerIsBetter($"{ours.Rate}/s: database log", "KiB a slot", ours.LogKiB);
         }
 
-        (int rate, double added, double tail) = (Rates[^1], many[^1].P50 - one[^1].P50, many[^1].P99 / many[^1].P50);
+        (int rate, double added, double tail) = (many[^1].Rate, many[^1].P50 - one[^1].P50, many[^1].P99 / many[^1].P50);
         bench.AddLowerIsBetter($"{rate}/s: p50 above that of one process", "ms", added);
         bench.AddLowerIsBetter($"{rate}/s: p99 over p50", "times", tail);
-        GoalMissedException.ThrowUnless(
+        bench.Judge(
             (added <= MostAddedMs, $"a p50 of at most that of one process plus {MostAddedMs} ms"),
             (tail <= MostTailRatio, $"a p99 of at most {MostTailRatio} times the p50"));
     }
@@ -88,14 +86,17 @@ public sealed class ClusterSubject : ISubject
         using SlowLink link = new(address.Host!, address.Port);
         address.Port = link.Port;
         Figures[] all = await MeasureAsync(
+            bench,
             options with { Database = address.ConnectionString },
             [null, () => link.DelayMs = bench.DatabaseDelayMs],
             cancellation);
-        foreach ((Figures peer, Figures ours) in all.Zip(all.Skip(Rates.Length)))
+        foreach ((Figures peer, Figures ours) in all.Zip(all.Skip(RatesOf(bench).Length)))
         {
             Add(bench, ours, peer);
         }
     }
+
+    private static int[] RatesOf(BenchRun bench) => bench.Size<int[]>([20, 200], [1]);
 
     private static void Add(BenchRun bench, Figures ours, Figures peer)
     {
@@ -106,10 +107,10 @@ public sealed class ClusterSubject : ISubject
 
     /// <summary>Starts the processes, and measures each rate once for each round, after the round's change.</summary>
     private static async Task<Figures[]> MeasureAsync(
-        SiloRunOptions options, Action?[] rounds, CancellationToken cancellation)
+        BenchRun bench, SiloRunOptions options, Action?[] rounds, CancellationToken cancellation)
     {
         string folder = Directory.CreateTempSubdirectory("preconf-cluster-").FullName;
-        Figures[] figures = await MeasureAsync(options, folder, rounds, cancellation);
+        Figures[] figures = await MeasureAsync(bench, options, folder, rounds, cancellation);
 
         // After a failure the logs stay.
         Directory.Delete(folder, recursive: true);
@@ -117,7 +118,7 @@ public sealed class ClusterSubject : ISubject
     }
 
     private static async Task<Figures[]> MeasureAsync(
-        SiloRunOptions options, string folder, Action?[] rounds, CancellationToken cancellation)
+        BenchRun bench, SiloRunOptions options, string folder, Action?[] rounds, CancellationToken cancellation)
     {
         await using LocalL1 l1 = await LocalL1.StartAsync(
             Path.Combine(folder, "l1"), DateTimeOffset.UtcNow, cancellationToken: cancellation);
@@ -128,15 +129,15 @@ public sealed class ClusterSubject : ISubject
         int[] numbers = [.. Enumerable.Range(0, options.Silos + 1).Reverse()];
         Array.ForEach(numbers, processes.Start);
         LoadAccount[] accounts = [.. users.Select(static user => new LoadAccount(Hex.Decode(user.PrivateKey)))];
-        using HttpJsonRpc gateway =
-            new(new Uri($"http://127.0.0.1:{Port}/rpc"), TimeSpan.FromSeconds(30), 1 << 20, TimeProvider.System);
+        Uri address = new($"http://127.0.0.1:{options.Port}/rpc");
+        using HttpJsonRpc gateway = new(address, TimeSpan.FromSeconds(30), 1 << 20, TimeProvider.System);
         RpcTarget target = new(gateway, waits: true);
         while (processes.AllRun() && await target.NextNonceAsync(default) is null)
         {
             await Task.Delay(500, cancellation);
         }
 
-        foreach (int rate in WarmUp)
+        foreach (int rate in bench.Size(WarmUp, [1, 1]))
         {
             await SendAsync(rate, 1);
         }
@@ -145,7 +146,7 @@ public sealed class ClusterSubject : ISubject
         foreach (Action? change in rounds)
         {
             change?.Invoke();
-            foreach (int rate in Rates)
+            foreach (int rate in RatesOf(bench))
             {
                 (double before, DatabaseUse first) = await ReadAsync();
                 LoadSender sent = await SendAsync(rate, MeasuredSlots);

@@ -38,7 +38,7 @@ internal sealed class QuietCell(DrivenRollup rollup, BenchRun bench)
     {
         HashSet<ulong> proven = [0];
         ulong slot = 0;
-        while (proven.Count <= Proofs)
+        while (proven.Count <= bench.Size(Proofs, 1))
         {
             if (++slot > 6 * Proofs * Clock.EpochSlots)
             {

@@ -9,7 +9,7 @@ public sealed class QuietSubject : ISubject
 
     public async Task RunAsync(BenchRun bench, CancellationToken cancellation)
     {
-        if (!await QuietCell.RunAsync(bench, cancellation))
+        if (!await QuietCell.RunAsync(bench, cancellation) && !bench.IsShort)
         {
             throw new GoalMissedException("A quiet day costs more than 0.02 ETH.");
         }

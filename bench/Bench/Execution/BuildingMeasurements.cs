@@ -22,7 +22,6 @@ internal static class BuildingMeasurements
     private const int Senders = 2_000;
     private const int PerSender = 10;
     private const int Accounts = 100_000;
-    private const int Rounds = 5;
     private const int RowChunks = 4;
     private const int Flashblocks = 10;
     private const ulong Gas = 2_000_000_000;
@@ -47,7 +46,8 @@ internal static class BuildingMeasurements
 
     public static async Task MeasureAsync(BenchRun bench, CancellationToken cancellation)
     {
-        byte[][] keys = [.. Enumerable.Range(1, Senders).Select(Key)];
+        int rounds = bench.Size(5, 1);
+        byte[][] keys = [.. Enumerable.Range(1, bench.Size(Senders, 100)).Select(Key)];
         Transaction[] transactions = Sign(keys);
         byte[][] encoded = [.. transactions.Select(transaction => transaction.Raw.ToArray())];
         MeasureMemory(bench, keys, encoded);
@@ -59,7 +59,7 @@ internal static class BuildingMeasurements
             IStateLayer genesis = Genesis(world, keys);
             List<double> pool = [], build = [], verify = [], whole = [];
             SenderCache senders = new();
-            for (int round = 0; round < Rounds; round++)
+            for (int round = 0; round < rounds; round++)
             {
                 cancellation.ThrowIfCancellationRequested();
                 senders = new SenderCache();
@@ -70,11 +70,11 @@ internal static class BuildingMeasurements
                 whole.Add(encoded.Length / (one.Pool + one.Build + one.Verify).TotalSeconds);
             }
 
-            Row[] rooted = new Row[Rounds], unrooted = new Row[Rounds];
-            for (int round = 0; round < Rounds; round++)
+            Row[] rooted = new Row[rounds], unrooted = new Row[rounds];
+            for (int round = 0; round < rounds; round++)
             {
                 cancellation.ThrowIfCancellationRequested();
-                bool isLast = round == Rounds - 1;
+                bool isLast = round == rounds - 1;
                 rooted[round] = BuildRow(genesis, encoded, senders, isLast ? (bench, "a flashblock with root") : null, cancellation);
                 unrooted[round] = BuildRow(new UnrootedLayer(genesis, null), encoded, senders, isLast ? (bench, "a flashblock without") : null, cancellation);
             }
@@ -298,7 +298,7 @@ internal static class BuildingMeasurements
     /// <summary>By the real clock, with more to do than there is time for: transfers, and what uses up 3,000,000 gas in loops, deep calls, memory and huge init code.</summary>
     private static async Task MeasureLatenessAsync(BenchRun bench, IStateLayer genesis, byte[][] keys, CancellationToken cancellation)
     {
-        const int Chunks = 20;
+        int chunks = bench.Size(20, 1);
         Transaction[] transactions = new Transaction[keys.Length * PerSender];
         Parallel.For(0, transactions.Length, i =>
         {
@@ -317,7 +317,7 @@ internal static class BuildingMeasurements
 
         List<double> late = [];
         CollectorLog collector = new();
-        for (int chunk = 0; chunk < Chunks; chunk++)
+        for (int chunk = 0; chunk < chunks; chunk++)
         {
             SenderCache senders = new();
             TransactionPool pool = NewPool(genesis, Parent, senders);
@@ -354,7 +354,7 @@ internal static class BuildingMeasurements
                     },
                     cancellation),
                 cancellation);
-            if (built.Block.Transactions.Length == transactions.Length)
+            if (built.Block.Transactions.Length == transactions.Length && !bench.IsShort)
             {
                 throw new InvalidOperationException("The load was not full: everything was built.");
             }
@@ -364,7 +364,7 @@ internal static class BuildingMeasurements
         late.Sort();
         bench.AddLowerIsBetter("flashblocks, full and hostile load, error of closing, p50", "ms", late[late.Count / 2]);
         bench.AddLowerIsBetter("flashblocks, full and hostile load, error of closing, p99", "ms", late[Math.Min(late.Count - 1, late.Count * 99 / 100)]);
-        bench.AddHigherIsBetter("flashblocks closed of 10, full and hostile load", "", (double)late.Count / Chunks);
+        bench.AddHigherIsBetter("flashblocks closed of 10, full and hostile load", "", (double)late.Count / chunks);
     }
 
     private static void MeasureMemory(BenchRun bench, byte[][] keys, byte[][] encoded)

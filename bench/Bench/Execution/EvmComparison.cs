@@ -69,7 +69,8 @@ internal sealed class EvmComparison(
         }
 
         // Until the just-in-time compiler has nothing left to do.
-        for (long compiled = -1, round = 0; compiled != JitInfo.GetCompiledMethodCount() && round < 10; round++)
+        int rounds = bench.Size(10, 0);
+        for (long compiled = -1, round = 0; compiled != JitInfo.GetCompiledMethodCount() && round < rounds; round++)
         {
             compiled = JitInfo.GetCompiledMethodCount();
             await SampleAsync(() => Task.FromResult(Run()), Environment.ProcessId, WarmUp);

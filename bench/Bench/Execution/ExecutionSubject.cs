@@ -17,7 +17,8 @@ internal sealed class ExecutionSubject : ISubject
         await BuildingMeasurements.MeasureAsync(bench, cancellation);
         await using AnvilProcess? anvil = await AnvilCalls.StartAsync("cancun", cancellation);
         using BlockExecution execution = new();
-        EvmComparison comparison = new(bench, execution, anvil, ForkRules.Cancun, TimeSpan.FromMilliseconds(300));
+        TimeSpan sample = TimeSpan.FromMilliseconds(bench.Size(300, 1));
+        EvmComparison comparison = new(bench, execution, anvil, ForkRules.Cancun, sample);
         foreach (Workload workload in Workload.All)
         {
             await comparison.CompareAsync(workload.Name, workload.Code, workload.Input, cancellation);

@@ -6,20 +6,20 @@ using Cloud.Protocol.Primitives;
 namespace Cloud.Bench.Execution;
 
 /// <summary>The world state with a million accounts: changes with their root, reads, flattens, memory.</summary>
-internal static class StateMeasurements
+internal sealed class StateMeasurements(int accounts)
 {
-    private const int AccountCount = 1_000_000;
-    private const int LoadBatch = 100_000;
     private const int Samples = 5;
 
-    public static void Run(BenchRun bench, CancellationToken cancellation)
+    private int LargestBatch => accounts / 10;
+
+    public void Run(BenchRun bench, CancellationToken cancellation)
     {
         string folder = Path.Combine(Path.GetTempPath(), $"preconf-bench-{Guid.NewGuid():N}");
         try
         {
             using WorldState world = WorldState.Open(folder, new WorldStateOptions());
             Load(world, cancellation);
-            foreach (int batch in (int[])[100, 1_000, 10_000, 100_000])
+            foreach (int batch in ((int[])[100, 1_000, 10_000, 100_000]).Where(size => size <= LargestBatch))
             {
                 cancellation.ThrowIfCancellationRequested();
                 Extend(bench, world, batch);
@@ -35,15 +35,15 @@ internal static class StateMeasurements
         }
     }
 
-    private static void Load(WorldState world, CancellationToken cancellation)
+    private void Load(WorldState world, CancellationToken cancellation)
     {
         StateLayer tip = world.Flattened;
         ulong number = 0;
-        for (int from = 0; from < AccountCount; from += LoadBatch)
+        for (int from = 0; from < accounts; from += LargestBatch)
         {
             cancellation.ThrowIfCancellationRequested();
             StateChanges changes = new();
-            for (int i = from; i < from + LoadBatch; i++)
+            for (int i = from; i < from + LargestBatch; i++)
             {
                 changes.For(AddressAt(i)).After = new Account(1, new UInt256((ulong)i + 1, 1), Keccak256.OfEmpty);
             }
@@ -53,7 +53,7 @@ internal static class StateMeasurements
         }
     }
 
-    private static void Extend(BenchRun bench, WorldState world, int batch)
+    private void Extend(BenchRun bench, WorldState world, int batch)
     {
         double[] cold = new double[Samples];
         double[] warm = new double[Samples];
@@ -81,7 +81,7 @@ internal static class StateMeasurements
         }
     }
 
-    private static void Forks(BenchRun bench, WorldState world)
+    private void Forks(BenchRun bench, WorldState world)
     {
         const int Count = 200;
         const int Batch = 100;
@@ -104,7 +104,7 @@ internal static class StateMeasurements
         GC.KeepAlive(changes);
     }
 
-    private static void Read(BenchRun bench, WorldState world)
+    private void Read(BenchRun bench, WorldState world)
     {
         StateLayer tip = world.Flattened;
         for (int i = 0; i < 40; i++)
@@ -113,19 +113,18 @@ internal static class StateMeasurements
         }
 
         Random random = new(1);
-        bench.Rate("state: read an account of the disk through 40 layers", "reads/s", () => tip.TryGetAccount(AddressAt(random.Next(AccountCount)), out _));
+        bench.Rate("state: read an account of the disk through 40 layers", "reads/s", () => tip.TryGetAccount(AddressAt(random.Next(accounts)), out _));
         Address[] changed = [.. Changes(500, 0).Accounts.Keys];
         bench.Rate("state: read an account of the lowest of 40 layers", "reads/s", () => tip.TryGetAccount(in changed[random.Next(changed.Length)], out _));
     }
 
-    private static void Flatten(BenchRun bench, WorldState world)
+    private void Flatten(BenchRun bench, WorldState world)
     {
-        const int Batch = 100_000;
         double[] rates = new double[Samples];
         for (int i = 0; i < Samples; i++)
         {
-            StateLayer layer = world.Flattened.TryExtend(Changes(Batch, i), world.Flattened.BlockNumber + 1)!;
-            rates[i] = Batch / Seconds(() => world.TryFlatten(layer, default));
+            StateLayer layer = world.Flattened.TryExtend(Changes(LargestBatch, i), world.Flattened.BlockNumber + 1)!;
+            rates[i] = LargestBatch / Seconds(() => world.TryFlatten(layer, default));
         }
 
         bench.AddHigherIsBetter("state: flatten 100,000 accounts with history, fsync", "accounts/s", BenchRun.Median(rates));
@@ -138,13 +137,13 @@ internal static class StateMeasurements
         return watch.Elapsed.TotalSeconds;
     }
 
-    private static StateChanges Changes(int count, int seed)
+    private StateChanges Changes(int count, int seed)
     {
         Random random = new(seed);
         StateChanges changes = new();
         while (changes.Accounts.Count < count)
         {
-            changes.For(AddressAt(random.Next(AccountCount))).After = new Account((ulong)random.NextInt64(), new UInt256((ulong)random.NextInt64(), 1), Keccak256.OfEmpty);
+            changes.For(AddressAt(random.Next(accounts))).After = new Account((ulong)random.NextInt64(), new UInt256((ulong)random.NextInt64(), 1), Keccak256.OfEmpty);
         }
 
         return changes;

@@ -12,7 +12,7 @@ internal sealed class StateSubject : ISubject
     /// <inheritdoc/>
     public Task RunAsync(BenchRun bench, CancellationToken cancellation)
     {
-        StateMeasurements.Run(bench, cancellation);
+        new StateMeasurements(bench.Size(1_000_000, 10_000)).Run(bench, cancellation);
         return Task.CompletedTask;
     }
 }

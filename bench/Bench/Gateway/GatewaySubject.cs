@@ -30,7 +30,7 @@ public sealed class GatewaySubject : ISubject
             throw new InvalidOperationException("anvil is not installed: run npm ci in contracts/.");
         }
 
-        await using PreconfCloud cloud = await StartAsync(cancellation).ConfigureAwait(false);
+        await using PreconfCloud cloud = await StartAsync(bench, cancellation).ConfigureAwait(false);
         await using AnvilProcess anvil = await AnvilProcess.StartAsync(["--chain-id", $"{cloud.ChainId}", "--block-time", "2"], cancellation).ConfigureAwait(false);
         foreach (TestAccount account in cloud.Accounts)
         {
@@ -60,7 +60,7 @@ public sealed class GatewaySubject : ISubject
         await CompareAsync(bench, ours, theirs, "eth_call", span, _ => new JsonArray(new JsonObject { ["to"] = contract }, "latest"), null, cancellation).ConfigureAwait(false);
         string[] raw =
         [
-            .. Enumerable.Range(0, TransactionsOfAccount).SelectMany(nonce => Enumerable.Range(1, Accounts - 1)
+            .. Enumerable.Range(0, bench.Size(TransactionsOfAccount, 1)).SelectMany(nonce => Enumerable.Range(1, Accounts - 1)
                 .Select(account => Sign(cloud, account, (ulong)nonce, cloud.Accounts[0].Address, [], 21_000).Raw.ToString())),
         ];
         await CompareAsync(bench, ours, theirs, "eth_sendRawTransaction", TimeSpan.FromMinutes(2), number => new JsonArray(raw[number]), raw.Length, cancellation).ConfigureAwait(false);
@@ -68,11 +68,11 @@ public sealed class GatewaySubject : ISubject
     }
 
     /// <summary>A chain whose slots are so long that load from the same machine does not cost it any: that is what the pipeline's measurement is for.</summary>
-    internal static Task<PreconfCloud> StartAsync(CancellationToken cancellation) => PreconfCloud.StartAsync(
+    internal static Task<PreconfCloud> StartAsync(BenchRun bench, CancellationToken cancellation) => PreconfCloud.StartAsync(
         new PreconfCloudOptions
         {
             Accounts = Accounts + 1,
-            Plan = PreconfCloudOptions.Quick with { Slot = TimeSpan.FromSeconds(60), Chunk = TimeSpan.FromSeconds(2) },
+            Plan = PreconfCloudOptions.Quick with { Slot = TimeSpan.FromSeconds(bench.Size(60, 6)), Chunk = TimeSpan.FromSeconds(2) },
             LogLevel = LogLevel.Critical,
             Configure = builder =>
             {

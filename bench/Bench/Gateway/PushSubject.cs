@@ -11,11 +11,7 @@ namespace Cloud.Bench.Gateway;
 /// <summary>Pushes of a whole chain's flashblocks to thousands of WebSocket clients, a part of the gateway's measurement.</summary>
 public sealed class PushSubject : ISubject
 {
-    private const int Subscribers = 5_000;
     private const int Quiet = 16;
-
-    // What is queued while the subscribers come, and code that is not compiled to its last tier yet.
-    private static readonly TimeSpan WarmUp = TimeSpan.FromSeconds(15);
 
     public string Name => "pushes";
 
@@ -23,7 +19,7 @@ public sealed class PushSubject : ISubject
 
     public async Task RunAsync(BenchRun bench, CancellationToken cancellation)
     {
-        await using PreconfCloud cloud = await GatewaySubject.StartAsync(cancellation).ConfigureAwait(false);
+        await using PreconfCloud cloud = await GatewaySubject.StartAsync(bench, cancellation).ConfigureAwait(false);
         await MeasureAsync(bench, cloud, cancellation).ConfigureAwait(false);
     }
 
@@ -36,7 +32,11 @@ public sealed class PushSubject : ISubject
         }
 
         ConcurrentDictionary<long, long> shown = [];
-        double seconds = ((bench.Budget * 40) + WarmUp).TotalSeconds;
+        int subscribers = bench.Size(5_000, 20);
+
+        // What is queued while the subscribers come, and code that is not compiled to its last tier yet.
+        TimeSpan warmUp = TimeSpan.FromSeconds(bench.Size(15, 1));
+        double seconds = ((bench.Budget * 40) + warmUp).TotalSeconds;
         using CancellationTokenSource stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         using EventSubscription events = ((Subscribing.Subscribed)cloud.Replica.Events.Subscribe(capacity: 1 << 16)).Subscription;
 
@@ -49,7 +49,7 @@ public sealed class PushSubject : ISubject
         ProcessStartInfo start = new(Environment.ProcessPath!) { RedirectStandardOutput = true };
         string[] arguments =
         [
-            typeof(PushSubject).Assembly.Location, SubscriberSwarm.Verb, address.Host, $"{address.Port}", address.AbsolutePath, $"{Subscribers}", seconds.ToString(CultureInfo.InvariantCulture),
+            typeof(PushSubject).Assembly.Location, SubscriberSwarm.Verb, address.Host, $"{address.Port}", address.AbsolutePath, $"{subscribers}", seconds.ToString(CultureInfo.InvariantCulture),
         ];
         foreach (string argument in arguments)
         {
@@ -82,7 +82,7 @@ public sealed class PushSubject : ISubject
 
         Environment.ProcessCpuUsage after = Environment.CpuUsage;
         ReadOnlyMemory<byte> records = output.ToArray();
-        long warm = readyAt + (long)(WarmUp.TotalSeconds * Stopwatch.Frequency);
+        long warm = readyAt + (long)(warmUp.TotalSeconds * Stopwatch.Frequency);
         List<double> times = [];
         Dictionary<long, int> readers = [];
         long closed = 0;
@@ -121,8 +121,8 @@ public sealed class PushSubject : ISubject
         }
 
         double[] all = [.. times];
-        bench.AddHigherIsBetter($"newFlashblocks to {Subscribers:n0} subscribers", "pushes/s", all.Length / (seconds - WarmUp.TotalSeconds));
-        bench.AddHigherIsBetter("flashblocks that all subscribers got", "flashblocks", readers.Values.Count(count => count == Subscribers));
+        bench.AddHigherIsBetter($"newFlashblocks to {subscribers:n0} subscribers", "pushes/s", all.Length / (seconds - warmUp.TotalSeconds));
+        bench.AddHigherIsBetter("flashblocks that all subscribers got", "flashblocks", readers.Values.Count(count => count == subscribers));
         bench.AddLowerIsBetter("newFlashblocks, push p50", "ms", BenchRun.Percentile(all, 0.5));
         bench.AddLowerIsBetter("newFlashblocks, push p99", "ms", BenchRun.Percentile(all, 0.99));
         bench.AddLowerIsBetter("newFlashblocks, push, longest", "ms", BenchRun.Percentile(all, 1));

@@ -19,7 +19,6 @@ namespace Cloud.Bench.Ingest;
 public sealed class IngestSubject : ISubject
 {
     private const int Silos = 4;
-    private const int Port = 8300;
     private const int UplinkBytesPerSecond = 1_000_000;
     private const int FirstRate = 20;
     private const double Step = 1.25;
@@ -48,8 +47,8 @@ public sealed class IngestSubject : ISubject
             mode => mode.ToString().Contains(bench.Cell, StringComparison.OrdinalIgnoreCase)))
         {
             string folder = Directory.CreateTempSubdirectory("preconf-ingest-").FullName;
-            all[mode] = await MeasureAsync(mode, folder, cancellation);
-            if (!all[mode][0].IsSustained)
+            all[mode] = await MeasureAsync(bench, mode, folder, cancellation);
+            if (!all[mode][0].IsSustained && !bench.IsShort)
             {
                 throw new GoalMissedException($"{mode} does not sustain {all[mode][0]}. The logs are in {folder}.");
             }
@@ -76,7 +75,8 @@ public sealed class IngestSubject : ISubject
     private static TransactionFields Next(LoadAccount from, long number) =>
         Transfers.Next(from, number) with { Data = Data, GasLimit = 21_000 + (10 * (ulong)Data.Length) };
 
-    private static async Task<List<Figures>> MeasureAsync(IngestMode mode, string folder, CancellationToken cancellation)
+    private static async Task<List<Figures>> MeasureAsync(
+        BenchRun bench, IngestMode mode, string folder, CancellationToken cancellation)
     {
         await using PostgreSqlServer server = await PostgreSqlServer.StartAsync()
             ?? throw new GoalMissedException("PostgreSQL is not installed in /usr/lib/postgresql.");
@@ -90,7 +90,7 @@ public sealed class IngestSubject : ISubject
         l1.StopSaving();
         using Uplinks uplinks = new(UplinkBytesPerSecond);
         using SiloProcesses processes =
-            new(OptionsOf(mode, server.Connection), folder, Guid.NewGuid().ToString("N"), l1.Address);
+            new(OptionsOf(bench, mode, server.Connection), folder, Guid.NewGuid().ToString("N"), l1.Address);
         TestAccount[] users = [.. Enumerable.Range(0, Users).Select(TestAccount.Of)];
         ulong chainId = (await processes.DeployAsync(l1, users, cancellation)).Genesis.Chain.ChainId;
         LoadAccount[][] accounts =
@@ -101,8 +101,8 @@ public sealed class IngestSubject : ISubject
             for (int number = 1; number <= Silos; number++)
             {
                 processes.Start(number);
-                uplinks.Add(processes[number].Id, SiloPortOf(number));
-                Uri address = new($"http://127.0.0.1:{Port + number}/rpc");
+                uplinks.Add(processes[number].Id, SiloPortOf(bench, number));
+                Uri address = new($"http://127.0.0.1:{bench.Port + number}/rpc");
                 gateways.Add(new HttpJsonRpc(address, TimeSpan.FromSeconds(30), 1 << 20, TimeProvider.System));
             }
 
@@ -113,6 +113,11 @@ public sealed class IngestSubject : ISubject
                 {
                     await Task.Delay(500, cancellation);
                 }
+            }
+
+            if (bench.IsShort)
+            {
+                return [await SendAsync(Silos, 1)];
             }
 
             // Each process compiles its code on the same processors, and each silo has to propose for that.
@@ -178,17 +183,17 @@ public sealed class IngestSubject : ISubject
             100 * busiest / UplinkBytesPerSecond);
     }
 
-    private static int SiloPortOf(int number) => Port + 100 + number;
+    private static int SiloPortOf(BenchRun bench, int number) => bench.Port + 100 + number;
 
-    private static SiloRunOptions OptionsOf(IngestMode mode, string database) => new(
-        BenchRun.BuiltNode, database, Silos, Silos, 0, 0, default, default, Slot, Slot / 3, Port, false)
+    private static SiloRunOptions OptionsOf(BenchRun bench, IngestMode mode, string database) => new(
+        bench.Node, database, Silos, Silos, 0, 0, default, default, Slot, Slot / 3, bench.Port, false)
     {
         Ingest = mode,
         SilosServe = true,
-        Settings = static number =>
+        Settings = number =>
         [
             ("Silo__AdvertisedAddress", Uplinks.Advertised),
-            ("Orleans__Endpoints__SiloListeningEndpoint", $"127.0.0.1:{SiloPortOf(number)}"),
+            ("Orleans__Endpoints__SiloListeningEndpoint", $"127.0.0.1:{SiloPortOf(bench, number)}"),
 
             // A silo behind a full link answers late, and is not dead.
             ("Silo__ProbeInterval", "00:00:20"),

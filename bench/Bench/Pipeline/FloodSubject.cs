@@ -31,6 +31,7 @@ internal sealed class FloodSubject : ISubject
 
     private static readonly TimeSpan WarmUp = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan Flood = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan Moment = TimeSpan.FromMilliseconds(100);
     private static readonly ulong ChainId = new RollupPlan().ChainId;
 
     // EIP-7825 allows a transaction 16.8 million gas.
@@ -68,7 +69,7 @@ internal sealed class FloodSubject : ISubject
             goals.AddRange(await MeasureAsync(bench, kind, loop, cancellation));
         }
 
-        GoalMissedException.ThrowUnless([.. goals]);
+        bench.Judge([.. goals]);
     }
 
     private static async Task<(bool IsMet, string Goal)[]> MeasureAsync(
@@ -86,13 +87,14 @@ internal sealed class FloodSubject : ISubject
         RpcTarget waiting = new(rpc, waits: true);
         ILoadTarget flooded = kind.IsUnpaid ? new FailingConditions(rpc) : new RpcTarget(rpc, waits: false);
 
-        await SendAsync(waiting, accounts[..Users], Transfer, TransferRate, WarmUp);
+        TimeSpan flood = bench.Size(Flood, Moment);
+        await SendAsync(waiting, accounts[..Users], Transfer, TransferRate, bench.Size(WarmUp, Moment));
         (double fee, double first) = (await ReadAsync("latest", "baseFeePerGas"), await ReadAsync("latest", "number"));
-        Task<LoadSender> flooding = SendAsync(flooded, accounts[Users..], call, FloodGasPerSecond / kind.Gas, Flood);
-        LatencyHistogram shown = (await SendAsync(waiting, accounts[..Users], Transfer, TransferRate, Flood)).Shown;
+        Task<LoadSender> flooding = SendAsync(flooded, accounts[Users..], call, FloodGasPerSecond / kind.Gas, flood);
+        LatencyHistogram shown = (await SendAsync(waiting, accounts[..Users], Transfer, TransferRate, flood)).Shown;
         (double rise, double p99) = (await ReadAsync("latest", "baseFeePerGas") / fee, shown.PercentileMs(0.99));
         double landed = await ReadAsync("safe", "number") - first;
-        double late = (TransferRate * Flood.TotalSeconds) - shown.Count;
+        double late = (TransferRate * flood.TotalSeconds) - shown.Count;
         bench.AddHigherIsBetter($"{kind.Name}: calls that the node accepted", "", (await flooding).Accepted);
         bench.AddHigherIsBetter($"{kind.Name}: base fee after a minute", "times", rise);
         bench.AddHigherIsBetter($"{kind.Name}: its blocks on L1 by then", "", landed);

@@ -43,11 +43,12 @@ public sealed class PipelineSubject : ISubject
 
         ImmutableArray<TestAccount> senders = [.. Enumerable.Range(FirstAccount, Accounts).Select(TestAccount.Of)];
         Round funding = new([_rich], [.. senders.Select((sender, nonce) => RequestOf(_rich, nonce, sender.Address, Ether * 10UL))], Accounts);
-        Round warmUp = Sign(senders, 0, WarmUpOfAccount);
-        Round measured = Sign(senders, WarmUpOfAccount, TransfersOfAccount);
+        int unmeasured = bench.Size(WarmUpOfAccount, 1);
+        Round warmUp = Sign(senders, 0, unmeasured);
+        Round measured = Sign(senders, unmeasured, bench.Size(TransfersOfAccount, 1));
         double ours;
         double landed;
-        await using (LocalChain program = await LocalChain.StartAsync(bench.Node, Committee, cancellation))
+        await using (LocalChain program = await LocalChain.StartAsync(bench.Node, bench.Size(Committee, 4), cancellation))
         {
             await funding.SendAsync(program.RpcUrl, cancellation).ConfigureAwait(false);
             await warmUp.SendAsync(program.RpcUrl, cancellation).ConfigureAwait(false);

@@ -121,7 +121,7 @@ internal sealed class RealisticSubject : ISubject
             bench.AddHigherIsBetter("cold rate, and warm rate", "tx/s", cold.Rate, warm.Rate);
         }
 
-        GoalMissedException.ThrowUnless(
+        bench.Judge(
             (warm is not null || !Runs(bench, "warm"), "a rate that holds warm"),
             (cold is not null || !Runs(bench, "cold"), "a rate that holds cold"),
             (!(warm?.Rate < LeastOverAnvil * peer), $"warm, {LeastOverAnvil} times anvil's rate"),

@@ -54,7 +54,7 @@ public sealed class SettlementSubject : ISubject
     private static void MeasureBlobs(BenchRun bench)
     {
         BlobAttestations attestations = new(AttestationKind.Executed, (UInt128.One << 33) - 1, [.. new CompactSignature[33]]);
-        byte[] body = new byte[BlobFrame.Capacity(BlobSidecar.MaxBlobs, 33)];
+        byte[] body = new byte[BlobFrame.Capacity(bench.Size(BlobSidecar.MaxBlobs, 1), 33)];
         Random random = new(1);
         ImmutableArray<Bytes> blobs = NewBlobs();
         BlobFrame frame = new(attestations, body, body.Length, BodyCompression.None);
@@ -63,7 +63,7 @@ public sealed class SettlementSubject : ISubject
         bench.Rate("blob frame, decode", "MB/s", () => BlobFrame.Decode(blobs), scale: megabytes);
         Kzg.EnsureTables();
         BlobSidecarBuilder.Build(blobs);
-        double[] seconds = new double[3];
+        double[] seconds = new double[bench.Size(3, 1)];
         using Process self = Process.GetCurrentProcess();
         TimeSpan before = self.TotalProcessorTime;
         for (int i = 0; i < seconds.Length; i++)

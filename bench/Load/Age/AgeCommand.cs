@@ -7,6 +7,8 @@ internal static class AgeCommand
 {
     internal const string Name = "age";
 
+    private static readonly TimeSpan Limit = TimeSpan.FromHours(6);
+
     internal static Command Create()
     {
         Option<int> blocks = Number("--blocks", "Blocks of the old chain", 1_000_000);
@@ -19,12 +21,13 @@ internal static class AgeCommand
             Description = "Keeps the made chains, so that a later run with the same sizes only measures",
         };
         Option<FileInfo?> json = new("--json") { Description = "File for the figures" };
+        Option<bool> isShort = DrillOptions.Short();
         Command command = new(
             Name,
             "Makes an old chain and compares its node with a new chain's. Exit code 1: a cost is more than twice as "
             + "high, a start from a snapshot takes 5 minutes, or an old withdrawal is not paid")
         {
-            blocks, checkpoints, accounts, deposits, seconds, folder, json,
+            blocks, checkpoints, accounts, deposits, seconds, folder, json, isShort,
         };
         command.SetAction(async (arguments, token) =>
         {
@@ -46,10 +49,12 @@ internal static class AgeCommand
             string kept = arguments.GetValue(folder)?.FullName ?? Path.Combine(scratch, "made");
             try
             {
-                AgeRun run = new(size, kept, scratch, TimeSpan.FromSeconds(arguments.GetValue(seconds)));
-                return await run.RunAsync(arguments.GetValue(json), token) ? 0 : 1;
+                TimeSpan duration = TimeSpan.FromSeconds(arguments.GetValue(seconds));
+                AgeRun run = new(size, kept, scratch, duration, arguments.GetValue(isShort));
+                return await DrillChain.RunAsync(
+                    Limit + (2 * duration), limited => run.RunAsync(arguments.GetValue(json), limited), token);
             }
-            catch (Exception failure) when (failure is InvalidOperationException or IOException or TimeoutException)
+            catch (Exception failure) when (failure is IOException or TimeoutException)
             {
                 await Console.Error.WriteLineAsync($"error: {failure.Message}");
                 return 1;

@@ -10,7 +10,8 @@ namespace Cloud.Load.Age;
 /// <param name="kept">The folder that keeps both made chains for later runs.</param>
 /// <param name="scratch">An empty folder for their copies.</param>
 /// <param name="duration">How long the measured load lasts.</param>
-internal sealed class AgeRun(ChainSize size, string kept, string scratch, TimeSpan duration)
+/// <param name="isShort">Whether to leave out warm-up, repetitions and the goals for speed.</param>
+internal sealed class AgeRun(ChainSize size, string kept, string scratch, TimeSpan duration, bool isShort)
 {
     private const double MaxRatio = 2;
     private const double MinTps = 0.9 * ChainDrill.Tps;
@@ -18,8 +19,8 @@ internal sealed class AgeRun(ChainSize size, string kept, string scratch, TimeSp
 
     private static readonly JsonSerializerOptions Format = new(JsonSerializerDefaults.Web) { WriteIndented = true };
 
-    /// <returns>Whether every goal is met.</returns>
-    internal async Task<bool> RunAsync(FileInfo? json, CancellationToken token)
+    /// <exception cref="InvalidOperationException">A goal is missed.</exception>
+    internal async Task RunAsync(FileInfo? json, CancellationToken token)
     {
         MadeChain oldChain = await MakeAsync("old", size, token);
         MadeChain newChain = await MakeAsync("new", size.New, token);
@@ -42,12 +43,11 @@ internal sealed class AgeRun(ChainSize size, string kept, string scratch, TimeSp
             .ToDictionary(static pair => pair.First.Name, static pair => pair.First.Value / pair.Second.Value);
         string[] missed =
         [
-            .. ratios.Where(static ratio => !(ratio.Value <= MaxRatio)).Select(static ratio => ratio.Key),
-            .. Math.Min(young.Tps, old.Tps) >= MinTps ? (string[])[] : ["tps"],
+            .. ratios.Where(ratio => !isShort && !(ratio.Value <= MaxRatio)).Select(static ratio => ratio.Key),
+            .. isShort || Math.Min(young.Tps, old.Tps) >= MinTps ? (string[])[] : ["tps"],
             .. isPaid ? (string[])[] : ["withdrawal"],
             .. snapshot.Ready < MaxSnapshotSeconds ? (string[])[] : ["snapshot"],
         ];
-        Console.WriteLine(missed.Length == 0 ? "all goals are met" : $"missed: {string.Join(", ", missed)}");
         if (json is not null)
         {
             var report = new
@@ -65,7 +65,7 @@ internal sealed class AgeRun(ChainSize size, string kept, string scratch, TimeSp
             await File.WriteAllTextAsync(json.FullName, JsonSerializer.Serialize(report, Format), token);
         }
 
-        return missed.Length == 0;
+        DrillChain.Check(missed.Length == 0, missed is [] ? "all goals are met" : $"missed {string.Join(' ', missed)}");
 
         async Task<T> DrillAsync<T>(string name, MadeChain chain, Func<ChainDrill, Task<T>> run)
         {
@@ -75,7 +75,7 @@ internal sealed class AgeRun(ChainSize size, string kept, string scratch, TimeSp
             L1History history = chain.ReadHistory();
             await using AnvilProcess anvil = await AgedL1.StartAsync(chain, history, token);
             await using L1Proxy l1 = await L1Proxy.StartAsync(history, anvil.Address, token);
-            return await run(new ChainDrill(chain, folder, anvil, l1));
+            return await run(new ChainDrill(chain, folder, anvil, l1, isShort));
         }
     }
 

@@ -15,7 +15,8 @@ namespace Cloud.Load.Age;
 /// <param name="folder">A folder for the copy, the stores and the logs.</param>
 /// <param name="anvil">The present part of L1.</param>
 /// <param name="l1">All of L1.</param>
-internal sealed class ChainDrill(MadeChain chain, string folder, AnvilProcess anvil, L1Proxy l1)
+/// <param name="isShort">Whether to leave out the warm-up, and to restart only once.</param>
+internal sealed class ChainDrill(MadeChain chain, string folder, AnvilProcess anvil, L1Proxy l1, bool isShort)
 {
     internal const int Tps = 200;
 
@@ -46,7 +47,7 @@ internal sealed class ChainDrill(MadeChain chain, string folder, AnvilProcess an
         {
             await node.ReadyAsync(await ReadL1HeadAsync(token), token);
             await PreconfirmAsync(node, token);
-            _ = await LoadAsync(node, WarmUp, token);
+            _ = await LoadAsync(node, isShort ? TimeSpan.Zero : WarmUp, token);
             long loadedFrom = Stopwatch.GetTimestamp();
             Task<LoadSender> load = LoadAsync(node, duration, token);
             List<double> heaps = [];
@@ -74,7 +75,7 @@ internal sealed class ChainDrill(MadeChain chain, string folder, AnvilProcess an
         }
 
         List<(double Seconds, double Requests)> starts = [];
-        while (starts.Count < Restarts)
+        while (starts.Count < (isShort ? 1 : Restarts))
         {
             await anvil.AskAsync("evm_mine", [], token);
             (ulong head, int requests) = (await ReadL1HeadAsync(token), l1.Requests);

@@ -18,6 +18,8 @@ namespace Cloud.Load.Age;
 /// <summary>Makes the data folder of a node that has run a rollup from a time in the past until minutes ago.</summary>
 internal static class ChainMaker
 {
+    private const int LeastReorgDepth = 2;
+
     private static readonly TimeSpan ReportInterval = TimeSpan.FromSeconds(30);
 
     /// <summary>Ten blocks to a checkpoint, and a withdrawal delay that a run can wait for.</summary>
@@ -64,18 +66,23 @@ internal static class ChainMaker
         deployment.Save(chain.Data);
         MadeChain.Copy(ReplicaFolder.StateOf(replica), Path.Combine(chain.Data, ReplicaFolder.FollowerName));
 
-        // With the least depth, the watcher reads up to the block before the newest in ranges.
+        // The watcher stops where its ranges end. Of a newer block it would keep the hash, and a node would then look
+        // for that block below anvil's first one.
         using StoredWatcher watcher = StoredWatcher.Open(
             Path.Combine(chain.Data, StoredWatcher.FolderName),
             new L1Client(history),
-            RebuiltRollup.WatcherOptionsOf(deployment) with { ReorgDepth = 2 });
-        while (watcher.Find(static log => log.Place)?.Position.Number != history.End - 1)
+            RebuiltRollup.WatcherOptionsOf(deployment) with { ReorgDepth = LeastReorgDepth });
+        for (ulong read = 0; read < history.End - LeastReorgDepth;)
         {
             await watcher.PollAsync(token);
-            if (watcher.Problem is { } problem)
+            ulong reached = watcher.Find(static log => log.Place)?.Position.Number ?? 0;
+            if (watcher.Problem is not null || reached == read)
             {
-                throw new InvalidOperationException($"The watcher rejects the made history: {problem.Message}");
+                throw new InvalidOperationException(
+                    $"The watcher stops at block {reached} of the made history. {watcher.Problem?.Message}");
             }
+
+            read = reached;
         }
 
         PostedCheckpoint last = watcher.FindCheckpoint((ulong)size.Checkpoints)!.Posted;

@@ -106,7 +106,8 @@ internal sealed class NodeProcess : IAsyncDisposable
         {
             if (_node.HasEnded || Stopwatch.GetElapsedTime(begin) > Patience)
             {
-                throw new InvalidOperationException($"the node is not {state}; see {_log}");
+                throw new InvalidOperationException(
+                    $"the node is not {state}; {_log} ends with: {File.ReadLines(_log).LastOrDefault()}");
             }
         }
 

@@ -51,12 +51,14 @@ function age(): void {
 }
 
 const parts = new Map<string, () => unknown>(Object.entries({ mix, gas, age }));
-const chosen = process.argv.length > 2 ? process.argv.slice(2) : [...parts.keys()];
+const named = process.argv.slice(2).filter((word) => word !== '--short');
+const chosen = named.length > 0 ? named : [...parts.keys()];
 if (!chosen.every((name) => parts.has(name))) {
-  console.error('Usage: ./bench.sh prover [mix] [gas] [age]');
+  console.error('Usage: ./bench.sh prover [mix] [gas] [age] [--short]');
   process.exit(2);
 }
 const folder = mkdtempSync(join(tmpdir(), 'preconf-prover-bench-'));
+if (process.argv.includes('--short')) process.env['PROVER_BENCH_SHORT'] = folder;
 try {
   for (const name of chosen) {
     await parts.get(name)!();

@@ -19,6 +19,7 @@ import { genesis as vectorGenesis, messages, viewOf } from '../tests/fixtures.js
 import { run } from '../tests/programs.js';
 import { rateOf } from './rate.js';
 import { readRecording } from './recording.js';
+import { size } from './short.js';
 import { workloads } from './workloads.js';
 
 const [subject, folder] = process.argv.slice(2) as [keyof Subjects, string];
@@ -52,7 +53,7 @@ async function prover() {
     assert.equal(follower.tip?.header.hash, chain.at(-1)!.block.header.hash);
     return rate;
   };
-  for (let i = 0; i < 2 * verifier.pool.size; i++) await pass();
+  for (let i = 0; i < size(2 * verifier.pool.size, 0); i++) await pass();
   return pass();
 }
 
@@ -60,7 +61,7 @@ async function prover() {
 async function gas() {
   const machine = new Machine(1n, true);
   const rates: [string, number][] = [];
-  for (const [name, program] of Object.entries(workloads)) {
+  for (const [name, program] of Object.entries(workloads).slice(0, size(Infinity, 1))) {
     await run(machine, program, 1_000_000n);
     const { megagas = 1 } = program;
     rates.push([name, (await rateOf(megagas, () => run(machine, program, BigInt(megagas * 1e6 + 21_000)))).cpu]);
@@ -77,14 +78,14 @@ async function age() {
   const samples = [];
   let tip = reset(genesis);
   // Resident memory rises for thousands of blocks before it levels off.
-  for (let blocks = 1; blocks <= 20_000; blocks++) {
+  for (let blocks = 1; blocks <= size(20_000, 100); blocks++) {
     const { block, place } = await build(genesis, executor, tip, deposits.map(encodeDeposit), store.preimages);
     const planned = plan({ genesis, forks: [] }, tip, block, place, deposits);
     assert.ok('tip' in planned && !await verifier.verify(planned));
     tip = planned.tip;
     if (blocks % 100 === 0) store.write(() => verifier.blocks.finalise(block.header));
     while (verifier.blocks.prune());
-    if (blocks % 2000 !== 0) continue;
+    if (blocks % size(2000, 100) !== 0) continue;
     gc!();
     const { rss, heapUsed } = process.memoryUsage();
     samples.push({ blocks, rss, heapUsed, entries: store.entries, disk: statSync(join(folder, 'prover.mdb')).size });

@@ -13,6 +13,7 @@ import { isDeposit } from '../dist/rules/deposits.js';
 import { parseGenesis } from '../dist/rules/genesis.js';
 import { decodeBlock } from '../dist/rules/header.js';
 import type { Served } from '../tests/builder.js';
+import { shortFolder, size } from './short.js';
 
 interface Recording {
   genesis: string;
@@ -20,13 +21,13 @@ interface Recording {
 }
 
 const root = fileURLToPath(new URL('../../..', import.meta.url));
-const file = join(root, 'artifacts', 'prover-bench.json');
-const transactions = 2400;
+const file = (): string => join(shortFolder() ?? join(root, 'artifacts'), 'prover-bench.json');
 const timeoutMs = 600_000;
 
 export async function record(data: string): Promise<void> {
-  if (existsSync(file)) return;
-  console.error(`== recording ${transactions} transactions of the demo into artifacts/prover-bench.json`);
+  if (existsSync(file())) return;
+  const transactions = size(2400, 300);
+  console.error(`== recording ${transactions} transactions of the demo into ${file()}`);
   const args = ['--no-build', '--demo', '--tps', '100', '--chunk', '1s', '--listen', 'http://127.0.0.1:0'];
   const node = spawn(join(root, 'run.sh'), [...args, '--data', data], { timeout: timeoutMs });
   const ended = once(node, 'exit');
@@ -47,7 +48,7 @@ export async function record(data: string): Promise<void> {
       blocks.push({ raw, witness: await gateway.witness(block.header) });
       count += block.transactions.length;
     }
-    writeFileSync(file, JSON.stringify({ genesis: readFileSync(join(data, 'genesis.json'), 'utf8'), blocks }));
+    writeFileSync(file(), JSON.stringify({ genesis: readFileSync(join(data, 'genesis.json'), 'utf8'), blocks }));
   } finally {
     node.kill();
     await ended;
@@ -56,7 +57,7 @@ export async function record(data: string): Promise<void> {
 
 /** The blocks from `start` on have no deposits, and those from `measured` on count. */
 export function readRecording() {
-  const recording = JSON.parse(readFileSync(file, 'utf8')) as Recording;
+  const recording = JSON.parse(readFileSync(file(), 'utf8')) as Recording;
   const genesis = parseGenesis(recording.genesis);
   const chain: Served[] = [
     { block: { header: blockZero(genesis).header, transactions: [] }, witness: [] },
