@@ -15,7 +15,7 @@ Usage: ./faults.sh [--seed N | --seeds A..B] [--slots N] [--faults PERCENT] [--s
 
 L1 is anvil with geth's mempool rules, reorgs of 1 to 3 blocks and fee spikes of 8x. Its two endpoints delay, drop,
 duplicate, reorder, under-price, time out, disconnect and die. The run fails if a checkpoint lands twice, is paid
-twice, or is neither on L1 nor reported. ./test.sh runs a short version.
+twice, or is neither on L1 nor reported. ./test.sh all runs a short version.
 TEXT
 }
 

@@ -4,8 +4,12 @@
 
 usage() {
   cat <<'TEXT'
-Usage: ./test.sh [unit|lint|conformance|sim|model|e2e|all|long] [--filter CLASS_OR_METHOD] [--no-build]
-                 [--require-tools]
+Usage: ./test.sh [quick|slow|all|unit|lint|conformance|sim|model|e2e|bench|long] [--filter CLASS_OR_METHOD]
+                 [--no-build] [--require-tools]
+
+  quick         the fast tests, some simulator seeds, and one chain from a transaction to its proof (default)
+  slow          the rest of all
+  all           everything that CI runs (default with --filter)
 
   unit          the fast tests of every library, type checkers, and linters except ESLint; it starts no anvil
   lint          all linters and type checkers
@@ -14,20 +18,20 @@ Usage: ./test.sh [unit|lint|conformance|sim|model|e2e|all|long] [--filter CLASS_
   sim           the deterministic simulator
   model         the model of the voting rules in Spin, and weakened rules planted in their class
   e2e           tests with real processes: contracts on anvil, whole systems, a browser; the contracts' invariants
-  all           everything that CI runs (default)
+  bench         the short form of every benchmark and drill
   long          whole-system tests that take minutes each; the other groups have them only with --filter
 
   --filter TEXT xunit's method filter with wildcards, such as '*Timetable*'; only projects that match are built and run
   --no-build    run what the last build left
   --require-tools
-                fail where a test is skipped for lack of a tool, as CI does
+                install every tool, and fail where a test is skipped for lack of one, as CI does
 TEXT
 }
 
-group=all filter='' build=yes require_tools=no
+group='' filter='' build=yes require_tools=no
 while [ $# -gt 0 ]; do
   case $1 in
-    unit|lint|conformance|sim|model|e2e|all|long) group=$1 ;;
+    quick|slow|all|unit|lint|conformance|sim|model|e2e|bench|long) group=$1 ;;
     --filter) [ $# -ge 2 ] || fail "--filter needs a value" "see ./test.sh --help"; filter=$2; shift ;;
     --no-build) build=no ;;
     --require-tools) require_tools=yes ;;
@@ -36,6 +40,12 @@ while [ $# -gt 0 ]; do
   esac
   shift
 done
+if [ -z "$group" ]; then
+  if [ -z "$filter" ]; then group=quick; else group=all; fi
+fi
+
+# includes GROUP...: whether this run has the jobs of one of these groups. The slow tier has those of all.
+includes() { [[ $group =~ ^(all|slow)$ || " $* " == *" $group "* ]]; }
 
 # is_wanted NAME: whether the project can have a test that the filter matches. Names of classes and methods stand in its sources.
 is_wanted() {
@@ -50,16 +60,16 @@ for project in "$root"/tests/*.Tests; do
   ! is_wanted "$(basename "$project")" || projects+=("$(basename "$project")")
 done
 [ ${#projects[@]} -gt 0 ] || fail "no test matched" "see ./test.sh --help for the groups and the filter"
-[[ ! $group =~ ^(lint|model)$ ]] || projects=()
+[[ ! $group =~ ^(lint|model|bench)$ ]] || projects=()
 
 if [ $build = yes ]; then
-  install_all
+  if [ $group = quick ] && [ $require_tools = no ]; then install_quick; else install_all; fi
   if [ -z "$filter" ]; then
     # These wait for the network while the compiler works.
     (
-      case $group in e2e|all|long) install_test_tools ;; esac
-      case $group in unit|lint|all) install_linters ;; esac
-      case $group in model|all) install_model_checker ;; esac
+      if includes e2e bench long || [ $require_tools = yes ]; then install_test_tools; fi
+      if includes unit lint; then install_linters; fi
+      if includes model; then install_model_checker; fi
     ) &
     installer=$! built=yes
     (build_solution) || built=no
@@ -75,13 +85,22 @@ if [ -z "${VECTORS_DIR:-}" ] && [ -d "$root/../shared/vectors" ]; then
 fi
 export VECTORS_DIR=${VECTORS_DIR:-} PATH="$PATH:$root/artifacts/tools/bin"
 
+# The tiers split the tests. In real time, the slow tier has those with one of these categories. In driven time,
+# it has all but those with the trait Tier=Quick.
+slow_categories=(Conformance Simulation EndToEnd Slow)
+traits=() driven_traits=(-trait Time=Driven)
 case $group in
+  quick)
+    for category in "${slow_categories[@]}"; do traits+=(-trait- "Category=$category"); done
+    driven_traits=(-trait Tier=Quick) ;;
+  slow)
+    for category in "${slow_categories[@]}"; do traits+=(-trait "Category=$category"); done
+    driven_traits+=(-trait- Tier=Quick) ;;
   unit) traits=(-trait- Category=Conformance -trait- Category=Simulation -trait- Category=EndToEnd) ;;
   conformance) traits=(-trait Category=Conformance) ;;
   sim) traits=(-trait Category=Simulation) ;;
   e2e) traits=(-trait Category=EndToEnd) ;;
   long) traits=(-trait Category=Long) ;;
-  lint|model|all) traits=() ;;
 esac
 selection=()
 if [ -n "$filter" ]; then selection=(-method "$filter")
@@ -90,6 +109,7 @@ fi
 
 # shellcheck source=scripts/test-results.sh
 . "$root/scripts/test-results.sh"
+[ $group != slow ] || results+=/slow # CI keeps the results of the quick tier.
 rm -rf "$results"
 mkdir -p "$results"
 
@@ -99,10 +119,10 @@ export DOTNET_ThreadPool_UnfairSemaphoreSpinLimit=0
 # run_project JOB: the tests of a .NET project. The job NAME-driven has those with the trait Time=Driven.
 run_project() {
   local name=${1%-driven} assembly runner=() chosen=("${traits[@]}")
-  [[ " ${jobs[*]} " != *" $name-driven "* ]] || chosen+=(-trait- Time=Driven)
+  if includes quick e2e; then chosen+=(-trait- Time=Driven); fi
   assembly=$(program "$name")
   [[ " ${compiled[*]} " != *" $name "* ]] || assembly=${assembly/artifacts\/bin/artifacts/precompiled}
-  [ "$name" = "$1" ] || runner=("$root/tests/driven/run.sh") chosen=(-trait Time=Driven)
+  [ "$name" = "$1" ] || runner=("$root/tests/driven/run.sh") chosen=("${driven_traits[@]}")
   # A shell's background jobs ignore Ctrl-C, and so would the programs that the tests interrupt.
   env --default-signal=INT "${runner[@]}" dotnet "$assembly" -noLogo -noColor -xml "$results/$1.xml" \
     "${chosen[@]}" "${selection[@]}"
@@ -144,7 +164,7 @@ run_check() {
     tsc-prover) $tools/tsc --noEmit --project clients/prover ;;
     tsc-clients) $tools/tsc --noEmit --project tests/clients ;;
     tsc-replay) $tools/tsc --noEmit --project tests/replay ;;
-    shellcheck) shellcheck ./*.sh cloud .ci/run {scripts,native,infra,tests/{driven,model,*.Tests},"$bench"}/*.sh ;;
+    shellcheck) shellcheck ./*.sh cloud .ci/run {scripts,native,infra,bench,tests/{driven,model,*.Tests},"$bench"}/*.sh ;;
     line-width) lint_width ;;
     solhint) "${solhint[@]}" --max-warnings 0 --config contracts/.solhint.json 'contracts/{src,test}/**/*.sol' ;;
     solhint-bench) "${solhint[@]}" --quiet --config $bench/.solhint.json 'bench/Bench/**/*.sol' ;;
@@ -159,21 +179,23 @@ run_check() {
     prover-long) node_tests clients/prover tests/long "$root/tests/driven/run.sh" ;;
     dashboard-browser) node_tests dashboard tests/browser ;;
     chaos) run_chaos ;;
+    short-runs) bench/short.sh ${compiled:+--precompiled} ;;
     packages) node_tests tests/packages . ;;
     *) fail "unknown check: $1" "add it to run_check" ;;
   esac
 }
 
 # The jobs of this run. A filter chooses among the tests of .NET only.
-jobs=() last_release=93745d0
+jobs=() last_release=93745d0 driven_mark='"Time", "Driven"'
+[ $group != quick ] || driven_mark='"Tier", "Quick"'
 for name in "${projects[@]}"; do
   [ -f "$(program "$name")" ] || fail "$name is not built" "run ./test.sh without --no-build"
   jobs+=("$name")
-  if [[ $group =~ ^(e2e|all)$ ]] && grep -rqF --include='*.cs' '"Time", "Driven"' "$root/tests/$name"; then
+  if includes quick e2e && grep -rqF --include='*.cs' "$driven_mark" "$root/tests/$name"; then
     jobs+=("$name-driven")
   fi
 done
-if [ -z "$filter" ] && [[ $group =~ ^(unit|lint|all)$ ]]; then
+if [ -z "$filter" ] && includes unit lint; then
   # ESLint checks the types once more, and is the slowest of all.
   [ "$group" = unit ] || jobs+=(eslint)
   jobs+=(tsc-dashboard tsc-verify tsc-prover tsc-clients tsc-replay shellcheck solhint solhint-bench)
@@ -184,11 +206,11 @@ if [ -z "$filter" ] && [[ $group =~ ^(unit|lint|all)$ ]]; then
     skip_job line-width "this copy lacks the commit $last_release"
   fi
 fi
-if [ -z "$filter" ] && [[ $group =~ ^(model|all)$ ]]; then
+if [ -z "$filter" ] && includes model; then
   if have spin && have gcc; then jobs+=(model); else skip_job model "spin or gcc is not installed"; fi
   jobs+=(weakenings)
 fi
-if [ -z "$filter" ] && [[ $group =~ ^(e2e|all)$ ]]; then
+if [ -z "$filter" ] && includes e2e; then
   jobs+=(chaos dashboard-browser packages)
   if compgen -G "$root/contracts/node_modules/@foundry-rs/forge-*/bin/forge" >/dev/null; then
     jobs+=(invariants)
@@ -197,10 +219,11 @@ if [ -z "$filter" ] && [[ $group =~ ^(e2e|all)$ ]]; then
   fi
 fi
 [ -n "$filter" ] || [ "$group" != long ] || jobs+=(prover-long)
+if [ -z "$filter" ] && includes bench; then jobs+=(short-runs); fi
 
 compiled=()
-if [ -z "$filter" ] && [[ $group =~ ^(e2e|all|long)$ ]]; then
-  compiled=({Cli,Gateway,Grains,Host,Replica,Settlement,Testing}.Tests)
+if [ -z "$filter" ] && includes e2e bench long; then
+  compiled=({Cli,Gateway,Grains,Host,Replica,Settlement,Testing}.Tests Bench Load)
   "$root/scripts/precompile-tests.sh" "${compiled[@]}" \
     || { say "the tests run without precompiled code; see artifacts/precompile.log"; compiled=(); }
 fi
@@ -227,8 +250,8 @@ busy_lane=(Host.Tests Cli.Tests Grains.Tests dashboard-browser Traffic.Tests)
 quiet_lane=(Gateway.Tests Testing.Tests packages)
 
 # All other jobs give way, and form one queue. The longest come first, so that no core is idle at the end.
-queue=(chaos Host.Tests-driven Settlement.Tests {Cli,Testing,Gateway}.Tests-driven Simulation.Tests Execution.Tests
-  eslint model Protocol.Tests weakenings invariants Differential.Tests Replica.Tests dashboard)
+queue=(chaos Host.Tests-driven short-runs Settlement.Tests {Cli,Testing,Gateway}.Tests-driven Simulation.Tests
+  Execution.Tests eslint model Protocol.Tests weakenings invariants Differential.Tests Replica.Tests dashboard)
 for name in "${jobs[@]}"; do
   [[ " ${busy_lane[*]} ${quiet_lane[*]} " == *" $name "* ]] || queue+=("$name")
 done
@@ -264,5 +287,5 @@ for name in "${jobs[@]}"; do
   [ -f "$results/$name.counts" ] || { echo "$name was not finished"; count "$name" 0 1 0; }
 done
 show_slowest
-name_failures
+name_failures | tee "$results/failures"
 sum_up $require_tools

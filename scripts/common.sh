@@ -194,18 +194,22 @@ install_linters() {
   have shellcheck || install_debian shellcheck
 }
 
-install_all() {
+# What the build and the quick tier of ./test.sh need.
+install_quick() {
   require_toolchains
   install_debian_packages
   local folder
-  for folder in native contracts dashboard clients/verify tests/{clients,azurite,replay,webhooks} bench/uniswap; do
-    [ -f "$root/$folder/package-lock.json" ] && install_npm "$root/$folder"
-  done
+  for folder in native contracts clients/verify; do install_npm "$root/$folder"; done
+  "$root/native/build.sh"
+}
+
+install_all() {
+  install_quick
+  local folder
+  for folder in dashboard tests/{clients,azurite,replay,webhooks} bench/uniswap; do install_npm "$root/$folder"; done
   install_amsterdam
-  [ -x "$root/native/build.sh" ] && "$root/native/build.sh"
   build_dashboard
   build_prover
-  return 0
 }
 
 # What ./run.sh and ./cloud need, and nothing that only tests need. npm waits for the network while the compiler works.

@@ -29,7 +29,7 @@ judge() {
   case $1 in
     *.Tests*) judge_project "$@" ;;
     dashboard|dashboard-browser|verify|prover|prover-long|infra|packages|contract-checks) judge_node_tests "$@" ;;
-    model|weakenings) judge_cases "$@" ;;
+    model|weakenings|short-runs) judge_cases "$@" ;;
     *) judge_check "$@" ;;
   esac
 }
@@ -72,7 +72,7 @@ judge_node_tests() {
   count "$name" "${good:-0}" "${bad:-0}" "${left_out:-0}"
 }
 
-# The scripts of tests/model end with "N passed, N failed".
+# The scripts of tests/model and bench/short.sh end with "N passed, N failed".
 judge_cases() {
   local log="$results/$1.log" good=0 bad=0
   if [[ $(tail -n 1 "$log") =~ ^([0-9]+)\ passed,\ ([0-9]+)\ failed$ ]]; then
@@ -123,7 +123,7 @@ name_failures() {
     name=$(basename "$file" .counts)
     read -r _ failed _ <"$file"
     [ "$failed" != 0 ] || continue
-    echo "== $failed failed in $name; see artifacts/test-results/$name.log"
+    echo "== $failed failed in $name; see ${results#"$root"/}/$name.log"
     grep -so '<test [^>]*result="Fail"[^>]*' "$results/$name.xml" | head -n 20 \
       | sed -n 's/.* type="Cloud\.\([^"]*\)" method="\([^"]*\)".*/   \1.\2/p' || true
   done
@@ -138,6 +138,6 @@ sum_up() {
   failed=$((failed + ${#missing[@]})) skipped=$((skipped - ${#missing[@]}))
   [ $((passed + failed + skipped)) -gt 0 ] \
     || fail "no test matched" "see ./test.sh --help for the groups and the filter"
-  echo "$passed passed, $failed failed, $skipped skipped"
+  echo "$passed passed, $failed failed, $skipped skipped" | tee "$results/total"
   [ $failed -eq 0 ]
 }

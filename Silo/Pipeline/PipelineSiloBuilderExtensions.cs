@@ -27,7 +27,7 @@ using Orleans.Placement;
 namespace Cloud.Grains.Hosting;
 
 /// <summary>Adds the slot pipeline to a silo.</summary>
-internal static class PipelineSiloBuilderExtensions
+public static class PipelineSiloBuilderExtensions
 {
     /// <summary>
     /// Adds what the pipeline's grains need. Storage <see cref="GrainStates.Storage"/> and streams

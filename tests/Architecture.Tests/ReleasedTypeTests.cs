@@ -11,7 +11,7 @@ public sealed class ReleasedTypeTests
         "Cloud.Protocol.Primitives.Hash256",
         "Cloud.Protocol.Transactions.Transaction",
         "Cloud.Replica.Statuses.TransactionStatus",
-        "Cloud.Settlement.Deployment.RollupPlan",
+        "Cloud.Silo.Rollups.RollupPlan",
         "Cloud.Testing.Clusters.SiloCluster",
         "Cloud.Testing.Clusters.TestSilo",
         "Cloud.Testing.L1.L1FaultProxy",

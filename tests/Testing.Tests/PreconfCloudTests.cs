@@ -29,6 +29,7 @@ public sealed class PreconfCloudTests(ITestOutputHelper output) : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Quick")]
     public async Task A_transaction_climbs_every_rung_and_the_chain_goes_on_after_a_restart()
     {
         _limit.CancelAfter(Limit);

@@ -28,6 +28,7 @@ public sealed class FuzzTests
     private static int Seed => Number("GATEWAY_FUZZ_SEED", 1);
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Whatever_comes_in_over_http_and_websocket_gets_an_answer_and_leaves_nothing_behind()
     {
         Exceptions log = new();

@@ -13,6 +13,7 @@ public sealed partial class WebhookTests
     [Theory]
     [InlineData(Secret)]
     [InlineData("whsec_0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef")]
+    [Trait("Category", "Slow")]
     public async Task The_library_of_Standard_Webhooks_accepts_a_request_and_refuses_a_changed_one(string secret)
     {
         string folder = Path.Combine(Checkout.Root, "tests/webhooks");

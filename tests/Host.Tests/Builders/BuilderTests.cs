@@ -15,6 +15,7 @@ using Cloud.Tests;
 namespace Cloud.Host.Tests.Builders;
 
 /// <summary>A rollup with a real builder. The interval is a second, so that a busy machine is no silence.</summary>
+[Trait("Category", "EndToEnd")]
 public sealed class BuilderTests : IAsyncLifetime
 {
     private const string OperatorKey = "a-key-of-the-host-that-is-long-enough-for-it";

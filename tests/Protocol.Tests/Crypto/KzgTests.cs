@@ -38,6 +38,7 @@ public sealed class KzgTests : IDisposable
     [InlineData(ShortBlobProver.MaxElements)]
     [InlineData(ShortBlobProver.MaxElements + 1)]
     [InlineData(Kzg.FieldElementsPerBlob)]
+    [Trait("Category", "Slow")]
     public void Tables_give_the_proofs_that_the_library_recovers_from_the_cells_and_the_commitment_that_they_belong_to(int elements)
     {
         Kzg.EnsureShortBlobTable();

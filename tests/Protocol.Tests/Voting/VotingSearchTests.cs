@@ -1,6 +1,7 @@
 namespace Cloud.Protocol.Tests.Voting;
 
 /// <summary>tests/model/weaken.sh shows that these searches find each weakened rule.</summary>
+[Trait("Category", "Slow")]
 public sealed class VotingSearchTests
 {
     [Theory]

@@ -27,6 +27,7 @@ public sealed class OpStackTests
         """;
 
     [Fact]
+    [Trait("Category", "Slow")]
     public async Task Viem_s_withdrawal_actions_find_every_function_and_event_that_they_use()
     {
         string folder = Path.Combine(Checkout.Root, "tests", "clients");
