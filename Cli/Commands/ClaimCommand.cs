@@ -45,8 +45,8 @@ internal static class ClaimCommand
             "claim",
             "Pays out an account's balance on L1 after the chain has ended, refunds deposits that never reached the "
                 + "L2, and pays its withdrawals in flight. Ends the chain first if no proof has arrived for the "
-                + "deployment's close delay, or if it has not gone on after a veto. From contract version 4 on it "
-                + "announces the end, and the provers get some hours for a proof. The last state is rebuilt from L1 "
+                + "deployment's close delay, or if it has not gone on after a veto. It announces the end, and the "
+                + "provers get some hours for a proof. The last state is rebuilt from L1 "
                 + "and blobs; the data folder needs only the two files of cloud fetch. The account's key comes from "
                 + $"--keystore or {L1Options.PayerVariable}. Exit code 1: the chain goes on; 2: nothing could be "
                 + "done.")

@@ -21,8 +21,7 @@ internal static class ProveCommand
         Option<DirectoryInfo> data = new("--data") { Description = "Folder for the state, used by this process alone", DefaultValueFactory = _ => new DirectoryInfo("prover-data") };
         Option<DirectoryInfo> shares = new("--shares")
         {
-            Description = "Folder that all provers share for their signatures (default: they approve on L1, which "
-                + "needs contract version 3)",
+            Description = "Folder that all provers share for their signatures (default: they approve on L1)",
         };
         Option<DirectoryInfo> blobs = new("--blobs") { Description = "Folder with blobs that L1 has pruned" };
         ProverKeyOptions key = new();

@@ -40,8 +40,8 @@ internal sealed class RollCallCommand
     /// <summary>Makes <c>report</c>.</summary>
     public static Command Report(Terminal terminal) => new RollCallCommand(terminal, Step.Report).Create(
         "report",
-        "Reports a validator absent, with the other active validators whose keys are here. From contract version 4 "
-            + "on, a third of the active ones must do so within one absence window.");
+        "Reports a validator absent, with the other active validators whose keys are here. "
+            + "A third of the active ones must do so within one absence window.");
 
     /// <summary>Makes <c>answer</c>.</summary>
     public static Command Answer(Terminal terminal) => new RollCallCommand(terminal, Step.Answer).Create(
