@@ -45,7 +45,7 @@ if [ -z "$group" ]; then
 fi
 
 # includes GROUP...: whether this run has the jobs of one of these groups. The slow tier has those of all.
-includes() { [[ $group =~ ^(all|slow)$ || " $* " == *" $group "* ]]; }
+includes() { [[ "$group" =~ ^(all|slow)$ || " $* " == *" $group "* ]]; }
 
 # is_wanted NAME: whether the project can have a test that the filter matches. Names of classes and methods stand in its sources.
 is_wanted() {
@@ -63,7 +63,7 @@ done
 [[ ! $group =~ ^(lint|model|bench)$ ]] || projects=()
 
 if [ $build = yes ]; then
-  if [ $group = quick ] && [ $require_tools = no ]; then install_quick; else install_all; fi
+  if [ "$group" = quick ] && [ $require_tools = no ]; then install_quick; else install_all; fi
   if [ -z "$filter" ]; then
     # These wait for the network while the compiler works.
     (
@@ -109,7 +109,7 @@ fi
 
 # shellcheck source=scripts/test-results.sh
 . "$root/scripts/test-results.sh"
-[ $group != slow ] || results+=/slow # CI keeps the results of the quick tier.
+[ "$group" != slow ] || results+=/slow # CI keeps the results of the quick tier.
 rm -rf "$results"
 mkdir -p "$results"
 
@@ -164,7 +164,8 @@ run_check() {
     tsc-prover) $tools/tsc --noEmit --project clients/prover ;;
     tsc-clients) $tools/tsc --noEmit --project tests/clients ;;
     tsc-replay) $tools/tsc --noEmit --project tests/replay ;;
-    shellcheck) shellcheck ./*.sh cloud .ci/run {scripts,native,infra,bench,tests/{driven,model,*.Tests},"$bench"}/*.sh ;;
+    shellcheck)
+      shellcheck ./*.sh cloud .ci/run {scripts,native,infra,bench,tests/{driven,model,*.Tests},"$bench"}/*.sh ;;
     line-width) lint_width ;;
     solhint) "${solhint[@]}" --max-warnings 0 --config contracts/.solhint.json 'contracts/{src,test}/**/*.sol' ;;
     solhint-bench) "${solhint[@]}" --quiet --config $bench/.solhint.json 'bench/Bench/**/*.sol' ;;
@@ -187,7 +188,7 @@ run_check() {
 
 # The jobs of this run. A filter chooses among the tests of .NET only.
 jobs=() last_release=93745d0 driven_mark='"Time", "Driven"'
-[ $group != quick ] || driven_mark='"Tier", "Quick"'
+[ "$group" != quick ] || driven_mark='"Tier", "Quick"'
 for name in "${projects[@]}"; do
   [ -f "$(program "$name")" ] || fail "$name is not built" "run ./test.sh without --no-build"
   jobs+=("$name")

@@ -17,7 +17,6 @@ using Cloud.Grains.Interfaces.Validators;
 using Cloud.Grains.Signing;
 using Cloud.Grains.State;
 using Cloud.Grains.Tallies;
-using Cloud.Protocol.Attesting;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Locks;

@@ -6,7 +6,7 @@ using Orleans.Storage;
 
 namespace Cloud.Silo.Logs;
 
-/// <summary>Logs in grain storage, for a test cluster, which has no database. An append is a read and a write.</summary>
+/// <summary>Logs in grain storage, for a test cluster without a database. An append is a read and a write.</summary>
 /// <remarks>
 /// Each place of a log is a state with the term under which it was written. Place 0 begins the log, and the log ends
 /// before the first place of another term. A place is written only under a higher term than it has, and is never

@@ -4,8 +4,6 @@ using Cloud.Consensus.Duties;
 using Cloud.Consensus.Members;
 using Cloud.Consensus.Ports;
 using Cloud.Duties;
-using Cloud.Grains.Hosting;
-using Cloud.Protocol.Attesting;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Voting;

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using Cloud.Protocol.Committees;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Messages;

@@ -47,8 +47,9 @@ public sealed class ClusterSubject : ISubject
 
         using SlowLink way = new("127.0.0.1", server.Port) { DelayMs = StandbyDelayMs };
         await using PostgreSqlServer standby = await server.StartStandbyAsync(SiloPorts.FindFree(), way.Port);
+        TimeSpan chunk = TimeSpan.FromSeconds(2);
         SiloRunOptions alone =
-            new(bench.Node, "", 0, Validators, 0, 0, default, default, Slot, TimeSpan.FromSeconds(2), bench.Port, false);
+            new(bench.Node, "", 0, Validators, 0, 0, default, default, Slot, chunk, bench.Port, false);
         SiloRunOptions cluster = alone with
         {
             Silos = bench.Size(Silos, 1),
@@ -71,7 +72,8 @@ public sealed class ClusterSubject : ISubject
             bench.AddLowerIsBetter($"{ours.Rate}/s: database log", "KiB a slot", ours.LogKiB);
         }
 
-        (int rate, double added, double tail) = (many[^1].Rate, many[^1].P50 - one[^1].P50, many[^1].P99 / many[^1].P50);
+        (int rate, double added, double tail) =
+            (many[^1].Rate, many[^1].P50 - one[^1].P50, many[^1].P99 / many[^1].P50);
         bench.AddLowerIsBetter($"{rate}/s: p50 above that of one process", "ms", added);
         bench.AddLowerIsBetter($"{rate}/s: p99 over p50", "times", tail);
         bench.Judge(

@@ -2,7 +2,6 @@ using System.Buffers.Binary;
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using Cloud.Consensus.Settings;
-using Cloud.Consensus.Signing;
 using Cloud.Execution.Processing;
 using Cloud.Grains.Feed;
 using Cloud.Grains.Hosting;

@@ -4,7 +4,6 @@ using Cloud.Grains.Interfaces.Feed;
 using Cloud.Grains.Interfaces.Publishing;
 using Cloud.Grains.Interfaces.Validators;
 using Cloud.Grains.State;
-using Cloud.Protocol.Attesting;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;

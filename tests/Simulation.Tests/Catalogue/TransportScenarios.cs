@@ -1,5 +1,3 @@
-using Cloud.Consensus.Ports;
-using Cloud.Grains.Hosting;
 using Cloud.Grains.Interfaces.Chunks;
 using Cloud.Grains.Interfaces.Feed;
 using Cloud.Grains.Interfaces.Publishing;
@@ -9,7 +7,6 @@ using Cloud.Grains.State;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Events;
-using Cloud.Silo.Transports;
 using Cloud.Simulation.Pipeline;
 using Cloud.Simulation.Scheduling;
 using Cloud.Simulation.Tests.Support;
