@@ -54,6 +54,7 @@ internal sealed class RollupsRun(RollupsOptions options) : IDisposable
 
         // It stands for another machine, and checks the blobs of all rollups with every processor.
         Console.WriteLine(l1.GiveWay() ? "L1 runs at the lowest priority" : "L1 runs at the usual priority: it could not be lowered");
+        await Task.WhenAll(names.Select((name, number) => BuildsAsync(name, number, cancellationToken)));
         using CancellationTokenSource sending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         Task users = Task.WhenAll(names.Select((name, number) => SendAsync(name, number, sending.Token)));
         await Task.Delay(options.Pause, cancellationToken);
@@ -173,23 +174,42 @@ internal sealed class RollupsRun(RollupsOptions options) : IDisposable
         }
     }
 
+    private static Transaction TransferOf(int number, ulong nonce) => new TransactionFields
+    {
+        Type = TransactionType.DynamicFee,
+        ChainId = FirstChainId + (ulong)number,
+        Nonce = nonce,
+        GasLimit = 21_000,
+        MaxFeePerGas = 10_000_000_000,
+        MaxPriorityFeePerGas = 1_000_000,
+        To = User.Address,
+        Value = 1,
+    }.Sign(Hex.Decode(User.PrivateKey));
+
+    /// <summary>Waits for the receipt of a first transfer, since a rollup answers before its first slot.</summary>
+    private async Task BuildsAsync(string name, int number, CancellationToken cancellationToken)
+    {
+        long begin = Stopwatch.GetTimestamp();
+        Transaction first = TransferOf(number, 0);
+        while (await AskAsync(name, "eth_getTransactionReceipt", [$"{first.Hash}"], cancellationToken) is not JsonObject)
+        {
+            if (Stopwatch.GetElapsedTime(begin) > Patience)
+            {
+                throw new InvalidOperationException($"The rollup {name} builds no block; the log is in {_folder}.");
+            }
+
+            await AskAsync(name, "eth_sendRawTransaction", [$"{first.Raw}"], cancellationToken);
+            await Task.Delay(1000, cancellationToken);
+        }
+    }
+
     private async Task SendAsync(string name, int number, CancellationToken cancellationToken)
     {
         // One after the other over the whole pause.
         await Task.Delay(options.Pause * number / options.Rollups, cancellationToken);
-        for (ulong nonce = 0; ; nonce++)
+        for (ulong nonce = 1; ; nonce++)
         {
-            Bytes raw = new TransactionFields
-            {
-                Type = TransactionType.DynamicFee,
-                ChainId = FirstChainId + (ulong)number,
-                Nonce = nonce,
-                GasLimit = 21_000,
-                MaxFeePerGas = 10_000_000_000,
-                MaxPriorityFeePerGas = 1_000_000,
-                To = User.Address,
-                Value = 1,
-            }.Sign(Hex.Decode(User.PrivateKey)).Raw;
+            Bytes raw = TransferOf(number, nonce).Raw;
             long begin = Stopwatch.GetTimestamp();
             JsonNode? receipt = await AskAsync(name, "eth_sendRawTransactionSync", [Hex.Encode(raw.Span)], cancellationToken);
             TimeSpan taken = Stopwatch.GetElapsedTime(begin);
