@@ -22,4 +22,15 @@ public readonly record struct ValidatorRecord(int Sent, int Late, int Missed, in
         Attendance.Missed => isGood ? this with { Missed = Missed + 1 } : this,
         _ => this with { Invalid = Invalid + 1 },
     };
+
+    /// <summary>The part of its duties that failed.</summary>
+    public double FailureRatio
+    {
+        get
+        {
+            int failed = Missed + Invalid + NotProposed;
+            int all = failed + Sent + Late + Proposed;
+            return all == 0 ? 0 : (double)failed / all;
+        }
+    }
 }

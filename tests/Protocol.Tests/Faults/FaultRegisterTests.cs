@@ -134,6 +134,7 @@ public sealed class FaultRegisterTests
         records.Record(3, other, SlotResult.CheckpointMined, [new MemberAttendance(me, Attendance.Late, null), new MemberAttendance(other, Attendance.Conflicting, null)]);
         Assert.Equal(new ValidatorRecord(Sent: 0, Late: 1, Missed: 1, Invalid: 0, Proposed: 0, NotProposed: 1), records.Of(me));
         Assert.Equal(new ValidatorRecord(Sent: 1, Late: 0, Missed: 0, Invalid: 1, Proposed: 2, NotProposed: 0), records.Of(other));
+        Assert.Equal(2.0 / 3, records.Of(me).FailureRatio, 3);
         records.Record(4, me, SlotResult.CheckpointMined, []);
         Assert.Null(records.Of(1));
     }
