@@ -2,7 +2,6 @@ using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
 using Cloud.Consensus.Signing;
 using Cloud.Duties;
-using Cloud.Grains.Hosting;
 using Cloud.Protocol.Attesting;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
@@ -16,12 +15,11 @@ internal sealed class Member(
     Address self,
     ISigningLedger ledger,
     RollupSettings rollup,
-    PipelineOptions options,
     ILocal<IVotingReplica> replica,
     ICommittees committees,
     DutyScope scope)
 {
-    private readonly MemberMachine _machine = new(self, rollup.Timetable.Consensus, options.Mode);
+    private readonly MemberMachine _machine = new(self, rollup.Timetable.Consensus);
 
     // Requests that have not ended, by number. The value is made when another request joins.
     private readonly Dictionary<long, TaskCompletionSource<MemberOutcome>?> _running = [];

@@ -4,8 +4,6 @@ using Cloud.Consensus.Duties;
 using Cloud.Consensus.Members;
 using Cloud.Consensus.Ports;
 using Cloud.Duties;
-using Cloud.Grains.Hosting;
-using Cloud.Protocol.Attesting;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Voting;
@@ -21,7 +19,6 @@ internal sealed class VoterCalls(
     IsolatedVerdicts? isolated,
     IGossip gossip,
     ISlotTallies slotTallies,
-    PipelineOptions options,
     Requests requests,
     DutyScope scope)
 {
@@ -46,8 +43,7 @@ internal sealed class VoterCalls(
             _voters.Remove(gone);
         }
 
-        foreach ((Address key, IValidator validator) in residents.Validators.Where(
-            _ => options.Mode != AttestationMode.Fisherman))
+        foreach ((Address key, IValidator validator) in residents.Validators)
         {
             Calls voter = _voters.TryGetValue(key, out Calls? known) ? known : _voters[key] = new Calls();
             voter.IsDue |= isNew || known is null || (isBeat && voter.Answer?.IsComplete != true);

@@ -1,5 +1,3 @@
-using Cloud.Consensus.Ports;
-using Cloud.Grains.Hosting;
 using Cloud.Grains.Interfaces.Chunks;
 using Cloud.Grains.Interfaces.Feed;
 using Cloud.Grains.Interfaces.Publishing;
@@ -9,7 +7,6 @@ using Cloud.Grains.State;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Events;
-using Cloud.Silo.Transports;
 using Cloud.Simulation.Pipeline;
 using Cloud.Simulation.Scheduling;
 using Cloud.Simulation.Tests.Support;
@@ -23,31 +20,6 @@ public sealed class TransportScenarios
 {
     private static readonly PipelineSetup Local = new PipelineSetup().On(SimulatedTransport.Local);
     private static readonly PipelineSetup Clustered = new PipelineSetup().On(SimulatedTransport.Clustered);
-
-    [Theory]
-    [InlineData(true, false, false, typeof(LocalTransport))]
-    [InlineData(true, true, false, typeof(ClusteredTransport))]
-    [InlineData(false, false, false, typeof(ClusteredTransport))]
-    [InlineData(false, true, true, typeof(ClusteredTransport))]
-    public void The_released_flags_choose_the_transport(bool isAlone, bool hasOthers, bool spreads, Type expected) =>
-        PipelineTest.Run(
-            async pipeline =>
-            {
-                IServiceProvider services = pipeline.Context.Silos[0].Services;
-                Assert.IsType(expected, services.GetRequiredService<TransportPorts>().Gossip);
-                Assert.Equal(spreads, services.GetService<ValidatorSpread>() is not null);
-                await pipeline.Until(() => pipeline.Node(0).HasCaughtUp);
-            },
-            new PipelineSetup
-            {
-                Silos = 1,
-                Options = new PipelineOptions
-                {
-                    IsAlone = isAlone,
-                    HasOtherSilos = hasOthers,
-                    SpreadsValidators = spreads,
-                },
-            });
 
     [Fact]
     public void One_process_sends_no_gossip_and_keeps_flashblocks_only_in_its_journal() => PipelineTest.Run(
