@@ -19,7 +19,6 @@ using Cloud.Gateway.Tracing;
 using Cloud.Gateway.Webhooks;
 using Cloud.Gateway.WebSockets;
 using Cloud.Replica.Node;
-using Cloud.Replica.Work;
 using Cloud.Settlement.Proving;
 using Cloud.Tenants;
 using Microsoft.AspNetCore.Builder;

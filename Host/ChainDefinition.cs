@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text.Json.Nodes;
-using Cloud.Settlement.Deployment;
-using Cloud.Silo.Rollups;
+using Cloud.Deployment.Folders;
+using Cloud.Deployment.Genesis;
 
 namespace Cloud.Host;
 

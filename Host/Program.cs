@@ -2,7 +2,7 @@ using System.CommandLine;
 using System.CommandLine.Invocation;
 using Cloud.Cli.CommandLine;
 using Cloud.Host;
-using Cloud.Silo.Hosting;
+using Cloud.Silo;
 using Cloud.Silo.Runtime;
 
 LineEnds.RemoveFromVariables();

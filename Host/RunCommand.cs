@@ -2,11 +2,11 @@ using System.CommandLine;
 using System.CommandLine.Help;
 using Cloud.Cli.CommandLine;
 using Cloud.Deployment.Plans;
+using Cloud.L1.Keys;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
 using Cloud.Settlement.BlobStores;
-using Cloud.Settlement.Keys;
 using Cloud.Testing.L1;
 
 namespace Cloud.Host;

@@ -1,11 +1,12 @@
 using System.Net;
+using Cloud.Deployment.Folders;
+using Cloud.Deployment.Genesis;
+using Cloud.Deployment.Plans;
+using Cloud.L1.Transactions;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
-using Cloud.Replica.Genesis;
-using Cloud.Settlement.Deployment;
-using Cloud.Settlement.Transactions;
-using Cloud.Silo.Peering;
+using Cloud.Silo.Roles;
 using Cloud.Silo.Rollups;
 using Cloud.Testing.L1;
 

@@ -1,4 +1,4 @@
-namespace Cloud.Silo.Hosting;
+namespace Cloud.Silo;
 
 /// <summary>A rollup could not be started; says why and what to do.</summary>
 /// <param name="what">What is wrong, a sentence.</param>

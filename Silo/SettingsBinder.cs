@@ -1,5 +1,4 @@
 using Cloud.Gateway;
-using Cloud.Silo.Hosting;
 using Microsoft.Extensions.Configuration;
 
 namespace Cloud.Silo;

@@ -1,9 +1,11 @@
 using System.Collections.Immutable;
+using Cloud.Deployment.Folders;
+using Cloud.L1.Client;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Node;
 using Cloud.Replica.Statuses;
 using Cloud.Replica.Views;
-using Cloud.Settlement.L1;
+using Cloud.Silo;
 using Cloud.Silo.Health;
 using Cloud.Silo.Hosting;
 using Cloud.Silo.Rollups;

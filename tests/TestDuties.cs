@@ -1,6 +1,5 @@
 using Cloud.Duties;
-using Cloud.Replica.Work;
-using Cloud.Settlement.Alarms;
+using Cloud.Duties.Alarms;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Cloud.Tests;

@@ -1,6 +1,5 @@
 using System.CommandLine;
 using Cloud.Deployment.Plans;
-using Cloud.Settlement.Deployment;
 
 namespace Cloud.Cli.CommandLine;
 

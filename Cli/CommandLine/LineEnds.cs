@@ -1,5 +1,5 @@
 using System.Collections;
-using Cloud.Settlement.Keys;
+using Cloud.L1.Keys;
 
 namespace Cloud.Cli.CommandLine;
 

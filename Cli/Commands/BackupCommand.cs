@@ -1,10 +1,9 @@
 using System.CommandLine;
 using Cloud.Cli.CommandLine;
+using Cloud.Deployment.Folders;
 using Cloud.Gateway.Status;
-using Cloud.Settlement.Deployment;
-using Cloud.Settlement.JsonRpc;
-using Cloud.Settlement.L1;
-using Cloud.Silo.Rollups;
+using Cloud.L1.Client;
+using Cloud.L1.JsonRpc;
 using Cloud.Silo.Tenants;
 using Cloud.Storage;
 using Spectre.Console;

@@ -1,7 +1,7 @@
 using System.CommandLine;
 using Cloud.Cli.Funds;
+using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.JsonRpc;
 
 namespace Cloud.Cli.Commands;
 

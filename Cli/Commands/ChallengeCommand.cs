@@ -3,13 +3,13 @@ using System.Security.Cryptography;
 using Cloud.Cli.Challenges;
 using Cloud.Cli.CommandLine;
 using Cloud.Cli.Funds;
+using Cloud.L1.Client;
+using Cloud.L1.JsonRpc;
+using Cloud.L1.Keys;
+using Cloud.L1.Sending;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Proofs;
 using Cloud.Settlement.BlobStores;
-using Cloud.Settlement.Deployment;
-using Cloud.Settlement.JsonRpc;
-using Cloud.Settlement.Keys;
-using Cloud.Settlement.L1;
 using Cloud.Settlement.Promises;
 
 namespace Cloud.Cli.Commands;

@@ -1,15 +1,15 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
+using Cloud.Bridge.Tokens;
 using Cloud.Cli.CommandLine;
 using Cloud.Cli.Funds;
+using Cloud.Deployment.Folders;
 using Cloud.Execution.State;
 using Cloud.Migrations;
 using Cloud.Protocol.Primitives;
-using Cloud.Replica.Chains;
+using Cloud.Replica.Blocks;
 using Cloud.Settlement.BlobStores;
 using Cloud.Settlement.Following;
-using Cloud.Settlement.Withdrawals;
-using Cloud.Silo.Rollups;
 using Cloud.Storage;
 
 namespace Cloud.Cli.Commands;

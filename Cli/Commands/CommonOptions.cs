@@ -1,6 +1,6 @@
 using System.CommandLine;
+using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Inputs;
-using Cloud.Settlement.JsonRpc;
 
 namespace Cloud.Cli.Commands;
 

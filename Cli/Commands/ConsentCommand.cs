@@ -1,8 +1,8 @@
 using System.CommandLine;
 using Cloud.Cli.CommandLine;
+using Cloud.L1.Contracts;
+using Cloud.L1.Keys;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.Keys;
 
 namespace Cloud.Cli.Commands;
 

@@ -1,7 +1,9 @@
 using System.Globalization;
+using Cloud.Deployment.Plans;
+using Cloud.Deployment.Provisioning;
+using Cloud.L1.Client;
+using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Deployment;
-using Cloud.Settlement.L1;
 using Cloud.Silo.Rollups;
 using Spectre.Console;
 

@@ -1,10 +1,10 @@
 using System.CommandLine;
 using Cloud.Cli.CommandLine;
+using Cloud.Deployment.Folders;
+using Cloud.L1.Client;
+using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Joining;
-using Cloud.Settlement.JsonRpc;
-using Cloud.Settlement.L1;
-using Cloud.Silo.Rollups;
 using Cloud.Storage;
 
 namespace Cloud.Cli.Commands;

@@ -2,8 +2,8 @@ using System.CommandLine;
 using System.CommandLine.Parsing;
 using Cloud.Cli.Funds;
 using Cloud.Cli.Governance;
+using Cloud.Deployment.Governance;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Governance;
 
 namespace Cloud.Cli.Commands;
 

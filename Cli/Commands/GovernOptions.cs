@@ -1,10 +1,10 @@
 using System.CommandLine;
 using Cloud.Cli.Funds;
 using Cloud.Cli.Governance;
+using Cloud.Deployment.Governance;
+using Cloud.L1.JsonRpc;
+using Cloud.L1.Keys;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Governance;
-using Cloud.Settlement.JsonRpc;
-using Cloud.Settlement.Keys;
 
 namespace Cloud.Cli.Commands;
 

@@ -1,14 +1,13 @@
 using System.CommandLine;
 using Cloud.Cli.CommandLine;
+using Cloud.Deployment.Folders;
+using Cloud.Deployment.Genesis;
+using Cloud.L1.Client;
+using Cloud.L1.JsonRpc;
+using Cloud.L1.Keys;
+using Cloud.L1.Sending;
 using Cloud.Protocol.Primitives;
-using Cloud.Replica.Genesis;
-using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Joining;
-using Cloud.Settlement.JsonRpc;
-using Cloud.Settlement.Keys;
-using Cloud.Settlement.L1;
-using Cloud.Settlement.Publishing;
-using Cloud.Silo.Rollups;
 using Cloud.Storage;
 
 namespace Cloud.Cli.Commands;

@@ -1,6 +1,6 @@
 using System.CommandLine;
-using Cloud.Settlement.Deployment;
-using Cloud.Settlement.Keys;
+using Cloud.Deployment.Folders;
+using Cloud.L1.Keys;
 using Cloud.Silo.Rollups;
 
 namespace Cloud.Cli.Commands;

@@ -1,8 +1,8 @@
 using System.CommandLine;
 using System.Security.Cryptography;
+using Cloud.L1.Keys;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Keys;
 using Cloud.Storage;
 using Spectre.Console;
 

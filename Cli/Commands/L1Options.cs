@@ -1,9 +1,9 @@
 using System.CommandLine;
 using Cloud.Cli.CommandLine;
-using Cloud.Settlement.Deployment;
-using Cloud.Settlement.JsonRpc;
-using Cloud.Settlement.Keys;
-using Cloud.Settlement.L1;
+using Cloud.L1.Client;
+using Cloud.L1.JsonRpc;
+using Cloud.L1.Keys;
+using Cloud.L1.Sending;
 
 namespace Cloud.Cli.Commands;
 
@@ -17,7 +17,7 @@ internal static class L1Options
     public const string PayerVariable = "PRECONF_L1_KEY";
 
     /// <summary>Somebody waits, and the command runs once: an endpoint that limits the rate gets time to let it through.</summary>
-    private static readonly Settlement.L1.L1Options Patient = new() { RequestTimeout = TimeSpan.FromSeconds(30), Attempts = 5 };
+    private static readonly Cloud.L1.JsonRpc.L1Options Patient = new() { RequestTimeout = TimeSpan.FromSeconds(30), Attempts = 5 };
 
     private static readonly TimeSpan MineLimit = TimeSpan.FromMinutes(5);
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(500);

@@ -2,10 +2,10 @@ using System.CommandLine;
 using System.CommandLine.Parsing;
 using Cloud.Cli.CommandLine;
 using Cloud.Deployment.Provisioning;
+using Cloud.L1.Keys;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Keys;
 using Cloud.Silo.Rollups;
 
 namespace Cloud.Cli.Commands;

@@ -1,8 +1,8 @@
 using Cloud.Cli.Funds;
+using Cloud.Deployment.Folders;
+using Cloud.L1.JsonRpc;
+using Cloud.L1.Keys;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.JsonRpc;
-using Cloud.Settlement.Keys;
-using Cloud.Silo.Rollups;
 
 namespace Cloud.Cli.Commands;
 

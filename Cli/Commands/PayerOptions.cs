@@ -1,5 +1,5 @@
 using System.CommandLine;
-using Cloud.Settlement.JsonRpc;
+using Cloud.L1.JsonRpc;
 
 namespace Cloud.Cli.Commands;
 

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Cloud.Cli.CommandLine;
 using Cloud.Cli.Proving;
 
 namespace Cloud.Cli.Commands;

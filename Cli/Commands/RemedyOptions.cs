@@ -2,7 +2,6 @@ using System.CommandLine;
 using Cloud.Cli.CommandLine;
 using Cloud.Deployment.Plans;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Deployment;
 
 namespace Cloud.Cli.Commands;
 

@@ -1,12 +1,12 @@
 using System.CommandLine;
 using Cloud.Cli.CommandLine;
 using Cloud.Cli.Funds;
+using Cloud.Deployment.Governance;
+using Cloud.L1.Contracts;
+using Cloud.L1.Keys;
+using Cloud.L1.Sending;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.Deployment;
-using Cloud.Settlement.Governance;
 using Cloud.Settlement.Keeping;
-using Cloud.Settlement.Keys;
 
 namespace Cloud.Cli.Commands;
 

@@ -1,16 +1,16 @@
 using System.CommandLine;
 using Cloud.Cli.CommandLine;
 using Cloud.Cli.Funds;
+using Cloud.Deployment.Folders;
+using Cloud.L1.Client;
+using Cloud.L1.Contracts;
+using Cloud.L1.Keys;
+using Cloud.L1.Sending;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Primitives;
-using Cloud.Replica.Chains;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.Deployment;
-using Cloud.Settlement.Keys;
-using Cloud.Settlement.L1;
+using Cloud.Replica.Blocks;
 using Cloud.Settlement.Proving;
 using Cloud.Settlement.Watching;
-using Cloud.Silo.Rollups;
 
 namespace Cloud.Cli.Commands;
 

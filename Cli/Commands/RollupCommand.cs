@@ -1,8 +1,8 @@
 using System.CommandLine;
 using System.Text.Json;
 using Cloud.Cli.Funds;
+using Cloud.Deployment.Folders;
 using Cloud.Gateway.Status;
-using Cloud.Settlement.Deployment;
 using Cloud.Storage;
 using Spectre.Console;
 

@@ -1,7 +1,7 @@
 using System.CommandLine;
 using Cloud.Cli.CommandLine;
+using Cloud.Deployment.Folders;
 using Cloud.Protocol.Primitives;
-using Cloud.Silo.Rollups;
 using Cloud.Storage;
 
 namespace Cloud.Cli.Commands;

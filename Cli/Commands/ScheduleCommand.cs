@@ -3,9 +3,8 @@ using System.CommandLine.Parsing;
 using Cloud.Cli.CommandLine;
 using Cloud.Cli.Funds;
 using Cloud.Cli.Governance;
+using Cloud.Deployment.Governance;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Governance;
-using Cloud.Settlement.Vault;
 
 namespace Cloud.Cli.Commands;
 

@@ -1,7 +1,7 @@
 using System.CommandLine;
 using Cloud.Cli.CommandLine;
+using Cloud.L1.Keys;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Keys;
 
 namespace Cloud.Cli.Commands;
 

@@ -1,10 +1,10 @@
 using System.CommandLine;
+using Cloud.Deployment.Folders;
+using Cloud.L1.Client;
+using Cloud.L1.JsonRpc;
 using Cloud.Migrations;
 using Cloud.Replica.Snapshots;
 using Cloud.Settlement.BlobStores;
-using Cloud.Settlement.JsonRpc;
-using Cloud.Settlement.L1;
-using Cloud.Silo.Rollups;
 using Cloud.Storage;
 
 namespace Cloud.Cli.Commands;

@@ -1,13 +1,14 @@
 using System.CommandLine;
 using Cloud.Cli.CommandLine;
 using Cloud.Cli.Funds;
+using Cloud.Deployment.Folders;
+using Cloud.Deployment.Validators;
+using Cloud.L1.Client;
+using Cloud.L1.Contracts;
+using Cloud.L1.JsonRpc;
+using Cloud.L1.Keys;
 using Cloud.Protocol.Inputs;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.Deployment;
-using Cloud.Settlement.JsonRpc;
-using Cloud.Settlement.Keys;
-using Cloud.Settlement.L1;
 using Cloud.Storage;
 using Spectre.Console;
 

@@ -1,7 +1,7 @@
 using System.CommandLine;
+using Cloud.Deployment.Folders;
+using Cloud.L1.Keys;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Deployment;
-using Cloud.Settlement.Keys;
 using Cloud.Storage;
 
 namespace Cloud.Cli.Commands;

@@ -1,14 +1,15 @@
 using System.CommandLine;
+using Cloud.Bridge.Withdrawals;
 using Cloud.Cli.CommandLine;
 using Cloud.Cli.Funds;
 using Cloud.Cli.Governance;
+using Cloud.Deployment.Genesis;
+using Cloud.Deployment.Governance;
+using Cloud.L1.Client;
+using Cloud.L1.Contracts;
+using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Inputs;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.Governance;
-using Cloud.Settlement.JsonRpc;
-using Cloud.Settlement.L1;
 using Cloud.Settlement.Vault;
-using Cloud.Settlement.Withdrawals;
 
 namespace Cloud.Cli.Commands;
 

@@ -1,11 +1,11 @@
 using System.CommandLine;
 using Cloud.Cli.CommandLine;
+using Cloud.L1.Client;
+using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Proofs;
-using Cloud.Settlement.JsonRpc;
-using Cloud.Settlement.L1;
 using Cloud.Settlement.Promises;
 using Cloud.Settlement.Slashing;
 using Spectre.Console;

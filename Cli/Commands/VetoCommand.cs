@@ -1,12 +1,12 @@
 using System.CommandLine;
+using Cloud.L1.Abi;
+using Cloud.L1.Client;
+using Cloud.L1.Contracts;
+using Cloud.L1.JsonRpc;
+using Cloud.L1.Keys;
+using Cloud.L1.Sending;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.Deployment;
-using Cloud.Settlement.JsonRpc;
-using Cloud.Settlement.Keys;
-using Cloud.Settlement.L1;
 using Cloud.Settlement.Proving;
-using Cloud.Settlement.Publishing;
 using Cloud.Settlement.Rollups;
 
 namespace Cloud.Cli.Commands;

@@ -1,6 +1,6 @@
 using Cloud.Cli.CommandLine;
+using Cloud.L1.Client;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.L1;
 
 namespace Cloud.Cli.Funds;
 

@@ -1,6 +1,6 @@
+using Cloud.L1.JsonRpc;
+using Cloud.L1.Keys;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Keys;
-using Cloud.Settlement.L1;
 
 namespace Cloud.Cli.Funds;
 

@@ -1,8 +1,9 @@
 using System.Globalization;
 using Cloud.Cli.CommandLine;
+using Cloud.L1.Abi;
+using Cloud.L1.Client;
+using Cloud.L1.Contracts;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.L1;
 
 namespace Cloud.Cli.Funds;
 

@@ -1,9 +1,10 @@
+using Cloud.Bridge.Tokens;
+using Cloud.Bridge.Withdrawals;
+using Cloud.L1.Client;
 using Cloud.Protocol.Deposits;
 using Cloud.Protocol.Inputs;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Following;
-using Cloud.Settlement.L1;
-using Cloud.Settlement.Withdrawals;
 
 namespace Cloud.Cli.Funds;
 

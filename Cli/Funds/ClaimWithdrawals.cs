@@ -1,9 +1,9 @@
+using Cloud.Bridge.Withdrawals;
 using Cloud.Cli.CommandLine;
 using Cloud.Execution.State;
+using Cloud.L1.Client;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Following;
-using Cloud.Settlement.L1;
-using Cloud.Settlement.Withdrawals;
 
 namespace Cloud.Cli.Funds;
 

@@ -1,7 +1,7 @@
+using Cloud.Bridge.Tokens;
+using Cloud.L1.Client;
 using Cloud.Protocol.Inputs;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.L1;
-using Cloud.Settlement.Withdrawals;
 
 namespace Cloud.Cli.Funds;
 

@@ -1,8 +1,8 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Cloud.L1.Abi;
+using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.JsonRpc;
 
 namespace Cloud.Cli.Funds;
 
@@ -58,9 +58,9 @@ internal static class FailureReason
             ["tracerConfig"] = new JsonObject { ["onlyTopCall"] = true },
         };
         if (!(await l2.CallAsync("debug_traceTransaction", [transaction.ToString(), tracer], cancellationToken)
-            .ConfigureAwait(false)).TryGet(out JsonElement call, out Settlement.L1.L1Failure? failure))
+            .ConfigureAwait(false)).TryGet(out JsonElement call, out L1Failure? failure))
         {
-            string why = failure is Settlement.L1.L1Failure.Refused refused ? refused.Reason : "it did not answer";
+            string why = failure is L1Failure.Refused refused ? refused.Reason : "it did not answer";
             return $"the reason is unknown, because the gateway gave no trace ({PlainText.Of(why, MaxLength)})";
         }
 

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Primitives;
 
 namespace Cloud.Cli.Funds;
@@ -34,7 +35,7 @@ internal abstract record GatewayCheck
         }
 
         return (await l2.Client.GetChainIdAsync(cancellationToken).ConfigureAwait(false))
-            .TryGet(out ulong chainId, out Settlement.L1.L1Failure? failure)
+            .TryGet(out ulong chainId, out L1Failure? failure)
                 ? new Unknown($"{l2.Rpc.Endpoint} serves chain {chainId} and does not say which rollup that is")
                 : new Unreachable(l2.About(failure.Message));
     }

@@ -1,14 +1,16 @@
 using System.Collections.Immutable;
+using Cloud.Deployment.Folders;
 using Cloud.Execution.Pool;
 using Cloud.Execution.State;
+using Cloud.L1.Abi;
+using Cloud.L1.Client;
+using Cloud.L1.Contracts;
+using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Primitives;
-using Cloud.Replica.Chains;
+using Cloud.Replica.Blocks;
 using Cloud.Settlement.BlobStores;
-using Cloud.Settlement.Contracts;
 using Cloud.Settlement.Following;
-using Cloud.Settlement.L1;
 using Cloud.Settlement.L1Events;
-using Cloud.Silo.Rollups;
 
 namespace Cloud.Cli.Funds;
 

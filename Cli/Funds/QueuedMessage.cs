@@ -1,7 +1,7 @@
+using Cloud.L1.Client;
+using Cloud.L1.Contracts;
 using Cloud.Protocol.Deposits;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.L1;
 
 namespace Cloud.Cli.Funds;
 

@@ -1,11 +1,13 @@
 using System.Collections.Immutable;
+using Cloud.Bridge.Tokens;
+using Cloud.Bridge.Withdrawals;
+using Cloud.Deployment.Folders;
+using Cloud.Deployment.Genesis;
 using Cloud.Execution.Processing;
+using Cloud.L1.Contracts;
+using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Primitives;
-using Cloud.Replica.Genesis;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.L1;
 using Cloud.Settlement.Rollups;
-using Cloud.Settlement.Withdrawals;
 using Cloud.Silo.Rollups;
 
 namespace Cloud.Cli.Funds;

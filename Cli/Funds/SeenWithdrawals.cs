@@ -1,7 +1,7 @@
+using Cloud.Bridge.Withdrawals;
 using Cloud.Execution.Verification;
+using Cloud.L1.Client;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.L1;
-using Cloud.Settlement.Withdrawals;
 
 namespace Cloud.Cli.Funds;
 

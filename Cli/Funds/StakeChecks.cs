@@ -1,6 +1,6 @@
+using Cloud.L1.Contracts;
+using Cloud.L1.Keys;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.Keys;
 
 namespace Cloud.Cli.Funds;
 

@@ -1,5 +1,5 @@
+using Cloud.L1.Abi;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Contracts;
 
 namespace Cloud.Cli.Funds;
 

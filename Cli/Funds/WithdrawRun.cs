@@ -1,10 +1,12 @@
 using System.Collections.Immutable;
 using System.Text.Json;
+using Cloud.Bridge.Tokens;
+using Cloud.Bridge.Withdrawals;
 using Cloud.Cli.CommandLine;
+using Cloud.L1.Client;
+using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Inputs;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.L1;
-using Cloud.Settlement.Withdrawals;
 
 namespace Cloud.Cli.Funds;
 

@@ -1,10 +1,11 @@
 using System.Globalization;
+using Cloud.Bridge.Tokens;
+using Cloud.Bridge.Withdrawals;
 using Cloud.Cli.CommandLine;
+using Cloud.L1.Abi;
+using Cloud.L1.Client;
 using Cloud.Protocol.Inputs;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.L1;
-using Cloud.Settlement.Withdrawals;
 
 namespace Cloud.Cli.Funds;
 

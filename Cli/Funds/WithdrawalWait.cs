@@ -1,5 +1,5 @@
+using Cloud.Bridge.Withdrawals;
 using Cloud.Cli.CommandLine;
-using Cloud.Settlement.Withdrawals;
 
 namespace Cloud.Cli.Funds;
 

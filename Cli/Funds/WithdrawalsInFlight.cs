@@ -1,9 +1,10 @@
 using System.Collections.Immutable;
+using Cloud.Bridge.Tokens;
+using Cloud.Bridge.Withdrawals;
 using Cloud.Execution.State;
+using Cloud.L1.Abi;
+using Cloud.L1.Client;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.L1;
-using Cloud.Settlement.Withdrawals;
 
 namespace Cloud.Cli.Funds;
 

@@ -1,10 +1,10 @@
 using System.Globalization;
 using Cloud.Cli.Funds;
+using Cloud.Deployment.Fees;
+using Cloud.Deployment.Governance;
 using Cloud.Protocol.Inputs;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
-using Cloud.Settlement.Fees;
-using Cloud.Settlement.Governance;
 
 namespace Cloud.Cli.Governance;
 

@@ -1,7 +1,7 @@
 using Cloud.Cli.Funds;
+using Cloud.Deployment.Governance;
+using Cloud.L1.Client;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Governance;
-using Cloud.Settlement.L1;
 
 namespace Cloud.Cli.Governance;
 

@@ -1,14 +1,14 @@
+using Cloud.Bridge.Tokens;
 using Cloud.Cli.Funds;
+using Cloud.Deployment.Governance;
 using Cloud.Deployment.Plans;
 using Cloud.Deployment.Upgrades;
+using Cloud.L1.Abi;
+using Cloud.L1.Client;
+using Cloud.L1.Contracts;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.Deployment;
-using Cloud.Settlement.Governance;
-using Cloud.Settlement.L1;
-using Cloud.Settlement.Withdrawals;
 using Cloud.Silo.Rollups;
-using static Cloud.Settlement.Governance.GovernanceText;
+using static Cloud.Deployment.Governance.GovernanceText;
 
 namespace Cloud.Cli.Governance;
 

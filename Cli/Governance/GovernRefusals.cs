@@ -1,8 +1,7 @@
 using System.Globalization;
 using Cloud.Cli.Funds;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.Governance;
-using Cloud.Settlement.Vault;
+using Cloud.Deployment.Governance;
+using Cloud.L1.Abi;
 
 namespace Cloud.Cli.Governance;
 

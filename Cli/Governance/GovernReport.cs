@@ -1,7 +1,7 @@
+using Cloud.Deployment.Governance;
+using Cloud.Deployment.Plans;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Deployment;
-using Cloud.Settlement.Governance;
-using static Cloud.Settlement.Governance.GovernanceText;
+using static Cloud.Deployment.Governance.GovernanceText;
 
 namespace Cloud.Cli.Governance;
 

@@ -1,7 +1,7 @@
 using Cloud.Cli.Funds;
+using Cloud.L1.Client;
+using Cloud.L1.Keys;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Keys;
-using Cloud.Settlement.L1;
 
 namespace Cloud.Cli.Governance;
 

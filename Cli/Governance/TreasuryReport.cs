@@ -1,5 +1,4 @@
-using Cloud.Settlement.Governance;
-using Cloud.Settlement.Vault;
+using Cloud.Deployment.Governance;
 using static Cloud.Protocol.Inputs.EtherAmount;
 
 namespace Cloud.Cli.Governance;

@@ -1,11 +1,12 @@
 using System.Collections.Immutable;
 using Cloud.Cli.Funds;
+using Cloud.Deployment.Governance;
+using Cloud.Deployment.Plans;
 using Cloud.Deployment.Upgrades;
+using Cloud.L1.Abi;
+using Cloud.L1.Contracts;
+using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.Deployment;
-using Cloud.Settlement.Governance;
-using Cloud.Settlement.L1;
 
 namespace Cloud.Cli.Governance;
 

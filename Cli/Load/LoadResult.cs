@@ -1,4 +1,4 @@
-using Cloud.Testing.Load;
+using Cloud.Traffic;
 
 namespace Cloud.Cli.Load;
 

@@ -1,4 +1,4 @@
-using Cloud.Settlement.Governance;
+using Cloud.Deployment.Governance;
 
 namespace Cloud.Cli.Proving;
 

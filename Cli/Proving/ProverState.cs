@@ -1,6 +1,6 @@
+using Cloud.Deployment.Genesis;
 using Cloud.Execution.State;
-using Cloud.Replica.Chains;
-using Cloud.Replica.Genesis;
+using Cloud.Replica.Blocks;
 using Cloud.Settlement.Following;
 using Cloud.Storage;
 

@@ -1,5 +1,5 @@
+using Cloud.L1.Client;
 using Cloud.Settlement.Following;
-using Cloud.Settlement.L1;
 using Cloud.Settlement.Proving;
 using Cloud.Settlement.Watching;
 

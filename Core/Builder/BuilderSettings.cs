@@ -1,7 +1,6 @@
-using Cloud.Builder;
 using Cloud.Protocol.Inputs;
 
-namespace Cloud.Silo.Builders;
+namespace Cloud.Builder;
 
 /// <summary>The settings of an external block builder, for either side of the Engine API.</summary>
 public sealed class BuilderSettings

@@ -5,7 +5,6 @@ using System.Text.Json.Nodes;
 using Cloud.Execution.Ordering;
 using Cloud.Protocol.Inputs;
 using Cloud.Protocol.Primitives;
-using Cloud.Silo.Builders;
 using static System.FormattableString;
 
 namespace Cloud.Builder;

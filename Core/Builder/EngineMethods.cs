@@ -2,6 +2,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using Cloud.Execution.Ordering;
 using Cloud.Protocol.Primitives;
+using Cloud.Replica.Ingress;
 using Cloud.Replica.Node;
 using Microsoft.Extensions.Logging;
 

@@ -1,5 +1,5 @@
 using System.Diagnostics.Metrics;
-using Cloud.Settlement.Alarms;
+using Cloud.Duties.Alarms;
 using Microsoft.Extensions.Logging;
 using static System.FormattableString;
 

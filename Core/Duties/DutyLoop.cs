@@ -1,4 +1,4 @@
-using Cloud.Settlement.Alarms;
+using Cloud.Duties.Alarms;
 
 namespace Cloud.Duties;
 

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using Cloud.Replica.Work;
 
 namespace Cloud.Duties;
 

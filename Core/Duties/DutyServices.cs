@@ -1,6 +1,5 @@
 using System.Diagnostics.Metrics;
-using Cloud.Replica.Work;
-using Cloud.Settlement.Alarms;
+using Cloud.Duties.Alarms;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;

@@ -1,5 +1,4 @@
-using Cloud.Replica.Work;
-using Cloud.Settlement.Alarms;
+using Cloud.Duties.Alarms;
 using Microsoft.Extensions.Logging;
 
 namespace Cloud.Duties;

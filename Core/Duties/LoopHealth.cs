@@ -1,6 +1,6 @@
 using System.Data.Common;
 using System.Runtime.CompilerServices;
-using Cloud.Settlement.Alarms;
+using Cloud.Duties.Alarms;
 using static System.FormattableString;
 
 namespace Cloud.Duties;

@@ -1,6 +1,6 @@
 using System.Diagnostics;
 
-namespace Cloud.Replica.Work;
+namespace Cloud.Duties;
 
 /// <summary>The tracing spans of one rollup in one process. Thread-safe.</summary>
 public sealed class Spans : IDisposable

@@ -1,6 +1,3 @@
-using Cloud.Gateway.Keys;
-using Cloud.Gateway.Limits;
-
 namespace Cloud.Tenants;
 
 /// <summary>An API key as the gateway keeps it: never the key itself.</summary>

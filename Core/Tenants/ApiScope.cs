@@ -1,4 +1,4 @@
-namespace Cloud.Gateway.Keys;
+namespace Cloud.Tenants;
 
 /// <summary>What a key allows.</summary>
 [Flags]

@@ -1,5 +1,3 @@
-using Cloud.Gateway.Keys;
-using Cloud.Gateway.Limits;
 using static System.FormattableString;
 
 namespace Cloud.Tenants;

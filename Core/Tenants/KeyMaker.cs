@@ -1,5 +1,3 @@
-using Cloud.Gateway.Limits;
-
 namespace Cloud.Tenants;
 
 /// <summary>

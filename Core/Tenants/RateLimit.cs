@@ -1,4 +1,4 @@
-namespace Cloud.Gateway.Limits;
+namespace Cloud.Tenants;
 
 /// <summary>How much one client may ask for.</summary>
 /// <param name="PerSecond">Units that come back each second; 0 for no limit.</param>

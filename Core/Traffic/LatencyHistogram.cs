@@ -1,6 +1,6 @@
 using System.Numerics;
 
-namespace Cloud.Testing.Load;
+namespace Cloud.Traffic;
 
 /// <summary>How durations are spread, in memory that does not grow with their number. Exact to 0.1 ms below 204.8 ms, to a thousandth above. Not safe for use by several threads.</summary>
 public sealed class LatencyHistogram

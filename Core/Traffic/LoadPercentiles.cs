@@ -1,4 +1,4 @@
-namespace Cloud.Testing.Load;
+namespace Cloud.Traffic;
 
 /// <summary>Two percentiles, in milliseconds.</summary>
 /// <param name="P50">Half were faster.</param>

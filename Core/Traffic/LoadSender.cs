@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using Cloud.Protocol.Transactions;
-using Cloud.Testing.Load;
 
 namespace Cloud.Traffic;
 

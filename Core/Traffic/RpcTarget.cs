@@ -1,8 +1,8 @@
 using System.Text.Json;
+using Cloud.L1.Client;
+using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
-using Cloud.Settlement.JsonRpc;
-using Cloud.Settlement.L1;
 
 namespace Cloud.Traffic;
 

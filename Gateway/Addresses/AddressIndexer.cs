@@ -1,7 +1,7 @@
 using Cloud.Duties;
+using Cloud.Duties.Alarms;
 using Cloud.Replica.Node;
 using Cloud.Replica.Views;
-using Cloud.Settlement.Alarms;
 using Cloud.Storage;
 using Microsoft.Extensions.Logging;
 

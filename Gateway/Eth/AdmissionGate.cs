@@ -1,8 +1,9 @@
 using System.Diagnostics;
+using Cloud.Duties;
 using Cloud.Execution.Inclusion;
 using Cloud.Protocol.Primitives;
+using Cloud.Replica.Ingress;
 using Cloud.Replica.Node;
-using Cloud.Replica.Work;
 
 namespace Cloud.Gateway.Eth;
 

@@ -1,11 +1,11 @@
 using System.Globalization;
+using Cloud.Deployment.Genesis;
 using Cloud.Execution.Evm;
 using Cloud.Execution.State;
 using Cloud.Gateway.JsonRpc;
 using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Primitives;
-using Cloud.Replica.Chains;
-using Cloud.Replica.Genesis;
+using Cloud.Replica.Blocks;
 using Cloud.Replica.Node;
 using Cloud.Replica.Views;
 using NodeTag = Cloud.Replica.Views.BlockTag;

@@ -5,7 +5,7 @@ using Cloud.Execution.Pool;
 using Cloud.Gateway.JsonRpc;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
-using Cloud.Replica.Chains;
+using Cloud.Replica.Blocks;
 using Cloud.Replica.Views;
 
 namespace Cloud.Gateway.Eth;

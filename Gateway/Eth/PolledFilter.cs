@@ -2,9 +2,9 @@ using System.Text.Json;
 using Cloud.Duties.Memory;
 using Cloud.Gateway.JsonRpc;
 using Cloud.Protocol.Blocks;
-using Cloud.Replica.Chain;
-using Cloud.Replica.Chains;
+using Cloud.Replica.Blocks;
 using Cloud.Replica.Events;
+using Cloud.Replica.ForkChoice;
 using Cloud.Replica.Node;
 using Cloud.Replica.Views;
 

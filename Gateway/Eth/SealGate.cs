@@ -3,7 +3,7 @@ using System.Text.Json;
 using Cloud.Gateway.Events;
 using Cloud.Gateway.JsonRpc;
 using Cloud.Gateway.Limits;
-using Cloud.Replica.Chains;
+using Cloud.Replica.Blocks;
 using Cloud.Replica.Views;
 
 namespace Cloud.Gateway.Eth;

@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Transactions;
-using Cloud.Replica.Chains;
+using Cloud.Replica.Blocks;
 using Cloud.Replica.Events;
 using Cloud.Replica.Node;
 using Cloud.Replica.Views;

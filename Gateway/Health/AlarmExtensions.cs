@@ -1,5 +1,5 @@
+using Cloud.Duties.Alarms;
 using Cloud.Gateway.Status;
-using Cloud.Settlement.Alarms;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Logging;

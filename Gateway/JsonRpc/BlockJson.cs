@@ -3,7 +3,8 @@ using Cloud.Execution.Pool;
 using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
-using Cloud.Replica.Chains;
+using Cloud.Protocol.Tries;
+using Cloud.Replica.Blocks;
 using Cloud.Replica.Views;
 
 namespace Cloud.Gateway.JsonRpc;

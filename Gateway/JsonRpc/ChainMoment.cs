@@ -1,4 +1,4 @@
-using Cloud.Replica.Chains;
+using Cloud.Replica.Blocks;
 using Cloud.Replica.Views;
 
 namespace Cloud.Gateway.JsonRpc;

@@ -1,4 +1,3 @@
-using Cloud.Gateway.Keys;
 using Cloud.Tenants;
 
 namespace Cloud.Gateway.JsonRpc;

@@ -1,4 +1,5 @@
 using Cloud.Protocol.Time;
+using Cloud.Tenants;
 
 namespace Cloud.Gateway.Limits;
 

@@ -1,5 +1,5 @@
+using Cloud.Deployment.Validators;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Deployment;
 
 namespace Cloud.Gateway.Operators;
 

@@ -1,5 +1,5 @@
 using System.Diagnostics.Metrics;
-using Cloud.Replica.Work;
+using Cloud.Duties;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
@@ -7,7 +7,7 @@ using OpenTelemetry.Exporter;
 using OpenTelemetry.Metrics;
 using OpenTelemetry.Resources;
 
-namespace Cloud.Gateway.Metrics;
+namespace Cloud.Gateway.Operators;
 
 /// <summary>Lets others read this product's instruments, and the grain runtime's: Prometheus on <c>/metrics</c>, and a collector where one is configured.</summary>
 internal static class MetricsExport

@@ -8,7 +8,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 
-namespace Cloud.Gateway.Metrics;
+namespace Cloud.Gateway.Operators;
 
 /// <summary>Asks for an API key before the metrics, where <see cref="KeyOptions.RequireForMetrics"/> is set.</summary>
 internal static class MetricsGuard

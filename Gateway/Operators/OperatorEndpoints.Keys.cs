@@ -1,7 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Cloud.Gateway.Keys;
-using Cloud.Gateway.Limits;
 using Cloud.Gateway.Status;
 using Cloud.Gateway.Status.Documents;
 using Cloud.Tenants;

@@ -1,4 +1,4 @@
-namespace Cloud.Gateway.Metrics;
+namespace Cloud.Gateway.Operators;
 
 /// <summary>Where metrics are sent as OTLP. Bound from the section <c>Gateway:Otlp</c>.</summary>
 public sealed class OtlpOptions

@@ -1,7 +1,7 @@
 using Cloud.Protocol.Inputs;
 using Microsoft.Extensions.Options;
 
-namespace Cloud.Gateway.Metrics;
+namespace Cloud.Gateway.Operators;
 
 /// <summary>Names the option and the rule that it breaks.</summary>
 internal sealed class OtlpOptionsValidator : IValidateOptions<OtlpOptions>

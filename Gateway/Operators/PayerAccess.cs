@@ -1,4 +1,4 @@
-using Cloud.Gateway.Keys;
+using Cloud.Tenants;
 
 namespace Cloud.Gateway.Operators;
 

@@ -1,11 +1,11 @@
 using System.Diagnostics;
-using Cloud.Replica.Work;
+using Cloud.Duties;
 using Microsoft.Extensions.Hosting;
 using OpenTelemetry;
 using OpenTelemetry.Exporter;
 using OpenTelemetry.Trace;
 
-namespace Cloud.Gateway.Metrics;
+namespace Cloud.Gateway.Operators;
 
 /// <summary>Sends a rollup's spans to the collector that gets its metrics. Without one, nothing listens.</summary>
 internal sealed class SpanExport(Spans spans, OtlpOptions? options = null) : IHostedService, IDisposable

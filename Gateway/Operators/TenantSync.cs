@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using Cloud.Duties;
+using Cloud.Duties.Alarms;
 using Cloud.Gateway.Keys;
-using Cloud.Settlement.Alarms;
 using Cloud.Tenants;
 using Microsoft.Extensions.Logging;
 

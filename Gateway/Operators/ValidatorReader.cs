@@ -1,8 +1,9 @@
+using Cloud.Deployment.Validators;
 using Cloud.Gateway.Status;
+using Cloud.L1.Client;
+using Cloud.L1.Contracts;
+using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.Deployment;
-using Cloud.Settlement.L1;
 
 namespace Cloud.Gateway.Operators;
 

@@ -8,6 +8,7 @@ using Cloud.Gateway.JsonRpc;
 using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
+using Cloud.Protocol.Tries;
 
 namespace Cloud.Gateway.Simulation;
 

@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using Cloud.Settlement.Alarms;
+using Cloud.Duties.Alarms;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace Cloud.Gateway.Status;

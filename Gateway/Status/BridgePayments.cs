@@ -1,9 +1,11 @@
+using Cloud.Bridge.Tokens;
+using Cloud.Bridge.Withdrawals;
 using Cloud.Gateway.Status.Documents;
+using Cloud.L1.Client;
+using Cloud.L1.Contracts;
+using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.L1;
 using Cloud.Settlement.Rollups;
-using Cloud.Settlement.Withdrawals;
 
 namespace Cloud.Gateway.Status;
 

@@ -1,7 +1,8 @@
+using Cloud.Bridge.Tokens;
+using Cloud.L1.Client;
+using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.L1;
 using Cloud.Settlement.Rollups;
-using Cloud.Settlement.Withdrawals;
 using Microsoft.AspNetCore.Http;
 
 namespace Cloud.Gateway.Status;

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Cloud.L1.Sending;
 using Cloud.Settlement.Publishing;
 
 namespace Cloud.Gateway.Status;

@@ -1,7 +1,6 @@
 using System.Formats.Tar;
 using System.IO.Compression;
-using Cloud.Settlement.Deployment;
-using Cloud.Silo.Rollups;
+using Cloud.Deployment.Folders;
 using Cloud.Storage;
 
 namespace Cloud.Gateway.Status;

@@ -1,7 +1,7 @@
+using Cloud.Deployment.Genesis;
 using Cloud.Gateway.Status.Documents;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Time;
-using Cloud.Replica.Genesis;
 using Cloud.Replica.Node;
 
 namespace Cloud.Gateway.Status;

@@ -1,9 +1,11 @@
 using System.Collections.Immutable;
+using Cloud.L1.Blobs;
+using Cloud.L1.Client;
+using Cloud.L1.JsonRpc;
+using Cloud.L1.Sending;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Node;
-using Cloud.Settlement.Blobs;
 using Cloud.Settlement.Costs;
-using Cloud.Settlement.L1;
 using Cloud.Settlement.L1Events;
 using Cloud.Settlement.Publishing;
 using Cloud.Settlement.Rollups;

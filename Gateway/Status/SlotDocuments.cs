@@ -1,17 +1,17 @@
 using System.Collections.Immutable;
 using Cloud.Gateway.Status.Documents;
+using Cloud.L1.Blobs;
+using Cloud.L1.Sending;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Faults;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Tallies;
 using Cloud.Protocol.Time;
-using Cloud.Replica.Chain;
+using Cloud.Replica.ForkChoice;
 using Cloud.Replica.Node;
 using Cloud.Replica.Views;
-using Cloud.Settlement.Blobs;
 using Cloud.Settlement.Costs;
 using Cloud.Settlement.L1Events;
-using Cloud.Settlement.Publishing;
 using Cloud.Settlement.Watching;
 
 namespace Cloud.Gateway.Status;

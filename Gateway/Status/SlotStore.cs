@@ -2,7 +2,7 @@ using System.Text.Json;
 using Cloud.Duties.Memory;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
-using Cloud.Replica.Chain;
+using Cloud.Replica.ForkChoice;
 using Cloud.Replica.Node;
 using Cloud.Storage.Records;
 

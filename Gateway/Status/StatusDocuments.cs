@@ -1,11 +1,11 @@
 using System.Globalization;
 using Cloud.Gateway.Status.Documents;
+using Cloud.L1.Sending;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
-using Cloud.Replica.Chain;
+using Cloud.Replica.ForkChoice;
 using Cloud.Replica.Statuses;
-using Cloud.Settlement.Publishing;
 using Cloud.Settlement.Slashing;
 
 namespace Cloud.Gateway.Status;

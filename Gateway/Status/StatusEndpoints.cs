@@ -1,17 +1,18 @@
 using System.Collections.Immutable;
 using System.Globalization;
 using Cloud.Duties;
+using Cloud.Duties.Alarms;
 using Cloud.Duties.Memory;
 using Cloud.Execution.State;
 using Cloud.Gateway.Http;
 using Cloud.Gateway.Limits;
 using Cloud.Gateway.Status.Documents;
-using Cloud.Protocol.Blocks;
+using Cloud.L1.Client;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Proofs;
+using Cloud.Protocol.Tries;
 using Cloud.Replica.Node;
 using Cloud.Replica.Views;
-using Cloud.Settlement.Alarms;
 using Cloud.Settlement.LatePublishing;
 using Cloud.Settlement.Proving;
 using Cloud.Storage;
@@ -85,7 +86,7 @@ internal sealed class StatusEndpoints(
         Get(application, "books/checkpoints", BookedCheckpointsAnswer);
         Get(application, "governance", GovernanceAnswer);
         BridgedTokens tokens = new(
-            services.GetService<Settlement.L1.IL1Client>(),
+            services.GetService<IL1Client>(),
             node.Genesis.Rollup,
             services.GetRequiredService<TimeProvider>());
         GetAtOnce(application, "tokens/{address}", context =>

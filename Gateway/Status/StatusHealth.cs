@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
 using Cloud.Duties;
+using Cloud.Duties.Alarms;
 using Cloud.Gateway.Metrics;
 using Cloud.Gateway.Status.Documents;
-using Cloud.Settlement.Alarms;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Options;

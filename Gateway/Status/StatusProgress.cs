@@ -1,5 +1,5 @@
-using Cloud.Replica.Chain;
 using Cloud.Replica.Events;
+using Cloud.Replica.ForkChoice;
 using Cloud.Storage.Records;
 
 namespace Cloud.Gateway.Status;

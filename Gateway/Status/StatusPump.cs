@@ -2,10 +2,10 @@ using Cloud.Duties;
 using Cloud.Gateway.Events;
 using Cloud.Gateway.Http;
 using Cloud.Gateway.Status.Documents;
+using Cloud.L1.Work;
 using Cloud.Protocol.Messages;
 using Cloud.Replica.Events;
 using Cloud.Replica.Node;
-using Cloud.Settlement.Work;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 

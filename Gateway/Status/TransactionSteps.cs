@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using Cloud.Gateway.Status.Documents;
 using Cloud.Protocol.Primitives;
-using Cloud.Replica.Chain;
+using Cloud.Replica.ForkChoice;
 using Cloud.Replica.Node;
 using Cloud.Replica.Statuses;
 using Cloud.Replica.Views;

@@ -1,10 +1,11 @@
 using System.Collections.Immutable;
+using Cloud.Bridge.Withdrawals;
 using Cloud.Gateway.Status.Documents;
+using Cloud.L1.Client;
+using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Node;
 using Cloud.Replica.Views;
-using Cloud.Settlement.L1;
-using Cloud.Settlement.Withdrawals;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Cloud.Gateway.Status;

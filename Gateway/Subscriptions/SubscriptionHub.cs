@@ -5,7 +5,7 @@ using Cloud.Gateway.Events;
 using Cloud.Gateway.JsonRpc;
 using Cloud.Gateway.Metrics;
 using Cloud.Protocol.Flashblocks;
-using Cloud.Replica.Chains;
+using Cloud.Replica.Blocks;
 using Cloud.Replica.Events;
 using Cloud.Replica.Node;
 using Cloud.Replica.Views;

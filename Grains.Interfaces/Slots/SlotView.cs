@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using Cloud.Grains.Interfaces.Feed;
-using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 

@@ -1,4 +1,4 @@
-using Cloud.Protocol.Attesting;
+using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 
 namespace Cloud.Grains.Interfaces.Validators;

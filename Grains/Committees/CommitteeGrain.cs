@@ -1,3 +1,4 @@
+using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
 using Cloud.Grains.Interfaces;
 using Cloud.Grains.Interfaces.Committees;

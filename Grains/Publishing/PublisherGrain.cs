@@ -8,6 +8,7 @@ using Cloud.Grains.Interfaces.Feed;
 using Cloud.Grains.Interfaces.Publishing;
 using Cloud.Grains.State;
 using Cloud.Grains.Tallies;
+using Cloud.L1.Sending;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;

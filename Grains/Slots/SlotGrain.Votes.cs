@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using Cloud.Consensus.Duties;
 using Cloud.Grains.Interfaces.Feed;
 using Cloud.Grains.Tallies;
-using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Tallies;

@@ -1,6 +1,5 @@
 using Cloud.Grains.State;
 using Cloud.Grains.Tallies;
-using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Tallies;
 using Cloud.Protocol.Voting;

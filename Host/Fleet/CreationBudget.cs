@@ -1,6 +1,6 @@
+using Cloud.Deployment.Provisioning;
+using Cloud.L1.Sending;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Deployment;
-using Cloud.Settlement.Publishing;
 
 namespace Cloud.Host.Fleet;
 

@@ -1,7 +1,6 @@
 using Cloud.Deployment.Plans;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Time;
-using Cloud.Settlement.Deployment;
 using Cloud.Silo.Rollups;
 
 namespace Cloud.Host.Fleet;

@@ -3,12 +3,12 @@ using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Cloud.Bridge.Withdrawals;
+using Cloud.Deployment.Genesis;
 using Cloud.Deployment.Plans;
+using Cloud.Deployment.Provisioning;
 using Cloud.Protocol.Inputs;
 using Cloud.Protocol.Primitives;
-using Cloud.Replica.Genesis;
-using Cloud.Settlement.Deployment;
-using Cloud.Settlement.Withdrawals;
 using Cloud.Silo.Rollups;
 
 namespace Cloud.Host.Fleet;

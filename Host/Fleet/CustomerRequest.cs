@@ -1,6 +1,6 @@
 using System.Text.Json;
+using Cloud.Deployment.Folders;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Deployment;
 using Cloud.Storage;
 using Cloud.Tenants;
 

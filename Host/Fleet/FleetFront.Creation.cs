@@ -1,6 +1,6 @@
 using System.Text.Json;
+using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.L1;
 
 namespace Cloud.Host.Fleet;
 

@@ -1,4 +1,4 @@
-using Cloud.Settlement.Deployment;
+using Cloud.Deployment.Folders;
 using Cloud.Storage;
 
 namespace Cloud.Host.Fleet;

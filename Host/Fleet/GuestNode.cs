@@ -1,12 +1,13 @@
 using System.Collections.Immutable;
+using Cloud.Deployment.Folders;
+using Cloud.Deployment.Provisioning;
+using Cloud.Deployment.Validators;
 using Cloud.Gateway.Eth;
+using Cloud.L1.Client;
+using Cloud.L1.Contracts;
+using Cloud.L1.Sending;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.Deployment;
-using Cloud.Settlement.L1;
-using Cloud.Settlement.Publishing;
 using Cloud.Silo.Hosting;
-using Cloud.Silo.Rollups;
 using Cloud.Storage;
 
 namespace Cloud.Host.Fleet;

@@ -1,10 +1,11 @@
 using System.Text.Json;
+using Cloud.Deployment.Folders;
 using Cloud.Execution.Inclusion;
 using Cloud.Execution.Pool;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
+using Cloud.Replica.Ingress;
 using Cloud.Replica.Node;
-using Cloud.Settlement.Deployment;
 using Cloud.Silo.Health;
 using Cloud.Storage;
 

@@ -1,6 +1,6 @@
+using Cloud.Duties.Alarms;
 using Cloud.Gateway.Health;
 using Cloud.Gateway.Status;
-using Cloud.Settlement.Alarms;
 using Cloud.Silo.Governance;
 using Cloud.Silo.Health;
 using Microsoft.Extensions.Diagnostics.HealthChecks;

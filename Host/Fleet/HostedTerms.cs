@@ -1,7 +1,8 @@
+using Cloud.Deployment.Folders;
 using Cloud.Gateway.Operators;
-using Cloud.Settlement.Deployment;
 using Cloud.Silo.Hosting;
-using Cloud.Silo.Peering;
+using Cloud.Silo.Keys;
+using Cloud.Silo.Roles;
 
 namespace Cloud.Host.Fleet;
 

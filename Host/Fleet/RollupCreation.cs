@@ -1,9 +1,12 @@
+using Cloud.Deployment.Folders;
 using Cloud.Deployment.Plans;
+using Cloud.Deployment.Provisioning;
 using Cloud.Duties;
+using Cloud.L1.Client;
+using Cloud.L1.Sending;
+using Cloud.L1.Work;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Deployment;
-using Cloud.Settlement.L1;
-using Cloud.Settlement.Work;
+using Cloud.Silo;
 using Cloud.Silo.Archiving;
 using Cloud.Silo.Hosting;
 using Cloud.Silo.Rollups;

@@ -1,9 +1,9 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
+using Cloud.Deployment.Folders;
 using Cloud.Gateway.Webhooks;
 using Cloud.Protocol.Inputs;
-using Cloud.Silo.Rollups;
 using Cloud.Storage;
 
 namespace Cloud.Host.Fleet;

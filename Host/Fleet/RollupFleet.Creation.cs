@@ -1,9 +1,12 @@
 using System.Collections.Immutable;
+using Cloud.Deployment.Folders;
 using Cloud.Deployment.Plans;
+using Cloud.Deployment.Provisioning;
+using Cloud.L1.Client;
+using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Inputs;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Deployment;
-using Cloud.Settlement.L1;
+using Cloud.Silo;
 using Cloud.Silo.Hosting;
 using Cloud.Silo.Rollups;
 using Cloud.Storage;

@@ -1,12 +1,14 @@
+using Cloud.Deployment.Folders;
+using Cloud.Deployment.Governance;
+using Cloud.Deployment.Provisioning;
 using Cloud.Gateway.Webhooks;
+using Cloud.L1.Abi;
+using Cloud.L1.Contracts;
+using Cloud.L1.JsonRpc;
+using Cloud.L1.Sending;
 using Cloud.Protocol.Inputs;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.Deployment;
-using Cloud.Settlement.Governance;
 using Cloud.Settlement.Joining;
-using Cloud.Settlement.L1;
-using Cloud.Settlement.Publishing;
 using Cloud.Silo.Rollups;
 
 namespace Cloud.Host.Fleet;

@@ -1,15 +1,14 @@
 using System.Collections.Concurrent;
 using System.Globalization;
+using Cloud.Deployment.Folders;
 using Cloud.Gateway.Webhooks;
+using Cloud.L1.Client;
+using Cloud.L1.JsonRpc;
+using Cloud.L1.Work;
 using Cloud.Protocol.Crypto;
-using Cloud.Settlement.Deployment;
-using Cloud.Settlement.JsonRpc;
-using Cloud.Settlement.L1;
-using Cloud.Settlement.Work;
 using Cloud.Silo;
 using Cloud.Silo.Hosting;
 using Cloud.Silo.Operating;
-using Cloud.Silo.Rollups;
 using Cloud.Storage;
 
 namespace Cloud.Host.Fleet;

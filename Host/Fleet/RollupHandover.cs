@@ -1,9 +1,8 @@
 using System.Formats.Tar;
 using System.IO.Compression;
 using System.Text;
+using Cloud.Deployment.Folders;
 using Cloud.Gateway.Status;
-using Cloud.Settlement.Deployment;
-using Cloud.Silo.Rollups;
 using Cloud.Silo.Tenants;
 using Cloud.Storage;
 

@@ -1,10 +1,12 @@
+using Cloud.Deployment.Folders;
+using Cloud.Deployment.Provisioning;
+using Cloud.L1.Abi;
+using Cloud.L1.Client;
+using Cloud.L1.Contracts;
+using Cloud.L1.JsonRpc;
+using Cloud.L1.Keys;
+using Cloud.L1.Sending;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.Deployment;
-using Cloud.Settlement.Keys;
-using Cloud.Settlement.L1;
-using Cloud.Settlement.Publishing;
-using Cloud.Silo.Rollups;
 
 namespace Cloud.Host.Fleet;
 

@@ -1,7 +1,7 @@
+using Cloud.L1.Client;
+using Cloud.L1.JsonRpc;
+using Cloud.L1.Sending;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Deployment;
-using Cloud.Settlement.L1;
-using Cloud.Settlement.Publishing;
 using static System.FormattableString;
 
 namespace Cloud.Host.Fleet;

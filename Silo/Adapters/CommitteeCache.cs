@@ -4,9 +4,8 @@ using Cloud.Consensus.Settings;
 using Cloud.Grains.Interfaces.Committees;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Validation;
-using Cloud.Silo.Adapters;
 
-namespace Cloud.Grains.Committees;
+namespace Cloud.Silo.Adapters;
 
 /// <summary>The committees that a process has asked for. Another draw of one restarts the node.</summary>
 /// <param name="grains">Where committees are.</param>

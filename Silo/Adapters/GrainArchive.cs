@@ -3,7 +3,7 @@ using Cloud.Consensus.Ports;
 using Cloud.Grains.Interfaces;
 using Cloud.Grains.Interfaces.Archives;
 using Cloud.Protocol.Primitives;
-using Cloud.Replica.Chain;
+using Cloud.Replica.ForkChoice;
 
 namespace Cloud.Silo.Adapters;
 

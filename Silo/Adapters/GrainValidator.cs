@@ -4,7 +4,6 @@ using Cloud.Consensus.Ports;
 using Cloud.Grains.Interfaces.Validators;
 using Cloud.Protocol.Attesting;
 using Cloud.Protocol.Batches;
-using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 

@@ -6,7 +6,6 @@ using Cloud.Grains.Chunks;
 using Cloud.Grains.Interfaces.Feed;
 using Cloud.Network.Links;
 using Cloud.Protocol.Flashblocks;
-using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 

@@ -1,9 +1,9 @@
 using System.Diagnostics.Metrics;
 using Cloud.Duties;
+using Cloud.L1.Work;
 using Cloud.Replica.Node;
 using Cloud.Replica.Views;
 using Cloud.Settlement.Following;
-using Cloud.Settlement.Work;
 using Microsoft.Extensions.Logging;
 
 namespace Cloud.Silo.Admission;

@@ -1,7 +1,7 @@
+using Cloud.Deployment.Folders;
 using Cloud.Deployment.Plans;
 using Cloud.Protocol.Crypto;
 using Cloud.Settlement.BlobStores;
-using Cloud.Settlement.Deployment;
 using Cloud.Silo.Rollups;
 using Cloud.Storage;
 

@@ -1,5 +1,5 @@
 using System.Text.Json;
-using Cloud.Settlement.Deployment;
+using Cloud.Deployment.Folders;
 using Cloud.Storage;
 
 namespace Cloud.Silo.Archiving;

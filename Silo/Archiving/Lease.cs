@@ -1,6 +1,6 @@
 using System.Text.Json;
+using Cloud.Deployment.Folders;
 using Cloud.Settlement.BlobStores;
-using Cloud.Silo.Rollups;
 using Cloud.Storage;
 
 namespace Cloud.Silo.Archiving;

@@ -1,17 +1,16 @@
 using System.Collections.Concurrent;
 using System.Globalization;
 using Cloud.Consensus.Ports;
+using Cloud.Deployment.Folders;
 using Cloud.Duties;
+using Cloud.Duties.Alarms;
 using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Rlp;
 using Cloud.Replica.Node;
 using Cloud.Replica.Views;
-using Cloud.Settlement.Alarms;
 using Cloud.Settlement.BlobStores;
-using Cloud.Silo.Rollups;
 using Cloud.Storage;
 using static System.FormattableString;
 

@@ -1,10 +1,12 @@
 using System.Collections.Immutable;
+using Cloud.Deployment.Genesis;
+using Cloud.Deployment.Governance;
+using Cloud.L1.Abi;
+using Cloud.L1.Client;
+using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Node;
-using Cloud.Settlement.Contracts;
 using Cloud.Settlement.Costs;
-using Cloud.Settlement.Governance;
-using Cloud.Settlement.L1;
 using Cloud.Settlement.Rollups;
 using Cloud.Settlement.Vault;
 using Cloud.Settlement.Watching;

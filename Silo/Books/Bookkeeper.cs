@@ -1,6 +1,6 @@
 using System.Diagnostics.Metrics;
 using Cloud.Duties;
-using Cloud.Settlement.Alarms;
+using Cloud.Duties.Alarms;
 using Cloud.Tenants;
 using Microsoft.Extensions.Logging;
 

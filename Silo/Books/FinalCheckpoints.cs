@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
+using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Time;
 using Cloud.Replica.Node;
 using Cloud.Settlement.Costs;
-using Cloud.Settlement.L1;
 using Cloud.Settlement.Watching;
 using Cloud.Tenants;
 

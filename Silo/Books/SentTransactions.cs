@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using Cloud.Settlement.Publishing;
+using Cloud.L1.Sending;
 using Cloud.Tenants;
 
 namespace Cloud.Silo.Books;

@@ -8,7 +8,6 @@ using Cloud.Execution.Ordering;
 using Cloud.Gateway.Http;
 using Cloud.Protocol.Inputs;
 using Cloud.Replica.Node;
-using Cloud.Silo.Hosting;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;

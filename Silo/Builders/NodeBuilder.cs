@@ -1,11 +1,10 @@
 using Cloud.Builder;
+using Cloud.Deployment.Genesis;
 using Cloud.Duties;
 using Cloud.Execution.Ordering;
 using Cloud.Gateway.Health;
 using Cloud.Gateway.Status;
-using Cloud.Replica.Genesis;
 using Cloud.Replica.Node;
-using Cloud.Silo.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Cloud.Silo.Builders;

@@ -1,9 +1,9 @@
+using Cloud.Deployment.Governance;
 using Cloud.Deployment.Plans;
 using Cloud.Deployment.Validators;
 using Cloud.Duties;
-using Cloud.Settlement.Alarms;
-using Cloud.Settlement.Governance;
-using Cloud.Settlement.L1;
+using Cloud.Duties.Alarms;
+using Cloud.L1.Client;
 
 namespace Cloud.Silo.Governance;
 

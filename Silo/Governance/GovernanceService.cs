@@ -1,8 +1,8 @@
 using System.Diagnostics.Metrics;
+using Cloud.Deployment.Governance;
 using Cloud.Duties;
+using Cloud.Duties.Alarms;
 using Cloud.Replica.Node;
-using Cloud.Settlement.Alarms;
-using Cloud.Settlement.Governance;
 using Cloud.Storage;
 
 namespace Cloud.Silo.Governance;

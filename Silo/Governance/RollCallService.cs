@@ -5,13 +5,13 @@ using Cloud.Gateway.Operators;
 using Cloud.Grains.Interfaces;
 using Cloud.Grains.Interfaces.Faults;
 using Cloud.Grains.Validators;
+using Cloud.L1.Client;
+using Cloud.L1.Keys;
+using Cloud.L1.Sending;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Tallies;
 using Cloud.Replica.Node;
-using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Keeping;
-using Cloud.Settlement.Keys;
-using Cloud.Settlement.L1;
 using Microsoft.Extensions.Logging;
 
 namespace Cloud.Silo.Governance;

@@ -1,10 +1,11 @@
+using Cloud.Deployment.Folders;
+using Cloud.Deployment.Governance;
 using Cloud.Deployment.Upgrades;
 using Cloud.Duties;
+using Cloud.L1.Client;
+using Cloud.L1.Contracts;
+using Cloud.L1.JsonRpc;
 using Cloud.Replica.Node;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.Governance;
-using Cloud.Settlement.L1;
-using Cloud.Silo.Rollups;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Logging;
 

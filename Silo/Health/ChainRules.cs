@@ -1,5 +1,5 @@
-using Cloud.Settlement.Alarms;
-using Cloud.Settlement.Rollups;
+using Cloud.Duties.Alarms;
+using Cloud.L1.Contracts;
 using Cloud.Settlement.Watching;
 using static System.FormattableString;
 

@@ -1,6 +1,6 @@
 using System.Diagnostics.Metrics;
 using Cloud.Duties;
-using Cloud.Settlement.Alarms;
+using Cloud.Duties.Alarms;
 using Cloud.Settlement.Proving;
 using Cloud.Settlement.Rollups;
 using Microsoft.Extensions.Logging;

@@ -1,5 +1,5 @@
 using Cloud.Duties;
-using Cloud.Settlement.Alarms;
+using Cloud.Duties.Alarms;
 using static System.FormattableString;
 
 namespace Cloud.Silo.Health;

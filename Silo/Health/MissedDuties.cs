@@ -1,8 +1,8 @@
+using Cloud.Duties.Alarms;
 using Cloud.Grains.Interfaces.Faults;
 using Cloud.Protocol.Faults;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Tallies;
-using Cloud.Settlement.Alarms;
 using static System.FormattableString;
 
 namespace Cloud.Silo.Health;

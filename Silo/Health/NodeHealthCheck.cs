@@ -1,5 +1,5 @@
 using Cloud.Duties;
-using Cloud.Grains.Feed;
+using Cloud.Silo.Pipeline;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 

@@ -1,4 +1,4 @@
-using Cloud.Settlement.Alarms;
+using Cloud.Duties.Alarms;
 using Cloud.Settlement.Proving;
 
 namespace Cloud.Silo.Health;

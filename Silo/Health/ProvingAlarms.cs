@@ -1,5 +1,5 @@
-using Cloud.Settlement.Alarms;
-using Cloud.Settlement.Deployment;
+using Cloud.Duties.Alarms;
+using Cloud.L1.Sending;
 using Cloud.Settlement.Following;
 using Cloud.Settlement.Proving;
 using static System.FormattableString;

@@ -1,6 +1,6 @@
+using Cloud.Duties.Alarms;
 using Cloud.Protocol.Inputs;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Alarms;
 using Cloud.Settlement.Slashing;
 using Microsoft.Extensions.Logging;
 using static System.FormattableString;

@@ -1,8 +1,9 @@
+using Cloud.Duties.Alarms;
+using Cloud.L1.Client;
+using Cloud.L1.Contracts;
+using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Inputs;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Alarms;
-using Cloud.Settlement.L1;
-using Cloud.Settlement.Rollups;
 using Cloud.Settlement.Slashing;
 using Cloud.Settlement.Watching;
 

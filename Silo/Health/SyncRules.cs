@@ -1,4 +1,4 @@
-using Cloud.Settlement.Alarms;
+using Cloud.Duties.Alarms;
 using static System.FormattableString;
 
 namespace Cloud.Silo.Health;

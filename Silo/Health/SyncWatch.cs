@@ -1,7 +1,6 @@
+using Cloud.Duties.Alarms;
 using Cloud.Replica.Node;
-using Cloud.Settlement.Alarms;
 using Cloud.Settlement.Rollups;
-using Cloud.Silo.Hosting;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using static System.FormattableString;
 

@@ -3,12 +3,12 @@ using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
 using Cloud.Consensus.Signing;
 using Cloud.Duties;
+using Cloud.Duties.Alarms;
 using Cloud.Grains.Validators;
 using Cloud.Network.Node;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
 using Cloud.Protocol.Validation;
-using Cloud.Settlement.Alarms;
 using static System.FormattableString;
 
 namespace Cloud.Silo.Health;

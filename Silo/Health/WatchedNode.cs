@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
+using Cloud.Duties.Alarms;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Node;
-using Cloud.Settlement.Alarms;
 using Cloud.Settlement.Publishing;
 using Cloud.Silo.Keys;
 

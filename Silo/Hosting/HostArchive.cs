@@ -1,7 +1,8 @@
-using Cloud.Settlement.Alarms;
+using Cloud.Deployment.Folders;
+using Cloud.Duties.Alarms;
 using Cloud.Settlement.BlobStores;
-using Cloud.Settlement.Deployment;
 using Cloud.Silo.Archiving;
+using Cloud.Silo.Providers;
 using Cloud.Silo.Rollups;
 using Cloud.Silo.Tenants;
 using Cloud.Storage;

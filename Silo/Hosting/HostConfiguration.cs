@@ -1,8 +1,10 @@
+using Cloud.Builder;
+using Cloud.Deployment.Folders;
 using Cloud.Gateway;
 using Cloud.Silo.Builders;
+using Cloud.Silo.Keys;
 using Cloud.Silo.Peering;
 using Cloud.Silo.Roles;
-using Cloud.Silo.Rollups;
 using Microsoft.Extensions.Configuration;
 using static Cloud.Silo.SettingsBinder;
 

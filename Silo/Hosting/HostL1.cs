@@ -1,13 +1,13 @@
+using Cloud.Deployment.Folders;
 using Cloud.Deployment.Provisioning;
 using Cloud.Deployment.Upgrades;
-using Cloud.Protocol.Primitives;
 using Cloud.Duties;
-using Cloud.Settlement.Alarms;
+using Cloud.Duties.Alarms;
+using Cloud.L1.Client;
+using Cloud.L1.JsonRpc;
+using Cloud.L1.Keys;
+using Cloud.Protocol.Primitives;
 using Cloud.Settlement.BlobStores;
-using Cloud.Settlement.Deployment;
-using Cloud.Settlement.JsonRpc;
-using Cloud.Settlement.Keys;
-using Cloud.Settlement.L1;
 using Cloud.Silo.Rollups;
 
 namespace Cloud.Silo.Hosting;

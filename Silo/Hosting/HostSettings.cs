@@ -1,9 +1,10 @@
 using System.Collections.Immutable;
 using System.Globalization;
 using System.Reflection;
+using Cloud.Builder;
 using Cloud.Gateway;
 using Cloud.Protocol.Inputs;
-using Cloud.Silo.Builders;
+using Cloud.Silo.Keys;
 using Cloud.Silo.Peering;
 using Cloud.Silo.Runtime;
 using Microsoft.Extensions.Configuration;

@@ -1,13 +1,13 @@
+using Cloud.Deployment.Folders;
 using Cloud.Duties;
+using Cloud.L1.Client;
+using Cloud.L1.Contracts;
+using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Primitives;
-using Cloud.Replica.Chains;
+using Cloud.Replica.Blocks;
 using Cloud.Settlement.BlobStores;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.JsonRpc;
-using Cloud.Settlement.L1;
 using Cloud.Settlement.Rollups;
 using Cloud.Settlement.Watching;
-using Cloud.Silo.Rollups;
 
 namespace Cloud.Silo.Hosting;
 

@@ -1,9 +1,9 @@
 using Cloud.Gateway.Operators;
+using Cloud.L1.Client;
+using Cloud.L1.Keys;
+using Cloud.L1.Sending;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Deployment;
-using Cloud.Settlement.Keys;
-using Cloud.Settlement.L1;
-using Cloud.Silo.Peering;
+using Cloud.Silo.Roles;
 using Cloud.Silo.Rollups;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.Configuration;

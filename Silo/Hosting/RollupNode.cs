@@ -1,29 +1,32 @@
 using System.Collections.Immutable;
+using Cloud.Deployment.Folders;
+using Cloud.Deployment.Genesis;
+using Cloud.Deployment.Governance;
+using Cloud.Deployment.Plans;
+using Cloud.Duties.Alarms;
 using Cloud.Duties.Memory;
 using Cloud.Execution.Pool;
 using Cloud.Execution.State;
+using Cloud.L1.Client;
+using Cloud.L1.JsonRpc;
+using Cloud.L1.Keys;
+using Cloud.L1.Transactions;
 using Cloud.Migrations;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Primitives;
-using Cloud.Replica.Chains;
-using Cloud.Replica.Genesis;
+using Cloud.Replica.Blocks;
 using Cloud.Replica.Node;
-using Cloud.Settlement.Alarms;
+using Cloud.Replica.Options;
 using Cloud.Settlement.BlobStores;
-using Cloud.Settlement.Deployment;
-using Cloud.Settlement.Governance;
-using Cloud.Settlement.Keys;
-using Cloud.Settlement.L1;
 using Cloud.Settlement.Publishing;
-using Cloud.Settlement.Transactions;
-using Cloud.Silo.Hosting;
 using Cloud.Silo.Keys;
 using Cloud.Silo.Publishing;
 using Cloud.Silo.Roles;
+using Cloud.Silo.Rollups;
 using Cloud.Storage;
 using Microsoft.Extensions.Hosting;
 
-namespace Cloud.Silo.Rollups;
+namespace Cloud.Silo.Hosting;
 
 /// <summary>Everything of a rollup that a process with a silo runs: replica, committee, publisher, keeper, prover and follower, on durable storage. It outlives the host that it is added to.</summary>
 public sealed class RollupNode : IAsyncDisposable

@@ -1,10 +1,8 @@
 using System.Collections.Immutable;
+using Cloud.Deployment.Folders;
+using Cloud.L1.Keys;
 using Cloud.Protocol.Inputs;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Deployment;
-using Cloud.Settlement.Keys;
-using Cloud.Silo.Hosting;
-using Cloud.Silo.Rollups;
 
 namespace Cloud.Silo.Keys;
 

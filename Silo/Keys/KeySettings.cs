@@ -1,4 +1,4 @@
-namespace Cloud.Silo.Hosting;
+namespace Cloud.Silo.Keys;
 
 /// <summary>Keys that are elsewhere than in the data folder. Bound from the section <c>Silo:Keys</c>.</summary>
 public sealed class KeySettings

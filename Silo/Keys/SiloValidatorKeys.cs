@@ -1,9 +1,9 @@
 using System.Collections.Immutable;
 using Cloud.Consensus.Signing;
 using Cloud.Grains.Validators;
+using Cloud.L1.Keys;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Keys;
 
 namespace Cloud.Silo.Keys;
 

@@ -1,10 +1,10 @@
 using System.Collections.Immutable;
 using Cloud.Consensus.Signing;
+using Cloud.L1.Keys;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Keys;
 
 namespace Cloud.Silo.Keys;
 

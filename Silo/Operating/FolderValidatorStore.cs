@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
+using Cloud.Deployment.Folders;
 using Cloud.Gateway.Operators;
-using Cloud.Settlement.Deployment;
 
 namespace Cloud.Silo.Operating;
 

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Cloud.Gateway.Status;
 using Cloud.Grains.Interfaces;
 using Cloud.Grains.Interfaces.Publishing;
+using Cloud.L1.Sending;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Publishing;
 

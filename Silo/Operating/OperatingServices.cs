@@ -1,11 +1,11 @@
+using Cloud.Deployment.Genesis;
+using Cloud.Deployment.Validators;
 using Cloud.Duties;
 using Cloud.Gateway.Health;
 using Cloud.Gateway.Operators;
 using Cloud.Gateway.Status;
 using Cloud.Grains.State;
 using Cloud.Grains.Validators;
-using Cloud.Replica.Genesis;
-using Cloud.Settlement.Deployment;
 using Cloud.Silo.Keys;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;

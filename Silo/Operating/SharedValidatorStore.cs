@@ -1,10 +1,11 @@
 using System.Collections.Immutable;
 using System.Data.Common;
 using Azure;
+using Cloud.Deployment.Validators;
 using Cloud.Gateway.Operators;
+using Cloud.L1.Keys;
+using Cloud.L1.Sending;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Deployment;
-using Cloud.Settlement.Keys;
 using Cloud.Silo.Keys;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;

@@ -1,4 +1,5 @@
 using Cloud.Grains.Publishing;
+using Cloud.L1.Sending;
 using Cloud.Settlement.LatePublishing;
 using Cloud.Settlement.Publishing;
 using Microsoft.AspNetCore.Builder;

@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
-using Cloud.Settlement.Keys;
+using Cloud.L1.Keys;
 
 namespace Cloud.Silo.Operating;
 

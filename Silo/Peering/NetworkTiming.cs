@@ -1,5 +1,4 @@
 using Cloud.Protocol.Time;
-using Cloud.Silo.Hosting;
 
 namespace Cloud.Silo.Peering;
 

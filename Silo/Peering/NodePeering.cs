@@ -1,15 +1,16 @@
 using System.Collections.Immutable;
+using Cloud.Deployment.Folders;
 using Cloud.Duties;
 using Cloud.Duties.Memory;
 using Cloud.Gateway.Eth;
 using Cloud.Gateway.Health;
+using Cloud.L1.Client;
+using Cloud.L1.Contracts;
+using Cloud.L1.JsonRpc;
 using Cloud.Network.Links;
 using Cloud.Network.Sockets;
 using Cloud.Settlement.BlobStores;
-using Cloud.Settlement.Contracts;
 using Cloud.Settlement.Joining;
-using Cloud.Settlement.L1;
-using Cloud.Silo.Rollups;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 

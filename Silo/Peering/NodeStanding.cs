@@ -1,7 +1,7 @@
+using Cloud.Duties.Alarms;
 using Cloud.Gateway.Eth;
 using Cloud.Network.Node;
 using Cloud.Replica.Node;
-using Cloud.Settlement.Alarms;
 
 namespace Cloud.Silo.Peering;
 

@@ -1,6 +1,7 @@
 using Cloud.Gateway.Http;
 using Cloud.Gateway.Keys;
 using Cloud.Gateway.Limits;
+using Cloud.Tenants;
 using Microsoft.AspNetCore.Http;
 
 namespace Cloud.Silo.Peering;

@@ -1,6 +1,7 @@
 using System.Collections.Frozen;
 using System.Text.Json;
 using System.Text.RegularExpressions;
+using Cloud.Deployment.Folders;
 using Cloud.Duties;
 using Cloud.Gateway.Limits;
 using Cloud.Network.Links;
@@ -8,7 +9,6 @@ using Cloud.Protocol.Primitives;
 using Cloud.Settlement.BlobStores;
 using Cloud.Settlement.Joining;
 using Cloud.Silo.Archiving;
-using Cloud.Silo.Rollups;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;

@@ -1,10 +1,9 @@
+using Cloud.Deployment.Folders;
+using Cloud.L1.Client;
+using Cloud.L1.Contracts;
+using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Joining;
-using Cloud.Settlement.JsonRpc;
-using Cloud.Settlement.L1;
-using Cloud.Silo.Hosting;
 using Cloud.Silo.Rollups;
 
 namespace Cloud.Silo.Peering;

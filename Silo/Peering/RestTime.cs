@@ -1,8 +1,8 @@
 using System.Text.Json;
+using Cloud.Deployment.Folders;
 using Cloud.Duties;
-using Cloud.Settlement.Alarms;
+using Cloud.Duties.Alarms;
 using Cloud.Settlement.Joining;
-using Cloud.Silo.Rollups;
 using Cloud.Storage;
 
 namespace Cloud.Silo.Peering;

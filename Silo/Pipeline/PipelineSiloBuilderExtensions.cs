@@ -7,15 +7,13 @@ using Cloud.Consensus.Proposing;
 using Cloud.Consensus.Settings;
 using Cloud.Consensus.Signing;
 using Cloud.Duties;
-using Cloud.Grains.Committees;
-using Cloud.Grains.Faults;
-using Cloud.Grains.Feed;
+using Cloud.Duties.Alarms;
+using Cloud.Grains.Interfaces.Feed;
 using Cloud.Grains.Publishing;
 using Cloud.Grains.State;
 using Cloud.Grains.Validators;
 using Cloud.Replica.Work;
-using Cloud.Settlement.Alarms;
-using Cloud.Settlement.L1Events;
+using Cloud.Settlement.Rollups;
 using Cloud.Silo.Adapters;
 using Cloud.Silo.Clustering;
 using Cloud.Silo.Transports;
@@ -24,14 +22,14 @@ using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Logging;
 using Orleans.Placement;
 
-namespace Cloud.Grains.Hosting;
+namespace Cloud.Silo.Pipeline;
 
 /// <summary>Adds the slot pipeline to a silo.</summary>
-public static class PipelineSiloBuilderExtensions
+internal static class PipelineSiloBuilderExtensions
 {
     /// <summary>
     /// Adds what the pipeline's grains need. Storage <see cref="GrainStates.Storage"/> and streams
-    /// <see cref="Interfaces.Feed.FeedStreams.Provider"/> come from the caller.
+    /// <see cref="FeedStreams.Provider"/> come from the caller.
     /// </summary>
     /// <param name="silo">The silo.</param>
     /// <param name="rollup">The rollup.</param>

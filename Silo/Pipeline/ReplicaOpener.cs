@@ -1,6 +1,6 @@
 using Cloud.Replica.Node;
 
-namespace Cloud.Grains.Feed;
+namespace Cloud.Silo.Pipeline;
 
 /// <summary>Gives the process's replica to its silo; called once, when the silo starts, on the scheduler on which the silo's own code runs.</summary>
 /// <param name="services">The silo's services.</param>

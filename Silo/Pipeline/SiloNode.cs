@@ -7,13 +7,12 @@ using Cloud.Grains.Interfaces.Feed;
 using Cloud.Network.Node;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Node;
-using Cloud.Replica.Work;
 using Cloud.Silo.Adapters;
 using Cloud.Silo.Clustering;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 
-namespace Cloud.Grains.Feed;
+namespace Cloud.Silo.Pipeline;
 
 /// <summary>Ties the committee's duties to a silo's life: opens the replica, and starts and stops them.</summary>
 /// <remarks>The duties run one turn at a time, on a scheduler of their own; in a simulation on the silo's.</remarks>

@@ -1,9 +1,10 @@
-using Cloud.Grains.Feed;
+using Cloud.Consensus.Ports;
 using Cloud.Protocol.Attesting;
 using Cloud.Protocol.Messages;
-using Cloud.Replica.Node;
+using Cloud.Replica.Attestation;
+using Cloud.Replica.Verdicts;
 
-namespace Cloud.Grains.Faults;
+namespace Cloud.Silo.Pipeline;
 
 /// <summary>Repeats claims with the silo's replica.</summary>
 /// <param name="silo">The silo.</param>

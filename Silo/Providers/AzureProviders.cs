@@ -10,7 +10,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Orleans.Serialization;
 using Orleans.Storage;
 
-namespace Cloud.Silo;
+namespace Cloud.Silo.Providers;
 
 /// <summary>Membership and slashing protection in Azure Tables, other grain state in Azure Blobs.</summary>
 internal static class AzureProviders

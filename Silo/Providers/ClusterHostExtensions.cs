@@ -1,6 +1,7 @@
 using Cloud.Consensus.Settings;
 using Cloud.Duties;
 using Cloud.Silo.Archiving;
+using Cloud.Silo.Clustering;
 using Cloud.Silo.Roles;
 using Cloud.Silo.States;
 using Microsoft.Extensions.DependencyInjection;
@@ -8,7 +9,7 @@ using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Orleans.Storage;
 
-namespace Cloud.Silo.Clustering;
+namespace Cloud.Silo.Providers;
 
 /// <summary>What a process in a cluster needs beside its silo.</summary>
 public static class ClusterHostExtensions

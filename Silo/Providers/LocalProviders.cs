@@ -1,7 +1,7 @@
 using Cloud.Silo.States;
 using Orleans.Configuration;
 
-namespace Cloud.Silo;
+namespace Cloud.Silo.Providers;
 
 /// <summary>A cluster of one process: grain state on disk in the data folder, or in memory.</summary>
 internal static class LocalProviders

@@ -11,7 +11,7 @@ using Orleans.Configuration;
 using Orleans.Serialization;
 using Orleans.Storage;
 
-namespace Cloud.Silo;
+namespace Cloud.Silo.Providers;
 
 /// <summary>Membership and grain state in PostgreSQL, through Orleans' ADO.NET providers.</summary>
 internal static class PostgreSqlProviders

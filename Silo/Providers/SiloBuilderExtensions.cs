@@ -2,7 +2,6 @@ using System.Net;
 using Cloud.Consensus.Cluster;
 using Cloud.Migrations.Version1;
 using Cloud.Silo.Clustering;
-using Cloud.Silo.Providers;
 using Cloud.Silo.Roles;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
@@ -10,7 +9,7 @@ using Orleans.Configuration;
 using Orleans.Runtime.Hosting;
 using Orleans.Storage;
 
-namespace Cloud.Silo;
+namespace Cloud.Silo.Providers;
 
 /// <summary>Sets a silo up for the product's grains.</summary>
 public static class SiloBuilderExtensions

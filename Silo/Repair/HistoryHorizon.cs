@@ -1,10 +1,10 @@
+using Cloud.Deployment.Folders;
 using Cloud.Duties;
-using Cloud.Replica.Chains;
+using Cloud.Duties.Alarms;
+using Cloud.Replica.Blocks;
 using Cloud.Replica.Node;
 using Cloud.Replica.Snapshots;
-using Cloud.Settlement.Alarms;
 using Cloud.Settlement.Watching;
-using Cloud.Silo.Rollups;
 
 namespace Cloud.Silo.Repair;
 

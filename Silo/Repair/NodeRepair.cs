@@ -1,9 +1,10 @@
 using System.Collections.Immutable;
+using Cloud.Duties.Alarms;
 using Cloud.Execution.State;
-using Cloud.Replica.Chains;
+using Cloud.Replica.Blocks;
+using Cloud.Replica.Import;
 using Cloud.Replica.Node;
 using Cloud.Replica.Recovery;
-using Cloud.Settlement.Alarms;
 using Cloud.Settlement.Watching;
 using Cloud.Silo.Health;
 using Cloud.Storage;

@@ -1,14 +1,14 @@
 using System.Collections.Immutable;
+using Cloud.Deployment.Folders;
 using Cloud.Duties;
-using Cloud.Replica.Chains;
+using Cloud.Duties.Alarms;
+using Cloud.L1.Client;
+using Cloud.L1.JsonRpc;
+using Cloud.Replica.Blocks;
 using Cloud.Replica.Snapshots;
-using Cloud.Settlement.Alarms;
 using Cloud.Settlement.BlobStores;
 using Cloud.Settlement.Joining;
-using Cloud.Settlement.L1;
 using Cloud.Settlement.Watching;
-using Cloud.Silo.Hosting;
-using Cloud.Silo.Rollups;
 using static System.FormattableString;
 
 namespace Cloud.Silo.Repair;

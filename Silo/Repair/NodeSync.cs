@@ -1,8 +1,9 @@
 using System.Collections.Immutable;
 using Cloud.Duties;
-using Cloud.Protocol.Locks;
+using Cloud.L1.Client;
+using Cloud.Protocol.Messages;
+using Cloud.Replica.Import;
 using Cloud.Replica.Node;
-using Cloud.Settlement.L1;
 using Cloud.Settlement.L1Events;
 using Cloud.Settlement.Rollups;
 using Cloud.Settlement.Watching;

@@ -1,8 +1,6 @@
 using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
-using Cloud.Grains.Committees;
 using Cloud.Protocol.Committees;
-using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Validation;
 using Cloud.Replica.Journaling;

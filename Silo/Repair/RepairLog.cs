@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using Cloud.Replica.Chains;
+using Cloud.Replica.Blocks;
 using Cloud.Storage;
 
 namespace Cloud.Silo.Repair;

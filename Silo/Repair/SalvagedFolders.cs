@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
+using Cloud.Deployment.Folders;
 using Cloud.Gateway.Status;
 using Cloud.Protocol.Time;
-using Cloud.Settlement.Deployment;
-using Cloud.Silo.Rollups;
+using Cloud.Silo.Providers;
 using Cloud.Silo.States;
 using Cloud.Storage;
 using static System.FormattableString;

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
+using Cloud.Deployment.Folders;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Deployment;
 using Cloud.Silo.Rollups;
 using Microsoft.Extensions.DependencyInjection;
 

@@ -1,9 +1,9 @@
 using System.Collections.Immutable;
+using Cloud.Deployment.Folders;
+using Cloud.Deployment.Genesis;
 using Cloud.Protocol.Primitives;
-using Cloud.Replica.Genesis;
 using Cloud.Silo.Keys;
 using Cloud.Silo.Operating;
-using Cloud.Silo.Rollups;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Cloud.Silo.Roles;

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
-using Cloud.Settlement.Deployment;
+using Cloud.Deployment.Folders;
+using Cloud.L1.Client;
 using Cloud.Settlement.Keeping;
-using Cloud.Settlement.L1;
 using Cloud.Silo.Peering;
 using Cloud.Silo.Rollups;
 using Microsoft.Extensions.DependencyInjection;

@@ -1,9 +1,10 @@
 using System.Collections.Immutable;
+using Cloud.Deployment.Folders;
+using Cloud.Deployment.Genesis;
+using Cloud.L1.Client;
+using Cloud.L1.Keys;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Feed;
-using Cloud.Replica.Genesis;
-using Cloud.Settlement.Keys;
-using Cloud.Settlement.L1;
 using Cloud.Silo.Keys;
 using Cloud.Silo.Operating;
 using Cloud.Silo.Peering;

@@ -1,4 +1,4 @@
-namespace Cloud.Silo.Peering;
+namespace Cloud.Silo.Roles;
 
 /// <summary>How an installation takes part in a rollup.</summary>
 public enum Participation

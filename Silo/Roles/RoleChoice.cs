@@ -1,6 +1,5 @@
-using Cloud.Settlement.Deployment;
-using Cloud.Silo.Builders;
-using Cloud.Silo.Hosting;
+using Cloud.Builder;
+using Cloud.Deployment.Folders;
 using Cloud.Silo.Keys;
 using Cloud.Silo.Peering;
 using Cloud.Silo.Rollups;

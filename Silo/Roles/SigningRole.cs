@@ -1,7 +1,7 @@
+using Cloud.Deployment.Folders;
+using Cloud.Deployment.Genesis;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Feed;
-using Cloud.Replica.Genesis;
-using Cloud.Settlement.Deployment;
 using Cloud.Silo.Keys;
 using Cloud.Silo.Operating;
 using Cloud.Silo.Rollups;

@@ -1,10 +1,10 @@
 using System.Diagnostics.Metrics;
 using Cloud.Duties;
+using Cloud.L1.Work;
 using Cloud.Network.Node;
 using Cloud.Settlement.LatePublishing;
 using Cloud.Settlement.Rollups;
 using Cloud.Settlement.Watching;
-using Cloud.Settlement.Work;
 using Cloud.Silo.Adapters;
 using Microsoft.Extensions.Logging;
 

@@ -1,4 +1,4 @@
-using Cloud.Grains.Committees;
+using Cloud.Consensus.Ports;
 using Cloud.Protocol.Committees;
 using Cloud.Settlement.Rollups;
 using Cloud.Settlement.Watching;

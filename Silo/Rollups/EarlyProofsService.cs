@@ -1,11 +1,11 @@
 using Cloud.Duties;
+using Cloud.L1.Blobs;
+using Cloud.L1.Work;
 using Cloud.Protocol.Messages;
-using Cloud.Replica.Chains;
+using Cloud.Replica.Blocks;
 using Cloud.Replica.Events;
 using Cloud.Replica.Node;
-using Cloud.Settlement.Blobs;
 using Cloud.Settlement.Publishing;
-using Cloud.Settlement.Work;
 using Cloud.Silo.Admission;
 
 namespace Cloud.Silo.Rollups;

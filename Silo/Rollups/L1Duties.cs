@@ -1,17 +1,16 @@
 using Cloud.Duties;
+using Cloud.Duties.Alarms;
+using Cloud.L1.Contracts;
+using Cloud.L1.Sending;
+using Cloud.L1.Work;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Node;
-using Cloud.Settlement.Alarms;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Following;
 using Cloud.Settlement.Keeping;
 using Cloud.Settlement.Proving;
 using Cloud.Settlement.Rewards;
 using Cloud.Settlement.Rollups;
 using Cloud.Settlement.Watching;
-using Cloud.Settlement.Withdrawals;
-using Cloud.Settlement.Work;
 using Cloud.Silo.Health;
 using Microsoft.Extensions.Logging;
 

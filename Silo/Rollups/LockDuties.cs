@@ -1,6 +1,6 @@
 using System.Diagnostics.Metrics;
+using Cloud.Duties.Alarms;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Alarms;
 using Cloud.Settlement.LatePublishing;
 using Cloud.Settlement.Slashing;
 using Cloud.Settlement.Watching;

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Replica.Node;
 using Cloud.Replica.Views;

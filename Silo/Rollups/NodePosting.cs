@@ -1,14 +1,16 @@
+using Cloud.Deployment.Folders;
 using Cloud.Duties;
+using Cloud.L1.Contracts;
+using Cloud.L1.Keys;
+using Cloud.L1.Work;
 using Cloud.Network.Node;
 using Cloud.Network.Ports;
 using Cloud.Replica.Node;
 using Cloud.Settlement.BlobStores;
-using Cloud.Settlement.Keys;
 using Cloud.Settlement.LatePublishing;
 using Cloud.Settlement.Proving;
 using Cloud.Settlement.Publishing;
 using Cloud.Settlement.Rollups;
-using Cloud.Settlement.Work;
 using Cloud.Silo.Adapters;
 using Microsoft.Extensions.DependencyInjection;
 

@@ -1,14 +1,15 @@
+using Cloud.Deployment.Folders;
 using Cloud.Duties;
+using Cloud.Duties.Alarms;
 using Cloud.Gateway.Health;
+using Cloud.L1.Client;
+using Cloud.L1.Contracts;
+using Cloud.L1.Keys;
+using Cloud.L1.Sending;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Node;
-using Cloud.Settlement.Alarms;
-using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Following;
-using Cloud.Settlement.Keys;
-using Cloud.Settlement.L1;
 using Cloud.Settlement.Proving;
-using Cloud.Settlement.Rollups;
 using Cloud.Silo.Health;
 using Microsoft.Extensions.DependencyInjection;
 

@@ -1,9 +1,8 @@
+using Cloud.Duties.Alarms;
+using Cloud.L1.Client;
+using Cloud.L1.Keys;
+using Cloud.L1.Sending;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Alarms;
-using Cloud.Settlement.Deployment;
-using Cloud.Settlement.Keys;
-using Cloud.Settlement.L1;
-using Cloud.Settlement.Publishing;
 using Cloud.Silo.Books;
 using Cloud.Tenants;
 

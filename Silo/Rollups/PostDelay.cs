@@ -1,9 +1,8 @@
+using Cloud.Deployment.Genesis;
+using Cloud.L1.Contracts;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Time;
-using Cloud.Replica.Genesis;
 using Cloud.Settlement.Publishing;
-using Cloud.Settlement.Rollups;
-using Cloud.Silo.Hosting;
 using static System.FormattableString;
 
 namespace Cloud.Silo.Rollups;

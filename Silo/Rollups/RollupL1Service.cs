@@ -1,6 +1,6 @@
 using Cloud.Duties;
-using Cloud.Settlement.L1;
-using Cloud.Settlement.Publishing;
+using Cloud.L1.JsonRpc;
+using Cloud.L1.Sending;
 using Cloud.Settlement.Rollups;
 using Microsoft.Extensions.Logging;
 

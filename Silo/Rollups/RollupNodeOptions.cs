@@ -1,11 +1,11 @@
+using Cloud.Consensus.Settings;
+using Cloud.Duties.Alarms;
 using Cloud.Execution.State;
-using Cloud.Grains.Hosting;
+using Cloud.L1.Keys;
+using Cloud.L1.Sending;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Proposing;
 using Cloud.Protocol.Time;
-using Cloud.Settlement.Alarms;
-using Cloud.Settlement.Keys;
-using Cloud.Settlement.Publishing;
 using Cloud.Silo.Archiving;
 using Cloud.Silo.Peering;
 

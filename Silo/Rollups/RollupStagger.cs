@@ -1,7 +1,7 @@
-using Cloud.Grains.Hosting;
+using Cloud.Consensus.Settings;
+using Cloud.Deployment.Genesis;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
-using Cloud.Replica.Genesis;
 
 namespace Cloud.Silo.Rollups;
 

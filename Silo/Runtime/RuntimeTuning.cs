@@ -1,5 +1,4 @@
 using Cloud.Duties;
-using Cloud.Silo.Hosting;
 using Microsoft.Extensions.Configuration;
 
 namespace Cloud.Silo.Runtime;

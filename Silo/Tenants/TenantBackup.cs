@@ -1,7 +1,7 @@
 using System.Text.Json;
 using Cloud.Duties;
+using Cloud.Duties.Alarms;
 using Cloud.Gateway.Keys;
-using Cloud.Settlement.Alarms;
 using Cloud.Storage;
 using Cloud.Tenants;
 

@@ -1,7 +1,7 @@
+using Cloud.Deployment.Folders;
 using Cloud.Duties;
 using Cloud.Grains.Interfaces;
 using Cloud.Grains.Interfaces.Feed;
-using Cloud.Settlement.Deployment;
 using Cloud.Tenants;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Streams;

@@ -1,6 +1,6 @@
 using Cloud.Consensus.Cluster;
 using Cloud.Consensus.Ports;
-using Cloud.Grains.Hosting;
+using Cloud.Consensus.Settings;
 using Cloud.Network.Links;
 using Cloud.Silo.Logs;
 using Microsoft.Extensions.DependencyInjection;

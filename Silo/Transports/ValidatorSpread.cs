@@ -3,7 +3,6 @@ using Cloud.Consensus.Duties;
 using Cloud.Consensus.Members;
 using Cloud.Consensus.Settings;
 using Cloud.Consensus.Signing;
-using Cloud.Grains.Hosting;
 using Cloud.Grains.Interfaces;
 using Cloud.Grains.Interfaces.Validators;
 using Cloud.Protocol.Primitives;

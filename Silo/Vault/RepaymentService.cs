@@ -1,9 +1,10 @@
+using Cloud.Deployment.Governance;
 using Cloud.Duties;
+using Cloud.Duties.Alarms;
+using Cloud.L1.Client;
+using Cloud.L1.JsonRpc;
+using Cloud.L1.Sending;
 using Cloud.Replica.Node;
-using Cloud.Settlement.Alarms;
-using Cloud.Settlement.Deployment;
-using Cloud.Settlement.Governance;
-using Cloud.Settlement.L1;
 using Cloud.Settlement.Rollups;
 using Cloud.Settlement.Vault;
 using Cloud.Silo.Health;

@@ -1,10 +1,10 @@
 using System.Collections.Immutable;
+using Cloud.Bridge.Withdrawals;
 using Cloud.Execution.State;
+using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Node;
 using Cloud.Replica.Views;
-using Cloud.Settlement.L1;
-using Cloud.Settlement.Withdrawals;
 using LogFilter = Cloud.Execution.Blocks.LogFilter;
 using LogSearch = Cloud.Execution.Blocks.LogSearch;
 

@@ -1,12 +1,14 @@
+using Cloud.Deployment.Folders;
+using Cloud.Deployment.Genesis;
+using Cloud.Deployment.Governance;
 using Cloud.Duties;
+using Cloud.L1.Client;
+using Cloud.L1.JsonRpc;
+using Cloud.L1.Sending;
 using Cloud.Replica.Node;
-using Cloud.Settlement.Deployment;
-using Cloud.Settlement.Governance;
-using Cloud.Settlement.L1;
 using Cloud.Settlement.Rollups;
 using Cloud.Settlement.Vault;
 using Cloud.Silo.Health;
-using Cloud.Silo.Rollups;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 

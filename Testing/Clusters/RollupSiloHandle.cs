@@ -1,5 +1,5 @@
-using Cloud.Grains.Feed;
 using Cloud.Silo.Hosting;
+using Cloud.Silo.Pipeline;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;

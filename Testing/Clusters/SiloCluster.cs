@@ -1,15 +1,15 @@
 using System.Collections.Immutable;
 using System.Globalization;
 using System.Net;
-using Cloud.Grains.Feed;
-using Cloud.Settlement.Deployment;
+using Cloud.Deployment.Folders;
 using Cloud.Silo;
 using Cloud.Silo.Hosting;
-using Cloud.Silo.Rollups;
+using Cloud.Silo.Pipeline;
 using Cloud.Silo.States;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Configuration;
 using Orleans.TestingHost;
+using SiloBuilderExtensions = Cloud.Silo.Providers.SiloBuilderExtensions;
 
 namespace Cloud.Testing.Clusters;
 
@@ -185,9 +185,9 @@ public sealed class SiloCluster
         // The chain's clock can be far ahead of the one with which Orleans stamps a join.
         silo.Configure<ClusterMembershipOptions>(static joins => joins.EvictWhenMaxJoinAttemptTimeExceeded = false);
         string folder = Path.Combine(_options.DataFolder, "cluster");
-        silo.AddLmdbGrainStorage(Cloud.Silo.SiloBuilderExtensions.StateStorage, storage => storage.Directory = folder)
+        silo.AddLmdbGrainStorage(SiloBuilderExtensions.StateStorage, storage => storage.Directory = folder)
             .AddLmdbGrainStorage(
-                Cloud.Silo.SiloBuilderExtensions.SubscriptionStorage, storage => storage.Directory = folder)
+                SiloBuilderExtensions.SubscriptionStorage, storage => storage.Directory = folder)
             .AddLmdbGrainStorageAsDefault(storage => storage.Directory = folder);
     }
 }

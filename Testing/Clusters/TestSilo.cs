@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
-using Cloud.Grains.Feed;
 using Cloud.Protocol.Primitives;
 using Cloud.Silo.Hosting;
+using Cloud.Silo.Pipeline;
 
 namespace Cloud.Testing.Clusters;
 

@@ -1,8 +1,9 @@
 using System.CommandLine;
+using Cloud.L1.Client;
+using Cloud.L1.Contracts;
+using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Statuses;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.L1;
 using Cloud.Silo.Rollups;
 using Cloud.Testing;
 using static Cloud.Load.DrillOptions;

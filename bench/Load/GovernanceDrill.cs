@@ -1,8 +1,9 @@
 using System.CommandLine;
 using System.Text.Json;
+using Cloud.Deployment.Folders;
+using Cloud.Deployment.Governance;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Statuses;
-using Cloud.Settlement.Governance;
 using Cloud.Silo.Rollups;
 using Cloud.Testing;
 

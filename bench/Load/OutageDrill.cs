@@ -2,7 +2,7 @@ using System.CommandLine;
 using System.Text.Json;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
-using Cloud.Replica.Node;
+using Cloud.Replica.Head;
 using Cloud.Silo;
 using Cloud.Silo.Rollups;
 using Cloud.Testing;

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
+using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
-using Cloud.Settlement.JsonRpc;
 using Cloud.Traffic;
 
 namespace Cloud.Load;

@@ -1,8 +1,9 @@
 using System.Diagnostics;
+using Cloud.Deployment.Folders;
+using Cloud.Deployment.Genesis;
+using Cloud.Deployment.Provisioning;
 using Cloud.Harness;
 using Cloud.Protocol.Primitives;
-using Cloud.Replica.Genesis;
-using Cloud.Settlement.Deployment;
 using Cloud.Silo.Rollups;
 using Cloud.Testing;
 using Cloud.Testing.L1;

@@ -163,28 +163,14 @@ public sealed partial class LayoutTests
     }
 
     [Fact]
-    public void A_namespace_is_that_of_the_folder_unless_it_was_released_as_another()
-    {
-        List<string> violations = [];
-        foreach ((string project, XDocument file) in Repository.ProductProjects)
-        {
-            string root = file.Descendants("RootNamespace").SingleOrDefault()?.Value ?? $"Cloud.{project}";
-            foreach (var folder in SourceFile.Of(project).GroupBy(source => Path.GetDirectoryName(source.Path)!))
-            {
-                // A public type keeps its namespace when it moves, and its folder's other types may share it.
-                string[] allowed =
-                [
-                    "",
-                    $"{root}.{folder.Key.Replace('/', '.')}".TrimEnd('.'),
-                    .. folder.Where(source => source.PublicTypes.Any()).Select(source => source.Namespace),
-                ];
-                violations.AddRange(folder.Where(source => !allowed.Contains(source.Namespace))
-                    .Select(source => $"{project}/{source.Path}: {source.Namespace}, not {allowed[1]}"));
-            }
-        }
-
-        Assert.Empty(violations);
-    }
+    public void A_namespace_is_that_of_the_folder_unless_the_type_is_released() => Assert.Empty(
+        from project in Repository.ProductProjects
+        let root = project.Value.Descendants("RootNamespace").SingleOrDefault()?.Value ?? $"Cloud.{project.Key}"
+        from source in SourceFile.Of(project.Key)
+        let wanted = string.Join('.', [root, .. source.Path.Split('/')[..^1]])
+        where source.Namespace.Length > 0 && source.Namespace != wanted
+        where !source.PublicTypes.Intersect(ReleasedTypeTests.Released).Any()
+        select $"{project.Key}/{source.Path}: {source.Namespace}, not {wanted}");
 
     [Fact]
     public void The_solution_holds_every_project()

@@ -1,7 +1,7 @@
 using System.Text.Json;
 using Cloud.Cli.Funds;
+using Cloud.L1.Abi;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Contracts;
 using User = Cloud.Cli.Tests.BridgeFixture.User;
 
 namespace Cloud.Cli.Tests;

@@ -1,8 +1,8 @@
 using System.Text.Json;
+using Cloud.Deployment.Folders;
+using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.L1;
 using Cloud.Settlement.Rollups;
-using Cloud.Silo.Rollups;
 using Cloud.Testing;
 using Cloud.Testing.L1;
 using Cloud.Tests;

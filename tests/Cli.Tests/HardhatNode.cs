@@ -2,8 +2,8 @@ using System.Diagnostics;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Cloud.Harness;
-using Cloud.Settlement.JsonRpc;
-using Cloud.Settlement.L1;
+using Cloud.L1.Client;
+using Cloud.L1.JsonRpc;
 
 namespace Cloud.Cli.Tests;
 

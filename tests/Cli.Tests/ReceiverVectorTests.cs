@@ -1,9 +1,10 @@
 using System.Text.Json;
+using Cloud.Bridge.Tokens;
 using Cloud.Cli.Funds;
 using Cloud.Harness;
+using Cloud.L1.Contracts;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Rollups;
-using Cloud.Settlement.Withdrawals;
 
 namespace Cloud.Cli.Tests;
 

@@ -1,7 +1,7 @@
 using System.Security.Cryptography.X509Certificates;
+using Cloud.Deployment.Folders;
 using Cloud.Harness;
-using Cloud.Settlement.Deployment;
-using Cloud.Settlement.Keys;
+using Cloud.L1.Keys;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
 
 namespace Cloud.Cli.Tests;

@@ -1,9 +1,10 @@
+using Cloud.Bridge.Tokens;
+using Cloud.L1.Abi;
+using Cloud.L1.Client;
+using Cloud.L1.JsonRpc;
+using Cloud.L1.Keys;
+using Cloud.L1.Sending;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.Deployment;
-using Cloud.Settlement.Keys;
-using Cloud.Settlement.L1;
-using Cloud.Settlement.Withdrawals;
 using Cloud.Testing;
 
 namespace Cloud.Cli.Tests;

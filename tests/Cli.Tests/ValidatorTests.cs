@@ -1,9 +1,10 @@
 using System.Text.Json;
+using Cloud.Deployment.Folders;
+using Cloud.Deployment.Provisioning;
 using Cloud.Harness;
+using Cloud.L1.Keys;
+using Cloud.L1.Sending;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Deployment;
-using Cloud.Settlement.Keys;
-using Cloud.Silo.Rollups;
 using Cloud.Testing;
 using Cloud.Testing.L1;
 

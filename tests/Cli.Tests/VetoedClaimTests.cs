@@ -1,10 +1,11 @@
 using System.Text.Json;
 using Cloud.Cli.Funds;
+using Cloud.Deployment.Folders;
+using Cloud.L1.Client;
+using Cloud.L1.Contracts;
+using Cloud.L1.JsonRpc;
+using Cloud.L1.Keys;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.Deployment;
-using Cloud.Settlement.Keys;
-using Cloud.Settlement.L1;
 using Cloud.Settlement.Rollups;
 using Cloud.Testing;
 using Cloud.Testing.L1;

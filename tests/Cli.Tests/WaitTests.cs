@@ -1,14 +1,15 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Cloud.Bridge.Tokens;
+using Cloud.Bridge.Withdrawals;
 using Cloud.Cli.Funds;
+using Cloud.Deployment.Genesis;
 using Cloud.Execution.Processing;
+using Cloud.L1.Abi;
+using Cloud.L1.Contracts;
+using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Primitives;
-using Cloud.Replica.Genesis;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.JsonRpc;
-using Cloud.Settlement.L1;
 using Cloud.Settlement.Rollups;
-using Cloud.Settlement.Withdrawals;
 using Cloud.Testing.L1;
 using Spectre.Console;
 

@@ -1,9 +1,8 @@
 using System.Text.Json;
-using Cloud.Gateway.Keys;
+using Cloud.Deployment.Folders;
 using Cloud.Harness;
 using Cloud.Host.Fleet;
 using Cloud.Host.Tests.Fleet;
-using Cloud.Settlement.Deployment;
 using Cloud.Silo.Tenants;
 using Cloud.Tenants;
 using Cloud.Testing.L1;

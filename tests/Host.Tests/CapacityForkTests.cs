@@ -1,15 +1,15 @@
 using System.Text.Json;
 using Cloud.Builder;
+using Cloud.Deployment.Governance;
 using Cloud.Execution.Building;
 using Cloud.Harness;
+using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
 using Cloud.Protocol.Transactions;
-using Cloud.Replica.Chains;
+using Cloud.Replica.Blocks;
 using Cloud.Replica.Statuses;
-using Cloud.Settlement.Governance;
-using Cloud.Settlement.JsonRpc;
 using Cloud.Testing;
 using Cloud.Tests;
 

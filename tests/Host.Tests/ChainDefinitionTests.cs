@@ -1,8 +1,8 @@
 using System.Text.Json.Nodes;
+using Cloud.Deployment.Folders;
+using Cloud.Deployment.Genesis;
 using Cloud.Execution.Processing;
 using Cloud.Protocol.Primitives;
-using Cloud.Replica.Genesis;
-using Cloud.Settlement.Deployment;
 using Cloud.Silo.Rollups;
 
 namespace Cloud.Host.Tests;

@@ -1,9 +1,9 @@
 using System.Collections.Immutable;
+using Cloud.L1.Client;
+using Cloud.L1.JsonRpc;
+using Cloud.L1.Sending;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Costs;
-using Cloud.Settlement.Deployment;
-using Cloud.Settlement.L1;
-using Cloud.Settlement.Publishing;
 using Cloud.Silo.Books;
 using Cloud.Tenants;
 using Cloud.Testing.L1;

@@ -1,5 +1,6 @@
 using System.Text.Json;
-using Cloud.Settlement.L1;
+using Cloud.L1.Client;
+using Cloud.L1.JsonRpc;
 using Cloud.Silo;
 using Cloud.Testing.L1;
 

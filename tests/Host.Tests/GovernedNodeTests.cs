@@ -1,13 +1,14 @@
 using System.Net.Http.Json;
 using System.Text.Json;
+using Cloud.Deployment.Governance;
+using Cloud.Deployment.Validators;
+using Cloud.Duties.Alarms;
 using Cloud.Gateway.Tests.Status;
+using Cloud.L1.Client;
+using Cloud.L1.Keys;
+using Cloud.L1.Sending;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Alarms;
-using Cloud.Settlement.Deployment;
-using Cloud.Settlement.Governance;
-using Cloud.Settlement.Keys;
-using Cloud.Settlement.L1;
-using Cloud.Settlement.Publishing;
+using Cloud.Replica.Production;
 using Cloud.Testing;
 using Cloud.Tests;
 
@@ -58,8 +59,8 @@ public sealed class GovernedNodeTests
         await UntilAsync(() => cloud.Host.Alarms.Active.Any(
             alarm => alarm.Kind.Name == "rules-unknown" && alarm.Cause.Contains(fork.Name, StringComparison.Ordinal)));
         ulong slot = cloud.Replica.Timetable.Consensus.BuildingSlotAt(cloud.Clock.GetUtcNow())!.Value;
-        Replica.Node.ParentChoice choice = await cloud.Replica.ChooseParentAsync(slot + 1);
-        Assert.IsNotType<Replica.Node.ParentChoice.Chosen>(choice);
+        ParentChoice choice = await cloud.Replica.ChooseParentAsync(slot + 1);
+        Assert.IsNotType<ParentChoice.Chosen>(choice);
         shown = JsonElement.Parse(await http.GetStringAsync("/api/v1/governance", token));
         Assert.False(shown.GetProperty("forks")[0].GetProperty("isKnown").GetBoolean());
 

@@ -1,6 +1,6 @@
+using Cloud.L1.Sending;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Publishing;
 using Cloud.Silo;
 using Cloud.Silo.Publishing;
 using Microsoft.Extensions.DependencyInjection;

@@ -1,5 +1,5 @@
-using Cloud.Settlement.Deployment;
-using Cloud.Settlement.L1;
+using Cloud.Deployment.Provisioning;
+using Cloud.L1.JsonRpc;
 using Cloud.Silo;
 using Cloud.Silo.Rollups;
 using Cloud.Testing.L1;

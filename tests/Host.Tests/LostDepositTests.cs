@@ -1,10 +1,12 @@
+using Cloud.Deployment.Folders;
+using Cloud.Deployment.Provisioning;
 using Cloud.Execution.State;
 using Cloud.Host.Tests.Repair;
+using Cloud.L1.Sending;
 using Cloud.Protocol.Deposits;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Statuses;
-using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Rollups;
 using Cloud.Silo.Hosting;
 using Cloud.Silo.Rollups;

@@ -1,12 +1,12 @@
 using System.Net.Http.Json;
+using Cloud.Deployment.Folders;
+using Cloud.Duties.Alarms;
+using Cloud.L1.Contracts;
+using Cloud.L1.Sending;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Alarms;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Rollups;
 using Cloud.Settlement.Watching;
 using Cloud.Silo.Hosting;

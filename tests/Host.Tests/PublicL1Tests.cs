@@ -1,8 +1,10 @@
 using System.Net;
 using System.Text.Json;
+using Cloud.Deployment.Folders;
+using Cloud.Deployment.Plans;
+using Cloud.Deployment.Provisioning;
 using Cloud.Harness;
 using Cloud.Host.Tests.Fleet;
-using Cloud.Settlement.Deployment;
 using Cloud.Silo;
 using Cloud.Silo.Rollups;
 using Cloud.Testing;

@@ -1,6 +1,6 @@
 using Cloud.Host.Tests.Repair;
 using Cloud.Protocol.Committees;
-using Cloud.Protocol.Locks;
+using Cloud.Protocol.Messages;
 using Cloud.Protocol.Voting;
 using Cloud.Replica.Journaling;
 using Cloud.Settlement.Rollups;

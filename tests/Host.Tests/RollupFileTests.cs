@@ -1,6 +1,7 @@
 using System.Text;
+using Cloud.Deployment.Folders;
+using Cloud.Deployment.Genesis;
 using Cloud.Execution.Processing;
-using Cloud.Replica.Genesis;
 using Cloud.Silo.Rollups;
 using Cloud.Storage;
 

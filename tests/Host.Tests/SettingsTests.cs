@@ -6,6 +6,7 @@ using System.Text;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using Cloud.Silo.Hosting;
+using Cloud.Silo.Keys;
 using Microsoft.Extensions.Configuration;
 
 namespace Cloud.Host.Tests;

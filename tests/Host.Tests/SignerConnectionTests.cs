@@ -1,11 +1,11 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Cloud.Deployment.Folders;
 using Cloud.Harness;
+using Cloud.L1.Keys;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Deployment;
-using Cloud.Settlement.Keys;
-using Cloud.Silo.Hosting;
+using Cloud.Silo;
 using Cloud.Silo.Keys;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
 

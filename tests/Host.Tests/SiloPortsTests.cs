@@ -1,4 +1,5 @@
 using Cloud.Silo;
+using Cloud.Silo.Providers;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;

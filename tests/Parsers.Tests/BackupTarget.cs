@@ -1,7 +1,7 @@
 using System.Formats.Tar;
 using System.IO.Compression;
+using Cloud.Deployment.Folders;
 using Cloud.Execution.Tests.State;
-using Cloud.Settlement.Deployment;
 using Cloud.Storage;
 
 namespace Cloud.Parsers.Tests;

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using System.IO.Compression;
-using Cloud.Settlement.Blobs;
+using Cloud.L1.Blobs;
 
 namespace Cloud.Parsers.Tests;
 

@@ -1,6 +1,6 @@
 using System.Text;
+using Cloud.Deployment.Genesis;
 using Cloud.Harness;
-using Cloud.Replica.Genesis;
 
 namespace Cloud.Parsers.Tests;
 

@@ -1,5 +1,6 @@
+using Cloud.Deployment.Folders;
+using Cloud.Deployment.Validators;
 using Cloud.Gateway.Operators;
-using Cloud.Settlement.Deployment;
 using Cloud.Tests;
 using Microsoft.Extensions.DependencyInjection;
 

@@ -1,10 +1,11 @@
 using System.Text.Json;
+using Cloud.Deployment.Folders;
 using Cloud.Grains.Interfaces;
+using Cloud.L1.Keys;
+using Cloud.L1.Sending;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Statuses;
-using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Keeping;
-using Cloud.Settlement.Keys;
 using Cloud.Testing.Clusters;
 using Cloud.Testing.L1;
 using Cloud.Tests;

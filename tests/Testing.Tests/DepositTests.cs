@@ -1,9 +1,10 @@
+using Cloud.Deployment.Provisioning;
 using Cloud.Execution.State;
+using Cloud.L1.Sending;
 using Cloud.Protocol.Deposits;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
 using Cloud.Replica.Statuses;
-using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Rollups;
 using Cloud.Testing.L1;
 using Cloud.Tests;

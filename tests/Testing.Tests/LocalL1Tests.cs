@@ -1,4 +1,4 @@
-using Cloud.Settlement.L1;
+using Cloud.L1.JsonRpc;
 using Cloud.Testing.L1;
 
 namespace Cloud.Testing.Tests;

@@ -1,10 +1,9 @@
+using Cloud.Bridge.Tokens;
+using Cloud.Deployment.Genesis;
 using Cloud.Execution.Processing;
 using Cloud.Execution.State;
+using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Primitives;
-using Cloud.Replica.Genesis;
-using Cloud.Settlement.Deployment;
-using Cloud.Settlement.L1;
-using Cloud.Settlement.Withdrawals;
 using Cloud.Tests;
 
 namespace Cloud.Testing.Tests;

@@ -1,9 +1,9 @@
 using System.Net.Http.Json;
 using System.Text.Json;
-using Cloud.Protocol.Locks;
+using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
-using Cloud.Replica.Chain;
 using Cloud.Replica.Events;
+using Cloud.Replica.ForkChoice;
 using Cloud.Replica.Statuses;
 using Cloud.Replica.Views;
 

@@ -1,8 +1,9 @@
 using System.Text.Json;
+using Cloud.L1.Client;
+using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Proofs;
 using Cloud.Replica.Statuses;
-using Cloud.Settlement.L1;
 using Cloud.Settlement.Rollups;
 using Cloud.Testing.L1;
 using Microsoft.Extensions.DependencyInjection;

@@ -1,5 +1,6 @@
 using System.Net.Http.Json;
 using System.Text.Json;
+using Cloud.Deployment.Folders;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
@@ -7,7 +8,6 @@ using Cloud.Protocol.Tallies;
 using Cloud.Protocol.Validation;
 using Cloud.Replica.Feed;
 using Cloud.Replica.Statuses;
-using Cloud.Settlement.Deployment;
 using Cloud.Tests;
 
 namespace Cloud.Testing.Tests;

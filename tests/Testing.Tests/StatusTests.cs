@@ -1,14 +1,15 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Cloud.Deployment.Genesis;
 using Cloud.Execution.State;
 using Cloud.Gateway.Tests.Status;
 using Cloud.Harness;
+using Cloud.L1.Client;
+using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Proofs;
-using Cloud.Replica.Genesis;
 using Cloud.Replica.Statuses;
-using Cloud.Settlement.L1;
 using Cloud.Settlement.Rollups;
 using Cloud.Settlement.Watching;
 using Cloud.Tests;

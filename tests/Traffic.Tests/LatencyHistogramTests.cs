@@ -1,5 +1,3 @@
-using Cloud.Testing.Load;
-
 namespace Cloud.Traffic.Tests;
 
 public sealed class LatencyHistogramTests

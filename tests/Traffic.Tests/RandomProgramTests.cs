@@ -1,5 +1,5 @@
 using Cloud.Execution.Evm;
-using Cloud.Execution.Journal;
+using Cloud.Execution.Evm.Journal;
 using Cloud.Execution.Processing;
 using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Crypto;

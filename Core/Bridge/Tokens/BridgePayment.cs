@@ -1,6 +1,6 @@
 using Cloud.Protocol.Primitives;
 
-namespace Cloud.Settlement.Withdrawals;
+namespace Cloud.Bridge.Tokens;
 
 /// <summary>What a withdrawal makes the bridge on L1 pay.</summary>
 /// <param name="Token">The token on L1; zero for ether.</param>

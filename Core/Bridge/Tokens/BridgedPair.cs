@@ -1,6 +1,6 @@
 using Cloud.Protocol.Primitives;
 
-namespace Cloud.Settlement.Withdrawals;
+namespace Cloud.Bridge.Tokens;
 
 /// <summary>A token of L1 and its side on the L2.</summary>
 /// <param name="OnL1">The token on L1.</param>

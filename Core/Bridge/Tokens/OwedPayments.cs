@@ -1,7 +1,7 @@
+using Cloud.L1.Abi;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Contracts;
 
-namespace Cloud.Settlement.Withdrawals;
+namespace Cloud.Bridge.Tokens;
 
 /// <summary>
 /// Calldata of the bridge on L1 for payments that a token or a receiver has refused, from contract version 3 on. The

@@ -1,12 +1,14 @@
 using System.Collections.Immutable;
 using System.Text;
+using Cloud.Bridge.Withdrawals;
+using Cloud.L1.Abi;
+using Cloud.L1.Contracts;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Deposits;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Contracts;
 
-namespace Cloud.Settlement.Withdrawals;
+namespace Cloud.Bridge.Tokens;
 
 /// <summary>The token bridge of a rollup: a contract on each side, whose addresses follow from the rollup's. Anybody may put them up (contracts/src/L1StandardBridge.sol).</summary>
 public sealed class TokenBridge

@@ -1,10 +1,13 @@
 using System.Collections.Immutable;
 using System.Text;
+using Cloud.Bridge.Withdrawals;
+using Cloud.L1.Abi;
+using Cloud.L1.Client;
+using Cloud.L1.Contracts;
+using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.L1;
 
-namespace Cloud.Settlement.Withdrawals;
+namespace Cloud.Bridge.Tokens;
 
 /// <summary>Finds out what lacks before tokens can cross, from both chains' JSON-RPC alone.</summary>
 public sealed class TokenBridgeGuide

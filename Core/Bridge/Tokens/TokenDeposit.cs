@@ -1,6 +1,6 @@
 using Cloud.Protocol.Primitives;
 
-namespace Cloud.Settlement.Withdrawals;
+namespace Cloud.Bridge.Tokens;
 
 /// <summary>Tokens on their way to the L2, as a message of the inbox tells of them.</summary>
 /// <param name="Token">Zero for ether. The token on L1.</param>

@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
+using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.L1;
 
-namespace Cloud.Settlement.Withdrawals;
+namespace Cloud.Bridge.Withdrawals;
 
 /// <summary>What it takes of the L2 to find withdrawals and prove them: a gateway, or a node's own replica.</summary>
 public interface IL2Reader

@@ -4,7 +4,7 @@ using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Tries;
 
-namespace Cloud.Settlement.Withdrawals;
+namespace Cloud.Bridge.Withdrawals;
 
 /// <summary>The message passer's storage, rebuilt from the messages alone. It serves where no node has a state that an output fits.</summary>
 public sealed class PassedMessages

@@ -1,10 +1,11 @@
 using System.Collections.Immutable;
+using Cloud.L1.Abi;
+using Cloud.L1.Client;
+using Cloud.L1.Contracts;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.L1;
 
-namespace Cloud.Settlement.Withdrawals;
+namespace Cloud.Bridge.Withdrawals;
 
 /// <summary>Calldata of the portal, which holds the deposits and pays withdrawals (contracts/src/Portal.sol).</summary>
 public static class PortalCalls

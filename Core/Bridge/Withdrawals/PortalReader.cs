@@ -1,8 +1,9 @@
+using Cloud.L1.Abi;
+using Cloud.L1.Client;
+using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.L1;
 
-namespace Cloud.Settlement.Withdrawals;
+namespace Cloud.Bridge.Withdrawals;
 
 /// <summary>Asks the portal on L1 where a withdrawal stands.</summary>
 public sealed class PortalReader

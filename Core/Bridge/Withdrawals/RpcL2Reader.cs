@@ -2,11 +2,11 @@ using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Cloud.L1.Client;
+using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.JsonRpc;
-using Cloud.Settlement.L1;
 
-namespace Cloud.Settlement.Withdrawals;
+namespace Cloud.Bridge.Withdrawals;
 
 /// <summary>Reads the L2 through a gateway's JSON-RPC.</summary>
 /// <param name="rpc">The gateway.</param>

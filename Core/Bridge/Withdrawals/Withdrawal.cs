@@ -1,9 +1,9 @@
+using Cloud.L1.Abi;
+using Cloud.L1.Client;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.L1;
 
-namespace Cloud.Settlement.Withdrawals;
+namespace Cloud.Bridge.Withdrawals;
 
 /// <summary>A message from L2 to L1, as the message passer recorded it (contracts/src/MessagePasser.sol).</summary>
 /// <param name="Nonce">The version of the encoding in the highest two bytes, and the message's place below them.</param>

@@ -1,12 +1,13 @@
 using System.Collections.Immutable;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Cloud.L1.Abi;
+using Cloud.L1.Client;
+using Cloud.L1.Contracts;
+using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.JsonRpc;
-using Cloud.Settlement.L1;
 
-namespace Cloud.Settlement.Withdrawals;
+namespace Cloud.Bridge.Withdrawals;
 
 /// <summary>Finds out where a withdrawal stands and proves it, from both chains' JSON-RPC alone.</summary>
 public sealed class WithdrawalGuide

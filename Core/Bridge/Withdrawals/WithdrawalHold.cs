@@ -1,4 +1,4 @@
-namespace Cloud.Settlement.Withdrawals;
+namespace Cloud.Bridge.Withdrawals;
 
 /// <summary>Why L1 does not pay a withdrawal yet.</summary>
 public enum WithdrawalHold

@@ -1,8 +1,8 @@
+using Cloud.L1.Abi;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Contracts;
 
-namespace Cloud.Settlement.Withdrawals;
+namespace Cloud.Bridge.Withdrawals;
 
 /// <summary>The withdrawals up to an L2 block, as the portal has committed to them.</summary>
 /// <param name="Index">Its place in the portal.</param>

@@ -1,9 +1,9 @@
 using System.Collections.Immutable;
+using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Tries;
-using Cloud.Settlement.L1;
 
-namespace Cloud.Settlement.Withdrawals;
+namespace Cloud.Bridge.Withdrawals;
 
 /// <summary>Proves a withdrawal against an output on L1, with what an L2 node still has.</summary>
 /// <remarks>

@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace Cloud.Settlement.Withdrawals;
+namespace Cloud.Bridge.Withdrawals;
 
 /// <summary>Where a withdrawal stands by what the portal says.</summary>
 public abstract record WithdrawalStage

@@ -1,4 +1,4 @@
-namespace Cloud.Settlement.Withdrawals;
+namespace Cloud.Bridge.Withdrawals;
 
 /// <summary>The steps of a withdrawal, in order.</summary>
 public enum WithdrawalStep

@@ -1,4 +1,4 @@
-namespace Cloud.Settlement.Withdrawals;
+namespace Cloud.Bridge.Withdrawals;
 
 /// <summary>A withdrawal's way: how far it has come, and what to do next.</summary>
 /// <param name="Reached">The last step that is done.</param>

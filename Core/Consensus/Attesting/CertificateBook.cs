@@ -7,7 +7,7 @@ using Cloud.Duties;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
-using Cloud.Replica.Chain;
+using Cloud.Replica.ForkChoice;
 using Cloud.Replica.Node;
 using Cloud.Replica.Work;
 using Microsoft.Extensions.Logging;

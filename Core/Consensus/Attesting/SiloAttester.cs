@@ -3,12 +3,12 @@ using Cloud.Consensus.Members;
 using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
 using Cloud.Duties;
-using Cloud.Grains.Hosting;
+using Cloud.Duties.Alarms;
 using Cloud.Protocol.Attesting;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Node;
-using Cloud.Settlement.Alarms;
+using Cloud.Replica.Verdicts;
 using Microsoft.Extensions.Logging;
 
 namespace Cloud.Consensus.Attesting;

@@ -3,12 +3,11 @@ using Cloud.Consensus.Settings;
 using Cloud.Duties;
 using Cloud.Execution.Building;
 using Cloud.Execution.Evm;
-using Cloud.Grains.Hosting;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
-using Cloud.Replica.Chains;
+using Cloud.Replica.Blocks;
 using Cloud.Replica.Node;
 
 namespace Cloud.Consensus.Batches;

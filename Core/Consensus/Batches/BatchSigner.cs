@@ -2,9 +2,9 @@ using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
 using Cloud.Consensus.Signing;
 using Cloud.Duties;
+using Cloud.Duties.Alarms;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Messages;
-using Cloud.Settlement.Alarms;
 
 namespace Cloud.Consensus.Batches;
 

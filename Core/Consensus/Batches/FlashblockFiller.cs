@@ -1,6 +1,6 @@
 using Cloud.Consensus.Duties;
+using Cloud.Consensus.Settings;
 using Cloud.Duties;
-using Cloud.Grains.Hosting;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Flashblocks;
 using Microsoft.Extensions.Logging;

@@ -2,10 +2,10 @@ using System.Collections.Immutable;
 using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
 using Cloud.Duties;
-using Cloud.Grains.Hosting;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Validation;
+using Cloud.Replica.Ingress;
 using Cloud.Replica.Node;
 
 namespace Cloud.Consensus.Batches;

@@ -1,7 +1,7 @@
 using Cloud.Consensus.Duties;
 using Cloud.Consensus.Ports;
+using Cloud.Consensus.Settings;
 using Cloud.Duties;
-using Cloud.Grains.Hosting;
 using Cloud.Protocol.Flashblocks;
 
 namespace Cloud.Consensus.Cluster;

@@ -1,8 +1,8 @@
 using System.Collections.Concurrent;
 using Cloud.Consensus.Duties;
 using Cloud.Consensus.Ports;
+using Cloud.Consensus.Settings;
 using Cloud.Duties;
-using Cloud.Grains.Hosting;
 
 namespace Cloud.Consensus.Cluster;
 

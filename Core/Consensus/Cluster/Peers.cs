@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using Cloud.Consensus.Ports;
-using Cloud.Grains.Hosting;
+using Cloud.Consensus.Settings;
 
 namespace Cloud.Consensus.Cluster;
 

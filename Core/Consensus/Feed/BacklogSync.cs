@@ -3,10 +3,9 @@ using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
 using Cloud.Consensus.Voting;
 using Cloud.Duties;
-using Cloud.Grains.Hosting;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Time;
-using Cloud.Replica.Chain;
+using Cloud.Replica.ForkChoice;
 using Cloud.Replica.Node;
 using Cloud.Replica.Views;
 

@@ -8,7 +8,8 @@ using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Tallies;
 using Cloud.Protocol.Validation;
 using Cloud.Replica.Node;
-using Cloud.Settlement.L1Events;
+using Cloud.Replica.Sync;
+using Cloud.Settlement.Rollups;
 
 namespace Cloud.Consensus.Feed;
 

@@ -7,6 +7,7 @@ using Cloud.Protocol.Proposing;
 using Cloud.Replica.Node;
 using Cloud.Replica.Views;
 using Cloud.Settlement.L1Events;
+using Cloud.Settlement.Rollups;
 
 namespace Cloud.Consensus.Feed;
 

@@ -2,8 +2,8 @@ using Cloud.Consensus.Attesting;
 using Cloud.Consensus.Batches;
 using Cloud.Consensus.Members;
 using Cloud.Consensus.Ports;
+using Cloud.Consensus.Settings;
 using Cloud.Duties;
-using Cloud.Grains.Hosting;
 using Cloud.Replica.Events;
 using Cloud.Replica.Node;
 

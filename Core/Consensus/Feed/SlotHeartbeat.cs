@@ -8,7 +8,6 @@ using Cloud.Consensus.Settings;
 using Cloud.Consensus.Signing;
 using Cloud.Consensus.Voting;
 using Cloud.Duties;
-using Cloud.Grains.Hosting;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;

@@ -10,12 +10,11 @@ using Cloud.Consensus.Settings;
 using Cloud.Consensus.Signing;
 using Cloud.Consensus.Voting;
 using Cloud.Duties;
-using Cloud.Grains.Hosting;
+using Cloud.Duties.Alarms;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Work;
-using Cloud.Settlement.Alarms;
-using Cloud.Settlement.L1Events;
+using Cloud.Settlement.Rollups;
 
 namespace Cloud.Consensus.Node;
 

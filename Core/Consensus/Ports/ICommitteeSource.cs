@@ -1,6 +1,6 @@
 using Cloud.Protocol.Committees;
 
-namespace Cloud.Grains.Committees;
+namespace Cloud.Consensus.Ports;
 
 /// <summary>Where committees come from: the rollup's configuration, or the contract on L1.</summary>
 public interface ICommitteeSource

@@ -1,4 +1,4 @@
-using Cloud.Protocol.Locks;
+using Cloud.Protocol.Messages;
 
 namespace Cloud.Consensus.Ports;
 

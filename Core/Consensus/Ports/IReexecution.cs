@@ -1,6 +1,6 @@
 using Cloud.Protocol.Messages;
 
-namespace Cloud.Grains.Faults;
+namespace Cloud.Consensus.Ports;
 
 /// <summary>Repeats what evidence claims about an execution.</summary>
 public interface IReexecution

@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using Cloud.Protocol.Attesting;
 using Cloud.Protocol.Batches;
-using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 

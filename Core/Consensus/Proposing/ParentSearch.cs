@@ -6,6 +6,7 @@ using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
 using Cloud.Protocol.Voting;
 using Cloud.Replica.Node;
+using Cloud.Replica.Production;
 using Microsoft.Extensions.Logging;
 
 namespace Cloud.Consensus.Proposing;

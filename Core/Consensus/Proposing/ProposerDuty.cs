@@ -7,7 +7,6 @@ using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
 using Cloud.Consensus.Signing;
 using Cloud.Duties;
-using Cloud.Grains.Hosting;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Messages;
@@ -15,6 +14,7 @@ using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Proposing;
 using Cloud.Replica.Feed;
 using Cloud.Replica.Node;
+using Cloud.Replica.Production;
 using Microsoft.Extensions.Logging;
 
 namespace Cloud.Consensus.Proposing;

@@ -2,7 +2,6 @@ using Cloud.Consensus.Duties;
 using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
 using Cloud.Duties;
-using Cloud.Grains.Hosting;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Messages;
 using Microsoft.Extensions.Logging;

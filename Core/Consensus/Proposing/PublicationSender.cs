@@ -1,10 +1,10 @@
 using Cloud.Consensus.Duties;
 using Cloud.Consensus.Ports;
+using Cloud.Consensus.Settings;
 using Cloud.Consensus.Signing;
 using Cloud.Duties;
-using Cloud.Grains.Hosting;
-using Cloud.Settlement.L1Events;
 using Cloud.Settlement.Publishing;
+using Cloud.Settlement.Rollups;
 using Microsoft.Extensions.Logging;
 
 namespace Cloud.Consensus.Proposing;

@@ -4,7 +4,6 @@ using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
 using Cloud.Consensus.Signing;
 using Cloud.Duties;
-using Cloud.Grains.Hosting;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Proposing;
 using Cloud.Replica.Node;

@@ -2,7 +2,7 @@ using Cloud.Duties;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Proposing;
 
-namespace Cloud.Grains.Hosting;
+namespace Cloud.Consensus.Settings;
 
 /// <summary>What a process decides by itself about its part in the slot pipeline. Nothing here changes what others accept.</summary>
 public sealed record PipelineOptions

@@ -5,12 +5,12 @@ using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
 using Cloud.Consensus.Signing;
 using Cloud.Duties;
-using Cloud.Grains.Hosting;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
 using Cloud.Protocol.Voting;
 using Cloud.Replica.Node;
+using Cloud.Replica.Verdicts;
 using Microsoft.Extensions.Logging;
 
 namespace Cloud.Consensus.Voting;

@@ -2,15 +2,14 @@ using System.Collections.Immutable;
 using Cloud.Consensus.Attesting;
 using Cloud.Consensus.Duties;
 using Cloud.Consensus.Ports;
+using Cloud.Consensus.Settings;
 using Cloud.Consensus.Signing;
 using Cloud.Duties;
-using Cloud.Grains.Hosting;
 using Cloud.Protocol.Committees;
-using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Replica.Node;
-using Cloud.Settlement.L1Events;
 using Cloud.Settlement.Publishing;
+using Cloud.Settlement.Rollups;
 using Microsoft.Extensions.Logging;
 
 namespace Cloud.Consensus.Voting;

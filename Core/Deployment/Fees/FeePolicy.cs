@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 
-namespace Cloud.Settlement.Fees;
+namespace Cloud.Deployment.Fees;
 
 /// <summary>What local proposers know when they set the base fee. Thread-safe; it never waits for L1.</summary>
 public sealed class FeePolicy

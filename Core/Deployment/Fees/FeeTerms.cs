@@ -1,6 +1,6 @@
 using Cloud.Protocol.Primitives;
 
-namespace Cloud.Settlement.Fees;
+namespace Cloud.Deployment.Fees;
 
 /// <summary>How honest proposers turn L1's prices into a floor of the base fee. It is no consensus rule.</summary>
 /// <remarks>Every value is safe to compute with. Where the floors cross, <paramref name="MaxFloor"/> wins.</remarks>

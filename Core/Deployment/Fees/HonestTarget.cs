@@ -1,9 +1,10 @@
+using Cloud.Deployment.Genesis;
 using Cloud.Execution.Building;
 using Cloud.Execution.Evm;
+using Cloud.L1.Transactions;
 using Cloud.Protocol.Primitives;
-using Cloud.Replica.Genesis;
 
-namespace Cloud.Settlement.Fees;
+namespace Cloud.Deployment.Fees;
 
 /// <summary>The <see cref="FeeTarget"/> that an honest proposer declares. Pure; nobody verifies it.</summary>
 /// <param name="genesis">The rollup.</param>
@@ -30,7 +31,7 @@ public sealed class HonestTarget(GenesisConfig genesis, int chunksPerSlot)
     public ulong WithBacklog(ulong floor, ulong fullBlobs, FeeTerms terms)
     {
         ArgumentNullException.ThrowIfNull(terms);
-        ulong slot = (ulong)(genesis.SlotLimits.Blobs ?? Transactions.BlobSidecar.MaxBlobs);
+        ulong slot = (ulong)(genesis.SlotLimits.Blobs ?? BlobSidecar.MaxBlobs);
         ulong step = SlotsPerFloor * slot;
         ulong excess = Math.Min(fullBlobs - Math.Min(fullBlobs, FreeSlots * slot), (MaxFloors - 1) * step);
         return terms.Clamp((UInt256)floor * (step + excess) / step);

@@ -1,9 +1,10 @@
+using Cloud.Duties.Alarms;
+using Cloud.L1.Client;
+using Cloud.L1.JsonRpc;
+using Cloud.L1.Sending;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Alarms;
-using Cloud.Settlement.L1;
-using Cloud.Settlement.Publishing;
 
-namespace Cloud.Settlement.Fees;
+namespace Cloud.Deployment.Fees;
 
 /// <summary>Gives a <see cref="FeePolicy"/> the prices in the watcher's headers. Not thread-safe.</summary>
 /// <param name="client">L1, which is asked only how it prices blobs.</param>

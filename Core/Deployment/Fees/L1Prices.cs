@@ -1,6 +1,6 @@
 using Cloud.Protocol.Primitives;
 
-namespace Cloud.Settlement.Fees;
+namespace Cloud.Deployment.Fees;
 
 /// <summary>The two base fees of L1, in wei.</summary>
 /// <param name="BaseFee">For a unit of gas.</param>

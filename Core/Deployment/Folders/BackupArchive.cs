@@ -2,7 +2,7 @@ using System.Formats.Tar;
 using System.IO.Compression;
 using Cloud.Storage;
 
-namespace Cloud.Settlement.Deployment;
+namespace Cloud.Deployment.Folders;
 
 /// <summary>
 /// Reads a backup, also after other tools have touched it: browsers remove the gzip layer or add one, and an archive

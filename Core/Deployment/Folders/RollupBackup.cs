@@ -3,10 +3,9 @@ using System.IO.Compression;
 using System.Text;
 using System.Text.Json;
 using Cloud.Protocol.Time;
-using Cloud.Silo.Rollups;
 using Cloud.Storage;
 
-namespace Cloud.Settlement.Deployment;
+namespace Cloud.Deployment.Folders;
 
 /// <summary>What of a data folder cannot be had from anywhere else, in one file: the rollup's keys, what was fixed at its deployment, and what hosted validators have cost. One copy is good until a validator is added; the chain comes back from L1 and its blobs.</summary>
 public static class RollupBackup

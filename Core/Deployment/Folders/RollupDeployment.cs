@@ -1,12 +1,13 @@
 using System.Collections.Immutable;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Cloud.Deployment.Genesis;
+using Cloud.L1.Contracts;
 using Cloud.Protocol.Primitives;
-using Cloud.Replica.Genesis;
-using Cloud.Settlement.Contracts;
+using Cloud.Silo.Rollups;
 using Cloud.Storage;
 
-namespace Cloud.Silo.Rollups;
+namespace Cloud.Deployment.Folders;
 
 /// <summary>A rollup that stands on L1, as a process that runs it remembers it in its data folder: <c>rollup.json</c> and <c>genesis.json</c>.</summary>
 /// <param name="L1ChainId">L1's chain id.</param>

@@ -2,13 +2,13 @@ using System.Collections.Immutable;
 using System.Security.Cryptography;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Cloud.L1.Keys;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Keys;
 using Cloud.Silo.Rollups;
 using Cloud.Storage;
 
-namespace Cloud.Settlement.Deployment;
+namespace Cloud.Deployment.Folders;
 
 /// <summary>The private keys of a rollup that one operator runs, in a file that only its owner may read.</summary>
 /// <remarks>Where there is a password the file is sealed: AES-256-GCM under a random key, which is itself in a keystore of version 3 that the password opens. One derivation opens all keys.</remarks>

@@ -2,7 +2,7 @@ using Cloud.Execution.Building;
 using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Primitives;
 
-namespace Cloud.Replica.Genesis;
+namespace Cloud.Deployment.Genesis;
 
 /// <summary>How the base fee moves (EIP-1559). Consensus values.</summary>
 /// <param name="InitialBaseFee">Base fee of block 0 in wei.</param>

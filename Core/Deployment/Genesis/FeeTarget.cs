@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using Cloud.Protocol.Primitives;
 
-namespace Cloud.Replica.Genesis;
+namespace Cloud.Deployment.Genesis;
 
 /// <summary>
 /// The base fee that a proposer asks for the next block, as it stands in a header's extraData: the version byte 1, then

@@ -3,8 +3,9 @@ using Cloud.Execution.State;
 using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Tries;
 
-namespace Cloud.Replica.Genesis;
+namespace Cloud.Deployment.Genesis;
 
 /// <summary>Block 0 of a rollup.</summary>
 public static class GenesisBlock

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Cloud.Execution.Building;
 using Cloud.Execution.Processing;
+using Cloud.L1.Blobs;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Checkpoints;
 using Cloud.Protocol.Committees;
@@ -8,9 +9,8 @@ using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
-using Cloud.Settlement.Blobs;
 
-namespace Cloud.Replica.Genesis;
+namespace Cloud.Deployment.Genesis;
 
 /// <summary>Everything that all nodes of a rollup share: the chain, its first state, its timetable, its committee and its limits. Nothing local belongs here.</summary>
 public sealed record GenesisConfig

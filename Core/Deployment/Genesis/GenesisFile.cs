@@ -11,7 +11,7 @@ using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
 
-namespace Cloud.Replica.Genesis;
+namespace Cloud.Deployment.Genesis;
 
 /// <summary>The genesis of a rollup as a JSON file. Names are Ethereum's where it has them; numbers of wei are decimal or 0x strings; durations are seconds.</summary>
 public static class GenesisFile

@@ -2,7 +2,6 @@ using System.IO.Compression;
 using System.Text;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
-using Cloud.Replica.Genesis;
 
 namespace Cloud.Deployment.Genesis;
 

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 
-namespace Cloud.Replica.Genesis;
+namespace Cloud.Deployment.Genesis;
 
 /// <summary>What reading a genesis file gives.</summary>
 public abstract record GenesisReading

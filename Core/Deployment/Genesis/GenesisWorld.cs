@@ -1,7 +1,7 @@
 using Cloud.Execution.State;
 using Cloud.Protocol.Primitives;
 
-namespace Cloud.Replica.Genesis;
+namespace Cloud.Deployment.Genesis;
 
 /// <summary>The state of block 0 on disk.</summary>
 public static class GenesisWorld

@@ -2,19 +2,18 @@ using System.Collections.Immutable;
 using System.Reflection;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Cloud.Bridge.Tokens;
 using Cloud.Execution.Evm;
-using Cloud.Execution.Journal;
+using Cloud.Execution.Evm.Journal;
 using Cloud.Execution.Processing;
 using Cloud.Execution.Simulation;
 using Cloud.Execution.State;
+using Cloud.L1.Abi;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
-using Cloud.Replica.Genesis;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.Withdrawals;
 
-namespace Cloud.Settlement.Deployment;
+namespace Cloud.Deployment.Genesis;
 
 /// <summary>The contracts that wallets and tools expect at fixed addresses, for the genesis of a new chain.</summary>
 /// <remarks>

@@ -1,11 +1,11 @@
 using System.Collections.Immutable;
+using Cloud.Bridge.Withdrawals;
+using Cloud.L1.Abi;
+using Cloud.L1.Contracts;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
-using Cloud.Replica.Genesis;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.Withdrawals;
 
-namespace Cloud.Settlement.Vault;
+namespace Cloud.Deployment.Genesis;
 
 /// <summary>Address, limits and storage layout of the L2's fee vault (contracts/src/FeeVault.sol).</summary>
 public static class VaultContract

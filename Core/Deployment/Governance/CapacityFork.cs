@@ -1,10 +1,10 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
+using Cloud.Deployment.Genesis;
 using Cloud.Protocol.Checkpoints;
 using Cloud.Protocol.Transactions;
-using Cloud.Replica.Genesis;
 
-namespace Cloud.Settlement.Governance;
+namespace Cloud.Deployment.Governance;
 
 /// <summary>A fork whose name sets the gas target or the data limit, such as <c>gas-75</c>. A consensus rule.</summary>
 /// <remarks>The contract has each name once, so a suffix lets a value come back: <c>gas-75-again</c>.</remarks>

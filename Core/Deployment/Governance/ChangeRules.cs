@@ -1,10 +1,9 @@
+using Cloud.L1.Contracts;
 using Cloud.Protocol.Inputs;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.Vault;
-using static Cloud.Settlement.Governance.GovernanceText;
+using static Cloud.Deployment.Governance.GovernanceText;
 
-namespace Cloud.Settlement.Governance;
+namespace Cloud.Deployment.Governance;
 
 /// <summary>Finds changes that would fail at their execution. The governor itself schedules anything.</summary>
 /// <remarks>A simulation finds the others. These need the time of the execution, or deserve their figures.</remarks>

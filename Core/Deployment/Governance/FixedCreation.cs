@@ -1,10 +1,10 @@
+using Cloud.Bridge.Tokens;
+using Cloud.L1.Abi;
+using Cloud.L1.Client;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.L1;
-using Cloud.Settlement.Withdrawals;
 
-namespace Cloud.Settlement.Governance;
+namespace Cloud.Deployment.Governance;
 
 /// <summary>
 /// A contract whose address follows from its code alone. Anybody can create it, nobody pays for it twice, and no other

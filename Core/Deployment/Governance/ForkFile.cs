@@ -4,7 +4,7 @@ using System.Text;
 using Cloud.Protocol.Primitives;
 using Cloud.Storage;
 
-namespace Cloud.Settlement.Governance;
+namespace Cloud.Deployment.Governance;
 
 /// <summary>
 /// A copy of L1's fork list: a line with the checksum of the rest, one with <paramref name="ReadAt"/>, and one for each

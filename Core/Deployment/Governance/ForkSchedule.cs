@@ -1,9 +1,9 @@
 using System.Collections.Immutable;
+using Cloud.Deployment.Genesis;
 using Cloud.Execution.Processing;
 using Cloud.Protocol;
-using Cloud.Replica.Genesis;
 
-namespace Cloud.Settlement.Governance;
+namespace Cloud.Deployment.Governance;
 
 /// <summary>Which rules the L2's blocks have, and up to which time this process can tell.</summary>
 /// <remarks>Whoever builds, attests, proves or vetoes a block asks <see cref="FindObstacle"/> first.</remarks>

@@ -1,7 +1,7 @@
-using Cloud.Settlement.Alarms;
-using static Cloud.Settlement.Governance.GovernanceText;
+using Cloud.Duties.Alarms;
+using static Cloud.Deployment.Governance.GovernanceText;
 
-namespace Cloud.Settlement.Governance;
+namespace Cloud.Deployment.Governance;
 
 /// <summary>The alarms for scheduled changes, pauses and forks.</summary>
 public static class GovernanceAlarms

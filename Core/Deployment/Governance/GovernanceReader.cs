@@ -1,10 +1,11 @@
 using System.Collections.Immutable;
+using Cloud.L1.Abi;
+using Cloud.L1.Client;
+using Cloud.L1.Contracts;
+using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.L1;
-using Cloud.Settlement.Vault;
 
-namespace Cloud.Settlement.Governance;
+namespace Cloud.Deployment.Governance;
 
 /// <summary>Reads a rollup's governance by calls, never by logs, so that the cost does not grow with its age.</summary>
 /// <param name="client">L1.</param>

@@ -1,9 +1,8 @@
 using System.Collections.Immutable;
+using Cloud.L1.Contracts;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.Vault;
 
-namespace Cloud.Settlement.Governance;
+namespace Cloud.Deployment.Governance;
 
 /// <summary>Who can change a rollup and what is about to change, as of one L1 block. Times are Unix seconds.</summary>
 public sealed record GovernanceState

@@ -1,10 +1,10 @@
 using System.Text.Json;
+using Cloud.Deployment.Fees;
 using Cloud.Protocol.Inputs;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Fees;
 using static System.FormattableString;
 
-namespace Cloud.Settlement.Governance;
+namespace Cloud.Deployment.Governance;
 
 /// <summary>Governed values as people read them. The owner chooses them, so any number must be printable.</summary>
 public static class GovernanceText

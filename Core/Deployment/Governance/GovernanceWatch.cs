@@ -1,9 +1,10 @@
 using Cloud.Execution.Processing;
+using Cloud.L1.Client;
+using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.L1;
 using Cloud.Storage;
 
-namespace Cloud.Settlement.Governance;
+namespace Cloud.Deployment.Governance;
 
 /// <summary>Keeps what was last read of a rollup's governance, and the L2's rules by it. Thread-safe.</summary>
 public sealed class GovernanceWatch

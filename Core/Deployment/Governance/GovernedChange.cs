@@ -1,11 +1,10 @@
 using System.Collections.Immutable;
+using Cloud.Deployment.Fees;
+using Cloud.L1.Abi;
 using Cloud.Protocol.Inputs;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.Fees;
-using Cloud.Settlement.Vault;
 
-namespace Cloud.Settlement.Governance;
+namespace Cloud.Deployment.Governance;
 
 /// <summary>One thing that a rollup's owner can change, after the delay.</summary>
 public abstract record GovernedChange

@@ -2,7 +2,7 @@ using System.Text;
 using Cloud.Protocol;
 using Cloud.Protocol.Primitives;
 
-namespace Cloud.Settlement.Governance;
+namespace Cloud.Deployment.Governance;
 
 /// <summary>A change of the L2's rules, as the rollup contract lists it.</summary>
 /// <param name="Id">Its name in ASCII, filled up with zeros.</param>

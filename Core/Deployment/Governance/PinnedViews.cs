@@ -1,8 +1,10 @@
+using Cloud.L1.Abi;
+using Cloud.L1.Client;
+using Cloud.L1.Contracts;
+using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.L1;
 
-namespace Cloud.Settlement.Governance;
+namespace Cloud.Deployment.Governance;
 
 /// <summary>Reads views as of one L1 block. After a failure nothing more is asked, and all answers are empty.</summary>
 internal sealed class PinnedViews(IL1Client client, Address rollup, BlockTag block, CancellationToken cancellationToken)

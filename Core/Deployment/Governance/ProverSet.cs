@@ -1,10 +1,11 @@
 using System.Collections.Immutable;
+using Cloud.Bridge.Tokens;
+using Cloud.L1.Abi;
+using Cloud.L1.Client;
+using Cloud.L1.Contracts;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.L1;
-using Cloud.Settlement.Withdrawals;
 
-namespace Cloud.Settlement.Governance;
+namespace Cloud.Deployment.Governance;
 
 /// <summary>What an AttestedVerifier is deployed with.</summary>
 /// <param name="Provers">Each can sign a proof, and veto one.</param>

@@ -1,4 +1,4 @@
-namespace Cloud.Settlement.Governance;
+namespace Cloud.Deployment.Governance;
 
 /// <summary>The values that governance changes without new code, in the order of contracts/src/Term.sol.</summary>
 public enum RollupTerm

@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
+using Cloud.L1.Client;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.L1;
 
-namespace Cloud.Settlement.Governance;
+namespace Cloud.Deployment.Governance;
 
 /// <summary>An entry of the governor's list.</summary>
 /// <param name="Id">Its name for <c>cancel</c> and <c>execute</c>.</param>

@@ -1,7 +1,8 @@
+using Cloud.L1.Abi;
+using Cloud.L1.Contracts;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Contracts;
 
-namespace Cloud.Settlement.Governance;
+namespace Cloud.Deployment.Governance;
 
 /// <summary>What the contract's view <c>standby</c> answers.</summary>
 /// <param name="Verifier">The contract that judges the standby's proofs; zero for none.</param>

@@ -1,8 +1,8 @@
+using Cloud.Deployment.Fees;
+using Cloud.L1.Abi;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.Fees;
 
-namespace Cloud.Settlement.Vault;
+namespace Cloud.Deployment.Governance;
 
 /// <summary>Creation code and calldata of the treasury (contracts/src/Treasury.sol).</summary>
 public static class TreasuryCalls

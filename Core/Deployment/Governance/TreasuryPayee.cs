@@ -1,6 +1,6 @@
 using Cloud.Protocol.Primitives;
 
-namespace Cloud.Settlement.Vault;
+namespace Cloud.Deployment.Governance;
 
 /// <summary>A key that the treasury refills.</summary>
 /// <param name="Account">The key's address on L1.</param>

@@ -1,9 +1,9 @@
 using System.Collections.Immutable;
+using Cloud.Deployment.Fees;
+using Cloud.L1.Abi;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.Fees;
 
-namespace Cloud.Settlement.Vault;
+namespace Cloud.Deployment.Governance;
 
 /// <summary>A rollup's treasury as of one L1 block (contracts/src/Treasury.sol). Amounts are wei.</summary>
 /// <param name="Address">The contract.</param>

@@ -1,6 +1,6 @@
 using Cloud.Protocol.Locks;
 
-namespace Cloud.Settlement.Deployment;
+namespace Cloud.Deployment.Plans;
 
 /// <summary>The bound of a new rollup's backlog, and the periods that have to outlast it.</summary>
 /// <param name="Slots">The bound; 0 for a chain that does not run ahead of L1.</param>

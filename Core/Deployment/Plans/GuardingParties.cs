@@ -1,10 +1,11 @@
 using System.Collections.Immutable;
+using Cloud.Deployment.Governance;
+using Cloud.L1.Client;
+using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Governance;
-using Cloud.Settlement.L1;
 using Cloud.Silo.Rollups;
 
-namespace Cloud.Settlement.Deployment;
+namespace Cloud.Deployment.Plans;
 
 /// <summary>Those who check each other. A party that checks itself checks nothing.</summary>
 /// <param name="Owner">Zero for nobody, or where it is not known yet.</param>

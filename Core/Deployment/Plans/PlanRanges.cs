@@ -1,5 +1,4 @@
-using Cloud.Settlement.Blobs;
-using Cloud.Settlement.Deployment;
+using Cloud.L1.Blobs;
 
 namespace Cloud.Deployment.Plans;
 

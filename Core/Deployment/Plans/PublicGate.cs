@@ -1,9 +1,8 @@
 using System.Security.Cryptography;
+using Cloud.Deployment.Governance;
+using Cloud.L1.Keys;
 using Cloud.Protocol.Inputs;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Deployment;
-using Cloud.Settlement.Governance;
-using Cloud.Settlement.Keys;
 using Cloud.Silo.Rollups;
 using static System.FormattableString;
 
@@ -166,7 +165,7 @@ internal static class PublicGate
         }
 
         // A plan that is not sound has its own refusal, and no parameters.
-        if (plan.Safeguards.Council.IsZero && plan.Check().IsEmpty
+        if (plan.Safeguards.Council.GetValueOrDefault().IsZero && plan.Check().IsEmpty
             && plan.ParametersFrom(DateTimeOffset.UnixEpoch.AddDays(365), default) is var terms
             && terms.CloseDelay <= terms.GovernanceDelay)
         {

@@ -1,6 +1,6 @@
-using Cloud.Settlement.Contracts;
+using Cloud.L1.Contracts;
 
-namespace Cloud.Settlement.Deployment;
+namespace Cloud.Deployment.Plans;
 
 /// <summary>The default periods on a public L1 that differ between versions of the contract.</summary>
 /// <param name="ProofWindow">Time in which an epoch may be proven.</param>

@@ -1,6 +1,6 @@
-using Cloud.Settlement.Contracts;
+using Cloud.L1.Contracts;
 
-namespace Cloud.Settlement.Deployment;
+namespace Cloud.Deployment.Plans;
 
 /// <summary>How long users can wait after a change is scheduled, and still be paid before it runs.</summary>
 /// <remarks>It mirrors <c>_isStalled</c> in contracts/src/Challenges.sol. All times are seconds.</remarks>

@@ -1,12 +1,12 @@
 using System.Collections.Immutable;
+using Cloud.Deployment.Genesis;
+using Cloud.L1.Blobs;
 using Cloud.Protocol.Checkpoints;
 using Cloud.Protocol.Deposits;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Time;
-using Cloud.Replica.Genesis;
-using Cloud.Settlement.Blobs;
 
-namespace Cloud.Settlement.Deployment;
+namespace Cloud.Deployment.Plans;
 
 /// <summary>How much a new rollup has room for: gas by what its machines execute, data and blobs by what L1 takes. All of it grows with the length of a slot.</summary>
 public sealed record RollupCapacity

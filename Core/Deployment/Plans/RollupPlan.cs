@@ -1,12 +1,12 @@
 using System.Collections.Immutable;
+using Cloud.Deployment.Genesis;
+using Cloud.Deployment.Plans;
+using Cloud.L1.Contracts;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Deposits;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
-using Cloud.Replica.Genesis;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.Deployment;
 
 namespace Cloud.Silo.Rollups;
 

@@ -1,10 +1,9 @@
 using System.Collections.Immutable;
-using Cloud.Deployment.Plans;
+using Cloud.Deployment.Governance;
+using Cloud.L1.Contracts;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.Governance;
 
-namespace Cloud.Settlement.Deployment;
+namespace Cloud.Deployment.Plans;
 
 /// <summary>Who guards a new rollup's money, and for how long. A period that is null takes its L1's default.</summary>
 public sealed record RollupSafeguards

@@ -1,11 +1,11 @@
 using Cloud.Deployment.Genesis;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.L1;
-using Cloud.Settlement.Publishing;
-using Cloud.Settlement.Vault;
+using Cloud.Deployment.Governance;
+using Cloud.L1.Abi;
+using Cloud.L1.Client;
+using Cloud.L1.Sending;
 using Cloud.Silo.Rollups;
 
-namespace Cloud.Settlement.Deployment;
+namespace Cloud.Deployment.Provisioning;
 
 /// <summary>
 /// What the steps of a deployment use, for a quote. L1 cannot estimate a step before the earlier ones are mined.

@@ -1,11 +1,12 @@
 using System.Collections.Immutable;
+using Cloud.Deployment.Fees;
+using Cloud.L1.Client;
+using Cloud.L1.JsonRpc;
+using Cloud.L1.Sending;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Fees;
-using Cloud.Settlement.L1;
-using Cloud.Settlement.Publishing;
 using Cloud.Silo.Rollups;
 
-namespace Cloud.Settlement.Deployment;
+namespace Cloud.Deployment.Provisioning;
 
 /// <summary>What a deployment costs at L1's present prices.</summary>
 /// <param name="Fork">L1's fork, which decides the gas.</param>

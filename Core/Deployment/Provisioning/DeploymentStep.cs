@@ -1,9 +1,11 @@
 using System.Collections.Immutable;
+using Cloud.Deployment.Folders;
+using Cloud.L1.Abi;
+using Cloud.L1.Contracts;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Contracts;
 using Cloud.Silo.Rollups;
 
-namespace Cloud.Settlement.Deployment;
+namespace Cloud.Deployment.Provisioning;
 
 /// <summary>One transaction of a deployment.</summary>
 /// <param name="Name">Shown to the operator, and the step's key in the files of an unfinished deployment.</param>

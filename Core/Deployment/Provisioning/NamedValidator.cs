@@ -1,6 +1,6 @@
+using Cloud.L1.Keys;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Keys;
 
 namespace Cloud.Deployment.Provisioning;
 

@@ -1,15 +1,15 @@
 using System.Numerics;
+using Cloud.Deployment.Fees;
+using Cloud.L1.Client;
+using Cloud.L1.Contracts;
+using Cloud.L1.Sending;
+using Cloud.L1.Transactions;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
-using Cloud.Settlement.Fees;
-using Cloud.Settlement.L1;
-using Cloud.Settlement.Publishing;
-using Cloud.Settlement.Rollups;
-using Cloud.Settlement.Transactions;
 using Cloud.Silo.Rollups;
 
-namespace Cloud.Settlement.Deployment;
+namespace Cloud.Deployment.Provisioning;
 
 /// <summary>What a day of a rollup costs on L1 while prices stand still, and which load pays for it. Pure.</summary>
 /// <param name="Floor">The base fee that the default terms give at these prices, in wei.</param>

@@ -1,6 +1,6 @@
-using Cloud.Settlement.L1;
+using Cloud.L1.Client;
 
-namespace Cloud.Settlement.Deployment;
+namespace Cloud.Deployment.Provisioning;
 
 /// <summary>
 /// What the transactions of a running rollup use, for a quote. No transaction is signed with these figures.

@@ -1,6 +1,6 @@
-using Cloud.Silo.Rollups;
+using Cloud.Deployment.Folders;
 
-namespace Cloud.Settlement.Deployment;
+namespace Cloud.Deployment.Provisioning;
 
 /// <summary>What became of a deployment.</summary>
 public abstract record ProvisioningOutcome

@@ -1,8 +1,10 @@
+using Cloud.Deployment.Folders;
+using Cloud.L1.Client;
+using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.L1;
 using Cloud.Silo.Rollups;
 
-namespace Cloud.Settlement.Deployment;
+namespace Cloud.Deployment.Provisioning;
 
 /// <summary>Finds what keeps an unfinished deployment from being resumed, before anything more is paid.</summary>
 /// <param name="client">L1.</param>

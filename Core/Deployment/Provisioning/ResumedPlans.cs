@@ -1,6 +1,6 @@
 using Cloud.Silo.Rollups;
 
-namespace Cloud.Settlement.Deployment;
+namespace Cloud.Deployment.Provisioning;
 
 /// <summary>Fits a plan to a deployment that has begun.</summary>
 internal static class ResumedPlans

@@ -1,11 +1,12 @@
+using Cloud.Deployment.Governance;
+using Cloud.L1.Abi;
+using Cloud.L1.Client;
+using Cloud.L1.Contracts;
+using Cloud.L1.Keys;
+using Cloud.L1.Sending;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.Governance;
-using Cloud.Settlement.Keys;
-using Cloud.Settlement.L1;
-using Cloud.Settlement.Publishing;
 
-namespace Cloud.Settlement.Deployment;
+namespace Cloud.Deployment.Provisioning;
 
 /// <summary>
 /// Deploys a rollup's contracts and registers its validators. It keeps no record: <see cref="RollupProvisioner"/> runs

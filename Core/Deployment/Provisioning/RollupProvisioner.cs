@@ -1,17 +1,19 @@
 using System.Collections.Immutable;
-using Cloud.Deployment.Provisioning;
+using Cloud.Bridge.Withdrawals;
+using Cloud.Deployment.Fees;
+using Cloud.Deployment.Folders;
+using Cloud.Deployment.Genesis;
 using Cloud.Execution.Processing;
+using Cloud.L1.Abi;
+using Cloud.L1.Client;
+using Cloud.L1.Contracts;
+using Cloud.L1.JsonRpc;
+using Cloud.L1.Keys;
+using Cloud.L1.Sending;
 using Cloud.Protocol.Primitives;
-using Cloud.Replica.Genesis;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.Fees;
-using Cloud.Settlement.Keys;
-using Cloud.Settlement.L1;
-using Cloud.Settlement.Vault;
-using Cloud.Settlement.Withdrawals;
 using Cloud.Silo.Rollups;
 
-namespace Cloud.Settlement.Deployment;
+namespace Cloud.Deployment.Provisioning;
 
 /// <summary>Puts a new rollup on L1: contracts, stakes of the validators, and money for the keys that will pay.</summary>
 public sealed class RollupProvisioner

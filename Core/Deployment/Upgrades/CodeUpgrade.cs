@@ -1,10 +1,11 @@
 using System.Collections.Immutable;
+using Cloud.Deployment.Governance;
+using Cloud.Deployment.Plans;
+using Cloud.L1.Abi;
+using Cloud.L1.Contracts;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.Deployment;
-using Cloud.Settlement.Governance;
 using Cloud.Silo.Rollups;
-using static Cloud.Settlement.Governance.GovernanceText;
+using static Cloud.Deployment.Governance.GovernanceText;
 
 namespace Cloud.Deployment.Upgrades;
 

@@ -1,7 +1,6 @@
+using Cloud.Deployment.Governance;
 using Cloud.Deployment.Plans;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Deployment;
-using Cloud.Settlement.Governance;
 
 namespace Cloud.Deployment.Upgrades;
 

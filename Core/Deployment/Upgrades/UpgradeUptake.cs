@@ -1,7 +1,8 @@
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.Governance;
-using Cloud.Settlement.L1;
-using Cloud.Silo.Rollups;
+using Cloud.Deployment.Folders;
+using Cloud.Deployment.Governance;
+using Cloud.L1.Client;
+using Cloud.L1.Contracts;
+using Cloud.L1.JsonRpc;
 using Cloud.Storage;
 
 namespace Cloud.Deployment.Upgrades;

@@ -1,5 +1,5 @@
+using Cloud.Deployment.Governance;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Governance;
 
 namespace Cloud.Deployment.Upgrades;
 

@@ -1,9 +1,10 @@
+using Cloud.Deployment.Governance;
 using Cloud.Deployment.Plans;
+using Cloud.L1.Abi;
+using Cloud.L1.Client;
+using Cloud.L1.Contracts;
+using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.Deployment;
-using Cloud.Settlement.Governance;
-using Cloud.Settlement.L1;
 
 namespace Cloud.Deployment.Validators;
 

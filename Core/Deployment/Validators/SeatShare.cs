@@ -1,11 +1,13 @@
+using Cloud.Deployment.Governance;
+using Cloud.L1.Abi;
+using Cloud.L1.Client;
+using Cloud.L1.Contracts;
+using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.Governance;
-using Cloud.Settlement.L1;
 using static System.FormattableString;
 
-namespace Cloud.Settlement.Deployment;
+namespace Cloud.Deployment.Validators;
 
 /// <summary>How many seats of a committee the largest operator can get.</summary>
 /// <param name="Seats">The most that a draw can give it.</param>

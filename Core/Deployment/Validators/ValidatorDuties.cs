@@ -1,9 +1,11 @@
+using Cloud.Deployment.Governance;
+using Cloud.L1.Abi;
+using Cloud.L1.Client;
+using Cloud.L1.Contracts;
+using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.Governance;
-using Cloud.Settlement.L1;
 
-namespace Cloud.Settlement.Deployment;
+namespace Cloud.Deployment.Validators;
 
 /// <summary>How long a validator must sign. It keeps its seats in the committees drawn before it left.</summary>
 /// <param name="Validator">The validator.</param>

@@ -1,4 +1,4 @@
-namespace Cloud.Settlement.Deployment;
+namespace Cloud.Deployment.Validators;
 
 /// <summary>Why a validator cannot join, leave or get its stake back now.</summary>
 public enum ValidatorRefusal

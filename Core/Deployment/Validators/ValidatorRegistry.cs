@@ -1,10 +1,13 @@
+using Cloud.Deployment.Provisioning;
+using Cloud.L1.Abi;
+using Cloud.L1.Client;
+using Cloud.L1.Contracts;
+using Cloud.L1.JsonRpc;
+using Cloud.L1.Keys;
+using Cloud.L1.Sending;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.Keys;
-using Cloud.Settlement.L1;
-using Cloud.Settlement.Publishing;
 
-namespace Cloud.Settlement.Deployment;
+namespace Cloud.Deployment.Validators;
 
 /// <summary>A validator's life on L1: it joins with its stake, leaves, and gets the stake back. Each step is checked before anything is paid for.</summary>
 /// <param name="client">L1.</param>

@@ -1,9 +1,11 @@
+using Cloud.Deployment.Governance;
+using Cloud.L1.Abi;
+using Cloud.L1.Client;
+using Cloud.L1.Contracts;
+using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.Governance;
-using Cloud.Settlement.L1;
 
-namespace Cloud.Settlement.Deployment;
+namespace Cloud.Deployment.Validators;
 
 /// <summary>The size of the validator set after all queued joins and exits, beside the least that it may be.</summary>
 /// <param name="Validators">Validators that stay in the set or join it.</param>

@@ -1,4 +1,4 @@
-namespace Cloud.Settlement.Alarms;
+namespace Cloud.Duties.Alarms;
 
 /// <summary>An alarm that is active.</summary>
 /// <param name="Kind">Its kind.</param>

@@ -1,4 +1,4 @@
-namespace Cloud.Settlement.Alarms;
+namespace Cloud.Duties.Alarms;
 
 /// <summary>A condition that an operator must know of. Declare one as a static field and list it in the docs.</summary>
 /// <param name="Name">In kebab case. It is a label of metrics and the name of a health check: never rename it.</param>

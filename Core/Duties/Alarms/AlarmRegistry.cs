@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 
-namespace Cloud.Settlement.Alarms;
+namespace Cloud.Duties.Alarms;
 
 /// <summary>
 /// The active alarms of one rollup in one process. The host turns each into an error in the log, a reason in health,

@@ -1,4 +1,4 @@
-namespace Cloud.Settlement.Alarms;
+namespace Cloud.Duties.Alarms;
 
 /// <summary>What an alarm means for the node's readiness.</summary>
 public enum AlarmSeverity

@@ -1,4 +1,4 @@
-namespace Cloud.Settlement.Alarms;
+namespace Cloud.Duties.Alarms;
 
 /// <summary>Hears of each change of an <see cref="AlarmRegistry"/>, in order. It must return quickly.</summary>
 public interface IAlarmListener

@@ -2,6 +2,7 @@ using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Rlp;
+using Cloud.Protocol.Tries;
 
 namespace Cloud.Execution.Building;
 

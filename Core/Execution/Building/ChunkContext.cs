@@ -2,10 +2,10 @@ using System.Collections.Immutable;
 using Cloud.Execution.Evm;
 using Cloud.Execution.Processing;
 using Cloud.Protocol;
-using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
+using Cloud.Protocol.Tries;
 
 namespace Cloud.Execution.Building;
 

@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
-using Cloud.Execution.Journal;
+using Cloud.Execution.Evm.Journal;
 using Cloud.Protocol.Primitives;
 
 namespace Cloud.Execution.Evm;

@@ -1,4 +1,4 @@
-using Cloud.Execution.Journal;
+using Cloud.Execution.Evm.Journal;
 using Cloud.Protocol.Primitives;
 
 namespace Cloud.Execution.Evm;

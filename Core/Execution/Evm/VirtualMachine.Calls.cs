@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
+using Cloud.Execution.Evm.Journal;
 using Cloud.Execution.Evm.Precompiles;
-using Cloud.Execution.Journal;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 

@@ -1,5 +1,5 @@
 using System.Runtime.CompilerServices;
-using Cloud.Execution.Journal;
+using Cloud.Execution.Evm.Journal;
 using Cloud.Protocol.Primitives;
 
 namespace Cloud.Execution.Evm;

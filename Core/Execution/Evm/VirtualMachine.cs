@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Runtime.InteropServices;
+using Cloud.Execution.Evm.Journal;
 using Cloud.Execution.Evm.Precompiles;
-using Cloud.Execution.Journal;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using Cloud.Execution.Evm;
-using Cloud.Execution.Journal;
+using Cloud.Execution.Evm.Journal;
 using Cloud.Execution.State;
 using Cloud.Protocol;
 using Cloud.Protocol.Blocks;

@@ -7,6 +7,7 @@ using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
+using Cloud.Protocol.Tries;
 
 namespace Cloud.Execution.Verification;
 

@@ -1,6 +1,6 @@
 using Cloud.Protocol.Primitives;
 
-namespace Cloud.Settlement.Contracts;
+namespace Cloud.L1.Abi;
 
 /// <summary>An array in an ABI encoding.</summary>
 /// <param name="Count">Its length.</param>

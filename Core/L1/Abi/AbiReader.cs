@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using Cloud.Protocol.Primitives;
 
-namespace Cloud.Settlement.Contracts;
+namespace Cloud.L1.Abi;
 
 /// <summary>Reads an ABI encoding value by value. After the first value that is not there or out of range every further one is refused too; see <see cref="Failed"/>.</summary>
 public ref struct AbiReader

@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using Cloud.Protocol.Primitives;
 
-namespace Cloud.Settlement.Contracts;
+namespace Cloud.L1.Abi;
 
 /// <summary>Builds the ABI encoding of a tuple of values, such as a function's arguments. Values are added in their order.</summary>
 public sealed class AbiTuple

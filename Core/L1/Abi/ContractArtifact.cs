@@ -5,7 +5,7 @@ using System.Text.Json;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 
-namespace Cloud.Settlement.Contracts;
+namespace Cloud.L1.Abi;
 
 /// <summary>A contract as it was compiled: creation code, and the selectors of its interface.</summary>
 public sealed class ContractArtifact

@@ -1,4 +1,4 @@
-namespace Cloud.Settlement.Contracts;
+namespace Cloud.L1.Abi;
 
 /// <summary>Why a contract reverted.</summary>
 /// <param name="Name">The error's name in the contract.</param>

@@ -1,4 +1,4 @@
-namespace Cloud.Settlement.Contracts;
+namespace Cloud.L1.Abi;
 
 /// <summary>
 /// The contracts of a rollup in the order of deployment. A part needs only the addresses of those before it.

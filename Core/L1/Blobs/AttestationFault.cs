@@ -1,4 +1,4 @@
-namespace Cloud.Settlement.Blobs;
+namespace Cloud.L1.Blobs;
 
 /// <summary>What is wrong with the attestations in a checkpoint's first blob: what the contract's invalidate takes as a reason.</summary>
 public abstract record AttestationFault

@@ -1,9 +1,9 @@
 using System.Collections.Immutable;
+using Cloud.L1.Transactions;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Rlp;
-using Cloud.Settlement.Transactions;
 
-namespace Cloud.Settlement.Blobs;
+namespace Cloud.L1.Blobs;
 
 /// <summary>A checkpoint's blobs as they are stored and handed on: an RLP list of 1 to <see cref="BlobFrame.MaxBlobs"/>.</summary>
 internal static class BlobList

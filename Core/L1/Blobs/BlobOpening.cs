@@ -2,7 +2,7 @@ using System.Numerics;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 
-namespace Cloud.Settlement.Blobs;
+namespace Cloud.L1.Blobs;
 
 /// <summary>Proves a single field element of a blob against its commitment, for a contract that checks it with the point evaluation precompile (EIP-4844).</summary>
 public static class BlobOpening

@@ -1,6 +1,6 @@
 using Cloud.Protocol.Messages;
 
-namespace Cloud.Settlement.Blobs;
+namespace Cloud.L1.Blobs;
 
 /// <summary>Why blobs are no checkpoint's data.</summary>
 public abstract record BlobRefusal

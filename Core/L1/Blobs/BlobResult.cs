@@ -1,6 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 
-namespace Cloud.Settlement.Blobs;
+namespace Cloud.L1.Blobs;
 
 /// <summary>What blobs hold, or why they hold nothing that is understood.</summary>
 /// <typeparam name="T">What they hold.</typeparam>

@@ -1,4 +1,4 @@
-namespace Cloud.Settlement.Blobs;
+namespace Cloud.L1.Blobs;
 
 /// <summary>How a body is compressed.</summary>
 public enum BodyCompression : byte

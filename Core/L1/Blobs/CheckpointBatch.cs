@@ -1,10 +1,11 @@
 using System.Buffers;
 using System.Collections.Immutable;
 using System.IO.Compression;
+using Cloud.L1.Contracts;
+using Cloud.L1.Transactions;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Transactions;
 
-namespace Cloud.Settlement.Blobs;
+namespace Cloud.L1.Blobs;
 
 /// <summary>Consecutive checkpoints in the blobs of one transaction.</summary>
 /// <remarks>

@@ -1,9 +1,10 @@
 using System.Buffers;
 using System.IO.Compression;
+using Cloud.L1.Contracts;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 
-namespace Cloud.Settlement.Blobs;
+namespace Cloud.L1.Blobs;
 
 /// <summary>The body of a checkpoint while its slot is built: compressed chunk by chunk, so that a blob is known as soon as it is full. Not safe for several threads.</summary>
 /// <remarks>The same chunks give the same bytes, whoever adds them and when.</remarks>

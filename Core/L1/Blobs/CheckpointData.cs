@@ -1,11 +1,12 @@
 using System.Collections.Immutable;
 using System.IO.Compression;
+using Cloud.L1.Contracts;
 using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Rlp;
 
-namespace Cloud.Settlement.Blobs;
+namespace Cloud.L1.Blobs;
 
 /// <summary>All that a follower needs of a checkpoint: its header and its chunks with their transactions.</summary>
 /// <remarks>

@@ -6,7 +6,7 @@ using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Rlp;
 
-namespace Cloud.Settlement.Blobs;
+namespace Cloud.L1.Blobs;
 
 /// <summary>A checkpoint in a body, of which only the header is decoded so far.</summary>
 internal readonly ref struct CheckpointOutline

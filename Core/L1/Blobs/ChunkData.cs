@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 
-namespace Cloud.Settlement.Blobs;
+namespace Cloud.L1.Blobs;
 
 /// <summary>A chunk with its transactions.</summary>
 /// <param name="Header">The chunk.</param>

@@ -5,7 +5,7 @@ using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Rlp;
 
-namespace Cloud.Settlement.Blobs;
+namespace Cloud.L1.Blobs;
 
 /// <summary>A decompressed body, of which only the checkpoints' headers are decoded. Thread-safe once open.</summary>
 /// <remarks>One blob can hold millions of transactions (docs/internals/derivation.md, Bounded reading).</remarks>

@@ -1,4 +1,4 @@
-namespace Cloud.Settlement.L1;
+namespace Cloud.L1.Client;
 
 /// <summary>L1's blob parameters from some time on (EIP-4844, EIP-7691, EIP-7892).</summary>
 /// <param name="ActivationTime">From which time, Unix seconds.</param>

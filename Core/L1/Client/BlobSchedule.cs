@@ -1,9 +1,9 @@
 using System.Collections.Immutable;
 using System.Numerics;
+using Cloud.L1.Transactions;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Transactions;
 
-namespace Cloud.Settlement.L1;
+namespace Cloud.L1.Client;
 
 /// <summary>How L1 prices blob gas, now and after the forks that are planned. Pure: it forecasts from a block's header.</summary>
 public sealed class BlobSchedule

@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
+using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.JsonRpc;
 
-namespace Cloud.Settlement.L1;
+namespace Cloud.L1.Client;
 
 /// <summary>What settlement asks of an L1 execution node.</summary>
 public interface IL1Client

@@ -3,11 +3,11 @@ using System.Collections.Immutable;
 using System.Runtime.InteropServices;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.JsonRpc;
 
-namespace Cloud.Settlement.L1;
+namespace Cloud.L1.Client;
 
 /// <summary>Reads the execution API's JSON. Every method throws <see cref="FormatException"/> with the field's name for a value that is not what it must be.</summary>
 internal static class Json

@@ -1,7 +1,8 @@
 using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Tries;
 
-namespace Cloud.Settlement.L1;
+namespace Cloud.L1.Client;
 
 /// <summary>The part of an L1 block's header that settlement needs.</summary>
 /// <param name="Number">Height.</param>

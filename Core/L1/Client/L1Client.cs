@@ -2,10 +2,10 @@ using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.JsonRpc;
 
-namespace Cloud.Settlement.L1;
+namespace Cloud.L1.Client;
 
 /// <summary>An L1 execution node over JSON-RPC. Every answer is checked for shape; an answer that lacks a field is a failure, never a default value.</summary>
 public sealed class L1Client : IL1Client

@@ -1,4 +1,4 @@
-namespace Cloud.Settlement.L1;
+namespace Cloud.L1.Client;
 
 /// <summary>How deep a block must lie in L1's chain.</summary>
 internal static class L1Depth

@@ -1,4 +1,4 @@
-namespace Cloud.Settlement.L1;
+namespace Cloud.L1.Client;
 
 /// <summary>The rules of an L1 block, as far as the fields of its header show them. Later forks are greater.</summary>
 public enum L1Fork

@@ -1,4 +1,6 @@
-namespace Cloud.Settlement.L1;
+using Cloud.L1.JsonRpc;
+
+namespace Cloud.L1.Client;
 
 /// <summary>Reads the newest block of a chain.</summary>
 internal static class L1Head

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 
-namespace Cloud.Settlement.L1;
+namespace Cloud.L1.Client;
 
 /// <summary>How the chain of L1 changed since the last look.</summary>
 /// <param name="Removed">Blocks that are no longer in the chain, newest first; empty without a reorg.</param>

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
-using Cloud.Settlement.JsonRpc;
+using Cloud.L1.JsonRpc;
 
-namespace Cloud.Settlement.L1;
+namespace Cloud.L1.Client;
 
 /// <summary>Follows L1's head by parent hashes, so that a reorg is seen whatever a node says about it. Not thread-safe.</summary>
 /// <remarks>A node's subscriptions are no proof: some report lower heads after a reorg, and nothing after a rollback.</remarks>

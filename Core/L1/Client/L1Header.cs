@@ -4,7 +4,7 @@ using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Rlp;
 
-namespace Cloud.Settlement.L1;
+namespace Cloud.L1.Client;
 
 /// <summary>A header of L1 as an endpoint reported it. Nothing in it is verified yet.</summary>
 /// <param name="Fields">The fields up to Osaka, which the L2's headers have too.</param>

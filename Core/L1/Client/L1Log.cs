@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using Cloud.Protocol.Primitives;
 
-namespace Cloud.Settlement.L1;
+namespace Cloud.L1.Client;
 
 /// <summary>An event of a contract.</summary>
 /// <param name="Address">The contract.</param>

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 
-namespace Cloud.Settlement.L1;
+namespace Cloud.L1.Client;
 
 /// <summary>Events of a contract up to some block.</summary>
 /// <param name="To">The last block that they are of; before the end of the range that was asked for where the node gives no more at once.</param>

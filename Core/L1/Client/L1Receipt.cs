@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using Cloud.Protocol.Primitives;
 
-namespace Cloud.Settlement.L1;
+namespace Cloud.L1.Client;
 
 /// <summary>What became of a transaction in a block.</summary>
 /// <param name="TransactionHash">The transaction.</param>

@@ -1,6 +1,6 @@
 using Cloud.Protocol.Primitives;
 
-namespace Cloud.Settlement.L1;
+namespace Cloud.L1.Client;
 
 /// <summary>Which events to read.</summary>
 /// <param name="Contract">The contract.</param>

@@ -1,4 +1,4 @@
-namespace Cloud.Settlement.L1;
+namespace Cloud.L1.Client;
 
 /// <summary>Over how many blocks a node gives events at once. Providers differ, from 5 blocks to no limit, and word their refusals in many ways: it is found out from what a node takes. Pure.</summary>
 /// <param name="Taken">The widest range that it took, in blocks; 0 before the first.</param>

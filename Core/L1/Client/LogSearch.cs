@@ -1,8 +1,9 @@
 using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
+using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Primitives;
 
-namespace Cloud.Settlement.L1;
+namespace Cloud.L1.Client;
 
 /// <summary>Looks through a contract's events, the newest first.</summary>
 internal static class LogSearch

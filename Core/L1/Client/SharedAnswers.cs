@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
+using Cloud.L1.JsonRpc;
 
-namespace Cloud.Settlement.L1;
+namespace Cloud.L1.Client;
 
 /// <summary>Answers of L1 that count for all who ask the same within a short time. Safe for several threads.</summary>
 /// <typeparam name="T">What is asked for.</typeparam>

@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
+using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.JsonRpc;
 
-namespace Cloud.Settlement.L1;
+namespace Cloud.L1.Client;
 
 /// <summary>One L1 for many followers in a process: what all of them ask for again and again (blocks, fees) is asked once and told to each. Everything else goes through. Safe for several threads.</summary>
 /// <param name="client">L1.</param>

@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Primitives;
 
-namespace Cloud.Settlement.Contracts;
+namespace Cloud.L1.Contracts;
 
 /// <summary>What shows the contract that a checkpoint's attestations are bad.</summary>
 /// <param name="Number">Number of the checkpoint.</param>

@@ -1,7 +1,8 @@
+using Cloud.L1.Abi;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Primitives;
 
-namespace Cloud.Settlement.Contracts;
+namespace Cloud.L1.Contracts;
 
 /// <summary>The calldata that posts several checkpoints together, from contract version 3 on.</summary>
 public static class BatchCalls

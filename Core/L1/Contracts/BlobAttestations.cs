@@ -1,9 +1,8 @@
 using System.Collections.Immutable;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Messages;
-using Cloud.Settlement.Contracts;
 
-namespace Cloud.Settlement.Blobs;
+namespace Cloud.L1.Contracts;
 
 /// <summary>The committee's signatures on a checkpoint as the first blob carries them. They may be anything: whether they are good is checked by who reads them.</summary>
 /// <param name="Kind">What they say; one byte of any value.</param>

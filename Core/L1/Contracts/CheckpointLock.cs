@@ -1,10 +1,9 @@
+using Cloud.L1.Abi;
 using Cloud.Protocol.Committees;
-using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Blobs;
 
-namespace Cloud.Settlement.Contracts;
+namespace Cloud.L1.Contracts;
 
 /// <summary>What shows the contract that a quorum has locked a checkpoint.</summary>
 /// <param name="Committee">The committee of the checkpoint's epoch.</param>

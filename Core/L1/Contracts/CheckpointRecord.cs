@@ -1,7 +1,8 @@
+using Cloud.L1.Abi;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 
-namespace Cloud.Settlement.Contracts;
+namespace Cloud.L1.Contracts;
 
 /// <summary>A checkpoint as the contract's ring commits to it.</summary>
 /// <param name="PayloadHash">Hash of the checkpoint's header.</param>

@@ -1,7 +1,7 @@
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 
-namespace Cloud.Settlement.Contracts;
+namespace Cloud.L1.Contracts;
 
 /// <summary>A signature in 64 bytes: r, then s with the y parity in its top bit (EIP-2098). Holds any 64 bytes; whether they are a signature is another question.</summary>
 /// <param name="R">r.</param>

@@ -1,4 +1,4 @@
-namespace Cloud.Settlement.Contracts;
+namespace Cloud.L1.Contracts;
 
 /// <summary>What a version of the rollup's contracts allows. No other code compares versions.</summary>
 /// <param name="Version">From <see cref="RollupCalls.OldestVersion"/> to <see cref="RollupCalls.Version"/>.</param>

@@ -1,6 +1,6 @@
 using Cloud.Protocol.Primitives;
 
-namespace Cloud.Settlement.Contracts;
+namespace Cloud.L1.Contracts;
 
 /// <summary>One of two contradictory messages.</summary>
 /// <param name="PayloadHash">What it says.</param>

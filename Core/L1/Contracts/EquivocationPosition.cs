@@ -1,7 +1,7 @@
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 
-namespace Cloud.Settlement.Contracts;
+namespace Cloud.L1.Contracts;
 
 /// <summary>What two contradictory messages have in common. Fields that the kind lacks are zero.</summary>
 /// <param name="Kind">Number of the kind of message.</param>

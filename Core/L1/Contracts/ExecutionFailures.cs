@@ -1,6 +1,6 @@
-using Cloud.Settlement.L1;
+using Cloud.L1.JsonRpc;
 
-namespace Cloud.Settlement.Contracts;
+namespace Cloud.L1.Contracts;
 
 /// <summary>Tells a call that failed in the EVM from a node that failed to run it.</summary>
 public static class ExecutionFailures

@@ -1,4 +1,4 @@
-namespace Cloud.Settlement.Contracts;
+namespace Cloud.L1.Contracts;
 
 /// <summary>Two proven checkpoints in a row. The chain has none for the slots between them.</summary>
 /// <param name="Number">The number of the lower one.</param>

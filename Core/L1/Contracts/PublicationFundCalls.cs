@@ -1,7 +1,8 @@
+using Cloud.L1.Abi;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Primitives;
 
-namespace Cloud.Settlement.Contracts;
+namespace Cloud.L1.Contracts;
 
 /// <summary>The contract that pays who posts checkpoints: its creation, and calldata of its functions.</summary>
 public static class PublicationFundCalls

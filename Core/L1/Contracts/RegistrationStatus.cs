@@ -1,4 +1,4 @@
-namespace Cloud.Settlement.Contracts;
+namespace Cloud.L1.Contracts;
 
 /// <summary>How far a validator's registration is, by the contract's numbers.</summary>
 public enum RegistrationStatus

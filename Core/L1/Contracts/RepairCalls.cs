@@ -1,9 +1,10 @@
 using System.Collections.Immutable;
+using Cloud.L1.Abi;
 using Cloud.Protocol.Committees;
-using Cloud.Protocol.Locks;
+using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 
-namespace Cloud.Settlement.Contracts;
+namespace Cloud.L1.Contracts;
 
 /// <summary>Calldata for a checkpoint with wrong data or a disputed result, from contract version 4.</summary>
 internal static class RepairCalls

@@ -1,6 +1,6 @@
 using Cloud.Protocol.Messages;
 
-namespace Cloud.Settlement.Contracts;
+namespace Cloud.L1.Contracts;
 
 /// <summary>A pending tip that gives way to a locked checkpoint on the same parent.</summary>
 /// <param name="Header">Its header. Only contract version 2 reads it.</param>

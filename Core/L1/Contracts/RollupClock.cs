@@ -1,6 +1,4 @@
-using Cloud.Settlement.Contracts;
-
-namespace Cloud.Settlement.Rollups;
+namespace Cloud.L1.Contracts;
 
 /// <summary>The contract's time: slots and epochs as functions of a block's timestamp (contracts/src/Clock.sol).</summary>
 /// <param name="GenesisTime">Start of slot 0, Unix seconds.</param>

@@ -1,9 +1,10 @@
 using System.Collections.Immutable;
+using Cloud.L1.Abi;
+using Cloud.L1.Client;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.L1;
 
-namespace Cloud.Settlement.Contracts;
+namespace Cloud.L1.Contracts;
 
 /// <summary>The parts of a rollup that are deployed so far, and the transactions that deploy the others.</summary>
 /// <param name="L1ChainId">The L1 that they are on.</param>

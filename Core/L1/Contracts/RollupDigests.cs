@@ -1,8 +1,9 @@
 using System.Text;
+using Cloud.L1.Abi;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 
-namespace Cloud.Settlement.Contracts;
+namespace Cloud.L1.Contracts;
 
 /// <summary>EIP-712 messages that only L1 looks at. Same domain as the committee's messages: salt is the hash of the primary type's name.</summary>
 public static class RollupDigests

@@ -1,6 +1,7 @@
+using Cloud.L1.Abi;
 using Cloud.Protocol.Primitives;
 
-namespace Cloud.Settlement.Contracts;
+namespace Cloud.L1.Contracts;
 
 /// <summary>What a rollup is deployed with; see contracts/src/Parameters.sol for the rules.</summary>
 public sealed record RollupParameters

@@ -1,6 +1,7 @@
+using Cloud.L1.Abi;
 using Cloud.Protocol.Primitives;
 
-namespace Cloud.Settlement.Contracts;
+namespace Cloud.L1.Contracts;
 
 /// <summary>The ends of the chain as the contract has them.</summary>
 /// <param name="PendingNumber">Number of the last posted checkpoint.</param>

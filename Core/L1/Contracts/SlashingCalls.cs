@@ -1,8 +1,9 @@
+using Cloud.L1.Abi;
 using Cloud.Protocol.Committees;
-using Cloud.Protocol.Locks;
+using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 
-namespace Cloud.Settlement.Contracts;
+namespace Cloud.L1.Contracts;
 
 /// <summary>Calldata about withholding and false entries, from contract version 3.</summary>
 public static class SlashingCalls

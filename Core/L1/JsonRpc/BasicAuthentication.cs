@@ -1,7 +1,7 @@
 using System.Net.Http.Headers;
 using System.Text;
 
-namespace Cloud.Settlement.JsonRpc;
+namespace Cloud.L1.JsonRpc;
 
 /// <summary>Providers give out URLs with a user and a password, and HttpClient does not send those by itself.</summary>
 internal static class BasicAuthentication

@@ -1,6 +1,6 @@
 using Cloud.Protocol.Primitives;
 
-namespace Cloud.Settlement.L1;
+namespace Cloud.L1.JsonRpc;
 
 /// <summary>Which block a question is about.</summary>
 public readonly record struct BlockTag

@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
-using Cloud.Settlement.L1;
 
-namespace Cloud.Settlement.JsonRpc;
+namespace Cloud.L1.JsonRpc;
 
 /// <summary>Decides between servers that are on different chains. It does no I/O. Not thread-safe.</summary>
 /// <remarks>The chain with the most votes is L1. Between equals the order of the list decides.</remarks>

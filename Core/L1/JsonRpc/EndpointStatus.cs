@@ -1,4 +1,4 @@
-namespace Cloud.Settlement.JsonRpc;
+namespace Cloud.L1.JsonRpc;
 
 /// <summary>How one endpoint is doing. Neither text has a credential of its address.</summary>
 /// <param name="Name">Its place in the list, from 1, and its host.</param>

@@ -1,9 +1,8 @@
 using System.Collections.Immutable;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using Cloud.Settlement.L1;
 
-namespace Cloud.Settlement.JsonRpc;
+namespace Cloud.L1.JsonRpc;
 
 /// <summary>Several servers as one. A call goes to the best, and to the others if that gives no answer.</summary>
 /// <remarks><see cref="ServerRanking"/> decides which is the best.</remarks>

@@ -5,7 +5,7 @@ using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Rlp;
 
-namespace Cloud.Settlement.JsonRpc;
+namespace Cloud.L1.JsonRpc;
 
 /// <summary>A way to ask for a header without the block's transactions. No way is common to all clients.</summary>
 /// <param name="ByNumber">The method for a height or a tag.</param>

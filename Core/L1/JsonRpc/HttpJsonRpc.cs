@@ -4,9 +4,8 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using Cloud.Duties;
 using Cloud.Protocol.Inputs;
-using Cloud.Settlement.L1;
 
-namespace Cloud.Settlement.JsonRpc;
+namespace Cloud.L1.JsonRpc;
 
 /// <summary>JSON-RPC 2.0 over HTTP with a time-out and a limit on the answer's size. Credentials in the address are sent as basic authentication and never shown.</summary>
 public sealed class HttpJsonRpc : IJsonRpc, IDisposable

@@ -1,8 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using Cloud.Settlement.L1;
 
-namespace Cloud.Settlement.JsonRpc;
+namespace Cloud.L1.JsonRpc;
 
 /// <summary>A JSON-RPC server.</summary>
 public interface IJsonRpc

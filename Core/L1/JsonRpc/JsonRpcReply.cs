@@ -1,9 +1,8 @@
 using System.Net;
 using System.Text.Json;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.L1;
 
-namespace Cloud.Settlement.JsonRpc;
+namespace Cloud.L1.JsonRpc;
 
 /// <summary>Reads a JSON-RPC answer, whatever brought it. Total.</summary>
 internal static class JsonRpcReply

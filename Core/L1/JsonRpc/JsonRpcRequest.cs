@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 
-namespace Cloud.Settlement.JsonRpc;
+namespace Cloud.L1.JsonRpc;
 
 /// <summary>Writes a JSON-RPC 2.0 call, whatever carries it.</summary>
 /// <remarks>A transaction with blobs is half a million digits, for which the writer would keep three bytes a character ready and double that: long strings go through it in pieces.</remarks>

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using Cloud.Protocol.Primitives;
 
-namespace Cloud.Settlement.L1;
+namespace Cloud.L1.JsonRpc;
 
 /// <summary>Why L1 did not give what was asked. Each case says in <see cref="Message"/> what is wrong, which setting it concerns and what to do.</summary>
 public abstract record L1Failure

@@ -1,6 +1,6 @@
 using Cloud.Protocol.Primitives;
 
-namespace Cloud.Settlement.L1;
+namespace Cloud.L1.JsonRpc;
 
 /// <summary>How L1 is reached. The section L1 of the configuration.</summary>
 public sealed record L1Options

@@ -1,6 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 
-namespace Cloud.Settlement.L1;
+namespace Cloud.L1.JsonRpc;
 
 /// <summary>What L1 answered, or why it did not.</summary>
 /// <typeparam name="T">The answer.</typeparam>

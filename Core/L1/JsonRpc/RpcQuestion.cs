@@ -1,7 +1,6 @@
 using System.Text.Json.Nodes;
-using Cloud.Settlement.L1;
 
-namespace Cloud.Settlement.JsonRpc;
+namespace Cloud.L1.JsonRpc;
 
 /// <summary>A call, before it is known which server gets it.</summary>
 /// <param name="Method">Name of the method.</param>

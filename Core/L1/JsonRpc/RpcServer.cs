@@ -2,10 +2,9 @@ using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.L1;
+using Cloud.L1.Abi;
 
-namespace Cloud.Settlement.JsonRpc;
+namespace Cloud.L1.JsonRpc;
 
 /// <summary>One server of a <see cref="FailoverJsonRpc"/>, asked in the form that it takes. Thread-safe.</summary>
 /// <param name="rpc">The connection.</param>

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using Cloud.Protocol.Primitives;
 
-namespace Cloud.Settlement.L1;
+namespace Cloud.L1.JsonRpc;
 
 /// <summary>What a node's pool did with a transaction. Told from the node's words: geth's, and those of other clients where they differ.</summary>
 public abstract record SendOutcome

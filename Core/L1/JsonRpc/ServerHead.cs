@@ -1,7 +1,7 @@
 using System.Text.Json;
 using Cloud.Protocol.Primitives;
 
-namespace Cloud.Settlement.JsonRpc;
+namespace Cloud.L1.JsonRpc;
 
 /// <summary>The newest block that a server has shown. Pure.</summary>
 /// <param name="Number">Its height.</param>

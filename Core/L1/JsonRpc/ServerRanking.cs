@@ -2,9 +2,8 @@ using System.Collections.Immutable;
 using System.Net;
 using System.Text.Json;
 using Cloud.Duties;
-using Cloud.Settlement.L1;
 
-namespace Cloud.Settlement.JsonRpc;
+namespace Cloud.L1.JsonRpc;
 
 /// <summary>Decides which server is asked next, by what each has answered. It does no I/O. Thread-safe.</summary>
 /// <param name="servers">Best first.</param>

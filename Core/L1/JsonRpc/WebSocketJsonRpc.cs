@@ -4,9 +4,8 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using Cloud.Duties;
 using Cloud.Protocol.Inputs;
-using Cloud.Settlement.L1;
 
-namespace Cloud.Settlement.JsonRpc;
+namespace Cloud.L1.JsonRpc;
 
 /// <summary>JSON-RPC 2.0 over one WebSocket with a time-out and a limit on the answer's size. A broken connection fails the calls on it; the next call makes a new one. Safe for several threads.</summary>
 public sealed class WebSocketJsonRpc : IJsonRpc, IDisposable

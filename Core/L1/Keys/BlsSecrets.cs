@@ -3,7 +3,7 @@ using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 
-namespace Cloud.Settlement.Keys;
+namespace Cloud.L1.Keys;
 
 /// <summary>Derives a validator's BLS secret, so that it is the same at each start.</summary>
 /// <remarks>

@@ -1,6 +1,6 @@
 using Cloud.Protocol.Primitives;
 
-namespace Cloud.Settlement.Keys;
+namespace Cloud.L1.Keys;
 
 /// <summary>A key that signs for L1: transactions of a publisher, publications of a proposer.</summary>
 public interface IL1Signer

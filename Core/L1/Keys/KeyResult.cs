@@ -1,4 +1,4 @@
-namespace Cloud.Settlement.Keys;
+namespace Cloud.L1.Keys;
 
 /// <summary>A key that was loaded, or why it was not.</summary>
 public abstract record KeyResult

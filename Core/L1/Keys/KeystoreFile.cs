@@ -6,7 +6,7 @@ using System.Text.Json.Nodes;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 
-namespace Cloud.Settlement.Keys;
+namespace Cloud.L1.Keys;
 
 /// <summary>Keystore files, version 3 (Web3 secret storage): AES-128-CTR, key derived by scrypt or PBKDF2.</summary>
 public static class KeystoreFile

@@ -1,7 +1,7 @@
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 
-namespace Cloud.Settlement.Keys;
+namespace Cloud.L1.Keys;
 
 /// <summary>A key in this process's memory.</summary>
 public sealed class LocalSigner : IL1Signer

@@ -4,7 +4,7 @@ using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 
-namespace Cloud.Settlement.Keys;
+namespace Cloud.L1.Keys;
 
 /// <summary>The key derivation function scrypt (RFC 7914).</summary>
 /// <remarks>

@@ -1,4 +1,4 @@
-namespace Cloud.Settlement.Keys;
+namespace Cloud.L1.Keys;
 
 /// <summary>A TLS certificate for a remote signer cannot be used.</summary>
 /// <param name="what">The setting, the file and the cause.</param>

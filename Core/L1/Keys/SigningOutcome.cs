@@ -1,6 +1,6 @@
 using Cloud.Protocol.Crypto;
 
-namespace Cloud.Settlement.Keys;
+namespace Cloud.L1.Keys;
 
 /// <summary>What a signer gave.</summary>
 public abstract record SigningOutcome

@@ -7,7 +7,7 @@ using Cloud.Duties;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 
-namespace Cloud.Settlement.Keys;
+namespace Cloud.L1.Keys;
 
 /// <summary>A remote signer that speaks Web3Signer's HTTP API for keys of Ethereum accounts. What it answers is checked before it is used. Safe for several threads.</summary>
 /// <remarks>It names its keys by their public keys: <c>GET /api/v1/eth1/publicKeys</c> lists them, <c>POST /api/v1/eth1/sign/{public key}</c> signs the Keccak-256 of what it gets.</remarks>

@@ -1,6 +1,6 @@
-using Cloud.Settlement.L1;
+using Cloud.L1.Client;
 
-namespace Cloud.Settlement.Deployment;
+namespace Cloud.L1.Sending;
 
 /// <summary>What became of a call of a contract.</summary>
 public abstract record ContractCallOutcome

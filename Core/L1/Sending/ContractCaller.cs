@@ -1,11 +1,11 @@
 using System.Collections.Immutable;
+using Cloud.L1.Abi;
+using Cloud.L1.Client;
+using Cloud.L1.JsonRpc;
+using Cloud.L1.Transactions;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.L1;
-using Cloud.Settlement.Publishing;
-using Cloud.Settlement.Transactions;
 
-namespace Cloud.Settlement.Deployment;
+namespace Cloud.L1.Sending;
 
 /// <summary>Calls one contract, and names the rule by which it refuses a call.</summary>
 /// <param name="sender">Who pays, and how much at most.</param>

@@ -1,6 +1,6 @@
 using Cloud.Protocol.Primitives;
 
-namespace Cloud.Settlement.Publishing;
+namespace Cloud.L1.Sending;
 
 /// <summary>The three prices that a transaction with blobs names, in wei.</summary>
 /// <param name="Tip">Highest tip, a unit of gas.</param>

@@ -1,7 +1,8 @@
+using Cloud.L1.Client;
+using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.L1;
 
-namespace Cloud.Settlement.Publishing;
+namespace Cloud.L1.Sending;
 
 /// <summary>Reads what L1 charges. Not thread-safe.</summary>
 internal sealed class FeeMarket(IL1Client client)

@@ -1,6 +1,6 @@
-using Cloud.Settlement.L1;
+using Cloud.L1.Client;
 
-namespace Cloud.Settlement.Publishing;
+namespace Cloud.L1.Sending;
 
 /// <summary>Gas limits of L1 transactions: an estimate with a margin, or a table where there is no estimate.</summary>
 /// <remarks>A checkpoint that is sent ahead of its slot reverts in an estimate, so it needs the table.</remarks>

@@ -1,7 +1,7 @@
+using Cloud.L1.Client;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.L1;
 
-namespace Cloud.Settlement.Publishing;
+namespace Cloud.L1.Sending;
 
 /// <summary>A client of the <see cref="TransactionManager"/>: it knows what to send, and stores the lanes.</summary>
 internal interface ILaneOwner

@@ -1,6 +1,6 @@
 using Cloud.Protocol.Primitives;
 
-namespace Cloud.Settlement.Publishing;
+namespace Cloud.L1.Sending;
 
 /// <summary>Where a transaction was mined.</summary>
 /// <param name="BlockNumber">Height of the block.</param>

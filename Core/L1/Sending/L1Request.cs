@@ -1,8 +1,8 @@
+using Cloud.L1.Client;
+using Cloud.L1.Transactions;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.L1;
-using Cloud.Settlement.Transactions;
 
-namespace Cloud.Settlement.Publishing;
+namespace Cloud.L1.Sending;
 
 /// <summary>What a transaction is to do. The transaction manager adds nonce, gas limit and prices.</summary>
 /// <param name="To">Whom it calls; null creates a contract.</param>

@@ -1,11 +1,11 @@
+using Cloud.Duties.Alarms;
+using Cloud.L1.Client;
+using Cloud.L1.JsonRpc;
+using Cloud.L1.Keys;
+using Cloud.L1.Transactions;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Alarms;
-using Cloud.Settlement.Keys;
-using Cloud.Settlement.L1;
-using Cloud.Settlement.Publishing;
-using Cloud.Settlement.Transactions;
 
-namespace Cloud.Settlement.Deployment;
+namespace Cloud.L1.Sending;
 
 /// <summary>Hands one transaction at a time to the transaction manager, and waits for it. Thread-safe.</summary>
 /// <remarks>The <c>Publisher</c> is the manager's other client: it has a queue, and deadlines.</remarks>

@@ -1,4 +1,4 @@
-namespace Cloud.Settlement.Publishing;
+namespace Cloud.L1.Sending;
 
 /// <summary>What is to be done after the new state is stored.</summary>
 public abstract record LaneAction

@@ -1,7 +1,7 @@
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 
-namespace Cloud.Settlement.Publishing;
+namespace Cloud.L1.Sending;
 
 /// <summary>One transaction with an item's nonce. It is stored before it is signed, and its hash before it is sent.</summary>
 /// <param name="Fees">What it pays.</param>

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 
-namespace Cloud.Settlement.Publishing;
+namespace Cloud.L1.Sending;
 
 /// <summary>What a lane decided.</summary>
 /// <param name="State">To be stored, with the reports among the actions, before anything is done.</param>

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 
-namespace Cloud.Settlement.Publishing;
+namespace Cloud.L1.Sending;
 
 /// <summary>A nonce of the lane's key and what it is used for.</summary>
 /// <param name="Nonce">The nonce.</param>

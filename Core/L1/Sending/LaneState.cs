@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using Cloud.Protocol.Primitives;
 
-namespace Cloud.Settlement.Publishing;
+namespace Cloud.L1.Sending;
 
 /// <summary>Everything that a lane must remember over a restart. One lane is one key with one kind of transaction, so that pools never see its kinds mixed.</summary>
 /// <param name="Publisher">The key's address.</param>

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
-using Cloud.Settlement.L1;
+using Cloud.L1.JsonRpc;
 
-namespace Cloud.Settlement.Publishing;
+namespace Cloud.L1.Sending;
 
 /// <summary>What went wrong in one step of a lane.</summary>
 /// <param name="Alarms">What the lane cannot solve by itself.</param>

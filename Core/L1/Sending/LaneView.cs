@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
+using Cloud.L1.Client;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.L1;
 
-namespace Cloud.Settlement.Publishing;
+namespace Cloud.L1.Sending;
 
 /// <summary>What L1 looks like. All of it is read at one head.</summary>
 /// <param name="Head">The newest block.</param>

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using Cloud.Protocol.Primitives;
 
-namespace Cloud.Settlement.Publishing;
+namespace Cloud.L1.Sending;
 
 /// <summary>A transaction that posts locked checkpoints: one with its own lock, or several as a batch.</summary>
 /// <remarks>It has no deadline, and its blobs are in the blob store.</remarks>

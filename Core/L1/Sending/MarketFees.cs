@@ -1,6 +1,6 @@
 using Cloud.Protocol.Primitives;
 
-namespace Cloud.Settlement.Publishing;
+namespace Cloud.L1.Sending;
 
 /// <summary>What L1 charges now, in wei.</summary>
 /// <param name="BaseFee">Base fee of the next block, a unit of gas.</param>

@@ -1,8 +1,8 @@
+using Cloud.L1.Client;
+using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.L1;
-using Cloud.Settlement.Publishing;
 
-namespace Cloud.Settlement.Deployment;
+namespace Cloud.L1.Sending;
 
 /// <summary>One request of an <see cref="L1Sender"/> on its way to L1, as a lane with a single item.</summary>
 /// <remarks>A method returns the request's outcome once there is one, and null while it may still be mined.</remarks>

@@ -1,4 +1,4 @@
-namespace Cloud.Settlement.Publishing;
+namespace Cloud.L1.Sending;
 
 /// <summary>How a publication ended. Numbers are stored.</summary>
 public enum PublicationEnd : byte

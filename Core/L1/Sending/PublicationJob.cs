@@ -1,6 +1,6 @@
 using Cloud.Protocol.Primitives;
 
-namespace Cloud.Settlement.Publishing;
+namespace Cloud.L1.Sending;
 
 /// <summary>What a lane is to get onto L1: a checkpoint, or another request. Its owner keeps calldata and blobs.</summary>
 /// <param name="Checkpoint">Its payload hash; of blobs that are posted ahead of their checkpoint <see cref="PublicationPart.Id"/>; else the request's id.</param>

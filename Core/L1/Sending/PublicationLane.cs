@@ -1,9 +1,9 @@
+using Cloud.L1.JsonRpc;
+using Cloud.L1.Transactions;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.L1;
-using Cloud.Settlement.Transactions;
 
-namespace Cloud.Settlement.Publishing;
+namespace Cloud.L1.Sending;
 
 /// <summary>Decides what a key that pays on L1 does next: a pure function of what it remembers and of what L1 looks like, called at each new head and after a restart.</summary>
 /// <remarks>

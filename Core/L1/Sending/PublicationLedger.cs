@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using Cloud.Protocol.Primitives;
 
-namespace Cloud.Settlement.Publishing;
+namespace Cloud.L1.Sending;
 
 /// <summary>Everything that a publisher must remember over a restart, but the payloads. Written as a whole, and only over the version that was read.</summary>
 /// <param name="Version">Counts the writes; 0 for a ledger that was never written.</param>

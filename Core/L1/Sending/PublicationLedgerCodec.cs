@@ -5,7 +5,7 @@ using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Rlp;
 
-namespace Cloud.Settlement.Publishing;
+namespace Cloud.L1.Sending;
 
 /// <summary>The stored form of a ledger, in RLP.</summary>
 public static class PublicationLedgerCodec

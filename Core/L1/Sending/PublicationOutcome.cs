@@ -1,4 +1,4 @@
-namespace Cloud.Settlement.Publishing;
+namespace Cloud.L1.Sending;
 
 /// <summary>What became of a publication. <see cref="Landed"/>, <see cref="Expired"/> and <see cref="PostedElsewhere"/> are the end of it.</summary>
 /// <param name="Job">The publication.</param>

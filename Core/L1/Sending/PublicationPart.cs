@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 
-namespace Cloud.Settlement.Publishing;
+namespace Cloud.L1.Sending;
 
 /// <summary>A transaction that posts blobs of a checkpoint before the checkpoint itself, which has more than one transaction has room for.</summary>
 /// <remarks>It is a publication of its own: sent, replaced, and sent again after a reorganisation like any other. The contract refuses the checkpoint until all of them are there.</remarks>

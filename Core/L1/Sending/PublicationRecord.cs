@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using Cloud.Protocol.Primitives;
 
-namespace Cloud.Settlement.Publishing;
+namespace Cloud.L1.Sending;
 
 /// <summary>A publication that has ended, with every transaction that was decided for it.</summary>
 /// <param name="Job">The publication.</param>

@@ -1,8 +1,8 @@
+using Cloud.L1.Client;
+using Cloud.L1.Transactions;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.L1;
-using Cloud.Settlement.Transactions;
 
-namespace Cloud.Settlement.Publishing;
+namespace Cloud.L1.Sending;
 
 /// <summary>How much to pay and how long to wait. The section Publishing of the configuration.</summary>
 public sealed record PublishingPolicy

@@ -1,6 +1,6 @@
 using Cloud.Protocol.Primitives;
 
-namespace Cloud.Settlement.Publishing;
+namespace Cloud.L1.Sending;
 
 /// <summary>A publication that has not ended.</summary>
 /// <param name="Job">The publication.</param>

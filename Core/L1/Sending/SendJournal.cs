@@ -2,10 +2,9 @@ using System.Text;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Rlp;
-using Cloud.Settlement.Publishing;
 using Cloud.Storage;
 
-namespace Cloud.Settlement.Deployment;
+namespace Cloud.L1.Sending;
 
 /// <summary>What an <see cref="L1Sender"/> has signed. Senders of one key share a journal, and take turns.</summary>
 /// <remarks>

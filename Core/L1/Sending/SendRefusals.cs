@@ -1,10 +1,9 @@
 using System.Globalization;
+using Cloud.L1.Abi;
+using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.L1;
-using Cloud.Settlement.Publishing;
 
-namespace Cloud.Settlement.Deployment;
+namespace Cloud.L1.Sending;
 
 /// <summary>Says why a request was not sent, and what to do.</summary>
 internal static class SendRefusals

@@ -1,4 +1,4 @@
-namespace Cloud.Settlement.Deployment;
+namespace Cloud.L1.Sending;
 
 /// <summary>Lets the senders of one key send one at a time, so that no two of them pick the same nonce.</summary>
 public sealed class SendTurn

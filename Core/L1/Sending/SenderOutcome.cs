@@ -1,8 +1,8 @@
+using Cloud.L1.Abi;
+using Cloud.L1.Client;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.L1;
 
-namespace Cloud.Settlement.Deployment;
+namespace Cloud.L1.Sending;
 
 /// <summary>What became of a transaction.</summary>
 public abstract record SenderOutcome

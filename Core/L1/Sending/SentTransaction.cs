@@ -1,6 +1,6 @@
 using Cloud.Protocol.Primitives;
 
-namespace Cloud.Settlement.Publishing;
+namespace Cloud.L1.Sending;
 
 /// <summary>A signed transaction on its way to L1. Of those with one key and nonce, L1 keeps at most one.</summary>
 /// <param name="From">The key that pays.</param>

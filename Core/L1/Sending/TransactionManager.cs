@@ -1,10 +1,11 @@
 using System.Collections.Immutable;
+using Cloud.L1.Client;
+using Cloud.L1.JsonRpc;
+using Cloud.L1.Keys;
+using Cloud.L1.Transactions;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Keys;
-using Cloud.Settlement.L1;
-using Cloud.Settlement.Transactions;
 
-namespace Cloud.Settlement.Publishing;
+namespace Cloud.L1.Sending;
 
 /// <summary>Signs and sends every transaction that the product pays for on L1. One manager serves one key.</summary>
 /// <remarks>

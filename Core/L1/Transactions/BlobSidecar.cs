@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using Cloud.Protocol.Primitives;
 
-namespace Cloud.Settlement.Transactions;
+namespace Cloud.L1.Transactions;
 
 /// <summary>The blobs of a transaction with their commitments and cell proofs, as they travel next to it (EIP-4844, EIP-7594).</summary>
 /// <param name="Blobs">131,072 bytes each, 1 to 6 of them.</param>

@@ -1,7 +1,7 @@
+using Cloud.L1.Work;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Work;
 
-namespace Cloud.Settlement.Transactions;
+namespace Cloud.L1.Transactions;
 
 /// <summary>Computes commitments and cell proofs of blobs.</summary>
 public static class BlobSidecarBuilder

@@ -4,7 +4,7 @@ using System.Security.Cryptography;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 
-namespace Cloud.Settlement.Transactions;
+namespace Cloud.L1.Transactions;
 
 /// <summary>Commitments and proofs of the blobs that this process has seen last. A blob is packed, sent, stored and read back here: each of them costs a twentieth of a second, and the proofs an eighth. Safe for several threads.</summary>
 public static class KnownBlobs

@@ -3,7 +3,7 @@ using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Rlp;
 
-namespace Cloud.Settlement.Transactions;
+namespace Cloud.L1.Transactions;
 
 /// <summary>A transaction to L1: with blobs of type 3 (EIP-4844), without of type 2 (EIP-1559).</summary>
 public sealed record L1Transaction

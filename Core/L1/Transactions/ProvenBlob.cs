@@ -1,6 +1,6 @@
 using Cloud.Protocol.Primitives;
 
-namespace Cloud.Settlement.Transactions;
+namespace Cloud.L1.Transactions;
 
 /// <summary>What goes with a blob in a transaction.</summary>
 /// <param name="Commitment">KZG commitment, 48 bytes.</param>

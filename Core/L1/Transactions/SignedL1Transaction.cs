@@ -1,6 +1,6 @@
 using Cloud.Protocol.Primitives;
 
-namespace Cloud.Settlement.Transactions;
+namespace Cloud.L1.Transactions;
 
 /// <summary>A transaction ready to be sent.</summary>
 /// <param name="Transaction">What was signed.</param>

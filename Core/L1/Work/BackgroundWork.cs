@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 
-namespace Cloud.Settlement.Work;
+namespace Cloud.L1.Work;
 
 /// <summary>Runs what computes for a tenth of a second or more on a few threads of its own: proofs of blobs, and the execution of what is on L1. Safe for several threads.</summary>
 /// <remarks>

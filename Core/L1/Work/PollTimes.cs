@@ -1,4 +1,4 @@
-namespace Cloud.Settlement.Work;
+namespace Cloud.L1.Work;
 
 /// <summary>When a loop looks at L1 next: at steady steps from when it began, however long a look takes.</summary>
 /// <remarks>With a pause after each look, loops that have once waited for the same answer stay together. In the end all rollups of a process work at one moment, and a busy one waits for them.</remarks>

@@ -1,6 +1,6 @@
 using Cloud.Duties;
 
-namespace Cloud.Settlement.Work;
+namespace Cloud.L1.Work;
 
 /// <summary>When something that failed is tried again: after a wait that doubles with each attempt. Not safe for several threads.</summary>
 /// <param name="first">Wait after the first attempt.</param>

@@ -1,4 +1,4 @@
-using Cloud.Replica.Chains;
+using Cloud.Replica.Blocks;
 using Cloud.Storage;
 using Cloud.Storage.Journals;
 

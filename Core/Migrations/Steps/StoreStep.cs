@@ -1,4 +1,4 @@
-using Cloud.Replica.Chains;
+using Cloud.Replica.Blocks;
 using Cloud.Replica.Recovery;
 using Cloud.Settlement.Watching;
 using Cloud.Storage.Lmdb;

@@ -1,11 +1,11 @@
 using System.Buffers.Binary;
 using System.Globalization;
 using System.Text;
+using Cloud.Deployment.Folders;
 using Cloud.Grains.Interfaces;
 using Cloud.Grains.State;
 using Cloud.Migrations.Steps;
 using Cloud.Protocol.Primitives;
-using Cloud.Silo.Rollups;
 using Cloud.Storage;
 using Cloud.Storage.Lmdb;
 using Microsoft.Extensions.DependencyInjection;

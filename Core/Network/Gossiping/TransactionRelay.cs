@@ -7,6 +7,7 @@ using Cloud.Network.Links;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Validation;
+using Cloud.Replica.Ingress;
 using Cloud.Replica.Node;
 
 namespace Cloud.Network.Gossiping;

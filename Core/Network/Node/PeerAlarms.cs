@@ -1,10 +1,10 @@
 using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
 using Cloud.Consensus.Signing;
+using Cloud.Duties.Alarms;
 using Cloud.Network.Gossiping;
 using Cloud.Network.Links;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Alarms;
 using static System.FormattableString;
 
 namespace Cloud.Network.Node;

@@ -2,7 +2,7 @@ using Cloud.Consensus.Ports;
 using Cloud.Network.Links;
 using Cloud.Network.Pulls;
 using Cloud.Protocol.Primitives;
-using Cloud.Replica.Chain;
+using Cloud.Replica.ForkChoice;
 
 namespace Cloud.Network.Node;
 

@@ -8,16 +8,15 @@ using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
 using Cloud.Consensus.Signing;
 using Cloud.Duties;
+using Cloud.Duties.Alarms;
 using Cloud.Duties.Memory;
-using Cloud.Grains.Hosting;
 using Cloud.Network.Gossiping;
 using Cloud.Network.Links;
 using Cloud.Network.Ports;
 using Cloud.Network.Pulls;
 using Cloud.Protocol.Batches;
-using Cloud.Replica.Chains;
+using Cloud.Replica.Blocks;
 using Cloud.Replica.Views;
-using Cloud.Settlement.Alarms;
 
 namespace Cloud.Network.Node;
 

@@ -4,7 +4,6 @@ using Cloud.Consensus.Settings;
 using Cloud.Network.Gossiping;
 using Cloud.Network.Links;
 using Cloud.Network.Pulls;
-using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 
 namespace Cloud.Network.Node;

@@ -1,8 +1,8 @@
 using System.Net;
 using System.Net.WebSockets;
 using Cloud.Duties;
+using Cloud.Duties.Alarms;
 using Cloud.Network.Links;
-using Cloud.Settlement.Alarms;
 using Cloud.Settlement.Joining;
 
 namespace Cloud.Network.Sockets;

@@ -1,6 +1,7 @@
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Rlp;
+using Cloud.Protocol.Tries;
 
 namespace Cloud.Protocol.Blocks;
 

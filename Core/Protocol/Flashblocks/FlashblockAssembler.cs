@@ -1,5 +1,6 @@
 using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Tries;
 
 namespace Cloud.Protocol.Flashblocks;
 

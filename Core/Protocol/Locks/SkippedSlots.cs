@@ -1,3 +1,5 @@
+using Cloud.Protocol.Messages;
+
 namespace Cloud.Protocol.Locks;
 
 /// <summary>The slots between a checkpoint and its parent. The default is none.</summary>

@@ -1,5 +1,4 @@
 using Cloud.Protocol.Committees;
-using Cloud.Protocol.Locks;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Rlp;
 

@@ -1,9 +1,8 @@
 using Cloud.Protocol.Committees;
-using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Rlp;
 
-namespace Cloud.Protocol.Locks;
+namespace Cloud.Protocol.Messages;
 
 /// <summary>A quorum's <see cref="DataVote"/>s for the same blobs: the lock that contract version 3 checks.</summary>
 /// <param name="Blobs">The blobs.</param>

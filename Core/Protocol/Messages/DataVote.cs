@@ -1,8 +1,7 @@
 using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Messages;
 using Cloud.Protocol.Rlp;
 
-namespace Cloud.Protocol.Locks;
+namespace Cloud.Protocol.Messages;
 
 /// <summary>The part of a lock vote that names the checkpoint's blobs.</summary>
 /// <param name="Blobs">The blobs, as the voter has packed them.</param>

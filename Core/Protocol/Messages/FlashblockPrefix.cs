@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 
-namespace Cloud.Protocol.Attesting;
+namespace Cloud.Protocol.Messages;
 
 /// <summary>A chunk under construction up to a flashblock, as a validator attests it.</summary>
 /// <param name="Slot">The slot.</param>

@@ -1,4 +1,4 @@
-namespace Cloud.Protocol.Locks;
+namespace Cloud.Protocol.Messages;
 
 /// <summary>Slots without a checkpoint whose windows a settled L1 block has closed. The default is none.</summary>
 /// <remarks>Attestations alone get nothing of them to L1 any more, not by a reorganisation either.</remarks>

@@ -1,8 +1,7 @@
 using Cloud.Protocol.Committees;
-using Cloud.Protocol.Messages;
 using Cloud.Protocol.Rlp;
 
-namespace Cloud.Protocol.Locks;
+namespace Cloud.Protocol.Messages;
 
 /// <summary>A quorum's votes to lock a checkpoint: whoever has it may have the checkpoint put on L1, also after its slot.</summary>
 /// <remarks>Each vote is a <see cref="CheckpointAttestation"/> of the kind <see cref="AttestationKind.Locked"/>.</remarks>

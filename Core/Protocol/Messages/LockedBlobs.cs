@@ -2,11 +2,10 @@ using System.Buffers.Binary;
 using System.Collections.Immutable;
 using System.Runtime.InteropServices;
 using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Rlp;
 
-namespace Cloud.Protocol.Locks;
+namespace Cloud.Protocol.Messages;
 
 /// <summary>The blobs in which a checkpoint is locked. Contract version 3 accepts it late in no others.</summary>
 /// <remarks>Only their hash is signed. The versioned hashes find the blobs in a blob store.</remarks>

@@ -36,7 +36,7 @@ public enum MessageKind : byte
     /// <summary>A <see cref="Messages.FlashblockCertificate"/>.</summary>
     FlashblockCertificate = 11,
 
-    /// <summary>A <see cref="Locks.LockCertificate"/>.</summary>
+    /// <summary>A <see cref="Cloud.Protocol.Messages.LockCertificate"/>.</summary>
     LockCertificate = 12,
 
     /// <summary>A member's word that it has entered a slot.</summary>

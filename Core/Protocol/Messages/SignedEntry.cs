@@ -1,9 +1,8 @@
 using System.Buffers.Binary;
 using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 
-namespace Cloud.Protocol.Locks;
+namespace Cloud.Protocol.Messages;
 
 /// <summary>A member's word that it has entered a slot: it neither attests nor votes to lock a checkpoint of an earlier one any more.</summary>
 /// <param name="Slot">The slot.</param>

@@ -1,7 +1,7 @@
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 
-namespace Cloud.Protocol.Blocks;
+namespace Cloud.Protocol.Tries;
 
 /// <summary>Hashes of empty things.</summary>
 public static class KnownHashes

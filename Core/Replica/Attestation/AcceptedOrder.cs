@@ -8,10 +8,12 @@ using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
 using Cloud.Protocol.Transactions;
 using Cloud.Replica.Batches;
-using Cloud.Replica.Chains;
+using Cloud.Replica.Blocks;
+using Cloud.Replica.Head;
+using Cloud.Replica.Verdicts;
 using Cloud.Replica.Work;
 
-namespace Cloud.Replica.Node;
+namespace Cloud.Replica.Attestation;
 
 /// <summary>Holds a slot's chunks to the order that the committee has accepted. Called in turns only.</summary>
 internal sealed class AcceptedOrder(

@@ -3,11 +3,12 @@ using Cloud.Protocol.Checkpoints;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
-using Cloud.Replica.Chain;
-using Cloud.Replica.Chains;
+using Cloud.Replica.Blocks;
+using Cloud.Replica.ForkChoice;
+using Cloud.Replica.Head;
 using Cloud.Replica.Turns;
 
-namespace Cloud.Replica.Node;
+namespace Cloud.Replica.Attestation;
 
 /// <summary>Which checkpoint ends with a block, and whether a header is what its chunks give.</summary>
 internal sealed class CheckpointBook(

@@ -1,6 +1,6 @@
 using Cloud.Protocol.Checkpoints;
 
-namespace Cloud.Replica.Node;
+namespace Cloud.Replica.Attestation;
 
 /// <summary>What checking a proposed checkpoint against the chunks that were executed here gives.</summary>
 public abstract record CheckpointCheck

@@ -7,10 +7,12 @@ using Cloud.Protocol.Deposits;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
-using Cloud.Replica.Chains;
+using Cloud.Replica.Blocks;
+using Cloud.Replica.Head;
 using Cloud.Replica.Turns;
+using Cloud.Replica.Verdicts;
 
-namespace Cloud.Replica.Node;
+namespace Cloud.Replica.Attestation;
 
 /// <summary>
 /// Holds back the verdict on what this process built, and on all that builds on it, until an execution besides the

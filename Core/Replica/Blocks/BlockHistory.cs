@@ -1,12 +1,12 @@
 using System.Collections.Immutable;
+using Cloud.Bridge.Withdrawals;
 using Cloud.Execution.Blocks;
 using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Withdrawals;
 using Cloud.Storage.Lmdb;
 using LogFilter = Cloud.Execution.Blocks.LogFilter;
 
-namespace Cloud.Replica.Chains;
+namespace Cloud.Replica.Blocks;
 
 /// <summary>The settled blocks on disk, read as one chain. Safe for use by several threads.</summary>
 /// <remarks>

@@ -1,7 +1,7 @@
+using Cloud.Duties.Alarms;
 using Cloud.Duties.Memory;
-using Cloud.Settlement.Alarms;
 
-namespace Cloud.Replica.Chains;
+namespace Cloud.Replica.Blocks;
 
 /// <summary>Keeps the blocks that are not on disk yet within the memory budget. Called in turns only.</summary>
 /// <remarks>

@@ -1,18 +1,18 @@
 using System.Buffers.Binary;
+using Cloud.Deployment.Genesis;
+using Cloud.Deployment.Governance;
 using Cloud.Execution.Building;
 using Cloud.Execution.Evm;
 using Cloud.Execution.Processing;
+using Cloud.L1.Blobs;
 using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Deposits;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
 using Cloud.Protocol.Transactions;
-using Cloud.Replica.Genesis;
-using Cloud.Settlement.Blobs;
-using Cloud.Settlement.Governance;
 
-namespace Cloud.Replica.Chains;
+namespace Cloud.Replica.Blocks;
 
 /// <summary>What a chunk's block must look like, given the block below: the one place for proposers and validators.</summary>
 /// <param name="genesis">The rollup.</param>

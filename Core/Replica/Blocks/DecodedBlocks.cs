@@ -3,7 +3,7 @@ using System.Runtime.CompilerServices;
 using Cloud.Execution.Blocks;
 using Cloud.Protocol.Blocks;
 
-namespace Cloud.Replica.Chains;
+namespace Cloud.Replica.Blocks;
 
 /// <summary>Reads settled blocks, which never change, and keeps the last few until the next collection. Safe for several threads.</summary>
 /// <remarks>A block is decoded as a whole, and asked for once for each of its receipts: without this the time to read them grows with the square of their number.</remarks>

@@ -1,14 +1,14 @@
 using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
+using Cloud.Deployment.Genesis;
 using Cloud.Execution.Blocks;
 using Cloud.Execution.Building;
 using Cloud.Execution.State;
 using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Primitives;
-using Cloud.Replica.Genesis;
 using Cloud.Storage;
 
-namespace Cloud.Replica.Chains;
+namespace Cloud.Replica.Blocks;
 
 /// <summary>Blocks and world state in two folders. What ended the process before does not matter: blocks are written before the state that stands on them.</summary>
 public sealed class DiskChainStorage : IChainStorage

@@ -5,10 +5,10 @@ using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
-using Cloud.Replica.Chain;
-using Cloud.Replica.Node;
+using Cloud.Replica.ForkChoice;
+using Cloud.Replica.Verdicts;
 
-namespace Cloud.Replica.Chains;
+namespace Cloud.Replica.Blocks;
 
 /// <summary>A block that was executed here, with the state after it.</summary>
 public sealed class ExecutedBlock

@@ -2,7 +2,7 @@ using Cloud.Execution.State;
 using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Transactions;
 
-namespace Cloud.Replica.Chains;
+namespace Cloud.Replica.Blocks;
 
 /// <summary>Estimates the memory that a block, or a part of one, takes until it is on disk.</summary>
 internal static class HeldBytes

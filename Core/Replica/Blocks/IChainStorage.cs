@@ -1,12 +1,12 @@
 using System.Collections.Immutable;
+using Cloud.Deployment.Genesis;
 using Cloud.Execution.Blocks;
 using Cloud.Execution.Building;
 using Cloud.Execution.State;
 using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Primitives;
-using Cloud.Replica.Genesis;
 
-namespace Cloud.Replica.Chains;
+namespace Cloud.Replica.Blocks;
 
 /// <summary>Where settled blocks and the world state are kept: on disk, or in memory for simulations. Safe for use by several threads.</summary>
 /// <remarks>Builder and verifier are the same over every storage; what a simulation saves is the trie, the disk and the flushes.</remarks>

@@ -3,7 +3,7 @@ using Cloud.Protocol.Blocks;
 using Cloud.Storage;
 using Microsoft.Win32.SafeHandles;
 
-namespace Cloud.Replica.Chains;
+namespace Cloud.Replica.Blocks;
 
 /// <summary>Holds the packed logs of blocks that are not stored yet, as a ring. One writer, any readers.</summary>
 /// <remarks>

@@ -6,7 +6,7 @@ using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
 
-namespace Cloud.Replica.Chains;
+namespace Cloud.Replica.Blocks;
 
 /// <summary>A chunk under construction as if it ended with its newest flashblock. Immutable.</summary>
 /// <remarks>There is one for each flashblock, and events keep it for minutes. With lists of its own each, a chunk would take memory by the square of its flashblocks: see <see cref="LeanOn"/>.</remarks>

@@ -1,19 +1,19 @@
+using Cloud.Deployment.Folders;
+using Cloud.Deployment.Genesis;
+using Cloud.Deployment.Governance;
 using Cloud.Execution.Pool;
 using Cloud.Execution.State;
 using Cloud.Execution.Verification;
+using Cloud.L1.Client;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
 using Cloud.Protocol.Transactions;
-using Cloud.Replica.Genesis;
 using Cloud.Settlement.BlobStores;
 using Cloud.Settlement.Following;
-using Cloud.Settlement.Governance;
-using Cloud.Settlement.L1;
 using Cloud.Settlement.Watching;
-using Cloud.Silo.Rollups;
 
-namespace Cloud.Replica.Chains;
+namespace Cloud.Replica.Blocks;
 
 /// <summary>A rollup's chain as L1 and blobs alone give it.</summary>
 public static class RebuiltRollup

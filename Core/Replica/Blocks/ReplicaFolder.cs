@@ -1,4 +1,4 @@
-namespace Cloud.Replica.Chains;
+namespace Cloud.Replica.Blocks;
 
 /// <summary>Where a node keeps what L1 can rebuild.</summary>
 public static class ReplicaFolder

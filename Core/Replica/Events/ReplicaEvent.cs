@@ -1,13 +1,12 @@
 using System.Collections.Immutable;
 using Cloud.Execution.Inclusion;
 using Cloud.Protocol.Flashblocks;
-using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
 using Cloud.Protocol.Voting;
-using Cloud.Replica.Chain;
-using Cloud.Replica.Chains;
+using Cloud.Replica.Blocks;
+using Cloud.Replica.ForkChoice;
 using Cloud.Replica.Statuses;
 using Cloud.Replica.Views;
 

@@ -1,5 +1,5 @@
 using Cloud.Duties.Memory;
-using Cloud.Replica.Chains;
+using Cloud.Replica.Blocks;
 
 namespace Cloud.Replica.Events;
 

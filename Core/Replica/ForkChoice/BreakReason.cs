@@ -1,10 +1,9 @@
 using Cloud.Protocol.Batches;
-using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.L1Events;
 
-namespace Cloud.Replica.Chain;
+namespace Cloud.Replica.ForkChoice;
 
 /// <summary>Why something that was promised does not hold, with what shows it.</summary>
 public abstract record BreakReason

@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 
-namespace Cloud.Replica.Chain;
+namespace Cloud.Replica.ForkChoice;
 
 /// <summary>A chunk that was re-executed here and gave the block that its header names.</summary>
 /// <param name="Header">The chunk.</param>

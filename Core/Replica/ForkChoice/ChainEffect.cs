@@ -3,7 +3,7 @@ using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.L1Events;
 
-namespace Cloud.Replica.Chain;
+namespace Cloud.Replica.ForkChoice;
 
 /// <summary>What follows from an input to <see cref="ChainTips"/>. Within one step what is lost comes before what is won.</summary>
 public abstract record ChainEffect

@@ -1,4 +1,4 @@
-namespace Cloud.Replica.Chain;
+namespace Cloud.Replica.ForkChoice;
 
 /// <summary>Why an input to <see cref="ChainTips"/> has no effect.</summary>
 public enum ChainIgnoreReason

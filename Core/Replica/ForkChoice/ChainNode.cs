@@ -1,6 +1,6 @@
 using Cloud.Protocol.Messages;
 
-namespace Cloud.Replica.Chain;
+namespace Cloud.Replica.ForkChoice;
 
 /// <summary>A block in memory, and the chunks that stand on it in the order in which they came.</summary>
 internal sealed class ChainNode(BlockId block, ChainChunk? chunk, ChainNode? parent)

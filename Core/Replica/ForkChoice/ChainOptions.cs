@@ -1,6 +1,6 @@
 using Cloud.Protocol.Locks;
 
-namespace Cloud.Replica.Chain;
+namespace Cloud.Replica.ForkChoice;
 
 /// <summary>Bounds of the chain that is held in memory.</summary>
 public sealed record ChainOptions

@@ -1,6 +1,6 @@
 using Cloud.Protocol.Attesting;
 
-namespace Cloud.Replica.Chain;
+namespace Cloud.Replica.ForkChoice;
 
 /// <summary>What <see cref="ChainTips"/> does with an input.</summary>
 public abstract record ChainOutcome

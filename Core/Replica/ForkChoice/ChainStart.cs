@@ -1,7 +1,7 @@
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.L1Events;
 
-namespace Cloud.Replica.Chain;
+namespace Cloud.Replica.ForkChoice;
 
 /// <summary>Where a chain starts that is held in memory: at genesis, or at a settled checkpoint.</summary>
 /// <param name="Block">The block.</param>

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 
-namespace Cloud.Replica.Chain;
+namespace Cloud.Replica.ForkChoice;
 
 /// <summary>What one input gives.</summary>
 /// <param name="Outcome">What was done with it.</param>

@@ -1,13 +1,12 @@
 using System.Collections.Immutable;
 using Cloud.Protocol.Checkpoints;
-using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
 using Cloud.Protocol.Voting;
 using static Cloud.Protocol.Voting.ChainStanding;
 
-namespace Cloud.Replica.Chain;
+namespace Cloud.Replica.ForkChoice;
 
 // The chain above L1: first the locked checkpoints, and then those of the newest certified proposal. No deadline takes
 // a chunk back. A certificate that passes it does, or L1, or a quorum's skips if it breaks the order of batches.

@@ -1,11 +1,10 @@
 using System.Collections.Immutable;
 using Cloud.Protocol.Deposits;
-using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
 
-namespace Cloud.Replica.Chain;
+namespace Cloud.Replica.ForkChoice;
 
 // The backlog: locked checkpoints that wait for L1. The older ones are parked. Their blocks go to disk, and the tree
 // keeps only their headers, without side branches.

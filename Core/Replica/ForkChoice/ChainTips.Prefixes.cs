@@ -1,4 +1,4 @@
-namespace Cloud.Replica.Chain;
+namespace Cloud.Replica.ForkChoice;
 
 // Releases up to 19255904 could post the first chunks of a slot beside its lock. L1 takes the lock in the place of such
 // a prefix, until a proof or a child makes the prefix stay. No later release posts one.

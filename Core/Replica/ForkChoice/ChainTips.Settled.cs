@@ -5,7 +5,7 @@ using Cloud.Protocol.Primitives;
 using Cloud.Settlement.L1Events;
 using static Cloud.Protocol.Voting.ChainStanding;
 
-namespace Cloud.Replica.Chain;
+namespace Cloud.Replica.ForkChoice;
 
 // What L1 rules out: checkpoints that it can never take, and slots whose windows a settled block has closed.
 public sealed partial class ChainTips

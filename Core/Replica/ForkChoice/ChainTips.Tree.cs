@@ -1,10 +1,9 @@
 using System.Collections.Immutable;
 using Cloud.Protocol.Attesting;
-using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 
-namespace Cloud.Replica.Chain;
+namespace Cloud.Replica.ForkChoice;
 
 public sealed partial class ChainTips
 {

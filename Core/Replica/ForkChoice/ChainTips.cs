@@ -1,12 +1,11 @@
 using System.Collections.Immutable;
 using Cloud.Protocol.Attesting;
-using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
 using Cloud.Settlement.L1Events;
 
-namespace Cloud.Replica.Chain;
+namespace Cloud.Replica.ForkChoice;
 
 /// <summary>The chain between the last settled block and the newest one, and its tips (building-in-chunks 4). A pure state machine: not safe for several threads, no clock, no I/O.</summary>
 /// <remarks>

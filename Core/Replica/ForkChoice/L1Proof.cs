@@ -1,7 +1,7 @@
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.L1Events;
 
-namespace Cloud.Replica.Chain;
+namespace Cloud.Replica.ForkChoice;
 
 /// <summary>Where L1 shows that a checkpoint landed or was proven.</summary>
 /// <param name="Number">Number of the checkpoint.</param>

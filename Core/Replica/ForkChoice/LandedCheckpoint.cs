@@ -1,7 +1,7 @@
 using Cloud.Protocol.Messages;
 using Cloud.Settlement.L1Events;
 
-namespace Cloud.Replica.Chain;
+namespace Cloud.Replica.ForkChoice;
 
 /// <summary>A checkpoint as L1 has it.</summary>
 /// <param name="Number">Its number.</param>

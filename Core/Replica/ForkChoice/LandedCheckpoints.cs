@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using Cloud.Protocol.Messages;
 using Cloud.Settlement.L1Events;
 
-namespace Cloud.Replica.Chain;
+namespace Cloud.Replica.ForkChoice;
 
 /// <summary>The contract's list of checkpoints as a fold over L1's blocks, so that taking blocks back also brings back what they had removed.</summary>
 internal sealed class LandedCheckpoints(ulong settled, L1BlockRef? start, int maxBlocks)

@@ -1,4 +1,4 @@
-namespace Cloud.Replica.Chain;
+namespace Cloud.Replica.ForkChoice;
 
 /// <summary>How far a node has the locks of the backlog.</summary>
 /// <param name="From">The first slot above the locks that continue the settled checkpoint without a gap.</param>

@@ -1,7 +1,7 @@
 using Cloud.Protocol.Deposits;
 using Cloud.Settlement.L1Events;
 
-namespace Cloud.Replica.Chain;
+namespace Cloud.Replica.ForkChoice;
 
 /// <summary>The rollup contract as of the newest settled L1 block: one that is final, or deep enough.</summary>
 /// <param name="options">The depth, and how many blocks are remembered.</param>

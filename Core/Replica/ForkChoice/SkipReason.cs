@@ -1,4 +1,4 @@
-namespace Cloud.Replica.Chain;
+namespace Cloud.Replica.ForkChoice;
 
 /// <summary>Why a checkpoint that is on L1 is not part of the chain (building-in-chunks 4.5).</summary>
 public enum SkipReason

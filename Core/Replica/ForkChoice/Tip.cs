@@ -1,4 +1,4 @@
-namespace Cloud.Replica.Chain;
+namespace Cloud.Replica.ForkChoice;
 
 /// <summary>The views of the chain, each at most as high as the one before it.</summary>
 public enum Tip

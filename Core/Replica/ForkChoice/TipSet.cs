@@ -1,4 +1,4 @@
-namespace Cloud.Replica.Chain;
+namespace Cloud.Replica.ForkChoice;
 
 /// <summary>The head of every view. Finalized &lt;= proven &lt;= checkpointed &lt;= locked &lt;= attested &lt;= proposed, each an ancestor of the next.</summary>
 /// <param name="Proposed">Newest block that was re-executed here.</param>

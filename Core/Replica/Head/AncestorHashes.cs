@@ -1,10 +1,10 @@
 using Cloud.Execution.Evm;
 using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Primitives;
-using Cloud.Replica.Chain;
-using Cloud.Replica.Chains;
+using Cloud.Replica.Blocks;
+using Cloud.Replica.ForkChoice;
 
-namespace Cloud.Replica.Node;
+namespace Cloud.Replica.Head;
 
 /// <summary>The hashes for BLOCKHASH in one execution of one block, read from the headers below it.</summary>
 /// <remarks>

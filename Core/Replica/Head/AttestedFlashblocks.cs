@@ -3,7 +3,7 @@ using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Messages;
 using Cloud.Replica.Views;
 
-namespace Cloud.Replica.Node;
+namespace Cloud.Replica.Head;
 
 /// <summary>How far a quorum has signed chunks while they were built.</summary>
 internal sealed class AttestedFlashblocks(ProofBook proofs)

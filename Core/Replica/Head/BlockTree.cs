@@ -6,11 +6,11 @@ using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
 using Cloud.Protocol.Transactions;
-using Cloud.Replica.Chain;
-using Cloud.Replica.Chains;
+using Cloud.Replica.Blocks;
+using Cloud.Replica.ForkChoice;
 using Cloud.Replica.Views;
 
-namespace Cloud.Replica.Node;
+namespace Cloud.Replica.Head;
 
 /// <summary>The executed blocks in memory: the tree above the last settled block, the chain through it that readers see, and settled blocks on their way to storage.</summary>
 internal sealed class BlockTree

@@ -1,10 +1,10 @@
 using System.Collections.Immutable;
 using Cloud.Protocol.Voting;
-using Cloud.Replica.Chain;
 using Cloud.Replica.Events;
+using Cloud.Replica.ForkChoice;
 using Cloud.Replica.Journaling;
 
-namespace Cloud.Replica.Node;
+namespace Cloud.Replica.Head;
 
 /// <summary>The committed tip that readers see. Called in turns only, also when the journal is replayed.</summary>
 /// <remarks>

@@ -1,9 +1,9 @@
 using System.Collections.Immutable;
-using Cloud.Replica.Chains;
+using Cloud.Replica.Blocks;
 using Cloud.Replica.Journaling;
 using Cloud.Replica.Views;
 
-namespace Cloud.Replica.Node;
+namespace Cloud.Replica.Head;
 
 /// <summary>What readers see: a new immutable view after each turn that changes something.</summary>
 internal sealed class CurrentView(IChainStorage storage, BlockTree tree, PendingChunks pending, L1Inbox inbox, NodeJournal journal)

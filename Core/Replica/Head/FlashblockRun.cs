@@ -4,7 +4,7 @@ using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
 
-namespace Cloud.Replica.Node;
+namespace Cloud.Replica.Head;
 
 /// <summary>A flashblock to execute on top of those before it.</summary>
 internal sealed record FlashblockRun(PendingSession Session, ChunkVerification Verification, Flashblock Flashblock)

@@ -7,7 +7,7 @@ using Cloud.Protocol.Proposing;
 using Cloud.Protocol.Transactions;
 using Cloud.Settlement.L1Events;
 
-namespace Cloud.Replica.Node;
+namespace Cloud.Replica.Head;
 
 /// <summary>Messages from L1 as far as its newest blocks are known here. Not journaled: L1 tells them again.</summary>
 /// <param name="depth">L1 blocks on top of a message before an own slot consumes it.</param>

@@ -6,11 +6,11 @@ using Cloud.Protocol.Deposits;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
-using Cloud.Replica.Chain;
-using Cloud.Replica.Chains;
+using Cloud.Replica.Blocks;
+using Cloud.Replica.ForkChoice;
 using Cloud.Replica.Journaling;
 
-namespace Cloud.Replica.Node;
+namespace Cloud.Replica.Head;
 
 /// <summary>Chunks under construction, own ones and others': their flashblocks are executed one after the other, so that a sealed chunk is known when it comes.</summary>
 internal sealed class PendingChunks(BlockTree tree, L1Inbox inbox, IChainStorage storage, BlockRules rules, ChunkVerifier verifier, NodeJournal journal)

@@ -6,9 +6,10 @@ using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
-using Cloud.Replica.Chains;
+using Cloud.Replica.Blocks;
+using Cloud.Replica.Verdicts;
 
-namespace Cloud.Replica.Node;
+namespace Cloud.Replica.Head;
 
 /// <summary>A chunk whose flashblocks come in: those that fit, those that are executed, and the session that executes them.</summary>
 internal sealed class PendingSession(Flashblock first) : IDisposable

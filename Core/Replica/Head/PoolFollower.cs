@@ -1,3 +1,4 @@
+using Cloud.Deployment.Genesis;
 using Cloud.Execution.Building;
 using Cloud.Execution.Inclusion;
 using Cloud.Execution.Pool;
@@ -5,13 +6,12 @@ using Cloud.Protocol.Checkpoints;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
 using Cloud.Protocol.Transactions;
-using Cloud.Replica.Chains;
-using Cloud.Replica.Genesis;
+using Cloud.Replica.Blocks;
 using Cloud.Replica.Journaling;
 using Cloud.Replica.Statuses;
 using Cloud.Replica.Turns;
 
-namespace Cloud.Replica.Node;
+namespace Cloud.Replica.Head;
 
 /// <summary>Keeps the pool at the head of the chain and at what is shown above it.</summary>
 internal sealed class PoolFollower(

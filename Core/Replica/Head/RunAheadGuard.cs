@@ -3,10 +3,10 @@ using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Proposing;
 using Cloud.Protocol.Time;
-using Cloud.Replica.Chains;
+using Cloud.Replica.Blocks;
 using Cloud.Replica.Views;
 
-namespace Cloud.Replica.Node;
+namespace Cloud.Replica.Head;
 
 /// <summary>Applies the <see cref="RunAheadRule"/> to this node's chain. The public members are thread-safe.</summary>
 public sealed class RunAheadGuard

@@ -3,7 +3,7 @@ using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
 using Cloud.Protocol.Voting;
 
-namespace Cloud.Replica.Node;
+namespace Cloud.Replica.Head;
 
 /// <summary>Rule 5: only what is final takes the parent from a slot that has begun and waits for its votes.</summary>
 /// <remarks>

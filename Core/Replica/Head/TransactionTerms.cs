@@ -1,9 +1,9 @@
 using Cloud.Execution.Inclusion;
 using Cloud.Protocol.Primitives;
-using Cloud.Replica.Chains;
+using Cloud.Replica.Blocks;
 using Cloud.Replica.Statuses;
 
-namespace Cloud.Replica.Node;
+namespace Cloud.Replica.Head;
 
 /// <summary>The terms of transactions that are not settled. Called in turns only, except for Find.</summary>
 /// <remarks>Blocks carry no terms, so a transaction of a lost slot gets its terms back from here.</remarks>

@@ -1,5 +1,7 @@
 using System.Collections.Immutable;
 using System.Diagnostics;
+using Cloud.Deployment.Genesis;
+using Cloud.Duties.Alarms;
 using Cloud.Execution.Building;
 using Cloud.Execution.Verification;
 using Cloud.Protocol.Attesting;
@@ -10,18 +12,21 @@ using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Tallies;
 using Cloud.Protocol.Time;
 using Cloud.Protocol.Validation;
-using Cloud.Replica.Chain;
-using Cloud.Replica.Chains;
+using Cloud.Replica.Attestation;
+using Cloud.Replica.Blocks;
 using Cloud.Replica.Events;
 using Cloud.Replica.Feed;
-using Cloud.Replica.Genesis;
+using Cloud.Replica.ForkChoice;
+using Cloud.Replica.Head;
 using Cloud.Replica.Journaling;
+using Cloud.Replica.Options;
 using Cloud.Replica.Settling;
 using Cloud.Replica.Statuses;
+using Cloud.Replica.Sync;
 using Cloud.Replica.Turns;
-using Cloud.Settlement.Alarms;
+using Cloud.Replica.Verdicts;
 
-namespace Cloud.Replica.Node;
+namespace Cloud.Replica.Import;
 
 /// <summary>Brings flashblocks and chunks from the feed into the chain, and carries out what follows when the chain moves. Called in turns only.</summary>
 internal sealed class ChainEngine

@@ -9,11 +9,14 @@ using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
 using Cloud.Protocol.Transactions;
-using Cloud.Replica.Chain;
-using Cloud.Replica.Chains;
+using Cloud.Replica.Blocks;
+using Cloud.Replica.ForkChoice;
+using Cloud.Replica.Head;
 using Cloud.Replica.Journaling;
+using Cloud.Replica.Options;
+using Cloud.Replica.Verdicts;
 
-namespace Cloud.Replica.Node;
+namespace Cloud.Replica.Import;
 
 /// <summary>Delivered chunks on their way to a verdict: from their flashblocks where those are here, or executed as a whole. Says what has to follow; the node does it.</summary>
 internal sealed class ChunkExecutions(

@@ -1,4 +1,4 @@
-namespace Cloud.Replica.Node;
+namespace Cloud.Replica.Import;
 
 /// <summary>Who vouches for a chunk's header, from the least to the most.</summary>
 internal enum ChunkOrigin

@@ -3,9 +3,9 @@ using Cloud.Execution.Verification;
 using Cloud.Protocol.Attesting;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
-using Cloud.Replica.Chains;
+using Cloud.Replica.Blocks;
 
-namespace Cloud.Replica.Node;
+namespace Cloud.Replica.Import;
 
 /// <summary>What follows for a delivered chunk.</summary>
 internal abstract record ChunkStep

@@ -1,8 +1,9 @@
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
+using Cloud.Replica.Verdicts;
 
-namespace Cloud.Replica.Node;
+namespace Cloud.Replica.Import;
 
 /// <summary>A chunk that was delivered and is on its way through re-execution.</summary>
 internal sealed class ChunkWork(ChunkProposal proposal, Hash256 blockHash)

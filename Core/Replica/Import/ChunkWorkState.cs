@@ -1,4 +1,4 @@
-namespace Cloud.Replica.Node;
+namespace Cloud.Replica.Import;
 
 /// <summary>What a chunk waits for.</summary>
 internal enum ChunkWorkState

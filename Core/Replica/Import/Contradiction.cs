@@ -1,4 +1,4 @@
-namespace Cloud.Replica.Node;
+namespace Cloud.Replica.Import;
 
 /// <summary>Why a node's stored chain is not the one on L1.</summary>
 /// <param name="Cause">A sentence for the operator.</param>

@@ -2,14 +2,15 @@ using System.Collections.Immutable;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
-using Cloud.Replica.Chain;
-using Cloud.Replica.Chains;
+using Cloud.Replica.Blocks;
 using Cloud.Replica.Events;
+using Cloud.Replica.ForkChoice;
+using Cloud.Replica.Head;
 using Cloud.Replica.Journaling;
 using Cloud.Replica.Statuses;
 using Cloud.Replica.Views;
 
-namespace Cloud.Replica.Node;
+namespace Cloud.Replica.Import;
 
 /// <summary>Tells everybody who relies on it of flashblocks that are shown, and of those that are taken back.</summary>
 internal sealed class FlashblockNews(

@@ -6,11 +6,13 @@ using Cloud.Execution.State;
 using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Time;
 using Cloud.Protocol.Transactions;
-using Cloud.Replica.Chains;
+using Cloud.Replica.Blocks;
+using Cloud.Replica.Head;
+using Cloud.Replica.Production;
 using Cloud.Replica.Turns;
 using Cloud.Replica.Views;
 
-namespace Cloud.Replica.Node;
+namespace Cloud.Replica.Ingress;
 
 /// <summary>Checks conditions against the newest state: when a client sends them, and while they wait.</summary>
 internal sealed class ConditionChecks(

@@ -1,4 +1,4 @@
-namespace Cloud.Replica.Node;
+namespace Cloud.Replica.Ingress;
 
 /// <summary>Keeps new transactions and slots out while a rollup is drained for its move. Thread-safe.</summary>
 internal sealed class DrainGate

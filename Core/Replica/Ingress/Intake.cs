@@ -4,7 +4,7 @@ using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
 using Cloud.Replica.Turns;
 
-namespace Cloud.Replica.Node;
+namespace Cloud.Replica.Ingress;
 
 /// <summary>Recovers the senders of clients' transactions in groups, which takes half the time, and offers them to the pool in the order in which they came. Safe for use by several threads.</summary>
 /// <remarks>A transaction waits for others only while turns follow each other, and for one more of them at most. A group is the work of the thread that fills it.</remarks>

@@ -2,12 +2,14 @@ using System.Collections.Immutable;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
+using Cloud.Replica.Attestation;
 using Cloud.Replica.Batches;
-using Cloud.Replica.Chain;
+using Cloud.Replica.ForkChoice;
+using Cloud.Replica.Head;
 using Cloud.Replica.Journaling;
 using Cloud.Replica.Statuses;
 
-namespace Cloud.Replica.Node;
+namespace Cloud.Replica.Ingress;
 
 /// <summary>Journals batches, lists and their certificates, and sets their transactions' statuses. In turns.</summary>
 internal sealed class StoredBatches(

@@ -2,7 +2,7 @@ using Cloud.Execution.Pool;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Proposing;
 
-namespace Cloud.Replica.Node;
+namespace Cloud.Replica.Ingress;
 
 /// <summary>What submitting a transaction gives.</summary>
 public abstract record SubmitOutcome

@@ -2,10 +2,11 @@ using Cloud.Duties;
 using Cloud.Execution.Inclusion;
 using Cloud.Execution.Pool;
 using Cloud.Protocol.Transactions;
+using Cloud.Replica.Options;
 using Cloud.Replica.Turns;
 using Cloud.Storage;
 
-namespace Cloud.Replica.Node;
+namespace Cloud.Replica.Ingress;
 
 /// <summary>A transaction on its way from the pool into the journal, and the answer to whoever has sent it.</summary>
 /// <param name="pool">Admits it.</param>

@@ -9,13 +9,14 @@ using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
 using Cloud.Replica.Events;
+using Cloud.Replica.Head;
 using Cloud.Replica.Journaling;
 using Cloud.Replica.Statuses;
 using Cloud.Replica.Turns;
 using Cloud.Replica.Views;
 using Cloud.Storage;
 
-namespace Cloud.Replica.Node;
+namespace Cloud.Replica.Ingress;
 
 /// <summary>Adds transactions to the mempool, and journals those that it accepts or evicts.</summary>
 internal sealed class TransactionIngress(

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
-using Cloud.Replica.Chain;
 using Cloud.Replica.Events;
+using Cloud.Replica.ForkChoice;
 using Cloud.Replica.Node;
 using Cloud.Replica.Statuses;
 using Cloud.Replica.Turns;

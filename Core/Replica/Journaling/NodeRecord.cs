@@ -2,11 +2,10 @@ using System.Collections.Immutable;
 using Cloud.Execution.Inclusion;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Flashblocks;
-using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Voting;
-using Cloud.Replica.Chain;
+using Cloud.Replica.ForkChoice;
 using Cloud.Settlement.L1Events;
 using Cloud.Storage.Journals;
 

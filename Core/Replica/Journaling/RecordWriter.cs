@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using Cloud.Protocol.Primitives;
-using Cloud.Replica.Chain;
+using Cloud.Replica.ForkChoice;
 using Cloud.Replica.Node;
 using Cloud.Storage.Journals;
 

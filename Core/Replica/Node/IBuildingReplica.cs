@@ -1,7 +1,9 @@
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
-using Cloud.Replica.Chains;
+using Cloud.Replica.Blocks;
+using Cloud.Replica.Production;
+using Cloud.Replica.Verdicts;
 
 namespace Cloud.Replica.Node;
 

@@ -4,8 +4,9 @@ using Cloud.Protocol.Batches;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Tallies;
-using Cloud.Replica.Chain;
 using Cloud.Replica.Feed;
+using Cloud.Replica.ForkChoice;
+using Cloud.Replica.Ingress;
 using Cloud.Settlement.L1Events;
 
 namespace Cloud.Replica.Node;

@@ -1,10 +1,12 @@
 using System.Collections.Immutable;
 using Cloud.Execution.Pool;
 using Cloud.Protocol.Flashblocks;
-using Cloud.Protocol.Locks;
+using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Batches;
 using Cloud.Replica.Events;
+using Cloud.Replica.Head;
+using Cloud.Replica.Options;
 using Cloud.Replica.Views;
 
 namespace Cloud.Replica.Node;

@@ -1,13 +1,13 @@
 using System.Collections.Immutable;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Flashblocks;
-using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Voting;
-using Cloud.Replica.Chain;
-using Cloud.Replica.Chains;
+using Cloud.Replica.Blocks;
 using Cloud.Replica.Feed;
+using Cloud.Replica.ForkChoice;
+using Cloud.Replica.Verdicts;
 
 namespace Cloud.Replica.Node;
 

@@ -1,9 +1,9 @@
+using Cloud.Deployment.Genesis;
 using Cloud.Execution.State;
 using Cloud.Protocol.Deposits;
-using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
-using Cloud.Replica.Chain;
-using Cloud.Replica.Genesis;
+using Cloud.Replica.ForkChoice;
+using Cloud.Replica.Options;
 using Cloud.Settlement.L1Events;
 
 namespace Cloud.Replica.Node;

@@ -1,9 +1,12 @@
 using System.Collections.Immutable;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Primitives;
+using Cloud.Replica.Attestation;
 using Cloud.Replica.Batches;
-using Cloud.Replica.Chain;
-using Cloud.Replica.Chains;
+using Cloud.Replica.Blocks;
+using Cloud.Replica.ForkChoice;
+using Cloud.Replica.Options;
+using Cloud.Replica.Verdicts;
 
 namespace Cloud.Replica.Node;
 

@@ -2,6 +2,8 @@ using Cloud.Execution.Inclusion;
 using Cloud.Execution.Pool;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
+using Cloud.Replica.Head;
+using Cloud.Replica.Ingress;
 
 namespace Cloud.Replica.Node;
 

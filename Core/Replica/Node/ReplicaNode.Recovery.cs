@@ -1,8 +1,8 @@
-using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Tallies;
 using Cloud.Protocol.Validation;
+using Cloud.Replica.Import;
 using Cloud.Replica.Journaling;
 using Cloud.Replica.Recovery;
 using Cloud.Settlement.L1Events;

@@ -1,5 +1,6 @@
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Proposing;
+using Cloud.Replica.Head;
 
 namespace Cloud.Replica.Node;
 

@@ -3,8 +3,11 @@ using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Voting;
-using Cloud.Replica.Chain;
+using Cloud.Replica.Attestation;
 using Cloud.Replica.Events;
+using Cloud.Replica.ForkChoice;
+using Cloud.Replica.Import;
+using Cloud.Replica.Production;
 
 namespace Cloud.Replica.Node;
 

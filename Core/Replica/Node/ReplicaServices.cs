@@ -1,10 +1,12 @@
+using Cloud.Deployment.Governance;
+using Cloud.Duties.Alarms;
 using Cloud.Duties.Memory;
 using Cloud.Execution.Ordering;
 using Cloud.Execution.Pool;
-using Cloud.Replica.Chains;
+using Cloud.Replica.Blocks;
+using Cloud.Replica.Options;
+using Cloud.Replica.Sync;
 using Cloud.Replica.Work;
-using Cloud.Settlement.Alarms;
-using Cloud.Settlement.Governance;
 using Cloud.Storage.Journals;
 
 namespace Cloud.Replica.Node;

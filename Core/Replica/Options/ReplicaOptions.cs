@@ -1,12 +1,12 @@
 using Cloud.Execution.Pool;
 using Cloud.Execution.State;
+using Cloud.L1.Client;
 using Cloud.Protocol.Time;
-using Cloud.Replica.Chain;
 using Cloud.Replica.Feed;
+using Cloud.Replica.ForkChoice;
 using Cloud.Replica.Statuses;
-using Cloud.Settlement.L1;
 
-namespace Cloud.Replica.Node;
+namespace Cloud.Replica.Options;
 
 /// <summary>What a node decides by itself. Tuning it never changes what the node accepts in a block.</summary>
 public sealed record ReplicaOptions

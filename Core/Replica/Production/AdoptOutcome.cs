@@ -1,6 +1,6 @@
-using Cloud.Replica.Chain;
+using Cloud.Replica.ForkChoice;
 
-namespace Cloud.Replica.Node;
+namespace Cloud.Replica.Production;
 
 /// <summary>What taking over an own chunk gives.</summary>
 public abstract record AdoptOutcome

@@ -1,7 +1,8 @@
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
+using Cloud.Replica.Node;
 
-namespace Cloud.Replica.Node;
+namespace Cloud.Replica.Production;
 
 /// <summary>What building a chunk gives.</summary>
 public abstract record BuildOutcome

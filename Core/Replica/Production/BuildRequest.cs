@@ -1,6 +1,6 @@
 using Cloud.Protocol.Primitives;
 
-namespace Cloud.Replica.Node;
+namespace Cloud.Replica.Production;
 
 /// <summary>A chunk to build: what <see cref="Protocol.Proposing.ProposerEffect.BuildChunk"/> asks for, and on what.</summary>
 /// <param name="Slot">The slot.</param>

@@ -1,16 +1,16 @@
 using System.Diagnostics;
+using Cloud.Deployment.Genesis;
 using Cloud.Execution.Building;
 using Cloud.Execution.Ordering;
 using Cloud.Execution.Pool;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
-using Cloud.Replica.Genesis;
 using Cloud.Replica.Turns;
 using Cloud.Replica.Work;
 using Cloud.Storage;
 
-namespace Cloud.Replica.Node;
+namespace Cloud.Replica.Production;
 
 /// <summary>Builds a chunk beside the turns: each flashblock is signed, journaled as shown, and only then emitted.</summary>
 internal sealed class ChunkProducer(

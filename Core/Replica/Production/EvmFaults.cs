@@ -1,8 +1,8 @@
+using Cloud.Duties.Alarms;
 using Cloud.Protocol.Transactions;
-using Cloud.Settlement.Alarms;
 using static System.FormattableString;
 
-namespace Cloud.Replica.Node;
+namespace Cloud.Replica.Production;
 
 /// <summary>Reports exceptions of our own EVM. The builder leaves the transaction out. Thread-safe.</summary>
 internal sealed class EvmFaults(AlarmRegistry? alarms)

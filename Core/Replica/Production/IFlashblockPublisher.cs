@@ -1,7 +1,7 @@
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Flashblocks;
 
-namespace Cloud.Replica.Node;
+namespace Cloud.Replica.Production;
 
 /// <summary>What a producer does with its flashblocks: the ledger's signature before, the stream after.</summary>
 public interface IFlashblockPublisher

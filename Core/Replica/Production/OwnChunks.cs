@@ -6,9 +6,12 @@ using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
 using Cloud.Protocol.Transactions;
 using Cloud.Protocol.Validation;
-using Cloud.Replica.Chains;
+using Cloud.Replica.Attestation;
+using Cloud.Replica.Blocks;
+using Cloud.Replica.Head;
+using Cloud.Replica.Options;
 
-namespace Cloud.Replica.Node;
+namespace Cloud.Replica.Production;
 
 /// <summary>What this process proposes: on which block a slot is built, how a chunk goes on after a restart, and chunks that are built but not signed yet.</summary>
 internal sealed class OwnChunks(

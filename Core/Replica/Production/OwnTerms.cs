@@ -2,7 +2,7 @@ using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Journaling;
 
-namespace Cloud.Replica.Node;
+namespace Cloud.Replica.Production;
 
 /// <summary>
 /// The slots in which this journal is a key's slashing protection for flashblocks, and how far each has come. Called

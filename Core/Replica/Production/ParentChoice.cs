@@ -1,8 +1,8 @@
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Proposing;
-using Cloud.Replica.Chain;
+using Cloud.Replica.ForkChoice;
 
-namespace Cloud.Replica.Node;
+namespace Cloud.Replica.Production;
 
 /// <summary>On what a proposer builds (building-in-chunks 3.1, steps 2 and 5).</summary>
 public abstract record ParentChoice

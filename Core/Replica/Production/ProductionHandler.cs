@@ -4,11 +4,14 @@ using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Tallies;
 using Cloud.Protocol.Validation;
-using Cloud.Replica.Chain;
+using Cloud.Replica.Attestation;
 using Cloud.Replica.Feed;
+using Cloud.Replica.ForkChoice;
+using Cloud.Replica.Head;
+using Cloud.Replica.Import;
 using Cloud.Replica.Journaling;
 
-namespace Cloud.Replica.Node;
+namespace Cloud.Replica.Production;
 
 /// <summary>The steps of block production that read or change the chain. Called in turns only.</summary>
 internal sealed class ProductionHandler(

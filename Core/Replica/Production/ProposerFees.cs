@@ -1,11 +1,12 @@
+using Cloud.Deployment.Fees;
+using Cloud.Deployment.Genesis;
 using Cloud.Protocol.Blocks;
-using Cloud.Protocol.Locks;
+using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
-using Cloud.Replica.Chains;
-using Cloud.Replica.Genesis;
-using Cloud.Settlement.Fees;
+using Cloud.Replica.Blocks;
+using Cloud.Replica.Head;
 
-namespace Cloud.Replica.Node;
+namespace Cloud.Replica.Production;
 
 /// <summary>Gives <see cref="HonestTarget"/> what this node knows. Safe for several threads.</summary>
 internal sealed class ProposerFees(BlockRules rules, int chunksPerSlot, FeePolicy policy, CurrentView view)

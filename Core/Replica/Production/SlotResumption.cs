@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 
-namespace Cloud.Replica.Node;
+namespace Cloud.Replica.Production;
 
 /// <summary>What the journal has of a slot that this node was building: the values of <see cref="Protocol.Proposing.ProposerInput.Resumed"/>.</summary>
 /// <param name="Block">Hash of the block on which the slot was built.</param>

@@ -3,7 +3,7 @@ using Cloud.Replica.Journaling;
 using Cloud.Storage;
 using Microsoft.Win32.SafeHandles;
 
-namespace Cloud.Replica.Node;
+namespace Cloud.Replica.Production;
 
 /// <summary>A second record of the newest own flashblock, in case the journal loses it. Not thread-safe.</summary>
 /// <remarks>

@@ -1,7 +1,7 @@
 using Cloud.Execution.Blocks;
 using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Primitives;
-using Cloud.Replica.Chains;
+using Cloud.Replica.Blocks;
 using Cloud.Replica.Journaling;
 using Cloud.Replica.Views;
 using Cloud.Storage.Journals;

@@ -1,10 +1,10 @@
 using System.Collections.Immutable;
 using Cloud.Protocol.Transactions;
-using Cloud.Replica.Chain;
-using Cloud.Replica.Chains;
+using Cloud.Replica.Blocks;
 using Cloud.Replica.Events;
+using Cloud.Replica.ForkChoice;
+using Cloud.Replica.Head;
 using Cloud.Replica.Journaling;
-using Cloud.Replica.Node;
 using Cloud.Replica.Statuses;
 
 namespace Cloud.Replica.Settling;

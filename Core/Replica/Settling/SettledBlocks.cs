@@ -1,13 +1,15 @@
 using System.Collections.Immutable;
+using Cloud.Duties.Alarms;
 using Cloud.Protocol.Primitives;
-using Cloud.Replica.Chain;
-using Cloud.Replica.Chains;
+using Cloud.Replica.Attestation;
+using Cloud.Replica.Blocks;
 using Cloud.Replica.Events;
+using Cloud.Replica.ForkChoice;
+using Cloud.Replica.Head;
 using Cloud.Replica.Journaling;
-using Cloud.Replica.Node;
 using Cloud.Replica.Turns;
+using Cloud.Replica.Verdicts;
 using Cloud.Replica.Views;
-using Cloud.Settlement.Alarms;
 
 namespace Cloud.Replica.Settling;
 

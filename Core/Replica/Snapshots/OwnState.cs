@@ -1,7 +1,7 @@
 using System.Runtime.CompilerServices;
 using Cloud.Execution.Blocks;
 using Cloud.Execution.State;
-using Cloud.Replica.Chains;
+using Cloud.Replica.Blocks;
 using Cloud.Settlement.Watching;
 using Cloud.Storage;
 using Cloud.Storage.Lmdb;

@@ -1,9 +1,10 @@
 using System.Collections.Immutable;
-using Cloud.Replica.Chain;
-using Cloud.Replica.Genesis;
-using Cloud.Settlement.L1;
+using Cloud.Deployment.Folders;
+using Cloud.Deployment.Genesis;
+using Cloud.L1.Client;
+using Cloud.L1.JsonRpc;
+using Cloud.Replica.ForkChoice;
 using Cloud.Settlement.Proving;
-using Cloud.Silo.Rollups;
 
 namespace Cloud.Replica.Snapshots;
 

@@ -1,11 +1,11 @@
 using System.Collections.Immutable;
+using Cloud.Deployment.Folders;
 using Cloud.Execution.Blocks;
 using Cloud.Execution.State;
+using Cloud.L1.Client;
 using Cloud.Protocol.Primitives;
-using Cloud.Replica.Chains;
-using Cloud.Settlement.L1;
+using Cloud.Replica.Blocks;
 using Cloud.Settlement.Watching;
-using Cloud.Silo.Rollups;
 
 namespace Cloud.Replica.Snapshots;
 

@@ -1,8 +1,8 @@
 using Cloud.Execution.Blocks;
 using Cloud.Execution.State;
 using Cloud.Protocol.Messages;
-using Cloud.Replica.Chain;
-using Cloud.Replica.Chains;
+using Cloud.Replica.Blocks;
+using Cloud.Replica.ForkChoice;
 using Cloud.Replica.Journaling;
 using Cloud.Settlement.Following;
 using Cloud.Settlement.Watching;

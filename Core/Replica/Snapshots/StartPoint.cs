@@ -1,9 +1,8 @@
+using Cloud.Deployment.Folders;
+using Cloud.L1.Client;
 using Cloud.Protocol.Messages;
-using Cloud.Settlement.Following;
-using Cloud.Settlement.L1;
 using Cloud.Settlement.Proving;
 using Cloud.Settlement.Watching;
-using Cloud.Silo.Rollups;
 
 namespace Cloud.Replica.Snapshots;
 

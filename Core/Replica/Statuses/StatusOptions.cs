@@ -1,6 +1,8 @@
+using Cloud.Replica.ForkChoice;
+
 namespace Cloud.Replica.Statuses;
 
-/// <summary>Bounds of the statuses in memory. Those of transactions in the chain are bounded by the chain in memory, see <see cref="Chain.ChainOptions.MaxChunks"/>.</summary>
+/// <summary>Bounds of the statuses in memory. Those of transactions in the chain are bounded by the chain in memory, see <see cref="ChainOptions.MaxChunks"/>.</summary>
 public sealed record StatusOptions
 {
     /// <summary>Most transactions that wait in the pool or are in flashblocks only.</summary>

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Primitives;
-using Cloud.Replica.Chain;
+using Cloud.Replica.ForkChoice;
 
 namespace Cloud.Replica.Statuses;
 

@@ -1,11 +1,11 @@
 using System.Collections.Immutable;
+using Cloud.Duties.Alarms;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Feed;
-using Cloud.Settlement.Alarms;
 using Cloud.Settlement.Following;
 
-namespace Cloud.Replica.Node;
+namespace Cloud.Replica.Sync;
 
 /// <summary>Checkpoints on L1, or locked, whose chunks are not here: read back from there, or from who has them, for as long as the chain lacks them.</summary>
 internal sealed class CheckpointFetches(

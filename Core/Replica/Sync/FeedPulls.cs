@@ -8,7 +8,7 @@ using Cloud.Replica.Turns;
 using Cloud.Replica.Work;
 using static System.FormattableString;
 
-namespace Cloud.Replica.Node;
+namespace Cloud.Replica.Sync;
 
 /// <summary>Asks the feed's source, each time with a deadline. A failure is an empty answer, since everything is asked for again.</summary>
 internal sealed class FeedPulls(IWorkRunner work, TimeProvider time, TimeSpan timeout, TurnQueue turns)

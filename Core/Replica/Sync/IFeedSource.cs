@@ -3,8 +3,10 @@ using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Tallies;
+using Cloud.Replica.Options;
+using Cloud.Settlement.Rollups;
 
-namespace Cloud.Replica.Node;
+namespace Cloud.Replica.Sync;
 
 /// <summary>Where a node pulls what streams did not bring: from the grains that keep it. Implementations validate what they fetch, without the rules about the time of arrival.</summary>
 /// <remarks>Answers may be partial: what is missing is asked for again. An exception counts as an empty answer. Calls are bounded and have a deadline, which the token holds.</remarks>
@@ -40,7 +42,7 @@ public interface IFeedSource
     /// <returns>EIP-2718 encodings of those that can be had, in any order.</returns>
     Task<ImmutableArray<Bytes>> PullTransactionsAsync(ChunkHeader chunk, ImmutableArray<Hash256> hashes, CancellationToken cancellationToken);
 
-    /// <summary>Reads a checkpoint back: from L1, see <see cref="Settlement.L1Events.IL1.ReadAsync"/>, or from who keeps its chunks.</summary>
+    /// <summary>Reads a checkpoint back: from L1, see <see cref="IL1.ReadAsync"/>, or from who keeps its chunks.</summary>
     /// <param name="number">Its number on L1; null where it is not there.</param>
     /// <param name="header">Its header.</param>
     /// <param name="cancellationToken">Ends the wait.</param>

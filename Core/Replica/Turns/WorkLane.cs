@@ -1,3 +1,4 @@
+using Cloud.Duties;
 using Cloud.Replica.Work;
 using Cloud.Storage;
 

@@ -3,7 +3,7 @@ using Cloud.Protocol.Attesting;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 
-namespace Cloud.Replica.Node;
+namespace Cloud.Replica.Verdicts;
 
 /// <summary>What checking a chunk gave.</summary>
 /// <param name="Verdict">The verdict.</param>

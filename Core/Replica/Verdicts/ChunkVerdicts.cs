@@ -1,7 +1,7 @@
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Turns;
 
-namespace Cloud.Replica.Node;
+namespace Cloud.Replica.Verdicts;
 
 /// <summary>Verdicts on chunks, and who waits for them. A chunk is executed once for all who wait.</summary>
 internal sealed class ChunkVerdicts(TurnQueue turns)

@@ -1,6 +1,6 @@
 using Cloud.Protocol.Primitives;
 
-namespace Cloud.Replica.Node;
+namespace Cloud.Replica.Verdicts;
 
 /// <summary>Whether a slot's chunks execute the lists that the committee has accepted.</summary>
 public abstract record OrderVerdict

@@ -6,7 +6,7 @@ using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
 using Cloud.Replica.Turns;
 
-namespace Cloud.Replica.Node;
+namespace Cloud.Replica.Verdicts;
 
 /// <summary>Executes a chunk that this process builds once more, part by part, on a fork of its own.</summary>
 /// <remarks>Called in turns only; the execution itself runs in the lane.</remarks>

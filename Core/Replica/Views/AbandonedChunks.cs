@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
-using Cloud.Replica.Chains;
+using Cloud.Replica.Blocks;
 
 namespace Cloud.Replica.Views;
 

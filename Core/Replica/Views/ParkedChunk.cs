@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
-using Cloud.Replica.Chain;
+using Cloud.Replica.ForkChoice;
 
 namespace Cloud.Replica.Views;
 

@@ -3,7 +3,7 @@ using System.Collections.Immutable;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
-using Cloud.Replica.Chains;
+using Cloud.Replica.Blocks;
 
 namespace Cloud.Replica.Views;
 

@@ -1,16 +1,15 @@
 using System.Collections.Immutable;
+using Cloud.Bridge.Withdrawals;
 using Cloud.Execution.Blocks;
 using Cloud.Execution.State;
 using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Deposits;
-using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Voting;
-using Cloud.Replica.Chain;
-using Cloud.Replica.Chains;
+using Cloud.Replica.Blocks;
+using Cloud.Replica.ForkChoice;
 using Cloud.Settlement.L1Events;
-using Cloud.Settlement.Withdrawals;
 
 namespace Cloud.Replica.Views;
 

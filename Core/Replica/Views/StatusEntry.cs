@@ -1,4 +1,4 @@
-using Cloud.Replica.Chain;
+using Cloud.Replica.ForkChoice;
 using Cloud.Replica.Statuses;
 
 namespace Cloud.Replica.Views;

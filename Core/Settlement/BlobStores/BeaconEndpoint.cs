@@ -4,12 +4,12 @@ using System.Globalization;
 using System.Net;
 using System.Text.Json;
 using Cloud.Duties;
+using Cloud.L1.Client;
+using Cloud.L1.JsonRpc;
+using Cloud.L1.Work;
 using Cloud.Protocol.Inputs;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.JsonRpc;
-using Cloud.Settlement.L1;
 using Cloud.Settlement.L1Events;
-using Cloud.Settlement.Work;
 
 namespace Cloud.Settlement.BlobStores;
 

@@ -1,6 +1,6 @@
+using Cloud.L1.Transactions;
+using Cloud.L1.Work;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Transactions;
-using Cloud.Settlement.Work;
 
 namespace Cloud.Settlement.BlobStores;
 

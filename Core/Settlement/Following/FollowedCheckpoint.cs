@@ -1,8 +1,8 @@
 using Cloud.Execution.State;
+using Cloud.L1.Contracts;
 using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Blobs;
 using Cloud.Settlement.Watching;
 
 namespace Cloud.Settlement.Following;

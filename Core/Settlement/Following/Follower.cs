@@ -2,18 +2,18 @@ using System.Collections.Immutable;
 using Cloud.Execution.Building;
 using Cloud.Execution.State;
 using Cloud.Execution.Verification;
+using Cloud.L1.Blobs;
+using Cloud.L1.Client;
+using Cloud.L1.Contracts;
+using Cloud.L1.Work;
 using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Deposits;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
-using Cloud.Settlement.Blobs;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.L1;
 using Cloud.Settlement.L1Events;
 using Cloud.Settlement.Watching;
-using Cloud.Settlement.Work;
 
 namespace Cloud.Settlement.Following;
 
@@ -575,7 +575,7 @@ public sealed class Follower
             _transactions += (ulong)verified.Transactions.Length;
         }
 
-        byte[] passer = Withdrawals.Withdrawal.MessagePasser.ToArray();
+        byte[] passer = Cloud.Bridge.Withdrawals.Withdrawal.MessagePasser.ToArray();
         return new FollowerEvent.Followed(new FollowedCheckpoint(posted, data.Header, parent, parentHash, layer)
         {
             Attestations = read.Attestations,

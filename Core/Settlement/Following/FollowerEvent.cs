@@ -1,5 +1,5 @@
-using Cloud.Settlement.Blobs;
-using Cloud.Settlement.Contracts;
+using Cloud.L1.Blobs;
+using Cloud.L1.Contracts;
 using Cloud.Settlement.L1Events;
 
 namespace Cloud.Settlement.Following;

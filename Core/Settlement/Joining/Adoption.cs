@@ -1,4 +1,4 @@
-using Cloud.Silo.Rollups;
+using Cloud.Deployment.Folders;
 
 namespace Cloud.Settlement.Joining;
 

@@ -1,8 +1,8 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Cloud.Deployment.Folders;
+using Cloud.Deployment.Genesis;
 using Cloud.Protocol.Primitives;
-using Cloud.Replica.Genesis;
-using Cloud.Silo.Rollups;
 
 namespace Cloud.Settlement.Joining;
 

@@ -1,10 +1,11 @@
+using Cloud.Bridge.Withdrawals;
+using Cloud.Deployment.Folders;
+using Cloud.Deployment.Genesis;
+using Cloud.Deployment.Governance;
+using Cloud.L1.Client;
+using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Primitives;
-using Cloud.Replica.Genesis;
-using Cloud.Settlement.Governance;
-using Cloud.Settlement.L1;
 using Cloud.Settlement.Rollups;
-using Cloud.Settlement.Withdrawals;
-using Cloud.Silo.Rollups;
 
 namespace Cloud.Settlement.Joining;
 

@@ -1,11 +1,13 @@
 using System.Collections.Immutable;
+using Cloud.Bridge.Withdrawals;
+using Cloud.Deployment.Folders;
+using Cloud.Deployment.Genesis;
 using Cloud.Deployment.Provisioning;
+using Cloud.L1.Client;
+using Cloud.L1.Contracts;
+using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Primitives;
-using Cloud.Replica.Genesis;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.L1;
 using Cloud.Settlement.Rollups;
-using Cloud.Settlement.Withdrawals;
 using Cloud.Silo.Rollups;
 using Cloud.Storage;
 using static System.FormattableString;

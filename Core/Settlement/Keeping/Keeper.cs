@@ -1,13 +1,12 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
+using Cloud.L1.Abi;
+using Cloud.L1.Client;
+using Cloud.L1.Contracts;
+using Cloud.L1.Sending;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Following;
-using Cloud.Settlement.L1;
 using Cloud.Settlement.Proving;
-using Cloud.Settlement.Publishing;
-using Cloud.Settlement.Rollups;
 using Cloud.Settlement.Watching;
 
 namespace Cloud.Settlement.Keeping;

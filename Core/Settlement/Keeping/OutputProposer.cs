@@ -1,17 +1,18 @@
 using System.Collections.Immutable;
+using Cloud.Bridge.Withdrawals;
 using Cloud.Execution.State;
+using Cloud.L1.Abi;
+using Cloud.L1.Client;
+using Cloud.L1.Contracts;
+using Cloud.L1.Sending;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Following;
-using Cloud.Settlement.L1;
 using Cloud.Settlement.Proving;
-using Cloud.Settlement.Publishing;
 using Cloud.Settlement.Watching;
 
-namespace Cloud.Settlement.Withdrawals;
+namespace Cloud.Settlement.Keeping;
 
 /// <summary>Tells the portal of the withdrawals in each proven state, after which users need nobody's help.</summary>
 /// <remarks>Anybody may run one. One thread may tick while another calls <see cref="Learn(Follower)"/>.</remarks>

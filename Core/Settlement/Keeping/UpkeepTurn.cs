@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
+using Cloud.L1.Contracts;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Rollups;
 
 namespace Cloud.Settlement.Keeping;
 

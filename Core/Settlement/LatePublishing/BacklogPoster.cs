@@ -1,11 +1,12 @@
 using System.Collections.Immutable;
 using System.Runtime.InteropServices;
+using Cloud.L1.Sending;
+using Cloud.L1.Work;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Publishing;
 using Cloud.Settlement.Watching;
-using Cloud.Settlement.Work;
 
 namespace Cloud.Settlement.LatePublishing;
 

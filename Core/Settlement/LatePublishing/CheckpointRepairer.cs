@@ -1,8 +1,8 @@
-using Cloud.Protocol.Locks;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.Deployment;
+using Cloud.L1.Contracts;
+using Cloud.L1.Sending;
+using Cloud.L1.Work;
+using Cloud.Protocol.Messages;
 using Cloud.Settlement.Watching;
-using Cloud.Settlement.Work;
 
 namespace Cloud.Settlement.LatePublishing;
 

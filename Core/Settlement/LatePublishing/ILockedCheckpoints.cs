@@ -1,4 +1,4 @@
-using Cloud.Protocol.Locks;
+using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 
 namespace Cloud.Settlement.LatePublishing;

@@ -1,10 +1,10 @@
 using System.Collections.Immutable;
+using Cloud.L1.Contracts;
+using Cloud.L1.Work;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Rlp;
-using Cloud.Settlement.Rollups;
 using Cloud.Settlement.Watching;
-using Cloud.Settlement.Work;
 
 namespace Cloud.Settlement.LatePublishing;
 

@@ -1,4 +1,4 @@
-using Cloud.Settlement.Rollups;
+using Cloud.L1.Contracts;
 
 namespace Cloud.Settlement.LatePublishing;
 

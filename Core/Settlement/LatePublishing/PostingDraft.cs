@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
+using Cloud.L1.Sending;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Publishing;
 
 namespace Cloud.Settlement.LatePublishing;
 

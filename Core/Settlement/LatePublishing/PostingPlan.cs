@@ -1,7 +1,9 @@
+using Cloud.L1.Blobs;
+using Cloud.L1.Contracts;
+using Cloud.L1.Sending;
+using Cloud.L1.Transactions;
 using Cloud.Protocol.Locks;
-using Cloud.Settlement.Blobs;
 using Cloud.Settlement.Publishing;
-using Cloud.Settlement.Transactions;
 
 namespace Cloud.Settlement.LatePublishing;
 

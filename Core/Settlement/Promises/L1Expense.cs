@@ -1,5 +1,5 @@
+using Cloud.L1.Client;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.L1;
 
 namespace Cloud.Settlement.Promises;
 

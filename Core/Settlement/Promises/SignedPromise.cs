@@ -1,7 +1,6 @@
-using Cloud.Protocol.Locks;
+using Cloud.L1.Blobs;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Proofs;
-using Cloud.Settlement.Blobs;
 
 namespace Cloud.Settlement.Promises;
 

@@ -1,8 +1,7 @@
 using Cloud.Duties;
+using Cloud.L1.Sending;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Following;
-using Cloud.Settlement.Publishing;
 using Cloud.Settlement.Watching;
 using Cloud.Storage;
 using static System.FormattableString;

@@ -1,7 +1,6 @@
+using Cloud.L1.Sending;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Following;
-using Cloud.Settlement.Publishing;
 using Cloud.Settlement.Watching;
 
 namespace Cloud.Settlement.Proving;

@@ -1,6 +1,6 @@
+using Cloud.L1.Abi;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Contracts;
 using Cloud.Settlement.Watching;
 
 namespace Cloud.Settlement.Proving;

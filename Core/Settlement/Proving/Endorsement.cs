@@ -1,11 +1,10 @@
 using System.Collections.Immutable;
+using Cloud.L1.Contracts;
+using Cloud.L1.Keys;
+using Cloud.L1.Sending;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.BlobStores;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.Deployment;
-using Cloud.Settlement.Keys;
-using Cloud.Settlement.Publishing;
 
 namespace Cloud.Settlement.Proving;
 

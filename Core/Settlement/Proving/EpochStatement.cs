@@ -1,11 +1,11 @@
 using System.Collections.Immutable;
 using System.Runtime.InteropServices;
+using Cloud.L1.Abi;
+using Cloud.L1.Contracts;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Contracts;
 using Cloud.Settlement.Following;
-using Cloud.Settlement.Rollups;
 using Cloud.Settlement.Watching;
 
 namespace Cloud.Settlement.Proving;

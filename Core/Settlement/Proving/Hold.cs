@@ -1,9 +1,9 @@
 using System.Text;
+using Cloud.L1.Client;
+using Cloud.L1.JsonRpc;
+using Cloud.L1.Sending;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Following;
-using Cloud.Settlement.L1;
-using Cloud.Settlement.Publishing;
 using Cloud.Settlement.Watching;
 using Cloud.Storage;
 using static System.FormattableString;

@@ -1,6 +1,5 @@
+using Cloud.L1.Contracts;
 using Cloud.Protocol.Deposits;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.Rollups;
 using Cloud.Settlement.Watching;
 
 namespace Cloud.Settlement.Proving;

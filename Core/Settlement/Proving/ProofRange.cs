@@ -1,5 +1,5 @@
+using Cloud.L1.Contracts;
 using Cloud.Settlement.Following;
-using Cloud.Settlement.Rollups;
 
 namespace Cloud.Settlement.Proving;
 

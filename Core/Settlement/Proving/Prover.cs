@@ -1,15 +1,12 @@
 using Cloud.Duties;
+using Cloud.L1.Client;
+using Cloud.L1.Contracts;
+using Cloud.L1.Keys;
+using Cloud.L1.Sending;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Blobs;
 using Cloud.Settlement.BlobStores;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Following;
-using Cloud.Settlement.Keys;
-using Cloud.Settlement.L1;
-using Cloud.Settlement.Publishing;
-using Cloud.Settlement.Rollups;
 using Cloud.Settlement.Watching;
 
 namespace Cloud.Settlement.Proving;

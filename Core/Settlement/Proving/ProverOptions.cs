@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
+using Cloud.L1.Contracts;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.Rollups;
 
 namespace Cloud.Settlement.Proving;
 

@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using Cloud.Settlement.Deployment;
+using Cloud.L1.Sending;
 using Cloud.Settlement.Following;
 
 namespace Cloud.Settlement.Proving;

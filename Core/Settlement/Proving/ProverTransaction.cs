@@ -1,4 +1,4 @@
-using Cloud.Settlement.Deployment;
+using Cloud.L1.Sending;
 using static System.FormattableString;
 
 namespace Cloud.Settlement.Proving;

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
+using Cloud.Deployment.Governance;
+using Cloud.L1.Contracts;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.Governance;
 
 namespace Cloud.Settlement.Proving;
 

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
+using Cloud.Deployment.Governance;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Governance;
 
 namespace Cloud.Settlement.Proving;
 

@@ -1,4 +1,4 @@
-using Cloud.Settlement.L1;
+using Cloud.L1.Client;
 
 namespace Cloud.Settlement.Proving;
 

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
+using Cloud.Deployment.Governance;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Governance;
 
 namespace Cloud.Settlement.Proving;
 

@@ -1,5 +1,6 @@
+using Cloud.L1.Blobs;
+using Cloud.L1.Contracts;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Blobs;
 
 namespace Cloud.Settlement.Publishing;
 

@@ -1,3 +1,5 @@
+using Cloud.L1.Sending;
+
 namespace Cloud.Settlement.Publishing;
 
 /// <summary>A store's ledger, kept in memory between writes. Safe for several threads.</summary>

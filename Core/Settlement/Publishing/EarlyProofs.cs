@@ -1,8 +1,8 @@
+using Cloud.L1.Blobs;
+using Cloud.L1.Transactions;
+using Cloud.L1.Work;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Blobs;
-using Cloud.Settlement.Transactions;
-using Cloud.Settlement.Work;
 
 namespace Cloud.Settlement.Publishing;
 

@@ -1,3 +1,5 @@
+using Cloud.L1.Sending;
+
 namespace Cloud.Settlement.Publishing;
 
 /// <summary>Whether a publication was taken.</summary>

@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using Cloud.Settlement.Transactions;
+using Cloud.L1.Transactions;
 
 namespace Cloud.Settlement.Publishing;
 

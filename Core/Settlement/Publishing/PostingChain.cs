@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
+using Cloud.L1.Contracts;
+using Cloud.L1.Sending;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Contracts;
 
 namespace Cloud.Settlement.Publishing;
 

@@ -1,8 +1,9 @@
 using System.Collections.Immutable;
 using System.Numerics;
+using Cloud.L1.Client;
+using Cloud.L1.Sending;
+using Cloud.L1.Transactions;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.L1;
-using Cloud.Settlement.Transactions;
 
 namespace Cloud.Settlement.Publishing;
 

@@ -1,10 +1,11 @@
 using System.Collections.Immutable;
+using Cloud.L1.Blobs;
+using Cloud.L1.Contracts;
+using Cloud.L1.Sending;
+using Cloud.L1.Transactions;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Rlp;
-using Cloud.Settlement.Blobs;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.Transactions;
 
 namespace Cloud.Settlement.Publishing;
 

@@ -1,8 +1,9 @@
 using System.Collections.Immutable;
+using Cloud.L1.Client;
+using Cloud.L1.Contracts;
+using Cloud.L1.Sending;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.L1;
 
 namespace Cloud.Settlement.Publishing;
 

@@ -1,8 +1,8 @@
+using Cloud.L1.Contracts;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Rlp;
-using Cloud.Settlement.Contracts;
 
 namespace Cloud.Settlement.Publishing;
 

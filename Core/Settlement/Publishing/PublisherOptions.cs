@@ -1,3 +1,4 @@
+using Cloud.L1.Sending;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Watching;
 

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
-using Cloud.Settlement.L1;
+using Cloud.L1.JsonRpc;
+using Cloud.L1.Sending;
 
 namespace Cloud.Settlement.Publishing;
 

@@ -1,8 +1,9 @@
+using Cloud.Deployment.Fees;
+using Cloud.L1.Contracts;
+using Cloud.L1.Sending;
+using Cloud.L1.Transactions;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Fees;
-using Cloud.Settlement.Rollups;
-using Cloud.Settlement.Transactions;
 
 namespace Cloud.Settlement.Publishing;
 

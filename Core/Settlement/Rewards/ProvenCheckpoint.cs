@@ -1,6 +1,6 @@
+using Cloud.L1.Contracts;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Contracts;
 
 namespace Cloud.Settlement.Rewards;
 

@@ -1,9 +1,9 @@
 using System.Collections.Immutable;
+using Cloud.L1.Client;
+using Cloud.L1.Contracts;
+using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.L1;
-using Cloud.Settlement.Rollups;
 
 namespace Cloud.Settlement.Rewards;
 

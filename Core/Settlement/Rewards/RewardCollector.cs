@@ -1,7 +1,8 @@
 using System.Collections.Immutable;
-using Cloud.Settlement.L1;
+using Cloud.L1.Client;
+using Cloud.L1.JsonRpc;
+using Cloud.L1.Work;
 using Cloud.Settlement.Watching;
-using Cloud.Settlement.Work;
 
 namespace Cloud.Settlement.Rewards;
 

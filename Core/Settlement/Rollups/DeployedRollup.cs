@@ -1,9 +1,11 @@
 using System.Collections.Immutable;
+using Cloud.Deployment.Genesis;
 using Cloud.Deployment.Provisioning;
+using Cloud.L1.Abi;
+using Cloud.L1.Client;
+using Cloud.L1.Contracts;
+using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Primitives;
-using Cloud.Replica.Genesis;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.L1;
 
 namespace Cloud.Settlement.Rollups;
 

@@ -1,9 +1,9 @@
 using System.Collections.Immutable;
-using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
+using Cloud.Settlement.L1Events;
 using Cloud.Settlement.Publishing;
 
-namespace Cloud.Settlement.L1Events;
+namespace Cloud.Settlement.Rollups;
 
 /// <summary>L1 as the slot pipeline sees it.</summary>
 public interface IL1

@@ -1,8 +1,9 @@
 using System.Collections.Immutable;
+using Cloud.L1.Client;
+using Cloud.L1.Contracts;
+using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Messages;
-using Cloud.Settlement.Contracts;
 using Cloud.Settlement.Following;
-using Cloud.Settlement.L1;
 using Cloud.Settlement.L1Events;
 using Cloud.Settlement.Proving;
 using Cloud.Settlement.Watching;

@@ -2,19 +2,19 @@ using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
 using System.Runtime.ExceptionServices;
 using Cloud.Duties;
-using Cloud.Protocol.Locks;
+using Cloud.L1.Blobs;
+using Cloud.L1.Client;
+using Cloud.L1.Contracts;
+using Cloud.L1.JsonRpc;
+using Cloud.L1.Sending;
+using Cloud.L1.Work;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Blobs;
 using Cloud.Settlement.BlobStores;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.Following;
-using Cloud.Settlement.L1;
 using Cloud.Settlement.L1Events;
 using Cloud.Settlement.Proving;
 using Cloud.Settlement.Publishing;
 using Cloud.Settlement.Watching;
-using Cloud.Settlement.Work;
 
 namespace Cloud.Settlement.Rollups;
 

@@ -1,6 +1,6 @@
-using Cloud.Protocol.Locks;
+using Cloud.Duties.Alarms;
+using Cloud.L1.Contracts;
 using Cloud.Protocol.Messages;
-using Cloud.Settlement.Alarms;
 using Cloud.Settlement.Watching;
 
 namespace Cloud.Settlement.Rollups;
@@ -35,7 +35,7 @@ public sealed record RollupL1Options
     /// <summary>Refuses to pack what would skip a called checkpoint; null before contract version 3.</summary>
     public CallRule? Calls { get; init; }
 
-    /// <summary>See <see cref="Contracts.ContractRules.HasVetoes"/>.</summary>
+    /// <summary>See <see cref="ContractRules.HasVetoes"/>.</summary>
     public bool HasVetoes { get; init; }
 
     /// <summary>Finds the lock of a slot, which can name its blobs; null where no locks are known.</summary>

@@ -1,5 +1,5 @@
+using Cloud.L1.Contracts;
 using Cloud.Protocol.Messages;
-using Cloud.Settlement.Contracts;
 
 namespace Cloud.Settlement.Slashing;
 

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
+using Cloud.L1.Client;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.L1;
 using Cloud.Settlement.Watching;
 
 namespace Cloud.Settlement.Slashing;

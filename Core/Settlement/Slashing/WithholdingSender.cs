@@ -1,12 +1,10 @@
-using Cloud.Protocol.Locks;
+using Cloud.L1.Contracts;
+using Cloud.L1.Sending;
+using Cloud.L1.Work;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.Deployment;
 using Cloud.Settlement.LatePublishing;
-using Cloud.Settlement.Rollups;
 using Cloud.Settlement.Watching;
-using Cloud.Settlement.Work;
 
 namespace Cloud.Settlement.Slashing;
 

@@ -1,7 +1,9 @@
+using Cloud.Deployment.Genesis;
+using Cloud.Deployment.Governance;
+using Cloud.L1.Client;
+using Cloud.L1.JsonRpc;
+using Cloud.L1.Sending;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Deployment;
-using Cloud.Settlement.L1;
-using Cloud.Settlement.Publishing;
 using Cloud.Settlement.Watching;
 
 namespace Cloud.Settlement.Vault;

@@ -1,7 +1,10 @@
+using Cloud.Bridge.Withdrawals;
+using Cloud.Deployment.Genesis;
+using Cloud.Deployment.Governance;
+using Cloud.L1.Client;
+using Cloud.L1.Contracts;
+using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.L1;
-using Cloud.Settlement.Withdrawals;
 
 namespace Cloud.Settlement.Vault;
 

@@ -1,7 +1,9 @@
+using Cloud.Bridge.Withdrawals;
+using Cloud.Deployment.Genesis;
+using Cloud.Deployment.Governance;
+using Cloud.L1.Client;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.L1;
 using Cloud.Settlement.Watching;
-using Cloud.Settlement.Withdrawals;
 
 namespace Cloud.Settlement.Vault;
 

@@ -1,6 +1,6 @@
+using Cloud.Bridge.Withdrawals;
 using Cloud.Protocol.Inputs;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Withdrawals;
 
 namespace Cloud.Settlement.Vault;
 

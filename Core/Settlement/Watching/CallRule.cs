@@ -1,6 +1,6 @@
+using Cloud.L1.Contracts;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Rollups;
 
 namespace Cloud.Settlement.Watching;
 
@@ -12,7 +12,7 @@ namespace Cloud.Settlement.Watching;
 /// <param name="clock">The contract's time.</param>
 public sealed class CallRule(RollupClock clock)
 {
-    /// <inheritdoc cref="Contracts.ContractRules.YieldsToRivals"/>
+    /// <inheritdoc cref="ContractRules.YieldsToRivals"/>
     public bool YieldsToRivals { get; init; }
 
     /// <summary>The first slot in which L1 no longer accepts a called checkpoint, and its place is free.</summary>

@@ -1,14 +1,14 @@
 using System.Collections.Immutable;
+using Cloud.L1.Blobs;
+using Cloud.L1.Client;
+using Cloud.L1.Contracts;
+using Cloud.L1.JsonRpc;
+using Cloud.L1.Work;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Blobs;
 using Cloud.Settlement.BlobStores;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.L1;
 using Cloud.Settlement.L1Events;
-using Cloud.Settlement.Watching;
-using Cloud.Settlement.Work;
 
-namespace Cloud.Settlement.Following;
+namespace Cloud.Settlement.Watching;
 
 // A checkpoint whose own blobs lack its data has that of its first mend that fits its header.
 public sealed partial class CheckpointReader

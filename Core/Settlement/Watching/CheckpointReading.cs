@@ -1,9 +1,9 @@
+using Cloud.L1.Blobs;
+using Cloud.L1.Contracts;
 using Cloud.Protocol.Messages;
-using Cloud.Settlement.Blobs;
-using Cloud.Settlement.Contracts;
 using Cloud.Settlement.L1Events;
 
-namespace Cloud.Settlement.Following;
+namespace Cloud.Settlement.Watching;
 
 /// <summary>What L1 and blobs tell of a posted checkpoint.</summary>
 public abstract record CheckpointReading

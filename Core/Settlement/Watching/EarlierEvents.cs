@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
 using Cloud.Duties;
+using Cloud.L1.Client;
+using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Following;
-using Cloud.Settlement.L1;
 
 namespace Cloud.Settlement.Watching;
 

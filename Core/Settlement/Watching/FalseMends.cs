@@ -1,7 +1,6 @@
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Watching;
 
-namespace Cloud.Settlement.Following;
+namespace Cloud.Settlement.Watching;
 
 /// <summary>What readers have learnt of mends that do not fit their checkpoints. Thread-safe.</summary>
 /// <remarks>

@@ -1,9 +1,8 @@
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Watching;
 
-namespace Cloud.Settlement.Following;
+namespace Cloud.Settlement.Watching;
 
 /// <summary>Finds a checkpoint's header in calldata, whatever contract the call went through.</summary>
 public static class HeaderSearch

@@ -1,8 +1,8 @@
 using System.Globalization;
 using System.Text;
+using Cloud.L1.Client;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.BlobStores;
-using Cloud.Settlement.L1;
 using static System.FormattableString;
 
 namespace Cloud.Settlement.Watching;

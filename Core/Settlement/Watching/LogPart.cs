@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using System.Security.Cryptography;
-using Cloud.Settlement.L1;
+using Cloud.L1.Client;
 using Cloud.Storage.Records;
 
 namespace Cloud.Settlement.Watching;

@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using Cloud.Settlement.L1;
+using Cloud.L1.Client;
 
 namespace Cloud.Settlement.Watching;
 

@@ -1,10 +1,10 @@
 using System.Collections.Immutable;
 using System.Runtime.InteropServices;
+using Cloud.L1.Blobs;
+using Cloud.L1.Contracts;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Blobs;
-using Cloud.Settlement.Contracts;
 
-namespace Cloud.Settlement.Following;
+namespace Cloud.Settlement.Watching;
 
 /// <summary>Finds which of the parts that were posted ahead give a checkpoint's hash, and in which order.</summary>
 /// <remarks>

@@ -1,14 +1,14 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
+using Cloud.L1.Client;
+using Cloud.L1.Contracts;
+using Cloud.L1.JsonRpc;
+using Cloud.L1.Work;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.BlobStores;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.L1;
-using Cloud.Settlement.Watching;
-using Cloud.Settlement.Work;
 using Hashes = System.Collections.Immutable.ImmutableArray<Cloud.Protocol.Primitives.Hash256>;
 
-namespace Cloud.Settlement.Following;
+namespace Cloud.Settlement.Watching;
 
 /// <summary>Finds the blobs that were posted ahead of a checkpoint, however the contract was called.</summary>
 /// <remarks>

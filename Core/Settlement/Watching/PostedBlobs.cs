@@ -3,14 +3,15 @@ using System.Buffers.Binary;
 using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
+using Cloud.L1.Abi;
+using Cloud.L1.Blobs;
+using Cloud.L1.Client;
+using Cloud.L1.Contracts;
+using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Blobs;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.L1;
-using Cloud.Settlement.Watching;
 
-namespace Cloud.Settlement.Following;
+namespace Cloud.Settlement.Watching;
 
 /// <summary>Finds the blobs of a posted checkpoint, which can be in several transactions: its own, whose calldata names the others, and those.</summary>
 public static class PostedBlobs

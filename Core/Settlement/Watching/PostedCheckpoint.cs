@@ -1,7 +1,6 @@
+using Cloud.L1.Client;
+using Cloud.L1.Contracts;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.Following;
-using Cloud.Settlement.L1;
 using Cloud.Settlement.L1Events;
 
 namespace Cloud.Settlement.Watching;

@@ -1,11 +1,11 @@
 using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
+using Cloud.L1.Client;
+using Cloud.L1.Contracts;
+using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.L1;
-using Cloud.Settlement.Watching;
 
-namespace Cloud.Settlement.Following;
+namespace Cloud.Settlement.Watching;
 
 /// <summary>Finds the data that was posted again for a checkpoint. Anybody can post any, so none is trusted.</summary>
 internal static class PostedMends

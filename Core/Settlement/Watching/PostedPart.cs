@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
+using Cloud.L1.Client;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.L1;
 
-namespace Cloud.Settlement.Following;
+namespace Cloud.Settlement.Watching;
 
 /// <summary>The blobs that one transaction posted ahead of a checkpoint.</summary>
 /// <param name="Hashes">Their versioned hashes.</param>

@@ -1,7 +1,8 @@
 using System.Collections.Immutable;
+using Cloud.L1.Client;
+using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Deposits;
-using Cloud.Settlement.L1;
 using Cloud.Settlement.L1Events;
 
 namespace Cloud.Settlement.Watching;

@@ -1,10 +1,11 @@
 using System.Collections.Immutable;
+using Cloud.L1.Client;
+using Cloud.L1.Contracts;
 using Cloud.Protocol.Deposits;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.L1;
 using Cloud.Settlement.L1Events;
 using Cloud.Storage.Records;
+
 using Changes = System.Collections.Generic.List<(byte[] Key, byte[]? Value)>;
 
 namespace Cloud.Settlement.Watching;

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.L1;
+using Cloud.L1.Contracts;
+using Cloud.L1.JsonRpc;
 using Cloud.Settlement.L1Events;
 
 namespace Cloud.Settlement.Watching;

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
+using Cloud.L1.Client;
+using Cloud.L1.Contracts;
 using Cloud.Protocol.Deposits;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.L1;
 
 namespace Cloud.Settlement.Watching;
 

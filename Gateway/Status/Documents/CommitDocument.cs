@@ -1,5 +1,5 @@
 using System.Text.Json.Serialization;
-using Cloud.Replica.Chain;
+using Cloud.Replica.ForkChoice;
 
 namespace Cloud.Gateway.Status.Documents;
 

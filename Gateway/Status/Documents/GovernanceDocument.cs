@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
+using Cloud.Deployment.Governance;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Governance;
-using static Cloud.Settlement.Governance.GovernanceText;
+using static Cloud.Deployment.Governance.GovernanceText;
 
 namespace Cloud.Gateway.Status.Documents;
 

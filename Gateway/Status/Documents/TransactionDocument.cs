@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using System.Text.Json.Serialization;
 using Cloud.Protocol.Primitives;
-using Cloud.Replica.Chain;
+using Cloud.Replica.ForkChoice;
 using Cloud.Settlement.L1Events;
 
 namespace Cloud.Gateway.Status.Documents;

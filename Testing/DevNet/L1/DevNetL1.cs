@@ -1,3 +1,4 @@
+using Cloud.Silo;
 using Cloud.Silo.Hosting;
 using Cloud.Silo.Rollups;
 using Cloud.Testing.Time;

@@ -1,9 +1,8 @@
 using System.Collections.Immutable;
+using Cloud.L1.Blobs;
+using Cloud.L1.Client;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Blobs;
 using Cloud.Settlement.BlobStores;
-using Cloud.Settlement.Following;
-using Cloud.Settlement.L1;
 using Cloud.Settlement.Watching;
 using Cloud.Silo.Hosting;
 

@@ -1,7 +1,7 @@
+using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
 using Cloud.Replica.Statuses;
-using Cloud.Settlement.JsonRpc;
 using Cloud.Silo.Hosting;
 using Cloud.Traffic;
 

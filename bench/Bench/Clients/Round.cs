@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
 using System.Diagnostics;
+using Cloud.L1.Client;
+using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Transactions;
-using Cloud.Settlement.JsonRpc;
-using Cloud.Settlement.L1;
 using Cloud.Testing;
 
 namespace Cloud.Bench.Clients;

@@ -1,8 +1,9 @@
 using System.Numerics;
+using Cloud.Deployment.Genesis;
+using Cloud.L1.Client;
+using Cloud.L1.JsonRpc;
+using Cloud.L1.Sending;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Deployment;
-using Cloud.Settlement.L1;
-using Cloud.Settlement.Publishing;
 using Cloud.Settlement.Vault;
 using Cloud.Testing.L1;
 

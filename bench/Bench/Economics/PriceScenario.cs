@@ -1,4 +1,4 @@
-using Cloud.Settlement.Fees;
+using Cloud.Deployment.Fees;
 
 namespace Cloud.Bench.Economics;
 

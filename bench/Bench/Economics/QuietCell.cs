@@ -1,11 +1,11 @@
+using Cloud.Deployment.Fees;
+using Cloud.L1.Blobs;
+using Cloud.L1.Client;
+using Cloud.L1.Contracts;
+using Cloud.L1.Transactions;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
-using Cloud.Settlement.Blobs;
-using Cloud.Settlement.Fees;
-using Cloud.Settlement.L1;
-using Cloud.Settlement.Rollups;
-using Cloud.Settlement.Transactions;
 using Cloud.Testing;
 using Cloud.Testing.Load;
 

@@ -12,6 +12,7 @@ using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
 using Cloud.Protocol.Transactions;
+using Cloud.Protocol.Tries;
 
 namespace Cloud.Bench.Execution;
 

@@ -1,6 +1,6 @@
 using System.Text.Json;
 using Cloud.Execution.Evm;
-using Cloud.Execution.Journal;
+using Cloud.Execution.Evm.Journal;
 using Cloud.Execution.Processing;
 using Cloud.Execution.Simulation;
 using Cloud.Execution.State;

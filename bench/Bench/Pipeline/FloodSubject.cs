@@ -2,13 +2,11 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using Cloud.Bench.Execution;
 using Cloud.Execution.Evm;
+using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
-using Cloud.Settlement.JsonRpc;
-using Cloud.Settlement.L1;
 using Cloud.Silo.Rollups;
 using Cloud.Testing;
-using Cloud.Testing.Load;
 using Cloud.Traffic;
 
 namespace Cloud.Bench.Pipeline;

@@ -1,9 +1,9 @@
 using System.Collections.Immutable;
 using System.Security.Cryptography;
 using Cloud.Bench.Clients;
+using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
-using Cloud.Settlement.L1;
 using Cloud.Silo.Rollups;
 using Cloud.Testing;
 using Cloud.Testing.L1;

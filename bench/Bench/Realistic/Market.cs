@@ -2,11 +2,11 @@ using Cloud.Bench.Execution;
 using Cloud.Execution.Evm;
 using Cloud.Execution.Processing;
 using Cloud.Execution.State;
+using Cloud.L1.Abi;
 using Cloud.Load.Age;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
-using Cloud.Settlement.Contracts;
 using Cloud.Testing;
 
 namespace Cloud.Bench.Realistic;

@@ -1,8 +1,8 @@
+using Cloud.Deployment.Plans;
 using Cloud.Execution.Building;
 using Cloud.Execution.State;
 using Cloud.Load.Age;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Deployment;
 
 namespace Cloud.Bench.Realistic;
 

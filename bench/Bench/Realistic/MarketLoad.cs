@@ -2,9 +2,9 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Text.Json;
 using System.Threading.Channels;
-using Cloud.Settlement.JsonRpc;
-using Cloud.Settlement.L1;
-using Cloud.Testing.Load;
+using Cloud.L1.Client;
+using Cloud.L1.JsonRpc;
+using Cloud.Traffic;
 
 namespace Cloud.Bench.Realistic;
 

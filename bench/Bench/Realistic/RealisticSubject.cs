@@ -1,9 +1,9 @@
 using System.ComponentModel;
+using Cloud.Deployment.Folders;
 using Cloud.Harness;
 using Cloud.Load.Age;
-using Cloud.Replica.Chains;
+using Cloud.Replica.Blocks;
 using Cloud.Settlement.Watching;
-using Cloud.Silo.Rollups;
 using Cloud.Testing.L1;
 
 namespace Cloud.Bench.Realistic;

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using Cloud.Load.Age;
-using Cloud.Testing.Load;
+using Cloud.Traffic;
 
 namespace Cloud.Bench.Realistic;
 

@@ -1,12 +1,12 @@
 using System.Collections.Immutable;
+using Cloud.Bridge.Withdrawals;
+using Cloud.L1.Contracts;
+using Cloud.L1.Sending;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Rlp;
 using Cloud.Protocol.Tries;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.Deployment;
-using Cloud.Settlement.Withdrawals;
 using Cloud.Testing.L1;
 
 namespace Cloud.Bench.Settlement;

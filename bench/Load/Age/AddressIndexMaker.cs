@@ -3,7 +3,7 @@ using Cloud.Gateway.Addresses;
 using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Transactions;
-using Cloud.Replica.Chains;
+using Cloud.Replica.Blocks;
 using Cloud.Replica.Views;
 
 namespace Cloud.Load.Age;

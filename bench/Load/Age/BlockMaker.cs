@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Cloud.Deployment.Genesis;
 using Cloud.Execution.Blocks;
 using Cloud.Execution.Building;
 using Cloud.Execution.Processing;
@@ -9,8 +10,7 @@ using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
 using Cloud.Protocol.Transactions;
-using Cloud.Replica.Chains;
-using Cloud.Replica.Genesis;
+using Cloud.Replica.Blocks;
 using Cloud.Storage.Lmdb;
 
 namespace Cloud.Load.Age;

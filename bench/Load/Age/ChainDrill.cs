@@ -1,11 +1,11 @@
 using System.Diagnostics;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Cloud.L1.Client;
+using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
-using Cloud.Settlement.L1;
 using Cloud.Testing.L1;
-using Cloud.Testing.Load;
 using Cloud.Traffic;
 
 namespace Cloud.Load.Age;

@@ -1,7 +1,7 @@
 using System.Text.Json;
+using Cloud.Deployment.Folders;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
-using Cloud.Silo.Rollups;
 using Cloud.Storage.Records;
 
 namespace Cloud.Load.Age;

@@ -4,7 +4,7 @@ using System.Net.Http.Json;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Cloud.Harness;
-using Cloud.Settlement.JsonRpc;
+using Cloud.L1.JsonRpc;
 using Cloud.Testing;
 
 namespace Cloud.Load.Age;

@@ -1,6 +1,6 @@
 using System.Text.Json.Nodes;
+using Cloud.L1.Contracts;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Contracts;
 using Cloud.Testing;
 
 namespace Cloud.Load.Chaos;

@@ -1,9 +1,10 @@
+using Cloud.Deployment.Genesis;
+using Cloud.L1.Abi;
+using Cloud.L1.Contracts;
+using Cloud.L1.Transactions;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Rlp;
-using Cloud.Replica.Genesis;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.Transactions;
 
 namespace Cloud.Load.Chaos;
 

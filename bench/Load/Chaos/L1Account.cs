@@ -1,7 +1,8 @@
+using Cloud.L1.Client;
+using Cloud.L1.JsonRpc;
+using Cloud.L1.Transactions;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.L1;
-using Cloud.Settlement.Transactions;
 using Cloud.Testing;
 
 namespace Cloud.Load.Chaos;

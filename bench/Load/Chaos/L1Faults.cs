@@ -1,5 +1,5 @@
+using Cloud.L1.Contracts;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Contracts;
 using Cloud.Settlement.Proving;
 using Cloud.Testing;
 using Cloud.Testing.L1;

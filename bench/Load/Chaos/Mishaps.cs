@@ -1,5 +1,5 @@
+using Cloud.Deployment.Folders;
 using Cloud.Harness;
-using Cloud.Settlement.Deployment;
 using static System.FormattableString;
 
 namespace Cloud.Load.Chaos;

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
+using Cloud.L1.Transactions;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Rlp;
-using Cloud.Settlement.Transactions;
 
 namespace Cloud.Load.Chaos;
 

@@ -1,7 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Cloud.L1.Client;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.L1;
 using Cloud.Testing.L1;
 
 namespace Cloud.Load.Chaos;

@@ -1,12 +1,11 @@
 using System.Net.Http.Json;
 using System.Text.Json.Nodes;
+using Cloud.Deployment.Folders;
 using Cloud.Harness;
+using Cloud.L1.Keys;
 using Cloud.Load.Operators;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Deployment;
-using Cloud.Settlement.Keys;
 using Cloud.Silo;
-using Cloud.Silo.Rollups;
 using Cloud.Testing;
 
 namespace Cloud.Load.Chaos;

@@ -1,8 +1,8 @@
 using System.Text.Json.Nodes;
 using Cloud.Harness;
+using Cloud.L1.Abi;
 using Cloud.Protocol.Primitives;
-using Cloud.Replica.Chains;
-using Cloud.Settlement.Contracts;
+using Cloud.Replica.Blocks;
 using Cloud.Settlement.Watching;
 
 namespace Cloud.Load.Chaos;

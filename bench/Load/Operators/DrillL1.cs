@@ -1,10 +1,10 @@
 using System.Collections.Concurrent;
 using System.Text.Json;
+using Cloud.Deployment.Folders;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Primitives;
-using Cloud.Replica.Chains;
+using Cloud.Replica.Blocks;
 using Cloud.Settlement.Watching;
-using Cloud.Silo.Rollups;
 using Cloud.Testing.L1;
 
 namespace Cloud.Load.Operators;

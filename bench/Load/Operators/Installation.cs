@@ -1,7 +1,7 @@
 using System.Net.Http.Json;
 using System.Text.Json.Nodes;
+using Cloud.Deployment.Folders;
 using Cloud.Harness;
-using Cloud.Settlement.Deployment;
 
 namespace Cloud.Load.Operators;
 

@@ -1,6 +1,6 @@
+using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
-using Cloud.Settlement.JsonRpc;
 using Cloud.Traffic;
 
 namespace Cloud.Load.Operators;

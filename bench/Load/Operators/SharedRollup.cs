@@ -1,13 +1,12 @@
 using System.Net.Http.Json;
+using Cloud.Deployment.Folders;
+using Cloud.L1.Keys;
 using Cloud.Load.Age;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
-using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Joining;
-using Cloud.Settlement.Keys;
-using Cloud.Silo.Rollups;
 using Cloud.Testing;
 using static System.FormattableString;
 

@@ -1,5 +1,6 @@
 using Cloud.Execution.Building;
 using Cloud.Protocol.Blocks;
+using Cloud.Protocol.Tries;
 using FsCheck;
 using FsCheck.Fluent;
 

@@ -5,10 +5,10 @@ using Cloud.Execution.Processing;
 using Cloud.Execution.State;
 using Cloud.Execution.Tests.Pool;
 using Cloud.Execution.Verification;
-using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
+using Cloud.Protocol.Tries;
 
 namespace Cloud.Execution.Tests.Building;
 

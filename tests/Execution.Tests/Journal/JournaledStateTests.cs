@@ -1,4 +1,4 @@
-using Cloud.Execution.Journal;
+using Cloud.Execution.Evm.Journal;
 using Cloud.Execution.State;
 using Cloud.Protocol.Primitives;
 using FsCheck;

@@ -1,9 +1,9 @@
 using System.Collections.Immutable;
 using System.Globalization;
 using System.Text.Json;
+using Cloud.Deployment.Genesis;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Rlp;
-using Cloud.Replica.Genesis;
 
 namespace Cloud.Gateway.Tests.Conformance;
 

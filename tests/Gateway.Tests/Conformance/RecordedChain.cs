@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Text;
 using System.Text.Json;
+using Cloud.Deployment.Genesis;
 using Cloud.Execution.Blocks;
 using Cloud.Execution.State;
 using Cloud.Gateway.Tests.Support;
@@ -11,8 +12,7 @@ using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Rlp;
 using Cloud.Protocol.Time;
 using Cloud.Protocol.Transactions;
-using Cloud.Replica.Chains;
-using Cloud.Replica.Genesis;
+using Cloud.Replica.Blocks;
 
 namespace Cloud.Gateway.Tests.Conformance;
 

@@ -1,10 +1,10 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
+using Cloud.Duties;
 using Cloud.Execution.Pool;
 using Cloud.Gateway.Eth;
 using Cloud.Gateway.Tests.Support;
 using Cloud.Protocol.Transactions;
-using Cloud.Replica.Work;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Cloud.Gateway.Tests.Eth;

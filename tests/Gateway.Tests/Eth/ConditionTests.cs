@@ -7,7 +7,7 @@ using Cloud.Protocol.Batches;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
-using Cloud.Replica.Node;
+using Cloud.Replica.Options;
 using Cloud.Replica.Statuses;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 

@@ -1,16 +1,16 @@
 using System.Net;
 using System.Text.Json;
+using Cloud.Bridge.Withdrawals;
+using Cloud.Deployment.Genesis;
 using Cloud.Execution.Blocks;
 using Cloud.Execution.State;
 using Cloud.Gateway.Tests.Status;
 using Cloud.Gateway.Tests.Support;
+using Cloud.L1.Abi;
 using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Primitives;
-using Cloud.Replica.Genesis;
-using Cloud.Replica.Node;
+using Cloud.Replica.Options;
 using Cloud.Replica.Views;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.Withdrawals;
 using Cloud.Storage.Lmdb;
 
 namespace Cloud.Gateway.Tests.Eth;

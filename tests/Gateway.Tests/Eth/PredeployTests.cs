@@ -1,11 +1,10 @@
 using System.Text;
+using Cloud.Bridge.Tokens;
+using Cloud.Deployment.Genesis;
 using Cloud.Gateway.Tests.Support;
+using Cloud.L1.Abi;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
-using Cloud.Replica.Genesis;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.Deployment;
-using Cloud.Settlement.Withdrawals;
 
 namespace Cloud.Gateway.Tests.Eth;
 

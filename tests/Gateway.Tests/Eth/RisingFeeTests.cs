@@ -1,9 +1,9 @@
 using System.Text.Json;
+using Cloud.Deployment.Genesis;
 using Cloud.Gateway.Tests.Status;
 using Cloud.Gateway.Tests.Support;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
-using Cloud.Replica.Genesis;
 
 namespace Cloud.Gateway.Tests.Eth;
 

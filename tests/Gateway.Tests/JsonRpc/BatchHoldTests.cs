@@ -1,7 +1,6 @@
 using System.Net;
 using System.Text.Json;
 using Cloud.Gateway.JsonRpc;
-using Cloud.Gateway.Keys;
 using Cloud.Gateway.Limits;
 using Cloud.Gateway.Tests.Support;
 using Cloud.Tenants;

@@ -2,6 +2,7 @@ using System.Net;
 using Cloud.Gateway.JsonRpc;
 using Cloud.Gateway.Limits;
 using Cloud.Gateway.Tests.Support;
+using Cloud.Tenants;
 
 namespace Cloud.Gateway.Tests.Limits;
 

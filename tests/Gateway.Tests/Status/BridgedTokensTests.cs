@@ -1,11 +1,11 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Cloud.Bridge.Tokens;
 using Cloud.Gateway.Status;
 using Cloud.Gateway.Status.Documents;
+using Cloud.L1.Client;
+using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.JsonRpc;
-using Cloud.Settlement.L1;
-using Cloud.Settlement.Withdrawals;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.WebUtilities;
 using Microsoft.Extensions.Time.Testing;

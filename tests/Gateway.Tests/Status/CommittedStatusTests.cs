@@ -9,8 +9,9 @@ using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Proofs;
 using Cloud.Protocol.Voting;
-using Cloud.Replica.Chain;
+using Cloud.Replica.ForkChoice;
 using Cloud.Replica.Node;
+using Cloud.Replica.Options;
 using Cloud.Tenants;
 using static Cloud.Gateway.Tests.Status.EventStreamTests;
 

@@ -6,7 +6,7 @@ using Cloud.Gateway.Relays;
 using Cloud.Gateway.Tests.Support;
 using Cloud.Harness;
 using Cloud.Protocol.Primitives;
-using Cloud.Replica.Node;
+using Cloud.Replica.Options;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.DependencyInjection;

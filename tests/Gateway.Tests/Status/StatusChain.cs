@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json;
+using Cloud.Deployment.Genesis;
 using Cloud.Gateway.Tests.Support;
 using Cloud.Protocol.Checkpoints;
 using Cloud.Protocol.Crypto;
@@ -9,8 +10,7 @@ using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Tallies;
 using Cloud.Protocol.Validation;
-using Cloud.Replica.Genesis;
-using Cloud.Replica.Node;
+using Cloud.Replica.Options;
 using Cloud.Settlement.L1Events;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;

@@ -1,7 +1,6 @@
+using Cloud.Deployment.Fees;
+using Cloud.Deployment.Genesis;
 using Cloud.Protocol.Primitives;
-using Cloud.Replica.Genesis;
-using Cloud.Settlement.Deployment;
-using Cloud.Settlement.Fees;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 

@@ -1,7 +1,6 @@
 using System.Threading.Channels;
 using Cloud.Duties;
-using Cloud.Replica.Work;
-using Cloud.Settlement.Alarms;
+using Cloud.Duties.Alarms;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Time.Testing;
 

@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using Cloud.Duties;
-using Cloud.Replica.Work;
-using Cloud.Settlement.Alarms;
+using Cloud.Duties.Alarms;
 using Microsoft.Extensions.Logging;
 
 namespace Cloud.Grains.Tests.Duties;

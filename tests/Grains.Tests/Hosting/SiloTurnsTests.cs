@@ -1,8 +1,7 @@
 using Cloud.Consensus.Duties;
+using Cloud.Consensus.Settings;
 using Cloud.Duties;
-using Cloud.Grains.Hosting;
-using Cloud.Replica.Work;
-using Cloud.Settlement.Alarms;
+using Cloud.Duties.Alarms;
 using Cloud.Silo.Adapters;
 using Microsoft.Extensions.Logging.Abstractions;
 

@@ -2,15 +2,16 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Globalization;
 using Cloud.Execution.Pool;
-using Cloud.Grains.Feed;
 using Cloud.Grains.Interfaces.Validators;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
-using Cloud.Replica.Chain;
-using Cloud.Replica.Chains;
+using Cloud.Replica.Blocks;
+using Cloud.Replica.ForkChoice;
+using Cloud.Replica.Ingress;
 using Cloud.Replica.Node;
 using Cloud.Replica.Statuses;
+using Cloud.Silo.Pipeline;
 
 namespace Cloud.Grains.Tests.Pipeline;
 

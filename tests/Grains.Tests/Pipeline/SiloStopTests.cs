@@ -1,7 +1,7 @@
 using Cloud.Consensus.Members;
-using Cloud.Grains.Feed;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
+using Cloud.Silo.Pipeline;
 
 namespace Cloud.Grains.Tests.Pipeline;
 

@@ -1,8 +1,7 @@
 using System.Reflection;
 using Cloud.Consensus.Signing;
 using Cloud.Duties;
-using Cloud.Replica.Work;
-using Cloud.Settlement.Alarms;
+using Cloud.Duties.Alarms;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 

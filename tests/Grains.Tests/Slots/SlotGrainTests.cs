@@ -5,7 +5,6 @@ using Cloud.Grains.Interfaces.Slots;
 using Cloud.Grains.Tests.Chunks;
 using Cloud.Grains.Tests.Support;
 using Cloud.Protocol.Flashblocks;
-using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Voting;

@@ -1,10 +1,10 @@
 using System.Net.Http.Json;
 using System.Text.Json;
+using Cloud.Deployment.Folders;
 using Cloud.Harness;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
 using Cloud.Silo;
-using Cloud.Silo.Rollups;
 using Cloud.Testing;
 using Cloud.Testing.L1;
 using Cloud.Tests;

@@ -2,7 +2,6 @@ using System.Text;
 using System.Text.Json;
 using Cloud.Builder;
 using Cloud.Execution.Ordering;
-using Cloud.Silo.Builders;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;

@@ -7,7 +7,7 @@ using Cloud.Execution.Ordering;
 using Cloud.Harness;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
-using Cloud.Replica.Node;
+using Cloud.Replica.Ingress;
 using Cloud.Replica.Statuses;
 using Cloud.Silo;
 using Cloud.Testing;

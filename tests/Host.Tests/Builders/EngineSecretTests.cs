@@ -1,6 +1,6 @@
 using Cloud.Builder;
+using Cloud.Silo;
 using Cloud.Silo.Builders;
-using Cloud.Silo.Hosting;
 using Microsoft.Extensions.Time.Testing;
 
 namespace Cloud.Host.Tests.Builders;

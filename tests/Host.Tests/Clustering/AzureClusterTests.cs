@@ -2,6 +2,7 @@ using Cloud.Grains.Interfaces;
 using Cloud.Grains.Signing;
 using Cloud.Grains.State;
 using Cloud.Silo;
+using Cloud.Silo.Providers;
 using Cloud.Silo.Tenants;
 using Cloud.Tenants;
 using Cloud.Testing.BlobStores;

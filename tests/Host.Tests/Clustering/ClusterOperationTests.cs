@@ -1,14 +1,17 @@
 using System.Net;
 using System.Text.Json;
 using Cloud.Cli.Clustering;
+using Cloud.Deployment.Folders;
+using Cloud.Deployment.Provisioning;
+using Cloud.Deployment.Validators;
 using Cloud.Gateway.Operators;
 using Cloud.Grains.Interfaces;
 using Cloud.Harness;
 using Cloud.Host.Tests.Fleet;
+using Cloud.L1.JsonRpc;
+using Cloud.L1.Keys;
+using Cloud.L1.Sending;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Deployment;
-using Cloud.Settlement.Keys;
-using Cloud.Settlement.L1;
 using Cloud.Silo;
 using Cloud.Silo.Hosting;
 using Cloud.Silo.Operating;
@@ -18,6 +21,7 @@ using Cloud.Tests;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Storage;
+using SiloBuilderExtensions = Cloud.Silo.Providers.SiloBuilderExtensions;
 
 namespace Cloud.Host.Tests.Clustering;
 
@@ -182,7 +186,7 @@ public sealed class ClusterOperationTests : IDisposable
         using SharedValidatorStore stranger = ActivatorUtilities.CreateInstance<SharedValidatorStore>(
             silo.Services,
             new FolderValidatorStore(folder, null),
-            silo.Services.GetRequiredKeyedService<IGrainStorage>(Silo.SiloBuilderExtensions.StateStorage),
+            silo.Services.GetRequiredKeyedService<IGrainStorage>(SiloBuilderExtensions.StateStorage),
             silo.Deployment.Genesis.Rollup,
             silo.Node.Parts.Keys,
             new ValidatorKeyCipher(keeper, isOfDeployment: false));

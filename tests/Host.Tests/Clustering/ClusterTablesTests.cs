@@ -18,6 +18,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Npgsql;
 using Orleans.Storage;
+using SiloBuilderExtensions = Cloud.Silo.Providers.SiloBuilderExtensions;
 
 namespace Cloud.Host.Tests.Clustering;
 
@@ -35,7 +36,7 @@ public sealed class ClusterTablesTests
         Assert.Null(await ClusterTables.CreateAsync(server.Connection, token));
         using IHost silo = await StartAsync(server, token);
         using X509Certificate2 shared = await ClusterCertificate.LoadAsync(
-            silo.Services.GetRequiredKeyedService<IGrainStorage>(Silo.SiloBuilderExtensions.ClusterStorage));
+            silo.Services.GetRequiredKeyedService<IGrainStorage>(SiloBuilderExtensions.ClusterStorage));
         string pem = ClusterCertificate.CreatePem();
         using X509Certificate2 strangers = X509Certificate2.CreateFromPem(pem, pem);
 

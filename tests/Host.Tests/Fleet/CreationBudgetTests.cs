@@ -1,7 +1,7 @@
+using Cloud.Deployment.Provisioning;
 using Cloud.Host.Fleet;
+using Cloud.L1.Client;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Deployment;
-using Cloud.Settlement.L1;
 
 namespace Cloud.Host.Tests.Fleet;
 

@@ -2,9 +2,9 @@ using System.CommandLine;
 using System.Text.Json;
 using Cloud.Cli;
 using Cloud.Cli.Commands;
+using Cloud.Deployment.Validators;
 using Cloud.Host.Fleet;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.Deployment;
+using Cloud.L1.Contracts;
 using Cloud.Testing;
 using Spectre.Console;
 

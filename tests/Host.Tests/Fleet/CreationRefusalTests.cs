@@ -1,11 +1,11 @@
 using System.Net;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Cloud.Bridge.Withdrawals;
+using Cloud.Deployment.Provisioning;
 using Cloud.Host.Fleet;
+using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Deployment;
-using Cloud.Settlement.L1;
-using Cloud.Settlement.Withdrawals;
 using Cloud.Testing;
 using Cloud.Testing.L1;
 

@@ -1,10 +1,10 @@
 using System.Diagnostics;
 using System.Net;
 using System.Text.Json;
+using Cloud.Deployment.Genesis;
 using Cloud.Host.Fleet;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
-using Cloud.Settlement.Deployment;
 using Cloud.Testing;
 using Cloud.Testing.L1;
 using Cloud.Tests;

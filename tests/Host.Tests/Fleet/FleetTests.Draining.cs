@@ -1,10 +1,12 @@
 using System.Net;
+using Cloud.Deployment.Folders;
+using Cloud.Deployment.Provisioning;
 using Cloud.Grains.Publishing;
 using Cloud.Host.Fleet;
+using Cloud.L1.Sending;
 using Cloud.Protocol.Primitives;
-using Cloud.Replica.Chains;
+using Cloud.Replica.Blocks;
 using Cloud.Replica.Recovery;
-using Cloud.Settlement.Deployment;
 using Cloud.Silo;
 using Cloud.Silo.Hosting;
 using Cloud.Silo.Repair;
@@ -13,7 +15,7 @@ using Cloud.Silo.States;
 using Cloud.Testing.L1;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Configuration;
-using Names = Cloud.Silo.SiloBuilderExtensions;
+using Names = Cloud.Silo.Providers.SiloBuilderExtensions;
 
 namespace Cloud.Host.Tests.Fleet;
 

@@ -1,10 +1,10 @@
 using System.Net;
 using System.Net.Http.Json;
 using System.Text.Json;
+using Cloud.Deployment.Folders;
 using Cloud.Host.Fleet;
 using Cloud.Protocol.Transactions;
 using Cloud.Replica.Views;
-using Cloud.Settlement.Deployment;
 using Cloud.Testing;
 
 namespace Cloud.Host.Tests.Fleet;

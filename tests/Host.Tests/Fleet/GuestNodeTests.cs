@@ -1,8 +1,11 @@
+using Cloud.Deployment.Folders;
+using Cloud.Deployment.Plans;
+using Cloud.Deployment.Provisioning;
 using Cloud.Host.Fleet;
+using Cloud.L1.Client;
+using Cloud.L1.JsonRpc;
+using Cloud.L1.Keys;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Deployment;
-using Cloud.Settlement.Keys;
-using Cloud.Settlement.L1;
 using Cloud.Silo.Hosting;
 using Cloud.Testing;
 using Cloud.Testing.L1;

@@ -1,3 +1,4 @@
+using Cloud.Deployment.Genesis;
 using Cloud.Execution.Inclusion;
 using Cloud.Execution.Pool;
 using Cloud.Execution.Processing;
@@ -7,9 +8,10 @@ using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
 using Cloud.Protocol.Transactions;
-using Cloud.Replica.Chains;
-using Cloud.Replica.Genesis;
+using Cloud.Replica.Blocks;
+using Cloud.Replica.Ingress;
 using Cloud.Replica.Node;
+using Cloud.Replica.Options;
 using Cloud.Replica.Statuses;
 using Cloud.Silo.Health;
 using Cloud.Simulation.Doubles;

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Text.Json;
+using Cloud.Deployment.Genesis;
 using Cloud.Harness;
 using Cloud.Protocol.Primitives;
 using Cloud.Testing;
@@ -68,7 +69,7 @@ public sealed class InterruptedCreationTests
         Assert.Contains("chain", replayed.GetProperty("error").ToString(), StringComparison.OrdinalIgnoreCase);
         JsonElement taken = await api.CallAsync("bakery/rpc", null, "eth_sendRawTransaction", forBakery);
         Assert.True(taken.TryGetProperty("result", out _), taken.ToString());
-        string multicall = Settlement.Deployment.Predeploys.Multicall3.Address.ToString();
+        string multicall = Predeploys.Multicall3.Address.ToString();
         JsonElement code = await api.CallAsync("brewery/rpc", key, "eth_getCode", multicall, "latest");
         Assert.Equal("0x", code.GetProperty("result").GetString());
         host.KillNow();

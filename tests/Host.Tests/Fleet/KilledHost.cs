@@ -1,5 +1,5 @@
+using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.L1;
 using Cloud.Silo;
 using Cloud.Testing.L1;
 using Cloud.Tests;

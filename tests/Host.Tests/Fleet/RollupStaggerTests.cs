@@ -1,4 +1,4 @@
-using Cloud.Grains.Hosting;
+using Cloud.Consensus.Settings;
 using Cloud.Protocol.Time;
 using Cloud.Silo.Rollups;
 

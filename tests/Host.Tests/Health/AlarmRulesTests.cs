@@ -1,15 +1,14 @@
+using Cloud.Duties.Alarms;
 using Cloud.Grains.Interfaces.Faults;
+using Cloud.L1.Contracts;
+using Cloud.L1.Sending;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Deposits;
 using Cloud.Protocol.Faults;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Tallies;
-using Cloud.Settlement.Alarms;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Following;
 using Cloud.Settlement.Proving;
-using Cloud.Settlement.Rollups;
 using Cloud.Settlement.Watching;
 using Cloud.Silo.Health;
 

@@ -1,5 +1,5 @@
+using Cloud.Duties.Alarms;
 using Cloud.Protocol.Proposing;
-using Cloud.Settlement.Alarms;
 using Cloud.Silo.Health;
 
 namespace Cloud.Host.Tests.Health;

@@ -1,10 +1,9 @@
 using System.Collections.Concurrent;
 using Cloud.Duties;
+using Cloud.Duties.Alarms;
 using Cloud.Protocol.Transactions;
-using Cloud.Replica.Node;
+using Cloud.Replica.Ingress;
 using Cloud.Replica.Statuses;
-using Cloud.Replica.Work;
-using Cloud.Settlement.Alarms;
 using Cloud.Silo.Adapters;
 using Cloud.Testing;
 using Cloud.Tests;

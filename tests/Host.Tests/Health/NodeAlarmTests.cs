@@ -1,6 +1,8 @@
 using System.Net;
 using System.Text.Json;
 using System.Text.RegularExpressions;
+using Cloud.Deployment.Folders;
+using Cloud.Duties.Alarms;
 using Cloud.Gateway;
 using Cloud.Gateway.Health;
 using Cloud.Gateway.Http;
@@ -8,8 +10,6 @@ using Cloud.Gateway.Operators;
 using Cloud.Harness;
 using Cloud.Protocol.Inputs;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Alarms;
-using Cloud.Settlement.Deployment;
 using Cloud.Testing;
 using Cloud.Tests;
 using Microsoft.AspNetCore.Builder;

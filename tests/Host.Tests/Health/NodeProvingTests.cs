@@ -1,11 +1,13 @@
 using System.Text.Json;
+using Cloud.Deployment.Folders;
+using Cloud.Deployment.Plans;
 using Cloud.Harness;
+using Cloud.L1.Abi;
+using Cloud.L1.Contracts;
+using Cloud.L1.Sending;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Proving;
-using Cloud.Settlement.Publishing;
 using Cloud.Silo.Hosting;
 using Cloud.Silo.Rollups;
 using Cloud.Testing;

@@ -1,5 +1,7 @@
 using System.Net.Http.Json;
 using System.Text.Json;
+using Cloud.Deployment.Folders;
+using Cloud.Duties.Alarms;
 using Cloud.Host.Tests.Fleet;
 using Cloud.Host.Tests.Repair;
 using Cloud.Protocol.Crypto;
@@ -7,8 +9,6 @@ using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Tallies;
 using Cloud.Protocol.Validation;
-using Cloud.Settlement.Alarms;
-using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Rollups;
 using Cloud.Settlement.Watching;
 using Cloud.Testing;

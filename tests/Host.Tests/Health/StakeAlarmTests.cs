@@ -1,8 +1,8 @@
+using Cloud.Duties.Alarms;
+using Cloud.L1.Abi;
+using Cloud.L1.Client;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Alarms;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.L1;
 using Cloud.Settlement.Slashing;
 using Cloud.Silo.Health;
 using Microsoft.Extensions.Logging.Abstractions;

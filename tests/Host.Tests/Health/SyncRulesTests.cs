@@ -1,4 +1,4 @@
-using Cloud.Settlement.Alarms;
+using Cloud.Duties.Alarms;
 using Cloud.Silo.Health;
 
 namespace Cloud.Host.Tests.Health;

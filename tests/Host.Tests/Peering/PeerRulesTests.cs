@@ -1,10 +1,10 @@
+using Cloud.Deployment.Genesis;
+using Cloud.L1.Contracts;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
-using Cloud.Replica.Genesis;
 using Cloud.Settlement.Keeping;
-using Cloud.Settlement.Rollups;
-using Cloud.Silo.Hosting;
+using Cloud.Silo;
 using Cloud.Silo.Peering;
 using Cloud.Silo.Rollups;
 using Cloud.Testing;

@@ -1,11 +1,11 @@
 using System.Net.WebSockets;
 using System.Security.Cryptography;
 using System.Threading.Channels;
+using Cloud.Duties.Alarms;
 using Cloud.Duties.Memory;
 using Cloud.Gateway.Http;
 using Cloud.Network.Links;
 using Cloud.Network.Sockets;
-using Cloud.Settlement.Alarms;
 using Cloud.Settlement.Joining;
 using Cloud.Tests;
 using Microsoft.AspNetCore.Builder;

@@ -1,7 +1,7 @@
 using System.Net;
+using Cloud.Duties.Alarms;
 using Cloud.Host.Fleet;
 using Cloud.Host.Tests.Fleet;
-using Cloud.Settlement.Alarms;
 using Cloud.Settlement.Joining;
 using Cloud.Silo.Peering;
 using Cloud.Testing;

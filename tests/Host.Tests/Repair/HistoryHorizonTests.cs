@@ -1,5 +1,5 @@
 using Cloud.Harness;
-using Cloud.Settlement.Contracts;
+using Cloud.L1.Contracts;
 using Cloud.Silo.Hosting;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;

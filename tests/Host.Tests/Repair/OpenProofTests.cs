@@ -1,12 +1,12 @@
 using System.Collections.Immutable;
+using Cloud.Deployment.Folders;
 using Cloud.Execution.State;
-using Cloud.Replica.Chains;
+using Cloud.L1.JsonRpc;
+using Cloud.Replica.Blocks;
 using Cloud.Replica.Snapshots;
 using Cloud.Replica.Statuses;
 using Cloud.Settlement.BlobStores;
-using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Following;
-using Cloud.Settlement.L1;
 using Cloud.Settlement.Proving;
 using Cloud.Silo.Hosting;
 using Cloud.Silo.Rollups;

@@ -1,6 +1,6 @@
 using Cloud.Protocol.Crypto;
-using Cloud.Replica.Chain;
-using Cloud.Replica.Chains;
+using Cloud.Replica.Blocks;
+using Cloud.Replica.ForkChoice;
 using Cloud.Replica.Statuses;
 using Cloud.Replica.Views;
 using Cloud.Silo.Hosting;

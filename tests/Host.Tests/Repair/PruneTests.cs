@@ -1,8 +1,8 @@
+using Cloud.Deployment.Folders;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
 using Cloud.Protocol.Transactions;
 using Cloud.Replica.Statuses;
-using Cloud.Settlement.Deployment;
 using Cloud.Silo.Hosting;
 using Cloud.Silo.Repair;
 using Cloud.Silo.Rollups;

@@ -1,15 +1,16 @@
+using Cloud.Deployment.Folders;
+using Cloud.Deployment.Genesis;
 using Cloud.Execution.Processing;
 using Cloud.Grains.Signing;
 using Cloud.Grains.State;
 using Cloud.Protocol.Time;
-using Cloud.Replica.Genesis;
-using Cloud.Settlement.Deployment;
 using Cloud.Silo.Repair;
 using Cloud.Silo.Rollups;
 using Cloud.Silo.States;
 using Cloud.Storage.Lmdb;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Serialization;
+using SiloBuilderExtensions = Cloud.Silo.Providers.SiloBuilderExtensions;
 
 namespace Cloud.Host.Tests.Repair;
 
@@ -21,7 +22,7 @@ public sealed class SalvagedFoldersTests : IDisposable
     private static readonly DateTimeOffset Now = DateTimeOffset.UnixEpoch.AddYears(50);
     private static readonly ConsensusTiming Timing = new RollupPlan().TimingFrom(Now.AddDays(-1));
     private static readonly LmdbOptions Options = new() { Format = GrainRecord.FileFormat, HasChecksums = true };
-    private static readonly string States = GrainRecord.DatabaseOf(Silo.SiloBuilderExtensions.StateStorage);
+    private static readonly string States = GrainRecord.DatabaseOf(SiloBuilderExtensions.StateStorage);
 
     private readonly string _folder = Directory.CreateTempSubdirectory("salvage-").FullName;
 

@@ -1,11 +1,11 @@
 using System.Text.Json;
+using Cloud.Deployment.Folders;
+using Cloud.L1.Keys;
+using Cloud.L1.Sending;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
 using Cloud.Replica.Statuses;
-using Cloud.Settlement.Deployment;
-using Cloud.Settlement.Keys;
 using Cloud.Settlement.Proving;
-using Cloud.Settlement.Publishing;
 using Cloud.Settlement.Rollups;
 using Cloud.Settlement.Watching;
 using Cloud.Silo.Hosting;

@@ -1,14 +1,15 @@
 using System.Collections.Immutable;
 using System.Net.Http.Json;
+using Cloud.Deployment.Folders;
 using Cloud.Execution.State;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Proofs;
 using Cloud.Protocol.Transactions;
+using Cloud.Replica.Ingress;
 using Cloud.Replica.Node;
 using Cloud.Replica.Statuses;
 using Cloud.Replica.Views;
-using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Promises;
 using Cloud.Silo.Hosting;
 using Cloud.Silo.Repair;

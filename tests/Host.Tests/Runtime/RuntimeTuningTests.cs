@@ -1,4 +1,4 @@
-using Cloud.Silo.Hosting;
+using Cloud.Silo;
 using Cloud.Silo.Runtime;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Time.Testing;

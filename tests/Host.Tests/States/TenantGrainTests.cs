@@ -1,10 +1,9 @@
 using System.Text.Json;
-using Cloud.Gateway.Keys;
-using Cloud.Gateway.Limits;
+using Cloud.Duties.Alarms;
 using Cloud.Grains.Interfaces;
 using Cloud.Grains.Interfaces.Feed;
-using Cloud.Settlement.Alarms;
 using Cloud.Silo;
+using Cloud.Silo.Providers;
 using Cloud.Silo.Tenants;
 using Cloud.Tenants;
 using Cloud.Testing;

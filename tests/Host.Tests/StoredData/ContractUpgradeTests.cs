@@ -1,11 +1,12 @@
 using System.Text.Json;
 using System.Text.RegularExpressions;
+using Cloud.Deployment.Folders;
 using Cloud.Harness;
+using Cloud.L1.Client;
+using Cloud.L1.Contracts;
+using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.JsonRpc;
-using Cloud.Settlement.L1;
 using Cloud.Silo;
-using Cloud.Silo.Rollups;
 using Cloud.Testing;
 
 namespace Cloud.Host.Tests.StoredData;
@@ -76,9 +77,9 @@ public sealed partial class ContractUpgradeTests : IDisposable
 
         async Task<ulong> ProvenAsync()
         {
-            L1Call tips = new(upgraded.Genesis.Rollup, Settlement.Contracts.RollupCalls.Query("tips"));
+            L1Call tips = new(upgraded.Genesis.Rollup, RollupCalls.Query("tips"));
             CallOutcome answer = (await new L1Client(rpc).CallAsync(tips, BlockTag.Latest, token)).Require();
-            return Settlement.Contracts.RollupTips.Read(((CallOutcome.Returned)answer).Data)!.ProvenNumber;
+            return RollupTips.Read(((CallOutcome.Returned)answer).Data)!.ProvenNumber;
         }
 
         async Task UntilAsync(string path, Func<JsonElement, bool> holds)

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Text.Json;
+using Cloud.Deployment.Folders;
 using Cloud.Grains.Interfaces;
 using Cloud.Grains.Signing;
 using Cloud.Grains.State;
@@ -9,7 +10,6 @@ using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Signing;
 using Cloud.Silo;
-using Cloud.Silo.Rollups;
 using Cloud.Silo.States;
 using Cloud.Storage;
 using Cloud.Storage.Lmdb;

@@ -1,12 +1,12 @@
 using System.Text.Json;
+using Cloud.Deployment.Folders;
 using Cloud.Harness;
+using Cloud.L1.Client;
+using Cloud.L1.Contracts;
+using Cloud.L1.JsonRpc;
+using Cloud.L1.Sending;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.Deployment;
-using Cloud.Settlement.JsonRpc;
-using Cloud.Settlement.L1;
 using Cloud.Settlement.LatePublishing;
-using Cloud.Settlement.Publishing;
 using Cloud.Settlement.Rollups;
 using Cloud.Testing;
 using Cloud.Testing.L1;

@@ -5,6 +5,7 @@ using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Rlp;
 using Cloud.Protocol.Transactions;
+using Cloud.Protocol.Tries;
 using FsCheck;
 using FsCheck.Fluent;
 

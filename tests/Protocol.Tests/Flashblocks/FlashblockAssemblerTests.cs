@@ -1,6 +1,7 @@
 using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Tries;
 
 namespace Cloud.Protocol.Tests.Flashblocks;
 

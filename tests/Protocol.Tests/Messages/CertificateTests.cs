@@ -1,5 +1,4 @@
 using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using static Cloud.Protocol.Tests.Messages.Signers;

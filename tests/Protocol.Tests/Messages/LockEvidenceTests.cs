@@ -1,4 +1,3 @@
-using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using static Cloud.Protocol.Tests.Messages.Signers;

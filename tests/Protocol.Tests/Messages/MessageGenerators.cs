@@ -3,7 +3,6 @@ using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Flashblocks;
-using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 
@@ -149,7 +148,7 @@ internal sealed class MessageGenerators(int seed)
         return _random.Next(6) switch
         {
             5 => new Evidence.LockPassedBy(LockCertificate() with { Context = context }, CheckpointHeader(), CheckpointHeader(), Signature()),
-            4 => new Evidence.FalseEntry(context, Number(), Hash(), Signature(), new Protocol.Locks.SignedEntry(Number(), Number(), Signature())),
+            4 => new Evidence.FalseEntry(context, Number(), Hash(), Signature(), new SignedEntry(Number(), Number(), Signature())),
             3 => new Evidence.InvalidCheckpoint(CheckpointProposal(context), claim),
             0 => new Evidence.InvalidChunk(ChunkProposal(context), claim),
             1 => new Evidence.AttestedToInvalid(ChunkAttestation(context), ChunkProposal(context), claim),

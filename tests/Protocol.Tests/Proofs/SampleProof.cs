@@ -8,6 +8,7 @@ using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Proofs;
 using Cloud.Protocol.Tests.Support;
 using Cloud.Protocol.Transactions;
+using Cloud.Protocol.Tries;
 using Cloud.Protocol.Voting;
 
 namespace Cloud.Protocol.Tests.Proofs;

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
-using Cloud.Replica.Chain;
+using Cloud.Replica.ForkChoice;
 using Cloud.Settlement.L1Events;
 
 namespace Cloud.Replica.Tests.Chain;

@@ -1,6 +1,6 @@
 using Cloud.Duties.Memory;
-using Cloud.Replica.Chain;
 using Cloud.Replica.Events;
+using Cloud.Replica.ForkChoice;
 using Cloud.Replica.Tests.Node;
 
 namespace Cloud.Replica.Tests.Events;

@@ -1,14 +1,15 @@
+using Cloud.Deployment.Fees;
+using Cloud.Deployment.Genesis;
 using Cloud.Execution.State;
 using Cloud.Protocol.Attesting;
 using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
-using Cloud.Replica.Genesis;
-using Cloud.Replica.Node;
+using Cloud.Replica.Production;
 using Cloud.Replica.Statuses;
 using Cloud.Replica.Tests.Node;
-using Cloud.Settlement.Fees;
+using Cloud.Replica.Verdicts;
 
 namespace Cloud.Replica.Tests.Fees;
 

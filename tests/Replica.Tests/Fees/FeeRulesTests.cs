@@ -1,6 +1,6 @@
+using Cloud.Deployment.Genesis;
 using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Primitives;
-using Cloud.Replica.Genesis;
 using Cloud.Replica.Tests.Node;
 
 namespace Cloud.Replica.Tests.Fees;

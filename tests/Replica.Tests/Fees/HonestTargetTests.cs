@@ -1,8 +1,8 @@
+using Cloud.Deployment.Fees;
+using Cloud.Deployment.Genesis;
 using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Primitives;
-using Cloud.Replica.Genesis;
 using Cloud.Replica.Tests.Node;
-using Cloud.Settlement.Fees;
 
 namespace Cloud.Replica.Tests.Fees;
 

@@ -1,11 +1,11 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Cloud.Deployment.Fees;
+using Cloud.Duties.Alarms;
+using Cloud.L1.Client;
+using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Tests.Node;
-using Cloud.Settlement.Alarms;
-using Cloud.Settlement.Fees;
-using Cloud.Settlement.JsonRpc;
-using Cloud.Settlement.L1;
 
 namespace Cloud.Replica.Tests.Fees;
 

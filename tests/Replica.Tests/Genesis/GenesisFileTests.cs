@@ -1,9 +1,9 @@
 using System.Collections.Immutable;
 using System.Text.Json;
+using Cloud.Deployment.Genesis;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Tests.Support;
-using Cloud.Replica.Genesis;
 using Cloud.Replica.Tests.Node;
 
 namespace Cloud.Replica.Tests.Genesis;

@@ -1,6 +1,6 @@
 using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Transactions;
-using Cloud.Replica.Chains;
+using Cloud.Replica.Blocks;
 using Cloud.Storage;
 
 namespace Cloud.Replica.Tests.Memory;

@@ -2,7 +2,7 @@ using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
-using Cloud.Replica.Node;
+using Cloud.Replica.Ingress;
 using Cloud.Replica.Statuses;
 
 namespace Cloud.Replica.Tests.Node;

@@ -1,3 +1,4 @@
+using Cloud.Deployment.Genesis;
 using Cloud.Execution.Evm;
 using Cloud.Protocol.Attesting;
 using Cloud.Protocol.Blocks;
@@ -5,10 +6,10 @@ using Cloud.Protocol.Deposits;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
-using Cloud.Replica.Chain;
 using Cloud.Replica.Feed;
-using Cloud.Replica.Genesis;
-using Cloud.Replica.Node;
+using Cloud.Replica.ForkChoice;
+using Cloud.Replica.Head;
+using Cloud.Replica.Production;
 using Cloud.Simulation.Doubles;
 
 namespace Cloud.Replica.Tests.Node;

@@ -3,7 +3,8 @@ using Cloud.Execution.Pool;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
-using Cloud.Replica.Node;
+using Cloud.Replica.Ingress;
+using Cloud.Replica.Options;
 using Cloud.Replica.Statuses;
 
 namespace Cloud.Replica.Tests.Node;

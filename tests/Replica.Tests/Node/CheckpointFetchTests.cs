@@ -1,10 +1,11 @@
 using System.Collections.Immutable;
+using Cloud.Duties.Alarms;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Tallies;
 using Cloud.Replica.Node;
-using Cloud.Settlement.Alarms;
+using Cloud.Replica.Sync;
 using Cloud.Settlement.L1Events;
 
 namespace Cloud.Replica.Tests.Node;

@@ -1,7 +1,7 @@
 using Cloud.Execution.Blocks;
 using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Primitives;
-using Cloud.Replica.Chains;
+using Cloud.Replica.Blocks;
 
 namespace Cloud.Replica.Tests.Node;
 

@@ -5,10 +5,12 @@ using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
 using Cloud.Protocol.Voting;
-using Cloud.Replica.Chain;
 using Cloud.Replica.Feed;
-using Cloud.Replica.Node;
+using Cloud.Replica.ForkChoice;
+using Cloud.Replica.Options;
+using Cloud.Replica.Production;
 using Cloud.Replica.Statuses;
+using Cloud.Replica.Verdicts;
 using Cloud.Settlement.L1Events;
 
 namespace Cloud.Replica.Tests.Node;

@@ -2,7 +2,8 @@ using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
-using Cloud.Replica.Node;
+using Cloud.Replica.Options;
+using Cloud.Replica.Production;
 using Cloud.Replica.Statuses;
 
 namespace Cloud.Replica.Tests.Node;

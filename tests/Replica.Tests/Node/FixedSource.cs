@@ -3,7 +3,7 @@ using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Tallies;
-using Cloud.Replica.Node;
+using Cloud.Replica.Sync;
 
 namespace Cloud.Replica.Tests.Node;
 

@@ -2,7 +2,7 @@ using Cloud.Execution.Pool;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Transactions;
 using Cloud.Replica.Events;
-using Cloud.Replica.Node;
+using Cloud.Replica.Ingress;
 
 namespace Cloud.Replica.Tests.Node;
 

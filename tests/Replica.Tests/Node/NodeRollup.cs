@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Collections.Immutable;
+using Cloud.Deployment.Genesis;
 using Cloud.Execution.Processing;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Crypto;
@@ -10,7 +11,6 @@ using Cloud.Protocol.Time;
 using Cloud.Protocol.Transactions;
 using Cloud.Protocol.Validation;
 using Cloud.Protocol.Voting;
-using Cloud.Replica.Genesis;
 using Cloud.Settlement.L1Events;
 
 namespace Cloud.Replica.Tests.Node;

@@ -3,9 +3,10 @@ using Cloud.Execution.Pool;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
-using Cloud.Replica.Chain;
 using Cloud.Replica.Events;
-using Cloud.Replica.Node;
+using Cloud.Replica.ForkChoice;
+using Cloud.Replica.Ingress;
+using Cloud.Replica.Options;
 using Cloud.Replica.Statuses;
 using Cloud.Settlement.L1Events;
 

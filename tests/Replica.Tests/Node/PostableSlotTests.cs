@@ -1,5 +1,6 @@
 using Cloud.Execution.Building;
 using Cloud.Execution.Pool;
+using Cloud.L1.Blobs;
 using Cloud.Protocol.Checkpoints;
 using Cloud.Protocol.Deposits;
 using Cloud.Protocol.Flashblocks;
@@ -7,10 +8,10 @@ using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
 using Cloud.Protocol.Voting;
-using Cloud.Replica.Chains;
+using Cloud.Replica.Blocks;
 using Cloud.Replica.Events;
-using Cloud.Replica.Node;
-using Cloud.Settlement.Blobs;
+using Cloud.Replica.Options;
+using Cloud.Replica.Production;
 
 namespace Cloud.Replica.Tests.Node;
 

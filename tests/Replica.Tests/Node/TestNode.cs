@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Cloud.Duties.Alarms;
 using Cloud.Protocol.Checkpoints;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Flashblocks;
@@ -6,15 +7,18 @@ using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
 using Cloud.Protocol.Voting;
-using Cloud.Replica.Chain;
-using Cloud.Replica.Chains;
+using Cloud.Replica.Blocks;
 using Cloud.Replica.Events;
 using Cloud.Replica.Feed;
+using Cloud.Replica.ForkChoice;
+using Cloud.Replica.Ingress;
 using Cloud.Replica.Node;
+using Cloud.Replica.Options;
+using Cloud.Replica.Production;
 using Cloud.Replica.Statuses;
+using Cloud.Replica.Sync;
 using Cloud.Replica.Views;
 using Cloud.Replica.Work;
-using Cloud.Settlement.Alarms;
 using Cloud.Simulation.Doubles;
 using Cloud.Storage.Journals;
 

@@ -1,6 +1,6 @@
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
-using Cloud.Replica.Node;
+using Cloud.Replica.Head;
 using Cloud.Replica.Statuses;
 
 namespace Cloud.Replica.Tests.Node;

@@ -4,8 +4,8 @@ using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Voting;
-using Cloud.Replica.Chain;
-using Cloud.Replica.Node;
+using Cloud.Replica.ForkChoice;
+using Cloud.Replica.Options;
 using Cloud.Settlement.L1Events;
 
 namespace Cloud.Replica.Tests.Node;

@@ -5,7 +5,7 @@ using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Tests.Support;
-using Cloud.Replica.Chain;
+using Cloud.Replica.ForkChoice;
 using Cloud.Replica.Statuses;
 using Cloud.Replica.Tests.Chain;
 using Cloud.Replica.Tests.Support;

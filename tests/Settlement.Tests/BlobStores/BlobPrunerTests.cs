@@ -1,8 +1,8 @@
+using Cloud.L1.Transactions;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.BlobStores;
 using Cloud.Settlement.Tests.Support;
-using Cloud.Settlement.Transactions;
 
 namespace Cloud.Settlement.Tests.BlobStores;
 

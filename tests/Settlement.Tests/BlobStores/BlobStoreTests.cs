@@ -1,11 +1,11 @@
 using System.Net;
 using System.Text;
+using Cloud.L1.Transactions;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.BlobStores;
 using Cloud.Settlement.L1Events;
 using Cloud.Settlement.Tests.Support;
-using Cloud.Settlement.Transactions;
 using Cloud.Silo;
 
 namespace Cloud.Settlement.Tests.BlobStores;

@@ -1,10 +1,10 @@
 using System.Collections.Immutable;
+using Cloud.L1.Blobs;
+using Cloud.L1.Contracts;
+using Cloud.L1.Transactions;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Blobs;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.Transactions;
 using FsCheck;
 using FsCheck.Fluent;
 

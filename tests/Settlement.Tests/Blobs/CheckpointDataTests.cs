@@ -1,13 +1,14 @@
 using System.Collections.Immutable;
 using System.IO.Compression;
+using Cloud.L1.Blobs;
+using Cloud.L1.Contracts;
+using Cloud.L1.Transactions;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Rlp;
-using Cloud.Settlement.Blobs;
 using Cloud.Settlement.Publishing;
 using Cloud.Settlement.Tests.Support;
-using Cloud.Settlement.Transactions;
 using FsCheck;
 using FsCheck.Fluent;
 

@@ -1,9 +1,8 @@
+using Cloud.L1.Client;
+using Cloud.L1.Contracts;
 using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.L1;
 using Cloud.Settlement.Tests.Support;
 
 namespace Cloud.Settlement.Tests.Contracts;

@@ -1,7 +1,7 @@
+using Cloud.Bridge.Withdrawals;
+using Cloud.L1.Abi;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Contracts;
 using Cloud.Settlement.Tests.Support;
-using Cloud.Settlement.Withdrawals;
 
 namespace Cloud.Settlement.Tests.Contracts;
 

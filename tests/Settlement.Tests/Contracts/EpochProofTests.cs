@@ -1,9 +1,12 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Cloud.L1.Abi;
+using Cloud.L1.Client;
+using Cloud.L1.Contracts;
+using Cloud.L1.JsonRpc;
+using Cloud.L1.Transactions;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.L1;
 using Cloud.Settlement.Tests.Support;
 
 namespace Cloud.Settlement.Tests.Contracts;
@@ -106,7 +109,7 @@ public sealed class EpochProofTests(Anvil anvil)
         TestRollup rollup = await TestRollup.StartAsync(anvil);
         await rollup.GoToSlotAsync(1);
         Protocol.Messages.CheckpointHeader bad = rollup.Header(1);
-        Transactions.BlobSidecar badBlobs = Sidecars.With(rollup.Attest(bad, signers: 0));
+        BlobSidecar badBlobs = Sidecars.With(rollup.Attest(bad, signers: 0));
         await rollup.ProposeAsync(bad, badBlobs);
         byte[] proof = await rollup.ProofAsync(1);
         await rollup.SendAsync(RollupCalls.Invalidate(rollup.Accuse(1, badBlobs)));

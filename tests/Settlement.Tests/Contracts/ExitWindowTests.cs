@@ -1,11 +1,12 @@
 using System.Text.Json;
+using Cloud.Bridge.Withdrawals;
+using Cloud.Deployment.Governance;
+using Cloud.L1.Client;
+using Cloud.L1.Contracts;
+using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.Governance;
-using Cloud.Settlement.L1;
 using Cloud.Settlement.Tests.Support;
-using Cloud.Settlement.Withdrawals;
 
 namespace Cloud.Settlement.Tests.Contracts;
 

@@ -1,10 +1,10 @@
+using Cloud.Bridge.Withdrawals;
+using Cloud.Deployment.Genesis;
+using Cloud.L1.Abi;
+using Cloud.L1.Client;
+using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Primitives;
-using Cloud.Replica.Genesis;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.L1;
 using Cloud.Settlement.Tests.Support;
-using Cloud.Settlement.Vault;
-using Cloud.Settlement.Withdrawals;
 
 namespace Cloud.Settlement.Tests.Contracts;
 

@@ -1,9 +1,7 @@
 using Cloud.Deployment.Genesis;
 using Cloud.Deployment.Provisioning;
+using Cloud.L1.Abi;
 using Cloud.Protocol.Primitives;
-using Cloud.Replica.Genesis;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Joining;
 using Cloud.Settlement.Rollups;
 using Cloud.Settlement.Tests.Support;

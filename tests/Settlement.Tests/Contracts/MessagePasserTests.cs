@@ -1,10 +1,11 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Cloud.Bridge.Withdrawals;
+using Cloud.L1.Abi;
+using Cloud.L1.Client;
+using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.L1;
 using Cloud.Settlement.Tests.Support;
-using Cloud.Settlement.Withdrawals;
 
 namespace Cloud.Settlement.Tests.Contracts;
 

@@ -1,8 +1,11 @@
 using System.Text.Json;
+using Cloud.Bridge.Tokens;
 using Cloud.Harness;
+using Cloud.L1.Abi;
+using Cloud.L1.Client;
+using Cloud.L1.Contracts;
+using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.L1;
 using Cloud.Settlement.Tests.Support;
 
 namespace Cloud.Settlement.Tests.Contracts;
@@ -179,7 +182,7 @@ public sealed class ModuleTests(Anvil anvil)
     [Fact]
     public void The_code_that_rollups_in_use_depend_on_is_that_of_version_2()
     {
-        Settlement.Withdrawals.TokenBridge bridge = new(Anvil.Rich, 2);
+        TokenBridge bridge = new(Anvil.Rich, 2);
         Assert.Equal(ReleasedContracts.CreationCode("L1StandardBridge", 2).Span, bridge.CreationOnL1.Span[32..^32]);
         Assert.Equal(ReleasedContracts.CreationCode("L2StandardBridge", 2).Span, bridge.CreationOnL2.Span[32..^32]);
         Assert.Equal(ReleasedContracts.CreationCode("MessagePasser", 2), ContractArtifact.MessagePasser.CreationCode);

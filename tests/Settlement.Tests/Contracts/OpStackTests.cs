@@ -1,6 +1,6 @@
 using System.Text.Json;
 using Cloud.Harness;
-using Cloud.Settlement.Contracts;
+using Cloud.L1.Abi;
 
 namespace Cloud.Settlement.Tests.Contracts;
 

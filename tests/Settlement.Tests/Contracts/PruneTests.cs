@@ -1,5 +1,5 @@
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.L1;
+using Cloud.L1.Client;
+using Cloud.L1.Contracts;
 using Cloud.Settlement.Tests.Support;
 
 namespace Cloud.Settlement.Tests.Contracts;

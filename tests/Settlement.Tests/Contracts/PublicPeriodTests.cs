@@ -1,6 +1,6 @@
+using Cloud.Deployment.Governance;
+using Cloud.L1.Contracts;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.Governance;
 using Cloud.Settlement.Tests.Support;
 using Cloud.Silo.Rollups;
 

@@ -1,13 +1,12 @@
+using Cloud.Bridge.Withdrawals;
+using Cloud.L1.Contracts;
+using Cloud.L1.Sending;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Keeping;
 using Cloud.Settlement.Proving;
-using Cloud.Settlement.Rollups;
 using Cloud.Settlement.Tests.Support;
 using Cloud.Settlement.Watching;
-using Cloud.Settlement.Withdrawals;
 
 namespace Cloud.Settlement.Tests.Contracts;
 

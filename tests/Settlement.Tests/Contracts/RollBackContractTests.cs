@@ -1,12 +1,14 @@
 using System.Collections.Immutable;
+using Cloud.Deployment.Governance;
+using Cloud.L1.Abi;
+using Cloud.L1.Client;
+using Cloud.L1.Contracts;
+using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.Governance;
-using Cloud.Settlement.L1;
 using Cloud.Settlement.Proving;
 using Cloud.Settlement.Tests.Support;
 

@@ -1,7 +1,7 @@
+using Cloud.Deployment.Genesis;
+using Cloud.Deployment.Provisioning;
+using Cloud.L1.Contracts;
 using Cloud.Protocol.Locks;
-using Cloud.Replica.Genesis;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.Deployment;
 using Cloud.Silo.Rollups;
 
 namespace Cloud.Settlement.Tests.Deployment;

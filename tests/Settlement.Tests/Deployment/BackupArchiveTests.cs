@@ -1,7 +1,7 @@
 using System.Formats.Tar;
 using System.IO.Compression;
 using System.Text;
-using Cloud.Settlement.Deployment;
+using Cloud.Deployment.Folders;
 using Cloud.Storage;
 
 namespace Cloud.Settlement.Tests.Deployment;

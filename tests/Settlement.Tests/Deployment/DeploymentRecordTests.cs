@@ -1,6 +1,6 @@
 using System.Text.Json.Nodes;
+using Cloud.Deployment.Provisioning;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Deployment;
 using Cloud.Silo.Rollups;
 
 namespace Cloud.Settlement.Tests.Deployment;

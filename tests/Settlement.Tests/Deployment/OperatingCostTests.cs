@@ -1,11 +1,11 @@
 using System.Collections.Immutable;
+using Cloud.Deployment.Provisioning;
+using Cloud.L1.Client;
+using Cloud.L1.Contracts;
+using Cloud.L1.Sending;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.Deployment;
-using Cloud.Settlement.L1;
-using Cloud.Settlement.Publishing;
 using Cloud.Settlement.Tests.Support;
 using Cloud.Silo.Rollups;
 using Replayed = Cloud.Settlement.Tests.Support.AmsterdamReplay.Replayed;

@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
+using Cloud.Deployment.Genesis;
 using Cloud.Protocol.Primitives;
-using Cloud.Replica.Genesis;
-using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Tests.Support;
 using Cloud.Silo.Rollups;
 

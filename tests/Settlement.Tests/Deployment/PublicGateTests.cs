@@ -1,6 +1,5 @@
 using Cloud.Deployment.Plans;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Tests.Support;
 using Cloud.Silo.Rollups;
 

@@ -1,9 +1,9 @@
+using Cloud.Deployment.Genesis;
+using Cloud.Deployment.Plans;
 using Cloud.Execution.Processing;
+using Cloud.L1.Blobs;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
-using Cloud.Replica.Genesis;
-using Cloud.Settlement.Blobs;
-using Cloud.Settlement.Deployment;
 
 namespace Cloud.Settlement.Tests.Deployment;
 

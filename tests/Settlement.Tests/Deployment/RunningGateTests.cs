@@ -1,7 +1,8 @@
+using Cloud.Deployment.Governance;
 using Cloud.Deployment.Plans;
 using Cloud.Deployment.Validators;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.Governance;
+using Cloud.L1.Abi;
+using Cloud.L1.Contracts;
 using Cloud.Settlement.Tests.Support;
 
 namespace Cloud.Settlement.Tests.Deployment;

@@ -1,8 +1,8 @@
+using Cloud.Deployment.Governance;
+using Cloud.Deployment.Plans;
 using Cloud.Deployment.Upgrades;
+using Cloud.L1.Contracts;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.Deployment;
-using Cloud.Settlement.Governance;
 using Cloud.Settlement.Tests.Support;
 using Cloud.Silo.Rollups;
 

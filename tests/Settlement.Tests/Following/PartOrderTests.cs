@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
+using Cloud.L1.Contracts;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.Following;
+using Cloud.Settlement.Watching;
 
 namespace Cloud.Settlement.Tests.Following;
 

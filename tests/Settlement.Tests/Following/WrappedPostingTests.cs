@@ -1,14 +1,13 @@
 using System.Collections.Immutable;
-using Cloud.Protocol.Locks;
+using Cloud.L1.Blobs;
+using Cloud.L1.Contracts;
+using Cloud.L1.Transactions;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Blobs;
 using Cloud.Settlement.BlobStores;
-using Cloud.Settlement.Contracts;
 using Cloud.Settlement.L1Events;
 using Cloud.Settlement.Rollups;
 using Cloud.Settlement.Tests.Support;
-using Cloud.Settlement.Transactions;
 using Cloud.Settlement.Watching;
 
 namespace Cloud.Settlement.Tests.Following;

@@ -1,25 +1,26 @@
 using System.Collections.Immutable;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Cloud.Deployment.Folders;
+using Cloud.Deployment.Genesis;
+using Cloud.Deployment.Governance;
 using Cloud.Execution.Pool;
 using Cloud.Execution.Processing;
 using Cloud.Execution.State;
+using Cloud.L1.Blobs;
+using Cloud.L1.Client;
+using Cloud.L1.Contracts;
+using Cloud.L1.JsonRpc;
+using Cloud.L1.Transactions;
 using Cloud.Protocol;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Deposits;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
-using Cloud.Replica.Chains;
-using Cloud.Replica.Genesis;
-using Cloud.Settlement.Blobs;
+using Cloud.Replica.Blocks;
 using Cloud.Settlement.BlobStores;
-using Cloud.Settlement.Contracts;
 using Cloud.Settlement.Following;
-using Cloud.Settlement.Governance;
-using Cloud.Settlement.L1;
 using Cloud.Settlement.Tests.Support;
-using Cloud.Settlement.Transactions;
-using Cloud.Silo.Rollups;
 
 namespace Cloud.Settlement.Tests.Governance;
 

@@ -1,11 +1,10 @@
 using System.Text.Json;
 using Cloud.Cli.Tests;
+using Cloud.Deployment.Fees;
+using Cloud.Deployment.Governance;
+using Cloud.L1.Client;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Fees;
-using Cloud.Settlement.Governance;
-using Cloud.Settlement.L1;
 using Cloud.Settlement.Tests.Support;
-using Cloud.Settlement.Vault;
 
 namespace Cloud.Settlement.Tests.Governance;
 

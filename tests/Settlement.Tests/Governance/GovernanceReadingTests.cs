@@ -1,9 +1,9 @@
+using Cloud.Deployment.Governance;
+using Cloud.Duties.Alarms;
 using Cloud.Execution.Processing;
+using Cloud.L1.Client;
+using Cloud.L1.Contracts;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Alarms;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.Governance;
-using Cloud.Settlement.L1;
 
 namespace Cloud.Settlement.Tests.Governance;
 

@@ -1,6 +1,6 @@
+using Cloud.Deployment.Governance;
 using Cloud.Deployment.Upgrades;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Governance;
 using Cloud.Settlement.Tests.Support;
 
 namespace Cloud.Settlement.Tests.Governance;

@@ -1,9 +1,10 @@
 using System.Text.Json;
+using Cloud.Deployment.Governance;
+using Cloud.Deployment.Validators;
+using Cloud.L1.Contracts;
+using Cloud.L1.Keys;
+using Cloud.L1.Sending;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.Deployment;
-using Cloud.Settlement.Governance;
-using Cloud.Settlement.Keys;
 using Cloud.Settlement.Proving;
 using Cloud.Settlement.Tests.Support;
 

@@ -1,8 +1,11 @@
 using System.Text.Json;
+using Cloud.Deployment.Folders;
+using Cloud.Deployment.Governance;
+using Cloud.Deployment.Provisioning;
 using Cloud.Deployment.Upgrades;
+using Cloud.L1.Client;
+using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Governance;
-using Cloud.Settlement.L1;
 using Cloud.Settlement.Tests.Support;
 using Cloud.Silo.Rollups;
 
@@ -102,7 +105,7 @@ public sealed class UpgradeCommandTests(Anvil anvil) : IClassFixture<Anvil>
         await anvil.AskAsync("anvil_mine", "0xc");
         RollupDeployment known = new(
             Anvil.ChainId, 0, default, default, default, 1, default,
-            Settlement.Deployment.RollupProvisioner.GenesisOf(
+            RollupProvisioner.GenesisOf(
                 new RollupPlan { WithPredeploys = false }, _rollup.Address, default, DateTimeOffset.UnixEpoch))
         {
             Governor = _governing.Calls.Governor,

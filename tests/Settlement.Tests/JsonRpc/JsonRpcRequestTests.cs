@@ -1,5 +1,5 @@
 using System.Text.Json.Nodes;
-using Cloud.Settlement.JsonRpc;
+using Cloud.L1.JsonRpc;
 using FsCheck;
 using FsCheck.Fluent;
 

@@ -1,6 +1,6 @@
+using Cloud.L1.Keys;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Keys;
 using Cloud.Settlement.Tests.Support;
 
 namespace Cloud.Settlement.Tests.Keys;
@@ -60,7 +60,7 @@ public sealed class KeyTests
     [InlineData("0x", "0x", 16, 1, 1, "77d6576238657b203b19ca42c18a0497f16b4844e3074ae8dfdffa3fede21442fcd0069ded0948f8326a753a0fc81f17e8d3e0fb2e0d3628cf35e20c38d18906")]
     [InlineData("0x70617373776f7264", "0x4e61436c", 1024, 8, 16, "fdbabe1c9d3472007856e7190d01e9fe7c6ad7cbc8237830e77376634b3731622eaf30d92e22a3886ff109279d9830dac727afb94a83ee6d8360cbdfa2cc0640")]
     public void Scrypt_gives_the_values_of_RFC_7914(string password, string salt, int n, int r, int p, string expected) =>
-        Assert.Equal(expected, Convert.ToHexStringLower(Settlement.Keys.Scrypt.Derive(Hex.Decode(password), Hex.Decode(salt), n, r, p, 64)));
+        Assert.Equal(expected, Convert.ToHexStringLower(Cloud.L1.Keys.Scrypt.Derive(Hex.Decode(password), Hex.Decode(salt), n, r, p, 64)));
 
     [Theory]
     [InlineData("\n")]

@@ -1,7 +1,7 @@
 using System.Diagnostics;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.JsonRpc;
-using Cloud.Settlement.L1;
+using Cloud.L1.Client;
+using Cloud.L1.Contracts;
+using Cloud.L1.JsonRpc;
 using Cloud.Settlement.Tests.Support;
 
 namespace Cloud.Settlement.Tests.L1;

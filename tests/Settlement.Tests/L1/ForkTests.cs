@@ -1,9 +1,8 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using Cloud.Settlement.Deployment;
-using Cloud.Settlement.JsonRpc;
-using Cloud.Settlement.L1;
-using Cloud.Settlement.Publishing;
+using Cloud.L1.Client;
+using Cloud.L1.JsonRpc;
+using Cloud.L1.Sending;
 using Cloud.Settlement.Tests.Support;
 using Cloud.Testing.L1;
 

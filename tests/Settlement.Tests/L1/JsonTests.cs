@@ -1,6 +1,6 @@
 using System.Text.Json;
+using Cloud.L1.Client;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.L1;
 
 namespace Cloud.Settlement.Tests.L1;
 

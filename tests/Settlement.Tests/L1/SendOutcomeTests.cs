@@ -1,4 +1,4 @@
-using Cloud.Settlement.L1;
+using Cloud.L1.JsonRpc;
 
 namespace Cloud.Settlement.Tests.L1;
 

@@ -1,8 +1,8 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Cloud.L1.Client;
+using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.JsonRpc;
-using Cloud.Settlement.L1;
 using Microsoft.Extensions.Time.Testing;
 
 namespace Cloud.Settlement.Tests.L1;

@@ -1,21 +1,20 @@
 using System.Collections.Immutable;
 using System.Text.Json;
+using Cloud.L1.Blobs;
+using Cloud.L1.Contracts;
+using Cloud.L1.JsonRpc;
+using Cloud.L1.Sending;
+using Cloud.L1.Transactions;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Blobs;
 using Cloud.Settlement.BlobStores;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.Deployment;
-using Cloud.Settlement.L1;
 using Cloud.Settlement.LatePublishing;
 using Cloud.Settlement.Publishing;
-using Cloud.Settlement.Rollups;
 using Cloud.Settlement.Tests.Publishing;
 using Cloud.Settlement.Tests.Support;
-using Cloud.Settlement.Transactions;
 using Cloud.Settlement.Watching;
 
 namespace Cloud.Settlement.Tests.LatePublishing;

@@ -1,7 +1,8 @@
+using Cloud.L1.Contracts;
+using Cloud.L1.Sending;
 using Cloud.Protocol.Locks;
 using Cloud.Settlement.LatePublishing;
 using Cloud.Settlement.Publishing;
-using Cloud.Settlement.Rollups;
 using Item = Cloud.Settlement.LatePublishing.PostingPlan.Item;
 
 namespace Cloud.Settlement.Tests.LatePublishing;

@@ -1,22 +1,21 @@
 using System.Collections.Immutable;
 using Cloud.Execution.State;
+using Cloud.L1.Blobs;
+using Cloud.L1.JsonRpc;
+using Cloud.L1.Sending;
+using Cloud.L1.Transactions;
 using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Proofs;
 using Cloud.Protocol.Voting;
-using Cloud.Settlement.Blobs;
 using Cloud.Settlement.BlobStores;
-using Cloud.Settlement.Deployment;
-using Cloud.Settlement.L1;
 using Cloud.Settlement.Promises;
 using Cloud.Settlement.Rollups;
 using Cloud.Settlement.Slashing;
 using Cloud.Settlement.Tests.Support;
-using Cloud.Settlement.Transactions;
 
 namespace Cloud.Settlement.Tests.Promises;
 

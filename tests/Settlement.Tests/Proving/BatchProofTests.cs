@@ -1,4 +1,4 @@
-using Cloud.Settlement.Deployment;
+using Cloud.L1.Sending;
 using Cloud.Settlement.Following;
 using Cloud.Settlement.Proving;
 using Cloud.Settlement.Tests.Support;

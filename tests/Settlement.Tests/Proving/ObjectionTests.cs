@@ -1,9 +1,9 @@
 using System.Collections.Immutable;
+using Cloud.L1.Blobs;
+using Cloud.L1.Contracts;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
-using Cloud.Replica.Chains;
-using Cloud.Settlement.Blobs;
-using Cloud.Settlement.Contracts;
+using Cloud.Replica.Blocks;
 using Cloud.Settlement.Following;
 using Cloud.Settlement.Proving;
 using Cloud.Settlement.Tests.Support;

@@ -1,9 +1,8 @@
+using Cloud.L1.Contracts;
+using Cloud.L1.Sending;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Following;
 using Cloud.Settlement.Proving;
-using Cloud.Settlement.Rollups;
 using Cloud.Settlement.Tests.Support;
 using static Cloud.Settlement.Tests.Proving.ProvingScene;
 

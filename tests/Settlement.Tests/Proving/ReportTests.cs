@@ -1,9 +1,9 @@
 using System.Text;
+using Cloud.Deployment.Governance;
+using Cloud.Duties.Alarms;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Alarms;
-using Cloud.Settlement.Governance;
 using Cloud.Settlement.Proving;
 using Cloud.Settlement.Tests.Support;
 using Cloud.Silo.Health;

@@ -1,7 +1,8 @@
+using Cloud.L1.Abi;
+using Cloud.L1.Contracts;
+using Cloud.L1.Sending;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Proving;
 using Cloud.Settlement.Tests.Support;
 using static Cloud.Settlement.Tests.Proving.ProvingScene;

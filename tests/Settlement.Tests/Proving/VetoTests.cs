@@ -1,16 +1,18 @@
 using System.Collections.Immutable;
 using System.Text.Json.Nodes;
+using Cloud.Bridge.Withdrawals;
+using Cloud.Deployment.Genesis;
+using Cloud.L1.Abi;
+using Cloud.L1.Blobs;
+using Cloud.L1.Client;
+using Cloud.L1.Contracts;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
-using Cloud.Replica.Chains;
-using Cloud.Replica.Genesis;
-using Cloud.Settlement.Blobs;
-using Cloud.Settlement.Contracts;
+using Cloud.Replica.Blocks;
 using Cloud.Settlement.Following;
-using Cloud.Settlement.L1;
+using Cloud.Settlement.Keeping;
 using Cloud.Settlement.Proving;
 using Cloud.Settlement.Tests.Support;
-using Cloud.Settlement.Withdrawals;
 using static Cloud.Settlement.Tests.Proving.ProvingScene;
 
 namespace Cloud.Settlement.Tests.Proving;

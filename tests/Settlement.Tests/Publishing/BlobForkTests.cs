@@ -1,4 +1,4 @@
-using Cloud.Settlement.L1;
+using Cloud.L1.Client;
 using Cloud.Settlement.Publishing;
 using Cloud.Settlement.Tests.Support;
 using Cloud.Settlement.Watching;

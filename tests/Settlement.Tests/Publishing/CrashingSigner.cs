@@ -1,5 +1,5 @@
+using Cloud.L1.Keys;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Keys;
 
 namespace Cloud.Settlement.Tests.Publishing;
 

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
-using Cloud.Settlement.L1;
+using Cloud.L1.Client;
+using Cloud.L1.Sending;
 using Cloud.Settlement.Publishing;
 
 namespace Cloud.Settlement.Tests.Publishing;

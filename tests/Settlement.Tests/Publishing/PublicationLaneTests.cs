@@ -1,8 +1,9 @@
 using System.Collections.Immutable;
+using Cloud.L1.Client;
+using Cloud.L1.JsonRpc;
+using Cloud.L1.Sending;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.L1;
-using Cloud.Settlement.Publishing;
 
 namespace Cloud.Settlement.Tests.Publishing;
 

@@ -1,7 +1,7 @@
+using Cloud.L1.Sending;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Rlp;
-using Cloud.Settlement.Publishing;
 
 namespace Cloud.Settlement.Tests.Publishing;
 

@@ -1,5 +1,5 @@
+using Cloud.L1.Sending;
 using Cloud.Protocol.Crypto;
-using Cloud.Settlement.Publishing;
 
 namespace Cloud.Settlement.Tests.Publishing;
 

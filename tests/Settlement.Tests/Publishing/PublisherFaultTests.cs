@@ -1,6 +1,6 @@
 using System.Text;
+using Cloud.L1.Sending;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Publishing;
 using Cloud.Settlement.Tests.Support;
 using Cloud.Testing.L1;
 

@@ -1,15 +1,15 @@
+using Cloud.L1.Client;
+using Cloud.L1.Contracts;
+using Cloud.L1.JsonRpc;
+using Cloud.L1.Keys;
+using Cloud.L1.Sending;
+using Cloud.L1.Transactions;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.JsonRpc;
-using Cloud.Settlement.Keys;
-using Cloud.Settlement.L1;
 using Cloud.Settlement.Publishing;
-using Cloud.Settlement.Rollups;
 using Cloud.Settlement.Tests.Support;
-using Cloud.Settlement.Transactions;
 using Cloud.Settlement.Watching;
 using Cloud.Testing.L1;
 

@@ -1,9 +1,9 @@
 using System.Collections.Immutable;
+using Cloud.L1.Contracts;
+using Cloud.L1.Keys;
+using Cloud.L1.Sending;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.Deployment;
-using Cloud.Settlement.Keys;
 using Cloud.Settlement.Rewards;
 using Cloud.Settlement.Rollups;
 using Cloud.Settlement.Tests.Support;

@@ -1,10 +1,10 @@
+using Cloud.Bridge.Withdrawals;
+using Cloud.L1.Contracts;
+using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.L1;
 using Cloud.Settlement.Rollups;
 using Cloud.Settlement.Tests.Support;
 using Cloud.Settlement.Watching;
-using Cloud.Settlement.Withdrawals;
 
 namespace Cloud.Settlement.Tests.Rollups;
 

@@ -1,21 +1,22 @@
 using System.Collections.Immutable;
 using System.Diagnostics;
 using System.Numerics;
+using Cloud.Deployment.Genesis;
 using Cloud.Execution.Processing;
 using Cloud.Execution.State;
+using Cloud.L1.Blobs;
+using Cloud.L1.Contracts;
+using Cloud.L1.Transactions;
 using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
-using Cloud.Replica.Chains;
-using Cloud.Replica.Genesis;
+using Cloud.Replica.Blocks;
 using Cloud.Replica.Node;
-using Cloud.Settlement.Blobs;
+using Cloud.Replica.Options;
 using Cloud.Settlement.BlobStores;
-using Cloud.Settlement.Contracts;
 using Cloud.Settlement.L1Events;
 using Cloud.Settlement.Rollups;
 using Cloud.Settlement.Tests.Support;
-using Cloud.Settlement.Transactions;
 using Cloud.Settlement.Watching;
 
 namespace Cloud.Settlement.Tests.Rollups;

@@ -1,12 +1,15 @@
 using System.Collections.Immutable;
+using Cloud.L1.Blobs;
+using Cloud.L1.Client;
+using Cloud.L1.Contracts;
+using Cloud.L1.JsonRpc;
+using Cloud.L1.Sending;
+using Cloud.L1.Transactions;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Blobs;
 using Cloud.Settlement.BlobStores;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.L1;
 using Cloud.Settlement.L1Events;
 using Cloud.Settlement.Publishing;
 using Cloud.Settlement.Rollups;
@@ -202,7 +205,7 @@ public sealed class RollupL1Tests : IAsyncLifetime
         await _rollup.GoToSlotAsync(1);
         CheckpointData bad = _chain.Build(1, default, Proposer(1), 1, 1);
         Assert.True(bad.ToFrame(_rollup.Attest(bad.Header, signers: 1)).Encode().TryGet(out ImmutableArray<Bytes> blobs, out _));
-        await _rollup.ProposeAsync(bad.Header, Cloud.Settlement.Transactions.BlobSidecarBuilder.Build(blobs));
+        await _rollup.ProposeAsync(bad.Header, BlobSidecarBuilder.Build(blobs));
         RollupChange.CheckpointLanded seen = await FirstAsync<RollupChange.CheckpointLanded>(null);
         Assert.Equal(AttestationVerdict.Insufficient, seen.Verdict);
 
@@ -278,10 +281,10 @@ public sealed class RollupL1Tests : IAsyncLifetime
         }
     }
 
-    private static Cloud.Settlement.Transactions.BlobSidecar SidecarOf(CheckpointPublication publication)
+    private static BlobSidecar SidecarOf(CheckpointPublication publication)
     {
         Assert.True(CheckpointPacker.Pack(publication).TryGet(out ImmutableArray<Bytes> blobs, out _));
-        return Cloud.Settlement.Transactions.BlobSidecarBuilder.Build(blobs);
+        return BlobSidecarBuilder.Build(blobs);
     }
 
     private RollupL1 Open(Publisher publisher) =>

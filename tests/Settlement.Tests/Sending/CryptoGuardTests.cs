@@ -4,17 +4,16 @@ using System.Runtime.InteropServices;
 using Cloud.Execution.Building;
 using Cloud.Execution.Pool;
 using Cloud.Execution.Verification;
+using Cloud.L1.Blobs;
+using Cloud.L1.Keys;
+using Cloud.L1.Sending;
+using Cloud.L1.Transactions;
 using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
-using Cloud.Settlement.Blobs;
 using Cloud.Settlement.BlobStores;
-using Cloud.Settlement.Deployment;
-using Cloud.Settlement.Keys;
-using Cloud.Settlement.Publishing;
 using Cloud.Settlement.Tests.Support;
-using Cloud.Settlement.Transactions;
 
 namespace Cloud.Settlement.Tests.Sending;
 

@@ -1,11 +1,11 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Cloud.L1.Client;
+using Cloud.L1.JsonRpc;
+using Cloud.L1.Keys;
+using Cloud.L1.Sending;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.JsonRpc;
-using Cloud.Settlement.Keys;
-using Cloud.Settlement.L1;
-using Cloud.Settlement.Publishing;
 using Cloud.Settlement.Tests.Support;
 
 namespace Cloud.Settlement.Tests.Sending;

@@ -1,15 +1,14 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Cloud.Duties.Alarms;
+using Cloud.L1.Client;
+using Cloud.L1.JsonRpc;
+using Cloud.L1.Keys;
+using Cloud.L1.Sending;
+using Cloud.L1.Transactions;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Alarms;
-using Cloud.Settlement.Deployment;
-using Cloud.Settlement.JsonRpc;
-using Cloud.Settlement.Keys;
-using Cloud.Settlement.L1;
-using Cloud.Settlement.Publishing;
 using Cloud.Settlement.Tests.Publishing;
 using Cloud.Settlement.Tests.Support;
-using Cloud.Settlement.Transactions;
 using Cloud.Storage;
 using Cloud.Testing.L1;
 

@@ -1,6 +1,6 @@
+using Cloud.L1.Client;
+using Cloud.L1.Sending;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.L1;
-using Cloud.Settlement.Publishing;
 
 namespace Cloud.Settlement.Tests.Sending;
 

@@ -1,9 +1,8 @@
+using Cloud.L1.Sending;
 using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Voting;
-using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Slashing;
 using Cloud.Settlement.Tests.Support;
 using Cloud.Settlement.Watching;

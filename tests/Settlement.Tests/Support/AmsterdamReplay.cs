@@ -3,9 +3,9 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Text.Json;
 using Cloud.Harness;
+using Cloud.L1.Client;
+using Cloud.L1.Sending;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.L1;
-using Cloud.Settlement.Publishing;
 
 namespace Cloud.Settlement.Tests.Support;
 

@@ -1,10 +1,9 @@
 using System.Collections.Immutable;
+using Cloud.L1.Contracts;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Blobs;
-using Cloud.Settlement.Contracts;
 
 namespace Cloud.Settlement.Tests.Support;
 

@@ -1,8 +1,7 @@
 using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using Cloud.Settlement.JsonRpc;
-using Cloud.Settlement.L1;
+using Cloud.L1.JsonRpc;
 
 namespace Cloud.Settlement.Tests.Support;
 

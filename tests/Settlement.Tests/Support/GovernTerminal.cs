@@ -1,7 +1,7 @@
 using System.Text.Json;
 using Cloud.Cli.Tests;
+using Cloud.L1.Client;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.L1;
 
 namespace Cloud.Settlement.Tests.Support;
 

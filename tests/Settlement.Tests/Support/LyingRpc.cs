@@ -1,7 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using Cloud.Settlement.JsonRpc;
-using Cloud.Settlement.L1;
+using Cloud.L1.JsonRpc;
 
 namespace Cloud.Settlement.Tests.Support;
 

@@ -1,7 +1,7 @@
 using System.Text.Json;
 using Cloud.Harness;
+using Cloud.L1.Contracts;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Contracts;
 
 namespace Cloud.Settlement.Tests.Support;
 

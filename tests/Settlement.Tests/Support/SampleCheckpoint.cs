@@ -1,9 +1,9 @@
 using System.Collections.Immutable;
+using Cloud.L1.Blobs;
 using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Blobs;
 
 namespace Cloud.Settlement.Tests.Support;
 

@@ -3,13 +3,14 @@ using Cloud.Execution.Building;
 using Cloud.Execution.Evm;
 using Cloud.Execution.Pool;
 using Cloud.Execution.State;
+using Cloud.L1.Blobs;
 using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
 using Cloud.Protocol.Transactions;
-using Cloud.Settlement.Blobs;
+using Cloud.Protocol.Tries;
 using Microsoft.Extensions.Time.Testing;
 
 namespace Cloud.Settlement.Tests.Support;

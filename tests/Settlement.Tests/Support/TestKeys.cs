@@ -1,4 +1,4 @@
-using Cloud.Settlement.Keys;
+using Cloud.L1.Keys;
 
 namespace Cloud.Settlement.Tests.Support;
 

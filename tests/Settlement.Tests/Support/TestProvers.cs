@@ -1,8 +1,9 @@
 using System.Collections.Immutable;
+using Cloud.L1.Abi;
+using Cloud.L1.Client;
+using Cloud.L1.Contracts;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Contracts;
-using Cloud.Settlement.L1;
 using Cloud.Settlement.Proving;
 
 namespace Cloud.Settlement.Tests.Support;

@@ -1,8 +1,9 @@
+using Cloud.Bridge.Withdrawals;
+using Cloud.Deployment.Fees;
+using Cloud.Deployment.Governance;
+using Cloud.L1.Client;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.Fees;
-using Cloud.Settlement.L1;
 using Cloud.Settlement.Vault;
-using Cloud.Settlement.Withdrawals;
 
 namespace Cloud.Settlement.Tests.Vault;
 

@@ -1,7 +1,7 @@
 using System.Text.Json.Nodes;
+using Cloud.L1.Client;
+using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.JsonRpc;
-using Cloud.Settlement.L1;
 using Cloud.Settlement.Tests.Support;
 using Cloud.Settlement.Watching;
 

@@ -1,6 +1,6 @@
 using System.Diagnostics;
-using Cloud.Settlement.JsonRpc;
-using Cloud.Settlement.L1;
+using Cloud.L1.Client;
+using Cloud.L1.JsonRpc;
 using Cloud.Settlement.Tests.Support;
 using Cloud.Settlement.Watching;
 using Cloud.Testing.L1;

@@ -1,9 +1,10 @@
+using Cloud.Deployment.Folders;
+using Cloud.L1.Client;
+using Cloud.L1.JsonRpc;
 using Cloud.Replica.Snapshots;
-using Cloud.Settlement.L1;
 using Cloud.Settlement.Tests.Proving;
 using Cloud.Settlement.Tests.Support;
 using Cloud.Settlement.Watching;
-using Cloud.Silo.Rollups;
 
 namespace Cloud.Settlement.Tests.Watching;
 

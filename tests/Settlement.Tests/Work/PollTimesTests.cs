@@ -1,4 +1,4 @@
-using Cloud.Settlement.Work;
+using Cloud.L1.Work;
 using Microsoft.Extensions.Time.Testing;
 
 namespace Cloud.Settlement.Tests.Work;

@@ -1,10 +1,10 @@
-using Cloud.Grains.Hosting;
+using Cloud.Consensus.Settings;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
 using Cloud.Replica.Events;
 using Cloud.Replica.Statuses;
-using Cloud.Simulation.Tests.Support;
 using Cloud.Simulation.Pipeline;
+using Cloud.Simulation.Tests.Support;
 
 namespace Cloud.Simulation.Tests.Catalogue;
 

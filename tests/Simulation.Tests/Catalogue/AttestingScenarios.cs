@@ -7,8 +7,8 @@ using Cloud.Protocol.Checkpoints;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Voting;
+using Cloud.Replica.Attestation;
 using Cloud.Replica.Events;
-using Cloud.Replica.Node;
 using Cloud.Simulation.Pipeline;
 using Cloud.Simulation.Tests.Support;
 

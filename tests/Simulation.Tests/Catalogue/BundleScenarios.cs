@@ -3,6 +3,7 @@ using Cloud.Execution.Pool;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
+using Cloud.Replica.Ingress;
 using Cloud.Replica.Node;
 using Cloud.Replica.Statuses;
 using Cloud.Simulation.Peering;

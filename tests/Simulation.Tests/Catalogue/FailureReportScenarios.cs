@@ -1,11 +1,11 @@
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
+using Cloud.Duties;
+using Cloud.Duties.Alarms;
 using Cloud.Execution.Building;
 using Cloud.Execution.State;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Proposing;
-using Cloud.Replica.Work;
-using Cloud.Settlement.Alarms;
 using Cloud.Simulation.Pipeline;
 using Cloud.Simulation.Tests.Support;
 using Microsoft.Extensions.DependencyInjection;

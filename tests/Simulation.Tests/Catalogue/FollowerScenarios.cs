@@ -1,6 +1,7 @@
 using Cloud.Network.Links;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Locks;
+using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Statuses;
 using Cloud.Simulation.Peering;

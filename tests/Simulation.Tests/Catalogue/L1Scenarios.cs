@@ -1,11 +1,11 @@
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
-using Cloud.Replica.Chain;
 using Cloud.Replica.Events;
+using Cloud.Replica.ForkChoice;
 using Cloud.Settlement.L1Events;
 using Cloud.Settlement.Publishing;
-using Cloud.Simulation.Tests.Support;
 using Cloud.Simulation.Pipeline;
+using Cloud.Simulation.Tests.Support;
 
 namespace Cloud.Simulation.Tests.Catalogue;
 

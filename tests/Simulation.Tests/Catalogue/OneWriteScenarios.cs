@@ -3,6 +3,7 @@ using Cloud.Grains.State;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Events;
+using Cloud.Replica.Ingress;
 using Cloud.Replica.Node;
 using Cloud.Silo.Logs;
 using Cloud.Simulation.Faults;

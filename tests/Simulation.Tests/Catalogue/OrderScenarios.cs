@@ -5,10 +5,10 @@ using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
-using Cloud.Replica.Chain;
 using Cloud.Replica.Events;
-using Cloud.Replica.Node;
+using Cloud.Replica.ForkChoice;
 using Cloud.Replica.Statuses;
+using Cloud.Replica.Verdicts;
 using Cloud.Simulation.Pipeline;
 using Cloud.Simulation.Tests.Support;
 

@@ -1,4 +1,4 @@
-using Cloud.Grains.Hosting;
+using Cloud.Consensus.Settings;
 using Cloud.Grains.Interfaces.Chunks;
 using Cloud.Grains.Interfaces.Feed;
 using Cloud.Grains.Interfaces.Publishing;
@@ -7,9 +7,10 @@ using Cloud.Grains.State;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
-using Cloud.Replica.Chain;
+using Cloud.Replica.Blocks;
 using Cloud.Replica.Events;
-using Cloud.Replica.Node;
+using Cloud.Replica.ForkChoice;
+using Cloud.Replica.Ingress;
 using Cloud.Replica.Statuses;
 using Cloud.Settlement.L1Events;
 using Cloud.Simulation.Doubles;
@@ -85,7 +86,7 @@ public sealed class RecoveryScenarios
             // Each is made against the block that held the one before.
             Hash256 sent = Assert.IsType<Hash256>(await pipeline.Submit(user: 3, silo: 0, anchor));
             await pipeline.Until(() => pipeline.Replica(0).View.Recent.Any(block => block.Transactions.Any(transaction => transaction.Hash == sent)), what: "the transaction in a chunk");
-            Replica.Chains.ExecutedBlock block = pipeline.Replica(0).View.Recent.Last(block => block.Transactions.Any(transaction => transaction.Hash == sent));
+            ExecutedBlock block = pipeline.Replica(0).View.Recent.Last(block => block.Transactions.Any(transaction => transaction.Hash == sent));
             Assert.True(block.Number >= last);
             Assert.True(anchor is null || block.Number > last, "it was built below the block that it names");
             last = block.Number;
@@ -260,7 +261,7 @@ public sealed class RecoveryScenarios
                 await pipeline.UntilSlot(slot + 1, TimeSpan.FromSeconds(1));
 
                 // What the dead silo emitted is what the other one went on with.
-                Dictionary<uint, Replica.Chains.ExecutedBlock> chunks = pipeline.Events(other).OfType<ReplicaEvent.ChunkExecuted>().Select(executed => executed.Block)
+                Dictionary<uint, ExecutedBlock> chunks = pipeline.Events(other).OfType<ReplicaEvent.ChunkExecuted>().Select(executed => executed.Block)
                     .Where(block => block.Slot == slot).GroupBy(block => block.Proposal!.Header.Index).ToDictionary(group => group.Key, group => group.Last());
                 foreach (IGrouping<uint, Protocol.Flashblocks.FlashblockPayload> shown in emitted.GroupBy(payload => payload.Chunk))
                 {
@@ -513,7 +514,7 @@ public sealed class RecoveryScenarios
             Assert.True(Enumerable.Range(0, 3).Sum(silo => pipeline.Replica(silo).IsolatedExecutions) >= attested);
             await pipeline.SettleAsync();
         },
-        new PipelineSetup { OptionsOf = _ => new Cloud.Grains.Hosting.PipelineOptions { Isolated = true, Heartbeat = TimeSpan.FromSeconds(1) } });
+        new PipelineSetup { OptionsOf = _ => new PipelineOptions { Isolated = true, Heartbeat = TimeSpan.FromSeconds(1) } });
 
     [Fact]
     public void Case_48_Reorganisations_of_L1_leave_every_replica_with_what_L1_has() => PipelineTest.Run(

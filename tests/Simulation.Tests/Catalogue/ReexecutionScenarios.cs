@@ -1,8 +1,8 @@
-using Cloud.Grains.Hosting;
+using Cloud.Consensus.Settings;
+using Cloud.Duties.Alarms;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Events;
-using Cloud.Settlement.Alarms;
 using Cloud.Simulation.Pipeline;
 using Cloud.Simulation.Tests.Support;
 using Microsoft.Extensions.DependencyInjection;

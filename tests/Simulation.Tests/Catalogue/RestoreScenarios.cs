@@ -1,4 +1,4 @@
-using Cloud.Grains.Hosting;
+using Cloud.Consensus.Settings;
 using Cloud.Grains.Interfaces.Validators;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;

@@ -1,10 +1,10 @@
+using Cloud.Duties.Alarms;
 using Cloud.Network.Gossiping;
 using Cloud.Network.Links;
 using Cloud.Network.Node;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Events;
 using Cloud.Replica.Statuses;
-using Cloud.Settlement.Alarms;
 using Cloud.Simulation.Peering;
 using Cloud.Simulation.Pipeline;
 using Microsoft.Extensions.DependencyInjection;

@@ -1,8 +1,9 @@
 using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
+using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
-using Cloud.Grains.Committees;
 using Cloud.Protocol.Committees;
+using Cloud.Silo.Adapters;
 
 namespace Cloud.Simulation.Doubles;
 

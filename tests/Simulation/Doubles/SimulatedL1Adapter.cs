@@ -1,15 +1,15 @@
 using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
+using Cloud.L1.Transactions;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Deposits;
-using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Rlp;
 using Cloud.Protocol.Time;
 using Cloud.Settlement.L1Events;
 using Cloud.Settlement.Publishing;
-using Cloud.Settlement.Transactions;
+using Cloud.Settlement.Rollups;
 
 namespace Cloud.Simulation.Doubles;
 

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
-using Cloud.Protocol.Locks;
+using Cloud.L1.Sending;
+using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Views;
 using Cloud.Settlement.Publishing;

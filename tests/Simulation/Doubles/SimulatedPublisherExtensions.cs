@@ -1,8 +1,8 @@
-using Cloud.Grains.Feed;
 using Cloud.Grains.Publishing;
 using Cloud.Grains.State;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Publishing;
+using Cloud.Silo.Pipeline;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Storage;
 

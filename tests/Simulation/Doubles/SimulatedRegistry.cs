@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using Cloud.Grains.Committees;
+using Cloud.Consensus.Ports;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Primitives;
 

@@ -1,6 +1,5 @@
 using Cloud.Network.Gossiping;
 using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Simulation.Pipeline;

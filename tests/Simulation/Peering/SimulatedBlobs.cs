@@ -1,11 +1,11 @@
 using System.Collections.Immutable;
 using Cloud.Network.Ports;
 using Cloud.Protocol.Crypto;
-using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.L1Events;
 using Cloud.Settlement.Publishing;
+using Cloud.Settlement.Rollups;
 using Cloud.Simulation.Doubles;
 
 namespace Cloud.Simulation.Peering;

@@ -6,7 +6,7 @@ using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Flashblocks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
-using Cloud.Replica.Chains;
+using Cloud.Replica.Blocks;
 
 namespace Cloud.Simulation.Pipeline;
 

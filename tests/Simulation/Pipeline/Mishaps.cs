@@ -1,9 +1,9 @@
 using System.Collections.Immutable;
 using Cloud.Protocol.Deposits;
-using Cloud.Protocol.Locks;
+using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Voting;
-using Cloud.Replica.Node;
+using Cloud.Replica.Production;
 using Cloud.Settlement.L1Events;
 using Cloud.Settlement.Publishing;
 using Cloud.Simulation.Faults;

@@ -1,9 +1,9 @@
+using Cloud.Consensus.Settings;
 using Cloud.Execution.Building;
-using Cloud.Grains.Hosting;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Time;
-using Cloud.Replica.Node;
+using Cloud.Replica.Options;
 using Cloud.Simulation.Doubles;
 using Cloud.Simulation.Faults;
 using Cloud.Simulation.Peering;

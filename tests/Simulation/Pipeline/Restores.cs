@@ -3,6 +3,7 @@ using Cloud.Grains.State;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Signing;
 using Cloud.Protocol.Voting;
+using Cloud.Replica.Ingress;
 using Cloud.Replica.Journaling;
 using Cloud.Replica.Node;
 using Cloud.Replica.Recovery;

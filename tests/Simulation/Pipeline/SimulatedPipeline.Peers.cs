@@ -1,9 +1,9 @@
 using Cloud.Consensus.Signing;
-using Cloud.Grains.Hosting;
 using Cloud.Network.Links;
 using Cloud.Network.Ports;
 using Cloud.Protocol.Primitives;
-using Cloud.Settlement.L1Events;
+using Cloud.Settlement.Rollups;
+using Cloud.Silo.Pipeline;
 using Cloud.Silo.Transports;
 using Cloud.Simulation.Doubles;
 using Cloud.Simulation.Peering;

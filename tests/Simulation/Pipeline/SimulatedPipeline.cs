@@ -2,11 +2,11 @@ using System.Buffers.Binary;
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using Cloud.Consensus.Settings;
+using Cloud.Deployment.Genesis;
+using Cloud.Duties.Alarms;
 using Cloud.Execution.Pool;
 using Cloud.Execution.Processing;
 using Cloud.Gateway.Health;
-using Cloud.Grains.Feed;
-using Cloud.Grains.Hosting;
 using Cloud.Grains.Interfaces;
 using Cloud.Grains.Interfaces.Feed;
 using Cloud.Grains.State;
@@ -17,14 +17,14 @@ using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Time;
 using Cloud.Protocol.Transactions;
-using Cloud.Replica.Chains;
+using Cloud.Replica.Blocks;
 using Cloud.Replica.Events;
-using Cloud.Replica.Genesis;
+using Cloud.Replica.Ingress;
 using Cloud.Replica.Node;
 using Cloud.Replica.Work;
-using Cloud.Settlement.Alarms;
 using Cloud.Settlement.L1Events;
 using Cloud.Settlement.Publishing;
+using Cloud.Silo.Pipeline;
 using Cloud.Silo.Transports;
 using Cloud.Simulation.Doubles;
 using Cloud.Simulation.Scheduling;
@@ -544,6 +544,7 @@ public sealed partial class SimulatedPipeline
             silo.Services.AddSingleton<ILoggerProvider>(new LogBook(line => _log.Add($"{Now:mm:ss.fff} silo {number} {line}")));
             silo.Services.AddLogging(logging => logging.SetMinimumLevel(LogLevel.Warning)
                 .AddFilter("Cloud.Grains", LogLevel.Debug)
+                .AddFilter("Cloud.Silo.Pipeline", LogLevel.Debug)
                 .AddFilter("Cloud.Consensus", LogLevel.Debug)
                 .AddFilter("Cloud.Network", LogLevel.Debug));
         }

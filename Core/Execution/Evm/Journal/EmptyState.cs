@@ -1,7 +1,7 @@
 using Cloud.Execution.State;
 using Cloud.Protocol.Primitives;
 
-namespace Cloud.Execution.Journal;
+namespace Cloud.Execution.Evm.Journal;
 
 /// <summary>A state without accounts.</summary>
 public sealed class EmptyState : IStateReader

@@ -1,6 +1,6 @@
 using Cloud.Protocol.Primitives;
 
-namespace Cloud.Execution.Journal;
+namespace Cloud.Execution.Evm.Journal;
 
 /// <summary>What to restore when a call is undone.</summary>
 internal struct JournalEntry

@@ -1,9 +1,8 @@
-using Cloud.Execution.Evm;
 using Cloud.Execution.State;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 
-namespace Cloud.Execution.Journal;
+namespace Cloud.Execution.Evm.Journal;
 
 /// <summary>An account that the fork has met, with its state now. Only <see cref="JournaledState"/> changes it.</summary>
 internal sealed class JournaledAccount

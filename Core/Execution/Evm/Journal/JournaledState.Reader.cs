@@ -1,7 +1,7 @@
 using Cloud.Execution.State;
 using Cloud.Protocol.Primitives;
 
-namespace Cloud.Execution.Journal;
+namespace Cloud.Execution.Evm.Journal;
 
 /// <content>Reads between two transactions.</content>
 public sealed partial class JournaledState

@@ -6,7 +6,7 @@ using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 
-namespace Cloud.Execution.Journal;
+namespace Cloud.Execution.Evm.Journal;
 
 /// <summary>The state of one fork while transactions run on it: an overlay on an immutable parent, with a journal that undoes calls in time proportional to what they did.</summary>
 /// <remarks>Reusable through <see cref="Open"/>; not safe for use by several threads.</remarks>

@@ -1,4 +1,4 @@
-namespace Cloud.Execution.Journal;
+namespace Cloud.Execution.Evm.Journal;
 
 /// <summary>A moment inside a transaction to which the state can go back.</summary>
 /// <param name="Entries">Length of the journal then.</param>

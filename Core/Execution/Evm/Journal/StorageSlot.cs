@@ -1,6 +1,6 @@
 using Cloud.Protocol.Primitives;
 
-namespace Cloud.Execution.Journal;
+namespace Cloud.Execution.Evm.Journal;
 
 /// <summary>One slot that the fork has met.</summary>
 internal struct StorageSlot

@@ -4,7 +4,7 @@ using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using Cloud.Protocol.Primitives;
 
-namespace Cloud.Execution.Journal;
+namespace Cloud.Execution.Evm.Journal;
 
 /// <summary>Slots of one account by key: open addressing over a dense array, so that a slot keeps its index.</summary>
 internal sealed class StorageTable
