@@ -48,26 +48,24 @@ internal sealed class UnchallengedProofs(StoredWatcher watcher, CheckpointReader
             last = next.To;
         }
 
-        bool isNew = last > (_known ?? 0);
-        if (isNew && await proofs.WasLiftedAfterAsync(final.Timestamp, token).ConfigureAwait(false))
+        if (last == (_known ?? 0))
+        {
+            _known = last;
+            return null;
+        }
+
+        // After a start from a snapshot, the earlier postings are read later.
+        if (watcher.Find(log => log.FindCheckpoint(last)) is not { } posted
+            || await proofs.WasLiftedAfterAsync(final.Timestamp, token).ConfigureAwait(false))
         {
             return null;
         }
 
-        L1Update.Unchallenged? update = isNew
-            ? new(new L1BlockRef(height, final.Hash), await ReadHeaderAsync(last, token).ConfigureAwait(false))
-            : null;
-        _known = last;
-        return update;
-    }
-
-    private async Task<CheckpointHeader> ReadHeaderAsync(ulong number, CancellationToken token)
-    {
-        PostedCheckpoint posted = watcher.Find(log => log.FindCheckpoint(number))
-            ?? throw new IOException($"The posting of checkpoint {number} is not read from L1 yet.");
-        return HeaderSearch.FindStored(watcher, posted)
+        CheckpointHeader header = HeaderSearch.FindStored(watcher, posted)
             ?? (await checkpoints.ReadProvenAsync(posted, token).ConfigureAwait(false)
                 as CheckpointReading.Readable)?.Data.Header
-            ?? throw new IOException($"Neither calldata nor blobs give the header of checkpoint {number}.");
+            ?? throw new IOException($"Neither calldata nor blobs give the header of checkpoint {last}.");
+        _known = last;
+        return new(new L1BlockRef(height, final.Hash), header);
     }
 }

@@ -28,9 +28,16 @@ public sealed class StoredStatusTests : IDisposable
             $"checkpoints/{(await chain.GetAsync("/api/v1/checkpoints/1")).GetProperty("hash")}",
         ];
         string[] before = await ReadAsync(chain, paths);
-        for (ulong nonce = 1; nonce <= 70; nonce++)
+        for (ulong nonce = 1; nonce <= 8; nonce++)
         {
             await FinalizeAsync(chain, nonce);
+        }
+
+        // Idle slots fill the cache.
+        for (int idle = 0; idle < 70; idle++)
+        {
+            chain.Manual!.Advance(chain.Genesis.Timing.Slot);
+            chain.Services.GetRequiredService<StatusBook>().Tick();
         }
 
         Assert.Equal(before, await ReadAsync(chain, paths));
@@ -65,7 +72,7 @@ public sealed class StoredStatusTests : IDisposable
         await using StatusChain chain = await StartAsync();
         Hash256 hash = await FinalizeAsync(chain, 0);
         ulong slot = chain.Slot;
-        for (ulong nonce = 1; nonce <= 20; nonce++)
+        for (ulong nonce = 1; nonce <= 8; nonce++)
         {
             await FinalizeAsync(chain, nonce);
         }
