@@ -22,7 +22,7 @@ internal static class ClaimCommand
     {
         PayerOptions payer = new();
         Option<Uri?> beacon = new("--beacon") { Description = "L1's beacon node, for blobs that the data folder does not have (default: PRECONF_L1_BEACON)", CustomParser = OptionValues.Server };
-        Option<IBlobStore?> archive = new("--blobs")
+        Option<ArchiveStore?> archive = new("--blobs")
         {
             Description = "The rollup's archive, for the blobs that the data folder does not have "
                 + $"(default: {SecretUrls.ArchiveVariable})",
@@ -121,7 +121,7 @@ internal static class ClaimCommand
                 ? new BeaconBlobSource(new BeaconOptions { Endpoint = node, SecondsPerSlot = (ulong)deployment.Genesis.Timing.L1Slot.TotalSeconds }, terminal.Time)
                 : null;
             FolderStore own = new(Path.Combine(folder.FullName, "blobs"));
-            IBlobStore? named =
+            ArchiveStore? named =
                 arguments.GetValue(archive) ?? (SecretUrls.Archive is { } address ? ArchiveStore.Open(address) : null);
             BlobArchive blobs = new(named is null ? own : new BlobStorePair(own, named), source);
             LastState ended = await LastState.FindAsync(session.Rollup, blobs, cancellationToken).ConfigureAwait(false);
@@ -158,7 +158,7 @@ internal static class ClaimCommand
     }
 
     /// <summary>Opens the store while the arguments are parsed, so that a typo is found before a payment.</summary>
-    private static IBlobStore? OpenArchive(ArgumentResult result)
+    private static ArchiveStore? OpenArchive(ArgumentResult result)
     {
         string name = result.Tokens[0].Value;
         if (!name.Contains("://", StringComparison.Ordinal) && !Directory.Exists(name))

@@ -7,7 +7,6 @@ using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Proofs;
 using Cloud.Replica.Statuses;
 using Cloud.Replica.Views;
-using Cloud.Settlement.Publishing;
 
 namespace Cloud.Gateway.Status;
 

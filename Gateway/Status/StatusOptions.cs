@@ -18,9 +18,6 @@ public sealed class StatusOptions
     /// <summary>Most bytes of cached slots and signed messages, from 1 MiB.</summary>
     public long MaxProofBytes { get; set; } = 128 << 20;
 
-    /// <summary>Has no effect: all incidents are on disk.</summary>
-    public int MaxIncidents { get; set; } = 4096;
-
     /// <summary>Most events that are kept for those who come back, transactions apart from all others, from 64.</summary>
     public int MaxEvents { get; set; } = 32_768;
 

@@ -7,7 +7,6 @@ using Cloud.Duties.Alarms;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
-using Cloud.Protocol.Rlp;
 using Cloud.Replica.Node;
 using Cloud.Replica.Views;
 using Cloud.Settlement.BlobStores;

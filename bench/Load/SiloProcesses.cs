@@ -93,7 +93,6 @@ internal sealed class SiloProcesses(SiloRunOptions options, string folder, strin
         }
 
         launch.Variables["Gateway__Keys__OperatorKey"] = operatorKey;
-        launch.Variables["Gateway__Status__MaxIncidents"] = "1000000";
         if (options.Logs)
         {
             launch.Variables["Logging__LogLevel__Cloud"] = "Information";

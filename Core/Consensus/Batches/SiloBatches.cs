@@ -5,7 +5,6 @@ using Cloud.Duties;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Validation;
-using Cloud.Replica.Ingress;
 using Cloud.Replica.Node;
 
 namespace Cloud.Consensus.Batches;

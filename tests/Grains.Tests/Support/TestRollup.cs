@@ -3,7 +3,6 @@ using System.Collections.Immutable;
 using System.Text;
 using Cloud.Consensus.Ports;
 using Cloud.Consensus.Settings;
-using Cloud.Consensus.Signing;
 using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Crypto;
