@@ -39,7 +39,7 @@ internal sealed class SlotRecord
     public SlotSummaryDocument? Told { get; set; }
 
     /// <summary>Whether there is nothing to store.</summary>
-    public bool IsEmpty => Chunks.Count == 0 && Checkpoint is null;
+    public bool IsEmpty => Chunks.Count == 0 && Checkpoint is null && Attendance.IsEmpty;
 
     public ChunkRecord Add(uint index, ulong number, Address producer, DateTimeOffset at)
     {
