@@ -68,7 +68,7 @@ public sealed class StoreHealthTests : IDisposable
 
         RollupStartException refusal = await Assert.ThrowsAsync<RollupStartException>(
             () => StartAsync(l1, "PostgreSql", server.Connection));
-        Assert.Equal("The cluster uses format 6, and this release knows formats up to 5.", refusal.What);
+        Assert.Equal("The cluster uses format 7, and this release knows formats up to 6.", refusal.What);
 
         await server.QueryAsync("TRUNCATE OrleansStorage; INSERT INTO OrleansStorage TABLE Backup");
         await using RollupHost again = await StartAsync(l1, "PostgreSql", server.Connection);
