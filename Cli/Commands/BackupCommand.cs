@@ -19,7 +19,7 @@ internal static class BackupCommand
         Argument<FileInfo> file = new("file") { Description = "The backup, such as rollup.tar.gz" };
         Option<DirectoryInfo> data = Data();
         const string Description = "Backs up what neither L1 nor the archive has: the rollup's keys, deployment and "
-            + "incidents. Encrypted keys stay encrypted. One backup is enough for the keys, and the rollup can keep "
+            + "incidents. Encrypted keys stay encrypted. It lasts until you add a key, and the rollup can keep "
             + "running. It replaces a file only if the new backup has all its keys.";
         Option<FileInfo?> passwordFile = KeyOptions.PasswordFile();
         Command backup = new("backup", Description) { file, data, passwordFile };

@@ -6,6 +6,7 @@ using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Proofs;
+using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Promises;
 using Cloud.Settlement.Slashing;
 using Spectre.Console;
@@ -20,7 +21,7 @@ internal static class VerifyCommand
     {
         Argument<FileInfo> file = new("proof") { Description = "The document that /api/v1/transactions/HASH/proof gave" };
         Option<ulong?> chain = new("--chain") { Description = "Expected chain id", CustomParser = OptionValues.Quantity };
-        Option<string?> rollup = new("--rollup") { Description = "Expected rollup contract" };
+        Option<string?> rollup = new("--rollup") { Description = "Expected rollup contract; a public L1 needs it" };
         Option<string?> committee = new("--committee") { Description = "Commitment of the epoch's committee, as the contract on L1 has it" };
         Option<int?> slots = new("--slots-per-epoch") { Description = "Slots per epoch, at least 1", CustomParser = result => OptionValues.Number(result, 1, int.MaxValue) };
         Option<IReadOnlyList<Uri>?> l1 = L1Options.L1();
@@ -79,8 +80,17 @@ internal static class VerifyCommand
 
             try
             {
-                trust = await ProofOnL1.ReadAsync(new L1Client(rpc), proof, trust, cancellationToken)
-                    .ConfigureAwait(false);
+                L1Client client = new(rpc);
+                if (rollup is null && committee is null && !RollupPlan.IsDevelopmentChain(
+                    (await client.GetChainIdAsync(cancellationToken).ConfigureAwait(false)).OrThrow()))
+                {
+                    terminal.Fail(
+                        "anybody can deploy a rollup on a public L1, and prove there what they like",
+                        "name the one that you mean with --rollup");
+                    return ExitCode.Unusable;
+                }
+
+                trust = await ProofOnL1.ReadAsync(client, proof, trust, cancellationToken).ConfigureAwait(false);
             }
             catch (IOException failure)
             {
@@ -122,13 +132,13 @@ internal static class VerifyCommand
         }
         else
         {
-            Show(terminal, proof, verdict, isRollupGiven: rollup is not null);
+            Show(terminal, proof, verdict);
         }
 
         return verdict.IsValid ? ExitCode.Right : ExitCode.Wrong;
     }
 
-    private static void Show(Terminal terminal, TransactionProof proof, ProofVerdict verdict, bool isRollupGiven)
+    private static void Show(Terminal terminal, TransactionProof proof, ProofVerdict verdict)
     {
         terminal.Console.MarkupLineInterpolated($"transaction {proof.Transaction} of chain {proof.Context.ChainId}, rollup {proof.Context.Rollup}");
         foreach (RungVerdict rung in verdict.Rungs)
@@ -175,11 +185,6 @@ internal static class VerifyCommand
             terminal.Console.MarkupLine("note       signing twice costs the producer a penalty, not its whole stake;");
             terminal.Console.MarkupLine(
                 "           only a second message of the same kind at the same slot and position counts");
-        }
-
-        if (!isRollupGiven)
-        {
-            terminal.Console.MarkupLine("note       anybody can deploy a rollup: name the one you mean with --rollup");
         }
 
         terminal.Console.MarkupLineInterpolated($"valid: {verdict.Proven}");

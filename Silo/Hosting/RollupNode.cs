@@ -159,7 +159,7 @@ public sealed class RollupNode : IAsyncDisposable
         IPublicationStore? publications = null;
         try
         {
-            NodeKeys keys = role.KeysOf(genesis);
+            NodeKeys keys = role.KeysOf(deployment);
             publications = keys.Publisher is null ? null
                 : options.SharesStorage ? new GrainPublicationStore(genesis.Rollup)
                 : LmdbPublicationStore.Open(Path.Combine(folder, "publications"));

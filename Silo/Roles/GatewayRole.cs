@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using Cloud.Deployment.Folders;
-using Cloud.Deployment.Genesis;
 using Cloud.Protocol.Primitives;
 using Cloud.Silo.Keys;
 using Cloud.Silo.Operating;
@@ -12,10 +11,10 @@ namespace Cloud.Silo.Roles;
 /// <param name="hasGenesisValidators">Whether its cluster hosts the rollup's first validators.</param>
 internal sealed class GatewayRole(bool hasGenesisValidators) : NodeRole
 {
-    public override NodeKeys KeysOf(GenesisConfig genesis) => new(
-        new SiloValidatorKeys([], null, genesis.Batches?.BlsKeys ?? [])
+    public override NodeKeys KeysOf(RollupDeployment deployment) => new(
+        new SiloValidatorKeys([], null, deployment.Genesis.Batches?.BlsKeys ?? [])
         {
-            Assumed = hasGenesisValidators ? genesis.Validators : null,
+            Assumed = hasGenesisValidators ? deployment.FoundersValidators : null,
         });
 
     public override ImmutableArray<Address> ExpectedOf(RollupDeployment deployment) =>

@@ -28,7 +28,7 @@ internal abstract class NodeRole
     /// </summary>
     public virtual FeedOptions Feed => new() { SealedPatience = TimeSpan.FromSeconds(2) };
 
-    public virtual NodeKeys KeysOf(GenesisConfig genesis) => new(ValidatorsOf(genesis, [], null));
+    public virtual NodeKeys KeysOf(RollupDeployment deployment) => new(ValidatorsOf(deployment.Genesis, [], null));
 
     /// <summary>The validators that its installation must host, even if no process has their keys.</summary>
     public virtual ImmutableArray<Address> ExpectedOf(RollupDeployment deployment) => [];

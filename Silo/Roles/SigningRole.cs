@@ -1,5 +1,4 @@
 using Cloud.Deployment.Folders;
-using Cloud.Deployment.Genesis;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Feed;
 using Cloud.Silo.Keys;
@@ -18,8 +17,8 @@ internal abstract class SigningRole(RollupKeys keys) : NodeRole
 
     protected RollupKeys Keys => keys;
 
-    public sealed override NodeKeys KeysOf(GenesisConfig genesis) =>
-        new(ValidatorsOf(genesis, keys.Signers, keys.Keeper), keys.Publisher, keys.Prover);
+    public sealed override NodeKeys KeysOf(RollupDeployment deployment) =>
+        new(ValidatorsOf(deployment.Genesis, keys.Signers, keys.Keeper), keys.Publisher, keys.Prover);
 
     public sealed override (string, Address)[] PayersOf(RollupNodeOptions options) =>
     [

@@ -46,9 +46,6 @@ try {
       console.log('note       signing twice costs the producer a penalty, not its whole stake;');
       console.log('           only a second message of the same kind at the same slot and position counts');
     }
-    if (verdict.isValid && trust.rollup === undefined) {
-      console.log('note       anybody can deploy a rollup: name the one you mean with --rollup');
-    }
     const isSound = verdict.rungs.every((rung) => rung.fault === null);
     const shown = verdict.proven === null ? '' : `; shown up to ${verdict.proven}`;
     const why = isSound ? ': nothing is checked; set PRECONF_L1, or give --committee' : shown;

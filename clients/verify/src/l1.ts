@@ -46,6 +46,11 @@ export async function readL1(url: string, rollup: string, epoch: number, posting
   };
 }
 
+/** Whether L1 is any other than a development chain. */
+export async function isPublic(url: string): Promise<boolean> {
+  return ![31337n, 1337n].includes(BigInt(await new Contract(url, '').ask<string>('eth_chainId')));
+}
+
 /** Follows the checkpoint's number up to its proof, since a removed checkpoint frees its number. */
 async function countStatuses(contract: Contract, version: bigint, posting: Posting): Promise<number> {
   const number = BigInt(posting.checkpoint);

@@ -2,7 +2,7 @@ import { bls12_381 } from '@noble/curves/bls12-381.js';
 import { secp256k1 } from '@noble/curves/secp256k1.js';
 import { keccak_256 } from '@noble/hashes/sha3.js';
 import { bytesToHex, concatBytes, hexToBytes, utf8ToBytes } from '@noble/hashes/utils.js';
-import { readL1 } from './l1.js';
+import { isPublic, readL1 } from './l1.js';
 import { bytes, decode, encodeList, fields, integer, number, type Item } from './rlp.js';
 
 export const format = 'preconf-proof/1';
@@ -170,9 +170,12 @@ export function verify(document: unknown, trust: Trust = {}): Verdict {
   };
 }
 
-/** Checks a proof against the contract that it names. Also throws if L1's JSON-RPC at `url` does not answer. */
+/** Checks a proof on L1. Also throws if the JSON-RPC at `url` does not answer, or a public L1 lacks `trust.rollup`. */
 export async function verifyOnL1(document: unknown, url: string, trust: Trust = {}): Promise<Verdict> {
   const { rollup, committee, rungs } = verify(document);
+  if (trust.rollup === undefined && trust.committee === undefined && await isPublic(url)) {
+    throw new Error('anybody can deploy a rollup on a public L1: name the one that you mean with --rollup');
+  }
   const epoch = committee === null ? 0 : (document as { committee: { epoch: number } }).committee.epoch;
   const anchor = rungs.find((rung) => rung.status === 'checkpointed')?.toConfirm ?? null;
   const read = await readL1(url, rollup, epoch, anchor);
