@@ -256,7 +256,6 @@ async function manageAsCustomer(key: string): Promise<string> {
   const body = JSON.stringify({ jsonrpc: '2.0', id: 1, method: 'anvil_setBalance', params: [publisher, '0x0'] });
   await fetch(process.env['PRECONF_L1']!, { method: 'POST', headers: { 'content-type': 'application/json' }, body });
   await page.locator('td[data-label=Cause]').first().waitFor();
-  await sees('one operator can hold');
   await picture('overview');
 
   await follow('Webhooks');

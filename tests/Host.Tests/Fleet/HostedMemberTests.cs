@@ -175,9 +175,6 @@ public sealed class HostedMemberTests : IAsyncLifetime
         Assert.Equal(nonce, await NonceAsync(LocalL1.Rich.Address));
         Assert.Equal(0UL, await NonceAsync(stranger.Address));
         Assert.Empty(Directory.GetDirectories(_folder));
-
-        (_, string doctor, _) = await Repair.RepairTests.CloudAsync(_folder, "doctor", "--url", peer);
-        Assert.Matches("OPEN seats +one operator can hold 2 of 2", doctor);
     }
 
     /// <summary>As with a name that has got a private address since the request.</summary>

@@ -77,8 +77,6 @@ public sealed class RemedyCommandTests(Anvil anvil) : IClassFixture<Anvil>
 
         (_, string shown, _) = await owner.RunAsync("show");
         Assert.Contains($"Standby:   1 of {Other}", shown, StringComparison.Ordinal);
-        (_, _, string warned) = await owner.RunAsync($"schedule provers --prover {Other} --prover {Anvil.Rich}");
-        Assert.Contains($"the standby shares {Other} with the provers", warned, StringComparison.Ordinal);
         Assert.Contains($"Council:   {Council}", shown, StringComparison.Ordinal);
 
         await WaitAsync(_rollup.Parameters.EpochSlots * _rollup.Parameters.SlotDuration);

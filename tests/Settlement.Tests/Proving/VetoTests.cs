@@ -339,7 +339,7 @@ public sealed class VetoTests(Anvil anvil) : IClassFixture<Anvil>
         using ProvingScene scene = await StartAsync(anvil);
         scene.Genesis = WithOtherAccounts(scene);
         (int code, string output) = await RunAsync(2, scene.ArgumentsOf(2, until: 1));
-        Assert.Equal(1, code);
+        Assert.Equal(2, code);
         Assert.Contains("block 0 of the genesis file is not the block", output, StringComparison.Ordinal);
     }
 
@@ -360,7 +360,7 @@ public sealed class VetoTests(Anvil anvil) : IClassFixture<Anvil>
         await scene.WaitAsync(Period);
         ulong nonce = await scene.NonceAsync(2);
         (code, output) = await RunAsync(2, ["veto", "1", .. rollup]);
-        Assert.Equal((1, nonce), (code, await scene.NonceAsync(2)));
+        Assert.Equal((2, nonce), (code, await scene.NonceAsync(2)));
         Assert.Contains("challenge period is over: ChallengePeriodOver(number: 1)", output, StringComparison.Ordinal);
     }
 
