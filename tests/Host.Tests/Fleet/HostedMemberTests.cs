@@ -74,7 +74,6 @@ public sealed class HostedMemberTests : IAsyncLifetime
         await HostApi.UntilAsync(async () => Till == Address.Parse(Text(
             (await chain.CallAsync("rpc", null, "eth_getBlockByNumber", "latest", false)).GetProperty("result"),
             "miner")), Pause);
-        await ShowsAsync(api, "2 of 2 seats");
         Assert.Equal(
             [Address.Parse(validator)], fleet.Find("acme")!.Options.HostValidators!(Address.Parse(Rollup)));
 

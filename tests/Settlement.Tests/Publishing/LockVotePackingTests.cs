@@ -27,8 +27,6 @@ public sealed class LockVotePackingTests(Anvil anvil)
         // A file in the place of its folder makes a store fail.
         (string local, string archive) = (Path.Combine(folder.Path, "local"), Path.Combine(folder.Path, "archive"));
         BlobStorePair stores = new(new FolderStore(local), new FolderStore(archive));
-        Directory.Delete(local);
-        Directory.Delete(archive);
         await File.WriteAllTextAsync(local, "", Cancel);
         await File.WriteAllTextAsync(archive, "", Cancel);
         RollupL1Options options = new()
