@@ -253,7 +253,10 @@ internal static class Node
             Rate = options.Rate ?? 20,
             ProgramSeed = options.ProgramSeed,
         };
-        using LoadRun run = new(host, options.Duration is null ? load with { SettleLimit = TimeSpan.Zero } : load);
+        using LoadRun run = new(host, options.Duration is null ? load with { SettleLimit = TimeSpan.Zero } : load)
+        {
+            ChainStopped = cancellationToken,
+        };
         return await run.RunAsync(Say, cancellationToken).ConfigureAwait(false);
     }
 

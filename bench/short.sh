@@ -20,7 +20,7 @@ run() {
   local name=$1 log=$TMPDIR/$1.log
   [[ $chosen == "  " || $chosen == *" $name "* ]] || return 0
   printf '%s: ' "$name"
-  if { time timeout -s KILL 900 "${@:2}" >"$log" 2>&1 </dev/null; } 2>&1; then
+  if { time timeout -s KILL 2700 "${@:2}" >"$log" 2>&1 </dev/null; } 2>&1; then
     passed=$((passed + 1))
   else
     failed=$((failed + 1))

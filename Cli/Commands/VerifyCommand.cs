@@ -6,9 +6,9 @@ using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Proofs;
-using Cloud.Settlement.Deployment;
 using Cloud.Settlement.Promises;
 using Cloud.Settlement.Slashing;
+using Cloud.Silo.Rollups;
 using Spectre.Console;
 
 namespace Cloud.Cli.Commands;

@@ -119,6 +119,21 @@ public sealed class PublicL1Tests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Neither_verifier_takes_a_proofs_word_for_its_rollup()
+    {
+        string proof = Checkout.PathOf("clients/verify/tests/sample-proof.json");
+        Launch script = new("node", ["--import", "tsx", "src/cli.ts", proof])
+        {
+            Folder = Checkout.PathOf("clients/verify"),
+        };
+        foreach (Launch verifier in (Launch[])[Launch.Cloud("verify", proof), script])
+        {
+            (int code, _, string errors) = await verifier.With(Variables).RunAsync(_token);
+            Assert.Equal((2, true), (code, errors.Contains("with --rollup", StringComparison.Ordinal)));
+        }
+    }
+
+    [Fact]
     public async Task A_host_without_a_key_has_no_payer()
     {
         (Variables[PayerVariable], Variables[PasswordVariable]) = ("", Password);
@@ -156,7 +171,7 @@ public sealed class PublicL1Tests : IAsyncLifetime
     [Fact]
     public async Task A_rollup_keeps_its_drawn_chain_id_through_an_interruption_and_its_node_has_no_default_payer()
     {
-        Variables[PasswordVariable] = Password;
+        (Variables[PasswordVariable], Variables["PRECONF_BLOBS"]) = (Password, "");
         string[] deploy = [.. _safe.Deploy, .. Small];
         using (RunningProgram first = Launch.Cloud(deploy).With(Variables).Start())
         {
@@ -170,7 +185,7 @@ public sealed class PublicL1Tests : IAsyncLifetime
         Assert.InRange(RollupDeployment.Load(Data)!.Genesis.Chain.ChainId, 1_000_000_000UL, (ulong)int.MaxValue);
         Assert.True(RollupKeys.IsSealed(KeyFile));
 
-        Variables[PayerVariable] = "";
+        (Variables[PayerVariable], Variables["PRECONF_BLOBS"]) = ("", _safe.Archive);
         using HostProcess node = new(Data, SiloPorts.FindFree(), Variables);
         await node.StartedAsync();
         using HostApi api = new(node.Address);

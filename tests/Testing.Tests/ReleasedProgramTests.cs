@@ -59,13 +59,24 @@ public sealed class ReleasedProgramTests
     [Theory]
     [InlineData("docs/build/first-transaction.md")]
     [InlineData("docs/build/bridge.md")]
-    [InlineData("clients/verify/README.md")]
     public async Task The_scripts_are_still_those_of_the_guides(string page)
     {
         string[] scripts = await ReadProgramsAsync(page, "js");
         string today = await File.ReadAllTextAsync(Checkout.PathOf(page), Token);
         Assert.NotEmpty(scripts);
         Assert.All(scripts, script => Assert.Contains(script, today, StringComparison.Ordinal));
+    }
+
+    /// <summary>The changelog has this break: without L1 or a committee, nothing is valid.</summary>
+    [Fact]
+    public async Task The_verifiers_script_runs_and_no_longer_calls_an_unchecked_proof_valid()
+    {
+        string script = Assert.Single(await ReadProgramsAsync("clients/verify/README.md", "js"))
+            .Replace("preconf-cloud-verify", "./src/verify.ts", StringComparison.Ordinal)
+            .Replace("'0x…'", "JSON.parse(text).rollup", StringComparison.Ordinal);
+        const string Text = "const text = (await import('node:fs')).readFileSync('tests/sample-proof.json', 'utf8');";
+        string[] arguments = ["--import", "tsx", "--input-type=module", "--eval", Text + script];
+        Assert.Equal("false null", (await Command.NodeJsAsync("clients/verify", arguments)).Trim());
     }
 
     private static async Task<string[]> ReadProgramsAsync(string page, string language)

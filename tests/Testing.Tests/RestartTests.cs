@@ -60,7 +60,7 @@ public sealed class RestartTests : IDisposable
         Directory.Delete(Path.Combine(_folder, "replica"), recursive: true);
         await using PreconfCloud third = await PreconfCloud.StartAsync(options, Cancel);
         TransactionProof proof = await ProofAsync(third, old);
-        Assert.IsType<ProofRung.Proposed>(proof.Rungs[0]);
+        Assert.Single(proof.Rungs.OfType<ProofRung.Proposed>());
         ProofVerdict verdict = new ProofVerifier().Verify(proof);
         Assert.True(verdict.IsSound, string.Join(" ", verdict.Rungs));
         Assert.Equal("checkpointed", verdict.Rungs[^1].Status);

@@ -36,9 +36,12 @@ public sealed class LoadRun : IDisposable
         _meter = new LoadMeter(rollup);
     }
 
+    /// <summary>Ends the wait for L1 too, once the sending is cancelled. The report is then of no use.</summary>
+    public CancellationToken ChainStopped { get; init; }
+
     /// <summary>Sends, waits until everything is on L1, and reports. The end of the duration or of the token ends the sending.</summary>
     /// <param name="progress">Told of each step; null for nobody.</param>
-    /// <param name="cancellationToken">Ends the sending and the wait for L1, not the report.</param>
+    /// <param name="cancellationToken">Ends the sending, not the report.</param>
     /// <returns>What came of it.</returns>
     public async Task<LoadReport> RunAsync(Action<string>? progress = null, CancellationToken cancellationToken = default)
     {
@@ -57,7 +60,7 @@ public sealed class LoadRun : IDisposable
             await memory.WatchAsync(sending, CancellationToken.None).ConfigureAwait(false);
             await sending.ConfigureAwait(false);
             progress?.Invoke("load: waiting until everything is on L1");
-            await _meter.SettleAsync(_options.SettleLimit, cancellationToken).ConfigureAwait(false);
+            await _meter.SettleAsync(_options.SettleLimit, ChainStopped).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {

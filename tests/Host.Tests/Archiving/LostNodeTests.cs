@@ -124,7 +124,6 @@ public sealed class LostNodeTests : IAsyncLifetime, IDisposable
         Assert.Equal(1_000_000_000_000_000_000UL, await _safe.BalanceAsync(receiver));
         Assert.Empty((await GetAsync("evidence")).GetProperty("items").EnumerateArray());
         Assert.DoesNotContain("not-archived", $"{await GetAsync("health")}", StringComparison.Ordinal);
-        await AssertVerifiedAsync(_locked[^1]);
     }
 
     [Fact]
@@ -159,24 +158,6 @@ public sealed class LostNodeTests : IAsyncLifetime, IDisposable
     {
         (int code, string errors) = await node.EndedAsync(TimeSpan.FromMinutes(3));
         Assert.True(code == 1 && errors.Contains(cause, StringComparison.Ordinal), $"{code}: {errors}");
-    }
-
-    /// <summary>Both verifiers accept its proof, but only for a rollup that their user names.</summary>
-    private async Task AssertVerifiedAsync(Hash256 transaction)
-    {
-        string file = Path.Combine(_safe.Folder, "proof.json");
-        await File.WriteAllTextAsync(file, $"{await GetAsync($"transactions/{transaction}/proof")}", _token);
-        string[] named = ["--rollup", $"{RollupDeployment.Load(Data)!.Genesis.Rollup}"];
-        Launch[] verifiers =
-        [
-            Launch.Cloud("verify", file),
-            new("node", ["--import", "tsx", "src/cli.ts", file]) { Folder = Checkout.PathOf("clients/verify") },
-        ];
-        foreach (Launch verifier in verifiers.Select(one => one.With(_safe.Variables)))
-        {
-            Launch told = verifier with { Arguments = [.. verifier.Arguments, .. named] };
-            Assert.Equal((2, 0), ((await verifier.RunAsync(_token)).Code, (await told.RunAsync(_token)).Code));
-        }
     }
 
     private async Task StartWithProversAsync(int index)

@@ -100,6 +100,7 @@ public sealed class SnapshotTests(StoppedChain chain) : IAsyncDisposable
         await AHostKeepsARollupThatCannotJudgeAnOldPromiseAsync(StoppedChain.OptionsOf(folder) with
         {
             Blobs = $"{store}-older",
+            Overrides = new Dictionary<string, string?>(),
             L1Route = ExpiringBelow(deployment.DeploymentBlock + 1),
         });
 
@@ -295,7 +296,7 @@ public sealed class SnapshotTests(StoppedChain chain) : IAsyncDisposable
         hosted.Start();
         FleetChange change =
             await hosted.DrainAsync(static _ => Task.FromResult<FleetChange>(new FleetChange.Done("bakery")), Token);
-        Assert.Contains("needs its old blocks", $"{change}", StringComparison.Ordinal);
+        Assert.True($"{change}".Contains("needs its old blocks", StringComparison.Ordinal), $"{hosted.State}");
     }
 
     private static Alarm? HistoryAlarmOf(RollupHost host) =>
