@@ -157,7 +157,8 @@ internal sealed class StatusArchive : IDisposable
     public ulong LastOf(byte table) => FindBelow(table, ulong.MaxValue) ?? 0;
 
     /// <summary>The highest committed number of a table below a number; null for none.</summary>
-    public ulong? FindBelow(byte table, ulong bound) => _store.ReadBelow(table, bound, 1) is [var one] ? one.Number : null;
+    public ulong? FindBelow(byte table, ulong bound) =>
+        _store.ReadBelow(table, bound, 1) is [var one] ? one.Number : null;
 
     /// <summary>The lowest committed records of a table, up to a number.</summary>
     public IReadOnlyList<(ulong Number, byte[] Value)> ReadFirst(byte table, ulong last, int limit) =>

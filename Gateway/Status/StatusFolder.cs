@@ -6,7 +6,7 @@ using Cloud.Storage.Records;
 
 namespace Cloud.Gateway.Status;
 
-/// <summary>Where the status API stores statuses, proofs and incidents. Without this service, in a temporary folder.</summary>
+/// <summary>Where statuses, proofs and incidents are stored. Without this service, in a temporary folder.</summary>
 /// <param name="Path">A folder for one gateway alone.</param>
 public sealed record StatusFolder(string Path)
 {
