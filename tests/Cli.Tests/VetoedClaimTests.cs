@@ -118,7 +118,7 @@ public sealed class VetoedClaimTests : IDisposable
         string withdraw = $"withdraw --url {cloud.Address}";
         string proven = (await RunAsync($"{withdraw} --amount 0.25 --to {Proven}")).Text("transaction")!;
         string unproven = (await RunAsync($"{withdraw} --amount 0.25 --to {Unproven}")).Text("transaction")!;
-        await cloud.WaitForAsync<Replica.Statuses.TransactionStatus.Finalized>(Hash256.Parse(unproven), token);
+        await cloud.WaitForAsync<Replica.Statuses.TransactionStatus.Proven>(Hash256.Parse(unproven), token);
         using HttpClient http = new() { BaseAddress = cloud.Address };
         ulong block = (await ProgressAsync(unproven)).GetProperty("block").GetUInt64();
         JsonElement snapshot = default;

@@ -44,11 +44,12 @@ const program = async (file, ...args) => {
 
 const get = async (path) => (await fetch(base + path)).json();
 
-// From the first rung to L1, until its transaction there is known; what has settled is told with fewer details.
+// From the first rung to L1, until the node has read its transaction, depth and blobs there.
 const followLadder = (found, hash) => until(async () => {
   const answer = await get(`/api/v1/transactions/${hash}`);
   flatten(found, '/api/v1/transactions/{hash}', answer);
-  if (!answer.rungs?.some(({ rung, detail }) => rung === 'checkpointed' && detail.l1Transaction)) return false;
+  const posted = answer.rungs?.find(({ rung }) => rung === 'checkpointed')?.detail;
+  if (!(posted?.l1Transaction && posted.depth && posted.blobs)) return false;
   flatten(found, '/api/v1/transactions/{hash}/proof', await get(`/api/v1/transactions/${hash}/proof`));
   return true;
 }, 'the transaction is on L1');

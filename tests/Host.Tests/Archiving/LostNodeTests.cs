@@ -90,8 +90,8 @@ public sealed class LostNodeTests : IAsyncLifetime, IDisposable
         await LockAndKillAsync();
         Directory.Delete(Data, recursive: true);
         Directory.Move(old, Data);
-        await StartNodeAsync();
-        await _node!.SaidAsync("the data folder is an old copy");
+        await StartNodeAsync("the data folder is an old copy");
+        await _node!.StartedAsync();
         await UntilProvenAsync();
 
         // A second copy starts beside it.
@@ -169,10 +169,10 @@ public sealed class LostNodeTests : IAsyncLifetime, IDisposable
         await StartNodeAsync();
     }
 
-    private Task StartNodeAsync()
+    private Task StartNodeAsync(string said = "gateway:")
     {
         _node?.Dispose();
-        return (_node = new(Data, SiloPorts.FindFree(), _safe.Variables)).StartedAsync();
+        return (_node = new(Data, SiloPorts.FindFree(), _safe.Variables)).SaidAsync(said);
     }
 
     /// <summary>Ends the node, and copies its folder as a snapshot of the disk would.</summary>
