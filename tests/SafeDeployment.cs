@@ -100,11 +100,13 @@ internal sealed class SafeDeployment : IAsyncDisposable
     }
 
     /// <summary>Starts <c>preconf-prover</c> with one of <see cref="SecondProvers"/>.</summary>
-    public async Task<RunningProgram> StartSecondProverAsync(TestAccount key, Address rollup) => new Launch(
+    public async Task<RunningProgram> StartSecondProverAsync(
+        TestAccount key, Address rollup, params string[] options) => new Launch(
         "node",
         [
             Path.Combine(Checkout.Root, "clients/prover/dist/cli.js"), "--rollup", $"{rollup}", "--workers", "1",
             "--data", Path.Combine(Folder, $"prover-{key.Address}"), "--keystore", await KeystoreOfAsync(key),
+            .. options,
         ]).With(Variables).Start();
 
     /// <summary>How many transactions an account has sent on L1.</summary>

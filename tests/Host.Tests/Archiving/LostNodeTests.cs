@@ -90,7 +90,7 @@ public sealed class LostNodeTests : IAsyncLifetime, IDisposable
         await LockAndKillAsync();
         Directory.Delete(Data, recursive: true);
         Directory.Move(old, Data);
-        await StartNodeAsync("the data folder is an old copy");
+        await StartNodeAsync("== the data folder is an old copy");
         await _node!.StartedAsync();
         await UntilProvenAsync();
 
@@ -163,8 +163,11 @@ public sealed class LostNodeTests : IAsyncLifetime, IDisposable
     private async Task StartWithProversAsync(int index)
     {
         _secondProver?.Dispose();
+
+        // A spare that starts late needs the blobs that L1 has pruned.
+        string[] blobs = index == 0 ? [] : ["--blobs", _archive.Address];
         _secondProver = await _safe.StartSecondProverAsync(
-            SecondProvers[index], RollupDeployment.Load(Data)!.Genesis.Rollup);
+            SecondProvers[index], RollupDeployment.Load(Data)!.Genesis.Rollup, blobs);
         _safe.Variables["Silo__Keys__Prover"] = await _safe.KeystoreOfAsync(Provers[index]);
         await StartNodeAsync();
     }
