@@ -29,7 +29,7 @@ check() {
     result=holds
   fi
 
-  printf '%-42s %-10s %10s states %7s s\n' "$*" "${result:-error}" \
+  printf '%-58s %-10s %10s states %7s s\n' "$*" "${result:-error}" \
     "$(awk '/states, stored/ { print $1 }' "$work/log")" "$(awk '/elapsed time/ { print $4 }' "$work/log")"
   if [ "$result" = "$expected" ]; then
     passed=$((passed + 1))
@@ -45,6 +45,10 @@ if [ "$*" = long ]; then
   check holds ADOPTION F=0 RESTORED=1
   check holds ADOPTION STALL
   check holds EXPIRY STALL SLOTS=3 CHUNKS=1
+  check holds ARCHIVE F=0
+  check holds ARCHIVE F=0 SLOTS=3 CHUNKS=1
+  check holds CHANGE
+  check holds SHOWN EMPTY STALL SAFETY_ONLY SLOTS=3 CHUNKS=1
 elif [ $# -gt 0 ]; then
   check "$@"
 else
@@ -56,6 +60,16 @@ else
   check holds EMPTY ADOPTION SLOTS=3 CHUNKS=1
   check holds SLOTS=1 CHUNKS=3
   check holds F=2 BLAME
+  check holds ARCHIVE F=0 CHUNKS=1
+  check holds CHANGE SLOTS=3 CHUNKS=1
+  check holds CHANGE GONE STALL CHUNKS=1
+
+  # Rules 11 and 12 give up finality in these two cases, as protocol.md says.
+  check shownHolds SHOWN EMPTY STALL LATE SAFETY_ONLY SLOTS=3 CHUNKS=1
+  check noFork CHANGE EARLY_STAND_IN SAFETY_ONLY CHUNKS=1
+
+  check shownHolds ARCHIVE F=0 SHOW_BEFORE_ARCHIVE SAFETY_ONLY CHUNKS=1
+  check shownHolds ARCHIVE F=0 START_BEFORE_SYNC SAFETY_ONLY CHUNKS=1
   check noFork F=2 SAFETY_ONLY
   check noFork COMMIT_AND_SKIP SAFETY_ONLY
   check noFork SKIP_FROM_FIRST_GAP SAFETY_ONLY
@@ -76,6 +90,7 @@ else
   check progress IDLE REST_WHEN_FINAL
   check progress EXPIRY NO_RESTART
   check progress STALL NO_RESTART
+  check progress CHANGE GONE STALL NO_STAND_IN CHUNKS=1
 fi
 
 echo "$passed passed, $failed failed"

@@ -17,23 +17,27 @@
  *
  * A restored member forgets its commits and stands in for them. That covers an emptied database, and a member that
  * stands in for its own commit after a repair. A sign-off that waits for its parent (rule 9) is a delay like any other.
- * A member on an old copy of its database takes the same step: its archive makes it a restored one, and a copy of the
- * last seconds commits nothing in the overdue slots from before its start (rule 5). That a stand-in waits for the
- * archive's locks (rule 12) is a delay too.
  * The model has no stake, so an unbonded skip (rule 6) is like any other, also as evidence.
  * Rule 2 asks for no skips of an unseen, overdue slot. Its voters have signed theirs, and the model assumes them.
  * Rule 12 refuses chunks that need a replaced committee. Phase 1 may refuse any proposal, and phase 2 adopts nothing.
  * A certificate that waits because a later slot has overtaken it (rule 5) is one that phase 1 stores late.
  *
- * It leaves out a change of committee (rules 1 and 12), two adoptions of one view and an empty proposal above index 0
- * (rule 3), the refusal of what conflicts with an attestation (rule 4), the condition on locks (rule 9), and blobs
- * (rule 10). Rule 11 gives up only what is really stuck, never what is late, and always after its count.
+ * It leaves out a redrawn committee (rule 1), two adoptions of one view and an empty proposal above index 0 (rule 3),
+ * the refusal of what conflicts with an attestation (rule 4), the condition on locks (rule 9), and blobs (rule 10).
+ * Rule 11 always waits for its count.
  *
  * ADOPTION lets index 0 adopt any chunks of up to two slots. EXPIRY lets L1 rule out any slot's checkpoint for good.
  * STALL lets any checkpoint go without its lock or data, and rule 11 counts one final empty proposal instead of 50.
  * EMPTY lets phase 1 propose without a chunk of its own at index 0, and so reach that count too.
  * IDLE gives phase 2 no transactions, and asks that every committed chunk reaches L1. BLAME allows forks, and asks that
- * each leaves evidence. SAFETY_ONLY drops phase 2. Each other name that an #if tests weakens one rule.
+ * each leaves evidence. SAFETY_ONLY drops phase 2.
+ *
+ * SHOWN lets a node show checkpoints as locked, and asks that neither L1 nor the committee passes one of those.
+ * ARCHIVE adds that all honest members are one installation, which once loses its disk or starts from an old copy.
+ * LATE lets a checkpoint that looked stuck reach L1 all the same, because one member alone had its lock.
+ * CHANGE gives slot 1 to other members than the later slots. With GONE those are silent in phase 2. With
+ * EARLY_STAND_IN the later ones stand in for them in phase 1, as they do if they hear nothing of them for 50 slots.
+ * Each other name that an #if tests weakens one rule.
  */
 
 #ifndef SLOTS
@@ -58,6 +62,9 @@
 #define HEALING 3                /* slots of phase 2; rule 11 waits for one of them */
 #else
 #define HEALING 2
+#endif
+#if defined(ARCHIVE) && !defined(SHOWN)
+#define SHOWN
 #endif
 #define BOUND 2                  /* the backlog's bound, in slots */
 #define H (N - F)
@@ -88,12 +95,21 @@ byte tip;                        /* L1's newest checkpoint */
 byte ruledOut[SLOTS + HEALING + 1];      /* why L1 gets no checkpoint of the slot; 0 if it can */
 #define EXPIRED 1                /* L1 shows it */
 #define STUCK 2                  /* it gets no lock or no data, which nobody can tell from a delay */
+byte shown;                      /* the newest checkpoint that users have seen as locked */
+byte kept;                       /* the newest lock in the archive */
+byte forgot;                     /* the installation sits out the slots up to this one; 0 until it loses its disk */
+byte known;                      /* the newest checkpoint that it has then read from L1 and its archive */
 
 /* A member's record is two sets of views, with a bit for each view from slot 1 on. */
 byte spent[H];                   /* its newest commit, and all views below */
 short skipped[H];                /* what its skips cover */
 #define BIT(v) (1 << ((v) - CHUNKS))
 #define BEFORE(s) (BIT((s) * CHUNKS) - 1)
+#ifdef CHANGE                    /* the views of slot s's committee; a record holds one member of each committee */
+#define SEATS(s) ((s) == 1 -> BEFORE(2) : ~BEFORE(2))
+#else
+#define SEATS(s) (~0)
+#endif
 #define HAS_SKIPPED(m, v) ((m) < H && (skipped[(m) % H] & BIT(v)) != 0)
 #define SKIPS(v) (HAS_SKIPPED(0, v) + HAS_SKIPPED(1, v) + HAS_SKIPPED(2, v) + HAS_SKIPPED(3, v))
 
@@ -112,7 +128,8 @@ bit healed;
 #endif
 
 /* Rule 5: above the member's newest commit, and above all slots that it has skipped. */
-#define MAY_COMMIT(m, p) (spent[m] < BIT(VIEW(p)) && skipped[m] <= BEFORE(SLOT(p)))
+#define MAY_COMMIT(m, p) ((spent[m] & SEATS(SLOT(p))) < BIT(VIEW(p)) \
+    && (skipped[m] & SEATS(SLOT(p))) <= BEFORE(SLOT(p)))
 
 /* Rule 11: an honest proposer offers to give up a stuck checkpoint only right after a certified slot. */
 #define MAY_OFFER(x, y) (!healed || SLOT(y) + 1 == SLOT(x))
@@ -123,7 +140,7 @@ bit healed;
 
 /* Scratch values. Each is written before it is read within one step. */
 hidden byte a, b, c, i, j, k, top, oldest, lost, owed, found, ok, fits, anchored;
-hidden byte noFork, l1IsFinal, lockHolds, keepsParent, evidence, progress;
+hidden byte noFork, l1IsFinal, lockHolds, shownHolds, keepsParent, evidence, progress;
 hidden short swap;
 
 /* found: x is y, or one of its ancestors. */
@@ -163,7 +180,21 @@ inline isClosed(x) {
         :: else
         fi
     };
+#ifdef ARCHIVE
+    endOfSlot(SLOT(x), known);
+    ok = ok || i == x;
+#endif
     skip
+}
+
+/* found: the checkpoint x is y, or one that y builds on. */
+inline buildsOn(y, x) {
+    i = y;
+    do
+    :: i > x -> i = parent[i]
+    :: else -> break
+    od;
+    found = (i == x)
 }
 
 /* Rule 3: the chunks above top, up to z in z's slot. If isDone is 0, it only clears fits where a view is taken. */
@@ -225,6 +256,10 @@ inline certify(x, y, z1, z2, isLast, isEmpty) {
 
         /* Rule 4: nobody passes what it knows to be final. Only in phase 2 must anybody know. */
         for (i : y + 1 .. x - 1) { fits = fits && !(healed && COMMITTED(i)) };
+#ifdef ARCHIVE
+        endOfSlot(SLOT(known), y);
+        fits = fits && i == known;
+#endif
 #ifdef ADOPTION
         adopt(z1, 0);
         adopt(z2, 0);
@@ -282,7 +317,7 @@ inline commit(m, x) {
 #ifdef SKIP_FROM_FIRST_GAP
     spent[m] = spent[m] | BIT(VIEW(x));
 #else
-    spent[m] = 2 * BIT(VIEW(x)) - 1;
+    spent[m] = spent[m] | ((2 * BIT(VIEW(x)) - 1) & SEATS(SLOT(x)));
 #endif
     commits[x] = (commits[x] < Q -> commits[x] + 1 : Q)
 }
@@ -296,16 +331,63 @@ inline commit(m, x) {
 #define RANGE(m, s) (BEFORE((s) + 1) & ~spent[m])
 #endif
 
+#ifdef LATE
+#define MAY_LAND(x) (ruledOut[SLOT(x)] != EXPIRED)
+#else
+#define MAY_LAND(x) (!ruledOut[SLOT(x)])
+#endif
+
 /* Rules 9 and 10: L1 takes a checkpoint on its tip once the members have signed it off. */
 inline post(x) {
     if
-    :: (voted[x] || adopted[x]) && !bare[x] && parent[x] == tip && !ruledOut[SLOT(x)] ->
+    :: (voted[x] || adopted[x]) && !bare[x] && parent[x] == tip && MAY_LAND(x) ->
 #ifdef L1_TAKES_VOTES
         ok = VOTED(x) && last[x];
 #else
         isClosed(x);
 #endif
         tip = (ok -> x : tip)
+    :: else
+    fi
+}
+
+/* Rule 10: x gets its lock once its parent is locked or on L1. The archive has the lock before users see it. */
+inline lock(x) {
+    isClosed(x);
+    if
+    :: ok && !bare[x] && !ruledOut[SLOT(x)] && parent[x] == (shown > tip -> shown : tip) ->
+#ifndef SHOW_BEFORE_ARCHIVE
+        kept = x;
+#endif
+        shown = x
+    :: else
+    fi
+}
+
+/*
+ * Rule 12: in slot s the installation is left with a copy that ends at the proposal x, or with nothing. The lease tells
+ * it so. It reads L1 and its archive, and then stands in for the slots up to s. What it had besides is lost.
+ */
+inline lose(s, x) {
+#ifdef START_BEFORE_SYNC
+    c = tip;
+#else
+    c = (kept > tip -> kept : tip);
+#endif
+    endOfSlot(SLOT(c), x);
+    fits = x == c || (i == c && stored[x] && SLOT(x) > SLOT(c));
+    for (k : FIRST(s + 1) .. SIZE - 1) { fits = fits && !voted[k] };
+    if
+    :: fits ->
+        forgot = s; known = c; stored[x] = voted[x];
+        for (k : x + 1 .. SIZE - 1) {
+            previous[k] = 0; parent[k] = 0; last[k] = 0; bare[k] = 0; voted[k] = 0; stored[k] = 0; commits[k] = 0
+        };
+        for (k : 0 .. H - 1) {
+            spent[k] = (x == 0 -> 0 : spent[k] & (2 * BIT(VIEW(x)) - 1));
+            skipped[k] = skipped[k] | (RANGE(k, s) & ~BEFORE(SLOT(c) + 1))
+        };
+        sortMembers()
     :: else
     fi
 }
@@ -320,6 +402,15 @@ inline findEvidence() {
 }
 
 inline checkSafety() {
+#ifdef SHOWN
+    if
+    :: tip < shown -> buildsOn(shown, tip)
+    :: else -> buildsOn(tip, shown)
+    fi;
+    shownHolds = found;
+    for (a : shown + 1 .. SIZE - 1) { buildsOn(a, shown); shownHolds = shownHolds && (found || !COMMITTED(a)) };
+    assert(shownHolds);
+#endif
     for (a : FIRST(1) .. SIZE - 1) {
         if
         :: COMMITTED(a) && !blamed ->
@@ -373,6 +464,12 @@ inline heal() {
     healed = 1;
     for (q : 0 .. H - 1) {       /* rule 6: the deadlines have passed, and only the newest skip is left */
         skipped[q] = RANGE(q, SLOTS) & ~BEFORE(SLOT(tip) + 1);
+#if defined(GONE) && defined(NO_STAND_IN)
+        skipped[q] = skipped[q] & ~SEATS(1);
+#elif defined(GONE)              /* rule 12: the running committee stands in, and nobody signs slot 1 off */
+        skipped[q] = skipped[q] | SEATS(1);
+        ruledOut[1] = (tip == 0 -> STUCK : 0);
+#endif
 #ifdef COMMITTERS_NEVER_SKIP
         for (p : 1 .. SLOTS) {
             skipped[q] = (spent[q] > BEFORE(p) -> skipped[q] & ~BEFORE(p + 1) : skipped[q])
@@ -420,7 +517,7 @@ active proctype Committee() {
         !blamed;
         select(p : FIRST(1) .. FIRST(SLOTS + 1) - 1);
         if
-        :: MAY_VOTE(p) ->
+        :: MAY_VOTE(p) && SLOT(p) > forgot ->
             select(q : 0 .. 2 * VIEW(p) - 1);
             if
             :: VOTED(q) || adopted[q] ->
@@ -451,16 +548,29 @@ active proctype Committee() {
         :: p == FIRST(SLOT(p)) ->
             select(q : 0 .. H - 1);
             if
-            :: d_step { skipped[q] = skipped[q] | RANGE(q, SLOT(p)); sortMembers() }
+            :: d_step { skipped[q] = skipped[q] | (RANGE(q, SLOT(p)) & SEATS(SLOT(p))); sortMembers() }
+#ifdef EARLY_STAND_IN
+            :: d_step { skipped[q] = skipped[q] | SEATS(1); sortMembers() }
+#endif
             :: restored < RESTORED && spent[q] != 0 && spent[q] <= BEFORE(SLOT(p) + 1) ->       /* rule 12 */
                 d_step { restored++; spent[q] = 0; skipped[q] = skipped[q] | RANGE(q, SLOT(p)); sortMembers() }
             fi
         :: (voted[p] || adopted[p]) && parent[p] == tip -> d_step { post(p) }
+#ifdef SHOWN
+        :: voted[p] && p > shown -> d_step { lock(p) }
+#endif
+#ifdef ARCHIVE
+        :: p == FIRST(SLOT(p)) && forgot == 0 ->
+            select(q : 0 .. FIRST(SLOT(p) + 1) - 1);
+            if
+            :: d_step { lose(SLOT(p), q) }
+            fi
+#endif
 #ifdef EXPIRY
         :: p == FIRST(SLOT(p)) && SLOT(p) > SLOT(tip) -> ruledOut[SLOT(p)] = EXPIRED
 #endif
 #ifdef STALL
-        :: p == FIRST(SLOT(p)) && SLOT(p) > SLOT(tip) -> ruledOut[SLOT(p)] = STUCK
+        :: p == FIRST(SLOT(p)) && SLOT(p) > SLOT(tip) && SLOT(p) > SLOT(shown) -> ruledOut[SLOT(p)] = STUCK
 #endif
         :: else
         fi;
@@ -481,7 +591,7 @@ active proctype Committee() {
             commits[p] = 0; ruledOut[SLOT(p)] = 0
         };
         for (p : 0 .. H - 1) { spent[p] = 0; skipped[p] = 0 };
-        tip = 0; restored = 0; blamed = 0; p = 0; q = 0
+        tip = 0; restored = 0; blamed = 0; shown = 0; kept = 0; forgot = 0; known = 0; p = 0; q = 0
     };
     break
     od
