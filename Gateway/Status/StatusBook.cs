@@ -160,7 +160,7 @@ internal sealed partial class StatusBook : IDisposable
                 case not ReplicaEvent.ChunkCertified when _isReplay && position.CompareTo(_restored) <= 0:
                     break;
                 case ReplicaEvent.TransactionAccepted accepted:
-                    _transactions.Accept(accepted.Transaction, accepted.Sender);
+                    _transactions.Accept(accepted.Transaction, accepted.Sender, isPrivate: !accepted.IsPublic);
                     break;
                 case ReplicaEvent.FlashblockShown shown:
                     Show(shown, nodeEvent.At);

@@ -43,13 +43,14 @@ internal sealed class TransactionDocuments(
             return null;
         }
 
-        // Null where only its hash has outlived a loss of data.
+        // Null where only its hash has outlived a loss of data, or where it came with conditions and has not run.
         Transaction? transaction = found?.Transaction;
-        TransactionStore.Sent? sent = transaction is not null || node.Pool.TryGet(in hash, out transaction)
+        TransactionStore.Sent? sent = transaction is not null || node.Pool.TryGetPublic(in hash, out transaction)
             ? TransactionStore.Sent.Of(transaction, node.Senders.TryGetSender(transaction, out Address from) ? from : default)
-            : transactions.Find(in hash);
+            : transactions.Find(in hash) is { IsPrivate: false } known ? known : null;
         StatusEntry present = history[^1];
-        if (sent is null && present.Status is not TransactionStatus.Dropped)
+        if (sent is null && present.Status is not TransactionStatus.Dropped && transactions.Find(in hash) is null
+            && !node.Pool.TryGet(in hash, out _))
         {
             return null;
         }
@@ -349,8 +350,9 @@ internal sealed class TransactionDocuments(
     public ImmutableArray<AddressTransactionDocument> Of(in Address sender, int limit) =>
     [
         .. from sent in transactions.SentBy(in sender).Take(limit)
-           let history = steps.Of(sent.Hash, node.View.FindTransaction(sent.Hash))
-           where !history.IsEmpty
+           let found = node.View.FindTransaction(sent.Hash)
+           let history = steps.Of(sent.Hash, found)
+           where !history.IsEmpty && (found is not null || !sent.IsPrivate)
            select new AddressTransactionDocument(
                sent.Hash, StatusDocuments.StateOf(history[^1].Status), history[^1].At, sent.Nonce),
     ];

@@ -42,9 +42,9 @@ internal sealed class TransactionStore
     /// <summary>Transactions from an account, newest first.</summary>
     public IEnumerable<Sent> SentBy(in Address sender) => _bySender.GetValueOrDefault(sender)?.Reverse() ?? [];
 
-    public void Accept(Transaction transaction, in Address sender)
+    public void Accept(Transaction transaction, in Address sender, bool isPrivate)
     {
-        if (Sent.Of(transaction, sender) is var sent && Add(sent))
+        if ((Sent.Of(transaction, sender) with { IsPrivate = isPrivate }) is var sent && Add(sent))
         {
             _unsaved.Add(sent);
         }
@@ -99,6 +99,9 @@ internal sealed class TransactionStore
     /// <summary>What documents show of a transaction. Its data can have 128 KiB, and is not kept.</summary>
     internal sealed record Sent(Hash256 Hash, Address From, Address? To, ulong Nonce, UInt256 Value, byte Type, ulong Gas)
     {
+        /// <summary>Whether it came with conditions. Then documents show none of this until it has run.</summary>
+        public bool IsPrivate { get; init; }
+
         public static Sent Of(Transaction one, Address sender) =>
             new(one.Hash, sender, one.To, one.Nonce, one.Value, (byte)one.Type, one.GasLimit);
 
@@ -109,7 +112,10 @@ internal sealed class TransactionStore
             reader.ReadUInt64(),
             reader.ReadUInt256(),
             reader.ReadByte(),
-            reader.ReadUInt64());
+            reader.ReadUInt64())
+        {
+            IsPrivate = reader.ReadBoolean(),
+        };
 
         public static void Write(BinaryWriter writer, Sent sent)
         {
@@ -125,6 +131,7 @@ internal sealed class TransactionStore
             writer.WriteUInt256(sent.Value);
             writer.Write(sent.Type);
             writer.Write(sent.Gas);
+            writer.Write(sent.IsPrivate);
         }
     }
 }

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Cloud.Gateway.Tests.Status;
 using Cloud.Gateway.Tests.Support;
 using Cloud.Protocol.Transactions;
 
@@ -46,5 +47,31 @@ public sealed class PrivateBundleTests
         Assert.Equal($"{bundled.Raw}", (await FindAsync("eth_getRawTransactionByHash")).GetString());
 
         Task<JsonElement> FindAsync(string method) => chain.ResultAsync(method, $"{bundled.Hash}");
+    }
+
+    [Fact]
+    public async Task The_Status_API_gives_only_the_status_of_a_bundle_that_waits_or_was_dropped()
+    {
+        await using StatusChain chain = await StatusChain.StartAsync();
+        (Transaction dropped, Transaction bundled) = (chain.Transfer(1, 0, gas: 22_000), chain.Transfer(0, 0));
+        Transaction failing = chain.Transfer(1, 1, gas: 100_000, data: [0xfe], creates: true);
+        await chain.ResultAsync("eth_sendBundle", new { txs = (string[])[$"{dropped.Raw}", $"{failing.Raw}"] });
+        await chain.ResultAsync("eth_sendBundle", new { txs = (string[])[$"{bundled.Raw}"] });
+        await AssertShownAsync(bundled, 0, "pending", isShown: false);
+
+        await chain.SealAsync();
+        await AssertShownAsync(bundled, 0, "proposed", isShown: true);
+        await AssertShownAsync(dropped, 1, "dropped", isShown: false);
+
+        async Task AssertShownAsync(Transaction transaction, int sender, string state, bool isShown)
+        {
+            JsonElement status = await chain.GetUntilAsync(
+                $"/api/v1/transactions/{transaction.Hash}", one => $"{one.GetProperty("state")}" == state);
+            Assert.All(
+                ["from", "to", "value", "nonce"],
+                key => Assert.Equal(isShown, status.GetProperty(key).ValueKind != JsonValueKind.Null));
+            string account = $"{await chain.GetAsync($"/api/v1/addresses/{chain.User(sender)}")}";
+            Assert.Equal(isShown, account.Contains($"{transaction.Hash}", StringComparison.Ordinal));
+        }
     }
 }

@@ -17,7 +17,7 @@ public sealed class TransactionStoreTests
         for (ulong nonce = 0; nonce < 300; nonce++)
         {
             Transaction transaction = new TransactionFields { ChainId = 901, Nonce = nonce }.Sign([.. new byte[31], 1]);
-            store.Accept(transaction, default);
+            store.Accept(transaction, default, isPrivate: false);
             sent.Add(transaction.Hash);
             List<(byte[] Key, byte[]? Value)> changes = [];
             store.Save(changes);
