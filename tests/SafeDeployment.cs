@@ -16,7 +16,7 @@ internal sealed class SafeDeployment : IAsyncDisposable
     public const string PasswordVariable = "PRECONF_KEY_PASSWORD";
     public const string PayerVariable = "PRECONF_L1_KEY";
 
-    private readonly string _archives = $"/dev/shm/archives-{Guid.NewGuid():N}";
+    private readonly List<MountedArchive> _archives = [];
     private readonly CancellationToken _token = TestContext.Current.CancellationToken;
 
     private SafeDeployment(AnvilProcess l1)
@@ -77,7 +77,11 @@ internal sealed class SafeDeployment : IAsyncDisposable
         TestContext.Current.CancellationToken));
 
     /// <summary>An empty folder on another file system than <see cref="Folder"/>.</summary>
-    public string NewArchive() => Directory.CreateDirectory(Path.Combine(_archives, $"{Guid.NewGuid():N}")).FullName;
+    public string NewArchive()
+    {
+        _archives.Add(new());
+        return _archives[^1].Address;
+    }
 
     public Task<(int Code, string Output, string Errors)> CloudAsync(params string[] words) =>
         Launch.Cloud(words).With(Variables).RunAsync(_token);
@@ -120,6 +124,6 @@ internal sealed class SafeDeployment : IAsyncDisposable
     {
         await L1.DisposeAsync();
         Directory.Delete(Folder, recursive: true);
-        Directory.Delete(_archives, recursive: true);
+        _archives.ForEach(static archive => archive.Dispose());
     }
 }

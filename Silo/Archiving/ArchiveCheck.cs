@@ -86,21 +86,22 @@ internal static class ArchiveCheck
         }
     }
 
-    /// <summary>As <see cref="RunAsync"/>, and waits for an archive that is only away.</summary>
-    internal static async Task WaitAsync(
-        ArchiveStore store, string dataFolder, ulong l1ChainId, Action<string> say, CancellationToken token)
+    /// <summary>Repeats a step of a node's start while the archive is only away.</summary>
+    /// <exception cref="StorageException">The archive refuses, or stays away.</exception>
+    internal static async Task PatientlyAsync(
+        Func<Task> step, Action<StorageException> onAway, CancellationToken token)
     {
         for (long begin = Time.GetTimestamp(); ; await Task.Delay(Pause, Time, token).ConfigureAwait(false))
         {
             try
             {
-                await RunAsync(store, dataFolder, l1ChainId, token).ConfigureAwait(false);
+                await step().ConfigureAwait(false);
                 return;
             }
             catch (StorageException away)
                 when (away.Fault == StorageFault.InputOutput && Time.GetElapsedTime(begin) < LongestWait)
             {
-                say($"waiting for the archive {store.Address}: {away.Rule}");
+                onAway(away);
             }
         }
     }

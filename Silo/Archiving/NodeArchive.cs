@@ -46,7 +46,7 @@ internal sealed class NodeArchive : ILockArchive, IBlobStore
     private readonly ConcurrentDictionary<string, ulong> _locks = [];
 
     // A silo of a cluster takes the lease while its loops already run.
-    private volatile bool _isOpen;
+    private readonly TaskCompletionSource _opened = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile bool _isAway;
 
     // A full archive may still renew the lease.
@@ -54,19 +54,22 @@ internal sealed class NodeArchive : ILockArchive, IBlobStore
     private long _unreadableUntil;
 
     /// <param name="store">The archive.</param>
-    /// <param name="deployment">The installation.</param>
+    /// <param name="folder">The installation's folder there.</param>
+    /// <param name="slot">The rollup's slot.</param>
     /// <param name="local">The data folder's blobs.</param>
     /// <param name="lease">Null for a node that signs nothing. It keeps no locks.</param>
     /// <param name="alarms">The node's alarms.</param>
     internal NodeArchive(
-        ArchiveStore store, RollupDeployment deployment, FolderStore local, ArchiveLease? lease, AlarmRegistry alarms)
+        ArchiveStore store, string folder, TimeSpan slot, FolderStore local, ArchiveLease? lease, AlarmRegistry alarms)
     {
         (Store, Lease, _local, _alarms) = (store, lease, local, alarms);
         _outbox = new BlobOutbox(local, $"{local.Address}-to-archive");
         _outbox.Open();
-        _isOpen = lease is null;
-        _period = lease?.Period ?? deployment.Genesis.Timing.Slot;
-        _lockFolder = $"{Archiving.Lease.FolderOf(deployment)}/locks";
+        (_period, _lockFolder) = (lease?.Period ?? slot, $"{folder}/locks");
+        if (lease is null)
+        {
+            _opened.SetResult();
+        }
     }
 
     internal ArchiveStore Store { get; }
@@ -77,9 +80,11 @@ internal sealed class NodeArchive : ILockArchive, IBlobStore
     internal IBlobStore Blobs => new BlobStorePair(_outbox, this);
 
     /// <summary>Whether the lease or a write has failed, and neither has succeeded since.</summary>
-    internal bool IsAway => _isAway || _isRefusing || !_isOpen;
+    internal bool IsAway => _isAway || _isRefusing || !IsOpen;
 
     private static TimeProvider Time => TimeProvider.System;
+
+    private bool IsOpen => _opened.Task.IsCompleted;
 
     public async Task<bool> KeepAsync(LockedBlobs blobs, CancellationToken token) => Lease is null
         || (!IsAway && await TryAsync(() => SendAsync([.. blobs.VersionedHashes], token)).ConfigureAwait(false));
@@ -130,32 +135,29 @@ internal sealed class NodeArchive : ILockArchive, IBlobStore
             }
         }
 
-        _isOpen = true;
+        _opened.TrySetResult();
     }
 
-    /// <summary>Reads the locks that a replica may lack. It waits while the archive is away, with an alarm.</summary>
+    /// <summary>Reads the locks that a replica may lack. It is part of a start, and fails as a start does.</summary>
+    /// <param name="settled">The newest slot that L1 has settled.</param>
+    /// <param name="held">The replica's locks.</param>
+    /// <param name="token">Ends the wait. A failure of <see cref="OpenAsync"/> ends the process, and so this.</param>
     /// <returns>Each by the name of its file; null for a damaged one. Their signatures are not checked.</returns>
+    /// <exception cref="StorageException">The archive refuses, or stays away.</exception>
     internal async Task<List<(string Name, LockCertificate? Lock)>> ReadLocksAsync(
-        ReplicaView view, CancellationToken token)
+        ulong? settled, IEnumerable<LockCertificate> held, CancellationToken token)
     {
-        while (!_isOpen)
-        {
-            await Task.Delay(_period, Time, token).ConfigureAwait(false);
-        }
-
+        await _opened.Task.WaitAsync(token).ConfigureAwait(false);
         List<(string, LockCertificate?)> found = [];
-        foreach (string name in _locks.Where(one => !(one.Value <= view.SettledSlot)).Select(static one => one.Key)
-            .Except(view.Locks.Select(NameOf)))
+        foreach (string name in _locks.Where(one => !(one.Value <= settled)).Select(static one => one.Key)
+            .Except(held.Select(NameOf)))
         {
-            while (!await TryAsync(() => ReadAsync(name)).ConfigureAwait(false))
-            {
-                await Task.Delay(_period, Time, token).ConfigureAwait(false);
-            }
+            await ArchiveCheck.PatientlyAsync(() => ReadAsync(name), Refuse, token).ConfigureAwait(false);
         }
 
         return found;
 
-        async Task<bool> ReadAsync(string name)
+        async Task ReadAsync(string name)
         {
             byte[]? file = await Store.WithinAsync(
                 Patience,
@@ -166,8 +168,6 @@ internal sealed class NodeArchive : ILockArchive, IBlobStore
             {
                 found.Add((name, (LockCertificate.Decode(file) as Decoded<LockCertificate>.Ok)?.Value));
             }
-
-            return true;
         }
     }
 
@@ -203,7 +203,7 @@ internal sealed class NodeArchive : ILockArchive, IBlobStore
     {
         try
         {
-            await (_isOpen ? lease.RenewAsync(token) : Task.CompletedTask).ConfigureAwait(false);
+            await (IsOpen ? lease.RenewAsync(token) : Task.CompletedTask).ConfigureAwait(false);
             _isAway = false;
             _alarms.Clear(NotArchived, "lease");
         }
@@ -216,7 +216,7 @@ internal sealed class NodeArchive : ILockArchive, IBlobStore
 
     private async Task FillAsync(ReplicaNode replica, CancellationToken token)
     {
-        if (!_isAway && _isOpen && await TryAsync(SendAllAsync).ConfigureAwait(false))
+        if (!_isAway && IsOpen && await TryAsync(SendAllAsync).ConfigureAwait(false))
         {
             _isRefusing = false;
             _alarms.Clear(NotArchived, "write");
@@ -240,9 +240,10 @@ internal sealed class NodeArchive : ILockArchive, IBlobStore
 
     private async Task PruneAsync(ReplicaNode replica, CancellationToken token)
     {
-        while (IsAway)
+        await _opened.Task.WaitAsync(token).ConfigureAwait(false);
+        if (IsAway)
         {
-            await Task.Delay(_period, Time, token).ConfigureAwait(false);
+            return;
         }
 
         foreach ((string name, _) in _locks.Where(one => one.Value + SlotsKept <= replica.View.SettledSlot))
@@ -309,9 +310,14 @@ internal sealed class NodeArchive : ILockArchive, IBlobStore
         }
         catch (IOException failure)
         {
-            _isRefusing = true;
-            _alarms.Raise(NotArchived, CauseOf(failure), "write", exception: failure);
+            Refuse(failure);
             return false;
         }
+    }
+
+    private void Refuse(IOException failure)
+    {
+        _isRefusing = true;
+        _alarms.Raise(NotArchived, CauseOf(failure), "write", exception: failure);
     }
 }

@@ -47,12 +47,16 @@ internal sealed class HostArchive(
         ArchiveStore store = ArchiveStore.Open(address);
         if (signs && silo.AddProviders is null)
         {
-            await ArchiveCheck.WaitAsync(store, Folder, deployment.L1ChainId, Say, token).ConfigureAwait(false);
+            await ArchiveCheck.PatientlyAsync(
+                () => ArchiveCheck.RunAsync(store, Folder, deployment.L1ChainId, token),
+                away => Say($"waiting for the archive {store.Address}: {away.Rule}"),
+                token).ConfigureAwait(false);
             _lease = new(store, Lease.NameOf(deployment), deployment.Genesis.Timing.L1Slot, TimeProvider.System, Say);
         }
 
+        FolderStore local = new(Path.Combine(Folder, NodeParts.BlobsFolder));
         NodeArchive archive =
-            new(store, deployment, new FolderStore(Path.Combine(Folder, NodeParts.BlobsFolder)), _lease, alarms);
+            new(store, Lease.FolderOf(deployment), deployment.Genesis.Timing.Slot, local, _lease, alarms);
 
         // A silo takes the lease once it can read its cluster's store.
         if (_lease is not null && !silo.IsClustered)

@@ -122,10 +122,11 @@ internal sealed partial class NodeSync(
     /// <summary>The archive's locks that the replica lacks. It gets their blocks from the blobs.</summary>
     private async Task<List<LockCertificate>> ReadArchivedAsync(CancellationToken token)
     {
-        List<(string Name, LockCertificate? Lock)> found =
-            archive is null ? [] : await archive.ReadLocksAsync(replica.View, token).ConfigureAwait(false);
+        List<(string Name, LockCertificate? Lock)> found = archive is null
+            ? []
+            : await archive.ReadLocksAsync(replica.View.SettledSlot, replica.View.Locks, token).ConfigureAwait(false);
 
-        // An old copy's stored view of L1 lacks the newer committees.
+        // An old copy's stored view of L1 lacks the newer committees. So this waits for L1, as a first start does.
         while (!l1.HasReadL1 && found.Exists(one => one.Lock is { } held && !redrawn.IsValid(held, l1.View!)))
         {
             await Task.Delay(Poll, time, token).ConfigureAwait(false);

@@ -27,14 +27,14 @@ public sealed class ArchiveServers : IAsyncDisposable
 
     /// <summary>Opens it by its address, as <c>--blobs</c> does.</summary>
     /// <param name="kind"><c>folder</c>, <c>azure</c> or <c>s3</c>.</param>
-    /// <param name="isReadOnly">Whether the server lets this client only read.</param>
-    internal async Task<ArchiveStore> OpenAsync(string kind, bool isReadOnly = false)
+    /// <param name="denied">What the server does not let this client do: <c>write</c>, or <c>list</c> on Azure.</param>
+    internal async Task<ArchiveStore> OpenAsync(string kind, string denied = "")
     {
         string name = $"a{Guid.NewGuid():N}";
         ArchiveStore store = ArchiveStore.Open(kind switch
         {
-            "azure" => await CreateContainerAsync(name, isReadOnly),
-            "s3" => await CreateBucketAsync(name, isReadOnly),
+            "azure" => await CreateContainerAsync(name, denied),
+            "s3" => await CreateBucketAsync(name, isReadOnly: denied == "write"),
             _ => Path.Combine(_folder, name),
         });
 
@@ -43,7 +43,7 @@ public sealed class ArchiveServers : IAsyncDisposable
         return store;
     }
 
-    private async Task<string> CreateContainerAsync(string name, bool isReadOnly)
+    private async Task<string> CreateContainerAsync(string name, string denied)
     {
         Assert.SkipWhen(AzuriteProcess.Find() is null, "Azurite is not installed");
         _azurite ??= await AzuriteProcess.StartAsync(Token);
@@ -51,8 +51,9 @@ public sealed class ArchiveServers : IAsyncDisposable
             new Uri(_azurite.Address, name),
             new StorageSharedKeyCredential(AzuriteProcess.Account, AzuriteProcess.AccountKey));
         await container.CreateAsync(cancellationToken: Token);
-        BlobContainerSasPermissions rights = BlobContainerSasPermissions.Read | BlobContainerSasPermissions.List
-            | (isReadOnly ? 0 : BlobContainerSasPermissions.Write | BlobContainerSasPermissions.Delete);
+        BlobContainerSasPermissions rights = BlobContainerSasPermissions.Read
+            | (denied == "list" ? 0 : BlobContainerSasPermissions.List)
+            | (denied == "write" ? 0 : BlobContainerSasPermissions.Write | BlobContainerSasPermissions.Delete);
         return container.GenerateSasUri(rights, TimeProvider.System.GetUtcNow().AddHours(1)).AbsoluteUri;
     }
 

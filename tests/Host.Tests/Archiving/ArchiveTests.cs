@@ -70,11 +70,12 @@ public sealed class ArchiveTests(ArchiveServers servers) : IClassFixture<Archive
     }
 
     [Theory]
-    [InlineData("azure")]
-    [InlineData("s3")]
-    public async Task A_read_only_archive_is_refused_with_its_cause_and_without_its_secret(string kind)
+    [InlineData("azure", "write")]
+    [InlineData("azure", "list")]
+    [InlineData("s3", "write")]
+    public async Task An_archive_that_denies_a_right_is_refused_with_its_cause_and_no_secret(string kind, string denied)
     {
-        ArchiveStore store = await servers.OpenAsync(kind, isReadOnly: true);
+        ArchiveStore store = await servers.OpenAsync(kind, denied);
         StorageException refusal = await Assert.ThrowsAsync<StorageException>(
             () => ArchiveCheck.RunAsync(store, _folder, AnvilProcess.ChainId, Token));
         Assert.Contains("denies access", refusal.Rule, StringComparison.Ordinal);

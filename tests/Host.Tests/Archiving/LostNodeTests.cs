@@ -59,6 +59,7 @@ public sealed class LostNodeTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Long")]
     public async Task Locked_transactions_outlive_a_lost_disk_an_old_copy_a_twin_an_absent_archive_and_a_lost_prover()
     {
         await using BeaconNode beacon = await BeaconNode.StartAsync(
@@ -90,7 +91,12 @@ public sealed class LostNodeTests : IAsyncLifetime, IDisposable
         await LockAndKillAsync();
         Directory.Delete(Data, recursive: true);
         Directory.Move(old, Data);
+
+        // L1 hangs at that start, and the copy knows none of the committees that have signed the archive's locks.
+        Assert.True(RunningProgram.Send(_safe.L1.ProcessId, UnixSignal.Stop));
         await StartNodeAsync("== the data folder is an old copy");
+        await PassAsync(TimeSpan.FromMinutes(1));
+        Assert.True(RunningProgram.Send(_safe.L1.ProcessId, UnixSignal.Continue));
         await _node!.StartedAsync();
         await UntilProvenAsync();
 
