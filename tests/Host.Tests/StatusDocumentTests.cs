@@ -13,6 +13,7 @@ namespace Cloud.Host.Tests;
 
 /// <summary>What the Status API says of the past, after its process has ended and started again.</summary>
 [Trait("Category", "EndToEnd")]
+[Trait("Time", "Driven")]
 public sealed class StatusDocumentTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("documents-").FullName;
