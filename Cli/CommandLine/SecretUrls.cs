@@ -22,10 +22,6 @@ internal static class SecretUrls
         ["--blobs"] = ArchiveVariable,
     };
 
-    /// <summary>The archive that the environment names; null for none.</summary>
-    public static string? Archive =>
-        Environment.GetEnvironmentVariable(ArchiveVariable) is { Length: > 0 } address ? address : null;
-
     /// <summary>Finds an option whose URL has a password or a key. The refusal does not repeat it.</summary>
     /// <param name="arguments">As the shell gives them.</param>
     public static (string What, string Remedy)? Find(string[] arguments)

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.CommandLine.Parsing;
 using Cloud.Bridge.Tokens;
 using Cloud.Cli.CommandLine;
 using Cloud.Cli.Funds;
@@ -22,13 +21,7 @@ internal static class ClaimCommand
     {
         PayerOptions payer = new();
         Option<Uri?> beacon = new("--beacon") { Description = "L1's beacon node, for blobs that the data folder does not have (default: PRECONF_L1_BEACON)", CustomParser = OptionValues.Server };
-        Option<ArchiveStore?> archive = new("--blobs")
-        {
-            Description = "The rollup's archive, for the blobs that the data folder does not have "
-                + $"(default: {SecretUrls.ArchiveVariable})",
-            Arity = ArgumentArity.ExactlyOne,
-            CustomParser = OpenArchive,
-        };
+        ArchiveOption archive = new("The rollup's archive, for the blobs that the data folder does not have");
         Option<DirectoryInfo> data = RollupOptions.Data();
         Option<Address?> to = new("--to") { Description = "Recipient of the funds on L1 (default: the account)", CustomParser = OptionValues.Receiver };
         Option<Address?> token = new("--token") { Description = "L1 address of a bridged ERC-20 token (default: ETH)", CustomParser = OptionValues.Account };
@@ -58,7 +51,8 @@ internal static class ClaimCommand
         command.SetAction(async (arguments, cancellationToken) =>
         {
             DirectoryInfo folder = arguments.GetRequiredValue(data);
-            if (RollupOptions.Find(terminal, null, folder) is not { Deployment: { } deployment })
+            if (!TryOpenArchive(terminal, archive.AddressOf(arguments), out ArchiveStore? named)
+                || RollupOptions.Find(terminal, null, folder) is not { Deployment: { } deployment })
             {
                 return ExitCode.Unusable;
             }
@@ -82,6 +76,7 @@ internal static class ClaimCommand
                 new BridgeSession(terminal, rollup, null, paying.Key, arguments.GetValue(json), SkipsChecks: false),
                 deployment,
                 portal,
+                named,
                 arguments,
                 cancellationToken);
         });
@@ -91,6 +86,7 @@ internal static class ClaimCommand
             BridgeSession session,
             RollupDeployment deployment,
             Address portal,
+            ArchiveStore? named,
             ParseResult arguments,
             CancellationToken cancellationToken)
         {
@@ -121,8 +117,6 @@ internal static class ClaimCommand
                 ? new BeaconBlobSource(new BeaconOptions { Endpoint = node, SecondsPerSlot = (ulong)deployment.Genesis.Timing.L1Slot.TotalSeconds }, terminal.Time)
                 : null;
             FolderStore own = new(Path.Combine(folder.FullName, "blobs"));
-            ArchiveStore? named =
-                arguments.GetValue(archive) ?? (SecretUrls.Archive is { } address ? ArchiveStore.Open(address) : null);
             BlobArchive blobs = new(named is null ? own : new BlobStorePair(own, named), source);
             LastState ended = await LastState.FindAsync(session.Rollup, blobs, cancellationToken).ConfigureAwait(false);
             new FolderMigration(folder.FullName, terminal.Errors.WriteLine).Run();
@@ -157,24 +151,26 @@ internal static class ClaimCommand
         }
     }
 
-    /// <summary>Opens the store while the arguments are parsed, so that a typo is found before a payment.</summary>
-    private static ArchiveStore? OpenArchive(ArgumentResult result)
+    /// <summary>Comes first, so that a typo is found before a payment.</summary>
+    private static bool TryOpenArchive(Terminal terminal, string? address, out ArchiveStore? store)
     {
-        string name = result.Tokens[0].Value;
-        if (!name.Contains("://", StringComparison.Ordinal) && !Directory.Exists(name))
-        {
-            result.AddError($"--blobs names no folder: give {ArchiveStore.Forms}");
-            return null;
-        }
-
+        store = null;
         try
         {
-            return ArchiveStore.Open(name);
+            store = address is null ? null : ArchiveStore.Open(address);
         }
-        catch (StorageException exception)
+        catch (StorageException unfit)
         {
-            result.AddError($"--blobs: {exception.Rule} {exception.Remedy}");
-            return null;
+            terminal.Fail($"{unfit.File}: {unfit.Rule}", unfit.Remedy);
+            return false;
         }
+
+        if (store is FolderStore && !Directory.Exists(address))
+        {
+            terminal.Fail($"the archive {address} is no folder", $"give --blobs {ArchiveStore.Forms}");
+            return false;
+        }
+
+        return true;
     }
 }

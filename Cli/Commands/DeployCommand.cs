@@ -74,11 +74,7 @@ internal static class DeployCommand
         {
             Description = "Check the plan, print the steps and their cost at today's prices, and send nothing",
         };
-        Option<string?> blobs = new("--blobs")
-        {
-            Description = $"The node's archive: {ArchiveStore.Forms}. A public L1 needs one "
-                + $"(default: {SecretUrls.ArchiveVariable})",
-        };
+        ArchiveOption blobs = new($"The node's archive: {ArchiveStore.Forms}. A public L1 needs one");
         Option<FileInfo?> keystore = KeyOptions.Keystore();
         Option<FileInfo?> password = KeyOptions.PasswordFile();
         Option<bool> json = CommonOptions.Json();
@@ -161,7 +157,7 @@ internal static class DeployCommand
             Request request = new(plan, (ulong?)arguments.GetValue(chainId), arguments.GetRequiredValue(data))
             {
                 PasswordFile = arguments.GetValue(password),
-                Archive = arguments.GetValue(blobs) ?? SecretUrls.Archive,
+                Archive = blobs.AddressOf(arguments),
                 Payer = payer,
                 Validators = validators,
                 IsDry = isDry,
@@ -412,7 +408,8 @@ internal static class DeployCommand
         {
             terminal.Console.WriteLine($"rollup {deployment.Genesis.Rollup} is deployed on L1 chain {l1ChainId}; its keys and genesis are in {data.FullName}");
             terminal.Console.WriteLine($"its chain id is {plan.ChainId}");
-            string blobs = archive is null || request.Archive == SecretUrls.Archive ? "" : $" --blobs {archive.Address}";
+            string blobs =
+                archive is null || request.Archive == ArchiveOption.Inherited ? "" : $" --blobs {archive.Address}";
             terminal.Say($"run it with: {Launcher.Node} --l1 URL --data {data.FullName}{blobs}");
         }
 

@@ -24,10 +24,7 @@ internal static class ProveCommand
         {
             Description = "Folder that all provers share for their signatures (default: they approve on L1)",
         };
-        Option<string?> blobs = new("--blobs")
-        {
-            Description = $"The rollup's archive, for blobs that L1 has pruned (default: {SecretUrls.ArchiveVariable})",
-        };
+        ArchiveOption blobs = new("The rollup's archive, for blobs that L1 has pruned");
         ProverKeyOptions key = new();
         Option<string> payerVariable = new("--payer-env")
         {
@@ -71,7 +68,7 @@ internal static class ProveCommand
             Genesis = arguments.GetValue(genesis),
             Data = arguments.GetRequiredValue(data),
             Shares = arguments.GetValue(shares),
-            Blobs = arguments.GetValue(blobs) ?? SecretUrls.Archive,
+            Blobs = blobs.AddressOf(arguments),
             PayerVariable = arguments.GetValue(payerVariable),
             Until = arguments.GetValue(until),
         };

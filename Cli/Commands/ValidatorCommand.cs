@@ -111,7 +111,7 @@ internal static class ValidatorCommand
     {
         Option<bool> force = new("--force")
         {
-            Description = "Exit even if fewer validators than min-committee remain, which can stop the chain",
+            Description = "Exit even if fewer validators than min-committee remain, so that fewer keys make a quorum",
         };
         Command command = Change(
             terminal,

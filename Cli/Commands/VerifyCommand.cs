@@ -123,7 +123,7 @@ internal static class VerifyCommand
                     rung.IsValid,
                     fault = rung.IsSound ? null : rung.Fault.ToString(),
                     rung.Detail,
-                    liable = rung.IsValid && Liability.Of(proof.Rungs[i]) is { } ? new { producer = true, members = 0 } : null,
+                    liable = rung.IsValid && Liability.Of(proof.Rungs[i]) is { } ? new { producer = true } : null,
                     toConfirm = rung.ToConfirm is { } anchor
                         ? new { anchor.Checkpoint, payloadHash = anchor.PayloadHash.ToString(), anchor.BlockNumber, blockHash = anchor.BlockHash.ToString(), transaction = anchor.Transaction?.ToString() }
                         : null,

@@ -97,16 +97,21 @@ public sealed class CloudCommandTests : IDisposable
             verdict.GetProperty("rungs").EnumerateArray().Select(rung => rung.GetProperty("isValid").GetBoolean()));
     }
 
+    [Theory]
+    [InlineData("gs://bucket", "names no store")]
+    [InlineData("/no/such/folder", "is no folder")]
+    public Task A_claim_checks_the_archive_of_the_environment_before_anything_else(string archive, string cause) =>
+        CloudProcess.RefusedAsync(
+            cause, "S3 bucket", new Dictionary<string, string?> { ["PRECONF_BLOBS"] = archive }, "claim");
+
     [Fact]
     public async Task A_proof_says_whom_a_contradiction_of_each_status_costs_stake()
     {
         (_, string output, _) = await RunAsync("verify", Sample, "--committee", Committee, "--json");
         IEnumerable<string> liable = JsonElement.Parse(output).GetProperty("rungs").EnumerateArray()
             .Select(static rung => rung.GetProperty("liable"))
-            .Select(static who => who.ValueKind == JsonValueKind.Null
-                ? "nobody"
-                : $"{who.GetProperty("producer")} {who.GetProperty("members")}");
-        Assert.Equal(["True 0", "True 0", "True 0", "nobody", "nobody", "nobody"], liable);
+            .Select(static who => who.ValueKind == JsonValueKind.Null ? "nobody" : $"{who.GetProperty("producer")}");
+        Assert.Equal(["True", "True", "True", "nobody", "nobody", "nobody"], liable);
     }
 
     [Fact]

@@ -37,8 +37,6 @@ export interface L1Anchor {
 /** Who pays a penalty on L1 for a second signed message of the same kind at the same slot and position. */
 export interface Liability {
   producer: boolean;
-  /** Always 0: a quorum can break its promise without a second message of that kind. */
-  members: number;
 }
 
 export interface RungVerdict {
@@ -153,7 +151,7 @@ export function verify(document: unknown, trust: Trust = {}): Verdict {
       }
       const isValid = needed > 0 ? trust.statusesOnL1 !== undefined : trust.committee !== undefined && committee !== null;
       const isLiable = isValid && ['preconfirmed', 'proposed', 'attested'].includes(status);
-      return { status, isValid, fault: null, ...checked, liable: isLiable ? { producer: true, members: 0 } : null };
+      return { status, isValid, fault: null, ...checked, liable: isLiable ? { producer: true } : null };
     } catch (error) {
       return { status, isValid: false, fault: error instanceof Fault ? error.fault : 'malformed', detail: error instanceof Error ? error.message : String(error), liable: null, toConfirm: null };
     }

@@ -70,10 +70,10 @@ test('a quorum that signed the chunk while it was built is shown by the header t
 test('each status names whom a contradiction costs stake', () => {
   const liable = (name: string) => {
     const proof: unknown = JSON.parse(readFileSync(new URL(`./sample-proof-${name}.json`, import.meta.url), 'utf8'));
-    return verify(proof).rungs.map((rung) => [rung.liable?.producer, rung.liable?.members]);
+    return verify(proof).rungs.map((rung) => rung.liable?.producer);
   };
-  assert.deepEqual(liable('locked'), [[true, 0], [true, 0], [true, 0], [undefined, undefined]]);
-  assert.deepEqual(liable('early'), [[true, 0], [true, 0]]);
+  assert.deepEqual(liable('locked'), [true, true, true, undefined]);
+  assert.deepEqual(liable('early'), [true, true]);
 });
 
 test('a lock is shown by the votes of a quorum over a checkpoint with the chunk', () => {
