@@ -13,7 +13,7 @@ driven=$root/tests/driven/run.sh
 # The programs leave their logs in temporary folders. PostgreSQL runs as another user under root.
 TMPDIR=$(mktemp -d)
 chmod 1777 "$TMPDIR"
-export TMPDIR TIMEFORMAT='%0R s, %0U s of CPU'
+export TMPDIR TIMEFORMAT='%0R s, %0U + %0S s of CPU'
 
 # run NAME COMMAND...
 run() {
@@ -52,7 +52,7 @@ run committee "$driven" "${load[@]}" committee --validators 4 --exits 1 --slot 6
 run forks "$driven" "${load[@]}" governance forks
 run kills "$driven" "${load[@]}" kills --kills 1 --tps 5
 run load "$driven" "${load[@]}" pipeline --validators 4 --tps 10 --slot 6 --seconds 6
-run operators env DRIVEN_SLACK_MS=10 "$driven" "${load[@]}" operators --driven --faults none --tps 4 --seconds 1
+run operators "$driven" "${load[@]}" operators --short --faults none --tps 4 --seconds 1
 run outage "$driven" "${load[@]}" outage --seconds 18 --tps 5
 run overload "$driven" "${load[@]}" overload --validators 4 --best 10 --seconds 12
 run quiet-rollup "$driven" "${load[@]}" quiet

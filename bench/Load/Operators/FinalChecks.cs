@@ -18,7 +18,7 @@ internal sealed class FinalChecks(SharedRollup rollup, PromiseWatch promises, Cl
     private JsonNode? _newest;
     private ulong _height;
 
-    internal async Task RunAsync(int slashed)
+    internal async Task RunAsync(int slashed, bool isShort)
     {
         ICollection<Hash256> sent = promises.Sent;
         await claims.UntilAsync($"all {sent.Count} transactions are on L1", async () =>
@@ -31,10 +31,15 @@ internal sealed class FinalChecks(SharedRollup rollup, PromiseWatch promises, Cl
             $"all nodes have the same block {_height} from L1",
             () => rollup.AllAsync(async node => await node.ReadTipAsync("checkpointed", token) >= _height
                 && JsonNode.DeepEquals((await node.GetAsync($"blocks/{_height}", token))["block"], _newest!["block"])));
-        int[] built = [.. rollup.Members.Select(member => _built.GetValueOrDefault(member.Keys.Signers[0].Address))];
-        claims.Check(!built.Contains(0), $"each member has proposed; their transactions: {string.Join(", ", built)}");
         await CheckPromisesAsync();
         claims.Check(rollup.L1.State.Punishments.Count == slashed, "L1 has slashed nobody who did not sign twice");
+        if (isShort)
+        {
+            return;
+        }
+
+        int[] built = [.. rollup.Members.Select(member => _built.GetValueOrDefault(member.Keys.Signers[0].Address))];
+        claims.Check(!built.Contains(0), $"each member has proposed; their transactions: {string.Join(", ", built)}");
 
         double[] times = promises.Latencies;
         IEnumerable<double> medians = times.Chunk((times.Length / Parts) + 1).Select(part => Percentiles.Of(part).P50);

@@ -44,6 +44,8 @@ internal sealed class OperatorsDrill(
             "--cut-at", "Second at which a member is cut off; its own slot lasts from 12 to 24 (default: 7)", 0, 23);
         Option<int?> cutFor = Number("--cut-for", "Seconds for which it is cut off (default: 35)", 1, 120);
 
+        Option<bool> isShort = Short();
+
         // load.sh starts the driver when it sees this option.
         Option<bool> driven = new("--driven")
         {
@@ -55,7 +57,7 @@ internal sealed class OperatorsDrill(
             "Four operators and a watchtower as processes, 40 ms apart, under load and faults: no attested promise "
                 + "breaks, everything reaches L1, and a quorum takes at most 440 ms at p50 (850 with batches)")
         {
-            seconds, tps, faults, down, cutAt, cutFor, ingest, driven,
+            seconds, tps, faults, down, cutAt, cutFor, ingest, isShort, driven,
         };
         command.Validators.Add(arguments =>
         {
@@ -76,6 +78,7 @@ internal sealed class OperatorsDrill(
                 TimeSpan.FromSeconds(arguments.GetValue(cutFor) ?? 35))
             {
                 Ingest = arguments.GetValue(ingest),
+                IsShort = arguments.GetValue(isShort),
             };
             return DrillChain.RunAsync(
                 options.Duration + TimeSpan.FromMinutes(20), token => RunAsync(options, token), cancellation);
@@ -113,7 +116,7 @@ internal sealed class OperatorsDrill(
             await rollup.StartAsync();
             await LoadAsync(users);
             await new FinalChecks(rollup, _promises, claims, token)
-                .RunAsync(slashed: options.Faults.Contains(OperatorFault.SignTwice) ? 1 : 0);
+                .RunAsync(slashed: options.Faults.Contains(OperatorFault.SignTwice) ? 1 : 0, options.IsShort);
         }
         catch (HttpRequestException failure)
         {
@@ -175,8 +178,8 @@ internal sealed class OperatorsDrill(
         await ReachAsync(options.Duration);
 
         // L1 draws the proposers at random, so a short run may have to wait for one.
-        while (rollup.Members.Except(rollup.L1.Checkpoints.Keys.Where(slot => slot > first).Select(rollup.ProposerOf))
-            .Any())
+        while (!options.IsShort && rollup.Members
+            .Except(rollup.L1.Checkpoints.Keys.Where(slot => slot > first).Select(rollup.ProposerOf)).Any())
         {
             await Task.Delay(rollup.Timetable.Timing.L1Slot, token);
         }
