@@ -72,15 +72,28 @@ internal sealed class BlockMethods(ChainReader chain)
         return default;
     }
 
-    private static ValueTask<RpcError?> GetBlock(RpcCall call)
+    /// <summary>The block that a request names. Who asks for the head, or beyond it, may wait for blocks.</summary>
+    private BlockReference AwaitedIn(RpcCall call)
     {
         BlockReference reference = call.Parameters.RequiredBlock(0);
+        if (reference == BlockReference.Latest
+            || (reference is BlockReference.ByNumber named && named.Number > call.Chain.View.Latest.Number))
+        {
+            chain.Node.NoteAwaited();
+        }
+
+        return reference;
+    }
+
+    private ValueTask<RpcError?> GetBlock(RpcCall call)
+    {
+        BlockReference reference = AwaitedIn(call);
         bool isFull = call.Parameters.Boolean(1, false);
         return WithBlock(call, reference, (block, writer) => BlockJson.WriteBlock(writer, block, isFull));
     }
 
-    private static ValueTask<RpcError?> GetHeader(RpcCall call) =>
-        WithBlock(call, call.Parameters.RequiredBlock(0), (block, writer) => BlockJson.WriteHeader(writer, block), isHeader: true);
+    private ValueTask<RpcError?> GetHeader(RpcCall call) =>
+        WithBlock(call, AwaitedIn(call), (block, writer) => BlockJson.WriteHeader(writer, block), isHeader: true);
 
     private static ValueTask<RpcError?> GetCount(RpcCall call) =>
         WithBlock(call, call.Parameters.RequiredBlock(0), (block, writer) => writer.WriteQuantity((ulong)block.Transactions.Length));

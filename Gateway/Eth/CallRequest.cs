@@ -124,7 +124,7 @@ internal sealed record CallRequest(Address Sender, TransactionFields Fields, boo
             foreach (JsonElement item in Array(name, element.Field(name), ref items))
             {
                 Reader entry = new(item);
-                Address address = entry.Address("address"u8) ?? default;
+                Address address = entry.Required<Address>("address"u8, RpcValues.TryReadAddress);
                 ImmutableArray<Hash256>.Builder keys = ImmutableArray.CreateBuilder<Hash256>();
                 if (entry.Has("storageKeys"u8))
                 {
@@ -158,12 +158,13 @@ internal sealed record CallRequest(Address Sender, TransactionFields Fields, boo
             foreach (JsonElement item in Array(name, element.Field(name), ref items))
             {
                 Reader entry = new(item);
-                UInt256 chain = entry.UInt256("chainId"u8) ?? default;
-                Address address = entry.Address("address"u8) ?? default;
-                ulong nonce = entry.UInt64("nonce"u8) ?? 0;
-                ulong parity = entry.UInt64("yParity"u8) ?? entry.UInt64("v"u8) ?? 0;
-                UInt256 r = entry.UInt256("r"u8) ?? default;
-                UInt256 s = entry.UInt256("s"u8) ?? default;
+                UInt256 chain = entry.Required<UInt256>("chainId"u8, RpcValues.TryReadUInt256);
+                Address address = entry.Required<Address>("address"u8, RpcValues.TryReadAddress);
+                ulong nonce = entry.Required<ulong>("nonce"u8, RpcValues.TryReadUInt64);
+                ulong parity = entry.Required<ulong>(
+                    entry.Has("v"u8) && !entry.Has("yParity"u8) ? "v"u8 : "yParity"u8, RpcValues.TryReadUInt64);
+                UInt256 r = entry.Required<UInt256>("r"u8, RpcValues.TryReadUInt256);
+                UInt256 s = entry.Required<UInt256>("s"u8, RpcValues.TryReadUInt256);
                 Take(name, entry);
                 list.Add(new Authorization(chain, address, nonce, new Protocol.Crypto.Signature(r, s, parity is 1 or 28 ? (byte)1 : parity is 0 or 27 ? (byte)0 : byte.MaxValue)));
             }
@@ -204,6 +205,18 @@ internal sealed record CallRequest(Address Sender, TransactionFields Fields, boo
                 Fault = $"{System.Text.Encoding.UTF8.GetString(name)}: {fault}";
                 IsMalformed = true;
             }
+        }
+
+        /// <summary>A field for which zero would give an answer about another transaction.</summary>
+        private T Required<T>(ReadOnlySpan<byte> name, TryRead<T> read)
+            where T : struct
+        {
+            if (!Has(name))
+            {
+                Refuse(name, "the required field is missing");
+            }
+
+            return Read(name, read) ?? default;
         }
 
         private T? Read<T>(ReadOnlySpan<byte> name, TryRead<T> read)

@@ -46,9 +46,10 @@ internal sealed class LogMethods(RpcOptions options)
 
         // Who has everything up to the head asks for what comes after it: that is nothing yet. For all else beyond the head an empty answer would be taken for the truth about blocks to come.
         bool isUpToDate = to is BlockReference.Tagged && from == last + 1;
-        if (Math.Max(query.From is BlockReference.ByNumber && !isUpToDate ? from : 0, to is BlockReference.ByNumber ? last : 0) > view.Latest.Number)
+        ulong head = to == BlockReference.Pending ? last : view.Latest.Number;
+        if (Math.Max(query.From is BlockReference.ByNumber && !isUpToDate ? from : 0, to is BlockReference.ByNumber ? last : 0) > head)
         {
-            return RpcError.InvalidParams($"block range extends beyond current head block 0x{view.Latest.Number:x}");
+            return RpcError.InvalidParams($"block range extends beyond current head block 0x{head:x}");
         }
 
         // "pending" starts at the lowest block that is not sealed.

@@ -54,6 +54,11 @@ internal sealed class PolledFilter : IDisposable
     /// <returns>False if the node cannot tell any more what the client has missed.</returns>
     public bool TryWriteChanges(RpcCall call, RpcOptions options)
     {
+        if (_kind == FilterKind.Blocks)
+        {
+            _node.NoteAwaited();
+        }
+
         lock (_gate)
         {
             Utf8JsonWriter writer = call.Result;

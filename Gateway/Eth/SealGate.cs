@@ -98,9 +98,9 @@ internal sealed class SealGate(ChainReader chain, PositionGate positions)
         _ => null,
     };
 
-    /// <summary>The highest sealed block that a range needs, or pending if it has none.</summary>
+    /// <summary>The highest sealed block that a range needs, or pending if it waits for none.</summary>
     internal static BlockReference? EndOf(BlockReference? from, BlockReference? to) =>
-        from == BlockReference.Pending || (from is BlockReference.ByNumber && to == BlockReference.Pending) ? from : to;
+        from == BlockReference.Pending ? from : to;
 
     private bool IsAhead(IPAddress client, ReplicaView view)
     {

@@ -221,9 +221,11 @@ internal static class BlockJson
         ulong before = index == 0 ? 0 : block.Receipts[index - 1].CumulativeGasUsed;
         writer.WriteQuantity("cumulativeGasUsed"u8, receipt.CumulativeGasUsed);
         writer.WriteQuantity("gasUsed"u8, receipt.CumulativeGasUsed - before);
+
+        // As on geth, a deployment that failed has the address too.
         writer.WriteAddressOrNull(
             "contractAddress"u8,
-            transaction.To is null && receipt.Succeeded && transaction.TryGetSender(out Address sender)
+            transaction.To is null && transaction.TryGetSender(out Address sender)
                 ? Execution.Evm.VirtualMachine.ContractAddress(in sender, receipt.DepositNonce ?? transaction.Nonce)
                 : null);
         if (hasLogs)

@@ -41,6 +41,12 @@ internal sealed class SubscriptionHub(
             list = [.. list, subscriber];
         }
 
+        // A client may subscribe only after its receipt, when the chain rests again and no head would come.
+        if (subscriber.Kind == SubscriptionKind.NewHeads)
+        {
+            node.NoteAwaited();
+        }
+
         return new Entry(this, subscriber);
     }
 

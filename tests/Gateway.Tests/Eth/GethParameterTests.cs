@@ -146,12 +146,43 @@ public sealed class GethParameterTests
     }
 
     [Fact]
+    public async Task An_authorization_or_an_access_list_that_lacks_a_field_is_refused_by_its_name()
+    {
+        await using TestChain chain = await TestChain.StartAsync();
+        string[] fields = ["chainId", "address", "nonce", "yParity", "r", "s"];
+        foreach (string lacking in fields)
+        {
+            object[] authorizationList = [fields.Except([lacking])
+                .ToDictionary(static name => name, static name => name == "address" ? $"{Somebody}" : "0x1")];
+            await RefusedAsync(
+                chain, $" {lacking}: the required", "eth_estimateGas", new { to = Somebody, authorizationList });
+        }
+
+        object[] accessList = [new { storageKeys = Array.Empty<string>() }];
+        await RefusedAsync(chain, "address: the required", "eth_call", new { to = Somebody, accessList });
+    }
+
+    [Fact]
+    public async Task The_receipt_of_a_deployment_that_reverts_has_the_address()
+    {
+        await using TestChain chain = await TestChain.StartAsync();
+        Hash256 hash =
+            await chain.SendAsync(chain.Transfer(0, 0, gas: 100_000, data: [0x5f, 0x5f, 0xfd], creates: true));
+        await chain.SealAsync();
+        JsonElement receipt = await chain.ResultAsync("eth_getTransactionReceipt", $"{hash}");
+        Assert.Equal(
+            ("0x0", $"{Execution.Evm.VirtualMachine.ContractAddress(chain.User(0), 0)}"),
+            (receipt.GetProperty("status").GetString(), receipt.GetProperty("contractAddress").GetString()));
+    }
+
+    [Fact]
     public async Task Parameters_and_methods_without_an_effect_here_are_refused_by_name()
     {
         await using TestChain chain = await TestChain.StartAsync();
         object call = new { to = Somebody };
         object withdrawals = new { withdrawals = new[] { new { amount = "0x1" } } };
-        object[] authorizationList = [new { address = Somebody }];
+        object[] authorizationList =
+            [new { chainId = "0x0", address = Somebody, nonce = "0x0", yParity = "0x0", r = "0x1", s = "0x1" }];
         foreach ((string words, object?[] request) in ((string, object?[])[])
         [
             ("beaconRoot", ["eth_call", call, "latest", null, new { beaconRoot = $"0x{1:x64}" }]),

@@ -242,6 +242,8 @@ public sealed class PendingTests
         Assert.Equal(1, pending.GetArrayLength());
         Assert.Equal(ZeroHash, pending[0].GetProperty("blockHash").GetString());
         Assert.Equal("0x2", pending[0].GetProperty("blockNumber").GetString());
+        Assert.Equal($"{pending}", $"{await Logs(new { fromBlock = "0x2", toBlock = "pending" })}");
+        Assert.Equal(0, (await Logs(new { fromBlock = "0x3", toBlock = "pending" })).GetArrayLength());
         Assert.Equal(1, (await Logs(new { fromBlock = "0x0", toBlock = "0x1" })).GetArrayLength());
         Assert.Equal(0, (await Logs(new { fromBlock = "0x0", toBlock = "pending", address = Receiver.ToString() })).GetArrayLength());
         string topic = $"0x{new string('0', 62)}2a";
