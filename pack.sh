@@ -12,7 +12,7 @@ Builds these packages into artifacts/packages, for this machine's CPU architectu
   PreconfCloud               the node, a .NET tool: preconf-cloud
   PreconfCloud.Cli           the command line, a .NET tool: cloud
   PreconfCloud.Testing       an in-process rollup for tests, with its dependencies
-  PreconfCloud.GplContracts  WETH9 and the EntryPoints for block 0, under the GPL
+  PreconfCloud.GplContracts  WETH9, the EntryPoints and CreateX for block 0, under the GPL and AGPL
   preconf-verify             the proof verifier, an npm package
   preconf-prover             the second implementation's prover, an npm package
 docs/build/test-chain.md and docs/operate/deploy.md say how to install them.

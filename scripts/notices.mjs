@@ -69,6 +69,10 @@ const parts = {
       ...predeploy('WETH9', 'canonical-weth', terms('GPL-3.0', 'Copyright (C) 2015, 2016, 2017 Dapphub')),
       source: 'https://github.com/gnosis/canonical-weth, and contracts/WETH9.sol in that package',
     },
+    {
+      ...predeploy('CreateX', '@nomicfoundation/ignition-core', terms('AGPL-3.0', 'Copyright the authors of CreateX')),
+      source: 'https://github.com/pcaversaccio/createx',
+    },
     ...['0.6', '0.7', '0.8'].map(entryPoint),
     openZeppelin('the EntryPoints'),
   ],

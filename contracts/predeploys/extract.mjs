@@ -18,6 +18,10 @@ const creation = {
 };
 const gpl = {
   weth: find('canonical-weth/build/contracts/WETH9.json', artifact),
+  // The data of the signed transaction that Hardhat Ignition sends on a local chain: 12,054 bytes.
+  createX: find(
+    '@nomicfoundation/ignition-core/dist/src/internal/execution/strategy/createx-artifact.js',
+    /8080b92f16([0-9a-f]{24108})/),
   entryPoint06: find('account-abstraction-0.6/artifacts/EntryPoint.json', artifact),
   entryPoint07: find('account-abstraction-0.7/artifacts/EntryPoint.json', artifact),
   entryPoint08: find('account-abstraction-0.8/artifacts/EntryPoint.json', artifact),

@@ -19,7 +19,7 @@ namespace Cloud.Deployment.Genesis;
 /// <remarks>
 /// The build takes their code from the npm packages of contracts/predeploys. Their constructors run here, because
 /// immutables hold the chain id, domain separators and the addresses of helper contracts. WETH9 and the EntryPoints are
-/// under the GPL, so only a program that references the package PreconfCloud.GplContracts has them.
+/// under the GPL, and CreateX is under the AGPL, so only a program with the package PreconfCloud.GplContracts has them.
 /// </remarks>
 public static class Predeploys
 {
@@ -29,7 +29,7 @@ public static class Predeploys
     private const string GplAssembly = "Cloud.GplContracts";
 
     private const string Lack =
-        "block 0 lacks WETH9 and the ERC-4337 EntryPoints 0.6, 0.7 and 0.8, because this program has no "
+        "block 0 lacks WETH9, CreateX and the ERC-4337 EntryPoints 0.6, 0.7 and 0.8, because this program has no "
         + "Cloud.GplContracts.dll; to have them, deploy with a build that has the package PreconfCloud.GplContracts";
 
     private static readonly JsonNode Code = Load(typeof(Predeploys).Assembly);
@@ -50,6 +50,9 @@ public static class Predeploys
     private static readonly Address Weth = Address.Parse("0x4200000000000000000000000000000000000006");
     private static readonly Address GasPriceOracle = Address.Parse("0x420000000000000000000000000000000000000F");
     private static readonly Address SafeFactory = Address.Parse("0x914d7Fec6aaC8cd542e72Bca78B30650d45643d7");
+
+    // CreateX has its address from this account's first transaction, and holds that address as an immutable.
+    private static readonly Address CreateXDeployer = Address.Parse("0xeD456e05CaAb11d66C4c797dD6c1D6f9A7F352b5");
 
     /// <summary>Multicall3, which is the same on every chain.</summary>
     public static GenesisAccount Multicall3 { get; } = new(
@@ -111,6 +114,10 @@ public static class Predeploys
             Multicall3,
             new(GasPriceOracle, UInt256.Zero, 1, ContractArtifact.Load(nameof(GasPriceOracle)).Code),
         ];
+        if (creation.TryGetValue("createX", out code))
+        {
+            accounts.AddRange(Run(EmptyState.Instance, null, code, CreateXDeployer));
+        }
 
         StateChanges deployer = new();
         Hash256 codeHash = Keccak256.Hash(factory.Code.Span);
@@ -128,11 +135,11 @@ public static class Predeploys
 
         return [.. accounts];
 
-        IEnumerable<GenesisAccount> Run(IStateReader state, Address? to, Bytes data)
+        IEnumerable<GenesisAccount> Run(IStateReader state, Address? to, Bytes data, Address from = default)
         {
             execution.Open(state, ForkRules.Osaka, block);
             TransactionFields call = new() { To = to, Data = data, GasLimit = CreationGas };
-            TransactionResult result = execution.Simulate(call, default, keep: true);
+            TransactionResult result = execution.Simulate(call, from, keep: true);
             return result is TransactionResult.Included { Receipt.Succeeded: true }
                 ? CreatedIn(execution.TakeChanges())
                 : throw new InvalidOperationException($"The constructor of a predeploy failed: {result}");
@@ -182,7 +189,7 @@ public static class Predeploys
         catch (Exception exception) when (exception is IOException or BadImageFormatException or JsonException)
         {
             throw new InvalidOperationException(
-                $"{file} has WETH9 and the EntryPoints for block 0, and cannot be loaded: {exception.Message.Trim()}",
+                $"{file} has the GPL contracts for block 0, and cannot be loaded: {exception.Message.Trim()}",
                 exception);
         }
     }

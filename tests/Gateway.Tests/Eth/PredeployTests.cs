@@ -33,6 +33,11 @@ public sealed class PredeployTests
     }
 
     [Fact]
+    public void CreateX_has_the_hash_that_Hardhat_Ignition_checks() => Assert.Equal(
+        "0xbd8a7ea8cfca7b4e5f5041d7d4b17bc317c5ce42cfbc42066a00cf26b43eb53f",
+        $"{Keccak256.Hash(CodeAt("0xba5Ed099633D3B313e4D5F7bdc1305d3c28ba5Ed").Span)}");
+
+    [Fact]
     public async Task Constructors_have_run_for_this_chain()
     {
         await using TestChain chain = await TestChain.StartAsync();

@@ -19,8 +19,8 @@ public sealed class PredeployLicenceTests
         ImmutableArray<GenesisAccount> free = Predeploys.Create(1, gplContracts: null);
         Address[] missing = [.. all.Except(free.Select(static account => account.Address))];
 
-        // WETH, and three EntryPoints with the helper that each creates.
-        Assert.Equal(7, missing.Length);
+        // WETH, CreateX, and three EntryPoints with the helper that each creates.
+        Assert.Equal(8, missing.Length);
         Assert.Contains(Weth, missing);
         Assert.Contains(EntryPoint, missing);
         Assert.Contains(free, static account => account.Address == Permit2);
