@@ -2,7 +2,6 @@ using Cloud.Bridge.Tokens;
 using Cloud.Bridge.Withdrawals;
 using Cloud.Gateway.Status.Documents;
 using Cloud.L1.Client;
-using Cloud.L1.Contracts;
 using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Rollups;
@@ -10,9 +9,10 @@ using Cloud.Settlement.Rollups;
 namespace Cloud.Gateway.Status;
 
 /// <summary>What the standard bridge pays for a withdrawal. The portal only knows that the bridge was called.</summary>
-internal sealed class BridgePayments(IL1Client l1, Address rollup)
+internal sealed class BridgePayments(IL1Client l1, Address rollup, Address portal)
 {
     private TokenBridge? _bridge;
+    private KeptPayments? _kept;
 
     /// <summary>Adds the payment to a withdrawal's document, and corrects its step if it was refused.</summary>
     public async Task<L1Result<WithdrawalDocument>> AddAsync(
@@ -39,18 +39,15 @@ internal sealed class BridgePayments(IL1Client l1, Address rollup)
         {
             Payment = new(isEther ? null : paid.Token, isEther ? null : paid.TokenOnL2, paid.To, paid.Amount),
         };
-        if (document.Step != WithdrawalStep.Paid || paid.Amount.IsZero)
+        if (document.Step != WithdrawalStep.Paid)
         {
             return new L1Result<WithdrawalDocument>.Ok(document);
         }
 
-        // The bridge keeps one sum for each token and receiver, and pays it out whole. A smaller sum cannot include
-        // this payment. A bridge of contract version 2 keeps nothing, and has no such function.
-        return (await ContractWord.ReadAsync(l1, _bridge.OnL1, OwedPayments.Query(paid.Token, paid.To), token))
-            .Map<WithdrawalDocument>(word => new L1Result<WithdrawalDocument>.Ok(
-                word is { } owed && UInt256.FromBigEndian(owed.ToArray()) >= paid.Amount
-                    ? document with { Step = WithdrawalStep.Refused, Next = AdviceOf(paid, isEther) }
-                    : document));
+        _kept ??= new KeptPayments(l1, _bridge, portal);
+        return (await _kept.IsKeptAsync(withdrawal, token))
+            .Map<WithdrawalDocument>(isKept => new L1Result<WithdrawalDocument>.Ok(
+                isKept ? document with { Step = WithdrawalStep.Refused, Next = AdviceOf(paid, isEther) } : document));
     }
 
     private static string AdviceOf(TokenDeposit paid, bool isEther) =>

@@ -56,8 +56,7 @@ internal sealed class WithdrawalBook(ReplicaNode node, IServiceProvider services
             WithdrawalDocument document = new(
                 withdrawal.Hash, withdrawal.Sender, withdrawal.Target, withdrawal.Value, withdrawal.GasLimit,
                 way.Reached, way.PayableAt, way.Next, way.Hold);
-            _payments ??= new BridgePayments(_l1!, node.Genesis.Rollup);
-            if (!(await _payments.AddAsync(document, withdrawal, cancellationToken).ConfigureAwait(false))
+            if (!(await _payments!.AddAsync(document, withdrawal, cancellationToken).ConfigureAwait(false))
                 .TryGet(out WithdrawalDocument? whole, out failure))
             {
                 return Problems.NotReady($"L1 does not answer: {failure.Message}");
@@ -86,6 +85,7 @@ internal sealed class WithdrawalBook(ReplicaNode node, IServiceProvider services
             return (null, Problems.NotReady($"L1 does not answer: {failure.Message}"));
         }
 
+        _payments = new BridgePayments(_l1, node.Genesis.Rollup, address.GetValueOrDefault());
         _portal = address is { } portal ? new PortalReader(_l1, portal) : null;
         return (_portal, _portal is null ? Problems.NotFound("The rollup is of a version without withdrawals.") : null);
     }

@@ -89,6 +89,54 @@ public sealed class BridgePaymentTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task Only_a_withdrawal_whose_own_payment_was_refused_is_kept_and_only_until_it_is_collected()
+    {
+        await OpenAsync();
+        await DepositAsync();
+        L1Receipt[] left =
+            [await WithdrawAsync(Receiver, 5), await WithdrawAsync(Receiver, 20), await WithdrawAsync(Receiver, 7),
+                await WithdrawAsync(Receiver, 30)];
+        await _chains.CheckpointAsync();
+        KeptPayments payments = new(_chains.L1.Client, _bridge, _chains.Portal);
+        Bytes code = await CodeAsync(_token);
+
+        await PayAsync(left[0], code.ToString());
+        await PayAsync(left[1], Refusing);
+        await PayAsync(left[2], code.ToString());
+        Assert.Equal([1], await KeptAsync());
+
+        // The refusal is now in settled blocks, which are searched once and then remembered.
+        await _chains.L1.AskAsync("anvil_mine", "0x80");
+        Assert.Equal([1], await KeptAsync());
+
+        await OnL1Async(OwedPayments.Retry(_token, Receiver));
+        Assert.Empty(await KeptAsync());
+        await PayAsync(left[3], Refusing);
+        Assert.Equal([3], await KeptAsync());
+
+        async Task PayAsync(L1Receipt withdrawal, string tokenCode)
+        {
+            await SetCodeAsync(_token, tokenCode);
+            Assert.True((await _chains.PayAsync(withdrawal)).Succeeded);
+        }
+
+        async Task<List<int>> KeptAsync()
+        {
+            List<int> kept = [];
+            foreach ((int index, L1Receipt receipt) in left.Index())
+            {
+                Withdrawal withdrawal = receipt.Logs.Select(Withdrawal.Read).OfType<Withdrawal>().Single();
+                if ((await payments.IsKeptAsync(withdrawal, Cancel)).Require())
+                {
+                    kept.Add(index);
+                }
+            }
+
+            return kept;
+        }
+    }
+
+    [Fact]
     public async Task Ether_and_tokens_cross_by_the_older_names_with_the_older_events()
     {
         const string Tokens = "(address,address,address,address,uint256,bytes)";
