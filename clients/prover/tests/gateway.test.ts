@@ -88,6 +88,22 @@ test("with a missing or false node, or no witness, a block runs on the prover's 
   assert.equal(derivation.progress(posted).endorsable, checkpoints.length);
 });
 
+test('a gateway is not blamed when derivation overtakes its follower, and prunes the state', async (t) => {
+  const blocks = await vectorBlocks();
+  const { follower, verifier, derivation, store } = follow(t, blocks);
+  const posted = viewOf(checkpoints.map(proposed));
+  await deriveAll(derivation, posted);
+  const { header } = blocks.at(-1)!.block;
+  t.mock.method(follower.gateway, 'block', (number: bigint) => {
+    if (number === 2n) store.write(() => verifier.blocks.finalise(header));
+    while (verifier.blocks.prune());
+    return Promise.resolve(blocks[Number(number) - 1]!.block);
+  });
+  assert.equal(await follower.step(view), true);
+  assert.equal(await follower.step(posted), false);
+  assert.deepEqual([follower.tip?.header.hash, follower.badWitnesses], [header.hash, 0]);
+});
+
 test('a wrong block is named with its transaction and field, until the gateway replaces it', async (t) => {
   const { follower, chain, firstBlock, start, verifier, store } = follow(t);
   const position = toHex(word(0x10));

@@ -35,9 +35,14 @@ export class BlockStore {
     return this.store.get(nameOf(linkTo(plan.block.header))) === termsOf(plan);
   }
 
+  /** The height of the final block. The states below it are gone, or about to go. */
+  get final(): number {
+    return this.store.get<number>('final') ?? 0;
+  }
+
   /** Whether a block is at the final one's height or below it, where no branch can begin any more. */
   isPassed(header: Header): boolean {
-    return header.number <= (this.store.get<number>('final') ?? 0);
+    return header.number <= this.final;
   }
 
   /** How many blocks of a height a gateway has added since L1 last had a new one there. */

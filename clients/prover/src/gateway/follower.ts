@@ -50,6 +50,19 @@ export class Follower {
 
   /** Says whether more blocks wait. It throws for as long as the prover disagrees. */
   async step(view: View): Promise<boolean> {
+    const { blocks } = this.verifier;
+    const { final } = blocks;
+    try {
+      return await this.follow(view);
+    } catch (error) {
+      // While it catches up, derivation overtakes this step and prunes what the step needs. No gateway is at fault,
+      // and the next step begins at the new final block.
+      if (!this.dispute && blocks.final > Math.max(final, Number(this.tip?.header.number ?? 0))) return true;
+      throw error;
+    }
+  }
+
+  private async follow(view: View): Promise<boolean> {
     this.allowance.observe(view.head, this.derivation.tipOf(baseOf(view.ledger).number));
     const committed = await this.gateway.header('committed');
     const tip = await this.align(view, committed);
