@@ -6,7 +6,7 @@ using Cloud.Protocol.Primitives;
 namespace Cloud.Cli.Funds;
 
 /// <summary>Checks that a receiver can get funds and use them.</summary>
-/// <remarks>The bridge page has the same rules. Both pass tests/vectors/bridge/receivers.json.</remarks>
+/// <remarks>The bridge page has the same rules. Both pass tests/vectors/bridge/checks.json.</remarks>
 internal static class Receivers
 {
     // EIP-7702: such code belongs to an account with a key, which is the same on every chain.

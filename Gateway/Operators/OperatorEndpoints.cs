@@ -217,7 +217,16 @@ internal sealed partial class OperatorEndpoints(
         string[] parts = exception.Message.Split('\'');
         if (!exception.Message.StartsWith("The JSON property", StringComparison.Ordinal) || parts.Length < 2)
         {
-            return exception.Message;
+            string? name = exception.Path?[1..].TrimStart('.');
+            Type? type = typeof(TRequest).GetProperties()
+                .FirstOrDefault(one => one.Name.Equals(name, StringComparison.OrdinalIgnoreCase))?.PropertyType;
+            string? form = type == typeof(long?) ? "a whole number such as 1000"
+                : type == typeof(double?) || type == typeof(decimal?) ? "a number such as 7.5"
+                : type == typeof(DateTimeOffset?) ? "a time such as 2027-01-31T00:00:00Z"
+                : null;
+            return form is null
+                ? $"the JSON is broken at {exception.Path ?? "$"}, or that field is repeated or of another type."
+                : $"{name} takes one value, {form}.";
         }
 
         string[] fields = [.. typeof(TRequest).GetProperties().Select(property => JsonNamingPolicy.CamelCase.ConvertName(property.Name))];

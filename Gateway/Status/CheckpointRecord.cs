@@ -74,6 +74,9 @@ internal sealed class CheckpointRecord
 
     public uint Chunks => (uint)(LastBlock.Number + 1 - FirstBlock);
 
+    /// <summary>What finds it: its own hash, and those of its transaction and its block on L1.</summary>
+    public Hash256?[] Hashes() => [Hash, Posted?.Transaction, LandedIn?.Hash];
+
     /// <summary>L1 no longer has it.</summary>
     public void Unpost() =>
         (IsOnL1, LandedIn, LandedAt, Posted, Cost, ProvenIn, ProvenAt) = (false, null, null, null, null, null, null);

@@ -225,7 +225,7 @@ internal sealed class SlotStore(
         SlotBytes + slot.Chunks.Sum(static chunk => ChunkBytes + (chunk.Body?.Bytes ?? 0));
 
     private static IEnumerable<Hash256> HashesOf(SlotRecord slot) =>
-        slot.Chunks.Select(static chunk => chunk.Hash).Append(slot.Checkpoint?.Hash).OfType<Hash256>();
+        slot.Chunks.Select(static chunk => chunk.Hash).Concat(slot.Checkpoint?.Hashes() ?? []).OfType<Hash256>();
 
     private static byte[] BodyKeyOf(ChunkRecord chunk) =>
         RecordKey.Of(StatusArchive.Bodies, (chunk.Slot << OrdinalBits) | (ushort)chunk.Ordinal);

@@ -287,7 +287,7 @@ internal sealed partial class StatusBook
     {
         using (Enter())
         {
-            bool IsWanted(CheckpointRecord? one) => hash is null ? one is { IsOnL1: true } && one.Number == number : one?.Hash == hash;
+            bool IsWanted(CheckpointRecord? one) => hash is null ? one is { IsOnL1: true } && one.Number == number : one?.Hashes().Contains(hash) == true;
             SlotRecord? slot = hash is { } wanted ? _slots.Find(wanted)
                 : (_slots.Cached.FirstOrDefault(one => IsWanted(one.Checkpoint))?.Slot
                     ?? _settlement.L1?.FindPosted(number!.Value)?.Record.Slot) is { } posted ? _slots.Find(posted)

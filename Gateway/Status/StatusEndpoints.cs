@@ -526,7 +526,7 @@ internal sealed class StatusEndpoints(
 
         if (book.Checkpoint(null, hash) is { } checkpoint)
         {
-            matches.Add(new SearchMatchDocument("checkpoint", hash.ToString(), $"Checkpoint of slot {checkpoint.Slot}"));
+            matches.Add(new SearchMatchDocument("checkpoint", checkpoint.Hash.ToString(), $"Checkpoint of slot {checkpoint.Slot}"));
         }
 
         if (book.FindChunk(hash) is var (slot, chunk))

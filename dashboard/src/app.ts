@@ -1,8 +1,9 @@
-import { html, nothing, render } from 'lit-html';
-import { api, ApiError, read } from './api/client.js';
-import { EventStream, type StreamState } from './api/stream.js';
-import type { StreamEvent } from './api/types.js';
-import { duration } from './format.js';
+import { html, nothing } from 'lit-html';
+import { api, read } from './api/client.js';
+import { leavePage, reloadPage, Resource } from './api/resource.js';
+import { SharedStream } from './api/shared-stream.js';
+import type { Network, StreamEvent } from './api/types.js';
+import { dayTime, duration } from './format.js';
 import { blocksPage } from './pages/blocks.js';
 import { bridgePage } from './pages/bridge.js';
 import { committeePage } from './pages/committee.js';
@@ -20,9 +21,9 @@ import { parseRoute, type Route } from './router.js';
 import { apply, fromOverview, type Model } from './state/model.js';
 import { rooted, unrooted } from './root.js';
 import { addToWallet } from './view/add-to-wallet.js';
+import { renderKeepingFocus } from './view/focus.js';
 
 const drawEveryMs = 100;
-const retryMs = 3000;
 const snapshotEveryMs = 15_000;
 const navigation = [
   ['/', 'Now'], ['/blocks', 'Blocks'], ['/slots', 'Slots'], ['/checkpoints', 'Checkpoints'], ['/committee', 'Committee'], ['/validators', 'Validators'], ['/incidents', 'Incidents'], ['/publishers', 'Publishers'], ['/health', 'Health'],
@@ -33,32 +34,42 @@ const navigation = [
 export class App {
   #model: Model | null = null;
   #page: Page | null = null;
-  #stream: EventStream | null = null;
-  #streamState: StreamState = 'connecting';
-  #failure: string | null = null;
+  readonly #stream = new SharedStream({
+    last: () => this.#model?.lastEventId ?? null,
+    onEvent: (event) => this.#take(event),
+    onGap: () => this.#catchUp(),
+    onState: (before) => {
+      if (before === 'lost' && this.#stream.state === 'live') {
+        reloadPage();
+        this.#snapshot.stale(0);
+      }
+      this.refresh();
+    },
+  });
+  readonly #snapshot: Resource<void> = new Resource(() => this.#readSnapshot(), () => this.refresh(), snapshotEveryMs).keep();
+  /** The chain that this gateway served until it began to serve another one. */
+  #former: Network | null = null;
+  #hasGap = false;
   #drawn = 0;
   #scheduled = false;
   #width = 0;
-  #loading = false;
-  #held: StreamEvent[] = [];
+  /** The events since the snapshot that is being read was asked for. */
+  #held: StreamEvent[] | null = null;
   #menu = false;
   readonly #addToWallet = addToWallet(() => this.refresh());
 
   constructor(private readonly root: HTMLElement) {}
 
-  async start(): Promise<void> {
+  start(): void {
+    this.#stream.start();
     addEventListener('popstate', () => this.#open());
     document.addEventListener('click', (event) => this.#click(event));
     document.addEventListener('keydown', (event) => this.#key(event));
-    document.addEventListener('visibilitychange', () => this.#stream?.check());
     this.root.replaceChildren();
     this.#draw();
     new ResizeObserver(() => this.#measure()).observe(this.root);
     matchMedia('(prefers-color-scheme: dark)').addEventListener('change', () => this.refresh());
-    await this.#snapshot();
-    this.#open();
     setInterval(() => this.refresh(), 1000);
-    setInterval(() => void this.#snapshot(), snapshotEveryMs);
     requestAnimationFrame(this.#tick);
   }
 
@@ -75,33 +86,27 @@ export class App {
   }
 
   /** Reads everything anew. Events that come meanwhile wait, and are put on top of the snapshot if they are newer. */
-  async #snapshot(): Promise<void> {
-    if (this.#loading) {
-      return;
+  async #readSnapshot(): Promise<void> {
+    const held: StreamEvent[] = (this.#held = []);
+    const overview = await read((signal) => api.GET('/api/v1/overview', { signal })).finally(() => (this.#held = null));
+    const shown = this.#model;
+    const isSame = shown !== null && identityOf(shown.network) === identityOf(overview.network);
+    const model = fromOverview(overview, Date.now(), !isSame ? null : this.#hasGap ? { ...shown, details: [] } : shown);
+    held.forEach((event) => apply(model, event, Date.now()));
+    [this.#model, this.#hasGap] = [model, false];
+    if (!isSame) {
+      this.#former = shown?.network ?? null;
+      this.#open();
     }
-    this.#loading = true;
-    try {
-      const model = fromOverview(await read((signal) => api.GET('/api/v1/overview', { signal })), Date.now(), this.#model);
-      for (const event of this.#held) {
-        apply(model, event, Date.now());
-      }
-      this.#model = model;
-      this.#failure = null;
-      if (model.details.length < 2) {
-        await this.#previous(model);
-      }
-      if (this.#stream === null) {
-        this.#follow(undefined);
-      }
-    } catch (error) {
-      this.#failure = error instanceof ApiError ? error.message : String(error);
-      if (this.#model === null) {
-        setTimeout(() => void this.#snapshot().then(() => this.#model !== null && this.#page === null && this.#open()), retryMs);
-      }
+    if (model.details.length < 2) {
+      await this.#previous(model);
     }
-    this.#held = [];
-    this.#loading = false;
-    this.refresh();
+  }
+
+  #catchUp(): void {
+    this.#hasGap = true;
+    void this.#snapshot.load();
+    reloadPage();
   }
 
   /** The slot below the one that is built: its checkpoint is on its way. */
@@ -119,28 +124,13 @@ export class App {
     }
   }
 
-  #follow(transaction: string | undefined): void {
-    this.#stream?.stop();
-    this.#stream = new EventStream(this.#stream?.last ?? this.#model?.lastEventId ?? null, {
-      ...(transaction === undefined ? {} : { transaction }),
-      onEvent: (event) => this.#take(event),
-      onState: (state) => {
-        this.#streamState = state;
-        this.refresh();
-      },
-    });
-    this.#stream.start();
-  }
-
   #take(event: StreamEvent): void {
+    this.#held?.push(event);
     if (this.#model === null) {
       return;
     }
     if (event.event === 'reset') {
-      void this.#snapshot();
-    }
-    if (this.#loading) {
-      this.#held.push(event);
+      this.#catchUp();
     }
     apply(this.#model, event, Date.now());
     this.#page?.event?.(event);
@@ -152,13 +142,10 @@ export class App {
       return;
     }
     this.#page?.dispose?.();
-    const before = this.#page?.transaction;
+    leavePage();
     this.#page = this.#pageOf(parseRoute(unrooted(location.pathname), location.search));
     this.#menu = false;
     document.title = `${this.#page.title} · ${this.#model.network.name}`;
-    if (this.#page.transaction !== before) {
-      this.#follow(this.#page.transaction);
-    }
     this.#draw();
   }
 
@@ -227,7 +214,7 @@ export class App {
     const path = unrooted(location.pathname);
     const model = this.#model;
     const alarms = model === null ? 0 : model.health.checks.filter((check) => check.status !== 'ok').length;
-    render(html`<a class="skip" href="#main">Skip to content</a>
+    renderKeepingFocus(html`<a class="skip" href="#main">Skip to content</a>
       <header class="top"><a class="brand" href=${rooted('/')}><svg viewBox="0 0 32 32" aria-hidden="true"><g><rect x="4" y="19" width="5" height="8" rx="1" opacity=".4"></rect><rect x="11" y="14" width="5" height="13" rx="1" opacity=".6"></rect><rect x="18" y="9" width="5" height="18" rx="1" opacity=".8"></rect><rect x="25" y="5" width="4" height="22" rx="1"></rect></g></svg><span>Preconf Cloud</span></a>
         <span class="network">${model === null ? '' : html`${model.network.name} <span class="num">${model.network.chainId}</span>`}</span>
         <form class="search" role="search" @submit=${(event: SubmitEvent) => this.#search(event)}><label class="sr" for="q">Search by hash, height, slot or address</label><input id="q" name="q" type="search" placeholder="Hash, block, slot or address" autocomplete="off" spellcheck="false" aria-keyshortcuts="/" /><kbd aria-hidden="true">/</kbd></form>
@@ -239,15 +226,15 @@ export class App {
         const mark = href === '/health' && alarms > 0 ? html`<span class="dot warn" title=${`${alarms} checks failed`}></span>` : nothing;
         return html`<li><a href=${rooted(href)} aria-current=${isCurrent ? 'page' : nothing}>${name}${mark}</a></li>`;
       })}</ul>${model === null ? nothing : this.#addToWallet(model.network)}</nav>
-      <main id="main" tabindex="-1">${this.#banner()}${this.#verdict(path)}${model === null ? html`<p class="empty" aria-busy="true">${this.#failure === null ? 'Reading the state of the rollup…' : 'Nothing to show yet.'}</p>` : this.#page?.view() ?? nothing}</main>`, this.root);
+      <main id="main" tabindex="-1">${this.#change()}${this.#banner()}${this.#verdict(path)}${model === null ? html`<p class="empty" aria-busy="true">${this.#snapshot.error === null ? 'Reading the state of the rollup…' : 'Nothing to show yet.'}</p>` : this.#page?.view() ?? nothing}</main>`, this.root);
     this.#measure();
     this.#moveNow();
   }
 
   /** Whether what is shown is of now. */
   #signal() {
-    const silence = this.#stream?.silence ?? 0;
-    const state = this.#failure !== null && this.#model === null ? 'lost' : this.#streamState;
+    const silence = this.#stream.silence;
+    const state = this.#snapshot.error !== null && this.#model === null ? 'lost' : this.#stream.state;
     const text = state === 'live' ? (silence > 2500 ? `${duration(Math.floor(silence / 1000) * 1000)} old` : 'Live') : state === 'silent' ? `Silent for ${duration(Math.floor(silence / 1000) * 1000)}` : state === 'connecting' ? 'Connecting' : 'Reconnecting';
 
     // A stream that is live says nothing about the chain.
@@ -259,17 +246,23 @@ export class App {
   /** On the overview always, and on every other page while the node cannot do its job. */
   #verdict(path: string) {
     const model = this.#model;
-    const isOld = this.#streamState === 'silent' || this.#streamState === 'lost';
+    const isOld = this.#stream.state === 'silent' || this.#stream.state === 'lost';
     const isDue = model !== null && (path === '/' || (model.health.status === 'unavailable' && path !== '/health'));
     return isDue && !(isOld && model.health.status === 'ok') ? verdict(model) : nothing;
   }
 
+  #change() {
+    const [former, network] = [this.#former, this.#model?.network];
+    return former === null ? nothing : html`<div class="notice warn" role="alert">This gateway now serves another chain: ${network?.name} (${network?.chainId}), which began at ${dayTime(network?.timing.genesis)}. Nothing below is of ${former.name} (${former.chainId}) as it was before.</div>`;
+  }
+
   #banner() {
     const { model } = this;
-    if (this.#failure !== null && this.#streamState !== 'live') {
-      return html`<div class="notice bad" role="alert"><strong>${this.#failure}</strong> Trying again every few seconds${model === null ? '' : '; what is below is old'}.</div>`;
+    const { error } = this.#snapshot;
+    if (error !== null) {
+      return model === null ? html`<div class="notice bad" role="alert"><strong>${error.message}</strong> This page keeps trying.</div>` : this.#snapshot.mark();
     }
-    return this.#streamState === 'silent' || (this.#streamState === 'lost' && model !== null) ? html`<div class="notice warn" role="alert">The event stream is ${this.#streamState === 'silent' ? 'silent' : 'interrupted'}. What is below is as of position <span class="num">${model?.position ?? '–'}</span>; nothing will be missed once it is back.</div>` : nothing;
+    return this.#stream.state === 'silent' || (this.#stream.state === 'lost' && model !== null) ? html`<div class="notice warn" role="alert">The event stream is ${this.#stream.state === 'silent' ? 'silent' : 'interrupted'}. What is below is as of position <span class="num">${model?.position ?? '–'}</span>; nothing will be missed once it is back.</div>` : nothing;
   }
 
   get model(): Model | null {
@@ -359,6 +352,11 @@ export class App {
       picture.querySelector('.now')?.setAttribute('transform', `translate(${Math.min(Math.max(x, 0), picture.clientWidth)},0)`);
     }
   }
+}
+
+/** Development chains share chain ids and addresses, but not their genesis time. */
+function identityOf({ chainId, l1ChainId, rollup, timing }: Network): string {
+  return [chainId, l1ChainId, rollup, Date.parse(timing.genesis)].join();
 }
 
 function theme(): 'system' | 'light' | 'dark' {

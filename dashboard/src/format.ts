@@ -1,6 +1,4 @@
 const grouped = new Intl.NumberFormat('en-GB');
-const clock = new Intl.DateTimeFormat('en-GB', { hour: '2-digit', minute: '2-digit', second: '2-digit', timeZone: 'UTC' });
-const day = new Intl.DateTimeFormat('en-GB', { day: 'numeric', month: 'short', timeZone: 'UTC' });
 
 /** What stands where there is no value. */
 export const none = '–';
@@ -53,18 +51,16 @@ export function ago(ms: number): string {
   return ms < 1000 ? 'just now' : `${duration(ms < 60_000 ? Math.floor(ms / 1000) * 1000 : ms)} ago`;
 }
 
-/** The time of day in UTC with tenths of a second where asked. */
+/** The time of day, with milliseconds where asked. It is for a page that shows the day elsewhere. */
 export function time(instant: string | null | undefined, milliseconds = false): string {
-  if (instant === null || instant === undefined) {
-    return none;
-  }
-  const date = new Date(instant);
-  return milliseconds ? `${clock.format(date)}.${String(date.getUTCMilliseconds()).padStart(3, '0')}` : clock.format(date);
+  return instant === null || instant === undefined ? none
+    : `${new Date(instant).toISOString().slice(11, milliseconds ? 23 : 19)}\u00a0UTC`;
 }
 
-/** Day and time in UTC. */
-export function dayTime(instant: string | null | undefined): string {
-  return instant === null || instant === undefined ? none : `${day.format(new Date(instant))} ${time(instant)}`;
+/** The date and the time of day. */
+export function dayTime(instant: string | null | undefined, milliseconds = false): string {
+  return instant === null || instant === undefined ? none
+    : `${new Date(instant).toISOString().slice(0, 10)} ${time(instant, milliseconds)}`;
 }
 
 /** The two ends of a long hash or address. */

@@ -9,4 +9,4 @@ const root = document.querySelector<HTMLElement>('#app');
 if (root === null) {
   throw new Error('The page has no place for the dashboard.');
 }
-void new App(root).start();
+new App(root).start();

@@ -1,3 +1,5 @@
+import { ungroup } from './input.js';
+
 /** Where the reader is. */
 export type Route =
   | { page: 'overview' }
@@ -25,10 +27,17 @@ const number = /^\d{1,15}$/;
 const hash = /^0x[0-9a-f]{64}$/;
 const address = /^0x[0-9a-f]{40}$/;
 
+// Wallets and other explorers use these words (EIP-3091).
+const otherWords = new Map([
+  ['block', 'blocks'], ['slot', 'slots'], ['checkpoint', 'checkpoints'], ['transaction', 'tx'], ['token', 'address'],
+  ['account', 'address'],
+]);
+
 /** Reads a path. Hex may be written in any case. */
 export function parseRoute(path: string, query = ''): Route {
   const parts = decode(path).toLowerCase().split('/').filter((part) => part !== '');
-  const [first, second, third, fourth] = parts;
+  const [word = '', second, third, fourth] = parts;
+  const first = otherWords.get(word) ?? word;
   const rest = parts.length;
   if (rest === 0) {
     return { page: 'overview' };
@@ -73,6 +82,16 @@ export function parseRoute(path: string, query = ''): Route {
     return { page: 'chunk', slot: Number(second), chunk: Number(fourth) };
   }
   return { page: 'missing', path };
+}
+
+/** What the gateway is asked for a search, and the kind of match that the text prefers. It may be a page's URL. */
+export function readSearch(text: string): { q: string; kind: string | undefined } {
+  const [, word, named] = /(?:^|\/)(block|slot|checkpoint|tx|transaction|address|token|account)s?[/ ]+([^?]+?)\/?(?:\?.*)?$/i.exec(text) ?? [];
+  const key = named ?? text;
+  return {
+    q: ungroup(key.replace(/^#/, '').replace('/chunks/', '/')),
+    kind: word?.toLowerCase() ?? (key.startsWith('#') ? 'checkpoint' : undefined),
+  };
 }
 
 /** The path of what a search found. */

@@ -1,3 +1,6 @@
+/** Something that was not done, with the cause and the remedy in words for the user. */
+export class Refusal extends Error {}
+
 /**
  * Text from a contract or a wallet, safe to show: control and invisible characters become escapes, so that they cannot
  * reorder or hide what stands around them.
@@ -9,6 +12,16 @@ export function plain(text: string, maxLength = 300): string {
     return `\\u${found.codePointAt(0)!.toString(16).padStart(4, '0')}`;
   });
   return characters.length > maxLength ? `${escaped}…` : escaped;
+}
+
+/** What a node, a wallet or the page said, without viem's additions and a last full stop. */
+export function wordsOf(error: unknown, maxLength = 300): string {
+  const { details, shortMessage, message } = Object(error) as Record<string, unknown>;
+  return plain(String(details || shortMessage || message || error), maxLength).replace(/\.$/, '');
+}
+
+export function sentenceOf(error: unknown): string {
+  return `${wordsOf(error, 1000)}.`;
 }
 
 /** An amount in its smallest unit as a decimal number with all its digits. */

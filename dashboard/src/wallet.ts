@@ -1,14 +1,12 @@
+import { within } from './api/client.js';
 import type { Network } from './api/types.js';
 import { rooted } from './root.js';
-import { plain } from './text.js';
+import { Refusal, wordsOf } from './text.js';
 
 /** A browser wallet (EIP-1193). */
 export interface Provider {
   request(call: { method: string; params?: unknown }): Promise<unknown>;
 }
-
-/** Something that was not done, with the cause and the remedy in words for the user. */
-export class Refusal extends Error {}
 
 // Codes of EIP-1193 and EIP-3326.
 const declined = 4001;
@@ -46,8 +44,13 @@ export async function addRollup(wallet: Provider, network: Network): Promise<voi
   });
 }
 
+/** A request that opens no prompt, and so has a time limit. */
+export function askWallet(wallet: Provider, call: Parameters<Provider['request']>[0]): Promise<unknown> {
+  return within('wallet', () => wallet.request(call));
+}
+
 export async function chainOf(wallet: Provider): Promise<number> {
-  return Number(await wallet.request({ method: 'eth_chainId' }));
+  return Number(await askWallet(wallet, { method: 'eth_chainId' }));
 }
 
 /** Puts the wallet on one of the two chains. A wallet that lacks the rollup is asked to add it. */
@@ -79,9 +82,7 @@ export function isDeclined(error: unknown): boolean {
 
 /** A wallet's error as the end of a sentence. Wallets throw plain objects as well as errors. */
 export function walletWords(error: unknown): string {
-  const { message } = Object(error) as { message?: unknown };
-  const words = isDeclined(error) ? 'the request was declined' : typeof message === 'string' ? message : String(error);
-  return `${plain(words).replace(/\.$/, '')}.`;
+  return `${isDeclined(error) ? 'the request was declined' : wordsOf(error)}.`;
 }
 
 /** Mobile wallets wrap the code in an internal error. */

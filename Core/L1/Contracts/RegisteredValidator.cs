@@ -43,7 +43,7 @@ public sealed record RegisteredValidator(Address Address, Address Withdrawer, UI
     /// <returns>Such as <c>in the set, with a stake of 1 ETH</c>.</returns>
     public string Describe() => Status switch
     {
-        RegistrationStatus.None => "not registered",
+        RegistrationStatus.None => "not registered, or its stake is withdrawn",
         RegistrationStatus.Queued => $"joins the set in the next epoch, with a stake of {EtherAmount.Text(Stake)}",
         RegistrationStatus.Active => $"in the set, with a stake of {EtherAmount.Text(Stake)}",
         _ when WithdrawableAt is { } at => $"out of the set; {EtherAmount.Text(Stake)} can be withdrawn for {Withdrawer} from {at:u} on",

@@ -8,7 +8,7 @@ const maxLosses = 3;
 /** What the user is told where the answer is that of an earlier attempt. */
 export const earlierNote = 'An earlier attempt had done this. Nothing was repeated, and this is its answer.';
 
-export interface Changed<T> {
+interface Changed<T> {
   data: T;
   /** Whether an attempt before this call had done it. */
   isEarlier: boolean;

@@ -26,18 +26,28 @@ export interface Outcome<T> {
 /** A call of the API that ends when the signal says so. */
 export type Call<T> = (signal: AbortSignal) => Promise<Outcome<T>>;
 
-/** Makes a call, and waits so long for the answer. */
-export async function read<T>(call: Call<T>, signal?: AbortSignal): Promise<T> {
-  const limit = AbortSignal.timeout(timeoutMs);
-  let outcome: Outcome<T>;
-  try {
-    outcome = await call(signal === undefined ? limit : AbortSignal.any([signal, limit]));
-  } catch (error) {
-    if (signal?.aborted === true) {
-      throw error;
-    }
-    throw new ApiError(0, null, limit.aborted ? `The gateway did not answer within ${timeoutMs / 1000} s.` : 'The gateway cannot be reached.');
-  }
+/** Waits a limited time for an answer. The signal then ends the request, if that can be ended. */
+export function within<T>(who: string, ask: (signal: AbortSignal) => Promise<T>, limitMs = timeoutMs): Promise<T> {
+  const abort = new AbortController();
+  return new Promise((resolve, reject) => {
+    const timer = setTimeout(() => {
+      reject(new ApiError(0, null, `The ${who} did not answer within ${limitMs / 1000} s.`));
+      abort.abort();
+    }, limitMs);
+    void Promise.resolve(abort.signal).then(ask).then(resolve, reject).finally(() => clearTimeout(timer));
+  });
+}
+
+/** A request to the gateway, with its time limit. */
+export function reach<T>(request: (signal: AbortSignal) => Promise<T>, limitMs?: number): Promise<T> {
+  return within('gateway', (signal) => request(signal).catch(() => {
+    throw new ApiError(0, null, 'The gateway cannot be reached.');
+  }), limitMs);
+}
+
+/** Makes a call, and throws its refusal. */
+export async function read<T>(call: Call<T>): Promise<T> {
+  const outcome = await reach(call);
   if (!outcome.response.ok || outcome.data === undefined) {
     throw refusalOf(outcome.response, outcome.error);
   }
@@ -46,5 +56,9 @@ export async function read<T>(call: Call<T>, signal?: AbortSignal): Promise<T> {
 
 function refusalOf(response: Response, error: unknown): ApiError {
   const problem = typeof error === 'object' && error !== null ? (error as Problem) : null;
-  return new ApiError(response.status, problem, problem?.detail ?? problem?.title ?? `The gateway answered ${response.status}.`);
+
+  // The gateway's own words for a 401 are for programs, and explain a header.
+  const words = response.status === 401 ? 'The gateway does not accept this key. It is mistyped, revoked or expired.'
+    : problem?.detail ?? problem?.title ?? `The gateway answered ${response.status}.`;
+  return new ApiError(response.status, problem, words);
 }

@@ -13,8 +13,6 @@ export interface Source {
 }
 
 export interface StreamOptions {
-  /** Hash of the transaction to follow besides everything else. */
-  transaction?: string;
   onEvent(event: StreamEvent): void;
   onState(state: StreamState): void;
   open?(url: string): Source;
@@ -76,17 +74,8 @@ export class EventStream {
     }
   }
 
-  /** Goes on from a snapshot that was read anew. */
-  resumeAfter(id: string): void {
-    this.#last = id;
-  }
-
   #connect(): void {
-    const types = this.#options.transaction === undefined ? liveEvents : [...liveEvents, 'transaction'];
-    const query = new URLSearchParams({ types: types.join(',') });
-    if (this.#options.transaction !== undefined) {
-      query.set('transaction', this.#options.transaction);
-    }
+    const query = new URLSearchParams({ types: liveEvents.join(',') });
     if (this.#last !== null) {
       query.set('after', this.#last);
     }
@@ -100,8 +89,8 @@ export class EventStream {
         this.#again();
       }
     };
-    for (const name of [...types, ...controls]) {
-      source.addEventListener(name, (message: MessageEvent<string>) => this.#take(source, name as EventName, message));
+    for (const name of [...liveEvents, ...controls]) {
+      source.addEventListener(name, (message: MessageEvent<string>) => this.#take(source, name, message));
     }
   }
 

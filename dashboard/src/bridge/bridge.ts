@@ -1,18 +1,21 @@
 import type { Address, Hex } from 'viem';
+import { Resource } from '../api/resource.js';
 import type { Network } from '../api/types.js';
 import { attempt } from '../chain/decoding.js';
-import { wordsOf } from '../chain/failure.js';
-import { chainOf, findWallet, Refusal, requireWallet, switchTo } from '../wallet.js';
+import { readAmount, readHash } from '../input.js';
+import { Refusal, sentenceOf } from '../text.js';
+import { chainOf, findWallet, requireWallet, switchTo } from '../wallet.js';
 import { Chain } from './chain.js';
 import { deposit, followDeposit } from './deposit.js';
-import { readAmount, readHash, readReceiver } from './input.js';
 import { askedTransfer, followPrompt, sentTransfer, type Draft } from './prompt.js';
-import { accountOf, l2, Session, Uncertain, type BeforePrompt } from './session.js';
-import { amountOf, depositToken, findToken, withdrawToken } from './token.js';
+import { readReceiver } from './receivers.js';
+import { accountOf, checkL2, l2, NextStep, Session, Uncertain, type BeforePrompt } from './session.js';
+import { amountOf, balanceOf, depositToken, findToken, withdrawToken, type Token } from './token.js';
 import { isFinished, newTransfer, Transfers, type Transfer } from './transfers.js';
 import { advance, findProgress, followWithdrawal, readDelay, Warning, withdraw } from './withdrawal.js';
 
 const pollEveryMs = 2000;
+const addressLength = 42;
 
 // A reorganisation can undo a last step, so this many of the newest transfers are read once even if finished.
 const rechecked = 10;
@@ -22,27 +25,41 @@ export type Place = 'wallet' | 'transfer' | 'lookup' | Hex;
 
 export interface Message {
   place: Place;
-  tone: 'progress' | 'warning' | 'refusal';
+  tone: 'progress' | 'next' | 'warning' | 'refusal';
   text: string;
+}
+
+/** What the wallet shows without a prompt. `l1` is null while it is on another network. */
+interface Standing {
+  account: Address | null;
+  l1: Chain | null;
+}
+
+/** A balance names its account, since the wallet can have another one before the next read succeeds. */
+export interface Balance {
+  account: Address | null;
+  amount: bigint | null;
 }
 
 /** The bridge page's state and actions. One action runs at a time. */
 export class Bridge {
   transfers: Transfer[];
-  account: Address | null = null;
-  balances: Record<'L1' | 'L2', bigint | null> = { L1: null, L2: null };
+  readonly wallet: Resource<Standing>;
+  readonly balances: Record<'L1' | 'L2', Resource<Balance>>;
+
+  /** The token in the form, with the account's balances of it. */
+  token: Resource<{ token: Token } & Record<'L1' | 'L2', Balance>> | null = null;
   message: Message | null = null;
   isBusy = false;
 
   /** The withdrawal delay in milliseconds, once the wallet has been on L1. */
   delayMs: number | null = null;
 
-  /** Why a transfer's state, or the wallet's, could not be read at the last poll. */
+  /** Why a transfer's state, or the delay, could not be read at the last poll. */
   readonly stale = new Map<Place, string>();
 
   readonly #store: Transfers;
-  #timer: ReturnType<typeof setTimeout> | undefined;
-  #isDisposed = false;
+  #isL2Checked = false;
 
   /** The entry whose prompt this page waits for. The form says so, and the list leaves it out. */
   #asking: Hex | null = null;
@@ -50,22 +67,37 @@ export class Bridge {
   constructor(private readonly network: Network, private readonly draw: () => void) {
     this.#store = new Transfers(network, attempt(() => localStorage));
     this.transfers = this.#store.all();
-    void this.#poll(true);
+    this.wallet = new Resource((shown) => this.#readWallet(shown), draw, pollEveryMs);
+    const ether = (side: 'L1' | 'L2') => new Resource(
+      () => this.#readBalance(side, (chain, account) => chain.balance(account)), draw, pollEveryMs);
+    this.balances = { L1: ether('L1'), L2: ether('L2') };
+    new Resource<true>((isRead) => this.#readTransfers(isRead === null), () => this.#changed(), pollEveryMs);
   }
 
   get isDurable(): boolean {
     return this.#store.isDurable;
   }
 
-  dispose(): void {
-    this.#isDisposed = true;
-    clearTimeout(this.#timer);
+  /** Looks up the token that is typed, once the text is as long as an address. */
+  showToken(address: string): void {
+    this.token?.dispose();
+    this.token = address.length < addressLength ? null : new Resource(async (shown) => {
+      const l1 = this.wallet.value?.l1;
+      const token = shown?.token ?? (l1 == null ? null : await findToken(l1, address));
+      if (token === null) {
+        throw new Refusal('It is read through the wallet, so connect that and switch it to L1.');
+      }
+      const held = (side: 'L1' | 'L2') =>
+        this.#readBalance(side, (chain, account) => balanceOf(chain, token[`on${side}`], account));
+      return { token, L1: await held('L1'), L2: await held('L2') };
+    }, this.draw, 2 * pollEveryMs);
   }
 
   connect(): Promise<boolean> {
     return this.#act('wallet', false, async () => {
-      this.account = await accountOf(requireWallet(), true);
+      await accountOf(requireWallet(), true);
       await switchTo(requireWallet(), this.network, 'L1');
+      await this.wallet.load();
     });
   }
 
@@ -165,9 +197,9 @@ export class Bridge {
       this.message = null;
       return true;
     } catch (error) {
-      const cause = error instanceof Refusal ? error.message : `${wordsOf(error)}.`;
-      const text = sends && !(error instanceof Uncertain) ? `Nothing was sent. ${cause}` : cause;
-      this.message = { place, tone: error instanceof Warning ? 'warning' : 'refusal', text };
+      const isUnsent = sends && !(error instanceof Uncertain || error instanceof NextStep);
+      const tone = error instanceof NextStep ? 'next' : error instanceof Warning ? 'warning' : 'refusal';
+      this.message = { place, tone, text: `${isUnsent ? 'Nothing was sent. ' : ''}${sentenceOf(error)}` };
       return false;
     } finally {
       this.isBusy = false;
@@ -180,22 +212,17 @@ export class Bridge {
     this.draw();
   }
 
-  async #poll(isFirst: boolean): Promise<void> {
-    if (isFirst || !document.hidden) {
-      const due = this.#store.all().filter(
-        (transfer, index) => !isFinished(transfer) || (isFirst && index < rechecked));
-      const l1 = await this.#reading('wallet', () => this.#readWallet());
-      if (l1 !== null && this.account !== null) {
-        this.delayMs ??= await this.#reading('wallet', () => readDelay(l1, this.network));
-      }
-      for (const transfer of due) {
-        await this.#reading(transfer.hash, () => this.#follow(transfer, l1));
-      }
+  async #readTransfers(isFirst: boolean): Promise<true> {
+    await this.wallet.load();
+    const { account = null, l1 = null } = this.wallet.value ?? {};
+    if (l1 !== null && account !== null) {
+      this.delayMs ??= await this.#reading('wallet', () => readDelay(l1, this.network));
     }
-    if (!this.#isDisposed) {
-      this.#changed();
-      this.#timer = setTimeout(() => void this.#poll(false), pollEveryMs);
+    const due = this.#store.all().filter((transfer, index) => !isFinished(transfer) || (isFirst && index < rechecked));
+    for (const transfer of due) {
+      await this.#reading(transfer.hash, () => this.#follow(transfer, l1));
     }
+    return true;
   }
 
   async #follow(transfer: Transfer, l1: Chain | null): Promise<void> {
@@ -214,23 +241,30 @@ export class Bridge {
       this.stale.delete(place);
       return value;
     } catch (error) {
-      this.stale.set(place, error instanceof Refusal ? error.message : `${wordsOf(error)}.`);
+      this.stale.set(place, sentenceOf(error));
       return null;
     }
   }
 
-  /** Reads the account and its balances without a prompt; returns L1 if the wallet is on it. */
-  async #readWallet(): Promise<Chain | null> {
+  async #readWallet(shown: Standing | null): Promise<Standing> {
     const wallet = findWallet();
     const { l1ChainId } = this.network;
     const account = wallet === undefined ? null : await accountOf(wallet, false);
     const l1 = wallet !== undefined && (await chainOf(wallet)) === l1ChainId
       ? Chain.behind(wallet, 'L1', l1ChainId) : null;
-    this.account = account;
-    this.balances = {
-      L1: account === null || l1 === null ? null : await l1.balance(account),
-      L2: account === null ? null : await l2.balance(account),
-    };
-    return l1;
+    if (account !== shown?.account || (l1 === null) !== (shown.l1 === null)) {
+      [this.balances.L1, this.balances.L2, this.token].forEach((resource) => resource?.stale(0));
+    }
+    return { account, l1 };
+  }
+
+  async #readBalance(side: 'L1' | 'L2', read: (chain: Chain, account: Address) => Promise<bigint>): Promise<Balance> {
+    const { account = null, l1 = null } = this.wallet.value ?? {};
+    const chain = side === 'L1' ? l1 : l2;
+    if (account !== null && chain === l2 && !this.#isL2Checked) {
+      await checkL2(this.network);
+      this.#isL2Checked = true;
+    }
+    return { account, amount: account === null || chain === null ? null : await read(chain, account) };
   }
 }

@@ -2,8 +2,9 @@ import {
   BaseError, createPublicClient, custom, TransactionNotFoundError, TransactionReceiptNotFoundError, type Address,
   type Hex, type PublicClient,
 } from 'viem';
-import { revertData, revertReason, wordsOf } from '../chain/failure.js';
-import { chainOf, Refusal, type Provider } from '../wallet.js';
+import { isEvmFailure, revertData, revertReason } from '../chain/failure.js';
+import { Refusal, wordsOf } from '../text.js';
+import { askWallet, chainOf, type Provider } from '../wallet.js';
 
 export interface Call {
   to: Address;
@@ -13,13 +14,6 @@ export interface Call {
 
 /** The gas that a call needs, or why it fails. */
 export type Simulation = { gas: bigint } | { failure: string };
-
-// What nodes say when the EVM, and not the node or the connection, ends a call.
-const evmFailure = new RegExp(
-  'revert|out of gas|gas required|invalid (opcode|jump)|insufficient funds|stack ?(underflow|overflow|limit)' +
-    '|EVM error|VM execution error',
-  'i',
-);
 
 // EIP-7702: such code belongs to an account with a key, which is the same on every chain.
 const delegation = '0xef0100';
@@ -31,7 +25,7 @@ export class Chain {
   /** A chain behind the wallet. The user can switch networks at any time, so each request checks the network. */
   static behind(wallet: Provider, name: 'L1' | 'L2', id: number): Chain {
     const request = async (call: { method: string; params?: unknown }) => {
-      const result = await wallet.request(call).then((value) => ({ value }), (error: unknown) => ({ error }));
+      const result = await askWallet(wallet, call).then((value) => ({ value }), (error: unknown) => ({ error }));
       const actual = await chainOf(wallet);
       if (actual !== id) {
         throw new Error(`the wallet is on chain ${actual}, not on chain ${id}`);
@@ -88,10 +82,6 @@ export class Chain {
       },
     ));
   }
-}
-
-export function isEvmFailure(error: unknown): boolean {
-  return revertData(error) !== undefined || evmFailure.test(wordsOf(error));
 }
 
 function orNull<T>(answer: Promise<T>, absent: new (...args: never[]) => BaseError): Promise<T | null> {

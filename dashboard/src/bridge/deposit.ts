@@ -3,7 +3,7 @@ import {
 } from 'viem';
 import { serializeTransaction } from 'viem/op-stack';
 import { rollupAbi, tokenBridgeAbi } from '../chain/abi.js';
-import { Refusal } from '../wallet.js';
+import { Refusal } from '../text.js';
 import type { Chain } from './chain.js';
 import { failureOnL2, followUnmined } from './inclusion.js';
 import { l2, type BeforePrompt, type Session } from './session.js';

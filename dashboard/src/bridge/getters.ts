@@ -1,6 +1,7 @@
 import { encodeFunctionData, erc20Abi, size, type Address, type Hex } from 'viem';
-import { Refusal } from '../wallet.js';
-import { isEvmFailure, type Chain } from './chain.js';
+import { isEvmFailure } from '../chain/failure.js';
+import { Refusal } from '../text.js';
+import type { Chain } from './chain.js';
 
 type Getter = 'name' | 'symbol' | 'decimals';
 

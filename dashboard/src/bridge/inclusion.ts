@@ -1,6 +1,7 @@
 import type { Hex } from 'viem';
-import { frameReason, wordsOf } from '../chain/failure.js';
+import { frameReason } from '../chain/failure.js';
 import { trace } from '../chain/gateway.js';
+import { wordsOf } from '../text.js';
 import type { Chain } from './chain.js';
 import type { Transfer } from './transfers.js';
 

@@ -10,7 +10,7 @@ export function outlook({ exitMs, pausedUntil, changes }: Governance): View {
   return html`<p class="lead">${exitMs === null ? nothing : html`A withdrawal takes up to ${duration(exitMs)} while
       proofs arrive, and less if all provers sign.`} ${next === undefined ? 'No change is scheduled.' : nothing}</p>
     ${next === undefined ? nothing : html`<p class="notice warn">The owner has
-      <a href=${rooted('/governance')}>scheduled a change</a>, which can take effect from ${dayTime(next)} UTC.</p>`}
+      <a href=${rooted('/governance')}>scheduled a change</a>, which can take effect from ${dayTime(next)}.</p>`}
     ${pausedUntil === null ? nothing
-      : html`<p class="notice warn">Payouts are paused until ${dayTime(pausedUntil)} UTC.</p>`}`;
+      : html`<p class="notice warn">Payouts are paused until ${dayTime(pausedUntil)}.</p>`}`;
 }

@@ -1,8 +1,8 @@
 import { encodeFunctionData, type Address, type Hex } from 'viem';
 import { tokenBridgeAbi } from '../chain/abi.js';
-import { Refusal } from '../wallet.js';
+import { Refusal } from '../text.js';
 import type { Chain } from './chain.js';
-import { l2, type Session } from './session.js';
+import { l2, NextStep, type Session } from './session.js';
 import type { Token } from './token.js';
 import { isFinished, newTransfer, opening, type Transfers } from './transfers.js';
 
@@ -35,8 +35,8 @@ export async function prepareCrossing(session: Session, token: Token, transfers:
     const data = encodeFunctionData({ abi: tokenBridgeAbi, functionName: 'announce' });
     follow(await session.send(l2, 'the opening of the bridge', { to: bridgeOnL2, data, value: 0n }, ''));
   }
-  throw new Refusal('The token bridge is not open yet, so no tokens have moved. '
-    + 'Prove and finalize the withdrawal that opens it, and deposit again.');
+  throw new NextStep('The token bridge is not open yet, so no tokens have moved. '
+    + 'Prove and finalize the withdrawal that opens it, under Transfers, and deposit again.');
 
   async function create(
     chain: Chain, what: string, address: Address, to: Address, data: Hex, sent?: (hash: Hex) => void,

@@ -1,13 +1,17 @@
 import { isAddress, isHash, toHex, type Address, type Hex } from 'viem';
 import type { Network } from '../api/types.js';
 import { rollupAbi } from '../chain/abi.js';
+import { isEvmFailure } from '../chain/failure.js';
 import { gateway } from '../chain/gateway.js';
-import { exactEther } from '../text.js';
-import { chainOf, isDeclined, Refusal, switchTo, walletWords, type Provider } from '../wallet.js';
-import { Chain, isEvmFailure, type Call } from './chain.js';
+import { exactEther, Refusal } from '../text.js';
+import { askWallet, chainOf, isDeclined, switchTo, walletWords, type Provider } from '../wallet.js';
+import { Chain, type Call } from './chain.js';
 
 /** The wallet was asked to send, and did not say whether it has. */
 export class Uncertain extends Refusal {}
+
+/** No failure: the user must do something else first. */
+export class NextStep extends Refusal {}
 
 /** Runs when all checks have passed, just before the wallet asks. It returns what to do if the user declines. */
 export type BeforePrompt = (chain: Chain, call: Call) => Promise<() => void>;
@@ -15,12 +19,21 @@ export type BeforePrompt = (chain: Chain, call: Call) => Promise<() => void>;
 /** The L2 as the gateway has it. */
 export const l2 = new Chain('L2', gateway);
 
+/** A proxy can send JSON-RPC to another node than the Status API. */
+export async function checkL2({ chainId }: Network): Promise<void> {
+  const actual = await l2.ask((client) => client.getChainId());
+  if (actual !== chainId) {
+    throw new Refusal(`This gateway's JSON-RPC answers for chain ${actual}, and this rollup is chain ${chainId}.`);
+  }
+}
+
 /** The wallet's account in lower case; null while the page may not see it. */
 export async function accountOf(wallet: Provider, prompts: boolean): Promise<Address | null> {
-  const accounts = await wallet.request({ method: prompts ? 'eth_requestAccounts' : 'eth_accounts' }).catch(
-    (error: unknown) => {
-      throw new Refusal(`The wallet did not connect: ${walletWords(error)}`);
-    });
+  const asked = prompts ? wallet.request({ method: 'eth_requestAccounts' })
+    : askWallet(wallet, { method: 'eth_accounts' });
+  const accounts = await asked.catch((error: unknown) => {
+    throw new Refusal(`The wallet did not connect: ${walletWords(error)}`);
+  });
   const first: unknown = Array.isArray(accounts) ? accounts[0] : null;
   return typeof first === 'string' && isAddress(first, { strict: false }) ? first.toLowerCase() as Address : null;
 }
@@ -58,6 +71,7 @@ export class Session {
     }
     await switchTo(wallet, network, 'L1');
     report('Checking both chains…');
+    await checkL2(network);
     const l1 = Chain.behind(wallet, 'L1', network.l1ChainId);
     const contract = { address: network.rollup as Address, abi: rollupAbi };
 

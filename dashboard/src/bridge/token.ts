@@ -1,18 +1,20 @@
-import { encodeFunctionData, erc20Abi, isAddress, isAddressEqual, zeroHash, type Address, type Hex } from 'viem';
+import { encodeFunctionData, erc20Abi, isAddressEqual, size, zeroHash, type Address, type Hex } from 'viem';
 import { api, read } from '../api/client.js';
 import { tokenBridgeAbi } from '../chain/abi.js';
-import { plain, units } from '../text.js';
-import { Refusal } from '../wallet.js';
+import { readAddress } from '../chain/address.js';
+import { plain, Refusal, sentenceOf, units } from '../text.js';
 import type { Chain } from './chain.js';
 import { readGetters } from './getters.js';
 import { prepareCrossing } from './preparation.js';
 import { checkTakesTokens, type TokenContracts } from './receivers.js';
-import { absent, l2, Uncertain, type BeforePrompt, type Session } from './session.js';
+import { absent, l2, NextStep, Uncertain, type BeforePrompt, type Session } from './session.js';
 import type { Transfers } from './transfers.js';
 
 export type Token = TokenContracts & {
   symbol: string;
   decimals: number;
+  /** False where the token does not state them. Its amounts are then in its smallest unit. */
+  hasDecimals: boolean;
   creation: { deployer: Address } & Record<'bridge' | 'bridgeOnL2' | 'token', Hex>;
 };
 
@@ -21,24 +23,20 @@ const transferGas = 150_000n;
 const approvalTimeoutMs = 300_000;
 
 /** Finds a token by its address on either chain. */
-export async function findToken(l1: Chain, address: string): Promise<Token> {
-  if (!isAddress(address)) {
-    throw new Refusal('The token is not an address, or its checksum is wrong. Copy it again.');
-  }
+export async function findToken(l1: Chain, typed: string): Promise<Token> {
+  const address = readAddress(typed, 'The token');
   const remote = (await l2.code(address)) === undefined ? null : await l2.ask(
     (client) => client.readContract({ address, abi: tokenBridgeAbi, functionName: 'remoteToken' }).catch(absent));
   const onL1 = remote ?? address;
   const params = { path: { address: onL1 }, query: await readGetters(l1, onL1) };
-  const token = await read((signal) => api.GET('/api/v1/tokens/{address}', { params, signal })).catch(
-    (error: Error) => {
-      throw new Refusal(error.message, { cause: error });
-    }) as Token;
+  const token = await read((signal) => api.GET('/api/v1/tokens/{address}', { params, signal })) as Token;
 
   // Any contract can name a token of L1. Only the bridge's own has the address that follows from it.
   if (remote !== null && !isAddressEqual(token.onL2, address)) {
     throw new Refusal('The bridge has not made this token, or it was renamed on L1. The cloud commands can tell.');
   }
-  return { ...token, symbol: plain(token.symbol, 16) };
+  const hasDecimals = size(params.query.decimals) >= 32 && BigInt(params.query.decimals.slice(0, 66)) <= 255n;
+  return { ...token, symbol: plain(token.symbol, 16).trim() || 'tokens', hasDecimals };
 }
 
 export function amountOf({ symbol, decimals }: Pick<Token, 'symbol' | 'decimals'>, amount: bigint): string {
@@ -67,7 +65,8 @@ export async function depositToken(
     const remedy = 'The bridge takes only tokens that it can transfer in full.';
     return await session.send(l1, 'the deposit', call, remedy, before);
   } catch (error) {
-    throw sent.length === 0 ? error : new Uncertain(`Sent: ${sent.join(', ')}. ${(error as Error).message}`);
+    const Kind = error instanceof NextStep ? NextStep : Uncertain;
+    throw sent.length === 0 ? error : new Kind(`Sent: ${sent.join(', ')}. ${sentenceOf(error)}`);
   }
 }
 
@@ -105,7 +104,7 @@ async function check(session: Session, source: Chain, token: Token, to: Address,
   }
 }
 
-async function balanceOf(chain: Chain, address: Address, holder: Address): Promise<bigint> {
+export async function balanceOf(chain: Chain, address: Address, holder: Address): Promise<bigint> {
   return (await chain.code(address)) === undefined ? 0n : chain.ask(
     (client) => client.readContract({ address, abi: erc20Abi, functionName: 'balanceOf', args: [holder] }));
 }

@@ -3,9 +3,10 @@ import { repeat } from 'lit-html/directives/repeat.js';
 import { dayTime, duration } from '../format.js';
 import type { Context } from '../pages/page.js';
 import { exactEther } from '../text.js';
-import { addressLink, facts, hex, l1Hash, panel, txLink, type View } from '../view/parts.js';
+import { addressLink, facts, hex, l1Hash, panel, staleMark, txLink, type View } from '../view/parts.js';
 import { findWallet } from '../wallet.js';
-import { Bridge, type Place } from './bridge.js';
+import { Bridge, type Balance, type Message, type Place } from './bridge.js';
+import { amountOf } from './token.js';
 import { isFinished, stages, type Stage, type Transfer } from './transfers.js';
 
 const kinds = {
@@ -26,21 +27,26 @@ const steps: Record<Transfer['kind'], [string, Stage][]> = {
   withdrawal: [['Started', 'started'], ['Provable', 'provable'], ['Proven', 'delayed'], ['Paid', 'paid']],
 };
 
+/** The classes and the role of a message. */
+const outcomes: Record<Message['tone'], [string, 'status' | 'alert']> = {
+  progress: ['quiet', 'status'],
+  next: ['notice good', 'alert'],
+  warning: ['notice warn', 'alert'],
+  refusal: ['notice bad', 'alert'],
+};
+
 /** The bridge page below its heading. */
 export class BridgeView {
   readonly #bridge: Bridge;
   #kind: Transfer['kind'] = 'deposit';
   #token = '';
+  #message: Message | null = null;
 
   constructor(private readonly context: Context, withdrawal: string | null) {
-    this.#bridge = new Bridge(context.model.network, context.draw);
+    this.#bridge = new Bridge(context.model.network, () => this.#draw());
     if (withdrawal !== null) {
       void this.#bridge.lookUp(withdrawal);
     }
-  }
-
-  dispose(): void {
-    this.#bridge.dispose();
   }
 
   view(): View {
@@ -50,21 +56,49 @@ export class BridgeView {
     </div>`;
   }
 
+  /** On a phone an answer can be below the screen. */
+  #draw(): void {
+    this.context.draw();
+    if (this.#message !== this.#bridge.message) {
+      this.#message = this.#bridge.message;
+      reveal('.outcome');
+    }
+  }
+
+  /** Null unless it is that of the wallet's present account. */
+  #amount(balance: Balance | null, format: (amount: bigint) => string): string | null {
+    const isOwn = balance?.account === this.#bridge.wallet.value?.account;
+    return isOwn && balance?.amount != null ? format(balance.amount) : null;
+  }
+
+  #tokenFacts(): View {
+    const shown = this.#bridge.token?.show('the token', ({ token, L1, L2 }) => html`${facts(
+      ['Balance on L1', this.#amount(L1, (amount) => amountOf(token, amount)) ?? '–'],
+      ['Balance on L2', this.#amount(L2, (amount) => amountOf(token, amount)) ?? '–'],
+      ['Address on L1', hex(token.onL1)],
+      ['Address on L2', hex(token.onL2)],
+    )}${token.hasDecimals ? nothing
+      : html`<p class="note">The token does not state its decimals, so amounts are in its smallest unit.</p>`}`);
+    return shown === undefined ? nothing : html`<div class="token" role="group" aria-label="Token">${shown}</div>`;
+  }
+
   #wallet(): View {
     const bridge = this.#bridge;
-    const { account, balances } = bridge;
+    const { wallet, balances } = bridge;
+    const account = wallet.value?.account ?? null;
     if (findWallet() === undefined) {
       return html`<p class="prose">This browser has no wallet.
         Install one, or open this page in a wallet's browser.</p>`;
     }
-    const connect = (text: string) => html`<button type="button" class="button" ?disabled=${bridge.isBusy}
+    const connect = (text: string) => html`<button type="button" class="button" aria-disabled=${bridge.isBusy}
       @click=${() => void bridge.connect()}>${text}</button>`;
-    const amount = (wei: bigint | null) => (wei === null ? null : exactEther(wei));
     return html`${account === null ? connect('Connect wallet') : html`<div class="balances">${facts(
       ['Account', addressLink(account)],
-      ['On L1', amount(balances.L1) ?? connect('Switch to L1')],
-      ['On L2', amount(balances.L2) ?? '–'],
-    )}</div>`}${this.#message('wallet')}`;
+      ['On L1', wallet.value?.l1 === null ? connect('Switch to L1')
+        : this.#amount(balances.L1.value, exactEther) ?? '–'],
+      ['On L2', this.#amount(balances.L2.value, exactEther) ?? '–'],
+    )}</div>`}${[wallet, balances.L1, balances.L2].find(({ error }) => error !== null)?.mark()}
+      ${this.#outcome('wallet')}`;
   }
 
   #form(): View {
@@ -78,29 +112,37 @@ export class BridgeView {
       if (await (token === '' ? bridge.start(this.#kind, amount, to, isWarned)
         : bridge.startToken(this.#kind, token, amount, to))) {
         (form.elements.namedItem('amount') as HTMLInputElement).value = '';
+        reveal('.transfer');
       }
     };
 
     // A message, above all a warning to accept, is about the fields as they were.
     const edited = (event: Event) => {
-      this.#token = field(event.currentTarget as HTMLFormElement, 'token').trim();
-      bridge.message = null;
+      const token = field(event.currentTarget as HTMLFormElement, 'token').trim();
+      if (token !== this.#token) {
+        bridge.showToken(this.#token = token);
+      }
+      bridge.message = bridge.isBusy ? bridge.message : null;
       this.context.draw();
     };
     const choice = (kind: Transfer['kind']) => html`<label><input type="radio" name="kind" class="sr"
       .checked=${this.#kind === kind} @input=${() => (this.#kind = kind)} />${kinds[kind].verb}</label>`;
     return html`<form @submit=${submitting(submit)} @input=${edited}>
-      <fieldset class="form upright" ?disabled=${bridge.isBusy}>
+      <fieldset class="form upright" aria-disabled=${bridge.isBusy}>
         <div class="choice" role="radiogroup" aria-label="Direction">${choice('deposit')}${choice('withdrawal')}</div>
         <p class="prose">${summary}${delay}</p>
         <label>Token's address, on either chain
-          <input name="token" placeholder="None, for ETH" autocomplete="off" spellcheck="false" /></label>
-        <label>Amount in ${this.#token === '' ? 'ETH' : 'tokens'}
-          <input name="amount" inputmode="decimal" placeholder="0.0" autocomplete="off" /></label>
+          <input name="token" placeholder="None, for ETH" ?readonly=${bridge.isBusy}
+            autocomplete="off" spellcheck="false" /></label>
+        ${this.#tokenFacts()}
+        <label>Amount in ${this.#token === '' ? 'ETH' : bridge.token?.value?.token.symbol ?? 'tokens'}
+          <input name="amount" inputmode="decimal" placeholder="0.0" ?readonly=${bridge.isBusy}
+            autocomplete="off" /></label>
         <label>Receiver on ${destination}
-          <input name="receiver" placeholder="Your own account" autocomplete="off" spellcheck="false" /></label>
+          <input name="receiver" placeholder="Your own account" ?readonly=${bridge.isBusy}
+            autocomplete="off" spellcheck="false" /></label>
         <button class="button primary">${verb}${isWarned ? ' anyway' : ''}</button>
-      </fieldset></form>${this.#message('transfer')}`;
+      </fieldset></form>${this.#outcome('transfer')}`;
   }
 
   #lookup(): View {
@@ -112,7 +154,7 @@ export class BridgeView {
     return html`<form class="form lookup" @submit=${submitting(submit)}>
       <label>Its L2 transaction, if it began elsewhere
         <input name="hash" placeholder="0x…" autocomplete="off" spellcheck="false" /></label>
-      <button class="button" ?disabled=${this.#bridge.isBusy}>Follow</button></form>${this.#message('lookup')}`;
+      <button class="button" aria-disabled=${this.#bridge.isBusy}>Follow</button></form>${this.#outcome('lookup')}`;
   }
 
   #transfers(): View {
@@ -151,24 +193,26 @@ export class BridgeView {
         l1Pending == null ? null : ['L1 transaction', l1Hash(l1Pending, l1Transaction)],
         l2Hash === null ? null : ['L2 transaction', txLink(l2Hash)],
       )}
-      ${isDue ? html`<button type="button" class="button primary" ?disabled=${bridge.isBusy}
+      ${isDue ? html`<button type="button" class="button primary" aria-disabled=${bridge.isBusy}
         @click=${() => void bridge.advance(hash, stage)}>${stage === 'provable' ? 'Prove' : 'Finalize'}</button>`
         : isFinished(transfer) || needsUser || (stage === 'sent' && Date.now() - transfer.at > 3_600_000)
           ? html`<button type="button" class="button" @click=${() => bridge.remove(hash)}>Remove from list</button>`
           : nothing}
-      ${this.#message(hash)}</li>`;
+      ${this.#outcome(hash)}</li>`;
   }
 
-  #message(place: Place): View {
+  #outcome(place: Place): View {
     const { message, stale } = this.#bridge;
     if (message?.place !== place) {
-      const cause = stale.get(place);
-      return cause === undefined ? nothing : html`<p class="note untrusted">This may be out of date. ${cause}</p>`;
+      return staleMark(stale.get(place));
     }
-    return message.tone === 'progress' ? html`<p class="outcome quiet" role="status">${message.text}</p>`
-      : html`<p class=${`outcome notice untrusted ${message.tone === 'warning' ? 'warn' : 'bad'}`} role="alert">${
-        message.text}</p>`;
+    const [look, role] = outcomes[message.tone];
+    return html`<p class=${`outcome untrusted ${look}`} role=${role}>${message.text}</p>`;
   }
+}
+
+function reveal(selector: string): void {
+  document.querySelector(selector)?.scrollIntoView({ block: 'nearest' });
 }
 
 function submitting(submit: (form: HTMLFormElement) => Promise<void>): (event: SubmitEvent) => void {

@@ -5,8 +5,7 @@ import type { Network, Withdrawals } from '../api/types.js';
 import { messagePasser, messagePasserAbi, portalAbi } from '../chain/abi.js';
 import { readToken } from '../chain/tokens.js';
 import { dayTime, short } from '../format.js';
-import { exactEther } from '../text.js';
-import { Refusal } from '../wallet.js';
+import { exactEther, Refusal } from '../text.js';
 import type { Chain } from './chain.js';
 import { failureOnL2, followUnmined } from './inclusion.js';
 import { checkTakesWithdrawal } from './receivers.js';
@@ -195,7 +194,7 @@ function describe({ step, payableAt, waitsFor, next }: Progress): Pick<Transfer,
     case 'provable': return { stage: step, note: 'It can be proven on L1 now.' };
     case 'delayed': return {
       stage: step,
-      note: `It is proven, and can be finalized from ${dayTime(payableAt)} UTC.${holds[waitsFor ?? 'delay']}`,
+      note: `It is proven, and can be finalized from ${dayTime(payableAt)}.${holds[waitsFor ?? 'delay']}`,
     };
     case 'payable': return { stage: step, note: 'The delay is over. Finalizing it pays the receiver.' };
     case 'refused': return { stage: step, note: `Not paid: ${next}` };

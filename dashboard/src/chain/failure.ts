@@ -1,7 +1,13 @@
-import { BaseError, decodeErrorResult, isHex, type Hex } from 'viem';
-import { plain } from '../text.js';
+import { decodeErrorResult, isHex, type Hex } from 'viem';
+import { plain, wordsOf } from '../text.js';
 import { knownErrors } from './abi.js';
 import { attempt } from './decoding.js';
+
+const evmFailure = new RegExp(
+  'revert|out of gas|gas required|invalid (opcode|jump)|insufficient funds|stack ?(underflow|overflow|limit)' +
+    '|out of bounds|write protection|call depth|EVM error|VM execution error',
+  'i',
+);
 
 // Solidity's panic codes.
 const panics: Record<number, string> = {
@@ -25,11 +31,9 @@ export function frameReason(frame: { output?: Hex; error?: string }): string {
   return revertReason(frame.output, isRevert ? 'the contract gave no reason' : frame.error!);
 }
 
-/** What a node or a wallet said, without viem's additions. */
-export function wordsOf(error: unknown): string {
-  const words = error instanceof BaseError ? error.details || error.shortMessage
-    : (Object(error) as { message?: unknown }).message ?? error;
-  return plain(String(words)).replace(/\.$/, '');
+/** Whether the EVM ended a call, and not the node or the connection. */
+export function isEvmFailure(error: unknown): boolean {
+  return revertData(error) !== undefined || evmFailure.test(wordsOf(error));
 }
 
 /** The revert data in an error. Nodes and wallets nest it in different ways. */

@@ -1,4 +1,5 @@
 import { createPublicClient, http, type Address, type Hex, type RpcTransaction } from 'viem';
+import { reach } from '../api/client.js';
 import { rooted } from '../root.js';
 
 /** A frame of geth's callTracer. */
@@ -30,13 +31,21 @@ interface Methods {
 }
 
 // Longer than the gateway's own limits for a trace and a batch, so that its refusal arrives.
-const timeout = 20_000;
+const timeoutMs = 20_000;
+
+/** The time limit of viem ends with the answer's headers, and this one with its body. */
+function fetchFn(url: string | URL | Request, init?: RequestInit): Promise<Response> {
+  return reach(async (signal) => {
+    const response = await fetch(url, { ...init, signal });
+    return new Response(await response.arrayBuffer(), response);
+  }, timeoutMs);
+}
 
 function connect(batch: boolean) {
   // Off-chain lookups (EIP-3668) would let a contract name URLs for the page to fetch.
   return createPublicClient({
     ccipRead: false,
-    transport: http(rooted('/rpc'), { batch: batch && { batchSize: 50 }, retryCount: 0, timeout }),
+    transport: http(rooted('/rpc'), { batch: batch && { batchSize: 50 }, retryCount: 0, timeout: 0, fetchFn }),
   });
 }
 

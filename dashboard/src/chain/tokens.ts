@@ -1,6 +1,7 @@
 import { decodeAbiParameters, encodeFunctionData, erc20Abi, hexToString, size, type Address, type Hex } from 'viem';
 import { plain } from '../text.js';
 import { attempt } from './decoding.js';
+import { isEvmFailure } from './failure.js';
 import { gateway } from './gateway.js';
 
 /** What a token says of itself. ERC-20 makes each part optional. */
@@ -41,7 +42,12 @@ function numberIn(data: Hex): bigint | null {
   return size(data) === 32 ? BigInt(data) : null;
 }
 
-/** A getter that fails returns nothing; the page then shows the token's address and its smallest unit. */
+/** A getter that reverts returns nothing; the page then shows the token's address and its smallest unit. */
 function call(to: Address, data: Hex): Promise<Hex> {
-  return gateway.call({ to, data, gas }).then((result) => result.data ?? '0x', () => '0x');
+  return gateway.call({ to, data, gas }).then((result) => result.data ?? '0x', (error: unknown) => {
+    if (!isEvmFailure(error)) {
+      throw error;
+    }
+    return '0x';
+  });
 }

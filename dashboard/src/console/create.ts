@@ -1,8 +1,7 @@
 import { html, nothing } from 'lit-html';
-import { isAddress } from 'viem/utils';
 import { ether } from '../format.js';
 import { facts, panel, type View } from '../view/parts.js';
-import type { Api, Rollup, Secret } from './api.js';
+import type { Api, Rollup, Secret } from '../api/operator.js';
 import type { Context, Page } from './page.js';
 import { copyable, field, form, notice, pick, secretOnce, warned, type Values } from './parts.js';
 
@@ -123,10 +122,6 @@ async function dryRun(api: Api, of: Values): Promise<View> {
 }
 
 function requestOf(of: Values): object {
-  const owner = of('owner');
-  if (owner !== undefined && !isAddress(owner)) {
-    throw new Error('The owner is no address, or its checksum is wrong. Copy it again.');
-  }
   return {
     ...pick(of, ['name', 'title', 'perMonth', 'chainId', 'budgetEther', 'owner', 'guardian', 'council']),
     ...pick(of, ['committee', 'slot', 'chunk', 'withdrawalDelay', 'threshold', 'secondThreshold']),

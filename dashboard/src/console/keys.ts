@@ -1,10 +1,10 @@
 import { html, nothing } from 'lit-html';
-import { count, none } from '../format.js';
+import { count, dayTime } from '../format.js';
 import { plain } from '../text.js';
 import { panel, type View } from '../view/parts.js';
-import type { Secret } from './api.js';
+import type { Secret } from '../api/operator.js';
 import type { Context, Page } from './page.js';
-import { button, choice, field, form, list, secretOnce, warned, type Values } from './parts.js';
+import { button, choice, field, form, list, readField, secretOnce, warned, type Values } from './parts.js';
 
 interface Key {
   id: string;
@@ -48,9 +48,10 @@ export function keysPage(context: Context): Page {
         choice('limit', 'Limit', ['perSecond', 'perDay', 'perMonth', 'maxEther', 'expiresAt']),
         field('value', 'New value', 'Empty for no limit. An empty maxEther is 0; write "no limit" for none.'),
       ];
-      return html`${panel('API keys', list('API keys', columns, keys.map(row), 'There is no key.'))}
+      const listed = list('API keys', columns, keys.map(row), 'There is no key.', keys.map(({ id }) => id));
+      return html`${panel('API keys', listed)}${!context.may('operator') ? nothing : html`
         ${panel('New key', form(context, fields, 'Create key', create))}
-        ${panel('Change a limit', form(context, changing, 'Change key', change))}`;
+        ${panel('Change a limit', form(context, changing, 'Change key', change))}`}`;
     },
   };
 
@@ -68,8 +69,9 @@ export function keysPage(context: Context): Page {
       count(perDay),
       count(perMonth),
       maxEther === null ? 'no limit' : String(maxEther),
-      expiresAt?.slice(0, 10) ?? none,
-      id === 'configured-operator' ? nothing : html`<div class="actions">
+      dayTime(expiresAt),
+      id === 'configured-operator' || !context.may(scopes.includes('host') ? 'host' : 'operator') ? nothing : html`
+        <div class="actions">
         ${button(context, 'New secret', rotate, `Replace the secret of ${plain(id)}? The old one stops working.`)}
         ${button(context, 'Revoke', revoke, `Revoke the key ${plain(id)}?`)}</div>`,
     ];
@@ -79,8 +81,9 @@ export function keysPage(context: Context): Page {
     const limit = of('limit')!;
 
     // As for a new key, an empty field never lets it spend the host's ETH.
-    const value = of('value') ?? (limit === 'maxEther' ? 0 : null);
-    const patch = { [limit]: value === 'no limit' ? null : value };
+    const typed = of('value');
+    const unset = typed === undefined && limit === 'maxEther' ? 0 : null;
+    const patch = { [limit]: typed === undefined || typed === 'no limit' ? unset : readField(limit, typed, limit) };
     const { warnings } = await api.send<Warned>('PATCH', `operator/v1/keys/${of('changed')}`, patch);
     return html`<p>The key ${of('changed')} is changed.</p>${warned(warnings)}`;
   }

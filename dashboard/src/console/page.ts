@@ -1,5 +1,5 @@
 import type { View } from '../view/parts.js';
-import type { Api } from './api.js';
+import type { Api } from '../api/operator.js';
 
 /** What a page gets from the console. */
 export interface Context {
@@ -7,7 +7,9 @@ export interface Context {
   api: Api;
   /** Runs one change at a time, shows its result or its refusal, and loads the page again. */
   act: (change: () => Promise<View>) => void;
-  isBusy: () => boolean;
+  /** Whether the key has one of these scopes. */
+  may: (...scopes: string[]) => boolean;
+  canRegister: () => boolean;
 }
 
 export interface Page {

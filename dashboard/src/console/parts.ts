@@ -1,11 +1,33 @@
 import { html, nothing } from 'lit-html';
 import { repeat } from 'lit-html/directives/repeat.js';
+import { readAddress } from '../chain/address.js';
+import { readDecimal, readInstant, readWhole } from '../input.js';
 import { plain } from '../text.js';
-import { table, type View } from '../view/parts.js';
+import { row, table, type View } from '../view/parts.js';
 import type { Context } from './page.js';
 
-/** The trimmed text of a form's field; undefined where it is empty, so that JSON leaves it out. */
+/** A form's field as the API takes it; undefined where it is empty, so that JSON leaves it out. */
 export type Values = (name: string) => string | undefined;
+
+const kinds: [(text: string, what: string) => string, string[]][] = [
+  [readDecimal, ['perSecond', 'maxEther', 'budgetEther']],
+  [readWhole, ['perDay', 'perMonth', 'chainId', 'committee', 'threshold', 'secondThreshold']],
+  [readInstant, ['expiresAt']],
+  [readAddress, ['owner', 'guardian', 'council', 'withdrawer', 'feeRecipient']],
+];
+
+/** What is typed for a field of the API, in the form that the API takes. */
+export function readField(name: string, text: string, label: string): string {
+  return kinds.find(([, names]) => names.includes(name))?.[0](text, label) ?? text;
+}
+
+function valuesOf(element: HTMLFormElement): Values {
+  const values = new Map([...new FormData(element)].flatMap(([name, typed]) => {
+    const label = element.querySelector(`[name=${name}]`)!.closest('label')!.dataset['name'] ?? name;
+    return typeof typed !== 'string' || typed.trim() === '' ? [] : [[name, readField(name, typed.trim(), label)]];
+  }));
+  return (name) => values.get(name);
+}
 
 /** Some fields of a form, as those of a request. */
 export function pick(of: Values, names: string[]): Record<string, string | undefined> {
@@ -18,8 +40,8 @@ export function choice(name: string, label: string, options: string[]): View {
 }
 
 export function field(name: string, label: string, hint = '', isRequired = false, preset = ''): View {
-  return html`<label>${label}<input name=${name} value=${preset} ?required=${isRequired} autocomplete="off"
-    autocapitalize="off" spellcheck="false" />${
+  return html`<label data-name=${label}>${label}<input name=${name} value=${preset} ?required=${isRequired}
+    autocomplete="off" autocapitalize="off" spellcheck="false" />${
     hint === '' ? nothing : html`<span class="note">${hint}</span>`}</label>`;
 }
 
@@ -39,9 +61,8 @@ export function form(
   const onSubmit = (event: SubmitEvent) => {
     event.preventDefault();
     const element = event.target as HTMLFormElement;
-    const data = new FormData(element);
     context.act(async () => {
-      const of: Values = (name) => (data.get(name) as string | null)?.trim() || undefined;
+      const of = valuesOf(element);
       if (check !== undefined && event.submitter?.hasAttribute('data-check') === true) {
         return check(of);
       }
@@ -55,18 +76,14 @@ export function form(
   };
   return html`<form class="fields" @submit=${onSubmit}>${fields}
     <div class="whole">${check === undefined ? nothing
-      : html`<button class="button" data-check ?disabled=${context.isBusy()}>Check first</button>`}
-      <button class="button primary" ?disabled=${context.isBusy()}>${action}</button></div></form>`;
+      : html`<button class="button" data-check>Check first</button>`}
+      <button class="button primary">${action}</button></div></form>`;
 }
 
 /** A button for a change; with a question, it asks first. */
 export function button(context: Context, label: string, change: () => Promise<View>, question?: string): View {
-  const onClick = () => {
-    if (question === undefined || confirm(question)) {
-      context.act(change);
-    }
-  };
-  return html`<button type="button" class="button" ?disabled=${context.isBusy()} @click=${onClick}>${label}</button>`;
+  const onClick = () => context.act(async () => (question === undefined || confirm(question) ? change() : nothing));
+  return html`<button type="button" class="button" @click=${onClick}>${label}</button>`;
 }
 
 export function copyable(text: string, label: string): View {
@@ -87,10 +104,12 @@ export function warned(warnings: string[]): View {
 }
 
 /** A table whose cells carry their column's name, for a phone. A column is of `[name, class]`. */
-export function list(label: string, columns: (string | [string, string])[], rows: View[][], empty: string): View {
+export function list(
+  label: string, columns: (string | [string, string])[], rows: View[][], empty: string, keys: string[] = [],
+): View {
   const head = columns.map((one) => (typeof one === 'string' ? [one, ''] : one))
     .map(([text = '', className = '']) => ({ text, className }));
   const cell = (content: View, i: number) =>
     html`<td class=${head[i]!.className} data-label=${head[i]!.text}><div>${content}</div></td>`;
-  return table(label, head, rows.map((cells) => html`<tr>${cells.map(cell)}</tr>`), empty);
+  return table(label, head, rows.map((cells, i) => row(keys[i])`<tr>${cells.map(cell)}</tr>`), empty);
 }

@@ -3,7 +3,7 @@ import { ApiError } from '../api/client.js';
 import { ether, none } from '../format.js';
 import { plain } from '../text.js';
 import { badge, facts, panel, type View } from '../view/parts.js';
-import type { Rollup } from './api.js';
+import type { Rollup } from '../api/operator.js';
 import type { Context, Page } from './page.js';
 import { button, choice, copyable, field, form, list, notice, pick, warned, type Values } from './parts.js';
 
@@ -33,7 +33,9 @@ export function rollupsPage(context: Context): Page {
       const names = choice('hosted', 'Rollup', rollups.map(({ name }) => name));
       const builder: View[] =
         [names, field('url', 'Engine API', 'Empty for no builder.'), field('secret', 'JWT secret')];
-      return html`${panel('Hosted here', list('Rollups', columns, rollups.map(row), 'This host has no rollup yet.'))}
+      const hosted =
+        list('Rollups', columns, rollups.map(row), 'This host has no rollup yet.', rollups.map(({ name }) => name));
+      return html`${panel('Hosted here', hosted)}
         ${panel('Payer', payer, { aside: html`<span class="quiet">Pays for new rollups and for stakes</span>` })}
         ${panel('Builder', form(context, builder, 'Set and restart', setBuilder))}
         ${panel('Add from a backup', form(context, adding, 'Add', add))}`;

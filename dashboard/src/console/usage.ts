@@ -28,7 +28,10 @@ interface Month extends Omit<Counts, 'quota'> {
 
 const numbers = (...names: string[]) => names.map((name): [string, string] => [name, 'right']);
 
-const quotaTitles = { keyless: 'Quota of JSON-RPC without a key', rollup: 'Quota of all JSON-RPC' };
+const quotaForms = [
+  { name: 'keyless', title: 'Quota of JSON-RPC without a key', scope: 'operator' },
+  { name: 'rollup', title: 'Quota of all JSON-RPC', scope: 'host' },
+];
 
 export function usagePage(context: Context): Page {
   const { api } = context;
@@ -58,9 +61,10 @@ export function usagePage(context: Context): Page {
         ]),
         'There is no key.',
       );
-      const aside = html`<span class="quiet">Days and months are UTC</span>`;
+      const aside = html`<span class="quiet">Days and months are in UTC</span>`;
       return html`${panel('By key', byKey, { aside })}${panel('By month', byMonth(months))}
-        ${Object.entries(quotaTitles).map(([name, title]) => panel(title, quotaForm(name, quotas[name]!)))}`;
+        ${quotaForms.filter(({ scope }) => context.may(scope))
+          .map(({ name, title }) => panel(title, quotaForm(name, quotas[name]!)))}`;
     },
   };
 }

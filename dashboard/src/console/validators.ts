@@ -1,74 +1,54 @@
 import { html, nothing } from 'lit-html';
-import { isAddress } from 'viem/utils';
-import { exitQuestion, stakeQuestion, type HostedValidator, type OwnerRecord } from '../api/operator.js';
+import { exitQuestion, stepOf, Validators, type HostedValidator } from '../api/operator.js';
+import type { Committee } from '../api/types.js';
 import { ether, none, short } from '../format.js';
 import { plain } from '../text.js';
 import { facts, panel, type View } from '../view/parts.js';
 import type { Context, Page } from './page.js';
-import { button, copyable, field, form, list, pick, warned, type Values } from './parts.js';
+import { button, copyable, field, form, list, warned, type Values } from './parts.js';
 
-/** Each validator is a call to L1, where a status changes once in an epoch. */
-const statusLifeMs = 30_000;
+const columns: (string | [string, string])[] = ['Validator', ['Status', 'wrap'], 'Seat', 'Stake', 'Withdrawer', ''];
+const fields: View[] = [field('withdrawer', 'Withdrawer', 'Starts the exit, gets the stake. The payer by default.')];
 
 export function validatorsPage(context: Context): Page {
-  const { api } = context;
-  const known = new Map<string, { at: number; validator: HostedValidator }>();
-  const fields: View[] = [field('withdrawer', 'Withdrawer', 'Starts the exit, gets the stake. The payer by default.')];
+  const validators = new Validators(context.api);
+  const register = (of: Values) => validators.register({ withdrawer: of('withdrawer') }).then(outcome);
+  const question = (of: Values) => validators.stakeQuestion(of('withdrawer'));
   return {
     async load() {
-      const { canRegister } = await api.get<{ canRegister: boolean }>('operator/v1/me');
-      const all: HostedValidator[] = [];
-      for (const address of await api.get<string[]>('operator/v1/validators')) {
-        if (Date.now() - (known.get(address)?.at ?? 0) > statusLifeMs) {
-          remember(await api.get<HostedValidator>(`operator/v1/validators/${address}`));
-        }
-        all.push(known.get(address)!.validator);
-      }
-      const owners = await api.get<OwnerRecord[]>('operator/v1/validators/payments');
+      const [{ all, owners }, committee] = await Promise.all(
+        [validators.read(), context.api.get<Committee>('api/v1/committee?slots=1').catch(() => null)]);
       const costs = owners.map(({ owner, paidWei, returnedWei, maxEther }) =>
         [plain(owner), ether(paidWei), ether(returnedWei), maxEther === null ? 'no limit' : `${maxEther} ETH`]);
       const adding = form(context, fields, 'Register and pay the stake', register, { question });
-      const columns: (string | [string, string])[] = ['Validator', ['Status', 'wrap'], 'Stake', 'Withdrawer', ''];
-      return html`${panel('Validators', list('Validators', columns, all.map(row), 'This key has no validator.'))}
+      const [rows, keys] = [all.map((one) => row(one, committee)), all.map(({ validator }) => validator)];
+      return html`${panel('Validators', list('Validators', columns, rows, 'This key has no validator.', keys))}
         ${all.map(callView)}
-        ${canRegister ? panel('New validator', adding) : nothing}
+        ${context.canRegister() ? panel('New validator', adding) : nothing}
         ${panel('Costs', list('Costs', ['Key', 'Paid', 'Returned', 'Limit'], costs, 'No key has added a validator.'))}`;
     },
   };
 
-  function remember(validator: HostedValidator): View {
-    known.set(validator.validator, { at: Date.now(), validator });
-    return html`<p>${validator.validator}: ${validator.text}.</p>${warned(validator.warnings)}`;
-  }
-
-  function row(one: HostedValidator): View[] {
-    const { validator, status, text, stakeWei, withdrawer, withdrawableAt, mustSign, canSend } = one;
-    const change = (action: string) => () =>
-      api.send<HostedValidator>('POST', `operator/v1/validators/${validator}/${action}`).then(remember);
-    const isOut = withdrawableAt !== null && Date.parse(withdrawableAt) <= Date.now();
+  function row(one: HostedValidator, committee: Committee | null): View[] {
+    const { validator, status, text, stakeWei, withdrawer, mustSign } = one;
+    const step = stepOf(one);
+    const change = () => validators.change(validator, step!).then(outcome);
+    const seat = committee?.members.findIndex(({ address }) => address === validator);
     return [
       copyable(validator, "the validator's address"),
-      html`<span title=${text}>${status}${mustSign === true ? ', must sign' : ''}</span>
+      status === 'none' ? text : html`<span title=${text}>${status}${mustSign === true ? ', must sign' : ''}</span>
         ${status === 'exiting' ? html`<p class="note">${text}</p>` : nothing}`,
+      seat === undefined ? 'unknown' : `${seat < 0 ? 'none' : seat} in epoch ${committee!.epoch}`,
       ether(stakeWei),
       status === 'none' ? none : html`<code title=${withdrawer}>${short(withdrawer)}</code>`,
-      canSend === false ? nothing
-        : status === 'active' ? button(context, 'Exit', change('exit'), exitQuestion(validator))
-        : isOut ? button(context, 'Withdraw stake', change('withdraw')) : nothing,
+      step === null ? nothing : step === 'exit' ? button(context, 'Exit', change, exitQuestion(validator))
+        : button(context, 'Withdraw stake', change),
     ];
   }
+}
 
-  async function question(of: Values): Promise<string> {
-    const withdrawer = of('withdrawer');
-    if (withdrawer !== undefined && !isAddress(withdrawer)) {
-      throw new Error('The withdrawer is no address, or its checksum is wrong. Copy it again.');
-    }
-    return stakeQuestion(await api.get('operator/v1/validators/price'), withdrawer);
-  }
-
-  async function register(of: Values): Promise<View> {
-    return remember(await api.send<HostedValidator>('POST', 'operator/v1/validators', pick(of, ['withdrawer'])));
-  }
+function outcome({ validator, text, warnings }: HostedValidator): View {
+  return html`<p>${validator}: ${text}.</p>${warned(warnings)}`;
 }
 
 /** The transaction for a wallet, where the node does not send it. */

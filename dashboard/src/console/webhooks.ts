@@ -1,8 +1,8 @@
 import { html, nothing } from 'lit-html';
 import { count, dayTime, none } from '../format.js';
 import { plain } from '../text.js';
-import { facts, panel, type View } from '../view/parts.js';
-import type { Secret } from './api.js';
+import { facts, inOrder, panel, row, type View } from '../view/parts.js';
+import type { Secret } from '../api/operator.js';
 import type { Context, Page } from './page.js';
 import { button, field, form, list, notice, secretOnce, type Values } from './parts.js';
 
@@ -36,12 +36,13 @@ const fields: View[] = [
 
 export function webhooksPage(context: Context): Page {
   const { api } = context;
+  const mayChange = () => context.may('operator', 'webhooks');
   return {
     async load() {
       const hooks = await api.get<Webhook[]>('operator/v1/webhooks');
       const views = await Promise.all(hooks.map(hookView));
-      return html`${hooks.length === 0 ? html`<p class="empty">There is no webhook.</p>` : views}
-        ${panel('New webhook', form(context, fields, 'Create webhook', create))}`;
+      return html`${hooks.length === 0 ? html`<p class="empty">There is no webhook.</p>` : inOrder(views)}
+        ${mayChange() ? panel('New webhook', form(context, fields, 'Create webhook', create)) : nothing}`;
     },
   };
 
@@ -51,9 +52,10 @@ export function webhooksPage(context: Context): Page {
     const deliveries = await api.find<Delivery[]>(`${path}/deliveries`);
     const enable = () => api.send('POST', `${path}/enable`).then(() => `The webhook ${name} is enabled.`);
     const remove = () => api.send('DELETE', path).then(() => `The webhook ${name} is deleted.`);
-    const aside = html`<div class="actions">${hook.disabled === null ? nothing : button(context, 'Enable', enable)}
+    const aside = !mayChange() ? nothing : html`<div class="actions">
+      ${hook.disabled === null ? nothing : button(context, 'Enable', enable)}
       ${hook.owner === null ? nothing : button(context, 'Delete', remove, `Delete the webhook ${name}?`)}</div>`;
-    return panel(name, html`${hook.disabled === null ? nothing : notice('bad', `It is disabled: ${hook.disabled}`)}
+    const shown = panel(name, html`${hook.disabled === null ? nothing : notice('bad', `It is disabled: ${hook.disabled}`)}
       <p class="copyable"><code>${plain(hook.url, 2048)}</code></p>
       ${facts(
         ['Events', hook.types.join(', ') || 'all but transactions and commits'],
@@ -63,6 +65,7 @@ export function webhooksPage(context: Context): Page {
         ['Last failure', hook.lastFailure === null ? null : plain(hook.lastFailure)],
       )}
       ${deliveries === null ? nothing : deliveriesView(name, deliveries)}`, { aside, id: `webhook-${index}` });
+    return row(hook.id)`${shown}`;
   }
 
   async function create(of: Values): Promise<View> {

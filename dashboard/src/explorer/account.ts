@@ -1,15 +1,21 @@
 import { html, nothing } from 'lit-html';
 import type { Address, Hex } from 'viem';
+import { Resource } from '../api/resource.js';
 import { ask, flatten, gateway, trace } from '../chain/gateway.js';
 import { readBalance } from '../chain/tokens.js';
 import { count } from '../format.js';
-import { addressLink, facts, panel, txLink, type View } from '../view/parts.js';
+import { addressLink, facts, inOrder, moreButton, panel, row, txLink, type View } from '../view/parts.js';
 import { History } from './history.js';
-import { button, Query, rawData, TokenNames } from './parts.js';
+import { rawData, TokenNames } from './parts.js';
 
 // EIP-7702: this prefix and an address are the code of an account with a key.
 const delegation = '0xef0100';
 const updateEveryMs = 4000;
+
+interface Creation {
+  hash: Hex;
+  creator: Address;
+}
 
 interface Holdings {
   tokens: { token: Address; balance: bigint | null }[];
@@ -22,51 +28,38 @@ interface Holdings {
 export class Account {
   readonly #names: TokenNames;
   readonly #history: History;
-  readonly #holdings: Query<Holdings>;
-  readonly #code: Query<Hex>;
-  readonly #creation: Query<{ hash: Hex; creator: Address } | null>;
-  #timer: ReturnType<typeof setTimeout> | undefined;
+  readonly #holdings: Resource<Holdings>;
+  readonly #code: Resource<Hex>;
+  #creation: Resource<{ found: Creation | null }> | undefined;
+  #newest: string | undefined;
 
-  constructor(private readonly address: Address, refresh: () => void) {
+  constructor(private readonly address: Address, private readonly refresh: () => void) {
     this.#names = new TokenNames(refresh);
-    this.#history = new History(address, this.#names, refresh);
-    this.#holdings = new Query(refresh);
-    this.#code = new Query(refresh);
-    this.#creation = new Query(refresh);
-    void this.#update();
+    this.#history = new History(address, this.#names, () => this.#onHistory());
+    this.#holdings = new Resource((shown) => this.#reread(shown?.pages ?? 1), refresh);
+    this.#code = new Resource(async () => (await gateway.getCode({ address })) ?? '0x', refresh);
   }
 
   /** Reads again soon; many calls in a short time are one. */
   stale(): void {
-    this.#timer ??= setTimeout(() => {
-      this.#timer = undefined;
-      void this.#update();
-    }, updateEveryMs);
-  }
-
-  dispose(): void {
-    clearTimeout(this.#timer);
+    this.#history.stale(updateEveryMs);
   }
 
   view(): View {
-    const code = this.#code.value ?? '0x';
-    return html`${code === '0x' ? nothing : panel('Code', this.#contract(code))}
+    const isPlain = this.#code.error === null && (this.#code.value ?? '0x') === '0x';
+    const code = () => this.#code.show('the code', (value) => (value === '0x' ? nothing : this.#contract(value)));
+    return html`${isPlain ? nothing : panel('Code', code())}
       ${panel('Tokens', this.#holdings.show('the tokens', (holdings) => this.#tokens(holdings)))}
       ${panel('History', this.#history.view())}`;
   }
 
-  async #update(): Promise<void> {
-    const before = this.#history.newest;
-    await this.#history.update();
-    if (this.#holdings.value !== undefined && this.#history.newest === before) {
-      return;
+  /** Tokens and code change only with a transaction of the history. */
+  #onHistory(): void {
+    if (this.#history.newest !== this.#newest) {
+      this.#newest = this.#history.newest;
+      [this.#holdings, this.#code].forEach((resource) => resource.stale(0));
     }
-    void this.#holdings.load(() => this.#reread(this.#holdings.value?.pages ?? 1));
-    await this.#code.load(async () => (await gateway.getCode({ address: this.address })) ?? '0x');
-    const code = this.#code.value ?? '0x';
-    if (code !== '0x' && !code.startsWith(delegation) && this.#creation.value === undefined) {
-      await this.#creation.load(() => this.#findCreation());
-    }
+    this.refresh();
   }
 
   /** Any balance can have changed, so every page that is shown is read again. */
@@ -91,7 +84,7 @@ export class Account {
   }
 
   /** The gateway knows what transactions deploy. What a factory deploys is looked for in its first transaction. */
-  async #findCreation(): Promise<{ hash: Hex; creator: Address } | null> {
+  async #findCreation(): Promise<Creation | null> {
     const deployed = await ask('ots_getContractCreator', this.address);
     if (deployed !== null) {
       return deployed;
@@ -109,24 +102,24 @@ export class Account {
     const token = this.#names.of(this.address);
     const text = (value: string | null | undefined) =>
       (value == null ? null : html`<bdi class="untrusted">${value}</bdi>`);
-    return html`${this.#creation.show('the creator', (creation) => (creation === null
+    this.#creation ??= new Resource(async () => ({ found: await this.#findCreation() }), this.refresh);
+    return html`${this.#creation.show('the creator', ({ found: creation }) => (creation === null
       ? html`<p class="empty">The creator is unknown: the contract is in block 0, or another contract deployed it.</p>`
       : facts(['Creator', addressLink(creation.creator)], ['Deployed in', txLink(creation.hash)])))}
       ${facts(['Name', text(token?.name)], ['Symbol', text(token?.symbol)], ['Decimals', token?.decimals])}
       ${rawData(code, 'code')}`;
   }
 
-  #tokens(holdings: Holdings): View {
-    const { tokens, next, fromBlock } = holdings;
-    const more = () => void this.#holdings.load(() => this.#extend(holdings));
-    const rows = tokens.map(({ token, balance }) => html`<li class="line">
+  #tokens({ tokens, next, fromBlock }: Holdings): View {
+    const more = () => void this.#holdings.load(async (shown) => (shown!.next === next ? this.#extend(shown!) : shown!));
+    const rows = tokens.map(({ token, balance }) => row(token)`<li class="line">
       <span>${balance === null ? html`Unknown amount of ${this.#names.link(token)}`
         : this.#names.amount(token, balance)}
       </span><bdi class="quiet untrusted">${this.#names.of(token)?.name}</bdi></li>`);
-    return html`${rows.length > 0 ? html`<ul class="rows">${rows}</ul>`
+    return html`${rows.length > 0 ? html`<ul class="rows">${inOrder(rows)}</ul>`
       : html`<p class="empty">${next === null ? 'None.' : 'None so far.'}</p>`}
       ${fromBlock === 0 ? nothing
         : html`<p class="note">Tokens received before block ${count(fromBlock)} may be missing.</p>`}
-      ${next === null ? nothing : button('More', more, this.#holdings.isBusy)}`;
+      ${next === null ? nothing : moreButton('More', more)}`;
   }
 }

@@ -1,5 +1,6 @@
 import { html, nothing } from 'lit-html';
 import type { Address, Hex } from 'viem';
+import { Resource } from '../api/resource.js';
 import {
   decodeCall, decodeLog, functionOf, tokenTransfers, type Decoded, type RawLog, type TokenTransfer,
 } from '../chain/decoding.js';
@@ -9,26 +10,27 @@ import { count } from '../format.js';
 import { exactEther } from '../text.js';
 import { css } from '../view/directives.js';
 import { addressLink, panel, type View } from '../view/parts.js';
-import { fields, Pager, Query, rawData, TokenNames } from './parts.js';
+import { fields, Pager, rawData, TokenNames } from './parts.js';
 
 // Deeper calls are indented no further, so that they fit a phone.
 const maxIndent = 6;
 
+interface Effects {
+  logs: RawLog[];
+  transfers: TokenTransfer[];
+}
+
 /** What a transaction did: its input, and once it has run its failure, token transfers, calls and logs. */
 export class Execution {
-  readonly #input: Query<{ data: Hex; call: Decoded | null }>;
-  readonly #effects: Query<{ logs: RawLog[]; transfers: TokenTransfer[] }>;
-  readonly #calls: Query<ReturnType<typeof flatten>>;
-  readonly #reason: Query<string>;
+  #input: Resource<{ data: Hex; call: Decoded | null }> | undefined;
+  #effects: Resource<Effects> | undefined;
+  #calls: Resource<ReturnType<typeof flatten>> | undefined;
+  #reason: Resource<string> | undefined;
   readonly #tokens: TokenNames;
   readonly #pagers: Record<'transfers' | 'calls' | 'logs', Pager>;
   #run: Run | null | undefined;
 
-  constructor(private readonly hash: Hex, refresh: () => void) {
-    this.#input = new Query(refresh);
-    this.#effects = new Query(refresh);
-    this.#calls = new Query(refresh);
-    this.#reason = new Query(refresh);
+  constructor(private readonly hash: Hex, private readonly refresh: () => void) {
     this.#tokens = new TokenNames(refresh);
     this.#pagers = { transfers: new Pager(20, refresh), calls: new Pager(50, refresh), logs: new Pager(20, refresh) };
   }
@@ -39,23 +41,21 @@ export class Execution {
       return;
     }
     this.#run = run;
-    const { hash } = this;
-    void this.#input.load(async () => {
+    const { hash, refresh } = this;
+    [this.#input, this.#effects, this.#calls, this.#reason].forEach((resource) => resource?.dispose());
+    this.#input = new Resource(async () => {
       const { input, to } = await gateway.getTransaction({ hash });
       return { data: input, call: to === null ? null : decodeCall(input) };
-    });
-    if (run === null) {
-      return;
-    }
-    void this.#calls.load(async () => flatten(await trace(hash, false)));
-    void this.#effects.load(async () => {
+    }, refresh);
+    this.#calls = run === null ? undefined : new Resource(async () => flatten(await trace(hash, false)), refresh);
+    this.#effects = run === null ? undefined : new Resource<Effects>(async () => {
       const { logs } = await gateway.getTransactionReceipt({ hash });
       return { logs, transfers: tokenTransfers(logs) };
-    });
-    if (run.hasFailed) {
-      // Apart from the calls, whose trace can be above the gateway's limit.
-      void this.#reason.load(async () => frameReason(await trace(hash, true)));
-    }
+    }, refresh);
+
+    // Apart from the calls, whose trace can be above the gateway's limit.
+    this.#reason = run?.hasFailed !== true ? undefined
+      : new Resource(async () => frameReason(await trace(hash, true)), refresh);
   }
 
   /** An amount of an L2 token, with its symbol. */
@@ -65,20 +65,20 @@ export class Execution {
 
   /** What a user asks first. */
   summary(): View {
-    if (this.#run?.hasFailed === true) {
+    if (this.#reason !== undefined) {
       return html`<div class="notice warn revert">${this.#reason.show('the reason of the failure', (reason) => html`
         <p><strong>Reverted:</strong> <bdi class="untrusted">${reason}</bdi></p>`)}</div>`;
     }
-    const transfers = this.#run == null ? [] : this.#effects.value?.transfers ?? [];
+    const transfers = this.#effects?.value?.transfers ?? [];
     return transfers.length === 0 ? nothing : panel('Token transfers', this.#pagers.transfers.show(
       transfers, (shown) => html`<ul class="rows">${shown.map((transfer) => this.#transfer(transfer))}</ul>`));
   }
 
   details(): View {
-    const input = panel('Input', this.#input.show('the input', ({ data, call }) => (data === '0x'
+    const input = panel('Input', this.#input!.show('the input', ({ data, call }) => (data === '0x'
       ? html`<p class="empty">None.</p>`
       : html`${call === null ? nothing : html`<h3>${call.name}</h3>${fields(call.args)}`}${rawData(data, 'input')}`)));
-    if (this.#run == null) {
+    if (this.#calls === undefined || this.#effects === undefined) {
       return input;
     }
     const calls = this.#calls.show('the trace', (all) => this.#pagers.calls.show(
@@ -86,10 +86,6 @@ export class Execution {
     const logs = this.#effects.show('the logs', ({ logs: all }) => (all.length === 0 ? html`<p class="empty">None.</p>`
       : this.#pagers.logs.show(all, (shown) => html`<ol class="rows">${shown.map(logRow)}</ol>`)));
     return html`${input}${panel('Calls', calls)}${panel('Logs', logs)}`;
-  }
-
-  dispose(): void {
-    // Nothing runs between two reads.
   }
 
   #transfer({ token, from, to, amount, isNft }: TokenTransfer): View {

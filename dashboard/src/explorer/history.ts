@@ -1,12 +1,13 @@
 import { html, nothing } from 'lit-html';
 import { toHex, type Address, type RpcTransaction } from 'viem';
+import { Resource } from '../api/resource.js';
 import { functionOf, tokenTransfers, type TokenTransfer } from '../chain/decoding.js';
 import { ask, gateway, type HistoryPage } from '../chain/gateway.js';
 import { dayTime } from '../format.js';
 import { joinRows, maxCatchUpPages } from '../state/rows.js';
 import { exactEther } from '../text.js';
-import { addressLink, blockLink, txLink, type View } from '../view/parts.js';
-import { button, Query, type TokenNames } from './parts.js';
+import { addressLink, blockLink, inOrder, moreButton, row, txLink, type View } from '../view/parts.js';
+import type { TokenNames } from './parts.js';
 
 const pageSize = 25;
 const maxTransfersInRow = 4;
@@ -25,10 +26,10 @@ interface Listing {
 
 /** What an address sent and received, newest first, in pages. */
 export class History {
-  readonly #listing: Query<Listing>;
+  readonly #listing: Resource<Listing>;
 
   constructor(private readonly address: Address, private readonly tokens: TokenNames, refresh: () => void) {
-    this.#listing = new Query(refresh);
+    this.#listing = new Resource((shown) => this.#readNewest(shown), refresh);
   }
 
   get newest(): string | undefined {
@@ -36,24 +37,22 @@ export class History {
   }
 
   /** Reads the first page again. Older rows that the reader has asked for stay. */
-  async update(): Promise<void> {
-    if (!this.#listing.isBusy) {
-      await this.#listing.load(() => this.#readNewest(this.#listing.value));
-    }
+  stale(afterMs: number): void {
+    this.#listing.stale(afterMs);
   }
 
   view(): View {
     return this.#listing.show('the history', (listing) => {
-      const older = () => void this.#listing.load(() => this.#extend(listing));
+      const older = () => void this.#listing.load((shown) => this.#extend(shown!));
       return listing.rows.length === 0 ? html`<p class="empty">No block has a transaction of this address.</p>`
-        : html`<ol class="rows history">${listing.rows.map((row) => this.#row(row))}</ol>
-          ${listing.isLast && listing.held.length === 0 ? nothing : button('Older', older)}`;
+        : html`<ol class="rows history">${inOrder(listing.rows.map((one) => this.#row(one)))}</ol>
+          ${listing.isLast && listing.held.length === 0 ? nothing : moreButton('Older', older)}`;
     });
   }
 
-  async #readNewest(shown: Listing | undefined): Promise<Listing> {
+  async #readNewest(shown: Listing | null): Promise<Listing> {
     let newest = await this.#extend({ rows: [], held: [], isLast: false });
-    for (let pages = 1; shown !== undefined && shown.rows.length > pageSize && pages <= maxCatchUpPages; pages++) {
+    for (let pages = 1; shown !== null && shown.rows.length > pageSize && pages <= maxCatchUpPages; pages++) {
       const rows = joinRows(newest.rows, shown.rows, ({ transaction }) => transaction.hash);
       if (rows !== null) {
         return { ...shown, rows };
@@ -111,7 +110,7 @@ export class History {
       }),
     ];
     const more = transfers.length - maxTransfersInRow;
-    return html`<li><div>${txLink(transaction.hash)}<span class="note">${
+    return row(transaction.hash)`<li><div>${txLink(transaction.hash)}<span class="note">${
       dayTime(new Date(receipt.timestamp * 1000).toISOString())}, block ${blockLink(Number(transaction.blockNumber))
     }</span></div>
       <div>${this.#action(transaction, target)} ${hasFailed ? html`<span class="tone-warn">Reverted</span>` : nothing}

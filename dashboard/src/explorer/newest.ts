@@ -1,10 +1,10 @@
 import { html } from 'lit-html';
 import type { Block, Transaction } from 'viem';
+import { Resource } from '../api/resource.js';
 import { gateway } from '../chain/gateway.js';
 import { compact, count, dayTime } from '../format.js';
 import { exactEther } from '../text.js';
-import { addressLink, blockLink, panel, right, table, txLink, type View } from '../view/parts.js';
-import { Query } from './parts.js';
+import { addressLink, blockLink, inOrder, panel, right, row, table, txLink, type View } from '../view/parts.js';
 
 const pollEveryMs = 4000;
 const searchedBlocks = 50;
@@ -17,16 +17,10 @@ interface Listing {
 
 /** The newest blocks and transactions. Each is read once, since the page spends the quota of clients without a key. */
 export class Newest {
-  readonly #listing: Query<Listing>;
-  readonly #timer = setInterval(() => document.hidden || this.#update(), pollEveryMs);
+  readonly #listing: Resource<Listing>;
 
   constructor(refresh: () => void) {
-    this.#listing = new Query(refresh);
-    this.#update();
-  }
-
-  dispose(): void {
-    clearInterval(this.#timer);
+    this.#listing = new Resource((known) => read(known ?? { blocks: [], transactions: [] }), refresh, pollEveryMs);
   }
 
   view(): View {
@@ -35,13 +29,7 @@ export class Newest {
       ${panel('Newest blocks', table('Blocks', head, blocks.slice(0, shown).map(blockRow)))}
       ${panel('Newest transactions', transactions.length === 0
         ? html`<p class="empty">The newest ${blocks.length} blocks have none.</p>`
-        : html`<ol class="rows history">${transactions.map(transactionRow)}</ol>`)}`);
-  }
-
-  #update(): void {
-    if (!this.#listing.isBusy) {
-      void this.#listing.load(() => read(this.#listing.value ?? { blocks: [], transactions: [] }));
-    }
+        : html`<ol class="rows history">${inOrder(transactions.map(transactionRow))}</ol>`)}`);
   }
 }
 
@@ -69,14 +57,14 @@ async function read(known: Listing): Promise<Listing> {
 }
 
 function blockRow({ number, timestamp, transactions, gasUsed }: Listing['blocks'][number]): View {
-  return html`<tr><th scope="row">${blockLink(Number(number))}</th>
+  return row(number)`<tr><th scope="row">${blockLink(Number(number))}</th>
     <td class="num">${dayTime(new Date(Number(timestamp) * 1000).toISOString())}</td>
     <td class="right num">${count(transactions.length)}</td>
     <td class="right num">${compact(Number(gasUsed))}</td></tr>`;
 }
 
 function transactionRow({ hash, blockNumber, from, to, value }: Transaction): View {
-  return html`<li><div>${txLink(hash)}<span class="note">block ${blockLink(Number(blockNumber))}</span></div>
+  return row(hash)`<li><div>${txLink(hash)}<span class="note">block ${blockLink(Number(blockNumber))}</span></div>
     <div>${addressLink(from)} ${to === null ? 'deploys a contract' : html`to ${addressLink(to)}`}</div>
     <div class="amounts num">${value === 0n ? '' : exactEther(value)}</div></li>`;
 }

@@ -1,43 +1,14 @@
 import { html, nothing } from 'lit-html';
 import { isAddress, size, type Address, type Hex } from 'viem';
+import { Resource } from '../api/resource.js';
 import type { Decoded } from '../chain/decoding.js';
-import { wordsOf } from '../chain/failure.js';
 import { readToken, type TokenInfo } from '../chain/tokens.js';
 import { count, short } from '../format.js';
 import { rooted } from '../root.js';
 import { plain, units } from '../text.js';
-import { addressLink, type View } from '../view/parts.js';
+import { addressLink, moreButton, type View } from '../view/parts.js';
 
 const maxShownBytes = 4096;
-
-/** The latest answer to a question to the gateway. */
-export class Query<T> {
-  value: T | undefined;
-  error: string | null = null;
-  isBusy = false;
-  #newest = 0;
-
-  constructor(private readonly refresh: () => void) {}
-
-  async load(question: () => Promise<T>): Promise<void> {
-    const own = ++this.#newest;
-    this.isBusy = true;
-    const [outcome] = await Promise.allSettled([question()]);
-    if (own === this.#newest) {
-      this.isBusy = false;
-      this.value = outcome.status === 'fulfilled' ? outcome.value : this.value;
-      this.error = outcome.status === 'fulfilled' ? null : wordsOf(outcome.reason);
-      this.refresh();
-    }
-  }
-
-  show(what: string, view: (value: T) => View): View {
-    const waiting = this.error === null ? html`<p class="empty" aria-busy="true">Reading ${what}…</p>` : nothing;
-    const failure = this.error === null ? nothing
-      : html`<p class="empty untrusted">The gateway did not return ${what}: ${this.error}.</p>`;
-    return html`${this.value === undefined ? waiting : view(this.value)}${failure}`;
-  }
-}
 
 /** Shows a long list in parts, since a transaction can have thousands of logs or calls. */
 export class Pager {
@@ -53,23 +24,22 @@ export class Pager {
       this.refresh();
     };
     const rest = items.length - this.#shown;
-    return html`${view(items.slice(0, this.#shown))}${rest > 0 ? button(`More (${count(rest)})`, more) : nothing}`;
+    return html`${view(items.slice(0, this.#shown))}${rest > 0 ? moreButton(`More (${count(rest)})`, more) : nothing}`;
   }
 }
 
 /** Names and decimals of the tokens on a page, each read when it is first shown. */
 export class TokenNames {
-  readonly #known = new Map<Address, TokenInfo | null>();
+  readonly #known = new Map<Address, Resource<TokenInfo>>();
 
   constructor(private readonly refresh: () => void) {}
 
   /** Null while it is read. */
   of(token: Address): TokenInfo | null {
     if (!this.#known.has(token)) {
-      this.#known.set(token, null);
-      void readToken(token).then((info) => this.#known.set(token, info)).then(this.refresh);
+      this.#known.set(token, new Resource(() => readToken(token), this.refresh));
     }
-    return this.#known.get(token) ?? null;
+    return this.#known.get(token)!.value;
   }
 
   /** Any contract can take any symbol, so the address always stands beside it. */
@@ -82,15 +52,10 @@ export class TokenNames {
 
   amount(token: Address, amount: bigint, isNft = false): View {
     const info = this.of(token);
-    const text = isNft ? `#${amount}` : info === null ? '…'
-      : info.decimals === null ? `${units(amount, 0)} units of` : units(amount, info.decimals);
+    const text = isNft ? `#${amount}` : info === null && this.#known.get(token)!.error === null ? '…'
+      : info?.decimals == null ? `${units(amount, 0)} units of` : units(amount, info.decimals);
     return html`<span class="num untrusted">${text}</span> ${this.link(token)}`;
   }
-}
-
-export function button(text: string, click: () => void, isDisabled = false): View {
-  return html`<p class="more"><button type="button" class="button" ?disabled=${isDisabled} @click=${click}>${
-    text}</button></p>`;
 }
 
 /** Bytes as hex. The copy button has all of them, also where only the start is shown. */

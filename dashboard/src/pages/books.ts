@@ -1,9 +1,10 @@
 import { html } from 'lit-html';
 import { api } from '../api/client.js';
+import { Resource } from '../api/resource.js';
 import type { BookedCheckpoint, BookedSums, Books } from '../api/types.js';
 import { count, dayTime, duration, ether, words } from '../format.js';
-import { addressLink, facts, panel, right, slotLink, table, type View } from '../view/parts.js';
-import { Paged, Resource, type Context, type Page } from './page.js';
+import { addressLink, facts, panel, right, row, slotLink, table, type View } from '../view/parts.js';
+import { Paged, type Context, type Page } from './page.js';
 
 const reloadEveryMs = 10_000;
 
@@ -13,25 +14,20 @@ const margin = (wei: string): View =>
 const cells = (...values: View[]): View => html`${values.map((value) => html`<td class="right num">${value}</td>`)}`;
 
 export function booksPage(context: Context): Page {
-  const books = new Resource((signal) => api.GET('/api/v1/books', { signal }), context.refresh);
+  const books: Resource<Books> = Resource.of(
+    (signal) => api.GET('/api/v1/books', { signal }), onBooks, reloadEveryMs);
   const checkpoints = new Paged(
     (query, signal) => api.GET('/api/v1/books/checkpoints', { params: { query }, signal }), context.refresh,
     (one) => one.number);
   let shownThrough: string | null | undefined;
-  const timer = setInterval(() => void reload(), reloadEveryMs);
   return {
     title: 'Books',
-    dispose: () => {
-      clearInterval(timer);
-      books.dispose();
-      checkpoints.dispose();
-    },
-    view: () => books.show('books', (value) => html`<h1>Books</h1>${booksView(value)}
-      ${panel('Checkpoints', html`${checkpointsView(checkpoints.items ?? [])}${checkpoints.more()}`)}`),
+    view: () => books.showPage('books', (value) => html`<h1>Books</h1>${booksView(value)}
+      ${panel('Checkpoints', checkpoints.list('the checkpoints', checkpointsView))}`),
   };
 
-  async function reload(): Promise<void> {
-    await books.load();
+  function onBooks(): void {
+    context.refresh();
     if (books.value?.incomeThrough !== shownThrough) {
       shownThrough = books.value?.incomeThrough;
       checkpoints.stale(0);
@@ -57,7 +53,7 @@ function booksView({ total, days, keys, openedAt, incomeThrough }: Books): View 
       ['Cost', ether(total.cost)],
       ['Of it repaid to others', ether(total.others)],
       ['Margin', margin(total.margin)],
-      ['Since', openedAt?.slice(0, 10)],
+      ['Since', dayTime(openedAt)],
       ['Income through', dayTime(incomeThrough)],
     )}
     ${panel('Keys', table('Keys', keyHead, keyRows))}
@@ -69,7 +65,7 @@ function sumCells({ income, cost, margin: rest, publisher, keeper, prover }: Boo
 }
 
 function checkpointsView(checkpoints: readonly BookedCheckpoint[]): View {
-  const rows = checkpoints.map((one) => html`<tr><th scope="row" class="num">${count(one.number)}</th>
+  const rows = checkpoints.map((one) => row(one.number)`<tr><th scope="row" class="num">${count(one.number)}</th>
     ${cells(slotLink(one.slot), ether(one.income), ether(one.cost), margin(one.margin))}</tr>`);
   const head = ['Checkpoint', ...['Slot', 'Base fees', 'Cost of posting', 'Margin'].map(right)];
   return table('Finalized checkpoints', head, rows, 'No checkpoint is finalized yet.');

@@ -1,8 +1,9 @@
 import { html } from 'lit-html';
 import { api } from '../api/client.js';
+import { Resource } from '../api/resource.js';
 import { outlook } from '../bridge/outlook.js';
 import { Deferred } from './deferred.js';
-import { Resource, type Context, type Page } from './page.js';
+import type { Context, Page } from './page.js';
 
 const reloadEveryMs = 10_000;
 
@@ -12,18 +13,12 @@ export function bridgePage(context: Context, withdrawal: string | null): Page {
     const { BridgeView } = await import('../bridge/view.js');
     return () => new BridgeView(context, withdrawal);
   }, context.refresh);
-  const governance = new Resource((signal) => api.GET('/api/v1/governance', { signal }), context.refresh);
-  const timer = setInterval(() => void governance.load(), reloadEveryMs);
-  const ahead = () => (governance.error !== null
-    ? html`<p class="notice warn">It is not known whether a change is scheduled. ${governance.error.message}</p>`
-    : governance.show('the scheduled changes', outlook));
+  const governance = Resource.of(
+    (signal) => api.GET('/api/v1/governance', { signal }), context.refresh, reloadEveryMs);
   return {
     title: 'Bridge',
-    dispose: () => {
-      clearInterval(timer);
-      governance.dispose();
-      bridge.dispose();
-    },
-    view: () => html`<h1>Bridge</h1>${ahead()}${bridge.show((loaded) => loaded.view())}`,
+    dispose: () => bridge.dispose(),
+    view: () => html`<h1>Bridge</h1>${governance.show('whether a change is scheduled', outlook)}
+      ${bridge.show((loaded) => loaded.view())}`,
   };
 }

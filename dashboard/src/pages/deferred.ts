@@ -2,7 +2,7 @@ import { html } from 'lit-html';
 import type { View } from '../view/parts.js';
 
 /** A part of a page whose code is loaded on demand, so that the other pages do not load viem. */
-export class Deferred<T extends { dispose(): void }> {
+export class Deferred<T> {
   value: T | null = null;
   #hasFailed = false;
   #isDisposed = false;
@@ -26,6 +26,5 @@ export class Deferred<T extends { dispose(): void }> {
 
   dispose(): void {
     this.#isDisposed = true;
-    this.value?.dispose();
   }
 }

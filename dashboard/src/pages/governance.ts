@@ -1,29 +1,21 @@
 import { html, nothing } from 'lit-html';
 import { api } from '../api/client.js';
+import { Resource } from '../api/resource.js';
 import type { Governance } from '../api/types.js';
-import { duration, words } from '../format.js';
+import { dayTime, duration, words } from '../format.js';
 import { facts, hex, panel, table, type View } from '../view/parts.js';
 import { proversPanel } from '../view/provers.js';
-import { Resource, type Context, type Page } from './page.js';
+import type { Context, Page } from './page.js';
 
 const reloadEveryMs = 10_000;
 
-/** These times can be years away, so they carry their year. */
-const instant = (time: string): string => `${time.slice(0, 10)} ${time.slice(11, 19)} UTC`;
-
 export function governancePage(context: Context): Page {
-  const resource = new Resource((signal) => api.GET('/api/v1/governance', { signal }), context.refresh);
-  const proving = new Resource((signal) => api.GET('/api/v1/proving', { signal }), context.refresh);
-  const timer = setInterval(() => void Promise.all([resource.load(), proving.load()]), reloadEveryMs);
+  const resource = Resource.of((signal) => api.GET('/api/v1/governance', { signal }), context.refresh, reloadEveryMs);
+  const proving = Resource.of((signal) => api.GET('/api/v1/proving', { signal }), context.refresh, reloadEveryMs);
   return {
     title: 'Governance',
-    dispose: () => {
-      clearInterval(timer);
-      resource.dispose();
-      proving.dispose();
-    },
-    view: () => resource.show('governance', (governance) => html`<h1>Governance</h1>${governanceView(governance)}
-      ${governance.governor === null ? nothing : proving.show('list of provers', proversPanel)}`),
+    view: () => resource.showPage('governance', (governance) => html`<h1>Governance</h1>${governanceView(governance)}
+      ${governance.governor === null ? nothing : proving.show('the provers', proversPanel)}`),
   };
 }
 
@@ -34,9 +26,9 @@ function governanceView(governance: Governance): View {
   }
   const changes = governance.changes.map((change) => html`<tr class=${change.state === 'expired' ? 'is-lost' : ''}>
     <th scope="row">${hex(change.id)}</th><td>${words(change.state)}</td>
-    <td class="num">${instant(change.readyAt)}</td><td>${change.description}</td></tr>`);
+    <td class="num">${dayTime(change.readyAt)}</td><td>${change.description}</td></tr>`);
   const forks = governance.forks.map((fork) => html`<tr>
-    <th scope="row">${fork.name}</th><td class="num">${instant(fork.time)}</td>
+    <th scope="row">${fork.name}</th><td class="num">${dayTime(fork.time)}</td>
     <td>${fork.isKnown ? 'Known' : html`<span class="tone-bad">Unknown: this node stops at that time</span>`}</td>
   </tr>`);
   return html`
@@ -44,7 +36,7 @@ function governanceView(governance: Governance): View {
     ${pausedUntil === null
       ? nothing
       : html`<div class="notice warn" role="alert">
-          The guardian${council ? ' or the council' : ''} has paused payouts until ${instant(pausedUntil)}.
+          The guardian${council ? ' or the council' : ''} has paused payouts until ${dayTime(pausedUntil)}.
         </div>`}
     ${facts(
       ['Owner', owner === null ? 'Nobody' : hex(owner)],
@@ -54,7 +46,7 @@ function governanceView(governance: Governance): View {
       ['Governor', hex(governor)],
       ['Delay', duration(governance.delayMs)],
       ['Forced withdrawal', duration(governance.exitMs)],
-      ['As of', instant(readAt)],
+      ['As of', dayTime(readAt)],
     )}
     ${panel(
       'Scheduled changes',

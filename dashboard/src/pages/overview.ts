@@ -3,7 +3,7 @@ import type { Percentiles, Rung, TipName } from '../api/types.js';
 import { ago, compact, count, dayTime, duration, ether, none, percent, plural } from '../format.js';
 import { chart } from '../view/chart.js';
 import { css } from '../view/directives.js';
-import { addressLink, badge, blockLink, checkpointLink, panel, reasonText, resultOf, right, slotLink, table, type View } from '../view/parts.js';
+import { addressLink, badge, blockLink, checkpointLink, panel, reasonText, resultOf, right, row, slotLink, table, type View } from '../view/parts.js';
 import { timeline, timelineKey } from '../view/timeline.js';
 import type { Context, Page } from './page.js';
 import { rooted } from '../root.js';
@@ -50,7 +50,7 @@ function position({ model }: Context): View {
     const block = tips[name];
     return block === undefined ? [] : [{ name, block, behind: tips.proposed.number - block.number }];
   });
-  const most = Math.max(1, ...rows.map((row) => top - row.block.number));
+  const most = Math.max(1, ...rows.map((tip) => top - tip.block.number));
   // A chain that is not final yet for hours would squeeze everything else to a line: distance counts by its logarithm.
   const reach = (number: number) => 1 - Math.log10(1 + top - number) / Math.log10(1 + most) * 0.94;
   return panel('Chain', html`<div class="ruler">${rows.map(({ name, block, behind }) => html`<div class=${`ruler-row state-${name}`}>
@@ -72,7 +72,7 @@ function figures(context: Context): View {
       ${model.rates.length > 2 ? chart({ label: 'Transactions per second over the last minutes', xs: model.rates.map((_, index) => index), series: [{ label: 'tps', values: model.rates.map((rate) => rate.value), colour: '--rung-proposed', kind: 'area', format: compact }], height: 34, xFormat: String, axes: false }) : html`<span class="chart-wait"></span>`}</div>
     <div class=${`figure ${broken > 0 ? 'has-broken' : ''}`}><span class="figure-name">Promises kept</span><span class="figure-value num">${percent(kept, 2)}</span><span class="figure-note">${broken === 0 ? `of ${compact(given)}` : html`<a href=${rooted('/incidents')}>${count(broken)} broken</a> of ${compact(given)}`}</span></div>
     <div class="figure"><span class="figure-name">Checkpoint age</span><span class="figure-value num">${landed?.landedAt == null ? none : duration(Math.max(0, Math.floor((context.now() - Date.parse(landed.landedAt)) / 1000) * 1000))}</span><span class="figure-note">${landed === undefined ? 'none yet' : checkpointLink(landed)}</span></div>
-    <div class="figure"><span class="figure-name">L1 gas per tx</span><span class="figure-value num">${compact(perTransaction)}</span><span class="figure-note">${landed?.cost == null ? '' : ether(landed.cost.wei)}</span></div>
+    <div class="figure"><span class="figure-name">L1 gas per tx</span><span class="figure-value num">${compact(perTransaction)}</span><span class="figure-note">${perTransaction === null ? '' : `${ether(String(BigInt(landed!.cost!.wei) / BigInt(landed!.transactions)))} per tx`}</span></div>
     <div class=${`figure ${runway !== null && runway < 86_400_000 ? 'is-low' : ''}`}><span class="figure-name">Publisher runway</span><span class="figure-value num">${duration(runway)}</span><span class="figure-note"><a href=${rooted('/publishers')}>${plural(model.publishers.length, 'lane')}</a></span></div>
   </section>`;
 }
@@ -90,7 +90,7 @@ function times({ model }: Context): View {
 }
 
 function recentSlots({ model }: Context): View {
-  const rows = model.slots.slice(0, 14).map((slot) => html`<tr class=${slot.reorged ? 'is-lost' : ''}>
+  const rows = model.slots.slice(0, 14).map((slot) => row(slot.slot)`<tr class=${slot.reorged ? 'is-lost' : ''}>
     <th scope="row">${slotLink(slot.slot)}</th><td>${resultOf(slot.result, slot.phase, slot.checkpoint?.isLocked)}</td>
     <td class="right num">${slot.certified}/${slot.chunks}</td><td class="right num">${count(slot.transactions)}</td><td class="right num">${duration(slot.preconfirmedMs)}</td><td class="right num">${duration(slot.attestedMs)}</td><td class="right">${checkpointLink(slot.checkpoint)}</td></tr>`);
   return panel('Slots', table('Newest slots', ['Slot', 'State', right('Certified'), right('Transactions'), right('Preconfirm'), right('Quorum'), right('Checkpoint')], rows), { aside: html`<a href=${rooted('/slots')}>All slots</a>` });

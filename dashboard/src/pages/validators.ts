@@ -1,102 +1,89 @@
 import { html, nothing } from 'lit-html';
 import { earlierNote } from '../api/change.js';
 import {
-  exitQuestion, Operator, stakeQuestion, type HostedValidator, type OwnerRecord, type Registration,
+  Api, exitQuestion, stepOf, Validators, type HostedValidator, type Me, type OwnerRecord,
 } from '../api/operator.js';
+import { Resource } from '../api/resource.js';
 import { dayTime, ether } from '../format.js';
-import { addressLink, facts, l1Hash, panel, right, table, type View } from '../view/parts.js';
-import { Resource, type Context, type Page } from './page.js';
+import { readKey } from '../input.js';
+import { sentenceOf } from '../text.js';
+import { addressLink, facts, l1Hash, panel, right, row, table, waiting, type View } from '../view/parts.js';
+import type { Context, Page } from './page.js';
+
+const reloadEveryMs = 10_000;
 
 /** For this visit only: a key that is stored can be stolen. */
-let operator: Operator | null = null;
+let key: string | null = null;
 
 export function validatorsPage(context: Context): Page {
-  const found = new Map<string, HostedValidator>();
-  const abort = new AbortController();
-  let validators: Resource<string[]> | null = null;
-  let payments: Resource<OwnerRecord[]> | null = null;
+  let validators: Validators;
+  let listing: Resource<Me & { all: HostedValidator[]; owners: OwnerRecord[] }> | null = null;
   let message: { text: string; isRefusal: boolean } | null = null;
-  let busy: string | null = null;
-  if (operator !== null) {
-    open(operator);
+  let busySince: number | null = null;
+  let isEarlier = false;
+  if (key !== null) {
+    open(key);
   }
   return {
     title: 'Validators',
-    dispose: () => {
-      abort.abort();
-      validators?.dispose();
-      payments?.dispose();
-    },
     view: () => html`<h1>Validators</h1><p class="lead">Validators whose keys this installation holds: their stakes, and what each owner's have cost.</p>
-      ${validators === null ? keyForm() : html`${message === null ? nothing : html`<p class=${`notice ${message.isRefusal ? 'bad' : ''}`} role=${message.isRefusal ? 'alert' : 'status'}>${message.text}</p>`}
-        ${validators.show('list of validators', (addresses) => panel('On L1', table('Validators', ['Validator', 'State', right('Stake'), 'Withdrawer', ''], addresses.map(row), 'This key has brought none.')))}
-        ${panel('Register a validator', registerForm())}
-        ${payments?.show('record of payments', (owners) => html`${owners.map(ownerView)}`) ?? nothing}`}`,
+      ${busySince !== null ? html`<p class="notice good" role="status">${waiting(busySince)}</p>` : message === null ? nothing : html`<p class=${`notice ${message.isRefusal ? 'bad' : 'good'}`} role=${message.isRefusal ? 'alert' : 'status'}>${message.text}</p>`}
+      ${listing === null ? keyForm() : listing.show('the validators', ({ all, owners, canRegister }) => html`<div class="stack" role="group" aria-disabled=${busySince !== null}>
+        ${panel('On L1', table('Validators', ['Validator', 'State', right('Stake'), 'Withdrawer', ''], all.map(validatorRow), 'This key has brought none.'))}
+        ${canRegister ? panel('Register a validator', registerForm()) : nothing}${owners.map(ownerView)}</div>`)}`,
   };
 
-  function open(by: Operator): void {
-    operator = by;
-    validators = new Resource(async (signal) => {
-      const outcome = await by.validators(signal);
-      void states(by, outcome.data ?? []);
-      return outcome;
-    }, context.refresh);
-    payments = new Resource(by.payments, context.refresh);
-  }
-
-  /** One after the other: each is a question to L1. */
-  async function states(by: Operator, addresses: readonly string[]): Promise<void> {
-    for (const address of addresses) {
-      try {
-        found.set(address, await by.find(address, abort.signal));
-      } catch (error) {
-        if (abort.signal.aborted) {
-          return;
-        }
-        message = { text: error instanceof Error ? error.message : String(error), isRefusal: true };
+  function open(secret: string): void {
+    const api = new Api(key = secret, () => (isEarlier = true));
+    validators = new Validators(api);
+    listing = new Resource(async () => ({ ...await api.get<Me>('operator/v1/me'), ...await validators.read() }), () => {
+      if (listing?.status === 401 || listing?.status === 403) {
+        refuse(listing.error);
+        listing.dispose();
+        [key, listing] = [null, null];
       }
       context.refresh();
-    }
+    }, reloadEveryMs);
   }
 
-  /** `question` gives what the user must confirm first; null for nothing. */
-  async function change(
-    what: string, path: string, done: string, question: () => Promise<string> | string | null, body?: Registration,
-  ): Promise<void> {
-    busy = what;
-    message = { text: 'Waiting for L1…', isRefusal: false };
-    context.draw();
-    try {
-      const asked = await question();
-      if (asked === null || confirm(asked)) {
-        const { data: validator, isEarlier } = await operator!.change(path, body);
-        found.set(validator.validator, validator);
-        const text = `${isEarlier ? `${earlierNote} ` : ''}${validator.validator}: ${validator.text}. ${done}`;
-        message = { text, isRefusal: false };
-      } else {
-        message = null;
-      }
-    } catch (error) {
-      message = { text: error instanceof Error ? error.message : String(error), isRefusal: true };
-    }
-    busy = null;
-    void validators?.load();
-    void payments?.load();
-    context.draw();
+  function refuse(error: unknown): void {
+    message = { text: sentenceOf(error), isRefusal: true };
   }
 
-  function row(address: string): View {
-    const validator = found.get(address);
-    const button = (name: string, path: string, done: string) => html`<button type="button" class="button" ?disabled=${busy !== null} @click=${() => void change(address, `validators/${address}/${path}`, done, () => (path === 'exit' ? exitQuestion(address) : null))}>${name}</button>`;
-    const isOut = validator?.withdrawableAt != null && Date.parse(validator.withdrawableAt) <= context.now();
-    return html`<tr><th scope="row">${addressLink(address)}</th><td class="wrap">${validator?.text ?? 'reading…'}</td><td class="right num">${validator === undefined ? '–' : ether(validator.stakeWei)}</td><td>${validator === undefined || validator.status === 'none' ? '–' : addressLink(validator.withdrawer)}</td>
-      <td>${validator?.status === 'active' ? button('Exit', 'exit', 'It keeps its seats for two or more epochs after it has left the set.') : isOut ? button('Withdraw stake', 'withdraw', 'Its stake is paid back.') : nothing}</td></tr>`;
+  /** `send` returns null where the user does not confirm. */
+  async function change(send: () => Promise<HostedValidator | null>, done: string): Promise<void> {
+    if (busySince !== null) {
+      return;
+    }
+    [busySince, message, isEarlier] = [Date.now(), null, false];
+    context.draw();
+    await send().then((changed) => {
+      message = changed && { text: `${isEarlier ? `${earlierNote} ` : ''}${changed.validator}: ${changed.text}. ${done}`, isRefusal: false };
+    }, refuse);
+    busySince = null;
+    void listing?.load();
+    context.draw();
+    document.querySelector('main > .notice')?.scrollIntoView({ block: 'nearest' });
+  }
+
+  function validatorRow(one: HostedValidator): View {
+    const { validator: address, status, stakeWei, withdrawer } = one;
+    const exit = () => change(async () => (confirm(exitQuestion(address)) ? validators.change(address, 'exit') : null), 'It keeps its seats for two or more epochs after it has left the set.');
+    const withdraw = () => change(() => validators.change(address, 'withdraw'), '');
+    const step = stepOf(one);
+    return row(address)`<tr><th scope="row">${addressLink(address)}</th><td class="wrap">${one.text}</td><td class="right num">${ether(stakeWei)}</td><td>${status === 'none' ? '–' : addressLink(withdrawer)}</td>
+      <td>${step === null ? nothing : html`<button type="button" class="button" @click=${step === 'exit' ? exit : withdraw}>${step === 'exit' ? 'Exit' : 'Withdraw stake'}</button>`}</td></tr>`;
   }
 
   function keyForm(): View {
     return panel('Key', html`<form class="form" @submit=${(event: SubmitEvent) => {
       event.preventDefault();
-      open(new Operator(text(event, 'key')));
+      try {
+        message = null;
+        open(readKey(text(event, 'key')));
+      } catch (error) {
+        refuse(error);
+      }
       context.draw();
     }}><label>An operator's key, or one with the scope validators<input name="key" type="password" autocomplete="off" required /></label><button class="button">Show validators</button></form>`);
   }
@@ -104,24 +91,22 @@ export function validatorsPage(context: Context): Page {
   function registerForm(): View {
     return html`<form class="form" @submit=${(event: SubmitEvent) => {
       event.preventDefault();
-      void register(event);
+      void change(() => register(event), 'It signs from then on.');
     }}><label>Keystore file (none for a new key)<input name="keystore" type="file" accept=".json,application/json" /></label><label>Its password<input name="password" type="password" autocomplete="off" /></label>
-      <label>Withdrawer (none for who pays)<input name="withdrawer" placeholder="0x…" autocomplete="off" spellcheck="false" /></label><button class="button" ?disabled=${busy !== null}>Register and pay the stake</button></form>`;
+      <label>Withdrawer (none for who pays)<input name="withdrawer" placeholder="0x…" autocomplete="off" spellcheck="false" /></label><button class="button">Register and pay the stake</button></form>`;
   }
 
-  async function register(event: SubmitEvent): Promise<void> {
+  async function register(event: SubmitEvent): Promise<HostedValidator | null> {
     const file = ((event.target as HTMLFormElement).elements.namedItem('keystore') as HTMLInputElement).files?.[0];
-    const [password, withdrawer] = [text(event, 'password'), text(event, 'withdrawer').trim()];
+    const [password, withdrawer] = [text(event, 'password'), text(event, 'withdrawer').trim() || undefined];
     let keystore: unknown;
     try {
       keystore = file === undefined ? undefined : JSON.parse(await file.text());
     } catch {
-      message = { text: `${file!.name} is no keystore: it holds no JSON.`, isRefusal: true };
-      context.draw();
-      return;
+      throw new Error(`${file!.name} is no keystore: it holds no JSON.`);
     }
-    const question = async () => stakeQuestion(await operator!.price(), withdrawer || undefined);
-    await change('new', 'validators', 'It signs from then on.', question, { ...(keystore === undefined ? {} : { keystore, password }), ...(withdrawer === '' ? {} : { withdrawer }) });
+    const registration = { ...(keystore === undefined ? {} : { keystore, password }), withdrawer };
+    return confirm(await validators.stakeQuestion(withdrawer)) ? validators.register(registration) : null;
   }
 
   function ownerView(owner: OwnerRecord): View {

@@ -1,6 +1,6 @@
 import { html, nothing } from 'lit-html';
 import { rungs as allRungs, type Network, type Rung, type RungInfo, type Transaction } from '../api/types.js';
-import { count, duration, ether, percent, time } from '../format.js';
+import { count, dayTime, duration, ether, percent } from '../format.js';
 import { css } from './directives.js';
 import { addressLink, blockLink, chunkLink, hex, l1Hash, slotLink, type View } from './parts.js';
 import { rooted } from '../root.js';
@@ -35,11 +35,11 @@ export function ladder(transaction: Transaction, network: Network, now: number):
     if (info === undefined) {
       const isNext = index === highest + 1 && transaction.dropped === null;
       return html`<li class=${`rung ahead ${isNext ? 'next' : ''}`}><span class="rung-mark" aria-hidden="true"></span>
-        <div class="rung-body"><h3>${label(rung)}</h3><p class="rung-risk">${index < highest ? 'Passed over.' : isNext ? html`<span class="waiting">Waiting for ${duration(Math.max(0, now - Date.parse(transaction.since)))}</span>` : 'Not yet.'}</p></div></li>`;
+        <div class="rung-body"><h3>${label(rung)}</h3><p class="rung-risk">${index < highest ? 'Passed over.' : isNext ? html`<span class="waiting">Waiting for ${duration(Math.max(0, now - Date.parse(transaction.since)))}</span>` : transaction.dropped === null ? 'Not yet.' : 'Not reached, since it was dropped.'}</p></div></li>`;
     }
     return html`<li class=${`rung state-${rung} ${index === highest ? 'current' : ''}`} aria-current=${index === highest ? 'step' : nothing}><span class="rung-mark" aria-hidden="true"></span>
       <div class="rung-body"><h3>${label(rung)}</h3>
-        <p class="rung-when"><time datetime=${info.at}>${time(info.at, true)}</time>${info.sincePreviousMs === null ? nothing : html` <span class="rung-delta">+${duration(info.sincePreviousMs)}</span>`}${start === undefined || index === 0 ? nothing : html` <span class="quiet">${duration(Date.parse(info.at) - Date.parse(start))} in all</span>`}</p>
+        <p class="rung-when"><time datetime=${info.at}>${dayTime(info.at, true)}</time>${info.sincePreviousMs === null ? nothing : html` <span class="rung-delta">+${duration(info.sincePreviousMs)}</span>`}${start === undefined || index === 0 ? nothing : html` <span class="quiet">${duration(Date.parse(info.at) - Date.parse(start))} in all</span>`}</p>
         ${info.sincePreviousMs === null ? nothing : html`<span class="rung-bar" aria-hidden="true"><span ${css({ width: `${scale(info.sincePreviousMs, slowest) * 100}%` })}></span></span>`}
         <p class="rung-risk">${meaning[rung].holds} ${index === highest ? html`<strong>${meaning[rung].risk}</strong>` : nothing}</p>
         ${detail(info, network)}

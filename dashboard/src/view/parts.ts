@@ -1,6 +1,7 @@
 import { html, nothing, type TemplateResult } from 'lit-html';
+import { repeat } from 'lit-html/directives/repeat.js';
 import type { BreakReason, CheckpointState, SlotResult } from '../api/types.js';
-import { count, short, words } from '../format.js';
+import { count, duration, short, words } from '../format.js';
 import { css } from './directives.js';
 import { rooted } from '../root.js';
 
@@ -105,6 +106,34 @@ export function panel(title: string, body: View, options: { aside?: View; id?: s
     <header><h2 id=${`h-${id}`}>${title}</h2>${options.aside ?? nothing}</header>${body}</section>`;
 }
 
+/** Like `html`, for a row of a list that changes. With its key it keeps its element, and so the focus. */
+export function row(key: unknown): (strings: TemplateStringsArray, ...values: unknown[]) => View {
+  return (strings, ...values) => Object.assign(html(strings, ...values), { key });
+}
+
+/** Rows, each by the key that it has from `row`, or else by its place. */
+export function inOrder(rows: readonly View[]): View {
+  return html`${repeat(rows, (one, place) => (Object(one) as { key?: unknown }).key ?? place, (one) => one)}`;
+}
+
+/** Marks what follows as old, if there is a cause. */
+export function staleMark(cause: string | undefined): View {
+  return cause === undefined ? nothing
+    : html`<p class="notice warn stale untrusted" role="status">This may be out of date. ${cause}</p>`;
+}
+
+/** A wait for a change. The seconds are hidden from screen readers, which would read each one out. */
+export function waiting(sinceMs: number): View {
+  const seconds = Math.floor((Date.now() - sinceMs) / 1000);
+  return html`Waiting for the answer…${seconds < 3 ? nothing : html` <span aria-hidden="true">${
+    duration(seconds * 1000)} so far.</span> A change that needs L1 waits for its blocks, which can take minutes.`}`;
+}
+
+/** The button below a list. */
+export function moreButton(text: string, click: () => void): View {
+  return html`<p class="more"><button type="button" class="button" @click=${click}>${text}</button></p>`;
+}
+
 /** A table that may be wider than a phone: it scrolls in a box that the keyboard can reach. */
 export function table(label: string, head: readonly (string | { text: string; className: string })[], rows: readonly View[], empty = 'Nothing yet.'): View {
   if (rows.length === 0) {
@@ -112,7 +141,7 @@ export function table(label: string, head: readonly (string | { text: string; cl
   }
   return html`<div class="scroll" tabindex="0" role="region" aria-label=${label}><table>
     <thead><tr>${head.map((cell) => (typeof cell === 'string' ? html`<th scope="col">${cell}</th>` : html`<th scope="col" class=${cell.className}>${cell.text}</th>`))}</tr></thead>
-    <tbody>${rows}</tbody></table></div>`;
+    <tbody>${inOrder(rows)}</tbody></table></div>`;
 }
 
 export const right = (text: string) => ({ text, className: 'right' });

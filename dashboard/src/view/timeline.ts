@@ -1,6 +1,6 @@
 import { html, nothing, svg } from 'lit-html';
 import type { Checkpoint, Chunk, Deadlines, Slot } from '../api/types.js';
-import { count, duration, plural, time, words } from '../format.js';
+import { count, duration, plural, words } from '../format.js';
 import type { View } from './parts.js';
 import { rooted } from '../root.js';
 
@@ -37,7 +37,7 @@ function axis({ from, to, width, chunkMs }: TimelineOptions, x: (at: number) => 
   const step = [1000, 2000, 4000, 6000, 10_000, 12_000, 30_000, 60_000].find((candidate) => candidate >= perTick && (candidate % chunkMs === 0 || chunkMs % candidate === 0)) ?? 60_000;
   const ticks = [];
   for (let at = Math.ceil(from / step) * step; at < to; at += step) {
-    ticks.push(svg`<line class="grid" x1=${x(at)} x2=${x(at)} y1=${axisHeight - 4} y2=${height}></line>${x(at) < width - 50 ? svg`<text class="tick" x=${x(at) + 4} y=${axisHeight - 8}>${time(new Date(at).toISOString())}</text>` : nothing}`);
+    ticks.push(svg`<line class="grid" x1=${x(at)} x2=${x(at)} y1=${axisHeight - 4} y2=${height}></line>${x(at) < width - 50 ? svg`<text class="tick" x=${x(at) + 4} y=${axisHeight - 8}>${new Date(at).toISOString().slice(11, 19)}</text>` : nothing}`);
   }
   return ticks;
 }

@@ -1,4 +1,4 @@
-import { html, nothing } from 'lit-html';
+import { html } from 'lit-html';
 import { compact, duration } from '../format.js';
 import { rooted } from '../root.js';
 import type { Model } from '../state/model.js';
@@ -13,18 +13,19 @@ export const verdicts = {
   unavailable: { word: 'Unavailable', tone: 'bad' },
 } as const;
 
-/** Whether the node does its job: how fast if it does, and otherwise why not. */
+/** Whether the node does its job, or why not, and how fast it is. */
 export function verdict({ health, transactionsPerSecond, rungTimes }: Model): View {
   const { word, tone } = verdicts[health.status];
+  const { p50 } = rungTimes.preconfirmed;
+  const speed = `${compact(transactionsPerSecond)} tx/s${
+    p50 === null ? '' : `, preconfirmed in ${duration(p50)} (p50 of 10 min)`}.`;
   if (health.status === 'ok') {
-    const { p50 } = rungTimes.preconfirmed;
-    return html`<p class="verdict"><strong class="tone-good">${word}.</strong> ${compact(transactionsPerSecond)} tx/s${
-      p50 === null ? nothing : `, preconfirmed in ${duration(p50)} (p50)`}.</p>`;
+    return html`<p class="verdict is-healthy"><strong class="tone-good">${word}.</strong> ${speed}</p>`;
   }
   const failed = (['unavailable', 'degraded'] as const)
     .flatMap((status) => health.checks.filter((check) => check.status === status));
   const more = failed.length > maxReasons ? `${failed.length - maxReasons} more` : 'All checks';
   return html`<div class=${`verdict notice ${tone}`} role="alert"><p class="untrusted"><strong>${word}.</strong>
     ${failed.slice(0, maxReasons).map(({ name, reason }) => `${name}: ${(reason ?? 'failed').replace(/\.$/, '')}. `)}
-    <a href=${rooted('/health')}>${more}</a></p></div>`;
+    <a href=${rooted('/health')}>${more}</a></p><p>${speed}</p></div>`;
 }

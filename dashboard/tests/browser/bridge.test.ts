@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { after, afterEach, before, beforeEach, test } from 'node:test';
 import type { Page } from 'playwright-core';
 import { account, Chains, token } from '../scenario/chains.js';
-import { bench, checkLayout, type Bench } from './browser.js';
+import { bench, checkLayout, onScreen, phoneWidth, type Bench } from './browser.js';
 
 let desk: Bench;
 let page: Page;
@@ -121,4 +121,86 @@ test('a withdrawal that its token has refused is not called paid, and shows its 
   assert.equal(await transfer.locator(`[data-copy="${account}"]`).count(), 1);
   assert.equal(await transfer.locator('.steps .open').textContent(), 'Paid: open');
   await checkLayout(desk, page, 'bridge-refused');
+});
+
+test('a wallet that does not answer a read frees the form, and says so', async () => {
+  await page.clock.install();
+  await page.goto(`${desk.url}/bridge`);
+  const asked = new Promise<void>((hangs) => {
+    chains.intercept = (side, method) =>
+      (side === 'wallet' && method === 'eth_getCode' ? new Promise(() => hangs()) : undefined);
+  });
+  await deposit('2');
+  await asked;
+  await page.clock.fastForward(10_000);
+  await refusal().getByText(/^Nothing was sent.*wallet did not answer within 10 s/).waitFor();
+  chains.intercept = () => undefined;
+  await deposit('2');
+  await page.locator('.transfer[data-stage=sent]').waitFor();
+});
+
+test('another account does not get the balance of the one before while the gateway is away', async () => {
+  await page.goto(`${desk.url}/bridge`);
+  const wallet = page.getByRole('region', { name: 'Wallet' });
+  await wallet.getByText('10 ETH', { exact: true }).nth(1).waitFor();
+  await page.route('**/rpc', (route) => route.abort());
+  chains.account = `0x${'8'.repeat(40)}`;
+  await wallet.getByTitle(chains.account).waitFor();
+  assert.equal(await wallet.getByText('10 ETH', { exact: true }).count(), 0);
+  await wallet.getByText('The gateway cannot be reached').waitFor();
+});
+
+test('nothing is sent while the JSON-RPC of the gateway is that of another chain', async () => {
+  chains.intercept = (side, method) => (side === 'gateway' && method === 'eth_chainId' ? '0x2105' : undefined);
+  await page.goto(`${desk.url}/bridge`);
+  await deposit('2');
+  await refusal().or(page.locator('.transfer')).waitFor();
+  assert.equal(chains.sent.length, 0);
+  assert.match(await refusal().innerText(), /chain 8453/);
+});
+
+test('on a phone a comma is a decimal point, the answer is on the screen, and the focus stays', async () => {
+  await page.setViewportSize({ width: phoneWidth, height: 640 });
+  await page.goto(`${desk.url}/bridge`);
+  const amount = page.getByLabel('Amount in');
+  await amount.fill('0,5');
+  await amount.press('Enter');
+  await onScreen(page.locator('.transfer', { hasText: 'Deposit of 0.5 ETH' }).getByRole('heading'));
+  assert.equal(await page.locator('[name=amount]:focus').count(), 1);
+
+  await amount.fill('1,000');
+  await page.evaluate('scrollTo(0, 0)');
+  await page.keyboard.press('Enter');
+  await onScreen(refusal().getByText('Write 1000 or 1.000'));
+  assert.equal(chains.sent.length, 1);
+});
+
+test('a token shows its symbol, its balances and its address on L2, as text', async () => {
+  await page.goto(`${desk.url}/bridge`);
+  const field = page.getByLabel("Token's address");
+  const shown = page.getByRole('group', { name: 'Token', exact: true });
+  await field.fill(token.onL2);
+  await shown.getByText('1,000,000 USD').nth(1).waitFor();
+  await shown.getByTitle(token.onL2).waitFor();
+  await page.getByLabel('Amount in USD').waitFor();
+  await checkLayout(desk, page, 'bridge-token');
+
+  for (const [symbol, said] of [
+    ['<img src=x>', '1,000,000 <img src=x>'], ['W'.repeat(10_000), 'too long for this page'],
+    [null, 'does not state its decimals'],
+  ] as const) {
+    chains.symbol = symbol;
+    await field.fill('');
+    await field.fill(token.onL2);
+    await shown.getByText(said).first().waitFor();
+    assert.equal(await page.locator('main img').count(), 0);
+  }
+});
+
+test('a first token deposit ends with its next step, not with a failure', async () => {
+  chains.isOpen = false;
+  await page.goto(`${desk.url}/bridge`);
+  await deposit('2', token.onL2);
+  await page.locator('.outcome').getByText('Prove and finalize the withdrawal').waitFor();
+  assert.equal(await page.locator('.notice.bad').count(), 0);
 });

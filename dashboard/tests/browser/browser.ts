@@ -1,11 +1,13 @@
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { mkdir } from 'node:fs/promises';
+import { setTimeout } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import { chromium, type Browser, type BrowserContextOptions, type Page } from 'playwright-core';
+import { chromium, type Browser, type BrowserContextOptions, type Locator, type Page } from 'playwright-core';
 import { Scenario } from '../scenario/scenario.js';
 import { ScenarioApi, serve } from '../scenario/server.js';
 
+const patienceMs = 60_000;
 const built = fileURLToPath(new URL('../../dist', import.meta.url));
 const pictures = fileURLToPath(new URL('../../../artifacts/dashboard', import.meta.url));
 
@@ -49,10 +51,10 @@ export async function bench(complaints: string[]): Promise<Bench> {
       // What tsx puts around named functions is not there in the page.
       await context.addInitScript('globalThis.__name = (named) => named');
       const page = await context.newPage();
-      page.setDefaultTimeout(60_000);
+      page.setDefaultTimeout(patienceMs);
       page.on('pageerror', (error) => complaints.push(error.message));
       page.on('console', (message) => {
-        if (message.type() === 'error' && !message.text().includes('404') && !message.text().includes('ERR_')) {
+        if (message.type() === 'error' && !/status of (401|404|410|503)|ERR_/.test(message.text())) {
           complaints.push(message.text());
         }
       });
@@ -79,6 +81,21 @@ export async function checkLayout(desk: Bench, page: Page, name: string): Promis
     const excess = await page.evaluate<number>('document.documentElement.scrollWidth - innerWidth');
     assert.ok(excess <= 0, `${name} is ${excess} pixels wider than ${width}`);
   }
+}
+
+/** Waits for a condition outside the page. */
+export async function until(what: string, holds: () => boolean): Promise<void> {
+  for (const end = Date.now() + patienceMs; !holds(); await setTimeout(20)) {
+    assert.ok(Date.now() < end, `This did not happen: ${what}.`);
+  }
+}
+
+/** Waits until all of an element is on the screen. */
+export async function onScreen(element: Locator): Promise<void> {
+  await element.page().waitForFunction((found) => {
+    const { top, bottom } = found!.getBoundingClientRect();
+    return top >= 0 && bottom <= innerHeight;
+  }, await element.elementHandle());
 }
 
 /** In pixels. PHONE_WIDTH names another one, for pictures. */

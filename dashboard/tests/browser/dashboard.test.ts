@@ -197,6 +197,8 @@ test('an owner brings a validator, sees what it costs, and begins its exit', asy
       await route.fulfill({ json: document(second) });
     } else if (path === 'validators') {
       await route.fulfill({ json: [...states.keys()] });
+    } else if (path === 'me') {
+      await route.fulfill({ json: { canRegister: true } });
     } else if (path === 'validators/price') {
       await route.fulfill({ json: { stakeWei: stake } });
     } else if (path === 'validators/payments') {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { after, afterEach, before, beforeEach, test } from 'node:test';
 import type { Page } from 'playwright-core';
 import { keccak256, toHex } from 'viem';
-import { bench, checkLayout, phoneWidth, type Bench } from './browser.js';
+import { bench, checkLayout, onScreen, phoneWidth, type Bench } from './browser.js';
 
 let desk: Bench;
 let page: Page;
@@ -30,7 +30,8 @@ test('heartbeats that follow other events keep the rate and its chart current', 
   await open('/');
   desk.api.scenario.advance(5000);
   await page.getByRole('region', { name: 'Figures' }).locator('canvas').waitFor();
-  await page.locator('.verdict').getByText('Healthy').waitFor();
+  await page.setViewportSize({ width: phoneWidth, height: 640 });
+  await onScreen(page.locator('.verdict', { hasText: /Healthy.*\d tx\/s/s }));
   await checkLayout(desk, page, 'overview-healthy');
 });
 
@@ -47,6 +48,7 @@ test('a node that cannot do its job says why on the first screen of a phone', as
     const box = await page.getByText(reason).first().boundingBox();
     assert.ok(box!.y + box!.height < 640, `The reason is ${box!.y} pixels down.`);
   }
+  await onScreen(page.locator('.verdict').getByText(/\d tx\/s/));
   await checkLayout(desk, page, 'overview-unavailable');
 });
 

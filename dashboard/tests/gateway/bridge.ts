@@ -78,7 +78,7 @@ async function depositEther(): Promise<void> {
   await page.getByRole('button', { name: 'Connect wallet' }).click();
   await region('Wallet').getByText('10 ETH').waitFor();
   await page.getByText(/A withdrawal takes up to \d[^]*No change is scheduled/).waitFor();
-  await refused('Deposit', '1,5', '', 'not a number of ETH');
+  await refused('Deposit', '1,500', '', 'can be read in two ways');
   await refused('Deposit', '1', '0x000000000000000000000000000000000000DeaD', 'wrong checksum');
   await refused('Deposit', '11', '', 'has 10 ETH on L1, and the deposit needs 11 ETH');
   await refused('Deposit', '10', '', 'the deposit with its gas needs');
@@ -152,7 +152,8 @@ async function openBridge(): Promise<void> {
   await refused('Withdraw', '1', '', 'has only 0 USD on L2');
   await submit('Deposit', '2.5', '');
   assert.match(await alert(), /^Sent: .* bridge on L1, .* bridge on L2, .* token on L2\. The token bridge is not open/);
-  await refused('Deposit', '2.5', '', 'is not open yet');
+  await submit('Deposit', '2.5', '');
+  assert.match(await alert(), /^The token bridge is not open yet/);
   await checkLayout('bridge-opening');
 
   // Another browser does not depend on this one.
@@ -185,6 +186,7 @@ async function depositTokens(): Promise<Address> {
   await refused('Deposit', '1', '0x4200000000000000000000000000000000000010', 'is reserved');
   await submit('Deposit', '2.5', '');
   await transfer('Deposit of 2.5 USD', 'arrived').waitFor();
+  await page.getByRole('group', { name: 'Token', exact: true }).getByTitle(onL2).waitFor();
   await refuseRenamed(dollars as Address, onL2);
   return onL2;
 }

@@ -35,6 +35,8 @@ try {
     await page.waitForTimeout(500);
     await page.screenshot({ path: `${folder}/${name === '' ? 'overview' : name}.png`, fullPage: true });
   }
+  await page.goto(`${url}block/0`);
+  await page.getByRole('heading', { name: 'Block 0' }).waitFor();
   if (complaints.length > 0) {
     throw new Error(`The console complains: ${complaints.join('; ')}`);
   }

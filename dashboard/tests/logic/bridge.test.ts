@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { Chain } from '../../src/bridge/chain.js';
 import { readGetters } from '../../src/bridge/getters.js';
 import { followUnmined } from '../../src/bridge/inclusion.js';
-import { readAmount, readReceiver } from '../../src/bridge/input.js';
+import { readReceiver } from '../../src/bridge/receivers.js';
 import { newTransfer, Transfers } from '../../src/bridge/transfers.js';
 import { switchTo, type Provider } from '../../src/wallet.js';
 import { Scenario } from '../scenario/scenario.js';
@@ -35,15 +35,6 @@ function storageOf(entries: Map<string, string>): Storage {
     clear: () => entries.clear(),
   };
 }
-
-test('an amount is never rounded or guessed', () => {
-  assert.deepEqual([' 2.5 ', '.000000000000000001', '3.'].map((text) => readAmount(text)),
-    [25n * 10n ** 17n, 1n, 3n * 10n ** 18n]);
-  const tooFine = '0.0000000000000000015';
-  for (const text of ['', '0', '0.0', '1,5', '-1', '1e3', '0x10', '1 000', '.', tooFine, '9'.repeat(21)]) {
-    assert.throws(() => readAmount(text), /The amount is/, text);
-  }
-});
 
 test('a receiver in mixed case needs its checksum', () => {
   const dead = `0x${'0'.repeat(36)}dead`;

@@ -36,11 +36,25 @@ export class Chains {
   /** Wei that block 0 has given away. */
   unbacked = 0n;
 
+  /** The wallet's account. Only the first one has ETH. */
+  account = account;
+
+  /** Whether the bridge on L1 takes tokens. */
+  isOpen = true;
+
+  /** What the token's name and symbol are; null where its getters revert. */
+  symbol: string | null = token.symbol;
+
+  /** Runs before each answer of the wallet, or of the gateway's JSON-RPC. It may wait, or answer in its place. */
+  intercept: (side: 'wallet' | 'gateway', method: string) => unknown = () => undefined;
+
+  #walletChain: number | undefined;
+
   constructor(public network: Network) {}
 
   async inject(context: BrowserContext): Promise<void> {
     await context.exposeFunction('askWallet', (request: Request) =>
-      this.#answer(request).then((result) => ({ result }), (error: unknown) => ({ error })));
+      this.#answer('wallet', request).then((result) => ({ result }), (error: unknown) => ({ error })));
     await context.addInitScript(`globalThis.ethereum = { async request(request) {
       const reply = await askWallet(request);
       if ('error' in reply) throw reply.error;
@@ -48,24 +62,36 @@ export class Chains {
     } }`);
     await context.route('**/rpc', async (route) => {
       const body = route.request().postDataJSON() as Request | Request[];
-      const reply = async (one: Request) => ({ jsonrpc: '2.0', id: one.id, result: await this.#answer(one) });
+      const reply = (one: Request) => this.#answer('gateway', one).then(
+        (result) => ({ jsonrpc: '2.0', id: one.id, result }),
+        ({ message }: Error) => ({ jsonrpc: '2.0', id: one.id, error: { code: 3, message } }));
       await route.fulfill({ json: await (Array.isArray(body) ? Promise.all(body.map(reply)) : reply(body)) });
     });
-    await context.route('**/api/v1/tokens/*', (route) => route.fulfill({ json: { ...token, creation: {} } }));
+    await context.route('**/api/v1/tokens/*', (route) =>
+      route.fulfill({ json: { ...token, symbol: this.symbol ?? '', creation: {} } }));
   }
 
-  async #answer({ method, params: [first] = [] }: Request): Promise<unknown> {
+  async #answer(side: 'wallet' | 'gateway', { method, params: [first] = [] }: Request): Promise<unknown> {
+    const intercepted = await this.intercept(side, method);
+    if (intercepted !== undefined) {
+      return intercepted;
+    }
     const index = this.sent.findIndex(({ hash }) => hash === first);
     switch (method) {
-      case 'eth_accounts': case 'eth_requestAccounts': return [account];
-      case 'eth_chainId': return toHex(this.network.l1ChainId);
+      case 'eth_accounts': case 'eth_requestAccounts': return [this.account];
+      case 'eth_chainId':
+        return toHex(side === 'wallet' ? this.#walletChain ?? this.network.l1ChainId : this.network.chainId);
       case 'eth_blockNumber': return '0x10';
-      case 'eth_getBalance': return toHex(10n ** 19n);
+      case 'eth_getBalance': return toHex(first === account ? 10n ** 19n : 0n);
       case 'eth_estimateGas': case 'eth_gasPrice': return '0x5208';
       case 'eth_getTransactionCount': return toHex(this.sent.length);
       case 'eth_getCode':
         return [this.network.rollup, ...Object.values(token)].includes(first as string) ? '0x00' : '0x';
       case 'eth_call': return this.#call((first as Sent).data);
+      case 'eth_getBlockByNumber': return { number: '0x1', hash: zeroHash };
+      case 'wallet_switchEthereumChain':
+        this.#walletChain = Number((first as { chainId: Hex }).chainId);
+        return null;
       case 'eth_getLogs': return this.sent.map((sent) => logOf(sent));
       case 'eth_getTransactionByHash': return index < 0 ? null : { hash: first, from: account, nonce: toHex(index) };
 
@@ -85,14 +111,18 @@ export class Chains {
     const word = (value: number | bigint) => toHex(value, { size: 32 });
     const abi = [...rollupAbi, ...erc20Abi, ...tokenBridgeAbi];
     const isKnown = !data.startsWith(keccak256(toHex('FINALIZATION_PERIOD_SECONDS()')).slice(0, 10));
-    switch (isKnown ? decodeFunctionData({ abi, data }).functionName : null) {
+    const name = isKnown ? decodeFunctionData({ abi, data }).functionName : null;
+    if (this.symbol === null && (name === 'name' || name === 'symbol' || name === 'decimals')) {
+      throw Object.assign(Object.create(null) as Error, { code: 3, message: 'execution reverted' });
+    }
+    switch (name) {
       case 'genesisTime': return word(Math.floor(Date.parse(this.network.timing.genesis) / 1000));
       case 'unbackedEther': return word(this.unbacked);
       case 'portal': return pad(portal);
       case 'ended': return pad('0x00', { size: 64 });
       case 'remoteToken': return pad(token.onL1);
-      case 'isOpen': return word(1);
-      case 'name': case 'symbol': return encodeAbiParameters([{ type: 'string' }], [token.symbol]);
+      case 'isOpen': return word(Number(this.isOpen));
+      case 'name': case 'symbol': return encodeAbiParameters([{ type: 'string' }], [this.symbol!]);
       case 'decimals': return word(token.decimals);
       case 'balanceOf': case 'allowance': return word(10n ** 12n);
       default: return word(60);

@@ -45,11 +45,16 @@ export class ScenarioApi {
       send(response, 404, { type: '/problems/not-found', title: 'Not found', status: 404, detail: `Nothing is known of ${parts.join(' ')}.` }, 'application/problem+json');
     } else {
       if (parts[2] === 'proof') {
-        response.setHeader('content-disposition', `attachment; filename="proof-${parts[1]?.slice(2, 10)}.json"`);
+        const name = `${parts[1]?.slice(0, 12)}-${(result as { rungs: { status: string }[] }).rungs.at(-1)?.status}`;
+        response.setHeader('content-disposition', `attachment; filename="${name}.proof.json"`);
       }
       send(response, 200, result);
     }
     return true;
+  }
+
+  get openStreams(): number {
+    return this.#streams.size;
   }
 
   /** Ends all event streams, as a restart of the gateway does. */

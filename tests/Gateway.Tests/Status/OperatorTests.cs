@@ -131,6 +131,23 @@ public sealed class OperatorTests
     }
 
     [Fact]
+    public async Task A_value_of_another_form_is_refused_with_its_field_and_an_example()
+    {
+        await using StatusChain chain = await StartAsync();
+        foreach ((string body, string said) in new[]
+        {
+            ("""{"maxEther":"7,5"}""", "maxEther takes one value, a number such as 7.5."),
+            ("""{"perDay":"1,000"}""", "perDay takes one value, a whole number such as 1000."),
+            ("""{"expiresAt":"31/01/2027"}""", "expiresAt takes one value, a time such as 2027-01-31T00:00:00Z."),
+            ("""{"id":7}""", "the JSON is broken at $.id, or that field is repeated or of another type."),
+        })
+        {
+            JsonElement problem = (await SendAsync(chain, "POST", "keys", Key, body)).Answer;
+            Assert.EndsWith(said, problem.GetProperty("detail").GetString(), StringComparison.Ordinal);
+        }
+    }
+
+    [Fact]
     public async Task As_many_web_hooks_as_a_key_may_make_are_made_and_the_bound_is_named()
     {
         await using StatusChain chain = await StartAsync();

@@ -202,6 +202,8 @@ public sealed class StatusApiTests
         Assert.Equal(["transaction"], await KindsAsync(hash.ToString()));
         Assert.Equal(["block"], await KindsAsync(chain.Node.View.Latest.Hash.ToString()));
         Assert.Contains("checkpoint", await KindsAsync("1"));
+        JsonElement onL1 = (await chain.GetAsync("/api/v1/checkpoints/1")).GetProperty("l1Block");
+        Assert.Equal(["checkpoint"], await KindsAsync($"{onL1.GetProperty("hash")}"));
         Assert.Contains("block", await KindsAsync("1"));
         Assert.Contains("slot", await KindsAsync($"{chain.Slot}"));
         Assert.Equal(["chunk"], await KindsAsync($"{chain.Slot}/0"));

@@ -3,14 +3,38 @@ using Cloud.Bridge.Tokens;
 using Cloud.Cli.Funds;
 using Cloud.Harness;
 using Cloud.L1.Contracts;
+using Cloud.Protocol.Inputs;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Rollups;
 
 namespace Cloud.Cli.Tests;
 
 /// <summary>The bridge page passes the same vectors.</summary>
-public sealed class ReceiverVectorTests
+public sealed class CheckVectorTests
 {
+    private static readonly JsonElement Vectors =
+        JsonElement.Parse(File.ReadAllText(Checkout.PathOf("tests/vectors/bridge/checks.json")));
+
+    [Fact]
+    public void No_amount_has_another_value_in_a_command_than_on_the_bridge_page() =>
+        Assert.All(Vectors.GetProperty("amounts").EnumerateArray(), one =>
+        {
+            string text = one.GetProperty("text").GetString()!;
+            int decimals = one.GetProperty("decimals").GetInt32();
+            string? units = one.TryGetProperty("isPageOnly", out _) ? null : one.GetProperty("units").GetString();
+            Assert.Equal(units, TokenAmount.IsNumber(text) ? TokenAmount.ToUnits(text, decimals)?.ToString() : null);
+            if (decimals == EtherAmount.Decimals)
+            {
+                Assert.Equal(units, EtherAmount.TryParse(text, out UInt256 wei) ? wei.ToString() : null);
+            }
+        });
+
+    [Fact]
+    public void The_commands_accept_the_spellings_of_an_address_that_the_pages_accept() =>
+        Assert.All(Vectors.GetProperty("addresses").EnumerateArray(), one => Assert.Equal(
+            one.GetProperty("isValid").GetBoolean(),
+            TypedAddress.Read(one.GetProperty("text").GetString()!, out _) is null));
+
     [Fact]
     public void The_commands_accept_the_receivers_that_the_bridge_page_accepts()
     {
@@ -26,9 +50,8 @@ public sealed class ReceiverVectorTests
             ["bridge"] = rollup.Bridge.OnL1,
             ["bridgeOnL2"] = rollup.Bridge.OnL2,
         };
-        JsonElement file = JsonElement.Parse(File.ReadAllText(Checkout.PathOf("tests/vectors/bridge/receivers.json")));
 
-        Assert.All(file.GetProperty("cases").EnumerateArray(), one =>
+        Assert.All(Vectors.GetProperty("receivers").EnumerateArray(), one =>
         {
             Address to = one.TryGetProperty("to", out JsonElement named)
                 ? Address.Parse(named.GetString()!)
