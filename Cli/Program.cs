@@ -1,9 +1,12 @@
 using Cloud.Cli.CommandLine;
 using Cloud.Cli.Commands;
+using Cloud.L1.JsonRpc;
 using Spectre.Console;
 
 LineEnds.RemoveFromVariables();
-args = LineEnds.RemoveFrom(args);
+HomePaths.ExpandInVariables();
+args = [.. LineEnds.RemoveFrom(args).Select(HomePaths.Expand)];
+LoopbackBypass.Install();
 if (Console.IsOutputRedirected)
 {
     // Lines for other programs are not folded.

@@ -2,11 +2,14 @@ using System.CommandLine;
 using System.CommandLine.Invocation;
 using Cloud.Cli.CommandLine;
 using Cloud.Host;
+using Cloud.L1.JsonRpc;
 using Cloud.Silo;
 using Cloud.Silo.Runtime;
 
 LineEnds.RemoveFromVariables();
-args = LineEnds.RemoveFrom(args);
+HomePaths.ExpandInVariables();
+args = [.. LineEnds.RemoveFrom(args).Select(HomePaths.Expand)];
+LoopbackBypass.Install();
 if (SecretUrls.Find(args) is var (secret, instead))
 {
     return Refuse(secret, instead, 2);

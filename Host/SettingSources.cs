@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Text;
 using System.Text.Json;
+using Cloud.Cli.CommandLine;
 using Cloud.Protocol.Inputs;
 using Cloud.Silo.Hosting;
 
@@ -81,7 +82,9 @@ internal static class SettingSources
         {
             // Through text, so that a file in UTF-16 is read too.
             using MemoryStream json = new(Encoding.UTF8.GetBytes(File.ReadAllText(path, StrictUtf8)));
-            settings = new ConfigurationBuilder().AddJsonStream(json).Build();
+            IConfiguration written = new ConfigurationBuilder().AddJsonStream(json).Build();
+            settings = new ConfigurationBuilder()
+                .AddInMemoryCollection(written.GetChildren().SelectMany(ValuesIn)).Build();
             return null;
         }
         catch (DecoderFallbackException)
@@ -96,6 +99,22 @@ internal static class SettingSources
         {
             return exception.GetBaseException().Message;
         }
+    }
+
+    /// <summary>A section's values, with paths expanded, and each list in the form that its setting has.</summary>
+    private static IEnumerable<KeyValuePair<string, string?>> ValuesIn(IConfigurationSection section)
+    {
+        IConfigurationSection[] parts = [.. section.GetChildren()];
+        if (parts.Any(static part => part.Value is null || !part.Key.All(char.IsAsciiDigit)))
+        {
+            return parts.SelectMany(ValuesIn);
+        }
+
+        string? value = parts.Length > 0 ? string.Join(',', parts.Select(static part => part.Value)) : section.Value;
+        return value is not null && HostSettings.IsArray(section.Path)
+            ? value.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
+                .Select((part, index) => KeyValuePair.Create($"{section.Path}:{index}", (string?)part))
+            : [new(section.Path, value is null ? null : HomePaths.ExpandSetting(section.Path, value))];
     }
 
     /// <summary>A setting with another name would be silence in place of what was asked for.</summary>

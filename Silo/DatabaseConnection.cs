@@ -99,10 +99,14 @@ internal static partial class DatabaseConnection
     {
         DbConnectionStringBuilder settings = [];
         bool trustsSystem = false;
-        foreach ((string name, string value) in pairs.Where(static pair => pair.Value.Length > 0))
+
+        // ssl is the short form of sslmode=require. It comes first, so that it weakens no sslmode.
+        foreach ((string name, string value) in pairs.OrderBy(static pair => pair.Name != "ssl")
+            .Select(static pair => pair.Name == "ssl" ? (Name: "sslmode", Value: ModeOfSsl(pair.Value)) : pair)
+            .Where(static pair => pair.Value.Length > 0))
         {
             string known = Names.GetValueOrDefault(name)
-                ?? throw Refusal($"it has a parameter other than {string.Join(", ", Names.Keys)}");
+                ?? throw Refusal($"it has a parameter other than ssl, {string.Join(", ", Names.Keys)}");
 
             // Npgsql spells verify-full without the hyphen, and trusts the system's authorities without a file.
             trustsSystem |= (name, value) == ("sslrootcert", "system");
@@ -127,6 +131,13 @@ internal static partial class DatabaseConnection
 
         return settings.ConnectionString;
     }
+
+    private static string ModeOfSsl(string value) => value switch
+    {
+        "true" or "1" or "" => "require",
+        "false" or "0" => "",
+        _ => throw Refusal("its parameter ssl is neither true nor false"),
+    };
 
     /// <summary>Whether there is a root certificate where both libpq and Npgsql look for one.</summary>
     private static bool HasDefaultRoot() => File.Exists(

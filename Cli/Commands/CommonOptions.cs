@@ -39,7 +39,7 @@ internal static class CommonOptions
     /// <returns>Null where the address is none.</returns>
     public static GatewayClient? Connect(Terminal terminal, string url, bool operates = false)
     {
-        if (TypedUrl.Http(url.Trim().TrimEnd('/') + "/") is not { } address)
+        if (TypedUrl.Http(url) is not { } address)
         {
             terminal.Fail($"{url} is not an http address", "give one such as http://127.0.0.1:8080 with --url");
             return null;
@@ -53,7 +53,7 @@ internal static class CommonOptions
             return null;
         }
 
-        return new GatewayClient(address, KeyFor(url, operates));
+        return new GatewayClient(TypedUrl.Gateway(address), KeyFor(url, operates));
     }
 
     /// <summary>The key before the URL's host, or else the variable's, which no stranger's gateway gets.</summary>
@@ -74,6 +74,6 @@ internal static class CommonOptions
     {
         string? key = KeyFor(url);
         string path = string.IsNullOrEmpty(key) ? "rpc" : $"rpc/{Uri.EscapeDataString(key)}";
-        return new HttpJsonRpc(new Uri($"{url.Trim().TrimEnd('/')}/{path}"), RpcTimeout, MaxReplyLength, terminal.Time);
+        return new HttpJsonRpc(new Uri(TypedUrl.Gateway(new(url)), path), RpcTimeout, MaxReplyLength, terminal.Time);
     }
 }

@@ -126,8 +126,7 @@ internal static class KeysCommand
             return ExitCode.Unusable;
         }
 
-        string? password = null;
-        if (passwordFile is not null && (password = KeyOptions.ReadPassword(terminal, passwordFile)) is null)
+        if (!KeyOptions.TryReadPassword(terminal, passwordFile, isNew: false, out string? password))
         {
             return ExitCode.Unusable;
         }
@@ -173,7 +172,7 @@ internal static class KeysCommand
             return new Entry(named?.ToString(), file, fault);
         }
 
-        return password is null
+        return string.IsNullOrEmpty(password)
             ? new Entry(named?.ToString(), file, named is null ? "it does not name its address: --password-file shows it" : null)
             : KeystoreFile.Decrypt(text, password) switch
             {

@@ -49,7 +49,9 @@ internal static class RelayCommand
 
         string? key = CommonOptions.KeyFor(url);
         builder.Services.AddTenantFiles();
-        builder.Services.AddFlashblockRelay(new RelayOptions(new Uri(url), string.IsNullOrEmpty(key) ? null : key), builder.Configuration);
+        builder.Services.AddFlashblockRelay(
+            new RelayOptions(TypedUrl.Gateway(new(url)), string.IsNullOrEmpty(key) ? null : key),
+            builder.Configuration);
         await using WebApplication application = builder.Build();
         application.MapFlashblockRelay();
         try

@@ -1,3 +1,5 @@
+using System.Globalization;
+using System.Text;
 using System.Text.Json;
 using Cloud.Deployment.Folders;
 using Cloud.Protocol.Primitives;
@@ -55,8 +57,7 @@ internal abstract record CustomerRequest
         fields.Name(name);
         fields.Ether("budgetEther", BudgetEther);
         fields.Rule(
-            Title is null || (Title.Length <= MaxTitle && Title.Any(char.IsLetterOrDigit)
-                && Title.All(static one => one == ' ' || char.IsLetterOrDigit(one) || char.IsPunctuation(one))),
+            Title is null || IsTitle([.. Title.EnumerateRunes()]),
             "title",
             $"title has 1 to {MaxTitle} letters, digits, spaces and punctuation marks.");
         foreach ((string field, long? units) in
@@ -67,4 +68,11 @@ internal abstract record CustomerRequest
 
         return fields;
     }
+
+    /// <summary>Many scripts write vowels as marks. Persian and Sinhala need the two joiners inside words.</summary>
+    private static bool IsTitle(Rune[] title) => title.Length <= MaxTitle && title.Any(Rune.IsLetterOrDigit)
+        && title.All(static one => Rune.IsLetter(one) || Rune.IsNumber(one) || Rune.IsPunctuation(one)
+            || one.Value is '\u200c' or '\u200d'
+            || Rune.GetUnicodeCategory(one) is UnicodeCategory.SpaceSeparator or UnicodeCategory.NonSpacingMark
+                or UnicodeCategory.SpacingCombiningMark);
 }

@@ -60,7 +60,7 @@ public static class HostSettings
         string[] known = [.. Defaults.Select(static setting => setting.Name), .. Lists];
         foreach ((string name, string? value) in Sections.SelectMany(section => configuration.GetSection(section).AsEnumerable()))
         {
-            string place = string.Join(':', name.Split(':').Select(static part => part.All(char.IsAsciiDigit) ? "0" : part));
+            string place = PlaceOf(name);
             if (value is not null && !known.Contains(place, StringComparer.OrdinalIgnoreCase))
             {
                 return $"{name} is no setting{(Spelling.Nearest(place, known) is { } meant ? $"; {meant} is" : "")}.";
@@ -70,12 +70,18 @@ public static class HostSettings
         return null;
     }
 
+    /// <summary>Whether a setting is bound from an array of values. Other lists are one text with commas.</summary>
+    internal static bool IsArray(string name) => Lists.Contains($"{PlaceOf(name)}:0", StringComparer.OrdinalIgnoreCase);
+
     /// <summary>Settings of which there may be several, each by the name of its first.</summary>
     private static ImmutableArray<string> Lists { get; } =
     [
         .. GatewaySettings.NewOptions().SelectMany(static options => options.Options.GetType().GetProperties()
             .Where(static property => ElementOf(property) is not null).SelectMany(property => NamesIn($"{options.Section}:{property.Name}:0", ElementOf(property)!))),
     ];
+
+    private static string PlaceOf(string name) =>
+        string.Join(':', name.Split(':').Select(static part => part.All(char.IsAsciiDigit) ? "0" : part));
 
     private static IEnumerable<string> NamesIn(string name, Type element) => element == typeof(string) || element.IsValueType
         ? [name]

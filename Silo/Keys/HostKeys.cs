@@ -29,7 +29,7 @@ internal sealed class HostKeys : IDisposable
         {
             _signer = TypedUrl.Http(settings.Signer) is { } server
                 ? new Web3Signer(_http, server, SignerSetting, settings.SignerTimeout, time)
-                : throw Wrong(nameof(KeySettings.Signer), $"is '{settings.Signer}'", "Give the http or https address of a Web3Signer.");
+                : throw Wrong(nameof(KeySettings.Signer), "is no URL", "Give the http or https address of a Web3Signer.");
         }
     }
 

@@ -32,6 +32,8 @@ public sealed class KeysTests : IDisposable
         Dictionary<string, string?> again = new() { ["PRECONF_PRIVATE_KEY"] = Known, ["PRECONF_KEY_PASSWORD"] = "another" };
         await CloudProcess.RefusedAsync("exists", "move it away", again, "keys", "import", "--folder", keys);
         await File.WriteAllTextAsync(password, "wrong horse", TestContext.Current.CancellationToken);
+        (int withVariable, _, _) = await CloudProcess.RunAsync(again, "keys", "list", "--folder", keys);
+        Assert.Equal(1, withVariable);
         (int code, string output, _) = await CloudProcess.RunAsync(Nothing, "keys", "list", "--folder", keys, "--password-file", password);
         Assert.Equal(1, code);
         Assert.Contains("the password does not open the keystore", output, StringComparison.Ordinal);

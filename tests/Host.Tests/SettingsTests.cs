@@ -132,6 +132,26 @@ public sealed class SettingsTests : IDisposable
     }
 
     [Fact]
+    public void A_file_may_name_the_home_folder_and_write_a_list_in_either_form()
+    {
+        File.WriteAllText(FileName, """
+            { "data": "~/chain", "builder-secret": "~/jwt", "blobs": "/a/~/b",
+              "Silo": { "Keys": { "Validators": ["~/one", "~/two"] } },
+              "Gateway": { "Webhooks": { "Hooks": [{ "Id": "a", "Secret": "~/c", "Types": "tip, slot" }] } } }
+            """);
+        SettingReading.Complete read = Assert.IsType<SettingReading.Complete>(
+            SettingSources.Complete(new RunCommand(), ["--config", FileName], _ => null));
+        string home = Environment.GetFolderPath(
+            Environment.SpecialFolder.UserProfile, Environment.SpecialFolderOption.DoNotVerify);
+        Assert.Equal(
+            ["--blobs=/a/~/b", $"--builder-secret={home}/jwt", $"--data={home}/chain"],
+            read.Arguments.Skip(2).Order(StringComparer.Ordinal));
+        Assert.Equal($"{home}/one,{home}/two", read.File["Silo:Keys:Validators"]);
+        Assert.Equal("~/c", read.File["Gateway:Webhooks:Hooks:0:Secret"]);
+        Assert.Equal("slot", read.File["Gateway:Webhooks:Hooks:0:Types:1"]);
+    }
+
+    [Fact]
     public void A_file_as_editors_save_it_is_read_like_a_clean_one()
     {
         const string Text = "{\r\n  // ours\r\n  \"L1Block\": \"2s\",\r\n}\r\n";

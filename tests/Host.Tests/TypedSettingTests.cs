@@ -1,8 +1,10 @@
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using Cloud.Harness;
+using Cloud.Host.Fleet;
 using Cloud.Protocol.Inputs;
 using Cloud.Protocol.Time;
+using Cloud.Settlement.Joining;
 using Cloud.Silo;
 using Cloud.Silo.Clustering;
 using Cloud.Silo.Hosting;
@@ -53,6 +55,10 @@ public sealed class TypedSettingTests
     [InlineData("postgres://db.example/chain?sslmode=require&sslrootcert=root.crt", SslMode.VerifyCA)]
     [InlineData("host=db.example sslrootcert=root.crt sslmode=require", SslMode.VerifyCA)]
     [InlineData("host=db.example sslrootcert=root.crt sslmode=disable", SslMode.Disable)]
+    [InlineData("postgres://db.example/chain?ssl=true&sslrootcert=root.crt", SslMode.VerifyCA)]
+    [InlineData("jdbc:postgresql://db.example/chain?ssl&sslrootcert=root.crt", SslMode.VerifyCA)]
+    [InlineData("postgres://db.example/chain?sslmode=verify-full&ssl=true", SslMode.VerifyFull)]
+    [InlineData("postgres://db.example/chain?ssl=false", SslMode.Prefer)]
     public void The_servers_certificate_is_checked_where_libpq_would(string text, SslMode mode) =>
         Assert.Equal(mode, DatabaseConnection.Parse(text).SslMode);
 
@@ -63,6 +69,7 @@ public sealed class TypedSettingTests
     [Theory]
     [InlineData("mysql://rollup:some-word@db.example/chain")]
     [InlineData("postgres://rollup:some-word@db.example/chain?pool=3")]
+    [InlineData("postgres://rollup:some-word@db.example/chain?ssl=some-word")]
     [InlineData("postgres://rollup:some-word@db.example/chain?sslmode=some-word")]
     [InlineData("postgres://rollup:some-word@db.example/chain?sslmode=require&sslrootcert=system")]
     [InlineData("postgres://rollup:some-word/x@db.example/chain")]
@@ -81,6 +88,26 @@ public sealed class TypedSettingTests
     [InlineData("https://host", null)]
     public void A_url_has_its_key_before_the_host(string text, string? key) =>
         Assert.Equal(key, TypedUrl.KeyIn(TypedUrl.Http(text)!));
+
+    [Theory]
+    [InlineData("https://host/rpc", "https://host", null)]
+    [InlineData("wss://host/bakery/ws/", "https://host/bakery", null)]
+    [InlineData("http://host:81/bakery/rpc/pck_12ab", "http://host:81/bakery", "pck_12ab")]
+    [InlineData("https://key@host/flashblocks", "https://host", "key")]
+    [InlineData("https://host/rpc/bakery", "https://host/rpc/bakery", null)]
+    [InlineData("https://host/grpc", "https://host/grpc", null)]
+    public void The_url_of_an_endpoint_names_its_gateway(string text, string gateway, string? key)
+    {
+        PeerUrl peer = new(new Uri(text));
+        Assert.Equal((gateway, key), (peer.Name, peer.ApiKey));
+    }
+
+    [Theory]
+    [InlineData(true, "\u092c\u093e\u091c\u093c\u093e\u0930", "\u0e23\u0e49\u0e32\u0e19", "Cafe\u0301")]
+    [InlineData(true, "\u0646\u0627\u0645\u0647\u200c\u0647\u0627", "\U00020BB7\u7530\u3000\u3007")]
+    [InlineData(false, "", "\u0301", "a\u202eb", "a\nb", "a\u2028b", "<b>")]
+    public void A_title_is_words_of_any_script(bool isTaken, params string[] titles) => Assert.All(
+        titles, title => Assert.Equal(isTaken, new GuestRequest { Title = title }.Check("bakery").Fault is null));
 
     [Fact]
     public void The_sample_of_the_api_guide_knows_every_status()

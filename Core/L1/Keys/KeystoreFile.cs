@@ -66,28 +66,39 @@ public static class KeystoreFile
 
             byte[] ciphertext = Bytes(crypto, "ciphertext");
             byte[] iv = Bytes(Get(crypto, "cipherparams"), "iv");
-            if (iv.Length != CipherKeyLength || ciphertext.Length != Secp256k1.PrivateKeyLength)
+            foreach (byte[] encoded in EncodingsOf(password))
             {
-                return new KeyResult.Refused("the keystore holds no 32-byte key with a 16-byte iv");
+                if (Derive(crypto, encoded, out byte[] derived) is { } refusal)
+                {
+                    return refusal;
+                }
+
+                Hash256 mac = Keccak256.HashPair(derived.AsSpan(CipherKeyLength), ciphertext);
+                if (CryptographicOperations.FixedTimeEquals(Hash256.AsSpan(in mac), Bytes(crypto, "mac")))
+                {
+                    CipherInPlace(derived.AsSpan(0, CipherKeyLength), Padded(iv, CipherKeyLength, "iv"), ciphertext);
+                    byte[] plain = Padded(ciphertext, Secp256k1.PrivateKeyLength, "key");
+
+                    // The MAC does not cover the IV, so only the address tells a short one from a damaged one.
+                    if (iv.Length != CipherKeyLength
+                        && !(Secp256k1.TryGetAddress(plain, out Address address) && address == AddressOf(json)))
+                    {
+                        return new KeyResult.Refused("the keystore's iv has not 16 bytes, and no address confirms it");
+                    }
+
+                    key = plain;
+                    return LocalSigner.Create(key);
+                }
             }
 
-            if (Derive(crypto, Encoding.UTF8.GetBytes(password), out byte[] derived) is { } refusal)
-            {
-                return refusal;
-            }
-
-            Hash256 mac =
-                Keccak256.HashPair(derived.AsSpan(CipherKeyLength, DerivedLength - CipherKeyLength), ciphertext);
-            if (!CryptographicOperations.FixedTimeEquals(Hash256.AsSpan(in mac), Bytes(crypto, "mac")))
-            {
-                return new KeyResult.Refused(password != password.TrimEnd()
-                    ? "the password does not open the keystore; it ends with a blank, which counts as a part of it"
-                    : "the password does not open the keystore, or the file is damaged");
-            }
-
-            CipherInPlace(derived.AsSpan(0, CipherKeyLength), iv, ciphertext);
-            key = ciphertext;
-            return LocalSigner.Create(ciphertext);
+            return new KeyResult.Refused(password != password.TrimEnd()
+                ? "the password does not open the keystore; it ends with a blank, which counts as a part of it"
+                : "the password does not open the keystore, or the file is damaged");
+        }
+        catch (NativeLibraryMissingException missing)
+        {
+            return new KeyResult.Refused(
+                $"the password does not open the keystore, and its normalised form cannot be tried: {missing.Message}");
         }
         catch (Exception exception) when (exception is JsonException or FormatException or InvalidOperationException or OverflowException)
         {
@@ -182,6 +193,26 @@ public static class KeystoreFile
     }
 
     private static string Plain(ReadOnlySpan<byte> bytes) => Convert.ToHexStringLower(bytes);
+
+    /// <summary>Geth encrypts with a password's bytes, and ethers with those of its NFKC. No file says which.</summary>
+    private static IEnumerable<byte[]> EncodingsOf(string password)
+    {
+        byte[] typed = Encoding.UTF8.GetBytes(password);
+        yield return typed;
+        if (!Ascii.IsValid(typed) && Nfkc.Of(typed) is var normal && !normal.AsSpan().SequenceEqual(typed))
+        {
+            yield return normal;
+        }
+    }
+
+    /// <summary>Some writers store a key or an IV as a number: without leading zeros, or with a sign byte.</summary>
+    private static byte[] Padded(ReadOnlySpan<byte> number, int length, string name)
+    {
+        ReadOnlySpan<byte> digits = number.TrimStart((byte)0);
+        return digits.Length <= length
+            ? [.. new byte[length - digits.Length], .. digits]
+            : throw new FormatException($"its {name} has more than {length} bytes");
+    }
 
     private static KeyResult.Refused? Derive(JsonElement crypto, byte[] password, out byte[] derived)
     {

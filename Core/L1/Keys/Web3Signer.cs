@@ -4,6 +4,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Cloud.Duties;
+using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
 
@@ -106,6 +107,7 @@ public sealed class Web3Signer
 
     private async Task<(string Text, SigningOutcome.Failed? Failed)> AskAsync(HttpRequestMessage request, Address? address, int most, CancellationToken cancellationToken)
     {
+        request.Headers.Authorization = BasicAuthentication.Of(_server);
         using CancellationTokenSource deadline = new(_timeout, _time);
         using CancellationTokenSource both = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
         try

@@ -61,6 +61,14 @@ internal static class NativeLibraries
         ["SHA256_Init", "RIPEMD160", "EC_KEY_oct2key", "ECDSA_do_verify"],
         "Install OpenSSL 3 (Debian: libssl3).");
 
+    /// <summary>GNU libunistring, which apt and dnf need too. .NET normalises no text without ICU.</summary>
+    public static NativeLibraryFile UnistringFile { get; } = new(
+        "libunistring.so",
+        ["libunistring.so.5", "libunistring.so.2"],
+        FromSystem: true,
+        ["u8_normalize", "uninorm_nfkc"],
+        "Install GNU libunistring (Debian: libunistring2 or libunistring5).");
+
     /// <summary>Loads what precompiles use, so that a lack shows at the start and not in some block.</summary>
     /// <exception cref="NativeLibraryMissingException">One is missing.</exception>
     public static void LoadForPrecompiles()

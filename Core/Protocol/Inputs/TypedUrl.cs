@@ -1,7 +1,9 @@
+using System.Text.RegularExpressions;
+
 namespace Cloud.Protocol.Inputs;
 
 /// <summary>URLs of servers as people type them, in options, variables and files.</summary>
-internal static class TypedUrl
+internal static partial class TypedUrl
 {
     /// <summary>What to say where <see cref="Http"/> finds none.</summary>
     public const string HttpRule = "an http or https address such as http://127.0.0.1:8545";
@@ -21,13 +23,23 @@ internal static class TypedUrl
     public static Uri? Read(string? text, params ReadOnlySpan<string> schemes) =>
         Uri.TryCreate(text?.Trim(), UriKind.Absolute, out Uri? url) && schemes.Contains(url.Scheme) ? url : null;
 
-    /// <summary>The API key before a URL's host: the user, or else the password; null for none.</summary>
+    /// <summary>A gateway's address, with a slash at its end. Operators often publish only an endpoint's.</summary>
+    /// <param name="url">An absolute URL of the gateway, of its JSON-RPC or of its flashblocks.</param>
+    public static Uri Gateway(Uri url) =>
+        new($"{url.GetLeftPart(UriPartial.Authority)}{Endpoint().Replace(url.AbsolutePath.TrimEnd('/'), "")}/");
+
+    /// <summary>The API key of a URL: the user, else the password, else the one after /rpc; null for none.</summary>
     /// <param name="url">An absolute URL.</param>
     public static string? KeyIn(Uri url)
     {
         ArgumentNullException.ThrowIfNull(url);
-        return url.UserInfo.Split(':', 2).FirstOrDefault(static part => part.Length > 0) is { } key
+        string inPath = Endpoint().Match(url.AbsolutePath.TrimEnd('/')).Groups["key"].Value;
+        return url.UserInfo.Split(':', 2).Append(inPath).FirstOrDefault(static part => part.Length > 0) is { } key
             ? Uri.UnescapeDataString(key)
             : null;
     }
+
+    // No hosted rollup has one of these names. Only a key's prefix tells it from the rest of a proxy's path.
+    [GeneratedRegex(@"/(rpc|ws|flashblocks)(/(?<key>pck_\w+))?\z")]
+    private static partial Regex Endpoint();
 }

@@ -15,7 +15,7 @@ public sealed class PeerUrl
         ArgumentNullException.ThrowIfNull(url);
         ApiKey = TypedUrl.KeyIn(url);
         string scheme = url.Scheme is "https" or "wss" ? "https" : "http";
-        Name = $"{scheme}://{url.Authority}{url.AbsolutePath.TrimEnd('/')}";
+        Name = $"{scheme}://{url.Authority}{TypedUrl.Gateway(url).AbsolutePath.TrimEnd('/')}";
     }
 
     /// <summary>The URL without the key, for logs and health.</summary>

@@ -113,6 +113,8 @@ public sealed class AnvilProcess : IAsyncDisposable
     /// <summary>Starts one that holds the lock on a file for as long as it runs, which is a moment longer than a program that is killed.</summary>
     internal static async Task<AnvilProcess> StartAsync(IEnumerable<string> arguments, string lockedFile, int port, CancellationToken cancellationToken)
     {
+        // In a user's test process, no program of ours has done this.
+        LoopbackBypass.Install();
         string program = Find() ?? throw new FileNotFoundException($"anvil is missing; run npm ci in contracts/, or set {ProgramVariable} to its path.");
         ProcessStartInfo start = new("/bin/sh") { RedirectStandardInput = true, RedirectStandardOutput = true, RedirectStandardError = true };
         // Old states go to disk, gigabytes of them in a long run, and a process that is killed leaves them there.

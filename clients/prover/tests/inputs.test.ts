@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { mkdirSync, writeFileSync } from 'node:fs';
+import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { Transaction } from 'ethers/transaction';
@@ -16,6 +17,7 @@ import { Endpoints } from '../dist/l1/endpoints.js';
 import { Sender } from '../dist/l1/sender.js';
 import { blobBytes } from '../dist/rules/frame.js';
 import { parseGenesis } from '../dist/rules/genesis.js';
+import { openKeystore } from '../dist/start/key.js';
 import { parseOptions } from '../dist/start/options.js';
 import { restoreSnapshot } from '../dist/start/snapshot.js';
 import { Store } from '../dist/state/store.js';
@@ -121,6 +123,32 @@ test('a bad option is named', () => {
   const bad = { l1: 'ws://127.0.0.1', rollup: '0x12', workers: '0', listen: '80', gateway: 'x', 'password-file': 'f' };
   for (const [name, value] of Object.entries(bad)) {
     assert.throws(() => parseOptions([...good, `--${name}`, value]), new RegExp(`--${name} needs`));
+  }
+});
+
+test('an argument may end with a carriage return, and a path may begin with ~', () => {
+  const { rollup, data, workers } =
+    parseOptions(['--l1', 'http://127.0.0.1\r', '--rollup', `${genesis.rollup}\r`, '--data=~/d\r', '--workers', '2\r']);
+  assert.deepEqual([rollup, data, workers], [genesis.rollup, `${homedir()}/d`, 2]);
+});
+
+test('it opens the keystores that cloud opens, with files and variables from Windows too', (t) => {
+  const { address, keystores } = vectors<{
+    address: string; keystores: { name: string; password: string; opens: boolean; keystore: object }[];
+  }>('../keystores');
+  const folder = temporaryFolder(t);
+  const [file, passwordFile] = [join(folder, 'key'), join(folder, 'password')];
+  t.after(() => delete process.env.PRECONF_KEY_PASSWORD);
+  for (const { name, password, opens, keystore } of keystores) {
+    process.env.PRECONF_KEY_PASSWORD = `${password}\r`;
+    for (const encoding of ['utf8', 'utf16le'] as const) {
+      writeFileSync(file, `\ufeff${JSON.stringify(keystore)}`, encoding);
+      writeFileSync(passwordFile, `\ufeff${password}\r\n`, encoding);
+      for (const source of [passwordFile, undefined]) {
+        if (opens) assert.equal(openKeystore(file, source).address, address, name);
+        else assert.throws(() => openKeystore(file, source), Fatal, name);
+      }
+    }
   }
 });
 

@@ -1,3 +1,5 @@
+using System.Text.Json;
+using Cloud.Harness;
 using Cloud.L1.Keys;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
@@ -37,6 +39,19 @@ public sealed class KeyTests
         Signature signature = Assert.IsType<SigningOutcome.Signed>(await signer.SignAsync(message, TestContext.Current.CancellationToken)).Signature;
         Assert.True(Secp256k1.TryRecover(Keccak256.Hash(message), signature, out Address address));
         Assert.Equal(signer.Address, address);
+    }
+
+    /// <summary>The second prover's tests read the same file.</summary>
+    [Fact]
+    public void Keystores_of_other_writers_open_unless_their_key_is_in_doubt()
+    {
+        JsonElement vectors =
+            JsonElement.Parse(File.ReadAllText(Path.Combine(Checkout.Root, "tests/vectors/keystores.json")));
+        Address address = Address.Parse($"{vectors.GetProperty("address")}");
+        Assert.All(vectors.GetProperty("keystores").EnumerateArray(), one => Assert.Equal(
+            one.GetProperty("opens").GetBoolean() ? address : (Address?)null,
+            (KeystoreFile.Decrypt($"{one.GetProperty("keystore")}", $"{one.GetProperty("password")}")
+                as KeyResult.Loaded)?.Signer.Address));
     }
 
     [Fact]

@@ -35,6 +35,22 @@ public sealed class Web3SignerTests
     }
 
     [Fact]
+    public async Task A_user_and_a_password_in_its_url_are_sent_and_stand_in_no_message()
+    {
+        string? sent = null;
+        using HttpClient http = new(new Handler(request =>
+        {
+            sent = $"{request.Headers.Authorization}";
+            return Reply(HttpStatusCode.Unauthorized, "");
+        }));
+        Web3Signer signer =
+            new(http, new("http://me:red%40kite@signer"), "Signer", TimeSpan.FromMinutes(1), TimeProvider.System);
+        SigningOutcome.Failed? fault = await signer.FindFaultAsync([], Cancel);
+        Assert.Equal($"Basic {Convert.ToBase64String("me:red@kite"u8)}", sent);
+        Assert.DoesNotContain("kite", fault!.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task What_is_no_signature_of_the_key_is_refused_with_setting_and_remedy()
     {
         (Func<HttpRequestMessage, HttpResponseMessage> Server, string Reason, bool Transient)[] cases =

@@ -1,4 +1,5 @@
-import { availableParallelism, totalmem } from 'node:os';
+import { existsSync } from 'node:fs';
+import { availableParallelism, homedir, totalmem } from 'node:os';
 import { parseArgs } from 'node:util';
 import { demand } from '../base/errors.js';
 
@@ -56,10 +57,19 @@ function threadsInMemory(): number {
   return Math.max(Math.floor(limit / (640 * 2 ** 20)) - 1, 1);
 }
 
+/**
+ * Removes the carriage return that a .env file from Windows leaves, and expands a ~ that no shell has seen. A folder
+ * that was created under the literal name must not give way to a new, empty one.
+ */
+function meant(argument: string): string {
+  const [, option = '', value = ''] = /^(--[\w-]+=)?(.*)$/s.exec(argument)!;
+  return option + (existsSync(value) ? value : value.replace(/[\r\n]+$/, '').replace(/^~(?=\/|$)/, homedir));
+}
+
 export function parseOptions(args: string[]) {
   const text = { type: 'string' } as const;
   const { values } = parseArgs({
-    args,
+    args: args.map(meant),
     options: {
       l1: text, rollup: text, data: text, keystore: text, 'password-file': text, beacon: text, blobs: text,
       gateway: { ...text, multiple: true }, snapshot: text, genesis: text, 'deployment-block': text, listen: text,
@@ -80,7 +90,7 @@ export function parseOptions(args: string[]) {
     l1: urls('--l1', l1),
     rollup: rollup.toLowerCase(),
     passwordFile: values['password-file'],
-    beacons: urls('--beacon', values.beacon ?? (process.env.PRECONF_L1_BEACON || l1)),
+    beacons: urls('--beacon', values.beacon ?? (process.env.PRECONF_L1_BEACON?.trim() || l1)),
     gateways: [...new Set(values.gateway?.flatMap((list) => urls('--gateway', list)))],
     deploymentBlock: whole('--deployment-block', values['deployment-block'], 0, Number.MAX_SAFE_INTEGER),
     listen: { host, port: whole('The port of --listen', port, 0, 65_535)! },
