@@ -18,9 +18,9 @@ Option<int> version = new("--contract-version")
     Description = "Version of the rollup's contract",
     DefaultValueFactory = _ => new PipelineSetup().ContractVersion,
 };
-version.AcceptOnlyFromAmong("1", "2", "3");
+version.AcceptOnlyFromAmong("1", "2", "3", "4");
 Option<int> load = new("--transactions") { Description = "Transactions that users send in a slot", DefaultValueFactory = _ => 1 };
-Option<string> defect = new("--defect") { Description = "Defect to plant, to check that it is detected: none, sign-before-storing, quorum-one-short, reorg-loses-transactions, restore-signs-on, ignores-calls, ignores-forced-inclusion", DefaultValueFactory = _ => "none" };
+Option<string> defect = new("--defect") { Description = "Defect to plant, to check that it is detected: none, sign-before-storing, quorum-one-short, reorg-loses-transactions, restore-signs-on, ignores-calls, ignores-forced-inclusion, accepts-wrong-bodies, ignores-roll-backs", DefaultValueFactory = _ => "none" };
 Option<IngestMode> ingest = new("--ingest") { Description = "Who accepts transactions: the proposer or every validator (default: leader)" };
 Option<SimulatedTransport> transport = new("--transport")
 {

@@ -83,7 +83,7 @@ public sealed class HaltScenarios
 
     [Theory]
     [InlineData(2)]
-    [InlineData(3)]
+    [InlineData(4)]
     public void Two_members_vote_to_lock_and_the_others_hear_of_it_much_later(int version) => PipelineTest.Run(
         static async pipeline =>
         {

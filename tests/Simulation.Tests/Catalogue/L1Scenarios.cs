@@ -17,16 +17,68 @@ namespace Cloud.Simulation.Tests.Catalogue;
 public sealed class L1Scenarios
 {
     [Theory]
+    [InlineData(AttestationVerdict.Insufficient, SkipReason.InsufficientAttestations)]
+    [InlineData(AttestationVerdict.Incorrect, SkipReason.IncorrectAttestations)]
+    public void Case_15_and_16_A_checkpoint_with_bad_attestations_is_removed_and_lands_again_with_its_lock(
+        AttestationVerdict verdict, SkipReason reason) => PipelineTest.Run(async pipeline =>
+    {
+        pipeline.Load(12);
+        pipeline.Replaced = publication => publication.Header.Slot == 2 ? verdict : null;
+        await pipeline.UntilSlot(3);
+        await AssertSkippedAsync(pipeline, (2, reason));
+
+        RollupChange.CheckpointLanded bad = pipeline.Landed().First(static landed => landed.Header.Slot == 2);
+        Assert.Equal([new(bad.Number, bad.Header.Hash)], pipeline.Removed());
+        Assert.Equal(
+            [bad, bad with { Verdict = AttestationVerdict.Valid }],
+            pipeline.Landed().Where(landed => landed.Number == bad.Number));
+    });
+
+    [Fact]
+    public void Case_17_An_invalid_checkpoint_replaced_by_an_invalid_one_goes_by_the_same_number() =>
+        PipelineTest.Run(static async pipeline =>
+        {
+            CheckpointHeader first = await LockUnpostedAsync(pipeline);
+            CheckpointHeader second = Forge(first, first.Parent, first.FirstBlock);
+            Post(pipeline, first, AttestationVerdict.Incorrect);
+            Post(pipeline, second, AttestationVerdict.Incorrect);
+            await pipeline.Until(() => pipeline.Chain.Tip?.Slot == 2);
+            pipeline.L1.IsUnreachable = false;
+
+            await AssertSkippedAsync(
+                pipeline, (2, SkipReason.IncorrectAttestations), (3, SkipReason.IncorrectAttestations));
+            Assert.Equal([new(3, first.Hash), new(3, second.Hash)], pipeline.Removed());
+        });
+
+    [Theory]
+    [InlineData(AttestationVerdict.Insufficient)]
+    [InlineData(AttestationVerdict.Valid)]
+    public void Case_18_19_and_47_The_child_of_a_bad_checkpoint_is_skipped_once_and_the_earliest_is_removed(
+        AttestationVerdict verdict) => PipelineTest.Run(async pipeline =>
+    {
+        CheckpointHeader bad = await LockUnpostedAsync(pipeline);
+        Post(pipeline, bad, AttestationVerdict.Insufficient);
+        Post(pipeline, Forge(bad, bad.Hash, bad.FirstBlock + bad.Chunks), verdict);
+        await pipeline.Until(() => pipeline.Chain.Tip is { Number: 4, Slot: 3 });
+        pipeline.L1.IsUnreachable = false;
+
+        await AssertSkippedAsync(
+            pipeline, (2, SkipReason.InsufficientAttestations), (3, SkipReason.DescendantOfSkipped));
+        Assert.Equal([new(3, bad.Hash)], pipeline.Removed());
+    });
+
+    [Theory]
     [InlineData(AttestationVerdict.Insufficient)]
     [InlineData(AttestationVerdict.Incorrect)]
-    public void Case_15_and_16_A_checkpoint_with_bad_attestations_goes_in_the_L1_block_of_the_next_good_one(AttestationVerdict verdict) => PipelineTest.Run(async pipeline =>
+    public void Case_15_and_16_On_version_1_a_bad_checkpoint_goes_in_the_L1_block_of_the_next_good_one(
+        AttestationVerdict verdict) => PipelineTest.Run(async pipeline =>
     {
         pipeline.Load(12);
         pipeline.Replaced = publication => publication.Header.Slot == 2 ? verdict : null;
         await pipeline.Until(() => pipeline.Landed().Any(landed => landed.Header.Slot == 2), TimeSpan.FromMinutes(2), "the bad checkpoint on L1");
         RollupChange.CheckpointLanded bad = pipeline.Landed().Single(landed => landed.Header.Slot == 2);
         BlockId before = pipeline.Replica(0).View.Tips.Checkpointed;
-        await pipeline.Until(() => Changes(pipeline).OfType<RollupChange.CheckpointInvalidated>().Any(), TimeSpan.FromMinutes(2), "its removal");
+        await pipeline.Until(() => pipeline.Removed().Any(), TimeSpan.FromMinutes(2), "its removal");
 
         // Rolled back to where it was, and on from there in the same block: one number for the bad one and for its successor.
         L1Update.Block block = pipeline.L1.Blocks.Single(block => block.Changes.OfType<RollupChange.CheckpointInvalidated>().Any());
@@ -46,7 +98,7 @@ public sealed class L1Scenarios
     }, Version1);
 
     [Fact]
-    public void Case_17_An_invalid_checkpoint_replaced_by_an_invalid_one_goes_by_the_same_number_and_the_chain_goes_on() => PipelineTest.Run(async pipeline =>
+    public void Case_17_On_version_1_two_invalid_checkpoints_go_by_one_number() => PipelineTest.Run(async pipeline =>
     {
         pipeline.Load(12);
         ulong second = ulong.MaxValue;
@@ -59,8 +111,8 @@ public sealed class L1Scenarios
 
             return publication.Header.Slot == 2 || publication.Header.Slot == second ? AttestationVerdict.Incorrect : null;
         };
-        await pipeline.Until(() => Changes(pipeline).OfType<RollupChange.CheckpointInvalidated>().Count() == 2, TimeSpan.FromMinutes(4), "two removals");
-        RollupChange.CheckpointInvalidated[] removed = [.. Changes(pipeline).OfType<RollupChange.CheckpointInvalidated>()];
+        await pipeline.Until(() => pipeline.Removed().Count() == 2, TimeSpan.FromMinutes(4), "two removals");
+        RollupChange.CheckpointInvalidated[] removed = [.. pipeline.Removed()];
         Assert.Equal(removed[0].Number, removed[1].Number);
         Assert.NotEqual(removed[0].PayloadHash, removed[1].PayloadHash);
         ulong number = pipeline.Replica(0).View.Tips.Checkpointed.Number;
@@ -71,7 +123,8 @@ public sealed class L1Scenarios
     [Theory]
     [InlineData(AttestationVerdict.Insufficient)]
     [InlineData(AttestationVerdict.Valid)]
-    public void Case_18_19_and_47_What_stands_on_a_bad_checkpoint_is_skipped_once_whatever_its_attestations_and_the_earliest_is_removed(AttestationVerdict verdict) => PipelineTest.Run(async pipeline =>
+    public void Case_18_19_and_47_On_version_1_the_earliest_bad_checkpoint_is_removed_and_its_slots_are_lost(
+        AttestationVerdict verdict) => PipelineTest.Run(async pipeline =>
     {
         // The next proposer posts its checkpoint on the bad one: with too few signatures, or with those of a quorum that misbehaves with it.
         pipeline.Load(12);
@@ -79,14 +132,13 @@ public sealed class L1Scenarios
         await pipeline.Until(() => pipeline.Landed().Any(landed => landed.Header.Slot == 2), TimeSpan.FromMinutes(2), "the bad checkpoint on L1");
         RollupChange.CheckpointLanded bad = pipeline.Landed().Single(landed => landed.Header.Slot == 2);
         CheckpointHeader first = bad.Header;
-        CheckpointHeader descendant = new(
-            3, first.Hash, first.FirstBlock + first.Chunks, 1, first.ChunksHash, first.BlockHash, first.StateRoot, first.InHash, first.OutHash, first.Timestamp + 12, Nobody, 0);
+        CheckpointHeader descendant = Forge(first, first.Hash, first.FirstBlock + first.Chunks);
         _ = pipeline.L1.PublishAsync(new CheckpointPublication(descendant, null, [], pipeline.Timetable.SlotStart(3), pipeline.Timetable.SlotStart(4)));
         await pipeline.Until(() => pipeline.Landed().Any(landed => landed.Header.Slot == 3), TimeSpan.FromMinutes(2), "its descendant on L1");
         Assert.Equal(bad.Number + 1, pipeline.Landed().Single(landed => landed.Header.Slot == 3).Number);
         BlockId before = pipeline.Replica(0).View.Tips.Checkpointed;
-        await pipeline.Until(() => Changes(pipeline).OfType<RollupChange.CheckpointInvalidated>().Any(), TimeSpan.FromMinutes(2), "the removal");
-        Assert.Equal([bad.Number], Changes(pipeline).OfType<RollupChange.CheckpointInvalidated>().Select(removed => removed.Number));
+        await pipeline.Until(() => pipeline.Removed().Any(), TimeSpan.FromMinutes(2), "the removal");
+        Assert.Equal([bad.Number], pipeline.Removed().Select(removed => removed.Number));
         await pipeline.Until(() => pipeline.Replica(0).View.Tips.Checkpointed.Number > before.Number, TimeSpan.FromMinutes(1), "the chain goes on");
         for (int silo = 0; silo < 3; silo++)
         {
@@ -104,5 +156,36 @@ public sealed class L1Scenarios
 
     private static Address Nobody { get; } = Address.Parse(new string('8', 40));
 
-    private static IEnumerable<RollupChange> Changes(SimulatedPipeline pipeline) => pipeline.L1.Blocks.SelectMany(block => block.Changes);
+    /// <summary>Keeps the nodes from posting slot 2, and gives its header once it is locked.</summary>
+    private static async Task<CheckpointHeader> LockUnpostedAsync(SimulatedPipeline pipeline)
+    {
+        pipeline.Load(12);
+        await pipeline.UntilAllHave(1);
+        pipeline.L1.IsUnreachable = true;
+        await pipeline.Until(() => !pipeline.Replica(0).View.Locks.IsEmpty);
+        return pipeline.Replica(0).View.Locks[0].Checkpoint;
+    }
+
+    /// <summary>A checkpoint of slot 3 that nobody has built.</summary>
+    private static CheckpointHeader Forge(CheckpointHeader like, Hash256 parent, ulong firstBlock) => new(
+        3, parent, firstBlock, 1, like.ChunksHash, like.BlockHash, like.StateRoot, like.InHash, like.OutHash,
+        like.Timestamp + 12, Nobody, 0);
+
+    private static void Post(SimulatedPipeline pipeline, CheckpointHeader header, AttestationVerdict verdict) =>
+        pipeline.Chain.Send(new CheckpointPublication(header, null, [], default, default), verdict);
+
+    /// <summary>Every silo has reported these slots as skipped once, and no slot is lost.</summary>
+    private static async Task AssertSkippedAsync(SimulatedPipeline pipeline, params (ulong, SkipReason?)[] skipped)
+    {
+        await pipeline.UntilAllHave(3);
+        Assert.All(Enumerable.Range(0, pipeline.Setup.Silos), silo => Assert.Equal(
+            skipped,
+            pipeline.Events(silo).OfType<ReplicaEvent.CheckpointLanded>()
+                .Where(static landed => landed.Skipped is not null)
+                .Select(static landed => (landed.Header.Slot, landed.Skipped))));
+        await pipeline.SettleAsync();
+        Assert.Equal<ulong>([0, 1, 2, 3], pipeline.Chain.Proven.Take(4).Select(static header => header.Slot));
+        Assert.Equal(0, pipeline.L1.Reads);
+        pipeline.AssertKept();
+    }
 }

@@ -34,7 +34,7 @@ public sealed class LockScenarios
 
             Assert.Equal(6U, Assert.Single(pipeline.Landed(), landed => landed.Header.Slot == 2).Header.Chunks);
             await pipeline.SettleAsync();
-            AssertKept(pipeline);
+            pipeline.AssertKept();
         },
         new PipelineSetup { Chunk = TimeSpan.FromSeconds(2), L1Slot = TimeSpan.FromSeconds(2) });
 
@@ -69,7 +69,7 @@ public sealed class LockScenarios
         L1Update.Block late = pipeline.L1.Blocks.Single(block => block.Changes.OfType<RollupChange.CheckpointLanded>().Any(landed => landed.Header.Slot == 2));
         Assert.True(late.Timestamp >= pipeline.Timetable.InclusionEnd(2), $"slot 2 lands at {late.Timestamp}");
         await pipeline.SettleAsync();
-        AssertKept(pipeline);
+        pipeline.AssertKept();
     });
 
     [Fact]
@@ -90,7 +90,7 @@ public sealed class LockScenarios
 
             await pipeline.Until(() => pipeline.Landed().Any(static landed => landed.Header.Slot == 2));
             await pipeline.SettleAsync();
-            AssertKept(pipeline);
+            pipeline.AssertKept();
         });
 
     [Fact]
@@ -107,7 +107,7 @@ public sealed class LockScenarios
             Assert.Contains(pipeline.Landed(), static landed => landed.Header.Slot == 3);
             Assert.Contains(pipeline.Landed(), static landed => landed.Header.Slot == 6);
             await pipeline.SettleAsync();
-            AssertKept(pipeline);
+            pipeline.AssertKept();
         },
         new PipelineSetup { EpochSlots = 4 });
 
@@ -133,7 +133,7 @@ public sealed class LockScenarios
                 new HashSet<ulong> { lost, lost + 3, lost + 4 },
                 pipeline.Landed().Select(static landed => landed.Header.Slot).ToHashSet());
             await pipeline.SettleAsync();
-            AssertKept(pipeline);
+            pipeline.AssertKept();
         },
         new PipelineSetup { InclusionWindow = window, EpochSlots = epochSlots });
 
@@ -224,16 +224,8 @@ public sealed class LockScenarios
             await pipeline.Until(() => pipeline.Landed().Any(landed => landed.Header.Slot > 3), what: "a later slot");
 
             Assert.Equal<ulong>([0, 1, 2, 3, 4], pipeline.Landed().Select(static one => one.Header.Slot).Take(5));
-            AssertKept(pipeline);
+            pipeline.AssertKept();
         });
-
-    private static void AssertKept(SimulatedPipeline pipeline)
-    {
-        for (int silo = 0; silo < pipeline.Setup.Silos; silo++)
-        {
-            Assert.DoesNotContain(pipeline.Events(silo), happened => happened is ReplicaEvent.Pruned or ReplicaEvent.StatusChanged { Change.Broken: not null });
-        }
-    }
 
     private static bool IsPublicationOf(ulong slot, SimulatedMessage message) =>
         message is { Interface: nameof(IPublisherGrain), Method: nameof(IPublisherGrain.Queue) }

@@ -126,7 +126,29 @@ public sealed class RecoveryScenarios
     [Theory]
     [InlineData(TimingProfile.Continuous)]
     [InlineData(TimingProfile.Pipelined)]
-    public void Case_11_and_13_A_slot_that_is_not_posted_is_pruned_with_the_one_above_it_and_the_chain_recovers(TimingProfile profile) => PipelineTest.Run(
+    public void Case_11_and_13_A_slot_that_is_not_posted_lands_with_its_lock_and_no_slot_is_lost(
+        TimingProfile profile) => PipelineTest.Run(
+        static async pipeline =>
+        {
+            pipeline.Load(12);
+            pipeline.Lose = static message =>
+                message is { Interface: nameof(IPublisherGrain), Method: nameof(IPublisherGrain.Queue) }
+                && message.Argument(0) is CheckpointCertificate { Slot: 2 };
+            await pipeline.UntilSlot(7, TimeSpan.FromSeconds(4));
+            CheckpointHeader[] landed = [.. pipeline.Landed().Select(static one => one.Header)];
+            Assert.Equal<ulong>([0, 1, 2, 3, 4, 5], landed.Take(6).Select(static one => one.Slot));
+            Assert.All(landed[2..6], one => Assert.Equal(landed[1].Chunks, one.Chunks));
+            Assert.DoesNotContain(landed[2], pipeline.Chain.PostedInTime);
+            await pipeline.SettleAsync();
+            pipeline.AssertKept();
+        },
+        new PipelineSetup { Profile = profile });
+
+    [Theory]
+    [InlineData(TimingProfile.Continuous)]
+    [InlineData(TimingProfile.Pipelined)]
+    public void Case_11_and_13_On_version_1_a_slot_that_is_not_posted_is_pruned_with_the_one_above_it(
+        TimingProfile profile) => PipelineTest.Run(
         async pipeline =>
         {
             pipeline.Load(12);
@@ -197,7 +219,7 @@ public sealed class RecoveryScenarios
         });
 
     [Fact]
-    public void After_a_checkpoint_that_never_lands_two_slots_are_lost_and_the_next_one_is_on_L1() => PipelineTest.Run(
+    public void On_version_1_a_checkpoint_that_never_lands_costs_two_slots_and_the_next_one_lands() => PipelineTest.Run(
         async pipeline =>
         {
             pipeline.Load(12);
@@ -221,7 +243,7 @@ public sealed class RecoveryScenarios
 
     [Theory]
     [InlineData(2)]
-    [InlineData(3)]
+    [InlineData(4)]
     public void Case_12_Chunks_that_their_proposer_does_not_propose_are_adopted(int version) => PipelineTest.Run(
         async pipeline =>
         {

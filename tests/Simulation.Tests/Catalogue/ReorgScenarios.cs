@@ -58,8 +58,8 @@ public sealed class ReorgScenarios
     [Theory]
     [InlineData(false, 2)]
     [InlineData(true, 2)]
-    [InlineData(false, 3)]
-    [InlineData(true, 3)]
+    [InlineData(false, 4)]
+    [InlineData(true, 4)]
     public void A_lock_is_void_once_another_deposit_has_settled_in_the_place_of_its_own(bool restarts, int version) =>
         PipelineTest.Run(
             async pipeline =>
@@ -278,6 +278,29 @@ public sealed class ReorgScenarios
         Assert.True(outcome.HasPassed != pays, outcome.Describe());
         Assert.Equal(pays, outcome.Describe().Contains("withholds the called slot 3", StringComparison.Ordinal));
     }
+
+    [Theory]
+    [InlineData(3, false)]
+    [InlineData(4, true)]
+    public void A_call_for_lost_data_holds_the_chain_for_its_window_and_on_version_3_for_longer(
+        int version, bool goesOn) => PipelineTest.Run(
+        async pipeline =>
+        {
+            // The lock is known, but no posting of it waits in L1's pool.
+            await pipeline.Until(() => pipeline.Chain.Tip?.Slot == 2);
+            pipeline.L1.IsUnreachable = true;
+            await pipeline.Until(() => pipeline.Replica(0).View.Locks.Any(static held => held.Checkpoint.Slot == 3));
+            CheckpointHeader called = pipeline.Replica(0).View.Locks[^1].Checkpoint;
+            await pipeline.Restores.MoveAsync();
+            await pipeline.UntilSlot(6, pipeline.Setup.Slot / 2);
+            pipeline.L1.IsUnreachable = false;
+            pipeline.Chain.Call(called);
+            await pipeline.UntilSlot(15);
+
+            Assert.Equal((1, goesOn ? 1 : 0), (pipeline.Chain.Calls, pipeline.Chain.PassedCalls));
+            Assert.Equal(goesOn, pipeline.Chain.Tip?.Slot > called.Slot);
+        },
+        Setup with { ContractVersion = version });
 
     /// <summary>Why transactions have left the chain.</summary>
     private static IEnumerable<BreakReason> Broken(SimulatedPipeline pipeline) => pipeline.Events(0)

@@ -39,4 +39,18 @@ public sealed class RollBackScenarios
                 await pipeline.Until(() => pipeline.Chain.Proven.Contains(next), what: "the next proof");
             },
             new PipelineSetup { EpochSlots = 4, ProofWindowOf = static _ => 30 }.On(transport));
+
+    [Fact]
+    public void Nodes_that_build_on_a_rolled_back_checkpoint_are_found() => Assert.Contains(
+        "nothing is built from there",
+        PipelineSimulation.Run(
+            1,
+            new PipelineSetup { Defect = PlantedDefect.IgnoresRollBacks }.On(SimulatedTransport.Local),
+            static async pipeline =>
+            {
+                await pipeline.Until(() => pipeline.Chain.Tip?.Number == 3);
+                pipeline.Chain.RollBack(3);
+                await pipeline.UntilSlot(20);
+            }).Describe(),
+        StringComparison.Ordinal);
 }

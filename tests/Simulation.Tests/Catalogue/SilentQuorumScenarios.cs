@@ -21,10 +21,10 @@ public sealed class SilentQuorumScenarios
 
     [Theory]
     [InlineData(SimulatedTransport.Local, false, 2)]
-    [InlineData(SimulatedTransport.Local, false, 3)]
-    [InlineData(SimulatedTransport.Local, true, 3)]
-    [InlineData(SimulatedTransport.Clustered, false, 3)]
-    [InlineData(SimulatedTransport.Peers, false, 3)]
+    [InlineData(SimulatedTransport.Local, false, 4)]
+    [InlineData(SimulatedTransport.Local, true, 4)]
+    [InlineData(SimulatedTransport.Clustered, false, 4)]
+    [InlineData(SimulatedTransport.Peers, false, 4)]
     public void Three_certified_chunks_land_once_the_members_return(
         SimulatedTransport transport, bool restarts, int version) => PipelineTest.Run(
         async pipeline =>

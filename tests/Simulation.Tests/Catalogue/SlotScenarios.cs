@@ -121,12 +121,23 @@ public sealed class SlotScenarios
         FiveChunks);
 
     [Fact]
+    public void Seed_5_A_slot_without_proposals_or_a_publication_is_adopted_and_lands_with_its_lock() =>
+        PipelineTest.Run(static async pipeline =>
+        {
+            NeitherProposeNorPublish(pipeline);
+            await pipeline.UntilSlot(6);
+            CheckpointHeader landed = Assert.Single(pipeline.Landed(), static one => one.Header.Slot == 2).Header;
+            Assert.Equal(4U, landed.Chunks);
+            Assert.DoesNotContain(landed, pipeline.Chain.PostedInTime);
+            await pipeline.SettleAsync();
+            pipeline.AssertKept();
+        });
+
+    [Fact]
     public void Seed_5_On_version_1_a_slot_without_proposals_or_a_publication_is_cleaned_up() => PipelineTest.Run(
         async pipeline =>
         {
-            pipeline.Load(12);
-            pipeline.RefuseToSign = static (validator, duty) => duty == Duty.CheckpointPublication(2)
-                || (duty is { Slot: 2, Attestation: AttestationKind.Vote } && validator == duty.Producer);
+            NeitherProposeNorPublish(pipeline);
             await pipeline.UntilSlot(5);
             for (int silo = 0; silo < 3; silo++)
             {
@@ -190,4 +201,11 @@ public sealed class SlotScenarios
 
     private static ChunkProposal Forge(SimulatedPipeline pipeline, ulong slot, Func<BlockHeader, BlockHeader> change, Address? signer = null) =>
         ForgedChunks.OnHead(pipeline, slot, change, signer);
+
+    private static void NeitherProposeNorPublish(SimulatedPipeline pipeline)
+    {
+        pipeline.Load(12);
+        pipeline.RefuseToSign = static (validator, duty) => duty == Duty.CheckpointPublication(2)
+            || (duty is { Slot: 2, Attestation: AttestationKind.Vote } && validator == duty.Producer);
+    }
 }

@@ -12,15 +12,19 @@ public sealed class SeededRunTests
     private static readonly PipelineSetup Setup = new();
 
     [Theory]
-    [InlineData(3, 1, 84)]
+    [InlineData(4, 1, 78)]
+    [InlineData(3, 79, 84)]
     [InlineData(2, 85, 96)]
     [InlineData(1, 97, 100)]
     public void No_invariant_breaks_in_a_hundred_seeds_with_all_faults(int version, ulong from, ulong through) =>
         Assert.Empty(Failures(from, through, Setup.WithAllFaults() with { ContractVersion = version }, 1));
 
     [Fact]
-    public void No_invariant_breaks_where_nodes_look_for_skipped_commits() =>
-        Assert.Empty(Failures(1, 12, Setup.WithAllFaults() with { ContractVersion = 4 }, 1));
+    public void No_invariant_breaks_on_version_3_where_sign_offs_wait_for_another_operators_posting()
+    {
+        PipelineSetup setup = PipelineSetup.ForSeeds().On(SimulatedTransport.Peers).WithAllFaults();
+        Assert.Empty(Failures(1, 2, setup with { ContractVersion = 3 }, 1, 12));
+    }
 
     [Fact]
     public void No_invariant_breaks_where_silos_take_over_what_the_signing_ledger_kept()
@@ -41,21 +45,24 @@ public sealed class SeededRunTests
         Assert.Empty(Failures(1, 6, PipelineSetup.ForSeeds().On(transport).WithAllFaults(), 1, slots: 25));
 
     [Fact]
-    public void No_invariant_breaks_in_seeds_that_choose_prunes_and_displaced_deposits()
+    public void No_invariant_breaks_in_seeds_that_choose_each_way_in_which_L1_changes_its_chain()
     {
         PipelineSetup setup = PipelineSetup.ForSeeds().On(SimulatedTransport.Local).WithAllFaults();
-        HashSet<string> seen = [];
-        foreach (ulong seed in (ulong[])[4, 8, 12])
+        HashSet<string> unseen = ["prunes", "rebuilds", "displacing reorganisations", "mends", "drops", "roll-backs"];
+
+        // Every fourth seed has a proof window that ends within the run.
+        for (ulong seed = 4; seed <= 80 && unseen.Count > 0; seed += 4)
         {
             PipelineTest.Run(SoakAsync, setup, seed);
         }
 
-        Assert.Superset(new HashSet<string> { "prunes", "rebuilds", "displacing reorganisations" }, seen);
+        Assert.Empty(unseen);
 
         async Task SoakAsync(SimulatedPipeline pipeline)
         {
             await PipelineSimulation.Soak(slots: 40, transactionsPerSlot: 1)(pipeline);
-            seen.UnionWith(pipeline.Mishaps.Count().Where(static one => one.Count > 0).Select(static one => one.Name));
+            unseen.ExceptWith(
+                pipeline.Mishaps.Count().Where(static one => one.Count > 0).Select(static one => one.Name));
         }
     }
 

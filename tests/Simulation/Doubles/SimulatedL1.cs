@@ -12,7 +12,7 @@ namespace Cloud.Simulation.Doubles;
 
 /// <summary>An L1 with the rollup contract's rules about checkpoints, without a chain: for simulations. The same seed and the same calls give the same blocks.</summary>
 /// <remarks>What is taken back goes into the pool again, as on a real L1. Pure: time comes in, updates come out. Not safe for several threads.</remarks>
-public sealed class SimulatedL1
+public sealed partial class SimulatedL1
 {
     private readonly ConsensusTimetable _timetable;
     private SimulatedL1Options _options;
@@ -22,6 +22,7 @@ public sealed class SimulatedL1
     private readonly Hash256 _genesis;
     private DateTimeOffset _next;
     private ulong _finalized;
+    private int _irreversible;
     private uint _fork;
 
     /// <summary>Starts with its first block at the rollup's genesis.</summary>
@@ -47,6 +48,7 @@ public sealed class SimulatedL1
         _options = _options with { MissedBlocks = 0, Reorgs = 0, Lost = 0, Delayed = 0, Refused = 0 };
         (IsCongested, IsHalted) = (false, false);
         ProversReturn = ProversReturn < _next ? ProversReturn : _next;
+        _disputes.RemoveAll(dispute => !State.Landed.Exists(landed => landed.Header == dispute.Header));
     }
 
     /// <summary>Whether fees are so high that publications stay in the pool.</summary>
@@ -61,6 +63,9 @@ public sealed class SimulatedL1
     /// <summary>The checkpoints that are proven.</summary>
     public IEnumerable<CheckpointHeader> Proven =>
         State.Landed.Take((int)State.Proven).Select(static landed => landed.Header);
+
+    /// <summary>The checkpoints whose proof has outlasted its challenge period in a final block.</summary>
+    public IEnumerable<CheckpointHeader> Irreversible => Proven.Take(_irreversible);
 
     /// <summary>The first slot whose checkpoint the next block can still take or prove.</summary>
     public ulong FirstOpen => FirstOpenIn(_timetable.SlotAt(_next) ?? 0);
@@ -78,12 +83,15 @@ public sealed class SimulatedL1
     /// <summary>The messages from L1 to L2.</summary>
     public Inbox Inbox => State.Inbox;
 
-    /// <summary>The checkpoints on the chain that came in their window, without a lock.</summary>
-    public IEnumerable<CheckpointHeader> PostedInTime =>
-        State.Landed.Select(static landed => landed.Header).Where(header => !State.Late.Contains(header.Hash));
+    /// <summary>The checkpoints on the chain that came in their window, with their data and without a lock.</summary>
+    public IEnumerable<CheckpointHeader> PostedInTime => State.Landed.Select(static landed => landed.Header)
+        .Where(header => !State.Late.Contains(header.Hash) && !State.WrongBodies.ContainsKey(header.Hash));
 
     /// <summary>The called checkpoint for which the next place is reserved; null for none.</summary>
     public CheckpointHeader? Called => State.Call?.Header is { } called && called.Slot >= FirstOpen ? called : null;
+
+    /// <summary>Whether the call has had its window, so that a locked checkpoint can take the place.</summary>
+    public bool HasCallLapsed => _blocks is [.., var head] && HasLapsed(State, _timetable.SlotAt(head.At) ?? 0);
 
     /// <summary>How many calls the chain has.</summary>
     public int Calls => State.Calls;
@@ -128,7 +136,7 @@ public sealed class SimulatedL1
 
     /// <summary>Offers a checkpoint with its lock, which L1 takes also after the window of its slot.</summary>
     /// <param name="publication">The checkpoint.</param>
-    /// <param name="namesBlobs">Whether the lock is one of contract version 3.</param>
+    /// <param name="namesBlobs">Whether the lock names its blobs, and so can replace a tip.</param>
     public void SendLocked(CheckpointPublication publication, bool namesBlobs)
     {
         ArgumentNullException.ThrowIfNull(publication);
@@ -145,7 +153,7 @@ public sealed class SimulatedL1
     /// <param name="header">The checkpoint.</param>
     /// <returns>False once it is removed.</returns>
     public bool Has(ulong number, CheckpointHeader header) =>
-        State.Landed.ElementAtOrDefault((int)number - 1)?.Header == header;
+        At(State, number)?.Header == header;
 
     /// <summary>Whether a lock belongs in the place of the tip.</summary>
     /// <param name="locked">The lock.</param>
@@ -179,16 +187,7 @@ public sealed class SimulatedL1
         }
     }
 
-    /// <summary>Has an unproven checkpoint removed for good, with all later ones, once its window is over.</summary>
-    /// <param name="number">The checkpoint.</param>
-    public void RollBack(int number) => _pool.Add(new Pending(null, default) { RollsBack = number });
-
-    /// <summary>Whether a roll-back began at a slot.</summary>
-    /// <param name="slot">The slot.</param>
-    /// <returns>True if L1 takes its checkpoint no more.</returns>
-    public bool IsRolledBack(ulong slot) => State.RolledBack.Contains(slot);
-
-    /// <summary>Calls for a locked checkpoint that has missed its window, as contract version 3 allows.</summary>
+    /// <summary>Calls for a locked checkpoint that has missed its window.</summary>
     /// <param name="locked">The checkpoint.</param>
     public void Call(CheckpointHeader locked) => _pool.Add(new Pending(null, default) { Call = locked });
 
@@ -312,6 +311,7 @@ public sealed class SimulatedL1
             switch (Execute(pending, at, ref contract, changes))
             {
                 case Execution.Done:
+                    _derivable.UnionWith(Derivable(contract).Select(static landed => landed.Header.BlockHash));
                     mined.Add(pending);
                     _pool.Remove(pending);
                     break;
@@ -324,10 +324,11 @@ public sealed class SimulatedL1
             }
         }
 
+        contract = RollBackDisputed(WithObjection(contract, at), at, changes);
         if (_options.ProveEvery > 0 && at >= ProversReturn && !IsPruneDue(contract, _timetable.SlotAt(at) ?? 0)
             && ProvableThrough(contract) is var through && through >= contract.Proven + (ulong)_options.ProveEvery)
         {
-            contract = contract with { Proven = through };
+            contract = contract with { Proven = through, Proofs = contract.Proofs.Add((through, at)) };
             changes.Add(new RollupChange.EpochProven(through));
         }
 
@@ -359,6 +360,16 @@ public sealed class SimulatedL1
             return Execution.Done;
         }
 
+        if (pending.Mends is { } mended)
+        {
+            return ExecuteMend(mended, pending.Publication!.Header, at, ref contract, changes);
+        }
+
+        if (pending.Drop is var (dropped, successor))
+        {
+            return ExecuteDrop(dropped, successor, slot, ref contract, changes);
+        }
+
         // CheckpointChain.sol, _prunedTips. A publication or a call that reverts takes its prune along.
         if (IsPruneDue(contract, slot))
         {
@@ -380,12 +391,7 @@ public sealed class SimulatedL1
             return Execution.Never;
         }
 
-        if (pending.RollsBack is { } number)
-        {
-            return ExecuteRollBack(number, slot, ref contract, changes);
-        }
-
-        if (contract.RolledBack.Contains((pending.Call ?? pending.Publication!.Header).Slot))
+        if (contract.RolledBack.ContainsKey((pending.Call ?? pending.Publication!.Header).Slot))
         {
             return Execution.Never;
         }
@@ -442,12 +448,14 @@ public sealed class SimulatedL1
         if (contract.Call is { } call && call.Header != header && call.Header.Parent == header.Parent
             && call.Header.Slot >= FirstOpenIn(slot))
         {
-            if (pending.IsLocked || header.Slot <= call.LastSlot)
+            if (pending.IsLocked ? !HasLapsed(contract, slot) : header.Slot <= call.LastSlot)
             {
                 return Execution.NotYet;
             }
 
-            contract = contract with { Withheld = contract.Withheld.Add((call.Header, header)) };
+            contract = pending.IsLocked
+                ? contract with { PassedCalls = contract.PassedCalls + 1 }
+                : contract with { Withheld = contract.Withheld.Add((call.Header, header)) };
         }
 
         RollupChange.CheckpointLanded landed = new((tip?.Number ?? 0) + 1, header, pending.Verdict);
@@ -456,6 +464,9 @@ public sealed class SimulatedL1
             Landed = contract.Landed.Add(landed),
             Late = pending.IsLocked ? contract.Late.Add(header.Hash) : contract.Late,
             Call = null,
+            WrongBodies = pending.Verdict == AttestationVerdict.Unreadable
+                ? contract.WrongBodies.SetItem(header.Hash, new WrongBody(at))
+                : contract.WrongBodies.Remove(header.Hash),
         };
         changes.Add(landed);
         return Execution.Done;
@@ -495,24 +506,11 @@ public sealed class SimulatedL1
         return (parent?.Slot ?? 0) < next + forcedAfter || count - before >= 64 || gas > 8_000_000 ? null : count + 1;
     }
 
-    /// <summary>EvidenceModule.sol, rollBack.</summary>
-    private Execution ExecuteRollBack(
-        int number, ulong slot, ref Contract contract, ImmutableArray<RollupChange>.Builder changes)
-    {
-        if (contract.Landed.ElementAtOrDefault(number - 1)?.Header is not { } first
-            || slot < first.Slot + (ulong)_timetable.Timing.InclusionWindow)
-        {
-            return Execution.NotYet;
-        }
+    private bool HasLapsed(Contract contract, ulong slot) =>
+        _options.Rules.YieldsToRivals && slot > contract.Call?.LastSlot;
 
-        contract = contract with
-        {
-            Landed = contract.Landed.GetRange(0, number - 1),
-            RolledBack = contract.RolledBack.Add(first.Slot),
-        };
-        changes.Add(new RollupChange.CheckpointInvalidated((ulong)number, first.Hash) { RolledBackSlot = first.Slot });
-        return Execution.Done;
-    }
+    private static RollupChange.CheckpointLanded? At(Contract contract, ulong number) =>
+        contract.Landed.ElementAtOrDefault((int)number - 1);
 
     private ulong FirstOpenIn(ulong slot) => _options.Late?.FirstOpen(slot) ?? 0;
 
@@ -536,21 +534,8 @@ public sealed class SimulatedL1
     private static bool CanBeInvalidated(RollupChange.CheckpointLanded landed) =>
         landed.Verdict is AttestationVerdict.Insufficient or AttestationVerdict.Incorrect;
 
-    private static ulong ProvableThrough(Contract contract)
-    {
-        ulong through = contract.Proven;
-        foreach (RollupChange.CheckpointLanded landed in contract.Landed)
-        {
-            if (landed.Verdict != AttestationVerdict.Valid)
-            {
-                break;
-            }
-
-            through = Math.Max(through, landed.Number);
-        }
-
-        return through;
-    }
+    private ulong ProvableThrough(Contract contract) => contract.Proven + (ulong)Derivable(contract)
+        .Skip((int)contract.Proven).TakeWhile(landed => IsEndorsed(contract, landed.Header)).Count();
 
     private void Finalize(ImmutableArray<L1Update>.Builder updates)
     {
@@ -558,9 +543,23 @@ public sealed class SimulatedL1
         if (final >= 0)
         {
             _finalized = _blocks[final].Id.Number;
-            updates.Add(new L1Update.Finalized(_blocks[final].Id));
+            updates.Add(new L1Update.Finalized(_blocks[final].Id) { HasVetoes = _options.ChallengePeriod is not null });
             _blocks.RemoveRange(0, final);
+            EndChallengePeriods(_blocks[0], updates);
         }
+    }
+
+    /// <summary>Periods count by the time of the final block, as in <c>UnchallengedProofs</c>. Nobody vetoes.</summary>
+    private void EndChallengePeriods(MinedBlock final, ImmutableArray<L1Update>.Builder updates)
+    {
+        DateTimeOffset before = final.At - (_options.ChallengePeriod ?? TimeSpan.Zero);
+        int through = (int)final.After.Proofs.FindLast(proof => proof.At <= before).To;
+        if (through > _irreversible && _options.ChallengePeriod is not null)
+        {
+            updates.Add(new L1Update.Unchallenged(final.Id, final.After.Landed[through - 1].Header));
+        }
+
+        _irreversible = through;
     }
 
     private enum Execution
@@ -580,7 +579,10 @@ public sealed class SimulatedL1
 
         internal bool IsPrune { get; init; }
 
-        internal int? RollsBack { get; init; }
+        /// <summary>The number of the checkpoint for which the publication's data is posted again.</summary>
+        internal ulong? Mends { get; init; }
+
+        internal (ulong Number, CheckpointHeader Rival)? Drop { get; init; }
     }
 
     private sealed record MinedBlock(
@@ -592,7 +594,17 @@ public sealed class SimulatedL1
 
         internal Inbox Inbox { get; init; } = Inbox.Empty;
 
-        internal ImmutableHashSet<ulong> RolledBack { get; init; } = [];
+        internal ImmutableList<(ulong To, DateTimeOffset At)> Proofs { get; init; } = [];
+
+        /// <summary>The first checkpoint of each roll-back, by its slot.</summary>
+        internal ImmutableDictionary<ulong, CheckpointHeader> RolledBack { get; init; } = [];
+
+        /// <summary>The checkpoints whose last posting had a wrong body, by their hashes.</summary>
+        internal ImmutableDictionary<Hash256, WrongBody> WrongBodies { get; init; } = [];
+
+        internal int Drops { get; init; }
+
+        internal int PassedCalls { get; init; }
 
         internal ImmutableHashSet<Hash256> Late { get; init; } = [];
 

@@ -37,7 +37,8 @@ public sealed class SimulatedL1Adapter(SimulatedL1 l1, ConsensusTimetable timeta
     // In real time everybody goes on alone: who stands still, as in a silo that is killed, must not stop L1. In a simulation the order is the scheduler's.
     private readonly TaskCreationOptions _waking = time == TimeProvider.System ? TaskCreationOptions.RunContinuationsAsynchronously : TaskCreationOptions.None;
     private TaskCompletionSource _changed = new(time == TimeProvider.System ? TaskCreationOptions.RunContinuationsAsynchronously : TaskCreationOptions.None);
-    private L1BlockRef? _finalized;
+    private L1Update.Finalized? _finalized;
+    private L1Update.Unchallenged? _unchallenged;
 
     /// <summary>Every update so far, in order: what a follower from the start has seen.</summary>
     public ImmutableArray<L1Update> Log
@@ -57,6 +58,24 @@ public sealed class SimulatedL1Adapter(SimulatedL1 l1, ConsensusTimetable timeta
     /// <summary>A planted defect: a checkpoint is packed and sent although it skips a called one.</summary>
     public bool IgnoresCalls { get; init; }
 
+    /// <summary>A planted defect: what followers are told in place of a change; null for the truth.</summary>
+    public Func<RollupChange, RollupChange>? Misreads { get; init; }
+
+    /// <summary>Before this time the nodes send no mend and no drop, as when their keepers have no ETH.</summary>
+    public DateTimeOffset KeepersReturn { get; set; }
+
+    /// <summary>Whether the chain has a wrong body without a mend.</summary>
+    public bool HasWrongBody
+    {
+        get
+        {
+            lock (_gate)
+            {
+                return l1.FirstWrongBody is not null;
+            }
+        }
+    }
+
     /// <summary>Most locked checkpoints that are offered for one block; more than 1 stands for a batch.</summary>
     public int BatchSize { get; init; } = 1;
 
@@ -75,7 +94,7 @@ public sealed class SimulatedL1Adapter(SimulatedL1 l1, ConsensusTimetable timeta
         }
     }
 
-    /// <summary>The time of the newest prune on the chain; null for none.</summary>
+    /// <summary>The time of the newest prune or roll-back on the chain; null for none.</summary>
     public DateTimeOffset? PrunedAt { get; private set; }
 
     /// <summary>Completes with the next change of the chain.</summary>
@@ -168,9 +187,17 @@ public sealed class SimulatedL1Adapter(SimulatedL1 l1, ConsensusTimetable timeta
             return Task.FromResult<PackingOutcome>(new PackingOutcome.Refused("The chunks are not those that the checkpoint names, or lack their transactions."));
         }
 
-        if (SkipsCall(publication.Header))
+        if (SkipsCall(publication))
         {
             return Task.FromResult<PackingOutcome>(new PackingOutcome.Refused("Its place on L1 is reserved."));
+        }
+
+        lock (_gate)
+        {
+            if (publication.InvalidateFirst is { } bad && bad == l1.FirstWrongBody)
+            {
+                return Task.FromResult<PackingOutcome>(new PackingOutcome.Early("L1 has a wrong body."));
+            }
         }
 
         byte[] certificate = publication.Certificate?.Encode() ?? [];
@@ -302,7 +329,7 @@ public sealed class SimulatedL1Adapter(SimulatedL1 l1, ConsensusTimetable timeta
                 }
 
                 // Sent again at each block: one that was lost never lands otherwise, and one that is known is not taken twice.
-                if (!SkipsCall(publication.Header))
+                if (!SkipsCall(publication))
                 {
                     l1.Send(publication, verdict?.Invoke(publication) ?? AttestationVerdict.Valid);
                 }
@@ -336,7 +363,14 @@ public sealed class SimulatedL1Adapter(SimulatedL1 l1, ConsensusTimetable timeta
             }
 
             ulong current = timetable.SlotAt(time.GetUtcNow()) ?? 0;
-            Hash256 tip = locks.FirstOrDefault(l1.GivesWayTo)?.Checkpoint.Parent ?? l1.Tip?.PayloadHash ?? default;
+            Hash256? replaced = locks.FirstOrDefault(l1.GivesWayTo)?.Checkpoint.Parent;
+            if (l1.FirstWrongBody is { } wrong && (replaced is null || wrong != l1.Tip?.Number))
+            {
+                // A node publishes nothing on top of a wrong body.
+                return;
+            }
+
+            Hash256 tip = replaced ?? l1.Tip?.PayloadHash ?? default;
             for (int sent = 0; sent < BatchSize; sent++)
             {
                 if (locks.FirstOrDefault(held => held.Checkpoint.Parent == tip && held.Checkpoint.Slot < current)
@@ -346,8 +380,43 @@ public sealed class SimulatedL1Adapter(SimulatedL1 l1, ConsensusTimetable timeta
                 }
 
                 tip = next.Checkpoint.Hash;
+                SendLocked(next, publication);
+            }
+        }
+    }
+
+    /// <summary>Sends a checkpoint with its lock, whatever L1 has.</summary>
+    internal void SendLocked(LockCertificate held, CheckpointPublication publication)
+    {
+        lock (_gate)
+        {
+            _data[publication.Header.Hash] = publication.Chunks;
+            l1.SendLocked(publication, held.Data is not null);
+        }
+    }
+
+    /// <summary>Stands for <c>CheckpointRepairer</c>: mends a wrong body, or drops it for a rival.</summary>
+    /// <param name="number">The first checkpoint that a node skips.</param>
+    /// <param name="next">The node's lock for that place.</param>
+    /// <param name="complete">Puts a checkpoint's data together; null where it is not there.</param>
+    internal void Repair(ulong number, LockCertificate next, Func<LockCertificate, CheckpointPublication?> complete)
+    {
+        DateTimeOffset now = time.GetUtcNow();
+        if (IsUnreachable || now < KeepersReturn || !(timetable.SlotAt(now) > next.Checkpoint.Slot))
+        {
+            return;
+        }
+
+        lock (_gate)
+        {
+            if (!l1.Has(number, next.Checkpoint))
+            {
+                l1.Drop(number, next.Checkpoint);
+            }
+            else if (number == l1.FirstWrongBody && complete(next) is { } publication)
+            {
                 _data[publication.Header.Hash] = publication.Chunks;
-                l1.SendLocked(publication, next.Data is not null);
+                l1.Mend(number, publication);
             }
         }
     }
@@ -379,15 +448,12 @@ public sealed class SimulatedL1Adapter(SimulatedL1 l1, ConsensusTimetable timeta
             }
 
             first.AddRange(_blocks.Skip(known + 1));
-            if (_finalized is { } final)
-            {
-                first.Add(new L1Update.Finalized(final));
-            }
+            first.AddRange(((L1Update?[])[_finalized, _unchallenged]).OfType<L1Update>());
         }
 
         foreach (L1Update update in first)
         {
-            yield return update;
+            yield return Misread(update);
         }
 
         while (true)
@@ -407,7 +473,7 @@ public sealed class SimulatedL1Adapter(SimulatedL1 l1, ConsensusTimetable timeta
 
             if (update is not null)
             {
-                yield return update;
+                yield return Misread(update);
             }
             else
             {
@@ -423,6 +489,10 @@ public sealed class SimulatedL1Adapter(SimulatedL1 l1, ConsensusTimetable timeta
         lock (_gate)
         {
             Reads++;
+            if (number == l1.FirstWrongBody && l1.Has(number, header))
+            {
+                return Task.FromException<ImmutableArray<ChunkProposal>?>(new IOException("Its body is wrong."));
+            }
 
             // As in the product. Otherwise a rebuilt node would settle the pruned chain again.
             return Task.FromResult<ImmutableArray<ChunkProposal>?>(
@@ -433,13 +503,19 @@ public sealed class SimulatedL1Adapter(SimulatedL1 l1, ConsensusTimetable timeta
     }
 
     /// <summary>Stands for <c>CallRule</c> in the product's packer and publisher.</summary>
-    private bool SkipsCall(CheckpointHeader header)
+    private bool SkipsCall(CheckpointPublication publication)
     {
+        CheckpointHeader header = publication.Header;
         lock (_gate)
         {
-            return !IgnoresCalls && l1.Called is { } called && called.Parent == header.Parent && called != header;
+            return !IgnoresCalls && l1.Called is { } called && called.Parent == header.Parent && called != header
+                && !(publication.IsForLockVote && l1.HasCallLapsed);
         }
     }
+
+    private L1Update Misread(L1Update update) => Misreads is not null && update is L1Update.Block block
+        ? block with { Changes = [.. block.Changes.Select(Misreads)] }
+        : update;
 
     private async ValueTask UntilReachable(CancellationToken cancellationToken)
     {
@@ -468,7 +544,10 @@ public sealed class SimulatedL1Adapter(SimulatedL1 l1, ConsensusTimetable timeta
                 PrunedAt = _blocks.FindLast(Prunes)?.Timestamp;
                 break;
             case L1Update.Finalized finalized:
-                _finalized = finalized.Id;
+                _finalized = finalized;
+                break;
+            case L1Update.Unchallenged unchallenged:
+                _unchallenged = unchallenged;
                 break;
             default:
                 break;

@@ -1,3 +1,4 @@
+using Cloud.L1.Contracts;
 using Cloud.Protocol.Locks;
 
 namespace Cloud.Simulation.Doubles;
@@ -28,6 +29,12 @@ public sealed record SimulatedL1Options
     /// whose window the old blocks had closed.
     /// </summary>
     public double Rewrites { get; init; }
+
+    /// <summary>What the contract allows.</summary>
+    public ContractRules Rules { get; init; } = new(RollupCalls.Version);
+
+    /// <summary>How long a proof can be vetoed; null for a contract without vetoes.</summary>
+    public TimeSpan? ChallengePeriod { get; init; }
 
     /// <summary>Slots for which a call reserves the next place for a locked checkpoint.</summary>
     public ulong CallWindow { get; init; } = 2;

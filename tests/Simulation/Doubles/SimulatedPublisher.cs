@@ -2,14 +2,14 @@ using System.Collections.Concurrent;
 using Cloud.L1.Sending;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
-using Cloud.Replica.Views;
+using Cloud.Replica.Node;
 using Cloud.Settlement.Publishing;
 
 namespace Cloud.Simulation.Doubles;
 
 /// <summary>A silo's publisher without keys and fees: posts what the queue has while the publisher's grain is awake here, and what is locked in others' places.</summary>
 internal sealed class SimulatedPublisher(
-    PublicationQueue queue, Func<bool> isPublisher, SimulatedL1Adapter l1, TimeProvider time, Func<ReplicaView> view) : ILifecycleParticipant<ISiloLifecycle>
+    PublicationQueue queue, Func<bool> isPublisher, SimulatedL1Adapter l1, TimeProvider time, Func<ReplicaNode> replica) : ILifecycleParticipant<ISiloLifecycle>
 {
     private const int Remembered = 8;
     private static readonly TimeSpan Retry = TimeSpan.FromMilliseconds(500);
@@ -37,14 +37,26 @@ internal sealed class SimulatedPublisher(
         while (!_isStopped)
         {
             await Look();
-            l1.PublishLocked(view().Locks, Complete);
+            l1.PublishLocked(replica().View.Locks, Complete);
+            await RepairAsync();
             await l1.Changed;
         }
     }
 
-    private CheckpointPublication? Complete(LockCertificate held) => view().FindChunks(held.Checkpoint) is { } chunks
-        ? new CheckpointPublication(held.Checkpoint, null, chunks, default, DateTimeOffset.MaxValue)
-        : null;
+    /// <summary>The replica says what is wrong and what belongs in its place, as for <c>ReplicaLocks</c>.</summary>
+    private async Task RepairAsync()
+    {
+        if (l1.HasWrongBody && replica().View.Locks is [var next, ..]
+            && await replica().FindL1TipAsync() is { FirstSkipped: { } number, CanBeInvalidated: false })
+        {
+            l1.Repair(number, next, Complete);
+        }
+    }
+
+    private CheckpointPublication? Complete(LockCertificate held) =>
+        replica().View.FindChunks(held.Checkpoint) is { } chunks
+            ? new CheckpointPublication(held.Checkpoint, null, chunks, default, DateTimeOffset.MaxValue)
+            : null;
 
     private async Task Look()
     {

@@ -31,7 +31,7 @@ public static class SimulatedPublisherExtensions
             () => isOnlyProcess || services.GetRequiredService<PublisherPresence>().IsHere,
             l1(services),
             services.GetRequiredService<TimeProvider>(),
-            () => services.GetRequiredService<SiloNode>().Replica.View));
+            () => services.GetRequiredService<SiloNode>().Replica));
         return silo;
     }
 }

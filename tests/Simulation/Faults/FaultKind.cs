@@ -68,4 +68,13 @@ public enum FaultKind
 
     /// <summary>A reorganisation gives a deposit's place in the inbox to another one.</summary>
     DisplaceDeposit,
+
+    /// <summary>A proposer posts its checkpoint with blobs that do not hold its data.</summary>
+    WrongBody,
+
+    /// <summary>All nodes lose their disks before a wrong body is mended.</summary>
+    LoseBody,
+
+    /// <summary>The provers dispute a checkpoint, and its committee removes it from L1.</summary>
+    RollBack,
 }

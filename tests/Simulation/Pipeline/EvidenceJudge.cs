@@ -152,7 +152,7 @@ internal sealed class EvidenceJudge(SigningDomains domains, int chunks)
         }
     }
 
-    /// <summary>slashWithholding of version 3.</summary>
+    /// <summary>slashWithholding.</summary>
     private IEnumerable<string> CheckCalls(Address validator, Key key, SimulatedL1 l1)
     {
         foreach ((CheckpointHeader called, CheckpointHeader passedBy) in l1.Withheld)

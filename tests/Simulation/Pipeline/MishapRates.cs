@@ -18,6 +18,9 @@ public sealed record MishapRates
         Deposits = 0.1,
         ProversAway = 0.1,
         DisplaceDeposit = 0.1,
+        WrongBody = 0.025,
+        LoseBody = 0.3,
+        RollBack = 0.025,
     };
 
     /// <summary>One key, all keys, or all keys with every disk are restored.</summary>
@@ -46,6 +49,15 @@ public sealed record MishapRates
 
     /// <summary>While a deposit is not final: a reorganisation puts another one in its place.</summary>
     public double DisplaceDeposit { get; init; }
+
+    /// <summary>The slot's proposer posts a wrong body. The keepers are often slow, and outsiders bury it.</summary>
+    public double WrongBody { get; init; }
+
+    /// <summary>While a wrong body is buried: all machines are lost, so that only a drop can remove it.</summary>
+    public double LoseBody { get; init; }
+
+    /// <summary>While a checkpoint is unproven: it is disputed, and rolled back some slots later.</summary>
+    public double RollBack { get; init; }
 
     /// <summary>The longest fee spike and the longest outage, in slots.</summary>
     public int LongestSlots { get; init; } = 12;

@@ -42,6 +42,8 @@ internal sealed class Mishaps(SimulatedPipeline pipeline)
     internal ulong FeltUntil =>
         Math.Max(_displacedUntil, pipeline.Restores.UnknownBefore is > 0 and var slot ? slot - 2 + RestoreSlots : 0);
 
+    internal WrongCheckpoints Wrong { get; } = new(pipeline);
+
     private MishapRates Rates => pipeline.Setup.Mishaps;
 
     private IEnumerable<RollupChange> Changes => pipeline.L1.Blocks.SelectMany(static block => block.Changes);
@@ -68,7 +70,12 @@ internal sealed class Mishaps(SimulatedPipeline pipeline)
         ("forged slots that censor", pipeline.Invariants.Censoring),
         ("false seals", pipeline.Invariants.Misdescribed.Count),
         ("calls", pipeline.Chain.Calls),
-        ("of them replaced", Changes.Count(static change => change is RollupChange.CheckpointInvalidated)),
+        ("of them ended by a lock", pipeline.Chain.PassedCalls),
+        ("mends", pipeline.Chain.Mends),
+        ("drops", pipeline.Chain.Drops),
+        ("roll-backs", pipeline.Chain.RolledBack.Count()),
+        ("replaced tips", Changes.Count(static change => change is RollupChange.CheckpointInvalidated)
+            - pipeline.Chain.Drops - pipeline.Chain.RolledBack.Count()),
         ("signatures", pipeline.Invariants.Signatures),
         ("judged pairs", pipeline.Invariants.Judge.Pairs),
         ("signatures of unknown checkpoints", pipeline.Invariants.Judge.Unknown),
@@ -85,16 +92,21 @@ internal sealed class Mishaps(SimulatedPipeline pipeline)
             Deposit();
             Displace();
             StopProvers();
+            Wrong.Step(_slot);
             if (Occurs(FaultKind.Restore, Rates.Restore))
             {
                 await RestoreAsync();
+            }
+            else if (Wrong.LosesBody())
+            {
+                await MoveAsync();
             }
 
             pipeline.Restores.Backup();
         }
 
-        // The nodes may have lost a called checkpoint, and would wait for it until it expires.
-        while (_called is var (held, data))
+        // The nodes may have lost a called checkpoint. Where no lock ends a call, they would wait until it expires.
+        while (_called is var (held, data) && !pipeline.Rules.YieldsToRivals)
         {
             if (pipeline.Chain.Called == held.Checkpoint)
             {
@@ -105,7 +117,7 @@ internal sealed class Mishaps(SimulatedPipeline pipeline)
         }
     }
 
-    private bool Occurs(FaultKind kind, double rate) => pipeline.Context.Occurs(kind, rate, "the rollup");
+    internal bool Occurs(FaultKind kind, double rate) => pipeline.Context.Occurs(kind, rate, "the rollup");
 
     private T OneOf<T>(ImmutableArray<T> all) => all[_random.Next(all.Length)];
 
@@ -113,7 +125,7 @@ internal sealed class Mishaps(SimulatedPipeline pipeline)
     /// <remarks>It can in a committee of three, and in one of four of which another key sits out.</remarks>
     internal bool LacksHonestQuorum(ulong through) => Enumerable.Range(0, (int)through + 1)
         .Select(static slot => (ulong)slot)
-        .Any(slot => !(pipeline.Chain.Tip?.Slot >= slot) && pipeline.CommitteeOf(slot) is var committee
+        .Any(slot => !(pipeline.Chain.DerivableSlot >= slot) && pipeline.CommitteeOf(slot) is var committee
             && committee.Members.Except(pipeline.Invariants.Misbehaving)
                 .Count(member => !pipeline.Restores.SitsOut(member, slot)) < committee.Quorum);
 
@@ -205,17 +217,16 @@ internal sealed class Mishaps(SimulatedPipeline pipeline)
         }
     }
 
-    /// <summary>The outsider has lock and data from a gateway, and publishes them only when the faults end.</summary>
+    /// <summary>The outsider has lock and data from a gateway, and does not publish them.</summary>
     private void Call()
     {
         if (pipeline.Settings.LocksNameBlobs && pipeline.Chain.Called is null
             && pipeline.Replica(0).View.Locks is [LockCertificate held, ..]
             && pipeline.Now >= pipeline.Timetable.InclusionEnd(held.Checkpoint.Slot)
-            && pipeline.Replica(0).View.FindChunks(held.Checkpoint) is { } chunks
+            && pipeline.FindPublication(held.Checkpoint) is { } data
             && Occurs(FaultKind.Call, Rates.Call))
         {
-            chunks = [.. chunks.Select(pipeline.Replica(0).View.Complete)];
-            _called = (held, new CheckpointPublication(held.Checkpoint, null, chunks, default, default));
+            _called = (held, data);
             pipeline.Chain.Call(held.Checkpoint);
         }
     }
@@ -234,9 +245,14 @@ internal sealed class Mishaps(SimulatedPipeline pipeline)
                 await pipeline.Restores.RestoreAllAsync(backup);
                 break;
             default:
-                _restores.Machines++;
-                await pipeline.Restores.MoveAsync();
+                await MoveAsync();
                 break;
         }
+    }
+
+    private Task MoveAsync()
+    {
+        _restores.Machines++;
+        return pipeline.Restores.MoveAsync();
     }
 }

@@ -25,7 +25,6 @@ public sealed class PipelineInvariants
     private readonly Dictionary<Hash256, int> _accepted = [];
     private readonly Dictionary<int, Watcher> _watchers = [];
     private readonly Dictionary<ulong, Hash256> _final = [];
-    private readonly HashSet<Hash256> _landed = [];
     private readonly Dictionary<ulong, CheckpointHeader> _locked = [];
 
     // Locks that came while the keys had forgotten their votes. They bind nobody, but L1 may rule them out too.
@@ -131,7 +130,9 @@ public sealed class PipelineInvariants
 
         CheckDeposits(publication);
         CheckDescribed(publication.Header);
-        return AttestationVerdict.Valid;
+        return _pipeline.Mishaps.Wrong.HasWrongBody(publication.Header.Slot)
+            ? AttestationVerdict.Unreadable
+            : AttestationVerdict.Valid;
     }
 
     /// <summary>Rule 7: nobody can derive a chunk whose header does not describe its block.</summary>
@@ -294,7 +295,16 @@ public sealed class PipelineInvariants
                 when !Misbehaving.Contains(shown.Producer) && _pipeline.SignsBeforeJournal(shown.Producer):
                 OnSigned(shown.Producer, shown.Statement.Duty, _pipeline.Settings.Domains.Digest(shown.Statement));
                 break;
+            case ReplicaEvent.TipMoved { Tip: Tip.Checkpointed, To: { Number: > 0 } tip }
+                when !_pipeline.Chain.WasDerivable(tip.Hash):
+                Break($"7: silo {watcher.Silo} calls block {tip.Number} checkpointed, and L1 lacks its data");
+                break;
             case ReplicaEvent.TipMoved { Tip: Tip.Finalized } moved:
+                if (!_pipeline.Chain.Irreversible.Any(proven => proven.BlockHash == moved.To.Hash))
+                {
+                    Break($"4: silo {watcher.Silo} calls block {moved.To.Number} finalized, and L1 can remove it");
+                }
+
                 // Rule 7: what is final is the same everywhere, for ever.
                 if (_final.TryGetValue(moved.To.Number, out Hash256 known) && known != moved.To.Hash)
                 {
@@ -457,37 +467,36 @@ public sealed class PipelineInvariants
     /// <summary>Rule 5: L1 has a checkpoint once, and what replicas call checkpointed is on it.</summary>
     private void CheckL1()
     {
-        ImmutableArray<L1Update.Block> blocks = _pipeline.L1.Blocks;
-        HashSet<Hash256> landed = [];
-        ulong newest = 0;
-        foreach (L1Update.Block block in blocks)
+        List<CheckpointHeader> landed = [];
+        foreach (RollupChange change in _pipeline.L1.Blocks.SelectMany(static block => block.Changes))
         {
-            foreach (RollupChange change in block.Changes)
+            // A mend reports checkpoints again under their numbers.
+            int kept = change switch
             {
-                if (change is RollupChange.CheckpointInvalidated removed)
+                RollupChange.CheckpointLanded one => (int)one.Number - 1,
+                RollupChange.CheckpointInvalidated removed => (int)removed.Number - 1,
+                RollupChange.ChainPruned pruned => (int)pruned.ProvenNumber,
+                _ => landed.Count,
+            };
+            landed.RemoveRange(kept, landed.Count - kept);
+            if (change is RollupChange.CheckpointLanded { Header: var header })
+            {
+                if (landed.Contains(header))
                 {
-                    landed.Remove(removed.PayloadHash);
+                    Break($"5: the checkpoint of slot {header.Slot} is on L1 twice");
                 }
 
-                if (change is not RollupChange.CheckpointLanded checkpoint)
-                {
-                    continue;
-                }
-
-                if (!landed.Add(checkpoint.Header.Hash))
-                {
-                    Break($"5: the checkpoint of slot {checkpoint.Header.Slot} is on L1 twice");
-                }
-
-                newest = checkpoint.Header.Slot;
+                landed.Add(header);
             }
         }
+
+        ulong newest = landed.LastOrDefault()?.Slot ?? 0;
 
         // Rule 8: L1 passes nothing by that a quorum has locked.
         foreach ((ulong slot, CheckpointHeader locked) in _locked)
         {
             CheckPostable(locked);
-            if (slot < newest && !landed.Contains(locked.Hash) && LocksHold && !MayBreak(locked))
+            if (slot < newest && !landed.Contains(locked) && LocksHold && !MayBreak(locked))
             {
                 Break($"8: the checkpoint of slot {slot} was locked, and L1 has gone on without it to slot {newest}");
             }
@@ -514,7 +523,7 @@ public sealed class PipelineInvariants
     private bool IsRuledOut(CheckpointHeader? locked) =>
         locked is not null && !_pipeline.Chain.Proven.Contains(locked)
         && (_pipeline.Chain.Inbox.CountAt(locked.InHash) is null || locked.Slot < _pipeline.Chain.FirstOpen
-            || _pipeline.Chain.IsRolledBack(locked.Slot) || IsRuledOut(_parents.GetValueOrDefault(locked.Parent)));
+            || _pipeline.Chain.WasRolledBack(locked.Slot) || IsRuledOut(_parents.GetValueOrDefault(locked.Parent)));
 
     private static void Lose(Watcher watcher, ReplicaEvent.Pruned pruned)
     {

@@ -1,5 +1,6 @@
 using Cloud.Consensus.Settings;
 using Cloud.Execution.Building;
+using Cloud.L1.Contracts;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Locks;
 using Cloud.Protocol.Time;
@@ -83,13 +84,10 @@ public sealed record PipelineSetup
     /// <summary>Faults of the runtime: messages, silos, storage, clocks.</summary>
     public SimulationFaults Faults { get; init; } = SimulationFaults.None;
 
-    /// <summary>
-    /// The contract's version. Version 1 takes nothing late. Version 3 has prefixes, calls, a backlog, and lock votes
-    /// that name blobs. Of version 4 only this is simulated: nodes look for skipped commits.
-    /// </summary>
-    public int ContractVersion { get; init; } = 3;
+    /// <summary>The contract's version; by default the newest.</summary>
+    public int ContractVersion { get; init; } = (int)RollupCalls.Version;
 
-    /// <summary>How far version 3 runs ahead of L1; by default as far as a development chain.</summary>
+    /// <summary>How far the chain runs ahead of L1, if it may; by default as far as a development chain.</summary>
     public BacklogRules Backlog { get; init; } = new(6, 8);
 
     /// <summary>Epochs after its own in which a checkpoint can be posted and proven, by seed.</summary>

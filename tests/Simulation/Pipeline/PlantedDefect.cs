@@ -23,4 +23,10 @@ public enum PlantedDefect
 
     /// <summary>The nodes know no deadline of forced inclusion, and no bound that keeps them within it.</summary>
     IgnoresForcedInclusion,
+
+    /// <summary>The nodes take a checkpoint with a wrong body for a good one.</summary>
+    AcceptsWrongBodies,
+
+    /// <summary>The nodes take a roll-back for an invalidation, which leaves its slot open.</summary>
+    IgnoresRollBacks,
 }

@@ -2,7 +2,7 @@ using Cloud.Protocol.Primitives;
 
 namespace Cloud.Simulation.Pipeline;
 
-/// <summary>The invariant that the chain builds within two slots after a prune.</summary>
+/// <summary>The invariant that the chain builds within two slots after a prune or a roll-back.</summary>
 /// <remarks>They count from when the prune and the window of the newest lock vote are final.</remarks>
 internal sealed class PruneWatch(SimulatedPipeline pipeline)
 {
@@ -28,16 +28,18 @@ internal sealed class PruneWatch(SimulatedPipeline pipeline)
 
         _waitsSince = IsDisturbed() || !HaveLapsed() ? pipeline.Now : _waitsSince;
         return pipeline.Now - _waitsSince > pipeline.Setup.Slot * Slots
-            ? $"L1 has pruned at {_pruned:mm:ss}, and nothing is built since {_waitsSince:mm:ss}"
+            ? $"L1 has gone back at {_pruned:mm:ss}, and nothing is built from there since {_waitsSince:mm:ss}"
             : null;
     }
 
-    /// <summary>Whether a node has followed the prune, and has a block from after it.</summary>
+    /// <summary>Whether a node has followed the prune, and has a block from after it on what is left.</summary>
     private bool HasBuilt()
     {
         ulong? slot = pipeline.Timetable.BuildingSlotAt(_pruned!.Value);
         return pipeline.Replicas.Values.Any(replica => replica.View.Latest.Slot >= slot
-            && replica.View.CheckpointedSlot == pipeline.Chain.Tip?.Slot);
+            && replica.View.CheckpointedSlot == pipeline.Chain.DerivableSlot
+            && !pipeline.Chain.RolledBack.Any(
+                gone => replica.View.FindHeader(gone.FirstBlock + gone.Chunks - 1)?.ComputeHash() == gone.BlockHash));
     }
 
     /// <summary>Whether the prune is final, and so is the end of the window of the newest lock vote.</summary>

@@ -10,6 +10,7 @@ using Cloud.Gateway.Health;
 using Cloud.Grains.Interfaces;
 using Cloud.Grains.Interfaces.Feed;
 using Cloud.Grains.State;
+using Cloud.L1.Contracts;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Locks;
@@ -90,8 +91,8 @@ public sealed partial class SimulatedPipeline
             : Genesis;
         Settings = new RollupSettings(Genesis.Context, Protocol.Time.Timetable.Create(timing, setup.Budgets).OrThrow(), Genesis.Committee, scheme: SimulatedSignatures.Instance, batches: setup.Batches)
         {
-            LocksNameBlobs = setup.ContractVersion >= 3,
-            JudgesSkips = setup.ContractVersion >= 4,
+            LocksNameBlobs = Rules.LocksNameBlobs,
+            JudgesSkips = Rules.JudgesSkips,
         };
         Invariants = new PipelineInvariants(this);
         Registry = new SimulatedRegistry(Genesis.Committee, Validators, Genesis.Randao);
@@ -214,12 +215,15 @@ public sealed partial class SimulatedPipeline
     /// <summary>Who makes deposits. It is no user, because a deposit uses up a nonce of its sender.</summary>
     internal Address Depositor => AddressOf(Setup.Users);
 
+    /// <summary>What the contract allows.</summary>
+    internal ContractRules Rules => new((ulong)Setup.ContractVersion);
+
     /// <summary>The bounds of the contract; null where the chain does not run ahead.</summary>
-    internal BacklogRules? Bounds => Setup.ContractVersion >= 3 ? Setup.Backlog : null;
+    internal BacklogRules? Bounds => Rules.LocksNameBlobs ? Setup.Backlog : null;
 
     /// <summary>Until when the contract takes a locked checkpoint; null where it takes none late.</summary>
     internal LateInclusion? Late =>
-        Setup.ContractVersion >= 2 ? new LateInclusion(Setup.EpochSlots, Setup.ProofWindowOf(Seed)) : null;
+        Rules.TakesLocks ? new LateInclusion(Setup.EpochSlots, Setup.ProofWindowOf(Seed)) : null;
 
     internal SimulatedKeys Keys { get; }
 
@@ -392,7 +396,7 @@ public sealed partial class SimulatedPipeline
     public void EndL1Faults()
     {
         Chain.EndFaults();
-        L1.IsUnreachable = false;
+        (L1.IsUnreachable, L1.KeepersReturn) = (false, default);
     }
 
     /// <summary>Ends all faults, also those of L1, starts what is down, and waits until the cluster works again; then looks at what was promised.</summary>
@@ -418,11 +422,17 @@ public sealed partial class SimulatedPipeline
         }
 
         ulong from = Math.Max(Timetable.BuildingSlotAt(Now) ?? 0, Mishaps.FeltUntil);
+        if (!Chain.IsSound)
+        {
+            await UntilSlot(from);
+            await Until(() => Chain.IsSound, Allow(slots + SimulatedL1.ObjectionSlots), "the repair of L1");
+            from = Timetable.BuildingSlotAt(Now) ?? 0;
+        }
+
         await UntilSlot(from + 2);
 
         // A backlog drains first, so that the checkpoints that count are built after the faults.
-        int draining = slots + (Mishaps.LacksHonestQuorum(from) ? Mishaps.RestartSlots : 0);
-        await Until(() => Bounds is null || Chain.Tip?.Slot >= from, Setup.Slot * draining, "the backlog draining");
+        await Until(() => Bounds is null || Chain.Tip?.Slot >= from, Allow(slots), "the backlog draining");
         ulong before = Replica(0).View.Tips.Checkpointed.Number;
         await Until(
             () => Enumerable.Range(0, Setup.Silos).All(silo => Replica(silo).View.Tips.Checkpointed.Number > before),
@@ -430,6 +440,9 @@ public sealed partial class SimulatedPipeline
             "checkpoints landing after the faults");
         await ComesToHold(Invariants.HasSettled, Setup.Slot * slots);
         Invariants.CheckEnd();
+
+        TimeSpan Allow(int usual) =>
+            Setup.Slot * (usual + (Mishaps.LacksHonestQuorum(from) ? Mishaps.RestartSlots : 0));
     }
 
     /// <summary>Kills a silo, as a process is killed.</summary>
@@ -492,6 +505,12 @@ public sealed partial class SimulatedPipeline
             return default;
         }
     }
+
+    /// <summary>A checkpoint as an outsider gets it from silo 0; null if that lacks its chunks.</summary>
+    internal CheckpointPublication? FindPublication(CheckpointHeader header) =>
+        Replica(0).View.FindChunks(header) is { } chunks
+            ? new CheckpointPublication(header, null, [.. chunks.Select(Replica(0).View.Complete)], default, default)
+            : null;
 
     /// <summary>Whether a key's flashblocks leave when a replica shows them, and not when they are signed.</summary>
     internal bool SignsBeforeJournal(Address validator) =>
@@ -589,13 +608,29 @@ public sealed partial class SimulatedPipeline
         _chain ??= new SimulatedL1(
             Timetable,
             Hash256.Zero,
-            Setup.L1 with { Seed = (int)(Seed & 0x7fffffff), ForcedAfter = Bounds?.ForcedAfter, Late = Late });
+            Setup.L1 with
+            {
+                Seed = (int)(Seed & 0x7fffffff),
+                Rules = Rules,
+                ForcedAfter = Bounds?.ForcedAfter,
+                Late = Late,
+                ChallengePeriod = Rules.HasVetoes ? Setup.Slot : null,
+            });
         return _l1 ??= new SimulatedL1Adapter(_chain, Timetable, _context.Time, Invariants.OnPublished)
         {
             IgnoresCalls = Setup.Defect == PlantedDefect.IgnoresCalls,
+            Misreads = Setup.Defect == PlantedDefect.None ? null : Misread,
             BatchSize = Bounds is null ? 1 : BatchSize,
         };
     }
+
+    private RollupChange Misread(RollupChange change) => (Setup.Defect, change) switch
+    {
+        (PlantedDefect.AcceptsWrongBodies, RollupChange.CheckpointLanded { Verdict: AttestationVerdict.Unreadable } one)
+            => one with { Verdict = AttestationVerdict.Valid },
+        (PlantedDefect.IgnoresRollBacks, RollupChange.CheckpointInvalidated one) => one with { RolledBackSlot = null },
+        _ => change,
+    };
 
     private async Task<ReplicaNode> OpenReplica(int silo, IServiceProvider services)
     {
@@ -617,7 +652,11 @@ public sealed partial class SimulatedPipeline
 
         ReplicaNode replica = await ReplicaNode.OpenAsync(
             Genesis,
-            Setup.Replica with { Budgets = Setup.Budgets, Chain = Setup.Replica.Chain with { Late = Late } },
+            Setup.Replica with
+            {
+                Budgets = Setup.Budgets,
+                Chain = Setup.Replica.Chain with { Late = Late, MendsData = Rules.MendsData },
+            },
             new ReplicaServices
             {
                 Time = services.GetRequiredService<TimeProvider>(),
