@@ -1,14 +1,12 @@
 using System.Collections.Concurrent;
 using System.Globalization;
 using Cloud.Consensus.Ports;
-using Cloud.Deployment.Folders;
 using Cloud.Duties;
 using Cloud.Duties.Alarms;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Node;
-using Cloud.Replica.Views;
 using Cloud.Settlement.BlobStores;
 using Cloud.Storage;
 using static System.FormattableString;

@@ -1,6 +1,5 @@
 using Cloud.Duties.Alarms;
 using Cloud.Protocol.Messages;
-using Cloud.Protocol.Signing;
 using Cloud.Settlement.BlobStores;
 using Cloud.Silo.Archiving;
 using Cloud.Storage;
