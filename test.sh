@@ -18,7 +18,7 @@ Usage: ./test.sh [quick|slow|all|unit|lint|conformance|sim|model|e2e|bench|long]
   sim           the deterministic simulator
   model         the model of the voting rules in Spin, and weakened rules planted in their class
   e2e           tests with real processes: contracts on anvil, whole systems, a browser; the contracts' invariants
-  bench         the short form of every benchmark and drill
+  bench         the short form of every benchmark and drill; slow and all leave out the drills
   long          whole-system tests that take minutes each; the other groups have them only with --filter
 
   --filter TEXT xunit's method filter with wildcards, such as '*Timetable*'; only projects that match are built and run
@@ -153,6 +153,13 @@ run_chaos() {
   tests/driven/run.sh dotnet "$(program Load)" chaos --seeds 6,11,18 --without large-calldata standing-veto
 }
 
+# The drills would add a quarter of an hour of CPU to CI, so only their own group has them.
+run_short() {
+  local without=(--without-drills)
+  [ "$group" != bench ] || without=()
+  bench/short.sh ${compiled:+--precompiled} "${without[@]}"
+}
+
 # run_check NAME: a linter, a type checker, the contracts' invariants, a model, or the tests of a TypeScript folder.
 run_check() {
   local tools=scripts/lint/node_modules/.bin
@@ -180,7 +187,7 @@ run_check() {
     prover-long) node_tests clients/prover tests/long "$root/tests/driven/run.sh" ;;
     dashboard-browser) node_tests dashboard tests/browser ;;
     chaos) run_chaos ;;
-    short-runs) bench/short.sh ${compiled:+--precompiled} ;;
+    short-runs) run_short ;;
     packages) node_tests tests/packages . ;;
     *) fail "unknown check: $1" "add it to run_check" ;;
   esac
