@@ -105,18 +105,30 @@ internal sealed class ClientResolver(LimitOptions options, KeyCache keys)
 
     private IPAddress? AddressOf(HttpContext context)
     {
+        IPAddress? address = context.Connection.RemoteIpAddress;
+        string[] hops = context.Request.Headers[ForwardedFor].ToString()
+            .Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
+
+        // Some proxies, such as Azure's Application Gateway, add the client's port.
+        int at = hops.Length - options.TrustedProxies;
         if (options.TrustedProxies > 0)
         {
-            string[] hops = context.Request.Headers[ForwardedFor].ToString().Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
-
-            // Some proxies, such as Azure's Application Gateway, add the client's port.
-            if (hops.Length >= options.TrustedProxies && IPEndPoint.TryParse(hops[^options.TrustedProxies], out IPEndPoint? hop))
+            if (at < 0 || !IPEndPoint.TryParse(hops[at], out IPEndPoint? named))
             {
-                return hop.Address;
+                return address;
             }
+
+            address = named.Address;
         }
 
-        return context.Connection.RemoteIpAddress;
+        // A sender on this machine is exempt, so it gains nothing by a lie. As a proxy it would exempt everybody.
+        while (options.ExemptLoopback && address is not null && IPAddress.IsLoopback(address)
+            && --at >= 0 && IPEndPoint.TryParse(hops[at], out IPEndPoint? earlier))
+        {
+            address = earlier.Address;
+        }
+
+        return address;
     }
 
     private sealed record LastKey(string Text, string Hash);

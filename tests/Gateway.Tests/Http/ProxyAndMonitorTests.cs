@@ -51,6 +51,23 @@ public sealed class ProxyAndMonitorTests
         }
     }
 
+    [Theory]
+    [InlineData(0, "127.0.0.1", "192.0.2.9, 192.0.2.3", "192.0.2.3")]
+    [InlineData(0, "127.0.0.1", "127.0.0.1, 192.0.2.3, ::1", "192.0.2.3")]
+    [InlineData(0, "192.0.2.3", "127.0.0.1", "192.0.2.3")]
+    [InlineData(1, "127.0.0.1", "192.0.2.3, 127.0.0.1", "192.0.2.3")]
+    public async Task A_proxy_on_this_machine_does_not_make_strangers_local(
+        int proxies, string remote, string header, string address)
+    {
+        await using TestChain chain = await TestChain.StartAsync(
+            configure: builder => builder.Configuration["Gateway:Limits:TrustedProxies"] = $"{proxies}");
+        DefaultHttpContext context = new() { Connection = { RemoteIpAddress = IPAddress.Parse(remote) } };
+        context.Request.Headers["X-Forwarded-For"] = header;
+        Assert.True(
+            chain.Services.GetRequiredService<ClientResolver>().TryResolve(context, out _, out ClientId client));
+        Assert.Equal(ClientId.Of(IPAddress.Parse(address)), client);
+    }
+
     [Fact]
     public async Task A_trusted_proxy_may_name_a_client_with_its_port()
     {
