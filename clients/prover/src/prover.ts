@@ -11,7 +11,7 @@ import { Duties } from './duties/duties.js';
 import { Follower } from './gateway/follower.js';
 import { Gateway } from './gateway/gateway.js';
 import { Reporter } from './gateway/reporter.js';
-import { beaconNode, blobArchive } from './l1/blob-sources.js';
+import { sourcesOf } from './l1/blob-sources.js';
 import { Blobs } from './l1/blobs.js';
 import type { Endpoints } from './l1/endpoints.js';
 import { BaseRevoked } from './l1/revocations.js';
@@ -46,11 +46,9 @@ export class Prover {
   ) {
     const genesis = this.genesis = genesisOf(identity.genesisFile);
     const blocks = new BlockStore(store);
-    const sources = options.beacons.map(beaconNode);
-    if (options.blobs !== undefined) sources.push(blobArchive(options.blobs));
     this.watcher = new Watcher(l1, store, identity.createdIn);
     this.verifier = new Verifier(genesis, blocks, options.workers);
-    this.blobs = new Blobs(l1, genesis, sources);
+    this.blobs = new Blobs(l1, genesis, sourcesOf(options));
     this.derivation = new Derivation(genesis, blocks, new Judge(this.blobs, this.verifier));
     this.duties = sender && new Duties(l1, genesis, sender, identity.firstCheckpoint, store);
     for (const [index, server] of options.gateways.map((url) => new Server(url)).entries()) {

@@ -3,7 +3,7 @@ import { test, type TestContext } from 'node:test';
 import { fromHex } from '../dist/base/bytes.js';
 import { hashOf } from '../dist/base/crypto.js';
 import { describe, Unavailable } from '../dist/base/errors.js';
-import { blobArchive } from '../dist/l1/blob-sources.js';
+import { sourcesOf } from '../dist/l1/blob-sources.js';
 import { Blobs } from '../dist/l1/blobs.js';
 import { versionedHashOf } from '../dist/l1/commitment.js';
 import { Endpoints } from '../dist/l1/endpoints.js';
@@ -19,7 +19,9 @@ function sample(seed: number) {
 }
 
 /** A reader whose only source is a server of `files`. */
-async function openArchive(t: TestContext, answers: Record<string, object> = {}) {
+async function openArchive(
+  t: TestContext, answers: Record<string, object> = {}, option = '--blobs', path = '/store/?sig=secret',
+) {
   const files = new Map<string, Buffer>();
   const requests: string[] = [];
   const archive = await serve(t, (_, { url }) => {
@@ -30,9 +32,8 @@ async function openArchive(t: TestContext, answers: Record<string, object> = {})
   const results = { eth_chainId: '0x1', eth_getLogs: [], eth_getBlockByNumber: block, eth_getBlockByHash: block };
   const l1 = await serve(t, (body) => Object.entries(answers).find(([name]) => body.includes(name))?.[1]
     ?? { result: Object.entries(results).find(([name]) => body.includes(name))![1] });
-  const options =
-    parseOptions(['--l1', l1, '--rollup', genesis.rollup, '--data', 'data', '--blobs', `${archive}/store/?sig=secret`]);
-  const blobs = new Blobs(new Endpoints(options.l1), genesis, [blobArchive(options.blobs!)]);
+  const options = parseOptions(['--l1', l1, '--rollup', genesis.rollup, '--data', 'data', option, archive + path]);
+  const blobs = new Blobs(new Endpoints(options.l1), genesis, sourcesOf({ ...options, beacons: [] }));
   t.after(() => blobs.hasher.close());
   const read = (own: string, ahead = '0x') => blobs.ofMend({ origin: proposed(checkpoints[0]!).origin, own, ahead });
   return { files, requests, read, blobs };
@@ -50,6 +51,15 @@ test('--blobs URL reads a store with or without subfolders, and accepts no false
   }
   files.set(nested.path, nested.blob).set(`/store/${flat.hash.slice(2)}?sig=secret`, flat.blob);
   assert.deepEqual(await read(nested.hash, flat.hash), [nested.blob, flat.blob]);
+});
+
+test('a gateway supplies the blobs that L1 has pruned, however its URL is written', async (t) => {
+  const { blob, hash } = sample(1);
+  for (const path of ['/bakery', '/bakery/rpc/', '/bakery/rpc/pck_1']) {
+    const { files, read } = await openArchive(t, {}, '--gateway', path);
+    files.set(`/bakery/peer/blobs/${hash}`, blob);
+    assert.deepEqual(await read(hash), [blob]);
+  }
 });
 
 test('a blob that many mends name is fetched once, and unused ones are evicted', async (t) => {

@@ -15,7 +15,7 @@ const mostCandidates = 128;
 
 const isAbsent = (error: unknown): boolean => error instanceof Refused && [400, 404, 405].includes(error.status);
 
-export function beaconNode(url: string): BlobSource {
+function beaconNode(url: string): BlobSource {
   const server = new Server(url);
   const read = async <T>(path: string, query?: Record<string, string>): Promise<T> =>
     (await server.getJson(`eth/v1/${path}`, query) as { data: T }).data;
@@ -46,7 +46,7 @@ export function beaconNode(url: string): BlobSource {
 }
 
 /** A node's blob store: a folder, or a server that has the files with or without their subfolders. */
-export function blobArchive(place: string): BlobSource {
+function blobArchive(place: string): BlobSource {
   const pathOf = (hash: Hex): string => `${hash.slice(4, 6)}/${hash.slice(2)}`;
   if (!/^https?:/.test(place)) {
     return { name: place, candidates: async (hash) => [await readFile(join(place, pathOf(hash)))] };
@@ -63,4 +63,20 @@ export function blobArchive(place: string): BlobSource {
       }
     },
   };
+}
+
+/** A node serves the blobs of its data folder and its archive beside its JSON-RPC. */
+function gateway(url: string): BlobSource {
+  const root = new URL(url);
+  const [, path = '', key] = /^(.*?)(?:\/rpc(?:\/([^/]+))?)?\/?$/.exec(root.pathname)!;
+  root.pathname = path;
+  if (key !== undefined) root.username = key;
+  const server = new Server(root.href);
+  return { name: server.name, candidates: async (hash) => [await server.get(`peer/blobs/${hash}`)] };
+}
+
+/** L1 comes first. The others have what it has pruned, which a prover needs when it starts anew. */
+export function sourcesOf(places: { beacons: string[]; blobs: string | undefined; gateways: string[] }): BlobSource[] {
+  const archives = places.blobs === undefined ? [] : [blobArchive(places.blobs)];
+  return [...places.beacons.map(beaconNode), ...archives, ...places.gateways.map(gateway)];
 }
