@@ -1,5 +1,6 @@
 using Cloud.Deployment.Folders;
 using Cloud.Deployment.Governance;
+using Cloud.Deployment.Plans;
 using Cloud.Deployment.Provisioning;
 using Cloud.Gateway.Webhooks;
 using Cloud.L1.Abi;
@@ -61,6 +62,13 @@ internal sealed partial class RollupFleet
             if (joins && !_options.Rollup.HasPayerOn(fetched.L1ChainId))
             {
                 return NoPayer;
+            }
+
+            if (request.FeeRecipient is null && await GuardingParties
+                .IsContractAsync(FreshL1, fetched.L1ChainId, withdrawer, token).ConfigureAwait(false) == true)
+            {
+                return new FleetChange.Invalid(
+                    "feeRecipient", "The withdrawer is a contract on L1, so name a key that can spend the tips on L2.");
             }
 
             using FolderDraft draft =

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using Cloud.Deployment.Folders;
+using Cloud.Deployment.Genesis;
 using Cloud.Deployment.Governance;
 using Cloud.Deployment.Plans;
 using Cloud.Deployment.Provisioning;
@@ -99,7 +100,10 @@ public sealed class SafeRollupTests : IAsyncLifetime
     [Fact]
     public async Task With_a_prover_key_lost_in_each_group_the_chain_is_proven_and_a_withdrawal_is_paid()
     {
+        // The owner is a multisig, which does not exist on L2. Both provers must agree on where its tips go.
+        await _safe.L1.AskAsync("anvil_setCode", [$"{Owner.Address}", "0x00"], _token);
         await _safe.OutputAsync([.. _safe.Deploy, "--committee", "1", .. Timing]);
+        Assert.Equal(VaultContract.Address, Deployment.FeeRecipient);
         Assert.Empty(await RunningGate.ReadAsync(_safe.L1.Client, await ReadGovernanceAsync(), OwnKeys.None, _token));
 
         // Nobody runs the first key of either group.

@@ -28,11 +28,17 @@ internal sealed record GuardingParties(Address Owner, ProverSet? Proving, Prover
     /// <exception cref="IOException">L1 does not answer.</exception>
     internal static async Task<bool> IsKeyAsync(
         IL1Client client, ulong l1ChainId, Address? council, CancellationToken token) =>
-        council is { IsZero: false } named && !RollupPlan.IsDevelopmentChain(l1ChainId)
+        await IsContractAsync(client, l1ChainId, council, token).ConfigureAwait(false) == false;
+
+    /// <summary>Whether an account of a public L1 is a contract; null for no account, or another L1.</summary>
+    /// <exception cref="IOException">L1 does not answer.</exception>
+    internal static async Task<bool?> IsContractAsync(
+        IL1Client client, ulong l1ChainId, Address? account, CancellationToken token) =>
+        account is not { IsZero: false } named || RollupPlan.IsDevelopmentChain(l1ChainId) ? null
 
         // No contract begins with 0xef. It marks a key that delegates (EIP-7702), and can act alone.
-        && (await client.GetCodeAsync(named, BlockTag.Latest, token).ConfigureAwait(false)).OrThrow().Span
-            is [] or [0xef, ..];
+        : (await client.GetCodeAsync(named, BlockTag.Latest, token).ConfigureAwait(false)).OrThrow().Span
+            is not ([] or [0xef, ..]);
 
     /// <summary>One sentence for each party that would guard against itself.</summary>
     internal IEnumerable<string> Faults()

@@ -3,6 +3,7 @@ using Cloud.Bridge.Withdrawals;
 using Cloud.Deployment.Fees;
 using Cloud.Deployment.Folders;
 using Cloud.Deployment.Genesis;
+using Cloud.Deployment.Plans;
 using Cloud.Execution.Processing;
 using Cloud.L1.Abi;
 using Cloud.L1.Client;
@@ -138,6 +139,18 @@ public sealed class RollupProvisioner
             return refusal;
         }
 
+        // A contract of L1 does not exist on L2, so its tips reach it through the vault and the treasury.
+        Address? tipsTo = plan.FeeRecipient;
+        try
+        {
+            tipsTo ??= await GuardingParties.IsContractAsync(_client, _l1ChainId, plan.Owner, cancellationToken)
+                .ConfigureAwait(false) == true ? VaultContract.Address : null;
+        }
+        catch (IOException failure)
+        {
+            return new ProvisioningOutcome.Failed(failure.Message, "Check that L1 can be reached, then try again.");
+        }
+
         if (DeploymentRecord.Load(dataFolder) is { } record)
         {
             ResumeCheck check = new(_client, dataFolder, record);
@@ -167,7 +180,7 @@ public sealed class RollupProvisioner
             Progress = progress,
         };
         ProvisioningOutcome outcome = await run.RunAsync(cancellationToken).ConfigureAwait(false)
-            ?? (ProvisioningOutcome)Describe(run, plan, keys);
+            ?? (ProvisioningOutcome)Describe(run, plan with { FeeRecipient = tipsTo }, keys);
         (outcome as ProvisioningOutcome.Deployed)?.Deployment.Save(dataFolder);
 
         // Where nothing was sent, the next attempt is free to take another payer or another L1.
