@@ -149,6 +149,7 @@ public sealed partial class WithdrawalTests : IDisposable
         JsonElement again = await CloudProcess.JsonAsync(user, "withdraw", "--transaction", paid.GetProperty("transaction").GetString()!, "--data", cloud.DataFolder);
         Assert.Equal("paid", again.GetProperty("stage").GetString());
 
+        user["RECEIVER"] = "0x00000000000000000000000000000000000000d1";
         int examples = await RunPageAsync(root, user, limit.Token);
         Assert.True(examples >= 7, $"Only {examples} examples were found.");
 

@@ -51,6 +51,7 @@ public sealed partial class GuideTests : IDisposable
             ["PRECONF_API_KEY"] = OperatorKey,
             ["PRECONF_L1"] = cloud.L1!.Address.ToString(),
             ["ROLLUP"] = cloud.Deployment.Genesis.Rollup.ToString(),
+            ["PRECONF_KEY_PASSWORD"] = "a long sentence that nobody guesses",
             ["VALIDATOR"] = cloud.Node.Validators[0].ToString(),
         };
         int examples = 0;
@@ -94,7 +95,7 @@ public sealed partial class GuideTests : IDisposable
             [
                 ("PAYER", payer), ("BLOBS", Path.Combine(_folder, "archive")),
                 ("DATA", Path.Combine(_folder, "installation")), ("COMMITTEE", "4"), ("L1_BLOCK", "1s"), ("SLOT", "12s"), ("CHUNK", "2s"),
-                ("PRECONF_L1_BEACON", variables["PRECONF_L1"]), ("LISTEN", "http://127.0.0.1:0"), ("PRECONF_KEY_PASSWORD", "a long sentence that nobody guesses"),
+                ("PRECONF_L1_BEACON", variables["PRECONF_L1"]), ("LISTEN", "http://127.0.0.1:0"),
             ])
             {
                 variables[name] = value;
