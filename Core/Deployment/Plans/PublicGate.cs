@@ -11,6 +11,9 @@ namespace Cloud.Deployment.Plans;
 /// <summary>What a rollup on a public L1 must have before anything is paid. It has no override.</summary>
 internal static class PublicGate
 {
+    /// <summary>The name of the point that a proof needs no second implementation.</summary>
+    internal const string SecondProvers = "second-provers";
+
     /// <summary>From here on, two rollups hardly ever draw the same chain id.</summary>
     private const int LeastDrawnChainId = 1_000_000_000;
 
@@ -78,7 +81,7 @@ internal static class PublicGate
         {
             bool isStandby = provers.SecondCount > 0;
             yield return new(
-                "second-provers",
+                SecondProvers,
                 $"A proof{(isStandby ? " of the standby" : "")} needs no prover that runs preconf-prover, so one bug "
                     + "in the node's EVM can take all funds.",
                 "Name such provers with --second-prover, and those of a standby with --standby-second-prover.",

@@ -17,7 +17,10 @@ internal static class PartyRules
         or GovernedChange.SetOwner);
 
     /// <summary>The faults and risks that a change adds. Those that are there already must not block a mend.</summary>
-    /// <remarks>On a public L1 a change may open no point of the gate, unless the chain is in trouble.</remarks>
+    /// <remarks>
+    /// On a public L1 a change may open no point of the gate. A chain in trouble may do without spares, but keeps its
+    /// second provers, because a new key for them is always at hand.
+    /// </remarks>
     internal static (string? Fault, string[] Risks) Check(
         GovernedChange change, GovernanceState state, GovernanceDetails details, bool isPublic)
     {
@@ -41,12 +44,13 @@ internal static class PartyRules
             : last.IsStandbyWeaker && !planned.IsStandbyWeaker
                 ? $"{GuardingParties.WeakerStandby} Schedule a standby that has some first."
             : FindAdded(planned, last);
-        string[] opened = isPublic
-            ? [.. PointsOf(last).ExceptBy(PointsOf(planned).Select(static one => one.Name), static one => one.Name)
-                .Select(static one => one.What)]
+        OpenPoint[] points = isPublic
+            ? [.. PointsOf(last).ExceptBy(PointsOf(planned).Select(static one => one.Name), static one => one.Name)]
             : [];
+        string[] opened = [.. points.Select(static one => one.What)];
         bool isInTrouble = state.IsTakenOver || state.CouncilMayAct;
-        string? fault = FindAdded(before, after) ?? later ?? (isInTrouble ? null : opened.FirstOrDefault());
+        string? fault = FindAdded(before, after) ?? later
+            ?? points.FirstOrDefault(one => !isInTrouble || one.Name == PublicGate.SecondProvers)?.What;
         bool gainsSecond = details.Provers?.SecondCount is not > 0 && after.Proving?.SecondCount > 0;
         return (fault, gainsSecond ? [.. opened, SlowerProofs] : opened);
 

@@ -45,5 +45,17 @@ public sealed class PartyRulesTests
         }
     }
 
+    [Fact]
+    public void A_chain_in_trouble_may_give_up_its_spares_but_not_its_second_provers()
+    {
+        GovernanceState state = new() { Calls = null!, Owner = At(7), IsTakenOver = true };
+        GovernanceDetails details = new(null!, At(8), ProverSet.Of([At(1), At(2)], 1, [At(3), At(4)], 1), [], true);
+        Assert.Null(FaultOf(ProverSet.Of([At(1)], 1, [At(3)], 1)));
+        Assert.Contains("preconf-prover", FaultOf(new([At(1)], 1)), StringComparison.Ordinal);
+
+        string? FaultOf(ProverSet next) =>
+            PartyRules.Check(new GovernedChange.SetVerifier(At(9), next), state, details, isPublic: true).Fault;
+    }
+
     private static Address At(int number) => Anvil.AddressOf(TestRollup.Key($"party {number}"));
 }
