@@ -1,5 +1,6 @@
 using System.CommandLine;
-using System.Security.Cryptography;
+using Cloud.Cli.CommandLine;
+using Cloud.Deployment.Folders;
 using Cloud.L1.Keys;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
@@ -19,24 +20,16 @@ internal static class KeysCommand
     /// <summary>Makes the command.</summary>
     public static Command Create(Terminal terminal) => new("keys", "Private keys in keystore files (version 3), which geth, cast and wallets read too.")
     {
-        Make(terminal), Import(terminal), List(terminal),
+        Make(terminal), Import(terminal), Export(terminal), List(terminal),
     };
 
     private static Command Make(Terminal terminal)
     {
         (Option<DirectoryInfo> folder, Option<FileInfo?> password, Option<bool> json) = Options();
         Command create = new("create", "Generates a private key and writes it, encrypted, to a file that is named after its address. Exit code 2: nothing was written.") { folder, password, json };
-        create.SetAction(arguments =>
-        {
-            byte[] key;
-            do
-            {
-                key = RandomNumberGenerator.GetBytes(Secp256k1.PrivateKeyLength);
-            }
-            while (!Secp256k1.TryGetAddress(key, out _));
-
-            return Write(terminal, key, arguments.GetRequiredValue(folder), arguments.GetValue(password), arguments.GetValue(json));
-        });
+        create.SetAction(arguments => Write(
+            terminal, RollupKeys.CreateKey(), arguments.GetRequiredValue(folder), arguments.GetValue(password),
+            arguments.GetValue(json)));
         return create;
     }
 
@@ -62,6 +55,56 @@ internal static class KeysCommand
             return Write(terminal, key, arguments.GetRequiredValue(folder), arguments.GetValue(password), arguments.GetValue(json));
         });
         return import;
+    }
+
+    private static Command Export(Terminal terminal)
+    {
+        (Option<DirectoryInfo> folder, Option<FileInfo?> password, Option<bool> json) = Options();
+        Option<DirectoryInfo> data = RollupOptions.Data();
+        Argument<Address?> wanted = new("address")
+        {
+            Description = "Address of the key; without it, the refusal lists all",
+            CustomParser = OptionValues.Account,
+        };
+        Command export = new(
+            "export",
+            "Writes a key of a data folder to a keystore file with the same password, so that its ETH can be moved.")
+        {
+            wanted, data, folder, password, json,
+        };
+        export.SetAction(arguments =>
+        {
+            if (KeyOptions.ReadPassword(terminal, arguments.GetValue(password)) is not { } secret)
+            {
+                return ExitCode.Unusable;
+            }
+
+            List<string> others = [];
+            try
+            {
+                string file = Path.Combine(arguments.GetRequiredValue(data).FullName, RollupKeys.FileName);
+                foreach ((string role, byte[] key) in RollupKeys.Export(file, secret))
+                {
+                    if (Secp256k1.TryGetAddress(key, out Address address) && address == arguments.GetValue(wanted))
+                    {
+                        return Write(
+                            terminal, key, arguments.GetRequiredValue(folder), arguments.GetValue(password),
+                            arguments.GetValue(json));
+                    }
+
+                    others.Add($"{address} ({role})");
+                }
+
+                terminal.Fail("no key of the data folder is named", $"name one of {string.Join(", ", others)}");
+            }
+            catch (StorageException exception)
+            {
+                terminal.Fail($"{exception.File}: {exception.Rule}", exception.Remedy);
+            }
+
+            return ExitCode.Unusable;
+        });
+        return export;
     }
 
     private static Command List(Terminal terminal)

@@ -1,4 +1,6 @@
 using System.Text.Json;
+using Cloud.Deployment.Folders;
+using Cloud.L1.Keys;
 
 namespace Cloud.Cli.Tests;
 
@@ -12,6 +14,25 @@ public sealed class KeysTests : IDisposable
     private readonly string _folder = Directory.CreateTempSubdirectory("cli-keys-").FullName;
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
+
+    [Fact]
+    public async Task A_key_of_a_data_folder_is_exported_only_with_the_folders_password()
+    {
+        RollupKeys keys = RollupKeys.LoadOrCreate(Path.Combine(_folder, RollupKeys.FileName), 1, "correct horse");
+        string[] export = ["keys", "export", "--data", _folder, "--folder", Path.Combine(_folder, "keys")];
+        Dictionary<string, string?> variables = new() { ["PRECONF_KEY_PASSWORD"] = "correct horse" };
+        await CloudProcess.RefusedAsync("no key", $"{keys.Signers[0].Address} (validator)", variables, export);
+        JsonElement written = await CloudProcess.JsonAsync(variables, [.. export, $"{keys.Keeper.Address}"]);
+        string keystore =
+            await File.ReadAllTextAsync($"{written.GetProperty("file")}", TestContext.Current.CancellationToken);
+        Assert.Equal(
+            keys.Keeper.Address,
+            Assert.IsType<KeyResult.Loaded>(KeystoreFile.Decrypt(keystore, "correct horse")).Signer.Address);
+
+        variables["PRECONF_KEY_PASSWORD"] = "wrong horse";
+        await CloudProcess.RefusedAsync(
+            "cannot be opened", "password", variables, [.. export, $"{keys.Prover.Address}"]);
+    }
 
     [Fact]
     public async Task Keys_are_made_imported_and_listed_and_only_their_owner_may_read_them()

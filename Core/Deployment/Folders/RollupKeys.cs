@@ -119,6 +119,17 @@ public sealed class RollupKeys
     internal static RollupKeys? Peek(string file, string? password) =>
         File.Exists(file) ? Parse(file, DurableFile.Read(file), password) : null;
 
+    /// <summary>Each private key of a file with its role, for who wants to move what the keys hold.</summary>
+    /// <exception cref="StorageException">It is missing or damaged, or the password does not open it.</exception>
+    internal static (string Role, byte[] Key)[] Export(string file, string? password) => Guard(file, () =>
+    {
+        JsonNode found = JsonNode.Parse(DurableFile.Read(file))!;
+        JsonNode keys = found[Keystore] is null ? found : Open(file, found, password);
+        return Read(keys).Validators.Select(static key => ("validator", key))
+            .Concat(((string[])["publisher", "keeper", "prover"]).Select(role => (role, Hex.Decode($"{keys[role]}"))))
+            .ToArray();
+    });
+
     /// <summary>The content of a key file as it may be stored: sealed, for a rollup on a public L1.</summary>
     /// <exception cref="StorageException">That needs a password, and there is none.</exception>
     internal static byte[] ToStore(ulong l1ChainId, byte[] content, string? password) => Guard(FileName, () =>
