@@ -126,6 +126,13 @@ test('a bad option is named', () => {
   }
 });
 
+test('the URLs of gateways, which can have API keys, may come from a variable', (t) => {
+  process.env.PRECONF_GATEWAYS = 'https://key@one.example,https://two.example/rpc\r';
+  t.after(() => delete process.env.PRECONF_GATEWAYS);
+  const { gateways } = parseOptions(['--l1', 'http://127.0.0.1', '--rollup', genesis.rollup, '--data', 'd']);
+  assert.deepEqual(gateways, ['https://key@one.example', 'https://two.example/rpc']);
+});
+
 test('an argument may end with a carriage return, and a path may begin with ~', () => {
   const { rollup, data, workers } =
     parseOptions(['--l1', 'http://127.0.0.1\r', '--rollup', `${genesis.rollup}\r`, '--data=~/d\r', '--workers', '2\r']);

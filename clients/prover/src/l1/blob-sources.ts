@@ -15,7 +15,7 @@ const mostCandidates = 128;
 
 const isAbsent = (error: unknown): boolean => error instanceof Refused && [400, 404, 405].includes(error.status);
 
-function beaconNode(url: string): BlobSource {
+export function beaconNode(url: string): BlobSource {
   const server = new Server(url);
   const read = async <T>(path: string, query?: Record<string, string>): Promise<T> =>
     (await server.getJson(`eth/v1/${path}`, query) as { data: T }).data;

@@ -14,7 +14,7 @@ Derives a rollup from L1 and executes it on ethereumjs. With a prover's key it e
   --password-file FILE  its password (default: the variable PRECONF_KEY_PASSWORD)
   --beacon URL[,URL]    beacon nodes, for blobs (default: the variable PRECONF_L1_BEACON, or as --l1)
   --blobs FOLDER|URL    a node's blob store, for blobs that L1 has pruned
-  --gateway URL         verify this gateway's committed blocks, and report to it; can be repeated
+  --gateway URL[,URL]   verify its committed blocks, and report to it (default: the variable PRECONF_GATEWAYS)
   --snapshot FOLDER     a node's store of snapshots, from which an empty --data starts
   --genesis FILE        the genesis file (default: the one on L1)
   --deployment-block N  L1 block of an upgraded rollup's deployment, if that was over a week before its genesis
@@ -85,13 +85,14 @@ export function parseOptions(args: string[]) {
   if (blobs?.includes('://')) urls('--blobs', blobs);
   const [, host, port] = /^\[?([^/\]]+)\]?:(\d+)$/.exec(values.listen ?? '127.0.0.1:0') ?? [];
   demand(host !== undefined, '--listen needs HOST:PORT');
+  const gateways = values.gateway ?? process.env.PRECONF_GATEWAYS?.trim().split(',').filter(Boolean) ?? [];
   return {
     data, keystore, blobs, snapshot, genesis,
     l1: urls('--l1', l1),
     rollup: rollup.toLowerCase(),
     passwordFile: values['password-file'],
     beacons: urls('--beacon', values.beacon ?? (process.env.PRECONF_L1_BEACON?.trim() || l1)),
-    gateways: [...new Set(values.gateway?.flatMap((list) => urls('--gateway', list)))],
+    gateways: [...new Set(gateways.flatMap((list) => urls('--gateway', list)))],
     deploymentBlock: whole('--deployment-block', values['deployment-block'], 0, Number.MAX_SAFE_INTEGER),
     listen: { host, port: whole('The port of --listen', port, 0, 65_535)! },
     // Each thread is a reader of LMDB, which has 126.
