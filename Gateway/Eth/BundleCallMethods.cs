@@ -54,7 +54,9 @@ internal sealed class BundleCallMethods(ChainReader chain, CallGate gate, RpcOpt
 
             TransactionResult.Included included = (TransactionResult.Included)result;
             state = new OverlaidState(state, execution.TakeChanges());
-            UInt256 gain = Surplus(BalanceOf(state, scene.Block.Coinbase), had);
+            UInt256 baseFees = scene.Block.BaseFeesOfCoinbase(included.GasUsed);
+            UInt256 gain = Surplus(BalanceOf(state, scene.Block.Coinbase), had + baseFees);
+            before += baseFees;
             steps.Add(new Step(transaction, included, included.EffectiveGasPrice - scene.Block.BaseFee, gain));
         }
 

@@ -1,3 +1,4 @@
+using Cloud.Deployment.Folders;
 using Cloud.Deployment.Governance;
 using Cloud.Deployment.Plans;
 using Cloud.Deployment.Validators;
@@ -9,8 +10,12 @@ namespace Cloud.Silo.Governance;
 
 /// <summary>Raises an alarm for each point of the gate that a running rollup on a public L1 lacks.</summary>
 internal sealed class GateWatch(
-    GovernanceWatch governance, IL1Client l1, OwnKeys own, AlarmRegistry alarms, TimeSpan l1Slot, TimeProvider time)
-    : IDutyService
+    GovernanceWatch governance,
+    IL1Client l1,
+    RollupDeployment rollup,
+    OwnKeys own,
+    AlarmRegistry alarms,
+    TimeProvider time) : IDutyService
 {
     /// <summary>A reading asks L1 about every validator, and a change of these points takes days.</summary>
     private const int PollInL1Blocks = 100;
@@ -20,12 +25,13 @@ internal sealed class GateWatch(
         AlarmSeverity.Degraded,
         "Run the command that the cause names. The chain goes on meanwhile.");
 
+    private readonly TimeSpan _l1Slot = rollup.Genesis.Timing.L1Slot;
     private string[] _raised = [];
     private DateTimeOffset _due;
 
     /// <inheritdoc/>
     public IEnumerable<DutyLoop> Loops() =>
-        [DutyLoop.Every("check-safeguards", l1Slot * GovernanceWatch.PollInL1Blocks, time, StepAsync)];
+        [DutyLoop.Every("check-safeguards", _l1Slot * GovernanceWatch.PollInL1Blocks, time, StepAsync)];
 
     private async Task StepAsync(CancellationToken token)
     {
@@ -37,7 +43,11 @@ internal sealed class GateWatch(
         OpenPoint[] open;
         try
         {
-            open = await RunningGate.ReadAsync(l1, state, own, token);
+            open =
+            [
+                .. await RunningGate.ReadAsync(l1, state, own, token),
+                .. await RunningGate.ReadTipsAsync(l1, rollup, token),
+            ];
         }
         catch (IOException)
         {
@@ -56,6 +66,6 @@ internal sealed class GateWatch(
             alarms.Update(Unsafe, $"{point.What} {mend}", point.Name);
         }
 
-        (_raised, _due) = ([.. open.Select(static point => point.Name)], time.GetUtcNow() + (l1Slot * PollInL1Blocks));
+        (_raised, _due) = ([.. open.Select(static point => point.Name)], time.GetUtcNow() + (_l1Slot * PollInL1Blocks));
     }
 }

@@ -128,9 +128,9 @@ internal sealed class HostServices(RollupHostOptions options, SiloOptions silo, 
             services.AddDuties(_ => new GateWatch(
                 node.Replica.Rules.Governance!,
                 Parts.Client,
+                Parts.Deployment,
                 FindOwnKeys(),
                 node.Alarms,
-                Genesis.Timing.L1Slot,
                 Parts.Time));
         }
 

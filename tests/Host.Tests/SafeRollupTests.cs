@@ -104,6 +104,8 @@ public sealed class SafeRollupTests : IAsyncLifetime
         await _safe.L1.AskAsync("anvil_setCode", [$"{Owner.Address}", "0x00"], _token);
         await _safe.OutputAsync([.. _safe.Deploy, "--committee", "1", .. Timing]);
         Assert.Equal(VaultContract.Address, Deployment.FeeRecipient);
+        Assert.Single(
+            await RunningGate.ReadTipsAsync(_safe.L1.Client, Deployment with { FeeRecipient = null }, _token));
         Assert.Empty(await RunningGate.ReadAsync(_safe.L1.Client, await ReadGovernanceAsync(), OwnKeys.None, _token));
 
         // Nobody runs the first key of either group.

@@ -1,3 +1,4 @@
+using Cloud.Deployment.Folders;
 using Cloud.Deployment.Governance;
 using Cloud.Deployment.Plans;
 using Cloud.L1.Abi;
@@ -35,6 +36,20 @@ internal static class RunningGate
                 .Select(point => point with { Command = point.Command is null ? null : first + point.Command }),
         ];
     }
+
+    /// <summary>The point of a rollup that gives its tips to an owner that does not exist on L2.</summary>
+    /// <exception cref="IOException">L1 does not answer.</exception>
+    internal static async Task<OpenPoint[]> ReadTipsAsync(
+        IL1Client l1, RollupDeployment rollup, CancellationToken token) =>
+        rollup.FeeRecipient is null
+        && await GuardingParties.IsContractAsync(l1, rollup.L1ChainId, rollup.Owner, token)
+            .ConfigureAwait(false) == true
+            ? [new(
+                "fee-recipient",
+                $"The tips go to {rollup.Owner} on L2, but that owner is a contract of L1.",
+                "Give --fee-recipient.",
+                "the field feeRecipient in rollup.json, and a restart")]
+            : [];
 
     /// <summary>The payer is zero once the code has been upgraded.</summary>
     private static async Task<(Address Payer, bool CanStop)> ReadPayerAsync(

@@ -27,6 +27,11 @@ public sealed record BlockContext
     /// <summary>Who gets the base fees; null where they are burned.</summary>
     public Address? BaseFeeVault { get; init; }
 
+    /// <summary>The base fees of some gas that go to <see cref="Coinbase"/>. They are no payment for a place.</summary>
+    /// <param name="gas">Gas that transactions have used.</param>
+    /// <returns>Wei; zero unless the vault gets the tips too.</returns>
+    public UInt256 BaseFeesOfCoinbase(ulong gas) => Coinbase == BaseFeeVault ? BaseFee * gas : UInt256.Zero;
+
     /// <summary>Randomness of the beacon chain, or what the chain puts in its place (EIP-4399).</summary>
     public Hash256 PrevRandao { get; init; }
 

@@ -83,7 +83,8 @@ internal sealed class Trial(ForkRules rules, BlockContext block) : IDisposable
         try
         {
             runner.Open(state, rules, block, gasUsed);
-            string? failure = FindFailure(runner, candidate) ?? FindShortfall(candidate, state, runner.State);
+            string? failure = FindFailure(runner, candidate)
+                ?? FindShortfall(candidate, state, runner.State, runner.GasUsed - gasUsed);
             Work += runner.GasUsed - gasUsed;
             _runner = runner;
             return failure;
@@ -119,9 +120,9 @@ internal sealed class Trial(ForkRules rules, BlockContext block) : IDisposable
         return null;
     }
 
-    private string? FindShortfall(Candidate candidate, IStateReader before, IStateReader after)
+    private string? FindShortfall(Candidate candidate, IStateReader before, IStateReader after, ulong gas)
     {
-        UInt256 had = AccountOf(before, block.Coinbase).Balance;
+        UInt256 had = AccountOf(before, block.Coinbase).Balance + block.BaseFeesOfCoinbase(gas);
         UInt256 has = AccountOf(after, block.Coinbase).Balance;
         UInt256 paid = has > had ? has - had : UInt256.Zero;
         UInt256 least = candidate.Conditions.PaysCoinbase;

@@ -49,6 +49,25 @@ public sealed class RisingFeeTests
     }
 
     [Fact]
+    public async Task Where_the_vault_gets_the_tips_the_base_fee_is_no_payment_to_the_fee_recipient()
+    {
+        await using RisingFeeChain chain = await RisingFeeChain.StartAsync(feeRecipient: FeeRules.VaultAddress);
+        Transaction[] sent = [Tipping(0), Tipping(1)];
+        JsonElement simulated = await chain.ResultAsync("eth_callBundle", new { txs = (string[])[$"{sent[0].Raw}"] });
+        Assert.Equal(
+            ("21000", "0"),
+            ($"{simulated.GetProperty("coinbaseDiff")}", $"{simulated.GetProperty("ethSentToCoinbase")}"));
+
+        await chain.ResultAsync("eth_sendRawTransactionConditional", $"{sent[0].Raw}", new { paysCoinbase = 21_000 });
+        await chain.ResultAsync("eth_sendRawTransactionConditional", $"{sent[1].Raw}", new { paysCoinbase = 21_001 });
+        await chain.SealAsync();
+        Assert.Equal(sent[0].Hash, Assert.Single(chain.Node.View.Latest.Transactions).Hash);
+
+        Transaction Tipping(int user) =>
+            (chain.Transfer(user, 0).Fields with { MaxPriorityFeePerGas = 1 }).Sign(chain.Users[user]);
+    }
+
+    [Fact]
     public async Task Traces_and_simulations_show_the_vaults_income_and_a_free_call_pays_none()
     {
         await using RisingFeeChain chain = await RisingFeeChain.StartAsync();

@@ -14,9 +14,10 @@ internal sealed class RisingFeeChain : TestChain
     {
     }
 
-    public static async Task<RisingFeeChain> StartAsync(Action<WebApplicationBuilder, TestChain>? configure = null)
+    public static async Task<RisingFeeChain> StartAsync(
+        Action<WebApplicationBuilder, TestChain>? configure = null, Address? feeRecipient = null)
     {
-        RisingFeeChain chain = new();
+        RisingFeeChain chain = new() { FeeRecipient = feeRecipient };
         await OpenAsync(chain, builder =>
         {
             builder.Services.AddSingleton(chain.Time);

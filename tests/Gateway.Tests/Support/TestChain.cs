@@ -77,6 +77,9 @@ internal class TestChain : IAsyncDisposable, IFlashblockPublisher
 
     public Address Validator { get; }
 
+    /// <summary>Who gets the tips in place of <see cref="Validator"/>. It must not change within a slot.</summary>
+    protected Address? FeeRecipient { get; set; }
+
     public Committee Committee { get; }
 
     public ImmutableArray<byte[]> Users { get; }
@@ -211,7 +214,9 @@ internal class TestChain : IAsyncDisposable, IFlashblockPublisher
 
         DateTimeOffset soonest = Time.GetUtcNow() + Interval;
         DateTimeOffset deadline = Manual is null && Deadline < soonest ? soonest : Deadline;
-        BuildRequest request = new(_slot, _index, Node.View.Latest.Hash, Validator, Validator, deadline, 0, IsLast: _index == ChunksPerSlot - 1);
+        BuildRequest request = new(
+            _slot, _index, Node.View.Latest.Hash, Validator, FeeRecipient ?? Validator, deadline, 0,
+            IsLast: _index == ChunksPerSlot - 1);
         _isEmitting = false;
         _building = Node.BuildAsync(request, this, _stop.Token);
     }
