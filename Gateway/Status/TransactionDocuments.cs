@@ -73,7 +73,7 @@ internal sealed class TransactionDocuments(
             present.Status is TransactionStatus.Dropped dropped ? new DroppedDocument(dropped.Reason, present.At) : null,
             incidents.BrokenOf(hash),
             chunk is null ? null : ShareOf(chunk),
-            found is null && node.Pool.FindWait(in hash) is { } wait ? WaitingDocument.Of(wait) : null)
+            found is null && sent is not null && node.Pool.FindWait(in hash) is { } wait ? WaitingDocument.Of(wait) : null)
         {
             Committed = found is null ? null : CommitOf(found, chunk, view),
         };
@@ -349,10 +349,10 @@ internal sealed class TransactionDocuments(
     /// <summary>The newest transactions from an account, newest first.</summary>
     public ImmutableArray<AddressTransactionDocument> Of(in Address sender, int limit) =>
     [
-        .. from sent in transactions.SentBy(in sender).Take(limit)
-           let found = node.View.FindTransaction(sent.Hash)
-           let history = steps.Of(sent.Hash, found)
-           where !history.IsEmpty && (found is not null || !sent.IsPrivate)
+        .. from sent in transactions.SentBy(in sender)
+               .Where(one => !one.IsPrivate || node.View.FindTransaction(one.Hash) is not null).Take(limit)
+           let history = steps.Of(sent.Hash, node.View.FindTransaction(sent.Hash))
+           where !history.IsEmpty
            select new AddressTransactionDocument(
                sent.Hash, StatusDocuments.StateOf(history[^1].Status), history[^1].At, sent.Nonce),
     ];

@@ -50,6 +50,20 @@ public sealed class PrivateBundleTests
     }
 
     [Fact]
+    public async Task A_waiting_bundle_shows_no_reason_to_wait_and_takes_no_place_in_its_senders_list()
+    {
+        await using StatusChain chain = await StatusChain.StartAsync();
+        (Transaction open, Transaction bundled) = (chain.Transfer(0, 0), chain.Transfer(0, 5));
+        await chain.SendAsync(open);
+        await chain.ResultAsync("eth_sendBundle", new { txs = (string[])[$"{bundled.Raw}"] });
+        JsonElement status = await chain.GetUntilAsync(
+            $"/api/v1/transactions/{bundled.Hash}", one => $"{one.GetProperty("state")}" == "pending");
+        Assert.DoesNotContain("nonce-gap", $"{status}", StringComparison.Ordinal);
+        string account = $"{await chain.GetAsync($"/api/v1/addresses/{chain.User(0)}?limit=1")}";
+        Assert.Contains($"{open.Hash}", account, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task The_Status_API_gives_only_the_status_of_a_bundle_that_waits_or_was_dropped()
     {
         await using StatusChain chain = await StatusChain.StartAsync();
