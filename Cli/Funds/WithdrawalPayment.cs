@@ -62,14 +62,15 @@ internal sealed class WithdrawalPayment(BridgeSession session, Address portal, W
             : null;
     }
 
-    /// <summary>For a finalized withdrawal: tries its payment again, if the bridge has kept it.</summary>
-    /// <returns>Null where it is paid.</returns>
+    /// <summary>For a finalized withdrawal: tries again to pay what the bridge owes its receiver.</summary>
+    /// <returns>Null where nothing is owed any more.</returns>
     public async Task<Refusal?> RetryAsync(CancellationToken cancellationToken)
     {
         TokenBridge bridge = session.Rollup.Bridge;
         BridgePayment payment = bridge.PaymentOf(withdrawal);
-        KeptPayments kept = new(session.L1.Client, bridge, portal);
-        if (!session.L1.Require(await kept.IsKeptAsync(withdrawal, cancellationToken).ConfigureAwait(false)))
+        Bytes owed = OwedPayments.Query(payment.Token, payment.To);
+        if (withdrawal.Sender != bridge.OnL2
+            || (await session.L1.ReadAsync(bridge.OnL1, owed, cancellationToken).ConfigureAwait(false)).IsZero)
         {
             return null;
         }

@@ -1,5 +1,5 @@
-using System.Collections.Concurrent;
 using System.Collections.Immutable;
+using System.Threading.Channels;
 using Cloud.Bridge.Withdrawals;
 using Cloud.L1.Abi;
 using Cloud.L1.Client;
@@ -12,17 +12,21 @@ namespace Cloud.Bridge.Tokens;
 /// <summary>Tells which finalized withdrawals the bridge on L1 has not paid yet. Thread-safe.</summary>
 /// <remarks>
 /// The bridge keeps one sum for each token and receiver, and pays it out whole. The sum therefore consists of their
-/// newest refused payments, and the receipt of each names its withdrawal. L1 is searched back only to the oldest one.
+/// newest refused payments. All questions share one search, which reads each settled block of L1 once.
 /// </remarks>
 public sealed class KeptPayments(IL1Client l1, TokenBridge bridge, Address portal)
 {
     private const ulong BlocksPerStep = 2_000;
 
-    // A reorganisation can replace the newest blocks, so they are read each time.
+    // A reorganisation can replace the newest blocks, so they are read for each question.
     private const ulong UnsettledBlocks = 96;
-    private const int MaxSearches = 1024;
 
-    private readonly ConcurrentDictionary<(Address Token, Address To), Search> _searches = [];
+    // About 8 MB. Each costs its sender a finalization on L1.
+    private const int MaxRefusals = 50_000;
+
+    // Questions take turns, and one that is given up leaves its progress to the next.
+    private readonly Channel<bool> _turn = Channel.CreateBounded<bool>(1);
+    private Search? _search;
 
     /// <summary>Whether the withdrawal's own payment was refused, and has not been collected since.</summary>
     public async Task<L1Result<bool>> IsKeptAsync(Withdrawal withdrawal, CancellationToken cancellationToken)
@@ -33,112 +37,121 @@ public sealed class KeptPayments(IL1Client l1, TokenBridge bridge, Address porta
             return new L1Result<bool>.Ok(false);
         }
 
-        L1Call query = new(bridge.OnL1, OwedPayments.Query(payment.Token, payment.To));
-        if (!(await l1.GetHeadAsync(cancellationToken).ConfigureAwait(false))
-                .TryGet(out L1Block? head, out L1Failure? failure)
-            || !(await l1.CallAsync(query, BlockTag.Of(head.Number), cancellationToken).ConfigureAwait(false))
-                .TryGet(out CallOutcome? outcome, out failure))
+        try
         {
-            return new L1Result<bool>.Failed(failure);
-        }
+            ulong head = (await l1.GetHeadAsync(cancellationToken).ConfigureAwait(false)).OrThrow().Number;
+            L1Call query = new(bridge.OnL1, OwedPayments.Query(payment.Token, payment.To));
+            CallOutcome outcome =
+                (await l1.CallAsync(query, BlockTag.Of(head), cancellationToken).ConfigureAwait(false)).OrThrow();
 
-        // A bridge of contract version 2 keeps nothing, and has no such function.
-        UInt256 owed = outcome is CallOutcome.Returned returned ? new AbiReader(returned.Data.Span).UInt256() : default;
-        return owed < payment.Amount
-            ? new L1Result<bool>.Ok(false)
-            : await SearchAsync((payment.Token, payment.To), owed, head.Number, withdrawal.Hash, cancellationToken)
-                .ConfigureAwait(false);
+            // A bridge of contract version 2 keeps nothing, and has no such function.
+            UInt256 owed = outcome is CallOutcome.Returned word ? new AbiReader(word.Data.Span).UInt256() : default;
+            if (owed < payment.Amount)
+            {
+                return new L1Result<bool>.Ok(false);
+            }
+
+            foreach (Refusal one in await FindPartsAsync(payment, owed, head, cancellationToken).ConfigureAwait(false))
+            {
+                if (one.Amount == payment.Amount
+                    && await FindWithdrawalAsync(one, cancellationToken).ConfigureAwait(false) == withdrawal.Hash)
+                {
+                    return new L1Result<bool>.Ok(true);
+                }
+            }
+
+            return new L1Result<bool>.Ok(false);
+        }
+        catch (IOException failure)
+        {
+            return new L1Result<bool>.Failed(new L1Failure.Unavailable(failure.Message));
+        }
     }
 
     private static bool Is(L1Log log, ContractArtifact contract, string name) =>
         log.Topics is [var topic, ..] && topic == contract.Topic(name);
 
-    /// <summary>Each step is remembered, so that a search which outlasts one request resumes with the next.</summary>
-    private async Task<L1Result<bool>> SearchAsync(
-        (Address Token, Address To) claim, UInt256 owed, ulong head, Hash256 withdrawal, CancellationToken token)
+    /// <summary>The refusals that make up what is owed to a payment's receiver at a block.</summary>
+    private async Task<List<Refusal>> FindPartsAsync(
+        TokenDeposit payment, UInt256 owed, ulong head, CancellationToken token)
     {
-        ulong settled = head - Math.Min(head, UnsettledBlocks);
-        Search known = _searches.GetValueOrDefault(claim) is { } last && last.Through <= settled
-            && settled - last.Through < BlocksPerStep ? last : new Search(settled + 1, settled, []);
-        if (!(await ReadAsync(claim, known.Through + 1, head, token).ConfigureAwait(false))
-            .TryGet(out ImmutableArray<Refused> found, out L1Failure? failure))
+        await _turn.Writer.WriteAsync(true, token).ConfigureAwait(false);
+        try
         {
-            return new L1Result<bool>.Failed(failure);
-        }
-
-        if (_searches.Count >= MaxSearches)
-        {
-            _searches.Clear();
-        }
-
-        found = [.. found, .. known.Found];
-        for (ulong from = known.From; ;)
-        {
-            _searches[claim] = new Search(from, settled, [.. found.Where(one => one.Block <= settled)]);
-            UInt256 sum = default;
-            foreach (Refused one in found)
+            ulong settled = head - Math.Min(head, UnsettledBlocks);
+            if (_search is null || _search.Through > head || _search.Found.Count > MaxRefusals)
             {
-                sum += one.Amount;
-                if (one.Withdrawal == withdrawal || sum >= owed)
+                _search = new Search(settled + 1, settled, []);
+            }
+
+            while (_search.Through < settled)
+            {
+                ulong to = Math.Min(settled, _search.Through + BlocksPerStep);
+                Refusal[] newer = await ReadAsync(_search.Through + 1, to, token).ConfigureAwait(false);
+                _search = _search with { Through = to, Found = _search.Found.InsertRange(0, newer) };
+            }
+
+            List<Refusal> parts = [];
+            IEnumerable<Refusal> next =
+                (await ReadAsync(_search.Through + 1, head, token).ConfigureAwait(false)).Concat(_search.Found);
+            for (UInt256 sum = default; ;)
+            {
+                foreach (Refusal one in next.Where(one => (one.Token, one.To) == (payment.Token, payment.To)))
                 {
-                    return new L1Result<bool>.Ok(one.Withdrawal == withdrawal);
+                    parts.Add(one);
+                    if ((sum += one.Amount) >= owed)
+                    {
+                        return parts;
+                    }
                 }
-            }
 
-            if (from == 0)
-            {
-                _searches.TryRemove(claim, out _);
-                return new L1Result<bool>.Failed(
-                    new L1Failure.BadReply(l1.Endpoint, "eth_getLogs", "the bridge's refused payments are missing"));
-            }
+                if (_search.From == 0 || _search.Found.Count > MaxRefusals)
+                {
+                    throw new IOException($"the bridge owes more than its newest {MaxRefusals} refusals on L1 show");
+                }
 
-            ulong to = from - 1;
-            from -= Math.Min(from, BlocksPerStep);
-            if (!(await ReadAsync(claim, from, to, token).ConfigureAwait(false))
-                .TryGet(out ImmutableArray<Refused> older, out failure))
-            {
-                return new L1Result<bool>.Failed(failure);
+                ulong from = _search.From - Math.Min(_search.From, BlocksPerStep);
+                next = await ReadAsync(from, _search.From - 1, token).ConfigureAwait(false);
+                _search = _search with { From = from, Found = _search.Found.AddRange(next) };
             }
-
-            found = [.. found, .. older];
+        }
+        finally
+        {
+            _turn.Reader.TryRead(out _);
         }
     }
 
-    /// <summary>The refused payments of a token to a receiver in some blocks, newest first.</summary>
-    private async Task<L1Result<ImmutableArray<Refused>>> ReadAsync(
-        (Address Token, Address To) claim, ulong from, ulong to, CancellationToken token)
+    /// <summary>The refused payments in some blocks, newest first.</summary>
+    private async Task<Refusal[]> ReadAsync(ulong first, ulong last, CancellationToken token) => first > last ? [] :
+    [
+        .. from log in (await LogsAsync(bridge.OnL1, first, last, token).ConfigureAwait(false)).Reverse()
+           where Is(log, ContractArtifact.L1StandardBridge, "PaymentDeferred")
+           select new Refusal(
+               ContractWord.ToAddress(log.Topics[1]), ContractWord.ToAddress(log.Topics[2]),
+               new AbiReader(log.Data.Span).UInt256(), log.BlockNumber, log.Index),
+    ];
+
+    /// <summary>The portal logs a withdrawal right after the bridge's events. A refund or a claim has none.</summary>
+    private async Task<Hash256?> FindWithdrawalAsync(Refusal refusal, CancellationToken token)
     {
-        if (!(await l1.GetLogsAsync(new LogFilter(bridge.OnL1, from, to), token).ConfigureAwait(false))
-            .TryGet(out ImmutableArray<L1Log> logs, out L1Failure? failure))
+        (ulong block, uint next) = (refusal.Block, refusal.Index);
+        ImmutableArray<L1Log> own = await LogsAsync(bridge.OnL1, block, block, token).ConfigureAwait(false);
+        while (own.Any(log => log.Index == next))
         {
-            return new L1Result<ImmutableArray<Refused>>.Failed(failure);
+            next++;
         }
 
-        List<Refused> found = [];
-        foreach (L1Log log in logs.Reverse().Where(log => Is(log, ContractArtifact.L1StandardBridge, "PaymentDeferred")
-            && (ContractWord.ToAddress(log.Topics[1]), ContractWord.ToAddress(log.Topics[2])) == claim))
-        {
-            if (!(await l1.GetReceiptAsync(log.TransactionHash, token).ConfigureAwait(false))
-                .TryGet(out L1Receipt? receipt, out failure) || receipt is null)
-            {
-                return new L1Result<ImmutableArray<Refused>>.Failed(failure ?? new L1Failure.BadReply(
-                    l1.Endpoint, "eth_getTransactionReceipt", $"{log.TransactionHash} has no receipt"));
-            }
-
-            // One transaction can finalize many withdrawals. The portal logs each right after the bridge's events.
-            L1Log? next = receipt.Logs.FirstOrDefault(one => one.Index > log.Index && one.Address != bridge.OnL1);
-            Hash256? withdrawal = next?.Address == portal && Is(next, ContractArtifact.Portal, "WithdrawalFinalized")
-                ? next.Topics[1]
-                : null;
-            found.Add(new Refused(log.BlockNumber, new AbiReader(log.Data.Span).UInt256(), withdrawal));
-        }
-
-        return new L1Result<ImmutableArray<Refused>>.Ok([.. found]);
+        return (await LogsAsync(portal, block, block, token).ConfigureAwait(false))
+            .FirstOrDefault(log => log.Index == next && Is(log, ContractArtifact.Portal, "WithdrawalFinalized"))
+            ?.Topics[1];
     }
 
-    /// <summary>A payment that the bridge has kept. A refund or a claim has no withdrawal.</summary>
-    private sealed record Refused(ulong Block, UInt256 Amount, Hash256? Withdrawal);
+    private async Task<ImmutableArray<L1Log>> LogsAsync(Address of, ulong first, ulong last, CancellationToken token) =>
+        (await l1.GetLogsAsync(new LogFilter(of, first, last), token).ConfigureAwait(false)).OrThrow();
+
+    /// <summary>A payment that the bridge has kept, with the place of its log.</summary>
+    private sealed record Refusal(Address Token, Address To, UInt256 Amount, ulong Block, uint Index);
 
     /// <summary>What the blocks from one to another have, newest first.</summary>
-    private sealed record Search(ulong From, ulong Through, ImmutableArray<Refused> Found);
+    private sealed record Search(ulong From, ulong Through, ImmutableList<Refusal> Found);
 }
