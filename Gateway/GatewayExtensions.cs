@@ -285,7 +285,7 @@ public static class GatewayExtensions
             .. new BundleCallMethods(chain, gate, options).All(),
             .. new SimulateMethods(chain, gate, options).All(),
             .. traces.All(),
-            .. new OtterscanMethods(chain, traces, indexer).All(),
+            .. new OtterscanMethods(chain, traces, indexer, gate).All(),
             .. new TokenMethods(chain, indexer).All(),
             .. new FeeMethods(chain, options).All(),
             .. logs.All(),

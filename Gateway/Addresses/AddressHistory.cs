@@ -16,6 +16,7 @@ internal sealed class AddressHistory
     private const int MaxDecodedTransactions = 100_000;
 
     private readonly AddressIndex? _index;
+    private readonly ChainReader _chain;
     private readonly ReplicaView _view;
     private readonly CancellationToken _cancellation;
     private IndexedRange? _range;
@@ -30,7 +31,7 @@ internal sealed class AddressHistory
     {
         // In this order: the view then has every block of the range.
         IndexedRange? range = index is null ? null : ReadIndex(index.ReadRange);
-        _view = chain.View;
+        (_chain, _view) = (chain, chain.View);
         _index = index;
         _range = range is not null && range.IsOf(_view) ? range : null;
         _cancellation = cancellationToken;
@@ -96,14 +97,19 @@ internal sealed class AddressHistory
                 return Stop(error!);
             }
 
-            indexes ??= [.. Enumerable.Range(0, block.Transactions.Length).Where(i => Concerns(block, i))];
+            indexes ??= Scan(block);
             decoded += indexes.Length > 0 ? block.Transactions.Length : 0;
             found.AddRange((isDescending ? Enumerable.Reverse(indexes) : indexes).Select(i => (block, i)));
         }
 
         return new HistoryPage.Found(found, IsAtEnd: true);
 
-        bool Concerns(BlockView block, int index) => Participants.Of(block, index).Contains(address);
+        int[] Scan(BlockView block)
+        {
+            Address[][] called = InternalCalls.Of(_chain, _view, block, _cancellation);
+            return [.. Enumerable.Range(0, block.Transactions.Length)
+                .Where(index => Participants.Of(block, index, called).Contains(address))];
+        }
 
         HistoryPage Stop(RpcError error) =>
             found.Count > 0 ? new HistoryPage.Found(found, IsAtEnd: false) : new HistoryPage.Refused(error);

@@ -126,17 +126,21 @@ internal sealed class AddressIndex : IDisposable
     /// <param name="blocks">In any order.</param>
     /// <param name="range">What the index covers with them.</param>
     /// <param name="oldest">Entries of older blocks are deleted over time.</param>
-    public void Add(IReadOnlyList<BlockView> blocks, IndexedRange range, ulong oldest) => _environment.Write(write =>
-    {
-        int added = blocks.Sum(block => Add(write, block));
-        if (oldest > 0)
+    /// <param name="called">The <see cref="InternalCalls"/> of each block; null for none.</param>
+    public void Add(
+        IReadOnlyList<BlockView> blocks, IndexedRange range, ulong oldest, Address[][][]? called = null) =>
+        _environment.Write(write =>
         {
-            // The sweep is faster than the growth, so at most about a third of the entries are expired.
-            Sweep(write, oldest, 64 + (4 * added));
-        }
+            int added = blocks.Index().Sum(block => Add(write, block.Item, called?[block.Index] ?? []));
+            if (oldest > 0)
+            {
+                // The sweep is faster than the growth, so at most about a third of the entries are expired.
+                Sweep(write, oldest, 64 + (4 * added));
+            }
 
-        write.Put(_progress, RangeKey, [.. BytesOf(range.Low), .. BytesOf(range.High), .. range.HighHash.ToArray()]);
-    });
+            write.Put(
+                _progress, RangeKey, [.. BytesOf(range.Low), .. BytesOf(range.High), .. range.HighHash.ToArray()]);
+        });
 
     /// <summary>Deletes everything.</summary>
     public void Clear() => _environment.Write(write =>
@@ -172,12 +176,12 @@ internal sealed class AddressIndex : IDisposable
     }
 
     /// <returns>The number of history entries.</returns>
-    private int Add(LmdbWriteTransaction write, BlockView block)
+    private int Add(LmdbWriteTransaction write, BlockView block, Address[][] called)
     {
         Dictionary<Address, List<int>> history = [];
         for (int index = 0; index < block.Transactions.Length; index++)
         {
-            foreach (Address address in Participants.Of(block, index))
+            foreach (Address address in Participants.Of(block, index, called))
             {
                 if (!history.TryGetValue(address, out List<int>? indexes))
                 {

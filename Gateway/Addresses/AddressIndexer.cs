@@ -1,5 +1,6 @@
 using Cloud.Duties;
 using Cloud.Duties.Alarms;
+using Cloud.Gateway.Eth;
 using Cloud.Replica.Node;
 using Cloud.Replica.Views;
 using Cloud.Storage;
@@ -19,8 +20,9 @@ internal sealed partial class AddressIndexer(
     /// <summary>The index's folder inside the node's.</summary>
     public const string FolderName = "addresses";
 
-    // One commit ends at this cost: a block counts 1, and so does each of its transactions and logs.
+    // One commit ends at this cost: a block counts 1, and so does each of its transactions, logs and 100,000 gas.
     private const int CostPerCommit = 4096;
+    private const ulong GasPerCost = 100_000;
 
     // Filling in old blocks pauses three times as long as it works, and so takes a quarter of one core.
     private const int PauseFactor = 3;
@@ -33,6 +35,7 @@ internal sealed partial class AddressIndexer(
         AlarmSeverity.Degraded,
         "Check the disk. If the index is damaged, stop the node and delete replica/addresses; it is built again.");
 
+    private readonly ChainReader _chain = new(node);
     private readonly Lock _writing = new();
     private volatile AddressIndex? _index;
     private volatile bool _isDamaged;
@@ -49,7 +52,7 @@ internal sealed partial class AddressIndexer(
 
     /// <summary>Indexes the next blocks in one commit: new ones first, then old ones.</summary>
     /// <returns>False if there was nothing to do.</returns>
-    public bool Step()
+    public bool Step(CancellationToken token = default)
     {
         lock (_writing)
         {
@@ -83,7 +86,8 @@ internal sealed partial class AddressIndexer(
                 range = range is not null && range.High > newest.Number
                     ? range with { Low = low }
                     : new IndexedRange(low, newest.Number, newest.Hash);
-                index.Add(blocks, range, oldest);
+                index.Add(
+                    blocks, range, oldest, [.. blocks.Select(block => InternalCalls.Of(_chain, view, block, token))]);
             }
 
             // While a backlog is worked off, the blocks that it consists of stay.
@@ -92,6 +96,7 @@ internal sealed partial class AddressIndexer(
                 _executed = view.Recent.Skip(1).ToDictionary(
                     static block => block.Number,
                     static block => new BlockView(block.Header, block.Hash, block.Transactions, block.Receipts));
+                FindCallsAhead(view, token);
             }
 
             return blocks.Count > 0;
@@ -120,6 +125,18 @@ internal sealed partial class AddressIndexer(
         return [new(new DutyKind("index-addresses"), StepAsync, token => Task.Delay(_pause, time, token))];
     }
 
+    /// <summary>Executes unsettled blocks, for a commit's worth of gas, so that a search need not do it.</summary>
+    private void FindCallsAhead(ReplicaView view, CancellationToken token)
+    {
+        ulong gas = 0;
+        foreach (BlockView block in _executed.Values.Where(InternalCalls.NeedsExecution)
+            .TakeWhile(_ => gas < CostPerCommit * GasPerCost))
+        {
+            _ = InternalCalls.Of(_chain, view, block, token);
+            gas += block.Header.GasUsed;
+        }
+    }
+
     private async Task StepAsync(CancellationToken token)
     {
         _pause = FailureInterval;
@@ -127,7 +144,7 @@ internal sealed partial class AddressIndexer(
         {
             // On a thread of its own: a commit waits for the disk, and the pool's threads serve transactions.
             _pause = await Task.Factory
-                .StartNew(Work, token, TaskCreationOptions.LongRunning, TaskScheduler.Default)
+                .StartNew(() => Work(token), token, TaskCreationOptions.LongRunning, TaskScheduler.Default)
                 .ConfigureAwait(false);
             alarms.Clear(Failed);
         }
@@ -143,10 +160,10 @@ internal sealed partial class AddressIndexer(
     }
 
     /// <summary>Takes a step, and returns how long to pause after it.</summary>
-    private TimeSpan Work()
+    private TimeSpan Work(CancellationToken token)
     {
         long start = time.GetTimestamp();
-        if (!Step())
+        if (!Step(token))
         {
             return PollInterval;
         }
@@ -187,7 +204,8 @@ internal sealed partial class AddressIndexer(
             }
 
             blocks.Add(block);
-            cost += 1 + block.Receipts.Sum(static receipt => 1 + receipt.LogCount);
+            cost += 1 + (int)(block.Header.GasUsed / GasPerCost)
+                + block.Receipts.Sum(static receipt => 1 + receipt.LogCount);
             if (number == last)
             {
                 break;

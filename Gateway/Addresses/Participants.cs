@@ -8,10 +8,6 @@ using Cloud.Replica.Views;
 namespace Cloud.Gateway.Addresses;
 
 /// <summary>The addresses in whose history a transaction belongs.</summary>
-/// <remarks>
-/// Only the block and its receipts are read. An internal call without a log is not found, since that would need every
-/// transaction to be executed again.
-/// </remarks>
 internal static class Participants
 {
     // ERC-20 and ERC-721 share the first event. WETH mints and burns with the other two.
@@ -19,10 +15,18 @@ internal static class Participants
     private static readonly Hash256 Deposit = Keccak256.Hash("Deposit(address,uint256)"u8);
     private static readonly Hash256 Withdrawal = Keccak256.Hash("Withdrawal(address,uint256)"u8);
 
-    /// <summary>Sender, receiver or new contract, emitters of logs, and both sides of token transfers.</summary>
+    /// <summary>Sender, called and new accounts, emitters of logs, and both sides of token transfers.</summary>
+    /// <param name="block">The block.</param>
+    /// <param name="index">The transaction's place in it.</param>
+    /// <param name="called">The block's <see cref="InternalCalls"/>.</param>
     /// <returns>An address can come more than once.</returns>
-    public static IEnumerable<Address> Of(BlockView block, int index)
+    public static IEnumerable<Address> Of(BlockView block, int index, Address[][] called)
     {
+        foreach (Address account in called.ElementAtOrDefault(index) ?? [])
+        {
+            yield return account;
+        }
+
         Transaction transaction = block.Transactions[index];
         if ((transaction.To ?? CreatedBy(block, index)) is { } receiver)
         {

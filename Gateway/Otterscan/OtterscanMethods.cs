@@ -15,7 +15,8 @@ namespace Cloud.Gateway.Otterscan;
 /// <param name="chain">The chain.</param>
 /// <param name="traces">Runs transactions again.</param>
 /// <param name="indexer">Has the address index.</param>
-internal sealed class OtterscanMethods(ChainReader chain, TraceMethods traces, AddressIndexer indexer)
+/// <param name="gate">Limits searches, which execute the blocks that the indexer has not reached.</param>
+internal sealed class OtterscanMethods(ChainReader chain, TraceMethods traces, AddressIndexer indexer, CallGate gate)
 {
     /// <summary>The version of Otterscan's interface that this is.</summary>
     private const int ApiLevel = 8;
@@ -318,16 +319,18 @@ internal sealed class OtterscanMethods(ChainReader chain, TraceMethods traces, A
         Address address = call.Parameters.Address(0);
         ulong bound = UInt64At(call.Parameters, 1);
         int size = ReadSize(call.Parameters);
-        if (call.Parameters.Error is { } error)
-        {
-            return new(error);
-        }
+        return call.Parameters.Error is { } error
+            ? new(error)
+            : gate.RunAsync(_ => Search(call, address, bound, size, isBefore), call);
+    }
 
+    private RpcError? Search(RpcCall call, Address address, ulong bound, int size, bool isBefore)
+    {
         AddressHistory history = new(indexer.Index, chain, call.Cancellation);
         HistoryPage page = history.Search(address, bound, size, isDescending: isBefore);
         if (page is not HistoryPage.Found(var found, var isAtEnd))
         {
-            return new(((HistoryPage.Refused)page).Error);
+            return ((HistoryPage.Refused)page).Error;
         }
 
         // A page is in descending order in either case.
@@ -337,7 +340,7 @@ internal sealed class OtterscanMethods(ChainReader chain, TraceMethods traces, A
         }
 
         WritePage(call.Result, found, isFirst: isBefore ? bound == 0 : isAtEnd, isLast: isBefore ? isAtEnd : bound == 0);
-        return default;
+        return null;
     }
 
     private static void WritePage(Utf8JsonWriter writer, List<(BlockView Block, int Index)> found, bool isFirst, bool isLast)

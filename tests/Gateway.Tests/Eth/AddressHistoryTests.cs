@@ -2,6 +2,7 @@ using System.Text.Json;
 using Cloud.Deployment.Genesis;
 using Cloud.Duties;
 using Cloud.Duties.Alarms;
+using Cloud.Execution.Evm;
 using Cloud.Execution.State;
 using Cloud.Gateway.Addresses;
 using Cloud.Gateway.Eth;
@@ -63,6 +64,33 @@ public sealed class AddressHistoryTests
             StringComparison.Ordinal);
 
         static string[] Newest(string[] pair) => [pair[1], pair[0]];
+    }
+
+    [Fact]
+    public async Task An_account_has_the_transactions_in_which_a_contract_paid_called_or_created_it()
+    {
+        await using StatusChain chain = await StatusChain.StartAsync();
+        Address[] accounts = [Receiver, chain.User(1), chain.User(2)];
+
+        // As init code: pays the first account, calls the second, creates a contract, and leaves the rest to the third.
+        string[] hex = [.. accounts.Select(static account => $"{account}"[2..])];
+        byte[] code = Convert.FromHexString($"5f5f5f5f600173{hex[0]}5af15f5f5f5f73{hex[1]}5afa5f5f5ff073{hex[2]}ff");
+        await chain.SendAsync(chain.Transfer(0, 0, chain.User(0)));
+        Hash256 hash = await chain.SendAsync(chain.Transfer(0, 1, value: 9, gas: 300_000, data: code, creates: true));
+        Address creator = VirtualMachine.ContractAddress(chain.User(0), 1);
+        await chain.SealAsync();
+        await AssertListedAsync();
+        await SettleAsync(chain);
+        Assert.NotNull(CatchUp(chain).FindNearest(Receiver, 0, isDescending: false));
+        await AssertListedAsync();
+
+        async Task AssertListedAsync()
+        {
+            foreach (Address account in accounts.Append(VirtualMachine.ContractAddress(creator, 1)))
+            {
+                Assert.Equal([$"{hash}"], Hashes(await chain.ResultAsync(Before, $"{account}", 0, 10)));
+            }
+        }
     }
 
     [Fact]
@@ -267,7 +295,7 @@ public sealed class AddressHistoryTests
     private static AddressIndex CatchUp(TestChain chain)
     {
         AddressIndexer indexer = chain.Services.GetRequiredService<AddressIndexer>();
-        for (int steps = 0; indexer.Step(); steps++)
+        for (int steps = 0; indexer.Step(Token); steps++)
         {
             Assert.InRange(steps, 0, 100);
         }
