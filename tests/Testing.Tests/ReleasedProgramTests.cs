@@ -55,16 +55,41 @@ public sealed class ReleasedProgramTests
             new(TestAccount.Of(0).Sign(new TransactionFields { ChainId = 1, GasLimit = gas }), default);
     }
 
-    /// <summary>The tests of the guides run today's scripts. One that has changed needs a run of its own.</summary>
+    /// <summary>The tests of the guides run today's scripts. This runs the old ones, as far as they differ.</summary>
     [Theory]
     [InlineData("docs/build/first-transaction.md")]
     [InlineData("docs/build/bridge.md")]
-    public async Task The_scripts_are_still_those_of_the_guides(string page)
+    public async Task The_scripts_that_the_guides_have_changed_still_run(string page)
     {
         string[] scripts = await ReadProgramsAsync(page, "js");
         string today = await File.ReadAllTextAsync(Checkout.PathOf(page), Token);
-        Assert.NotEmpty(scripts);
-        Assert.All(scripts, script => Assert.Contains(script, today, StringComparison.Ordinal));
+        int last = Array.FindLastIndex(scripts, script => !today.Contains(script, StringComparison.Ordinal));
+        await using PreconfCloud cloud =
+            await PreconfCloud.StartAsync(new() { Plan = PreconfCloudOptions.Quick }, Token);
+        Dictionary<string, string?> user = new()
+        {
+            ["PRECONF_URL"] = $"{cloud.Address}".TrimEnd('/'),
+            ["PRECONF_L1"] = $"{cloud.L1!.Address}",
+            ["PRECONF_L1_KEY"] = TestAccount.Of(0).PrivateKey,
+            ["ROLLUP"] = $"{cloud.Deployment.Genesis.Rollup}",
+        };
+        string folder = Directory.CreateTempSubdirectory("released-").FullName;
+        try
+        {
+            Directory.CreateSymbolicLink(
+                Path.Combine(folder, "node_modules"), Checkout.PathOf("tests/clients/node_modules"));
+            Assert.NotEmpty(scripts[..(last + 1)]);
+            foreach (string script in scripts[..(last + 1)])
+            {
+                string name = script.StartsWith("// chains.mjs", StringComparison.Ordinal) ? "chains.mjs" : "step.mjs";
+                await File.WriteAllTextAsync(Path.Combine(folder, name), script, Token);
+                await Command.OutputAsync(folder, user, "node", name).WaitAsync(Limit, Token);
+            }
+        }
+        finally
+        {
+            Directory.Delete(folder, recursive: true);
+        }
     }
 
     /// <summary>The changelog has this break: without L1 or a committee, nothing is valid.</summary>
