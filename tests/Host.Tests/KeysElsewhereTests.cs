@@ -30,7 +30,7 @@ public sealed class KeysElsewhereTests : IDisposable
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Theory]
-    [InlineData("Signer", "signer", "Silo:Keys:Signer is 'signer'")]
+    [InlineData("Signer", "signer", "Silo:Keys:Signer is no URL")]
     [InlineData("SignerTimeout", "5", "Silo:Keys:SignerTimeout")]
     [InlineData("Validators", "0x00000000000000000000000000000000000000aa", "no signer has its key")]
     [InlineData("Validators", "no-such-file", "neither an address nor a file")]

@@ -55,7 +55,8 @@ export function webhooksPage(context: Context): Page {
     const aside = !mayChange() ? nothing : html`<div class="actions">
       ${hook.disabled === null ? nothing : button(context, 'Enable', enable)}
       ${hook.owner === null ? nothing : button(context, 'Delete', remove, `Delete the webhook ${name}?`)}</div>`;
-    const shown = panel(name, html`${hook.disabled === null ? nothing : notice('bad', `It is disabled: ${hook.disabled}`)}
+    const warning = hook.disabled === null ? nothing : notice('bad', `It is disabled: ${hook.disabled}`);
+    const shown = panel(name, html`${warning}
       <p class="copyable"><code>${plain(hook.url, 2048)}</code></p>
       ${facts(
         ['Events', hook.types.join(', ') || 'all but transactions and commits'],

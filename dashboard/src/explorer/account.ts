@@ -111,7 +111,8 @@ export class Account {
   }
 
   #tokens({ tokens, next, fromBlock }: Holdings): View {
-    const more = () => void this.#holdings.load(async (shown) => (shown!.next === next ? this.#extend(shown!) : shown!));
+    const more = () =>
+      void this.#holdings.load(async (shown) => (shown!.next === next ? this.#extend(shown!) : shown!));
     const rows = tokens.map(({ token, balance }) => row(token)`<li class="line">
       <span>${balance === null ? html`Unknown amount of ${this.#names.link(token)}`
         : this.#names.amount(token, balance)}

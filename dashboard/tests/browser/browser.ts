@@ -93,7 +93,7 @@ export async function until(what: string, holds: () => boolean): Promise<void> {
 /** Waits until all of an element is on the screen. */
 export async function onScreen(element: Locator): Promise<void> {
   await element.page().waitForFunction((found) => {
-    const { top, bottom } = found!.getBoundingClientRect();
+    const { top, bottom } = found.getBoundingClientRect();
     return top >= 0 && bottom <= innerHeight;
   }, await element.elementHandle());
 }

@@ -182,7 +182,7 @@ public sealed class HaltScenarios
         One);
 
     [Fact]
-    public void A_proposer_that_holds_its_checkpoint_back_gets_no_child_while_it_can_post_a_wrong_body() =>
+    public void On_version_3_a_checkpoint_that_is_held_back_gets_no_child_while_its_body_can_be_wrong() =>
         PipelineTest.Run(
             static async pipeline =>
             {
@@ -198,7 +198,7 @@ public sealed class HaltScenarios
                 Assert.Equal([pipeline.ProposerOf(Slot)], early);
                 await AssertGoesOnAsync(pipeline);
             },
-            Four);
+            Four with { ContractVersion = 3 });
 
     [Theory]
     [InlineData(false)]
