@@ -12,6 +12,9 @@ internal sealed class AddressHistory
     // Without the index, the sender of each stored transaction must be recovered, at about 50 µs each.
     private const int MaxScannedTransactions = 20_000;
 
+    // Without the index, each stored block that runs code is executed again. This much takes about a second.
+    private const ulong MaxScannedGas = 500_000_000;
+
     // A stored block is decoded as a whole, so a page ends early among full blocks.
     private const int MaxDecodedTransactions = 100_000;
 
@@ -22,6 +25,7 @@ internal sealed class AddressHistory
     private IndexedRange? _range;
     private int _scannedBlocks;
     private int _scannedTransactions;
+    private ulong _scannedGas;
 
     /// <summary>Fixes the chain and the indexed range that the searches see.</summary>
     /// <param name="index">The index; null for none.</param>
@@ -35,7 +39,11 @@ internal sealed class AddressHistory
         _index = index;
         _range = range is not null && range.IsOf(_view) ? range : null;
         _cancellation = cancellationToken;
+        CallsFrom = _range?.CallsFrom ?? 0;
     }
+
+    /// <summary>In older blocks a search can miss <see cref="InternalCalls"/>; 0 if it misses none.</summary>
+    public ulong CallsFrom { get; private set; }
 
     /// <summary>The most stored blocks that the request reads without the index.</summary>
     public int MaxScannedBlocks { get; init; } = 8192;
@@ -106,9 +114,12 @@ internal sealed class AddressHistory
 
         int[] Scan(BlockView block)
         {
-            Address[][] called = InternalCalls.Of(_chain, _view, block, _cancellation);
+            ulong gas = block.Number <= _view.Recent[0].Number ? block.Header.GasUsed : 0;
+            _scannedGas += InternalCalls.NeedsExecution(block) ? gas : 0;
+            Address[][]? called = InternalCalls.Of(_chain, _view, block, _cancellation);
+            CallsFrom = called is null ? Math.Max(CallsFrom, block.Number + 1) : CallsFrom;
             return [.. Enumerable.Range(0, block.Transactions.Length)
-                .Where(index => Participants.Of(block, index, called).Contains(address))];
+                .Where(index => Participants.Of(block, index, called ?? []).Contains(address))];
         }
 
         HistoryPage Stop(RpcError error) =>
@@ -166,7 +177,8 @@ internal sealed class AddressHistory
     private BlockView? Read(ulong number, bool isScanned, out RpcError? error)
     {
         bool counts = isScanned && number <= _view.Recent[0].Number;
-        if (counts && (_scannedBlocks >= MaxScannedBlocks || _scannedTransactions >= MaxScannedTransactions))
+        if (counts && (_scannedBlocks >= MaxScannedBlocks || _scannedTransactions >= MaxScannedTransactions
+            || _scannedGas >= MaxScannedGas))
         {
             error = RpcError.Limit(FormattableString.Invariant(
                 $"the address index does not have block {number} yet; try again when the node has built it"));

@@ -57,18 +57,26 @@ internal sealed class AddressIndex : IDisposable
 
     private static ReadOnlySpan<byte> RangeKey => "range"u8;
 
+    private static ReadOnlySpan<byte> CallsKey => "calls"u8;
+
     private static ReadOnlySpan<byte> SweepKey => "sweep"u8;
 
     /// <summary>The indexed blocks; null for none.</summary>
     public IndexedRange? ReadRange()
     {
         using LmdbReadTransaction read = _environment.BeginRead();
-        return read.TryGet(_progress, RangeKey, out ReadOnlySpan<byte> value)
-            ? new IndexedRange(
-                BinaryPrimitives.ReadUInt64BigEndian(value),
-                BinaryPrimitives.ReadUInt64BigEndian(value[sizeof(ulong)..]),
-                new Hash256(value[(2 * sizeof(ulong))..]))
-            : null;
+        if (!read.TryGet(_progress, RangeKey, out ReadOnlySpan<byte> value))
+        {
+            return null;
+        }
+
+        ulong high = BinaryPrimitives.ReadUInt64BigEndian(value[sizeof(ulong)..]);
+        return new(BinaryPrimitives.ReadUInt64BigEndian(value), high, new Hash256(value[(2 * sizeof(ulong))..]))
+        {
+            CallsFrom = read.TryGet(_progress, CallsKey, out ReadOnlySpan<byte> from)
+                ? BinaryPrimitives.ReadUInt64BigEndian(from)
+                : high + 1,
+        };
     }
 
     /// <summary>The nearest block with transactions of an address.</summary>
@@ -128,7 +136,7 @@ internal sealed class AddressIndex : IDisposable
     /// <param name="oldest">Entries of older blocks are deleted over time.</param>
     /// <param name="called">The <see cref="InternalCalls"/> of each block; null for none.</param>
     public void Add(
-        IReadOnlyList<BlockView> blocks, IndexedRange range, ulong oldest, Address[][][]? called = null) =>
+        IReadOnlyList<BlockView> blocks, IndexedRange range, ulong oldest, Address[][]?[]? called = null) =>
         _environment.Write(write =>
         {
             int added = blocks.Index().Sum(block => Add(write, block.Item, called?[block.Index] ?? []));
@@ -140,6 +148,7 @@ internal sealed class AddressIndex : IDisposable
 
             write.Put(
                 _progress, RangeKey, [.. BytesOf(range.Low), .. BytesOf(range.High), .. range.HighHash.ToArray()]);
+            write.Put(_progress, CallsKey, BytesOf(range.CallsFrom));
         });
 
     /// <summary>Deletes everything.</summary>

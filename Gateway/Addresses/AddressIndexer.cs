@@ -1,6 +1,7 @@
 using Cloud.Duties;
 using Cloud.Duties.Alarms;
 using Cloud.Gateway.Eth;
+using Cloud.Protocol.Primitives;
 using Cloud.Replica.Node;
 using Cloud.Replica.Views;
 using Cloud.Storage;
@@ -83,11 +84,14 @@ internal sealed partial class AddressIndexer(
             if (blocks.MaxBy(static block => block.Number) is { } newest)
             {
                 ulong low = Math.Max(oldest, Math.Min(range?.Low ?? settled, blocks[^1].Number));
+                Address[][]?[] called = [.. blocks.Select(block => InternalCalls.Of(_chain, view, block, token))];
+                ulong callsFrom = blocks.Where((_, at) => called[at] is null).Select(static block => block.Number + 1)
+                    .Append(range?.CallsFrom ?? 0).Max();
                 range = range is not null && range.High > newest.Number
-                    ? range with { Low = low }
-                    : new IndexedRange(low, newest.Number, newest.Hash);
-                index.Add(
-                    blocks, range, oldest, [.. blocks.Select(block => InternalCalls.Of(_chain, view, block, token))]);
+                    ? range with { Low = low, CallsFrom = callsFrom }
+                    : new IndexedRange(low, newest.Number, newest.Hash) { CallsFrom = callsFrom };
+                index.Add(blocks, range, oldest, called);
+                blocks.ForEach(InternalCalls.Forget);
             }
 
             // While a backlog is worked off, the blocks that it consists of stay.

@@ -3,6 +3,7 @@ using Cloud.Execution.Evm;
 using Cloud.Execution.Processing;
 using Cloud.Execution.State;
 using Cloud.Gateway.Eth;
+using Cloud.Gateway.JsonRpc;
 using Cloud.Gateway.Tracing;
 using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Primitives;
@@ -16,7 +17,7 @@ internal static class InternalCalls
 {
     private const ulong TransferGas = 21_000;
 
-    // An entry lives as long as its block is in memory, so the indexer and all searches execute that block once.
+    // An entry lives until its block is indexed or replaced, so the indexer and all searches execute that block once.
     // It has 20 bytes for each account that a transaction touches, which costs the transaction 2,600 gas.
     private static readonly ConditionalWeakTable<BlockHeader, Address[][]> Found = [];
 
@@ -24,8 +25,8 @@ internal static class InternalCalls
     public static bool NeedsExecution(BlockView block) => !Found.TryGetValue(block.Header, out _)
         && block.Receipts.Index().Any(static one => one.Item.CumulativeGasUsed != TransferGas * (ulong)(one.Index + 1));
 
-    /// <summary>The accounts of each transaction; empty if no code ran, or the parent's state is pruned.</summary>
-    public static Address[][] Of(ChainReader chain, ReplicaView view, BlockView block, CancellationToken token)
+    /// <summary>The accounts of each transaction; empty if no code ran, and null if the state is pruned.</summary>
+    public static Address[][]? Of(ChainReader chain, ReplicaView view, BlockView block, CancellationToken token)
     {
         if (!NeedsExecution(block))
         {
@@ -36,16 +37,18 @@ internal static class InternalCalls
         using BlockExecution execution = new() { Cancellation = token };
         try
         {
-            _ = new BlockReplay(chain, view, execution, token).Run(
+            RpcError? pruned = new BlockReplay(chain, view, execution, token).Run(
                 block, only: null, static () => new Receivers(), (tracer, _) => accounts.Add([.. tracer.Accounts]));
+            return pruned is null ? Found.GetValue(block.Header, _ => [.. accounts]) : null;
         }
         catch (Exception pruned) when (pruned is StateUnavailableException or AncestorUnavailableException)
         {
-            return [];
+            return null;
         }
-
-        return Found.GetValue(block.Header, _ => [.. accounts]);
     }
+
+    /// <summary>Frees what is known of an indexed block, whose header can stay in memory while L1 is away.</summary>
+    public static void Forget(BlockView block) => Found.Remove(block.Header);
 
     /// <summary>Calls that fail count too, as on Erigon.</summary>
     private sealed class Receivers : Tracer

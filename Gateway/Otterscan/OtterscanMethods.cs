@@ -339,11 +339,13 @@ internal sealed class OtterscanMethods(ChainReader chain, TraceMethods traces, A
             found.Reverse();
         }
 
-        WritePage(call.Result, found, isFirst: isBefore ? bound == 0 : isAtEnd, isLast: isBefore ? isAtEnd : bound == 0);
+        (bool isFirst, bool isLast) = isBefore ? (bound == 0, isAtEnd) : (isAtEnd, bound == 0);
+        WritePage(call.Result, found, isFirst, isLast, history.CallsFrom);
         return null;
     }
 
-    private static void WritePage(Utf8JsonWriter writer, List<(BlockView Block, int Index)> found, bool isFirst, bool isLast)
+    private static void WritePage(
+        Utf8JsonWriter writer, List<(BlockView Block, int Index)> found, bool isFirst, bool isLast, ulong callsFrom)
     {
         writer.WriteStartObject();
         writer.WriteStartArray("txs"u8);
@@ -362,6 +364,11 @@ internal sealed class OtterscanMethods(ChainReader chain, TraceMethods traces, A
         writer.WriteEndArray();
         writer.WriteBoolean("firstPage"u8, isFirst);
         writer.WriteBoolean("lastPage"u8, isLast);
+        if (callsFrom > 0)
+        {
+            writer.WriteQuantity("internalCallsFrom"u8, callsFrom);
+        }
+
         writer.WriteEndObject();
     }
 }

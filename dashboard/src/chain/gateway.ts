@@ -19,6 +19,7 @@ export interface HistoryPage {
   txs: RpcTransaction[];
   receipts: { status: Hex; timestamp: number; contractAddress: Address | null }[];
   lastPage: boolean;
+  internalCallsFrom?: Hex;
 }
 
 /** The methods that viem has no action for, with their parameters and results. */

@@ -27,6 +27,7 @@ interface Listing {
 /** What an address sent and received, newest first, in pages. */
 export class History {
   readonly #listing: Resource<Listing>;
+  #callsFrom = 0;
 
   constructor(private readonly address: Address, private readonly tokens: TokenNames, refresh: () => void) {
     this.#listing = new Resource((shown) => this.#readNewest(shown), refresh);
@@ -44,9 +45,11 @@ export class History {
   view(): View {
     return this.#listing.show('the history', (listing) => {
       const older = () => void this.#listing.load((shown) => this.#extend(shown!));
-      return listing.rows.length === 0 ? html`<p class="empty">No block has a transaction of this address.</p>`
+      const gap = this.#callsFrom === 0 ? nothing : html`<p class="note">Before block ${blockLink(this.#callsFrom)},
+        this gateway does not know where a contract has paid or called this address.</p>`;
+      return listing.rows.length === 0 ? html`<p class="empty">No block has a transaction of this address.</p>${gap}`
         : html`<ol class="rows history">${inOrder(listing.rows.map((one) => this.#row(one)))}</ol>
-          ${listing.isLast && listing.held.length === 0 ? nothing : moreButton('Older', older)}`;
+          ${listing.isLast && listing.held.length === 0 ? nothing : moreButton('Older', older)}${gap}`;
     });
   }
 
@@ -69,6 +72,7 @@ export class History {
         const page = await ask('ots_searchTransactionsBefore', this.address, bound, pageSize);
         held = [...held, ...page.txs.map((transaction, index) => ({ transaction, receipt: page.receipts[index]! }))];
         isLast = page.lastPage;
+        this.#callsFrom = Math.max(this.#callsFrom, Number(page.internalCallsFrom ?? 0));
       } catch (error) {
         // The held ones are shown first, as before pruned blocks. The next click then shows the error.
         if (held.length === 0) {

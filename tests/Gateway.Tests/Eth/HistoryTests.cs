@@ -4,6 +4,7 @@ using Cloud.Bridge.Withdrawals;
 using Cloud.Deployment.Genesis;
 using Cloud.Execution.Blocks;
 using Cloud.Execution.State;
+using Cloud.Gateway.Addresses;
 using Cloud.Gateway.Tests.Status;
 using Cloud.Gateway.Tests.Support;
 using Cloud.L1.Abi;
@@ -12,6 +13,7 @@ using Cloud.Protocol.Primitives;
 using Cloud.Replica.Options;
 using Cloud.Replica.Views;
 using Cloud.Storage.Lmdb;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace Cloud.Gateway.Tests.Eth;
 
@@ -41,6 +43,22 @@ public sealed class HistoryTests
         JsonElement capabilities = await chain.ResultAsync("eth_capabilities");
         Assert.Equal("""{"disabled":false,"oldestBlock":"0x0"}""", capabilities.GetProperty("logs").GetRawText());
         Assert.Equal("0x8", capabilities.GetProperty("state").GetProperty("oldestBlock").GetString());
+    }
+
+    [Fact]
+    public async Task A_history_says_from_which_block_on_a_rebuilt_index_has_internal_calls()
+    {
+        await using StatusChain chain = await StartAsync(new ReplicaOptions { State = ShortState });
+        (string logged, _) = await GrowAsync(chain);
+        ulong block = chain.Node.View.FindTransaction(Hash256.Parse(logged))!.Block.Number;
+        AddressIndexer indexer = chain.Services.GetRequiredService<AddressIndexer>();
+        indexer.Index?.Clear();
+        do
+        {
+            JsonElement page = await chain.ResultAsync("ots_searchTransactionsBefore", $"{chain.User(0)}", 0, 100);
+            Assert.InRange(Convert.ToUInt64($"{page.GetProperty("internalCallsFrom")}", 16), block + 1, 9UL);
+        }
+        while (indexer.Step(TestContext.Current.CancellationToken));
     }
 
     [Fact]
