@@ -27,6 +27,8 @@ internal sealed class TransactionDocuments(
     SlotDocuments documents,
     TransactionSteps steps)
 {
+    private const int MaxHiddenBundles = 256;
+
     /// <summary>The word for a rung.</summary>
     public static string NameOf(TransactionState rung) => rung.ToString().ToLowerInvariant();
 
@@ -349,7 +351,8 @@ internal sealed class TransactionDocuments(
     /// <summary>The newest transactions from an account, newest first.</summary>
     public ImmutableArray<AddressTransactionDocument> Of(in Address sender, int limit) =>
     [
-        .. from sent in transactions.SentBy(in sender)
+        // Failed bundles cost their sender nothing, and each costs a lookup here.
+        .. from sent in transactions.SentBy(in sender).Take(limit + MaxHiddenBundles)
                .Where(one => !one.IsPrivate || node.View.FindTransaction(one.Hash) is not null).Take(limit)
            let history = steps.Of(sent.Hash, node.View.FindTransaction(sent.Hash))
            where !history.IsEmpty
