@@ -44,11 +44,12 @@ internal static class PartyRules
             : last.IsStandbyWeaker && !planned.IsStandbyWeaker
                 ? $"{GuardingParties.WeakerStandby} Schedule a standby that has some first."
             : FindAdded(planned, last);
+        bool isInTrouble = state.IsTakenOver || state.CouncilMayAct;
+        (GuardingParties was, GuardingParties will) = isInTrouble ? (before, after) : (planned, last);
         OpenPoint[] points = isPublic
-            ? [.. PointsOf(last).ExceptBy(PointsOf(planned).Select(static one => one.Name), static one => one.Name)]
+            ? [.. PointsOf(will).ExceptBy(PointsOf(was).Select(static one => one.Name), static one => one.Name)]
             : [];
         string[] opened = [.. points.Select(static one => one.What)];
-        bool isInTrouble = state.IsTakenOver || state.CouncilMayAct;
         string? fault = FindAdded(before, after) ?? later
             ?? points.FirstOrDefault(one => !isInTrouble || one.Name == PublicGate.SecondProvers)?.What;
         bool gainsSecond = details.Provers?.SecondCount is not > 0 && after.Proving?.SecondCount > 0;
