@@ -47,7 +47,7 @@ internal sealed class ChallengeCommand(Terminal terminal)
             + $"{CommonOptions.UrlVariable}, or {CommonOptions.DefaultUrl})";
         Command command = new(
             "challenge",
-            "Brings a broken promise to L1. Validators that signed against it are slashed, and a locked checkpoint "
+            "Brings a broken promise to L1. Validators with slashable signatures are slashed, and a locked checkpoint "
             + $"that L1 lacks is posted or called for. The key comes from --keystore or {L1Options.PayerVariable}. "
             + "Exit code 0: it yields something; 1: it yields nothing; 2: something failed, or a bad argument.")
         {
