@@ -58,6 +58,24 @@ internal static partial class DatabaseConnection
         return string.IsNullOrWhiteSpace(settings.Host) ? throw Refusal("it names no host") : settings;
     }
 
+    /// <summary>Whether it names another machine, and lets that server decide on TLS, as the default does.</summary>
+    public static bool LeavesTlsToServer(string text)
+    {
+        try
+        {
+            return Parse(text) is { SslMode: SslMode.Prefer or SslMode.Allow, Host: { } hosts }
+                && !hosts.Split(',', StringSplitOptions.TrimEntries).All(IsLocal);
+        }
+        catch (ArgumentException)
+        {
+            // The first connection says what is wrong with it.
+            return false;
+        }
+
+        static bool IsLocal(string host) => host is ['/' or '@', ..] or "::1"
+            || (Uri.TryCreate($"http://{host}", UriKind.Absolute, out Uri? url) && url.IsLoopback);
+    }
+
     /// <summary>Says why <see cref="Parse"/> refuses a text; null if it does not.</summary>
     internal static string? FindFault(string text)
     {

@@ -5,6 +5,7 @@ using Cloud.Silo.Builders;
 using Cloud.Silo.Keys;
 using Cloud.Silo.Peering;
 using Cloud.Silo.Roles;
+using Cloud.Silo.Rollups;
 using Microsoft.Extensions.Configuration;
 using static Cloud.Silo.SettingsBinder;
 
@@ -109,6 +110,16 @@ internal static class HostConfiguration
                 !RoleChoice.HostsGrains(silo)
                     ? "Run cloud deploy once, and copy rollup.json and genesis.json of its data folder into this one."
                     : "Run cloud deploy once, and copy rollup.json, genesis.json and keys.json of its data folder into this one.");
+        }
+
+        if (!RollupPlan.IsDevelopmentChain(found.L1ChainId) && silo.GrainStorage == GrainStorageKind.PostgreSql
+            && DatabaseConnection.LeavesTlsToServer(silo.StorageConnection))
+        {
+            throw new RollupStartException(
+                "Silo:StorageConnection does not check who its database is, so anybody on that network could read "
+                    + "the cluster's key and change the signing records.",
+                "Add SSL Mode=VerifyFull, or sslmode=verify-full in a URL. On a network that only the cluster "
+                    + "reaches, give the mode Disable.");
         }
     }
 }

@@ -1,6 +1,7 @@
 # A cluster on one machine: three silos, a gateway and their database. ROLLUP is the folder that `cloud deploy` made, L1 and BEACON are addresses of L1,
 # and BLOBS is the archive: the URL of an Azure Blob container or an S3 bucket.
-# Several machines: the same services on each, with Silo__AdvertisedAddress and a database that all reach.
+# Several machines: the same services on each, with Silo__AdvertisedAddress and a database that all reach,
+# with SSL Mode=VerifyFull. Here the database is on a network of its own, and has no TLS.
 name: preconf-cloud
 
 x-process: &process
@@ -16,7 +17,7 @@ x-settings: &settings
   PRECONF_L1: ${L1:?addresses of L1's JSON-RPC, separated by commas}
   PRECONF_L1_BEACON: ${BEACON:?address of a beacon node}
   PRECONF_BLOBS: ${BLOBS:?the URL of the archive}
-  Silo__StorageConnection: Host=database;Username=preconf;Password=${DATABASE_PASSWORD:?any long word};Database=preconf
+  Silo__StorageConnection: Host=database;Username=preconf;Password=${DATABASE_PASSWORD:?any long word};Database=preconf;SSL Mode=Disable
   Silo__ClusterId: ${CLUSTER:-main}
   Silo__ServiceId: ${CLUSTER:-main}
 

@@ -23,6 +23,7 @@ using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Proving;
 using Cloud.Silo;
+using Cloud.Silo.Hosting;
 using Cloud.Testing;
 using Cloud.Tests;
 using static Cloud.Tests.SafeDeployment;
@@ -107,6 +108,13 @@ public sealed class SafeRollupTests : IAsyncLifetime
         Assert.Single(
             await RunningGate.ReadTipsAsync(_safe.L1.Client, Deployment with { FeeRecipient = null }, _token));
         Assert.Empty(await RunningGate.ReadAsync(_safe.L1.Client, await ReadGovernanceAsync(), OwnKeys.None, _token));
+
+        // A cluster's process does not begin to speak with a database that it cannot authenticate.
+        SiloOptions clustered = new() { StorageConnection = "Host=db;Database=preconf" };
+        RollupHostOptions host = new() { DataFolder = _safe.Data, Listen = "", Plan = new(), Payer = SignerOf(Payer) };
+        RollupStartException refusal =
+            Assert.Throws<RollupStartException>(() => HostConfiguration.CheckCluster(clustered, Deployment, host));
+        Assert.Contains("VerifyFull", refusal.Remedy, StringComparison.Ordinal);
 
         // Nobody runs the first key of either group.
         _safe.Variables["Silo__Keys__Prover"] = await _safe.KeystoreOfAsync(Provers[1]);

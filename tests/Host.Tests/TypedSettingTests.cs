@@ -62,6 +62,13 @@ public sealed class TypedSettingTests
     public void The_servers_certificate_is_checked_where_libpq_would(string text, SslMode mode) =>
         Assert.Equal(mode, DatabaseConnection.Parse(text).SslMode);
 
+    [Theory]
+    [InlineData(true, "Host=db", "Host=127.0.0.1,db:5433", "postgres://db/chain?sslmode=allow")]
+    [InlineData(false, "Host=db;SSL Mode=Disable", "postgres://db/chain?sslmode=verify-full", "no address")]
+    [InlineData(false, "Host=127.0.0.1:5433,localhost", "Host=/run/postgresql", "postgres://[::1]/chain")]
+    public void A_database_on_another_machine_needs_a_choice_of_TLS(bool isOpen, params string[] texts) =>
+        Assert.All(texts, text => Assert.Equal(isOpen, DatabaseConnection.LeavesTlsToServer(text)));
+
     [Fact]
     public void A_url_can_name_several_hosts() =>
         Assert.Equal("one:5432,two:5433", DatabaseConnection.Parse("postgres://one:5432,two:5433/chain").Host);
