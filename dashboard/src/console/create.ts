@@ -11,13 +11,17 @@ const naming: View[] = [
   field('perMonth', 'Units per month', 'The quota of JSON-RPC. None by default.'),
 ];
 
+const peers = field('peers', 'Gateways', "URLs of the rollup's gateways, separated by commas.", true);
+
 const following: View[] = [
   ...naming,
-  field('peers', 'Gateways', "URLs of the rollup's gateways, separated by commas.", true),
+  peers,
+  field('rollup', 'Rollup contract', 'Its address on L1. A public L1 needs it.'),
 ];
 
 const joining: View[] = [
-  ...following,
+  ...naming,
+  peers,
   field('rollup', 'Rollup contract', 'Its address on L1, which gets the stake.', true),
   field('withdrawer', 'Withdrawer', "The customer's account. It alone can exit, and gets the stake.", true),
   field('feeRecipient', 'Fee recipient', 'Gets the tips. The withdrawer by default.'),

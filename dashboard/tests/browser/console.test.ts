@@ -149,6 +149,15 @@ test('Enter in the form that joins a rollup names the budget and asks', async ()
   assert.match(seen.questions[0]!, /^Pay up to 10 ETH/);
 });
 
+test('the form that follows a rollup can name its contract, as a public L1 needs', async () => {
+  await openConsole('follow');
+  for (const [name, value] of Object.entries({ name: 'guest', peers: 'https://rollup.example', rollup: address })) {
+    await page.locator(`[name=${name}]`).fill(value);
+  }
+  const [request] = await Promise.all([page.waitForRequest('**/follow?*'), press('Follow')]);
+  assert.equal((request.postDataJSON() as { rollup: string }).rollup, address);
+});
+
 test('a daily quota leaves the monthly one', async () => {
   await openConsole('rollups/bakery/usage');
   await page.getByLabel('Units per day').first().fill('7000');
