@@ -1,5 +1,5 @@
 # Silo__Role decides whether it is a silo, a gateway or both. What belongs to a rollup, its keys above all, is mounted and never in here.
-FROM node:22-bookworm-slim AS dashboard
+FROM node:26-bookworm-slim AS dashboard
 WORKDIR /source
 COPY Gateway/Status/status.openapi.json Gateway/Status/
 COPY dashboard/package.json dashboard/package-lock.json dashboard/
@@ -7,7 +7,7 @@ RUN cd dashboard && npm ci --no-audit --no-fund
 COPY dashboard dashboard
 RUN cd dashboard && npm run -s build
 
-FROM mcr.microsoft.com/dotnet/sdk:10.0 AS build
+FROM mcr.microsoft.com/dotnet/sdk:11.0 AS build
 RUN apt-get update \
     && apt-get install -y --no-install-recommends gcc libc6-dev nodejs npm \
     && rm -rf /var/lib/apt/lists/*
@@ -20,7 +20,7 @@ COPY --from=dashboard /source/dashboard/dist dashboard/dist
 # The command line is in the image for what a cluster needs once, such as its tables.
 RUN dotnet publish Host -c Release -o /program && dotnet publish Cli -c Release -o /program
 
-FROM mcr.microsoft.com/dotnet/aspnet:10.0 AS program
+FROM mcr.microsoft.com/dotnet/aspnet:11.0 AS program
 RUN apt-get update \
     && apt-get install -y --no-install-recommends libgmp10 \
     && rm -rf /var/lib/apt/lists/*

@@ -124,7 +124,7 @@ run_project() {
   [[ " ${compiled[*]} " != *" $name "* ]] || assembly=${assembly/artifacts\/bin/artifacts/precompiled}
   [ "$name" = "$1" ] || runner=("$root/tests/driven/run.sh") chosen=("${driven_traits[@]}")
   # A shell's background jobs ignore Ctrl-C, and so would the programs that the tests interrupt.
-  env --default-signal=INT "${runner[@]}" dotnet "$assembly" -noLogo -noColor -xml "$results/$1.xml" \
+  env --default-signal=INT "${runner[@]}" dotnet "$assembly" -noLogo -noColor -result-xml "$results/$1.xml" \
     "${chosen[@]}" "${selection[@]}"
 }
 
@@ -162,15 +162,16 @@ run_short() {
 
 # run_check NAME: a linter, a type checker, the contracts' invariants, a model, or the tests of a TypeScript folder.
 run_check() {
-  local tools=scripts/lint/node_modules/.bin
+  # ESLint cannot use TypeScript 7 yet, so its folder has an older compiler.
+  local tools=scripts/lint/node_modules/.bin tsc=clients/verify/node_modules/.bin/tsc
   local solhint=("$tools/solhint" --disc --noPoster) bench=bench/Bench/Execution/Contracts
   case $1 in
     eslint) $tools/eslint --config scripts/lint/eslint.config.js --max-warnings 0 . ;;
-    tsc-dashboard) $tools/tsc --noEmit --project dashboard ;;
-    tsc-verify) $tools/tsc --noEmit --project clients/verify ;;
-    tsc-prover) $tools/tsc --noEmit --project clients/prover ;;
-    tsc-clients) $tools/tsc --noEmit --project tests/clients ;;
-    tsc-replay) $tools/tsc --noEmit --project tests/replay ;;
+    tsc-dashboard) $tsc --noEmit --project dashboard ;;
+    tsc-verify) $tsc --noEmit --project clients/verify ;;
+    tsc-prover) $tsc --noEmit --project clients/prover ;;
+    tsc-clients) $tsc --noEmit --project tests/clients ;;
+    tsc-replay) $tsc --noEmit --project tests/replay ;;
     shellcheck)
       shellcheck ./*.sh cloud .ci/run {scripts,native,infra,bench,tests/{driven,model,*.Tests},"$bench"}/*.sh ;;
     line-width) lint_width ;;

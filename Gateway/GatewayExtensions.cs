@@ -85,7 +85,8 @@ public static class GatewayExtensions
         using ServiceProvider provider = services.BuildServiceProvider();
         try
         {
-            provider.GetRequiredService<IStartupValidator>().Validate();
+            // No validator of the gateway waits for anything.
+            provider.GetRequiredService<IAsyncStartupValidator>().ValidateAsync(default).GetAwaiter().GetResult();
             return null;
         }
         catch (Exception exception) when (exception is OptionsValidationException or InvalidOperationException or AggregateException)

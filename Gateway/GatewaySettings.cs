@@ -42,7 +42,8 @@ public static partial class GatewaySettings
         using ServiceProvider provider = services.BuildServiceProvider();
         try
         {
-            provider.GetRequiredService<IStartupValidator>().Validate();
+            // No validator of the gateway waits for anything.
+            provider.GetRequiredService<IAsyncStartupValidator>().ValidateAsync(default).GetAwaiter().GetResult();
             return null;
         }
         catch (OptionsValidationException exception)

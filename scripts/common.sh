@@ -69,11 +69,11 @@ install_debian_packages() {
 }
 
 require_toolchains() {
-  have dotnet || fail "the .NET SDK is missing" "install .NET SDK 10 and put dotnet on PATH"
-  [ "$(dotnet --version | cut -d. -f1)" -ge 10 ] || fail "the .NET SDK is $(dotnet --version), 10 is needed" "install .NET SDK 10"
-  have node || fail "Node.js is missing" "install Node.js 20 or newer with npm"
-  have npm || fail "npm is missing" "install Node.js 20 or newer with npm"
-  [ "$(node -p 'process.versions.node.split(".")[0]')" -ge 20 ] || fail "Node.js is $(node --version), 20 is needed" "install Node.js 20 or newer"
+  have dotnet || fail "the .NET SDK is missing" "install .NET SDK 11 and put dotnet on PATH"
+  [ "$(dotnet --version | cut -d. -f1)" -ge 11 ] || fail "the .NET SDK is $(dotnet --version), 11 is needed" "install .NET SDK 11"
+  have node || fail "Node.js is missing" "install Node.js 26 or newer with npm"
+  have npm || fail "npm is missing" "install Node.js 26 or newer with npm"
+  [ "$(node -p 'process.versions.node.split(".")[0]')" -ge 26 ] || fail "Node.js is $(node --version), 26 is needed" "install Node.js 26 or newer"
 }
 
 # install_npm FOLDER: what its lockfile says, once for each content of the lockfile and major version of Node.js.
@@ -146,8 +146,6 @@ install_test_tools() {
   install_compose
   install_s3
   install_bicep
-  install_node22
-  install_amsterdam
 }
 
 # run_micromamba FOLDER PROGRAM PACKAGE: unless another script has just installed it.
@@ -186,20 +184,6 @@ install_bicep() {
   fi
 }
 
-# Hardhat, an L1 with Amsterdam's rules, needs Node.js 22. It stays off PATH: the rest runs on the machine's Node.js.
-install_node22() {
-  local folder="$root/artifacts/tools/node22"
-  [ "$(node -p 'process.versions.node.split(".")[0]')" -lt 22 ] || return 0
-  if [ ! -x "$folder/bin/node" ] && have micromamba; then
-    say "installing Node.js 22"
-    locked tools run_micromamba "$folder" node nodejs=22 \
-      || say "Node.js 22 could not be installed; the tests on Hardhat are left out"
-  fi
-}
-
-# Under an older Node.js than 22, npm leaves out Hardhat's native part.
-install_amsterdam() { PATH="$root/artifacts/tools/node22/bin:$PATH" install_npm "$root/tests/amsterdam"; }
-
 install_linters() {
   install_npm "$root/scripts/lint"
   have shellcheck || install_debian shellcheck
@@ -217,8 +201,9 @@ install_quick() {
 install_all() {
   install_quick
   local folder
-  for folder in dashboard tests/{clients,azurite,replay,webhooks} bench/uniswap; do install_npm "$root/$folder"; done
-  install_amsterdam
+  for folder in dashboard tests/{clients,azurite,replay,webhooks,amsterdam} bench/uniswap; do
+    install_npm "$root/$folder"
+  done
   build_dashboard
   build_prover
 }

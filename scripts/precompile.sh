@@ -45,10 +45,10 @@ compile() {
   local compiler folder file frameworks references=()
   compiler=$(timeout 120 dotnet msbuild "$root/scripts/Precompiler.proj" -restore -t:Locate -getProperty:Compiler) \
     || { echo "$compiler"; return 1; }
-  # The newest version of each framework of .NET 10.
+  # The newest version of each framework of .NET 11.
   mapfile -t frameworks < <(
     dotnet --list-runtimes | awk -F '[][]' '{ split($1, word, " ") }
-      word[2] ~ /^10\./ { newest[word[1]] = $2 "/" word[2] } END { for (name in newest) print newest[name] }'
+      word[2] ~ /^11\./ { newest[word[1]] = $2 "/" word[2] } END { for (name in newest) print newest[name] }'
   )
   for folder in "${frameworks[@]}" "${builds[@]}"; do references+=(--reference "$folder/*.dll"); done
   # Each assembly is compiled alone, so its code stays valid when another one changes.

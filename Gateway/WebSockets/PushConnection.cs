@@ -379,7 +379,8 @@ internal sealed class PushConnection : IPushConnection, IAsyncDisposable
         }
 
         await _closed.CancelAsync().ConfigureAwait(false);
-        await Task.WhenAny(_readerEnded.Task, Task.Delay(_options.CloseTimeout, _time)).ConfigureAwait(false);
+        await _readerEnded.Task.WaitAsync(_options.CloseTimeout, _time)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (!_readerEnded.Task.IsCompleted)
         {
             _socket.Abort();

@@ -188,7 +188,7 @@ internal sealed class PostgreSqlHosts : DbDataSource
             Task.WhenAll(asked.Select(static first => first.Task)),
             runner.RepeatAllAsync(asked.Select(Watch), TimeProvider.System, _ended.Token));
         await Task.WhenAny(all, _hasPrimary.Task).ConfigureAwait(false);
-        await Task.WhenAny(all, Task.Delay(Poll, TimeProvider.System)).ConfigureAwait(false);
+        await all.WaitAsync(Poll, TimeProvider.System).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     private DutyLoop Watch(TaskCompletionSource asked, int host)

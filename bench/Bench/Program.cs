@@ -142,13 +142,13 @@ internal static class Program
         }
         catch (OperationCanceledException) when (timeout.IsCancellationRequested)
         {
-            await Console.Error.WriteLineAsync(
+            Console.Error.WriteLine(
                 cancellation.IsCancellationRequested ? "interrupted" : $"error: it has not ended in {limit}");
             code = 1;
         }
         catch (Exception e) when (e is NativeLibraryMissingException or GoalMissedException)
         {
-            await Console.Error.WriteLineAsync($"error: {e.Message}");
+            Console.Error.WriteLine($"error: {e.Message}");
             code = 1;
         }
 

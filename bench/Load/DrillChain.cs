@@ -32,7 +32,7 @@ internal sealed class DrillChain(PreconfCloud cloud, CancellationToken cancellat
         }
         catch (Exception exception) when (exception is InvalidOperationException or OperationCanceledException)
         {
-            await Console.Error.WriteLineAsync($"failed: {exception.Message}");
+            Console.Error.WriteLine($"failed: {exception.Message}");
             return 1;
         }
     }

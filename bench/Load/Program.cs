@@ -72,32 +72,32 @@ silos.SetAction(async (arguments, cancellation) =>
     bool isAzure = arguments.GetValue(azurite);
     if ((hasStandby && isAzure) || ((hasStandby || isAzure) && (arguments.GetResult(database) is { Implicit: false } || arguments.GetValue(outage) is not null)))
     {
-        await Console.Error.WriteLineAsync("error: more than one store is named\n       give --database, or --azurite, or --failovers and --restore");
+        Console.Error.WriteLine("error: more than one store is named\n       give --database, or --azurite, or --failovers and --restore");
         return 2;
     }
 
     if (!hasStandby && !isAzure && arguments.GetRequiredValue(database).Length == 0)
     {
-        await Console.Error.WriteLineAsync("error: no database is named\n       give --database, or set PRECONF_DATABASE, such as 'Host=127.0.0.1;Username=preconf;Password=...;Database=preconf'");
+        Console.Error.WriteLine("error: no database is named\n       give --database, or set PRECONF_DATABASE, such as 'Host=127.0.0.1;Username=preconf;Password=...;Database=preconf'");
         return 2;
     }
 
     if (Array.Find([arguments.GetRequiredValue(program), arguments.GetValue(nextProgram)], file => file is { Exists: false }) is { } missing)
     {
-        await Console.Error.WriteLineAsync($"error: there is no program {missing.FullName}\n       build it with: dotnet publish Host -c Release");
+        Console.Error.WriteLine($"error: there is no program {missing.FullName}\n       build it with: dotnet publish Host -c Release");
         return 2;
     }
 
     if (arguments.GetValue(outage) is not null && (arguments.GetValue(stopDatabase) is null || arguments.GetValue(startDatabase) is null))
     {
-        await Console.Error.WriteLineAsync("error: --database-outage needs --stop-database and --start-database\n       such as 'pg_ctl -D FOLDER stop -m immediate' and 'pg_ctl -D FOLDER -w start'");
+        Console.Error.WriteLine("error: --database-outage needs --stop-database and --start-database\n       such as 'pg_ctl -D FOLDER stop -m immediate' and 'pg_ctl -D FOLDER -w start'");
         return 2;
     }
 
     await using DrillDatabase? servers = hasStandby ? await DrillDatabase.StartAsync() : null;
     if (hasStandby && servers is null)
     {
-        await Console.Error.WriteLineAsync("error: PostgreSQL is not installed\n       the drill looks for its programs in /usr/lib/postgresql");
+        Console.Error.WriteLine("error: PostgreSQL is not installed\n       the drill looks for its programs in /usr/lib/postgresql");
         return 2;
     }
 

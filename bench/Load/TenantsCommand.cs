@@ -20,7 +20,7 @@ internal static class TenantsCommand
             await using PostgreSqlServer? own = named.Length == 0 ? await PostgreSqlServer.StartAsync() : null;
             if (named.Length == 0 && own is null)
             {
-                await Console.Error.WriteLineAsync("error: install PostgreSQL, or give --database");
+                Console.Error.WriteLine("error: install PostgreSQL, or give --database");
                 return 2;
             }
 

@@ -37,7 +37,7 @@ internal sealed class TenantsRun(SiloRunOptions options, bool isShort) : IDispos
         _token = cancellationToken;
         if (await ClusterTables.CreateAsync(options.Database, _token) is { } fault)
         {
-            await Console.Error.WriteLineAsync($"the database cannot be used: {fault}");
+            Console.Error.WriteLine($"the database cannot be used: {fault}");
             return 2;
         }
 

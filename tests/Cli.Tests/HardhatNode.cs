@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using Cloud.Harness;
 using Cloud.L1.Client;
 using Cloud.L1.JsonRpc;
 
@@ -27,7 +26,7 @@ internal sealed class HardhatNode : IDisposable
 
     public L1Client Client { get; }
 
-    /// <summary>Starts one, or skips the test where Hardhat or Node.js 22 is missing.</summary>
+    /// <summary>Starts one, or skips the test where Hardhat is missing.</summary>
     public static async Task<HardhatNode> StartAsync(CancellationToken cancellationToken)
     {
         string root = AppContext.BaseDirectory;
@@ -37,18 +36,11 @@ internal sealed class HardhatNode : IDisposable
         }
 
         string folder = Path.Combine(root, "tests", "amsterdam");
-        string installed = Path.Combine(root, "artifacts", "tools", "node22", "bin", "node");
-        string node = File.Exists(installed) ? installed : "node";
         Assert.SkipUnless(
             Directory.Exists(Path.Combine(folder, "node_modules")),
             "Hardhat is not installed; run npm ci in tests/amsterdam");
-        (_, string version, _) = await Command.RunAsync(
-            folder, new Dictionary<string, string?>(), node, ["-p", "process.versions.node"]);
-        Assert.SkipUnless(
-            Version.Parse(version.Trim()).Major >= 22,
-            "Hardhat needs Node.js 22; ./test.sh installs it with micromamba");
 
-        Process process = Process.Start(new ProcessStartInfo(node, ["hardhat.mjs"])
+        Process process = Process.Start(new ProcessStartInfo("node", ["hardhat.mjs"])
         {
             WorkingDirectory = folder,
             RedirectStandardInput = true,

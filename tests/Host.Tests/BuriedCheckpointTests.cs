@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.Net.Http.Json;
 using Cloud.Deployment.Folders;
 using Cloud.L1.Blobs;
 using Cloud.L1.Contracts;

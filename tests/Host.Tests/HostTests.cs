@@ -220,8 +220,8 @@ public sealed class HostTests : IDisposable
     }
 
     [Theory]
-    [InlineData("node", "Node.js is missing", "install Node.js 20 or newer")]
-    [InlineData("dotnet", "the .NET SDK is missing", "install .NET SDK 10")]
+    [InlineData("node", "Node.js is missing", "install Node.js 26 or newer")]
+    [InlineData("dotnet", "the .NET SDK is missing", "install .NET SDK 11")]
     public async Task The_script_names_a_tool_that_is_missing_and_where_it_comes_from(string tool, string sentence, string remedy)
     {
         string path = Path.Combine(_data, "path");

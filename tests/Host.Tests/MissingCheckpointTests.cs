@@ -1,4 +1,3 @@
-using System.Net.Http.Json;
 using Cloud.Deployment.Folders;
 using Cloud.Duties.Alarms;
 using Cloud.L1.Contracts;

@@ -67,7 +67,7 @@ cat >"$work/Weakened.csproj" <<PROJECT
 <Project Sdk="Microsoft.NET.Sdk">
   <PropertyGroup>
     <OutputType>Exe</OutputType>
-    <TargetFramework>net10.0</TargetFramework>
+    <TargetFramework>net11.0</TargetFramework>
     <AssemblyName>Cloud.Protocol.Tests</AssemblyName>
     <Nullable>annotations</Nullable>
     <ImplicitUsings>enable</ImplicitUsings>

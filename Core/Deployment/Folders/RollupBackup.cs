@@ -139,7 +139,7 @@ public static class RollupBackup
         string file = Path.Combine(dataFolder, SignFromFile);
         try
         {
-            return File.Exists(file) ? JsonDocument.Parse(DurableFile.Read(file)).RootElement.GetProperty("slot").GetUInt64() : 0;
+            return File.Exists(file) ? JsonElement.Parse(DurableFile.Read(file)).GetProperty("slot").GetUInt64() : 0;
         }
         catch (Exception exception) when (exception is JsonException or InvalidOperationException or KeyNotFoundException or FormatException)
         {

@@ -171,7 +171,7 @@ public sealed class IngestSubject : ISubject
         await sending;
         foreach ((string reason, int count) in senders.SelectMany(static sender => sender.Refusals))
         {
-            await Console.Error.WriteLineAsync($"{rate}/s: {count} refused: {reason}");
+            Console.Error.WriteLine($"{rate}/s: {count} refused: {reason}");
         }
 
         cancellation.ThrowIfCancellationRequested();

@@ -41,7 +41,7 @@ internal static class AgeCommand
                 : size.FindFault();
             if (fault is not null)
             {
-                await Console.Error.WriteLineAsync($"error: {fault}\n       see ./load.sh age --help");
+                Console.Error.WriteLine($"error: {fault}\n       see ./load.sh age --help");
                 return 2;
             }
 
@@ -56,7 +56,7 @@ internal static class AgeCommand
             }
             catch (Exception failure) when (failure is IOException or TimeoutException)
             {
-                await Console.Error.WriteLineAsync($"error: {failure.Message}");
+                Console.Error.WriteLine($"error: {failure.Message}");
                 return 1;
             }
             finally

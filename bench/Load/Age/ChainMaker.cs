@@ -52,7 +52,7 @@ internal static class ChainMaker
                 if (Stopwatch.GetElapsedTime(reported) > ReportInterval)
                 {
                     reported = Stopwatch.GetTimestamp();
-                    await Console.Error.WriteLineAsync(Invariant($"  block {maker.Head.Number} of {size.Blocks}"));
+                    Console.Error.WriteLine(Invariant($"  block {maker.Head.Number} of {size.Blocks}"));
                 }
             }
 

@@ -115,7 +115,7 @@ internal static class ChaosCommand
     {
         if (Environment.GetEnvironmentVariable("DRIVEN_CLOCK") is null)
         {
-            await Console.Error.WriteLineAsync("error: the drill runs in driven time\n       use ./load.sh");
+            Console.Error.WriteLine("error: the drill runs in driven time\n       use ./load.sh");
             return 2;
         }
 

@@ -1,4 +1,3 @@
-using System.Net.Http.Json;
 using System.Text.Json.Nodes;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;

@@ -1,4 +1,3 @@
-using System.Net.Http.Json;
 using Cloud.Deployment.Folders;
 using Cloud.L1.Keys;
 using Cloud.Load.Age;

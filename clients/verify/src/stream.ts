@@ -5,7 +5,7 @@ import { bytesToHex, hexToBytes } from '@noble/hashes/utils.js';
 import { decodeFrame, flashHash, version, type Base, type Diff, type Frame } from './ssz.js';
 import { encode, natural, orderedRoot } from './trie.js';
 
-const usage = `Usage: node --experimental-websocket --import tsx src/stream.ts --stream ws://HOST/flashblocks --rpc http://HOST/ --chunks N [--disconnect SHARE] [--brotli] [--seed N]
+const usage = `Usage: node --import tsx src/stream.ts --stream ws://HOST/flashblocks --rpc http://HOST/ --chunks N [--disconnect SHARE] [--brotli] [--seed N]
        [--ssz] [--unmerged] [--full-metadata]
 
 Follows the flashblock stream for N whole chunks, knowing nothing but the stream: recomputes the block hash and parent_flash_hash of every frame,

@@ -548,7 +548,9 @@ class Walk {
 /** Whether all keys signed a message together, or one proves that its secret is known; as in Ethereum's consensus layer. */
 function verifyBls(purpose: 'SIG' | 'POP', signature: Uint8Array, message: Uint8Array, keys: Uint8Array[]): boolean {
   try {
-    return bls12_381.verify(signature, message, bls12_381.aggregatePublicKeys(keys), { DST: `BLS_${purpose}_BLS12381G2_XMD:SHA-256_SSWU_RO_POP_` });
+    const bls = bls12_381.longSignatures;
+    const point = bls.hash(message, `BLS_${purpose}_BLS12381G2_XMD:SHA-256_SSWU_RO_POP_`);
+    return bls.verify(signature, point, bls.aggregatePublicKeys(keys));
   } catch {
     return false;
   }
@@ -614,11 +616,11 @@ function recover(digest: Uint8Array, signature: Uint8Array): string | null {
     return null;
   }
   try {
-    const parsed = secp256k1.Signature.fromCompact(signature.subarray(0, 64));
+    const parsed = secp256k1.Signature.fromBytes(signature.subarray(0, 64), 'compact');
     if (parsed.hasHighS()) {
       return null;
     }
-    return toHex(keccak_256(parsed.addRecoveryBit(parity).recoverPublicKey(digest).toRawBytes(false).subarray(1)).subarray(12));
+    return toHex(keccak_256(parsed.addRecoveryBit(parity).recoverPublicKey(digest).toBytes(false).subarray(1)).subarray(12));
   } catch {
     return null;
   }

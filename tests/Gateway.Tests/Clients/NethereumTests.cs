@@ -14,7 +14,7 @@ public sealed class NethereumTests
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    [Fact(Timeout = 300_000)]
+    [Fact]
     public async Task Transactions_follow_each_other_and_what_a_receipt_tells_can_be_read()
     {
         await using TestChain chain = await TestChain.StartAsync(TimeProvider.System);

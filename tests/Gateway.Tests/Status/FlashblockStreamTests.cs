@@ -29,7 +29,7 @@ public sealed class FlashblockStreamTests
         int chunks = int.Parse(Environment.GetEnvironmentVariable(ChunksVariable) ?? "4", System.Globalization.CultureInfo.InvariantCulture);
         await using StatusChain chain = await StatusChain.StartAsync();
         ProcessStartInfo start = new("node") { WorkingDirectory = Path.Combine(root, "clients/verify"), RedirectStandardOutput = true, RedirectStandardError = true };
-        foreach (string argument in (string[])["--no-warnings", "--experimental-websocket", "--import", "tsx", "src/stream.ts", "--stream", $"ws://{chain.Address.Authority}/flashblocks", "--rpc", chain.Address.ToString(), "--chunks", $"{chunks}", "--disconnect", "0.15"])
+        foreach (string argument in (string[])["--no-warnings", "--import", "tsx", "src/stream.ts", "--stream", $"ws://{chain.Address.Authority}/flashblocks", "--rpc", chain.Address.ToString(), "--chunks", $"{chunks}", "--disconnect", "0.15"])
         {
             start.ArgumentList.Add(argument);
         }

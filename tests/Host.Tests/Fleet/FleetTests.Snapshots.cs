@@ -1,4 +1,3 @@
-using System.Net.Http.Json;
 using System.Text.Json;
 using Cloud.Host.Fleet;
 using Cloud.Host.Tests.Repair;

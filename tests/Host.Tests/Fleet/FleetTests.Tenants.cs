@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.IO.Compression;
 using System.Net;
-using System.Net.Http.Json;
 using System.Text.Json;
 using Cloud.Deployment.Folders;
 using Cloud.Gateway.Tests.Keys;

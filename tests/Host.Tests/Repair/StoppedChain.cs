@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.Net.Http.Json;
 using Cloud.Deployment.Folders;
 using Cloud.Execution.State;
 using Cloud.Protocol.Crypto;

@@ -19,7 +19,8 @@ public abstract class ContractTest(OrleansCluster orleans)
                 return Task.CompletedTask;
             });
             Task trial = contract(world);
-            Assert.True(await Task.WhenAny(trial, Task.Delay(Deadline)) == trial, $"Not over within {Deadline}; noted: {string.Join(" | ", world.Stage.Notes)}");
+            await trial.WaitAsync(Deadline).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            Assert.True(trial.IsCompleted, $"Not over within {Deadline}; noted: {string.Join(" | ", world.Stage.Notes)}");
             await trial;
             return;
         }
