@@ -226,7 +226,8 @@ public sealed class SuccessorScenarios
         /// <summary>The proposal without it.</summary>
         internal Proposal Empty { get; }
 
-        internal bool HasChunkInAnyChain => _pipeline.Replicas.Keys.Any(silo => _pipeline.Chunks(silo, Faulty).Count > 0);
+        internal bool HasChunkInAnyChain =>
+            _pipeline.Replicas.Keys.Any(silo => _pipeline.Chunks(silo, Faulty).Count > 0);
 
         /// <summary>Waits for a second of the honest slot.</summary>
         internal Task At(double second) => _pipeline.UntilSlot(Honest, TimeSpan.FromSeconds(second));

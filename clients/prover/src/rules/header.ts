@@ -81,8 +81,8 @@ export const mostTransactions = 65_536;
 /** A block as Ethereum encodes it. */
 export function decodeBlock(item: rlp.Item): Block {
   const [header, list] = rlp.readList(item, 4);
-  // A copy, since a view would hold all that a gateway has sent with it.
-  const transactions = list && Buffer.from(list);
+  // A copy, since a view would hold all that a gateway has sent with it. Buffer.from would share a pool.
+  const transactions = list && Buffer.from(new Uint8Array(list).buffer);
   return {
     header: decodeHeader(header),
     transactions: rlp.readList(transactions, mostTransactions).map((tx) => rlp.isList(tx) ? tx : rlp.readBytes(tx)),
