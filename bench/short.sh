@@ -55,7 +55,7 @@ if [ $drills = yes ]; then
   run committee "$driven" "${load[@]}" committee --validators 4 --exits 1 --slot 6
   run forks "$driven" "${load[@]}" governance forks
   run kills "$driven" "${load[@]}" kills --kills 1 --tps 5
-  run operators "$driven" "${load[@]}" operators --short --faults none --tps 4 --seconds 1
+  run operators "$driven" "${load[@]}" operators --short --faults none --tps 4 --seconds 4
   run outage "$driven" "${load[@]}" outage --seconds 18 --tps 5
   run overload "$driven" "${load[@]}" overload --validators 4 --best 10 --seconds 12
   run quiet-rollup "$driven" "${load[@]}" quiet

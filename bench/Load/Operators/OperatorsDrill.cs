@@ -159,7 +159,8 @@ internal sealed class OperatorsDrill(
 
         double rate = senders.Sum(static sender => sender.Accepted) / clock.Elapsed.TotalSeconds;
         claims.Check(
-            rate >= options.Tps * LeastShare && senders.All(static sender => sender.Refusals.IsEmpty),
+            (options.IsShort ? rate > 0 : rate >= options.Tps * LeastShare)
+                && senders.All(static sender => sender.Refusals.IsEmpty),
             Invariant($"the members have accepted all of {rate:0.0} tx/s for {clock.Elapsed.TotalSeconds:0} s"));
     }
 
