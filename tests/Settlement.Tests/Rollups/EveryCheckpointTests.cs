@@ -256,6 +256,7 @@ public sealed class EveryCheckpointTests : IAsyncLifetime
             JsonDocument.Parse(await CloudAsync(["claim", "--json", "--data", folder, .. l1, .. more]));
         Assert.Equal(balance, UInt256.Parse(claimed.RootElement.GetProperty("wei").GetString()!));
         await _anvil.AskAsync("evm_revert", before);
+        _anvil.ForgetNonce();
     }
 
     /// <summary>Runs a command that must succeed, and returns its output.</summary>
