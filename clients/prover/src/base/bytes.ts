@@ -13,6 +13,9 @@ export function asBuffer(bytes: Uint8Array): Buffer {
   return bytes.length <= 64 ? Buffer.from(bytes) : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
 }
 
+/** A copy with memory of its own. A short one from Buffer.from would hold a whole pool. */
+export const copyOf = (bytes: Uint8Array): Buffer => Buffer.from(new Uint8Array(bytes).buffer);
+
 export const toHex = (bytes: Uint8Array): Hex => `0x${asBuffer(bytes).toString('hex')}`;
 
 export function fromHex(text: unknown): Buffer {

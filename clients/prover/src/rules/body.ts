@@ -1,7 +1,7 @@
 // The checkpoints in a frame.
 import { setImmediate } from 'node:timers/promises';
 import { brotliDecompressSync } from 'node:zlib';
-import type { Hex } from '../base/bytes.js';
+import { copyOf, type Hex } from '../base/bytes.js';
 import { hashOf, keccak } from '../base/crypto.js';
 import { demand, Malformed } from '../base/errors.js';
 import * as rlp from '../base/rlp.js';
@@ -55,7 +55,7 @@ const capacityOf = ({ gasUsed }: Header): number =>
 
 export function blockOf(chunk: rlp.Item): Block {
   // A copy, since a thread would get the whole body with a view of it.
-  const [, , item, list] = rlp.readList(Buffer.from(chunk), 4);
+  const [, , item, list] = rlp.readList(copyOf(chunk), 4);
   const header = decodeHeader(item);
   return { header, transactions: rlp.readList(list, capacityOf(header)).map(rlp.readBytes) };
 }

@@ -1,4 +1,4 @@
-import { noBytes, toHex, zeroHash, type Hex } from '../base/bytes.js';
+import { copyOf, noBytes, toHex, zeroHash, type Hex } from '../base/bytes.js';
 import { hashOf, sha256 } from '../base/crypto.js';
 import { demand } from '../base/errors.js';
 import * as rlp from '../base/rlp.js';
@@ -81,8 +81,8 @@ export const mostTransactions = 65_536;
 /** A block as Ethereum encodes it. */
 export function decodeBlock(item: rlp.Item): Block {
   const [header, list] = rlp.readList(item, 4);
-  // A copy, since a view would hold all that a gateway has sent with it. Buffer.from would share a pool.
-  const transactions = list && Buffer.from(new Uint8Array(list).buffer);
+  // A copy, since a view would hold all that a gateway has sent with it.
+  const transactions = list && copyOf(list);
   return {
     header: decodeHeader(header),
     transactions: rlp.readList(transactions, mostTransactions).map((tx) => rlp.isList(tx) ? tx : rlp.readBytes(tx)),
