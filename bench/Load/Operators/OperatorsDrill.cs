@@ -158,9 +158,11 @@ internal sealed class OperatorsDrill(
         }
 
         double rate = senders.Sum(static sender => sender.Accepted) / clock.Elapsed.TotalSeconds;
+
+        // A short run may lack one second of its load, since each sender has only a few transactions in it.
+        double least = options.Tps * LeastShare * (options.IsShort ? 1 - (1 / clock.Elapsed.TotalSeconds) : 1);
         claims.Check(
-            (options.IsShort ? rate > 0 : rate >= options.Tps * LeastShare)
-                && senders.All(static sender => sender.Refusals.IsEmpty),
+            rate > 0 && rate >= least && senders.All(static sender => sender.Refusals.IsEmpty),
             Invariant($"the members have accepted all of {rate:0.0} tx/s for {clock.Elapsed.TotalSeconds:0} s"));
     }
 

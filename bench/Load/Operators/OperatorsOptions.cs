@@ -15,6 +15,6 @@ internal sealed record OperatorsOptions(
     /// <summary>How the rollup takes transactions in.</summary>
     internal IngestMode Ingest { get; init; }
 
-    /// <summary>Whether the drill neither waits for each member's slot nor judges rate and latency.</summary>
+    /// <summary>Whether the drill neither waits for each member's slot nor judges latency.</summary>
     internal bool IsShort { get; init; }
 }
