@@ -115,10 +115,10 @@ internal sealed class SafeDeployment : IAsyncDisposable
 
     /// <summary>How many transactions an account has sent on L1.</summary>
     public async Task<ulong> SentAsync(TestAccount account) =>
-        (await L1.Client.GetNonceAsync(account.Address, BlockTag.Pending, _token)).Require();
+        await L1.Client.GetNonceAsync(account.Address, BlockTag.Pending, _token);
 
     public async Task<UInt256> BalanceAsync(Address account) =>
-        (await L1.Client.GetBalanceAsync(account, BlockTag.Latest, _token)).Require();
+        await L1.Client.GetBalanceAsync(account, BlockTag.Latest, _token);
 
     public async ValueTask DisposeAsync()
     {

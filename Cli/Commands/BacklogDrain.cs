@@ -106,12 +106,8 @@ internal sealed class BacklogDrain(Terminal terminal, GatewayClient gateway, Pay
         if (_poster is null)
         {
             L1Client client = new(payer.Rpc);
-            if (await L1Options.OpenAsync(terminal, client, payer.Key, cancellationToken).ConfigureAwait(false)
-                is not { } sender)
-            {
-                return ExitCode.Unusable;
-            }
-
+            L1Sender sender =
+                await L1Options.OpenAsync(terminal, client, payer.Key, cancellationToken).ConfigureAwait(false);
             _poster = new(new ContractCaller(sender, client, rollup), payer.Key);
         }
 

@@ -130,20 +130,16 @@ internal sealed class ChallengeCommand(Terminal terminal)
         Uri beacon = L1Options.Beacon(arguments.GetValue(_beacon))
             ?? L1Options.Servers(arguments.GetValue(_payer.L1))![0];
         using BeaconBlobSource blobs = new(new BeaconOptions { Endpoint = beacon }, terminal.Time);
-        SlotOnL1 slot = rollup.L1.Require(await SlotOnL1.ReadAsync(
+        SlotOnL1 slot = await SlotOnL1.ReadAsync(
             client,
             blobs,
             promise.Proof.Context,
             rollup.Deployed,
             arguments.GetValue(_deploymentBlock),
             promise.Slot,
-            cancellationToken).ConfigureAwait(false));
-        if (await L1Options.OpenAsync(terminal, client, payer.Key, cancellationToken).ConfigureAwait(false)
-            is not L1Sender sender)
-        {
-            return ExitCode.Unusable;
-        }
-
+            cancellationToken).ConfigureAwait(false);
+        L1Sender sender =
+            await L1Options.OpenAsync(terminal, client, payer.Key, cancellationToken).ConfigureAwait(false);
         bool isDryRun = arguments.GetValue(_dryRun);
         PromiseChallenge challenge = new(promise, slot, sender, isDryRun);
         ChallengeReport report = new(terminal, promise, isDryRun, arguments.GetValue(_json));

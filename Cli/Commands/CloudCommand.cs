@@ -1,4 +1,6 @@
 using System.CommandLine;
+using System.CommandLine.Invocation;
+using Cloud.L1.JsonRpc;
 using Cloud.Cli.CommandLine;
 using Spectre.Console;
 
@@ -23,8 +25,11 @@ internal static class CloudCommand
             return ExitCode.Unusable;
         }
 
+        RootCommand root = Create(terminal);
+        ReportFailuresOfL1(root, terminal);
+
         // By default, a value that begins with @ would name a file of arguments.
-        ParseResult parsed = Create(terminal).Parse(
+        ParseResult parsed = root.Parse(
             arguments.Length == 0 ? ["--help"] : arguments,
             new ParserConfiguration { ResponseFileTokenReplacer = null });
         if (parsed.Errors.Count > 0)
@@ -35,6 +40,30 @@ internal static class CloudCommand
         }
 
         return await parsed.InvokeAsync(new InvocationConfiguration { Output = output, Error = errors }).ConfigureAwait(false);
+    }
+
+    /// <summary>Lets a command and those below it end with a message and an exit code if L1 fails.</summary>
+    private static void ReportFailuresOfL1(Command command, Terminal terminal)
+    {
+        if (command.Action is AsynchronousCommandLineAction action)
+        {
+            command.SetAction(async (arguments, token) =>
+            {
+                try
+                {
+                    return await action.InvokeAsync(arguments, token).ConfigureAwait(false);
+                }
+                catch (L1Exception exception)
+                {
+                    return L1Options.Fail(terminal, exception.Failure);
+                }
+            });
+        }
+
+        foreach (Command below in command.Subcommands)
+        {
+            ReportFailuresOfL1(below, terminal);
+        }
     }
 
     /// <summary>Makes the tree of all commands.</summary>

@@ -211,12 +211,7 @@ internal static class DeployCommand
     private static async Task<int?> CheckNetworkAsync(
         Terminal terminal, L1Client client, L1Network network, CancellationToken cancellationToken)
     {
-        if (!(await client.GetChainIdAsync(cancellationToken).ConfigureAwait(false))
-            .TryGet(out ulong chainId, out L1Failure? failure))
-        {
-            return L1Options.Fail(terminal, failure);
-        }
-
+        ulong chainId = await client.GetChainIdAsync(cancellationToken).ConfigureAwait(false);
         if (chainId == (ulong)network)
         {
             return null;
@@ -251,13 +246,7 @@ internal static class DeployCommand
             return null;
         }
 
-        if (!(await client.GetChainIdAsync(cancellationToken).ConfigureAwait(false))
-            .TryGet(out ulong l1ChainId, out L1Failure? failure))
-        {
-            _ = L1Options.Fail(terminal, failure);
-            return null;
-        }
-
+        ulong l1ChainId = await client.GetChainIdAsync(cancellationToken).ConfigureAwait(false);
         RollupKeys? keys = RollupKeys.Peek(Path.Combine(folder, RollupKeys.FileName), password);
         RollupPlan plan = request.Plan.For(l1ChainId).Resuming(folder) with
         {
@@ -304,9 +293,9 @@ internal static class DeployCommand
         (Address payer, string folder) = (request.Payer!.Address, request.Data.FullName);
 
         // Of one block, so that a step is either missing from the balance or still owed.
-        BlockTag block = BlockTag.Of((await client.GetHeadAsync(token).ConfigureAwait(false)).OrThrow().Number);
-        ulong nonce = (await client.GetNonceAsync(payer, block, token).ConfigureAwait(false)).OrThrow();
-        UInt256 balance = (await client.GetBalanceAsync(payer, block, token).ConfigureAwait(false)).OrThrow();
+        BlockTag block = BlockTag.Of((await client.GetHeadAsync(token).ConfigureAwait(false)).Number);
+        ulong nonce = await client.GetNonceAsync(payer, block, token).ConfigureAwait(false);
+        UInt256 balance = await client.GetBalanceAsync(payer, block, token).ConfigureAwait(false);
         DeploymentRecord? record = DeploymentRecord.Load(folder);
         if (record is not null && record.Payer != payer)
         {
@@ -317,7 +306,7 @@ internal static class DeployCommand
         string journal = Path.Combine(folder, DeploymentRecord.JournalFileName);
         int paid = record is null ? 0 : SendJournal.CountBelow(journal, payer, nonce);
         DeploymentQuote rest =
-            (await DeploymentQuote.ReadAsync(client, plan, folder, paid, token).ConfigureAwait(false)).OrThrow();
+            await DeploymentQuote.ReadAsync(client, plan, folder, paid, token).ConfigureAwait(false);
 
         // A transaction bids twice the base fee, and L1 takes it only if the sender could pay that.
         UInt256 needed = rest.Value + (rest.Fees * 2UL);

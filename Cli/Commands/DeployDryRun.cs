@@ -2,7 +2,6 @@ using System.Globalization;
 using Cloud.Deployment.Plans;
 using Cloud.Deployment.Provisioning;
 using Cloud.L1.Client;
-using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Primitives;
 using Cloud.Silo.Rollups;
 using Spectre.Console;
@@ -33,12 +32,8 @@ internal static class DeployDryRun
             terminal.Warn(warning);
         }
 
-        if (!(await DeploymentQuote.ReadAsync(client, plan, data, cancellationToken).ConfigureAwait(false))
-            .TryGet(out DeploymentQuote? quote, out L1Failure? failure))
-        {
-            return L1Options.Fail(terminal, failure);
-        }
-
+        DeploymentQuote quote =
+            await DeploymentQuote.ReadAsync(client, plan, data, cancellationToken).ConfigureAwait(false);
         OperatingCost operation = quote.Operation!;
         if (isJson)
         {

@@ -55,8 +55,8 @@ internal static class GovernCommand
             arguments,
             async (rollup, state) =>
             {
-                GovernanceDetails details = rollup.L1.Require(
-                    await new GovernanceReader(rollup.L1.Client, rollup.Address).ReadDetailsAsync(state.Block, token));
+                GovernanceDetails details =
+                    await new GovernanceReader(rollup.L1.Client, rollup.Address).ReadDetailsAsync(state.Block, token);
                 if (arguments.GetValue(options.Json))
                 {
                     terminal.Json(GovernReport.Document(state, details));

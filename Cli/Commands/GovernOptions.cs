@@ -83,7 +83,7 @@ internal sealed class GovernOptions(Terminal terminal)
                 return refusal.Report(terminal);
             }
 
-            return l1.Require(await new GovernanceReader(l1.Client, address).ReadAsync(cancellationToken)) is { } state
+            return await new GovernanceReader(l1.Client, address).ReadAsync(cancellationToken) is { } state
                 ? await run(rollup, state)
                 : rollup.Lacks("governance").Report(terminal);
         }

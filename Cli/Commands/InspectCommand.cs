@@ -53,20 +53,9 @@ internal static class InspectCommand
         }
 
         L1Client client = new(rpc);
-        L1Failure? failure;
-        if (!(await client.GetHeadAsync(cancellationToken).ConfigureAwait(false))
-            .TryGet(out L1Block? head, out failure))
-        {
-            return L1Options.Fail(terminal, failure);
-        }
-
-        ulong newest = head.Number;
+        ulong newest = (await client.GetHeadAsync(cancellationToken).ConfigureAwait(false)).Number;
         ulong from = deployment?.DeploymentBlock ?? (newest > SearchedBlocks ? newest - SearchedBlocks : 0);
-        if (!(await RollupInspection.ReadAsync(client, contract, checkpoints, from, cancellationToken).ConfigureAwait(false)).TryGet(out RollupInspection? found, out failure))
-        {
-            return L1Options.Fail(terminal, failure);
-        }
-
+        RollupInspection found = await RollupInspection.ReadAsync(client, contract, checkpoints, from, cancellationToken).ConfigureAwait(false);
         if (deployment is not null && found.Deployed.Contradicts(deployment.Genesis))
         {
             terminal.Fail(
@@ -75,12 +64,8 @@ internal static class InspectCommand
             return ExitCode.Unusable;
         }
 
-        if (!(await new GovernanceReader(client, contract).ReadAsync(cancellationToken).ConfigureAwait(false))
-            .TryGet(out GovernanceState? governance, out failure))
-        {
-            return L1Options.Fail(terminal, failure);
-        }
-
+        GovernanceState? governance =
+            await new GovernanceReader(client, contract).ReadAsync(cancellationToken).ConfigureAwait(false);
         UInt256? unbacked = UnbackedOf(found, deployment?.Genesis);
         if (isJson)
         {

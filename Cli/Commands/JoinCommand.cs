@@ -151,19 +151,10 @@ internal sealed class JoinCommand(Terminal terminal)
     private async Task<int> FundAsync(
         L1Client l1, IL1Signer payer, RollupKeys keys, UInt256 wei, CancellationToken token)
     {
-        if (await L1Options.OpenAsync(terminal, l1, payer, token).ConfigureAwait(false) is not { } sender)
-        {
-            return ExitCode.Unusable;
-        }
-
+        L1Sender sender = await L1Options.OpenAsync(terminal, l1, payer, token).ConfigureAwait(false);
         foreach ((_, Address key) in PayersOf(keys))
         {
-            if (!(await l1.GetBalanceAsync(key, BlockTag.Latest, token).ConfigureAwait(false))
-                .TryGet(out UInt256 balance, out L1Failure? failure))
-            {
-                return L1Options.Fail(terminal, failure);
-            }
-
+            UInt256 balance = await l1.GetBalanceAsync(key, BlockTag.Latest, token).ConfigureAwait(false);
             if (balance < wei
                 && await sender.SendAsync(new L1Request(key, default, wei - balance), token).ConfigureAwait(false)
                     is not SenderOutcome.Mined and var outcome)

@@ -55,16 +55,11 @@ internal static class L1Options
         return null;
     }
 
-    /// <summary>Sends transactions on a chain; null where it does not answer, and that was said.</summary>
-    public static async Task<L1Sender?> OpenAsync(Terminal terminal, L1Client chain, IL1Signer key, CancellationToken cancellationToken)
+    /// <summary>Sends transactions on a chain.</summary>
+    public static async Task<L1Sender> OpenAsync(Terminal terminal, L1Client chain, IL1Signer key, CancellationToken token)
     {
-        if ((await chain.GetChainIdAsync(cancellationToken).ConfigureAwait(false)).TryGet(out ulong chainId, out L1Failure? failure))
-        {
-            return new L1Sender(chain, key, chainId, MineLimit, Poll, terminal.Time);
-        }
-
-        Fail(terminal, failure);
-        return null;
+        ulong chainId = await chain.GetChainIdAsync(token).ConfigureAwait(false);
+        return new L1Sender(chain, key, chainId, MineLimit, Poll, terminal.Time);
     }
 
     /// <summary>Says that L1 did not do its part.</summary>

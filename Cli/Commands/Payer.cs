@@ -36,6 +36,10 @@ internal sealed record Payer(FailoverJsonRpc Rpc, IL1Signer Key) : IDisposable
         {
             return exception.Refusal.Report(terminal);
         }
+        catch (L1Exception exception)
+        {
+            return L1Options.Fail(terminal, exception.Failure);
+        }
     }
 
     /// <inheritdoc/>

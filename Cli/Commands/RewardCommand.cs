@@ -3,7 +3,6 @@ using System.CommandLine;
 using Cloud.Cli.CommandLine;
 using Cloud.Cli.Funds;
 using Cloud.L1.Client;
-using Cloud.L1.JsonRpc;
 using Cloud.L1.Sending;
 using Cloud.Protocol.Inputs;
 using Cloud.Protocol.Primitives;
@@ -88,11 +87,8 @@ internal static class RewardCommand
                 return refusal.Report(terminal);
             }
 
-            if (await L1Options.OpenAsync(terminal, client, paying.Key, cancellationToken).ConfigureAwait(false) is not { } sender)
-            {
-                return ExitCode.Unusable;
-            }
-
+            L1Sender sender =
+                await L1Options.OpenAsync(terminal, client, paying.Key, cancellationToken).ConfigureAwait(false);
             UInt256 reward = arguments.GetValue(amount)!.Value;
             (SenderOutcome outcome, Address? fund) = await new PublicationFund(sender, client)
                 .CreateAsync(contract, reward, (ushort)(arguments.GetValue(lateShare) ?? DefaultLateShare), arguments.GetValue(money) ?? default, cancellationToken).ConfigureAwait(false);
@@ -158,36 +154,23 @@ internal static class RewardCommand
             CancellationToken cancellationToken)
         {
             (L1Client client, Address contract) = (found.L1.Client, found.Address);
-            if (!(await client.GetHeadAsync(cancellationToken).ConfigureAwait(false))
-                .TryGet(out L1Block? head, out L1Failure? failure))
-            {
-                return L1Options.Fail(terminal, failure);
-            }
-
-            ulong newest = head.Number;
+            ulong newest = (await client.GetHeadAsync(cancellationToken).ConfigureAwait(false)).Number;
             ulong from = Math.Max(deploymentBlock, newest - Math.Min(newest, SearchedBlocks));
-            if (!(await new ProvenCheckpointReader(client, contract, found.Deployed.Clock).ReadAsync(from, cancellationToken: cancellationToken).ConfigureAwait(false)).TryGet(out ImmutableArray<ProvenCheckpoint> proven, out failure))
-            {
-                return L1Options.Fail(terminal, failure);
-            }
+            ImmutableArray<ProvenCheckpoint> proven =
+                await new ProvenCheckpointReader(client, contract, found.Deployed.Clock)
+                .ReadAsync(from, cancellationToken: cancellationToken).ConfigureAwait(false);
 
             Address payingFund = arguments.GetValue(fund)!.Value;
-            if (!(await PublicationFund.FindRollupAsync(client, payingFund, cancellationToken).ConfigureAwait(false)).TryGet(out Address? paysFor, out failure))
-            {
-                return L1Options.Fail(terminal, failure);
-            }
-
+            Address? paysFor =
+                await PublicationFund.FindRollupAsync(client, payingFund, cancellationToken).ConfigureAwait(false);
             if (paysFor != contract)
             {
                 terminal.Fail($"{payingFund} is no fund of the rollup {contract}", $"name the address that {Launcher.Cli} reward offer printed");
                 return ExitCode.Unusable;
             }
 
-            if (await L1Options.OpenAsync(terminal, client, paying.Key, cancellationToken).ConfigureAwait(false) is not { } sender)
-            {
-                return ExitCode.Unusable;
-            }
-
+            L1Sender sender =
+                await L1Options.OpenAsync(terminal, client, paying.Key, cancellationToken).ConfigureAwait(false);
             (ImmutableArray<PublicationReward> paid, string? problem) = await new PublicationFund(sender, client).ClaimAsync(payingFund, proven, cancellationToken).ConfigureAwait(false);
             Report(terminal, paid, arguments.GetValue(json));
             if (problem is not null)

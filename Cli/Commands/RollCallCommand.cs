@@ -112,12 +112,12 @@ internal sealed class RollCallCommand
         using HttpClient? http = _keys.Connect(arguments);
         IL1Signer[] keys = [];
         if (http is null
-            || (_step != Step.Remove && (keys = await FindKeysAsync(arguments, rollup, validator, http, token)) is [])
-            || await L1Options.OpenAsync(_terminal, rollup.L1.Client, payer, token) is not { } paying)
+            || (_step != Step.Remove && (keys = await FindKeysAsync(arguments, rollup, validator, http, token)) is []))
         {
             return ExitCode.Unusable;
         }
 
+        L1Sender paying = await L1Options.OpenAsync(_terminal, rollup.L1.Client, payer, token);
         RollCallSender sender = new(paying, rollup.L1.Client, rollup.Address, chainId);
         ContractCallOutcome outcome = await (_step switch
         {
@@ -132,8 +132,8 @@ internal sealed class RollCallCommand
         }
 
         AbsenceRecord record =
-            rollup.L1.Require(await AbsenceRecord.ReadAsync(rollup.L1.Client, rollup.Address, validator, token));
-        ulong windowEnd = record.Since + (ulong)rollup.L1.Require(await sender.ReadWindowAsync(token)).TotalSeconds;
+            await AbsenceRecord.ReadAsync(rollup.L1.Client, rollup.Address, validator, token);
+        ulong windowEnd = record.Since + (ulong)(await sender.ReadWindowAsync(token)).TotalSeconds;
         if (outcome is ContractCallOutcome.Refused refused)
         {
             (string cause, string remedy) = Explain(refused, windowEnd);
@@ -171,7 +171,7 @@ internal sealed class RollCallCommand
         List<IL1Signer> active = [];
         foreach (IL1Signer key in keys.Where(key => key.Address == validator == (_step == Step.Answer)))
         {
-            if (rollup.L1.Require(await RegisteredValidator.ReadAsync(
+            if ((await RegisteredValidator.ReadAsync(
                 rollup.L1.Client, rollup.Address, key.Address, token)).Status == RegistrationStatus.Active)
             {
                 active.Add(key);

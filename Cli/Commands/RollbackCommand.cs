@@ -72,7 +72,7 @@ internal sealed class RollbackCommand
             new(l1.Client, options with { FirstBlock = head - Math.Min(head, (ulong)options.ReorgDepth) });
         do
         {
-            _ = l1.Require(await watcher.PollAsync(token));
+            _ = await watcher.PollAsync(token);
         }
         while (watcher.View is null || watcher.Behind > 0);
 
@@ -121,12 +121,12 @@ internal sealed class RollbackCommand
         CancellationToken token)
     {
         using HttpClient? http = _keys.Connect(arguments);
-        if (http is null || await _keys.ReadAsync(arguments, http, [.. committee.Members], token) is not { } keys
-            || await L1Options.OpenAsync(_terminal, rollup.L1.Client, payer, token) is not { } sender)
+        if (http is null || await _keys.ReadAsync(arguments, http, [.. committee.Members], token) is not { } keys)
         {
             return ExitCode.Unusable;
         }
 
+        L1Sender sender = await L1Options.OpenAsync(_terminal, rollup.L1.Client, payer, token);
         if (Array.FindAll(keys, key => committee.IndexOf(key.Address) >= 0) is not [_, ..] members)
         {
             return new Refusal(

@@ -7,6 +7,7 @@ using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.L1.JsonRpc;
 using Cloud.L1.Keys;
+using Cloud.L1.Sending;
 using Cloud.Protocol.Inputs;
 using Cloud.Protocol.Primitives;
 using Cloud.Storage;
@@ -157,12 +158,9 @@ internal static class ValidatorCommand
             List<ValidatorDuties> found = [];
             foreach (Address validator in arguments.GetRequiredValue(validators))
             {
-                if (!(await ValidatorDuties.ReadAsync(new L1Client(rpc), named.Rollup, validator, null, cancellationToken).ConfigureAwait(false)).TryGet(out ValidatorDuties? read, out L1Failure? failure))
-                {
-                    return L1Options.Fail(terminal, failure);
-                }
-
-                found.Add(read);
+                found.Add(await ValidatorDuties
+                    .ReadAsync(new L1Client(rpc), named.Rollup, validator, null, cancellationToken)
+                    .ConfigureAwait(false));
             }
 
             if (arguments.GetValue(json))
@@ -235,14 +233,18 @@ internal static class ValidatorCommand
             return null;
         }
 
-        L1Client client = new(payer.Rpc);
-        if (await L1Options.OpenAsync(terminal, client, payer.Key, cancellationToken).ConfigureAwait(false) is { } sender)
+        try
         {
+            L1Client client = new(payer.Rpc);
+            L1Sender sender =
+                await L1Options.OpenAsync(terminal, client, payer.Key, cancellationToken).ConfigureAwait(false);
             return new Connection(payer, new ValidatorRegistry(client, sender, rollup));
         }
-
-        payer.Dispose();
-        return null;
+        catch (L1Exception)
+        {
+            payer.Dispose();
+            throw;
+        }
     }
 
     private static int Report(Terminal terminal, ValidatorOutcome outcome, bool isJson, string next)

@@ -120,8 +120,8 @@ internal sealed class VaultCommand(Terminal terminal)
         {
             L1Block head = await l1.HeadAsync(token);
             TreasuryState treasury =
-                l1.Require(await new GovernanceReader(l1.Client, rollup.Address).ReadAsync(token))!.Treasury!;
-            VaultState vault = l1.Require(await reader.ReadAsync(head.Number, 0, token));
+                (await new GovernanceReader(l1.Client, rollup.Address).ReadAsync(token))!.Treasury!;
+            VaultState vault = await reader.ReadAsync(head.Number, 0, token);
 
             // The amounts of a withdrawal and of a distribution change between two readings.
             if (wallet is null || new VaultRules(vault, treasury, head).Possible().FirstOrDefault(one =>
@@ -132,10 +132,17 @@ internal sealed class VaultCommand(Terminal terminal)
                 return code;
             }
 
-            Checked<L1Receipt> result =
-                (await reader.CallOfAsync(step, token)).TryGet(out L1Call? call, out L1Failure? failure)
-                    ? await wallet.SendAsync(step.Describe(), call, "try again later", token)
-                    : new Refusal(failure.Message, $"{step.Describe()} was not sent; try another gateway");
+            Checked<L1Receipt> result;
+            try
+            {
+                L1Call call = await reader.CallOfAsync(step, token);
+                result = await wallet.SendAsync(step.Describe(), call, "try again later", token);
+            }
+            catch (L1Exception exception)
+            {
+                result = new Refusal(exception.Message, $"{step.Describe()} was not sent; try another gateway");
+            }
+
             if (result.TryGet(out L1Receipt? receipt, out Refusal? refusal))
             {
                 sent.Add((step.Describe(), receipt.TransactionHash.ToString()));

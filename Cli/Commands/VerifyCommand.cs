@@ -82,7 +82,7 @@ internal static class VerifyCommand
             {
                 L1Client client = new(rpc);
                 if (rollup is null && committee is null && !RollupPlan.IsDevelopmentChain(
-                    (await client.GetChainIdAsync(cancellationToken).ConfigureAwait(false)).OrThrow()))
+                    await client.GetChainIdAsync(cancellationToken).ConfigureAwait(false)))
                 {
                     terminal.Fail(
                         "anybody can deploy a rollup on a public L1, and prove there what they like",

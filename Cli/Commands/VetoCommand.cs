@@ -79,12 +79,8 @@ internal static class VetoCommand
         (Draft Draft, string Done) request,
         CancellationToken cancellationToken)
     {
-        if (!(await DeployedRollup.ReadAsync(client, rollup, cancellationToken).ConfigureAwait(false))
-            .TryGet(out DeployedRollup? deployed, out L1Failure? failure))
-        {
-            return L1Options.Fail(terminal, failure);
-        }
-
+        DeployedRollup deployed =
+            await DeployedRollup.ReadAsync(client, rollup, cancellationToken).ConfigureAwait(false);
         if (!deployed.Rules.HasVetoes)
         {
             terminal.Fail(
@@ -93,11 +89,7 @@ internal static class VetoCommand
             return ExitCode.Unusable;
         }
 
-        if (await L1Options.OpenAsync(terminal, client, key, cancellationToken).ConfigureAwait(false) is not { } sender)
-        {
-            return ExitCode.Unusable;
-        }
-
+        L1Sender sender = await L1Options.OpenAsync(terminal, client, key, cancellationToken).ConfigureAwait(false);
         Bytes call;
         try
         {

@@ -1,5 +1,6 @@
 using Cloud.Cli.CommandLine;
 using Cloud.L1.Client;
+using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Primitives;
 
 namespace Cloud.Cli.Funds;
@@ -45,8 +46,8 @@ internal sealed record Arrival(Hash256 Transaction, L1Receipt? Receipt, string? 
         while (session.Gateway is { } l2 && time.GetElapsedTime(start) < limit)
         {
             // L1 has the message, so a gateway that fails to answer is no reason to fail the command.
-            if ((await l2.Client.GetReceiptAsync(transaction, cancellationToken).ConfigureAwait(false))
-                .TryGet(out L1Receipt? receipt, out _) && receipt is not null)
+            if (await l2.Client.GetReceiptAsync(transaction, cancellationToken).OrDefaultAsync().ConfigureAwait(false)
+                is { } receipt)
             {
                 string? failure = receipt.Succeeded
                     ? null

@@ -29,11 +29,19 @@ internal sealed record BridgeSession(
     /// <summary>The account on a chain.</summary>
     public Wallet On(Chain chain) => new(chain, Key, Terminal.Time);
 
-    /// <summary>
-    /// The exception for a failure of a step that asks both chains, with the name of the one that failed.
-    /// </summary>
-    public ChainException Unanswered(L1Failure failure) =>
-        (failure.Message.Contains($"{L2.Rpc.Endpoint} ", StringComparison.Ordinal) ? L2 : L1).Unanswered(failure);
+    /// <summary>Awaits a step that asks both chains, so that its failure names the one that failed.</summary>
+    public async Task<T> AskAsync<T>(Task<T> step)
+    {
+        try
+        {
+            return await step.ConfigureAwait(false);
+        }
+        catch (L1Exception exception)
+        {
+            Chain failed = exception.Message.Contains($"{L2.Rpc.Endpoint} ", StringComparison.Ordinal) ? L2 : L1;
+            throw failed.Unanswered(exception.Failure);
+        }
+    }
 
     /// <summary>Prints a line for people, unless the output is JSON.</summary>
     public void Say(string line)

@@ -42,9 +42,18 @@ internal sealed class Chain
     /// <summary>Adapts a message of the JSON-RPC client to this chain.</summary>
     public string About(string message) => IsL1 ? message : AboutL2(message);
 
-    /// <summary>The answer in a result of this chain's client.</summary>
-    public T Require<T>(L1Result<T> result) =>
-        result.TryGet(out T? value, out L1Failure? failure) ? value : throw Unanswered(failure);
+    /// <summary>Awaits a request to this chain, so that its failure names the chain.</summary>
+    public async Task<T> AskAsync<T>(Task<T> request)
+    {
+        try
+        {
+            return await request.ConfigureAwait(false);
+        }
+        catch (L1Exception exception)
+        {
+            throw Unanswered(exception.Failure);
+        }
+    }
 
     /// <summary>The exception for a request that this chain did not answer.</summary>
     public ChainException Unanswered(L1Failure failure) => new(new Refusal(
@@ -52,15 +61,15 @@ internal sealed class Chain
 
     /// <summary>An account's balance in wei.</summary>
     public async Task<UInt256> BalanceAsync(Address account, CancellationToken cancellationToken) =>
-        Require(await Client.GetBalanceAsync(account, BlockTag.Latest, cancellationToken).ConfigureAwait(false));
+        await AskAsync(Client.GetBalanceAsync(account, BlockTag.Latest, cancellationToken)).ConfigureAwait(false);
 
     /// <summary>An account's code.</summary>
     public async Task<Bytes> CodeAsync(Address account, CancellationToken cancellationToken) =>
-        Require(await Client.GetCodeAsync(account, BlockTag.Latest, cancellationToken).ConfigureAwait(false));
+        await AskAsync(Client.GetCodeAsync(account, BlockTag.Latest, cancellationToken)).ConfigureAwait(false);
 
     /// <summary>The newest block.</summary>
     public async Task<L1Block> HeadAsync(CancellationToken cancellationToken) =>
-        Require(await Client.GetHeadAsync(cancellationToken).ConfigureAwait(false));
+        await AskAsync(Client.GetHeadAsync(cancellationToken)).ConfigureAwait(false);
 
     /// <summary>The word that a view function returns; zero where the call fails or there is no contract.</summary>
     public async Task<UInt256> ReadAsync(Address contract, Bytes data, CancellationToken cancellationToken) =>
@@ -78,18 +87,20 @@ internal sealed class Chain
     public async Task<Simulation> SimulateAsync(
         L1Call call, ulong? gas, UInt256? balance, CancellationToken cancellationToken)
     {
-        L1Result<JsonElement> result =
-            await Rpc.CallAsync("eth_call", Parameters(call, gas, balance), cancellationToken).ConfigureAwait(false);
-        if (result.TryGet(out JsonElement output, out L1Failure? failure))
+        try
         {
+            JsonElement output = await Rpc.CallAsync("eth_call", Parameters(call, gas, balance), cancellationToken)
+                .ConfigureAwait(false);
             return output.ValueKind == JsonValueKind.String && Hex.TryDecode(output.GetString(), out byte[] bytes)
                 ? new Simulation(bytes, null)
                 : throw Unanswered(new L1Failure.BadReply(Rpc.Endpoint, "eth_call", "the result is not hex"));
         }
-
-        return ExecutionFailures.In(failure) is { } failed
+        catch (L1Exception exception)
+        {
+            return ExecutionFailures.In(exception.Failure) is { } failed
             ? new Simulation(failed.Data, FailureReason.Of(failed.Data, failed.Reason))
-            : throw Unanswered(failure);
+                : throw Unanswered(exception.Failure);
+        }
     }
 
     /// <summary>Runs calls one after the other, each on the state that the one before leaves.</summary>
@@ -98,10 +109,9 @@ internal sealed class Chain
     {
         JsonArray list = [.. calls.Select(call => ToJson(call, SequenceCallGas))];
         JsonObject request = new() { ["blockStateCalls"] = new JsonArray(new JsonObject { ["calls"] = list }) };
-        L1Result<JsonElement> result =
-            await Rpc.CallAsync("eth_simulateV1", [request, "latest"], cancellationToken).ConfigureAwait(false);
-        return result.TryGet(out JsonElement blocks, out _)
-            && blocks.ValueKind == JsonValueKind.Array && blocks.GetArrayLength() == 1
+        JsonElement blocks = await Rpc.CallAsync("eth_simulateV1", [request, "latest"], cancellationToken)
+            .OrDefaultAsync().ConfigureAwait(false);
+        return blocks.ValueKind == JsonValueKind.Array && blocks.GetArrayLength() == 1
             && blocks[0].Field("calls") is { ValueKind: JsonValueKind.Array } results
             && results.GetArrayLength() == calls.Length
                 ? [.. results.EnumerateArray().Select(Read)]
@@ -126,19 +136,21 @@ internal sealed class Chain
         L1Call call, UInt256? balance, CancellationToken cancellationToken)
     {
         const string Method = "eth_estimateGas";
-        L1Result<JsonElement> result =
-            await Rpc.CallAsync(Method, Parameters(call, null, balance), cancellationToken).ConfigureAwait(false);
-        if (result.TryGet(out JsonElement gas, out L1Failure? failure))
+        try
         {
+            JsonElement gas =
+                await Rpc.CallAsync(Method, Parameters(call, null, balance), cancellationToken).ConfigureAwait(false);
             return gas.ValueKind == JsonValueKind.String && UInt256.TryParse(gas.GetString(), out UInt256 number)
                 && number <= uint.MaxValue
                     ? ((ulong)number, null)
                     : throw Unanswered(new L1Failure.BadReply(Rpc.Endpoint, Method, "the result is no amount of gas"));
         }
-
-        return ExecutionFailures.In(failure) is { } failed
+        catch (L1Exception exception)
+        {
+            return ExecutionFailures.In(exception.Failure) is { } failed
             ? (0UL, FailureReason.Of(failed.Data, failed.Reason))
-            : throw Unanswered(failure);
+                : throw Unanswered(exception.Failure);
+        }
     }
 
     private static JsonArray Parameters(L1Call call, ulong? gas, UInt256? balance)

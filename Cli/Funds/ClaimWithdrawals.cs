@@ -115,9 +115,8 @@ internal sealed class ClaimWithdrawals(BridgeSession session, Address portal, Fo
     }
 
     private async Task<WithdrawalStage> FindStageAsync(Withdrawal withdrawal, CancellationToken cancellationToken) =>
-        session.L1.Require(
-            await _portal.FindStageAsync(withdrawal.Hash, last.LastBlock.Number, cancellationToken)
-                .ConfigureAwait(false));
+        await _portal.FindStageAsync(withdrawal.Hash, last.LastBlock.Number, cancellationToken)
+                .ConfigureAwait(false);
 
     private async Task<Refusal?> SendAsync(string purpose, Bytes data, CancellationToken cancellationToken) =>
         (await session.On(session.L1).SendAsync(purpose, new L1Call(portal, data), Repeat, cancellationToken)

@@ -118,12 +118,8 @@ internal sealed class DepositTokensRun(BridgeSession session, Address portal, bo
         long? waitsSince = null;
         while (true)
         {
-            if (!(await _guide.FindNextAsync(pair, cancellationToken).ConfigureAwait(false))
-                .TryGet(out TokenBridgeStep? step, out L1Failure? failure))
-            {
-                throw session.Unanswered(failure);
-            }
-
+            TokenBridgeStep step =
+                await session.AskAsync(_guide.FindNextAsync(pair, cancellationToken)).ConfigureAwait(false);
             Refusal? refusal = null;
             waitsSince = step is TokenBridgeStep.Wait ? waitsSince ?? session.Terminal.Time.GetTimestamp() : null;
             switch (step)
@@ -175,9 +171,9 @@ internal sealed class DepositTokensRun(BridgeSession session, Address portal, bo
     /// <summary>Sends the transaction that creates the CREATE2 deployer, and waits until it is there.</summary>
     private async Task<Refusal?> PublishAsync(Chain chain, CancellationToken cancellationToken)
     {
-        SendOutcome sent = chain.Require(
-            await chain.Client.SendAsync(TokenBridge.DeployerTransaction.Memory, cancellationToken)
-                .ConfigureAwait(false));
+        SendOutcome sent = await chain.AskAsync(
+            chain.Client.SendAsync(TokenBridge.DeployerTransaction.Memory, cancellationToken))
+                .ConfigureAwait(false);
         if (sent is not (SendOutcome.Accepted or SendOutcome.AlreadyKnown or SendOutcome.NonceTooLow))
         {
             return new Refusal(

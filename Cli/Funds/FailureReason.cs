@@ -57,10 +57,15 @@ internal static class FailureReason
             ["tracer"] = "callTracer",
             ["tracerConfig"] = new JsonObject { ["onlyTopCall"] = true },
         };
-        if (!(await l2.CallAsync("debug_traceTransaction", [transaction.ToString(), tracer], cancellationToken)
-            .ConfigureAwait(false)).TryGet(out JsonElement call, out L1Failure? failure))
+        JsonElement call;
+        try
         {
-            string why = failure is L1Failure.Refused refused ? refused.Reason : "it did not answer";
+            call = await l2.CallAsync("debug_traceTransaction", [transaction.ToString(), tracer], cancellationToken)
+                .ConfigureAwait(false);
+        }
+        catch (L1Exception exception)
+        {
+            string why = exception.Failure is L1Failure.Refused refused ? refused.Reason : "it did not answer";
             return $"the reason is unknown, because the gateway gave no trace ({PlainText.Of(why, MaxLength)})";
         }
 

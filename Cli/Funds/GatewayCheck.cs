@@ -34,10 +34,15 @@ internal abstract record GatewayCheck
             return new Unreachable(refusal!);
         }
 
-        return (await l2.Client.GetChainIdAsync(cancellationToken).ConfigureAwait(false))
-            .TryGet(out ulong chainId, out L1Failure? failure)
-                ? new Unknown($"{l2.Rpc.Endpoint} serves chain {chainId} and does not say which rollup that is")
-                : new Unreachable(l2.About(failure.Message));
+        try
+        {
+            ulong chainId = await l2.Client.GetChainIdAsync(cancellationToken).ConfigureAwait(false);
+            return new Unknown($"{l2.Rpc.Endpoint} serves chain {chainId} and does not say which rollup that is");
+        }
+        catch (L1Exception exception)
+        {
+            return new Unreachable(l2.About(exception.Message));
+        }
     }
 
     private static (Address Rollup, ulong L1ChainId, DateTimeOffset Genesis)? Read(byte[] body)

@@ -38,17 +38,20 @@ internal sealed record RollupOnL1(Chain L1, ulong L1ChainId, Address Address, De
         Chain l1, Address address, RollupDeployment? deployment, CancellationToken cancellationToken)
     {
         const string Remedy = "nothing was sent; check --rollup or --data, and that --l1 is the rollup's L1";
-        ulong chainId = l1.Require(await l1.Client.GetChainIdAsync(cancellationToken).ConfigureAwait(false));
-        if (!(await DeployedRollup.ReadAsync(l1.Client, address, cancellationToken).ConfigureAwait(false))
-            .TryGet(out DeployedRollup? deployed, out L1Failure? failure))
+        ulong chainId = await l1.Client.GetChainIdAsync(cancellationToken).ConfigureAwait(false);
+        DeployedRollup deployed;
+        try
         {
-            return failure is L1Failure.WrongVersion { Got: null } || ExecutionFailures.In(failure) is not null
-                ? new Refusal($"{address} is no rollup on L1 (chain {chainId})", Remedy)
-                : throw l1.Unanswered(failure);
+            deployed = await DeployedRollup.ReadAsync(l1.Client, address, cancellationToken).ConfigureAwait(false);
+        }
+        catch (L1Exception exception) when (exception.Failure is L1Failure.WrongVersion { Got: null }
+            || ExecutionFailures.In(exception.Failure) is not null)
+        {
+            return new Refusal($"{address} is no rollup on L1 (chain {chainId})", Remedy);
         }
 
-        Address? portal = l1.Require(
-            await WithdrawalGuide.FindPortalAsync(l1.Client, address, cancellationToken).ConfigureAwait(false));
+        Address? portal =
+            await WithdrawalGuide.FindPortalAsync(l1.Client, address, cancellationToken).ConfigureAwait(false);
         RollupOnL1 found = new(l1, chainId, address, deployed, portal);
         return deployment is null || found.Is(address, deployment.L1ChainId, deployment.Genesis.Timing.Genesis)
             ? found with

@@ -23,13 +23,13 @@ internal static class TokenFinder
     {
         (Chain l1, Chain l2) = (session.L1, session.L2);
         TokenBridgeGuide guide = new(l1.Client, l2.Client, session.Rollup.Bridge);
-        if (l2.Require(await guide.FindOnL2Async(token, cancellationToken).ConfigureAwait(false)) is { } named)
+        if (await l2.AskAsync(guide.FindOnL2Async(token, cancellationToken)).ConfigureAwait(false) is { } named)
         {
             return named;
         }
 
-        if (l1.Require(await TokenBridgeGuide.DescribeAsync(l1.Client, guide.Bridge, token, cancellationToken)
-            .ConfigureAwait(false)) is not { } present)
+        if (await TokenBridgeGuide.DescribeAsync(l1.Client, guide.Bridge, token, cancellationToken)
+            .ConfigureAwait(false) is not { } present)
         {
             return new Refusal(
                 $"{token} is no ERC-20 token on L1 and none that came over the bridge",
@@ -41,7 +41,7 @@ internal static class TokenFinder
         foreach (Address side in await ListAsync(session.Rollup, guide.Bridge, present, cancellationToken)
             .ConfigureAwait(false))
         {
-            if (l2.Require(await guide.FindOnL2Async(side, cancellationToken).ConfigureAwait(false)) is { } pair
+            if (await l2.AskAsync(guide.FindOnL2Async(side, cancellationToken)).ConfigureAwait(false) is { } pair
                 && pair.OnL1 == token && pair.Decimals == present.Decimals)
             {
                 (UInt256, UInt256) rank = (
@@ -63,9 +63,9 @@ internal static class TokenFinder
         BridgeSession session, Address token, Address to, CancellationToken cancellationToken)
     {
         TokenBridge bridge = session.Rollup.Bridge;
-        BridgedPair? pair = session.L1.Require(
+        BridgedPair? pair =
             await TokenBridgeGuide.DescribeAsync(session.L1.Client, bridge, token, cancellationToken)
-                .ConfigureAwait(false));
+                .ConfigureAwait(false);
         if (pair is null)
         {
             return new Refusal($"{token} is no ERC-20 token on L1", "give the token's address there with --token");
@@ -95,9 +95,9 @@ internal static class TokenFinder
         }
 
         (ulong first, ulong last) = await FindBlocksSinceGenesisAsync(rollup, cancellationToken).ConfigureAwait(false);
-        ImmutableArray<L1Log> logs = l1.Require(
+        ImmutableArray<L1Log> logs =
             await l1.Client.GetLogsAsync(new LogFilter(bridge.OnL1, first, last), cancellationToken)
-                .ConfigureAwait(false));
+                .ConfigureAwait(false);
         Hash256 deposit = ContractArtifact.L1StandardBridge.Topic("ERC20BridgeInitiated");
         IEnumerable<Address> deposited = logs
             .Where(log => log.Topics.Length == 4 && log.Topics[0] == deposit
@@ -126,6 +126,6 @@ internal static class TokenFinder
         return (last - Math.Min(span, last), last);
 
         async Task<L1Block?> GetAsync(BlockTag block) =>
-            rollup.L1.Require(await rollup.L1.Client.GetBlockAsync(block, cancellationToken).ConfigureAwait(false));
+            await rollup.L1.Client.GetBlockAsync(block, cancellationToken).ConfigureAwait(false);
     }
 }

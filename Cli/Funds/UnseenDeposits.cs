@@ -32,7 +32,7 @@ internal static class UnseenDeposits
             LogFilter range = new(rollup.Address, end - Math.Min(span, end - firstBlock), end - 1);
             found.InsertRange(
                 0,
-                l1.Require(await l1.Client.GetLogsAsync(range, cancellationToken).ConfigureAwait(false))
+                (await l1.Client.GetLogsAsync(range, cancellationToken).ConfigureAwait(false))
                     .Select(RollupEvent.Read).OfType<RollupEvent.DepositQueued>().Where(one => one.Index > consumed)
                     .Select(one => new InboxMessage(one.Index, one.Sender, one.To, one.Value, one.GasLimit, one.Data)));
             end = range.From;

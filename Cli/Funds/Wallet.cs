@@ -59,7 +59,7 @@ internal sealed class Wallet(Chain chain, IL1Signer key, TimeProvider time)
             return low;
         }
 
-        ulong chainId = chain.Require(await chain.Client.GetChainIdAsync(cancellationToken).ConfigureAwait(false));
+        ulong chainId = await chain.AskAsync(chain.Client.GetChainIdAsync(cancellationToken)).ConfigureAwait(false);
         L1Sender sender = new(chain.Client, key, chainId, MineLimit, Poll, time) { MayRest = !chain.IsL1 };
         SenderOutcome outcome = await sender
             .SendAsync(new L1Request(call.To, call.Data, call.Value), cancellationToken).ConfigureAwait(false);

@@ -148,8 +148,8 @@ internal sealed class WithdrawRun(BridgeSession session, Address portal, bool wa
         long start = session.Terminal.Time.GetTimestamp();
         do
         {
-            receipt = session.L2.Require(
-                await session.L2.Client.GetReceiptAsync(transaction, cancellationToken).ConfigureAwait(false));
+            receipt = await session.L2.AskAsync(
+                session.L2.Client.GetReceiptAsync(transaction, cancellationToken)).ConfigureAwait(false);
             _included = receipt is null ? _included : transaction;
             if (receipt is null && _included == transaction && session.Terminal.Time.GetElapsedTime(start) > ReturnLimit
                 && await IsUnknownAsync(transaction, cancellationToken).ConfigureAwait(false))
@@ -182,8 +182,8 @@ internal sealed class WithdrawRun(BridgeSession session, Address portal, bool wa
             : (all, receipt.BlockNumber);
     }
 
-    private async Task<bool> IsUnknownAsync(Hash256 transaction, CancellationToken token) => session.L2.Require(
-        await session.L2.Rpc.CallAsync("eth_getTransactionByHash", [$"{transaction}"], token).ConfigureAwait(false))
+    private async Task<bool> IsUnknownAsync(Hash256 transaction, CancellationToken token) => (await session.L2.AskAsync(
+        session.L2.Rpc.CallAsync("eth_getTransactionByHash", [$"{transaction}"], token)).ConfigureAwait(false))
         .ValueKind == JsonValueKind.Null;
 
     /// <summary>Lets some time pass where all steps are waited for.</summary>
@@ -213,8 +213,8 @@ internal sealed class WithdrawRun(BridgeSession session, Address portal, bool wa
         while (true)
         {
             WithdrawalWay way =
-                session.L1.Require(await guide.FindWayAsync(withdrawal, block, cancellationToken)
-                    .ConfigureAwait(false));
+                await guide.FindWayAsync(withdrawal, block, cancellationToken)
+                    .ConfigureAwait(false);
             WithdrawalPayment payment = new(session, portal, withdrawal) { RedirectTo = RedirectTo, Waits = waits };
             if (way.Reached is WithdrawalStep.Paid)
             {
@@ -260,8 +260,8 @@ internal sealed class WithdrawRun(BridgeSession session, Address portal, bool wa
         async Task<bool> IsOvertakenAsync(WithdrawalStep step)
         {
             long start = session.Terminal.Time.GetTimestamp();
-            while (await guide.FindWayAsync(withdrawal, block, cancellationToken).ConfigureAwait(false)
-                is not L1Result<WithdrawalWay>.Ok { Value.Reached: var reached } || reached <= step)
+            while (await guide.FindWayAsync(withdrawal, block, cancellationToken).OrDefaultAsync().ConfigureAwait(false)
+                is not { Reached: var reached } || reached <= step)
             {
                 if (session.Terminal.Time.GetElapsedTime(start) >= RivalLimit
                     || !await WaitsAsync(cancellationToken).ConfigureAwait(false))
@@ -308,12 +308,8 @@ internal sealed class WithdrawRun(BridgeSession session, Address portal, bool wa
     private async Task<Refusal?> ProveAsync(
         WithdrawalGuide guide, Withdrawal withdrawal, ulong output, CancellationToken cancellationToken)
     {
-        if (!(await guide.ProveAsync(withdrawal, output, cancellationToken).ConfigureAwait(false))
-            .TryGet(out Bytes proof, out L1Failure? failure))
-        {
-            throw session.Unanswered(failure);
-        }
-
+        Bytes proof =
+            await session.AskAsync(guide.ProveAsync(withdrawal, output, cancellationToken)).ConfigureAwait(false);
         Checked<L1Receipt> sent = await session.On(session.L1)
             .SendAsync("the withdrawal's proof", new L1Call(portal, proof), "repeat the command", cancellationToken)
             .ConfigureAwait(false);

@@ -47,7 +47,7 @@ internal sealed record WithdrawalsInFlight(IReadOnlyList<Withdrawal> Found, ulon
         {
             Chain l1 = session.L1;
             ImmutableArray<L1Log> logs =
-                l1.Require(await l1.Client.GetLogsAsync(portal, cancellationToken).ConfigureAwait(false));
+                await l1.Client.GetLogsAsync(portal, cancellationToken).ConfigureAwait(false);
             known.UnionWith(Named(logs, "WithdrawalFinalized").Select(log => log.Topics[1]));
             foreach (L1Log log in Named(logs, "WithdrawalProven"))
             {
@@ -56,8 +56,8 @@ internal sealed record WithdrawalsInFlight(IReadOnlyList<Withdrawal> Found, ulon
                     continue;
                 }
 
-                L1TransactionData? proof = l1.Require(await l1.Client
-                    .GetTransactionAsync(log.TransactionHash, log.BlockHash, cancellationToken).ConfigureAwait(false));
+                L1TransactionData? proof = await l1.Client
+                    .GetTransactionAsync(log.TransactionHash, log.BlockHash, cancellationToken).ConfigureAwait(false);
                 if (proof is not null && PortalCalls.FindProven(proof.Input, log) is { } withdrawal
                     && known.Add(withdrawal.Hash) && IsWanted(withdrawal))
                 {

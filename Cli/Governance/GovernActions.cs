@@ -143,7 +143,7 @@ internal sealed class GovernActions(Terminal terminal, RollupOnL1 rollup, Govern
 
         IL1Client client = rollup.L1.Client;
         GovernanceDetails details =
-            rollup.L1.Require(await new GovernanceReader(client, rollup.Address).ReadDetailsAsync(state.Block, token));
+            await new GovernanceReader(client, rollup.Address).ReadDetailsAsync(state.Block, token);
         (string? fault, string[] risks) =
             PartyRules.Check(change, state, details, !RollupPlan.IsDevelopmentChain(rollup.L1ChainId));
         Address council = change.Parts().OfType<GovernedChange.SetCouncil>().LastOrDefault()?.Council ?? default;
@@ -251,7 +251,7 @@ internal sealed class GovernActions(Terminal terminal, RollupOnL1 rollup, Govern
     };
 
     private async Task<bool> IsStakedAsync(Address validator, CancellationToken token) =>
-        rollup.L1.Require(await RegisteredValidator.ReadAsync(rollup.L1.Client, rollup.Address, validator, token))
+        (await RegisteredValidator.ReadAsync(rollup.L1.Client, rollup.Address, validator, token))
             .Status is RegistrationStatus.Queued or RegistrationStatus.Active;
 
     private async Task<bool> HasCodeAsync(Address contract, CancellationToken cancellationToken) =>

@@ -25,9 +25,9 @@ internal sealed class UpgradeActions(RollupOnL1 rollup, GovernanceState state, G
 
         Chain l1 = rollup.L1;
         GovernanceDetails details =
-            l1.Require(await new GovernanceReader(l1.Client, rollup.Address).ReadDetailsAsync(state.Block, token));
+            await new GovernanceReader(l1.Client, rollup.Address).ReadDetailsAsync(state.Block, token);
         RunningCode running =
-            l1.Require(await RunningCode.ReadAsync(l1.Client, rollup.L1ChainId, state, details, token));
+            await RunningCode.ReadAsync(l1.Client, rollup.L1ChainId, state, details, token);
         CodeUpgrade upgrade = new(running, state, details.Provers, WishesOf(typed));
         if (upgrade.Check() is var (cause, remedy))
         {
@@ -107,7 +107,7 @@ internal sealed class UpgradeActions(RollupOnL1 rollup, GovernanceState state, G
     }
 
     private async Task<Address> CodeBehindAsync(Address proxy, CancellationToken token) => ContractWord.ToAddress(
-        rollup.L1.Require(await rollup.L1.Client.GetStorageAsync(proxy, RunningCode.CodeSlot, BlockTag.Latest, token)));
+        await rollup.L1.Client.GetStorageAsync(proxy, RunningCode.CodeSlot, BlockTag.Latest, token));
 
     private async Task<Checked<GovernAction>> DeployOnlyAsync(
         ImmutableArray<FixedCreation> code, GovernedChange change, CancellationToken token)

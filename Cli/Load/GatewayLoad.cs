@@ -69,25 +69,27 @@ internal sealed class GatewayLoad : ILoadWatch
             return (null, refusal, GatewayClient.UnreachableRemedy);
         }
 
-        if (!(await _client.GetChainIdAsync(cancellationToken).ConfigureAwait(false)).TryGet(out _chainId, out L1Failure? failure)
-            || !(await _client.GetPriorityFeeAsync(cancellationToken).ConfigureAwait(false)).TryGet(out _tip, out failure)
-            || !(await _client.GetHeadAsync(cancellationToken).ConfigureAwait(false))
-                .TryGet(out L1Block? head, out failure))
-        {
-            return (null, Chain.AboutL2(failure.Message), GatewayClient.UnreachableRemedy);
-        }
-
-        _maxFee = _tip + (head.BaseFeePerGas * 10UL);
         LoadAccount[] senders = new LoadAccount[_settings.Senders];
-        for (int i = 0; i < senders.Length; i++)
+        try
         {
-            senders[i] = await DeriveAsync(i, cancellationToken).ConfigureAwait(false);
-        }
+            _chainId = await _client.GetChainIdAsync(cancellationToken).ConfigureAwait(false);
+            _tip = await _client.GetPriorityFeeAsync(cancellationToken).ConfigureAwait(false);
+            L1Block head = await _client.GetHeadAsync(cancellationToken).ConfigureAwait(false);
+            _maxFee = _tip + (head.BaseFeePerGas * 10UL);
+            for (int i = 0; i < senders.Length; i++)
+            {
+                senders[i] = await DeriveAsync(i, cancellationToken).ConfigureAwait(false);
+            }
 
-        progress($"funding {senders.Length} accounts from {_payer.Address}");
-        if (await FundAsync(senders, cancellationToken).ConfigureAwait(false) is { } unfunded)
+            progress($"funding {senders.Length} accounts from {_payer.Address}");
+            if (await FundAsync(senders, cancellationToken).ConfigureAwait(false) is { } unfunded)
+            {
+                return (null, unfunded.Refusal, unfunded.Remedy);
+            }
+        }
+        catch (L1Exception exception)
         {
-            return (null, unfunded.Refusal, unfunded.Remedy);
+            return (null, Chain.AboutL2(exception.Message), GatewayClient.UnreachableRemedy);
         }
 
         progress(string.Create(CultureInfo.InvariantCulture, $"sending {_settings.Rate} tx/s for {_settings.Duration.TotalSeconds:0.#} s"));
@@ -144,31 +146,21 @@ internal sealed class GatewayLoad : ILoadWatch
         string ifPoor = $"send ETH on the L2 to {_payer.Address}, or name another account with --keystore";
         ulong each = (ulong)Math.Ceiling(_settings.Rate * _settings.Duration.TotalSeconds / senders.Length) + 1;
         UInt256 needed = _maxFee * (TransferGas * each);
-        if (!(await _client.GetNonceAsync(_payer.Address, BlockTag.Pending, cancellationToken).ConfigureAwait(false)).TryGet(out ulong nonce, out L1Failure? failure))
-        {
-            return Unanswered(failure);
-        }
-
+        ulong nonce =
+            await _client.GetNonceAsync(_payer.Address, BlockTag.Pending, cancellationToken).ConfigureAwait(false);
         List<LoadAccount> unfunded = [];
         foreach (LoadAccount sender in senders)
         {
-            if (!(await _client.GetBalanceAsync(sender.Address, BlockTag.Pending, cancellationToken)
-                .ConfigureAwait(false)).TryGet(out UInt256 balance, out failure))
-            {
-                return Unanswered(failure);
-            }
-
+            UInt256 balance = await _client.GetBalanceAsync(sender.Address, BlockTag.Pending, cancellationToken)
+                .ConfigureAwait(false);
             if (balance < needed)
             {
                 unfunded.Add(sender);
             }
         }
 
-        if (!(await _client.GetBalanceAsync(_payer.Address, BlockTag.Pending, cancellationToken).ConfigureAwait(false))
-            .TryGet(out UInt256 funds, out failure))
-        {
-            return Unanswered(failure);
-        }
+        UInt256 funds =
+            await _client.GetBalanceAsync(_payer.Address, BlockTag.Pending, cancellationToken).ConfigureAwait(false);
 
         // A payer that can fund only some of the accounts funds none.
         UInt256 total = (needed + (_maxFee * TransferGas)) * (ulong)unfunded.Count;
@@ -186,11 +178,8 @@ internal sealed class GatewayLoad : ILoadWatch
             foreach (LoadAccount sender in wave)
             {
                 SignedL1Transaction transaction = await FundingAsync(nonce, sender.Address, needed, cancellationToken).ConfigureAwait(false);
-                if (!(await _client.SendAsync(transaction.Raw.Memory, cancellationToken).ConfigureAwait(false)).TryGet(out SendOutcome? sent, out failure))
-                {
-                    return Unanswered(failure);
-                }
-
+                SendOutcome sent =
+                    await _client.SendAsync(transaction.Raw.Memory, cancellationToken).ConfigureAwait(false);
                 if (sent is not SendOutcome.Accepted and not SendOutcome.AlreadyKnown)
                 {
                     return sent is SendOutcome.InsufficientFunds
@@ -213,9 +202,6 @@ internal sealed class GatewayLoad : ILoadWatch
         }
 
         return null;
-
-        static (string, string) Unanswered(L1Failure failure) =>
-            (Chain.AboutL2(failure.Message), GatewayClient.UnreachableRemedy);
     }
 
     private static string ReasonOf(SendOutcome? outcome) => outcome switch
@@ -231,7 +217,8 @@ internal sealed class GatewayLoad : ILoadWatch
         long start = _time.GetTimestamp();
         while (_time.GetElapsedTime(start) < InclusionLimit)
         {
-            if ((await _client.GetReceiptAsync(hash, cancellationToken).ConfigureAwait(false)).TryGet(out L1Receipt? receipt, out _) && receipt is not null)
+            if (await _client.GetReceiptAsync(hash, cancellationToken).OrDefaultAsync()
+                .ConfigureAwait(false) is not null)
             {
                 return true;
             }
@@ -336,12 +323,13 @@ internal sealed class GatewayLoad : ILoadWatch
         int lost = 0;
         foreach (Hash256[] some in _accepted.Chunk(ReceiptsAtOnce))
         {
-            L1Result<L1Receipt?>[] receipts = await Task.WhenAll(some.Select(hash => _client.GetReceiptAsync(hash))).ConfigureAwait(false);
-            foreach (L1Result<L1Receipt?> receipt in receipts)
+            L1Receipt?[] receipts = await Task.WhenAll(some.Select(hash => _client.GetReceiptAsync(hash)
+                .OrDefaultAsync())).ConfigureAwait(false);
+            foreach (L1Receipt? receipt in receipts)
             {
-                if (receipt.TryGet(out L1Receipt? known, out _) && known is not null)
+                if (receipt is not null)
                 {
-                    found(known.BlockNumber);
+                    found(receipt.BlockNumber);
                 }
                 else
                 {

@@ -85,8 +85,8 @@ internal static class ProverProcess
         }
 
         L1Client client = L1Client.Create(l1, time);
-        ulong chainId = Require(await client.GetChainIdAsync(cancellationToken).ConfigureAwait(false), "--l1");
-        DeployedRollup deployed = Require(await DeployedRollup.ReadAsync(client, rollup, cancellationToken).ConfigureAwait(false), "--rollup");
+        ulong chainId = await AskAsync(client.GetChainIdAsync(cancellationToken), "--l1").ConfigureAwait(false);
+        DeployedRollup deployed = await AskAsync(DeployedRollup.ReadAsync(client, rollup, cancellationToken), "--rollup").ConfigureAwait(false);
         bool hasVetoes = deployed.Rules.HasVetoes;
         if (!hasVetoes && !deployed.Provers.Contains(key.Address))
         {
@@ -282,8 +282,18 @@ internal static class ProverProcess
     private static IL1Signer Loaded(KeyResult result, string option) =>
         result is KeyResult.Loaded loaded ? loaded.Signer : throw new SettingException($"{option}: {((KeyResult.Refused)result).Message}", "correct the setting and start again");
 
-    private static T Require<T>(L1Result<T> result, string option) =>
-        result.TryGet(out T? value, out L1Failure? failure) ? value! : throw new SettingException($"{option}: {failure!.Message}", "correct the setting, or start again when L1 answers");
+    private static async Task<T> AskAsync<T>(Task<T> request, string option)
+    {
+        try
+        {
+            return await request.ConfigureAwait(false);
+        }
+        catch (L1Exception exception)
+        {
+            throw new SettingException(
+                $"{option}: {exception.Message}", "correct the setting, or start again when L1 answers");
+        }
+    }
 
     private static int Fail(Terminal terminal, string what, string remedy)
     {

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Cloud.L1.Client;
 using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Primitives;
@@ -21,14 +20,18 @@ public sealed class RpcTarget(IJsonRpc rpc, bool waits) : ILoadTarget
     public async Task<Submission> SubmitAsync(Transaction transaction)
     {
         ArgumentNullException.ThrowIfNull(transaction);
-        L1Result<JsonElement> answer = await rpc.CallAsync(waits ? "eth_sendRawTransactionSync" : "eth_sendRawTransaction", [Hex.Encode(transaction.Raw.Span)]).ConfigureAwait(false);
-        return answer.TryGet(out _, out L1Failure? failure) ? new Submission.Accepted(waits)
-            : failure is not L1Failure.Refused refused ? new Submission.Unanswered(failure.Message)
-            : waits && refused.Code == AcceptedNotYetIn ? new Submission.Accepted(IsShown: false)
-            : new Submission.Refused(refused.Reason);
+        string method = waits ? "eth_sendRawTransactionSync" : "eth_sendRawTransaction";
+        return await rpc.CallAsync(method, [Hex.Encode(transaction.Raw.Span)]).FailureAsync()
+            .ConfigureAwait(false) switch
+        {
+            null => new Submission.Accepted(waits),
+            L1Failure.Refused { Code: AcceptedNotYetIn } when waits => new Submission.Accepted(IsShown: false),
+            L1Failure.Refused refused => new Submission.Refused(refused.Reason),
+            var failure => new Submission.Unanswered(failure.Message),
+        };
     }
 
     /// <inheritdoc/>
-    public async Task<ulong?> NextNonceAsync(Address account) =>
-        (await _client.GetNonceAsync(account, BlockTag.Pending).ConfigureAwait(false)).TryGet(out ulong nonce, out _) ? nonce : null;
+    public Task<ulong?> NextNonceAsync(Address account) =>
+        _client.GetNonceAsync(account, BlockTag.Pending).OrNullAsync();
 }

@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using Cloud.L1.Contracts;
-using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Primitives;
 
 namespace Cloud.Gateway.Operators;
@@ -14,8 +13,8 @@ public interface IHostedValidators
     /// <summary>Reads a validator from L1.</summary>
     /// <param name="validator">Its address.</param>
     /// <param name="cancellationToken">Gives up.</param>
-    /// <returns>The validator, or why nothing is known.</returns>
-    Task<L1Result<RegisteredValidator>> FindAsync(Address validator, CancellationToken cancellationToken = default);
+    /// <returns>The validator.</returns>
+    Task<RegisteredValidator> FindAsync(Address validator, CancellationToken cancellationToken = default);
 
     /// <summary>Takes a key and pays its stake. It signs from the epoch on in which it joins the set.</summary>
     /// <param name="registration">The key and whose it is.</param>

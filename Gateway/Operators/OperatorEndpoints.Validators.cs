@@ -91,11 +91,16 @@ internal sealed partial class OperatorEndpoints
             return refusal;
         }
 
-        return _hosted is null ? NotHosted()
-            : (await _hosted.FindAsync(validator, context.RequestAborted).ConfigureAwait(false))
-                .TryGet(out RegisteredValidator? found, out L1Failure? failure)
-                ? await DescribeAsync(context, found)
-            : Problems.NotReady(failure.Message);
+        try
+        {
+            return _hosted is null
+                ? NotHosted()
+                : await DescribeAsync(context, await _hosted.FindAsync(validator, context.RequestAborted));
+        }
+        catch (L1Exception exception)
+        {
+            return Problems.NotReady(exception.Message);
+        }
     }
 
     private async Task<object> ReadPriceAsync(HttpContext context) => _reader is null
@@ -159,13 +164,15 @@ internal sealed partial class OperatorEndpoints
             && registration.NewKey is { } secret && Secp256k1.TryGetAddress(secret.Span, out Address own))
         {
             // An earlier attempt may have paid.
-            if (!(await _hosted.FindAsync(own, context.RequestAborted))
-                .TryGet(out RegisteredValidator? found, out L1Failure? failure))
+            try
             {
-                return answer is ProblemDocument { Status: >= 500 } ? answer : Problems.NotReady(failure.Message);
+                RegisteredValidator found = await _hosted.FindAsync(own, context.RequestAborted);
+                answer = found.Status == RegistrationStatus.None ? answer : await DescribeAsync(context, found);
             }
-
-            answer = found.Status == RegistrationStatus.None ? answer : await DescribeAsync(context, found);
+            catch (L1Exception exception)
+            {
+                return answer is ProblemDocument { Status: >= 500 } ? answer : Problems.NotReady(exception.Message);
+            }
         }
 
         return answer is ValidatorDocument added && _reader is not null

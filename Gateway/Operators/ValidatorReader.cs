@@ -26,13 +26,18 @@ internal sealed class ValidatorReader(
     internal async Task<ValidatorDocument> DescribeAsync(
         RegisteredValidator validator, bool mayPay, bool isHost, CancellationToken token)
     {
-        ValidatorDuties? duties = new(validator, null);
+        ValidatorDuties duties = new(validator, null);
         L1Failure? failure = null;
-        if (validator.WithdrawableAt is not null
-            && !(await ValidatorDuties.ReadAsync(l1, rollup, validator.Address, null, token))
-                .TryGet(out duties, out failure))
+        try
         {
-            duties = new(validator, null);
+            if (validator.WithdrawableAt is not null)
+            {
+                duties = await ValidatorDuties.ReadAsync(l1, rollup, validator.Address, null, token);
+            }
+        }
+        catch (L1Exception exception)
+        {
+            failure = exception.Failure;
         }
 
         validator = duties.Validator;
@@ -55,20 +60,35 @@ internal sealed class ValidatorReader(
     }
 
     /// <summary>The stake that a registration pays, as a document; or a problem.</summary>
-    internal async Task<object> ReadPriceAsync(CancellationToken token) =>
-        (await ContractWord.ReadAsync(l1, rollup, RollupCalls.Query("requiredStake"), token))
-            .TryGet(out Hash256? word, out L1Failure? failure) && word is { } stake
+    internal async Task<object> ReadPriceAsync(CancellationToken token)
+    {
+        try
+        {
+            return await ContractWord.ReadAsync(l1, rollup, RollupCalls.Query("requiredStake"), token) is { } stake
             ? new { StakeWei = UInt256.FromBigEndian(stake.ToArray()) }
-            : Problems.NotReady($"The stake is not known: {failure?.Message ?? "the contract does not name it."}");
+                : Problems.NotReady("The stake is not known: the contract does not name it.");
+        }
+        catch (L1Exception exception)
+        {
+            return Problems.NotReady($"The stake is not known: {exception.Message}");
+        }
+    }
 
     internal Task<string[]> WarnOfSeatsAsync(Address added, CancellationToken token) =>
         SeatShare.WarnAsync(l1, rollup, [.. own(), added], [], token);
 
     /// <summary>The route rejects an exit below the floor, but the contract accepts it from a wallet.</summary>
-    private async Task<string[]> WarnOfExitAsync(CancellationToken token) =>
-        !(await l1.GetHeadAsync(token)).TryGet(out L1Block? head, out L1Failure? failure)
-        || !(await ValidatorSetSize.ReadAsync(l1, rollup, head.Number, MaxValidators, token))
-            .TryGet(out ValidatorSetSize? size, out failure)
-            ? [$"It is not known whether its exit can stop the chain: {failure.Message}"]
-            : size.HasSpare ? [] : ["Its exit can stop the chain. Register another validator first."];
+    private async Task<string[]> WarnOfExitAsync(CancellationToken token)
+    {
+        try
+        {
+            L1Block head = await l1.GetHeadAsync(token);
+            ValidatorSetSize size = await ValidatorSetSize.ReadAsync(l1, rollup, head.Number, MaxValidators, token);
+            return size.HasSpare ? [] : ["Its exit can stop the chain. Register another validator first."];
+        }
+        catch (L1Exception exception)
+        {
+            return [$"It is not known whether its exit can stop the chain: {exception.Message}"];
+        }
+    }
 }

@@ -2,7 +2,6 @@ using Cloud.Bridge.Tokens;
 using Cloud.Bridge.Withdrawals;
 using Cloud.Gateway.Status.Documents;
 using Cloud.L1.Client;
-using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Rollups;
 
@@ -15,23 +14,18 @@ internal sealed class BridgePayments(IL1Client l1, Address rollup, Address porta
     private KeptPayments? _kept;
 
     /// <summary>Adds the payment to a withdrawal's document, and corrects its step if it was refused.</summary>
-    public async Task<L1Result<WithdrawalDocument>> AddAsync(
+    public async Task<WithdrawalDocument> AddAsync(
         WithdrawalDocument document, Withdrawal withdrawal, CancellationToken token)
     {
         if (_bridge is null && !withdrawal.Data.IsEmpty)
         {
-            if (!(await DeployedRollup.ReadAsync(l1, rollup, token))
-                .TryGet(out DeployedRollup? deployed, out L1Failure? failure))
-            {
-                return new L1Result<WithdrawalDocument>.Failed(failure);
-            }
-
+            DeployedRollup deployed = await DeployedRollup.ReadAsync(l1, rollup, token);
             _bridge = new TokenBridge(rollup, deployed.Version);
         }
 
         if (_bridge?.ReadWithdrawal(withdrawal) is not { } paid)
         {
-            return new L1Result<WithdrawalDocument>.Ok(document);
+            return document;
         }
 
         bool isEther = paid.Token == default;
@@ -41,13 +35,13 @@ internal sealed class BridgePayments(IL1Client l1, Address rollup, Address porta
         };
         if (document.Step != WithdrawalStep.Paid)
         {
-            return new L1Result<WithdrawalDocument>.Ok(document);
+            return document;
         }
 
         _kept ??= new KeptPayments(l1, _bridge, portal);
-        return (await _kept.IsKeptAsync(withdrawal, token))
-            .Map<WithdrawalDocument>(isKept => new L1Result<WithdrawalDocument>.Ok(
-                isKept ? document with { Step = WithdrawalStep.Refused, Next = AdviceOf(paid, isEther) } : document));
+        return await _kept.IsKeptAsync(withdrawal, token)
+            ? document with { Step = WithdrawalStep.Refused, Next = AdviceOf(paid, isEther) }
+            : document;
     }
 
     private static string AdviceOf(TokenDeposit paid, bool isEther) =>

@@ -19,7 +19,7 @@ internal sealed class BridgedTokens(IL1Client? l1, Address rollup, TimeProvider 
     private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(5);
 
     private readonly Lock _gate = new();
-    private Task<L1Result<DeployedRollup>>? _reading;
+    private Task<DeployedRollup>? _reading;
     private long _begunAt;
     private TokenBridge? _bridge;
 
@@ -47,10 +47,14 @@ internal sealed class BridgedTokens(IL1Client? l1, Address rollup, TimeProvider 
             answers.Add(data);
         }
 
-        if (!(await ReadRollupAsync(l1).WaitAsync(cancellationToken))
-            .TryGet(out DeployedRollup? deployed, out L1Failure? failure))
+        DeployedRollup deployed;
+        try
         {
-            return Problems.NotReady($"L1 does not answer: {failure.Message}");
+            deployed = await ReadRollupAsync(l1).WaitAsync(cancellationToken);
+        }
+        catch (L1Exception exception)
+        {
+            return Problems.NotReady($"L1 does not answer: {exception.Message}");
         }
 
         TokenBridge bridge = _bridge ??= new TokenBridge(rollup, deployed.Version);
@@ -73,7 +77,7 @@ internal sealed class BridgedTokens(IL1Client? l1, Address rollup, TimeProvider 
         };
     }
 
-    private Task<L1Result<DeployedRollup>> ReadRollupAsync(IL1Client chain)
+    private Task<DeployedRollup> ReadRollupAsync(IL1Client chain)
     {
         lock (_gate)
         {

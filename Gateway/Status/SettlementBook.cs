@@ -114,7 +114,8 @@ internal sealed class SettlementBook : IDisposable
     /// <returns>Completes when <see cref="Present"/> shows it.</returns>
     public async Task RefreshAsync(CancellationToken cancellationToken)
     {
-        if (_client is not null && _l1ChainId == 0 && (await _client.GetChainIdAsync(cancellationToken).ConfigureAwait(false)).TryGet(out ulong id, out _))
+        if (_client is not null && _l1ChainId == 0
+            && await _client.GetChainIdAsync(cancellationToken).OrNullAsync().ConfigureAwait(false) is { } id)
         {
             Volatile.Write(ref _l1ChainId, id);
         }
@@ -141,7 +142,7 @@ internal sealed class SettlementBook : IDisposable
     /// <summary>The cost of a posting of any age; null if L1 does not give it.</summary>
     public Task<PostingCost?> ReadCostAsync(PostedCheckpoint posted, CancellationToken token) => InTurnAsync(
         _readingCost,
-        async () => (await _costs!.ReadAsync(posted, token).ConfigureAwait(false) as L1Result<PostingCost>.Ok)?.Value,
+        () => _costs!.ReadAsync(posted, token).OrDefaultAsync(),
         token);
 
     /// <summary>A slot's checkpoint of any age, from its blobs; null if they cannot be read.</summary>
@@ -244,8 +245,8 @@ internal sealed class SettlementBook : IDisposable
     }
 
     private async Task<MarketFees?> ReadMarketAsync(WatcherView view, CancellationToken cancellationToken) =>
-        (await _client!.GetPriorityFeeAsync(cancellationToken).ConfigureAwait(false)).TryGet(out UInt256 tip, out _)
-        && (await _client.GetBlobBaseFeeAsync(cancellationToken).ConfigureAwait(false)).TryGet(out UInt256 blob, out _)
+        await _client!.GetPriorityFeeAsync(cancellationToken).OrNullAsync().ConfigureAwait(false) is { } tip
+        && await _client.GetBlobBaseFeeAsync(cancellationToken).OrNullAsync().ConfigureAwait(false) is { } blob
             ? new MarketFees(view.Head.BaseFeePerGas, tip, blob)
             : null;
 }

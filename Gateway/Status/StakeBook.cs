@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
+using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
@@ -72,8 +73,8 @@ internal sealed class StakeBook(IL1Client? client, TimeProvider time)
         }
 
         DateTimeOffset old = time.GetUtcNow() - Life;
-        if (_penaltiesAt <= old && (await Penalties.ReadAsync(client, rollup, cancellationToken).ConfigureAwait(false))
-            .TryGet(out Penalties? penalties, out _))
+        if (_penaltiesAt <= old && await Penalties.ReadAsync(client, rollup, cancellationToken).OrDefaultAsync()
+            .ConfigureAwait(false) is { } penalties)
         {
             (_penalties, _penaltiesAt) = (penalties, time.GetUtcNow());
         }
@@ -81,7 +82,8 @@ internal sealed class StakeBook(IL1Client? client, TimeProvider time)
         ImmutableDictionary<Address, (UInt256 Stake, DateTimeOffset At)> stakes = _stakes.RemoveRange(_stakes.Keys.Except(members));
         foreach (Address member in members.Where(member => !(_stakes.TryGetValue(member, out (UInt256 Stake, DateTimeOffset At) known) && known.At > old)).Take(ReadsPerRefresh))
         {
-            if ((await RegisteredValidator.ReadAsync(client, rollup, member, cancellationToken).ConfigureAwait(false)).TryGet(out RegisteredValidator? read, out _))
+            if (await RegisteredValidator.ReadAsync(client, rollup, member, cancellationToken).OrDefaultAsync()
+                .ConfigureAwait(false) is { } read)
             {
                 stakes = stakes.SetItem(member, (read.Stake, time.GetUtcNow()));
             }

@@ -26,6 +26,18 @@ internal sealed class WithdrawalBook(ReplicaNode node, IServiceProvider services
     /// <returns>The document, or why there is none.</returns>
     public async Task<object> FindAsync(Hash256 transaction, CancellationToken cancellationToken)
     {
+        try
+        {
+            return await ReadAsync(transaction, cancellationToken).ConfigureAwait(false);
+        }
+        catch (L1Exception exception)
+        {
+            return Problems.NotReady($"L1 does not answer: {exception.Message}");
+        }
+    }
+
+    private async Task<object> ReadAsync(Hash256 transaction, CancellationToken cancellationToken)
+    {
         ReplicaView view = node.View;
         if (view.FindTransaction(in transaction) is not { } found)
         {
@@ -47,22 +59,13 @@ internal sealed class WithdrawalBook(ReplicaNode node, IServiceProvider services
         ImmutableArray<WithdrawalDocument>.Builder documents = ImmutableArray.CreateBuilder<WithdrawalDocument>(withdrawals.Length);
         foreach (Withdrawal withdrawal in withdrawals)
         {
-            if (!(await _portal!.FindStageAsync(withdrawal.Hash, block, cancellationToken).ConfigureAwait(false)).TryGet(out WithdrawalStage? stage, out L1Failure? failure))
-            {
-                return Problems.NotReady($"L1 does not answer: {failure.Message}");
-            }
-
+            WithdrawalStage stage =
+                await _portal!.FindStageAsync(withdrawal.Hash, block, cancellationToken).ConfigureAwait(false);
             WithdrawalWay way = WithdrawalWay.Of(stage, view.NumberOf(Replica.Views.BlockTag.Safe) >= block, view.NumberOf(Replica.Views.BlockTag.Proven) >= block);
             WithdrawalDocument document = new(
                 withdrawal.Hash, withdrawal.Sender, withdrawal.Target, withdrawal.Value, withdrawal.GasLimit,
                 way.Reached, way.PayableAt, way.Next, way.Hold);
-            if (!(await _payments!.AddAsync(document, withdrawal, cancellationToken).ConfigureAwait(false))
-                .TryGet(out WithdrawalDocument? whole, out failure))
-            {
-                return Problems.NotReady($"L1 does not answer: {failure.Message}");
-            }
-
-            documents.Add(whole);
+            documents.Add(await _payments!.AddAsync(document, withdrawal, cancellationToken).ConfigureAwait(false));
         }
 
         return new WithdrawalsDocument(transaction, block, documents.MoveToImmutable());
@@ -80,11 +83,8 @@ internal sealed class WithdrawalBook(ReplicaNode node, IServiceProvider services
             return (null, Problems.NotReady("This gateway has no L1 to ask."));
         }
 
-        if (!(await WithdrawalGuide.FindPortalAsync(_l1, node.Genesis.Rollup, cancellationToken).ConfigureAwait(false)).TryGet(out Address? address, out L1Failure? failure))
-        {
-            return (null, Problems.NotReady($"L1 does not answer: {failure.Message}"));
-        }
-
+        Address? address =
+            await WithdrawalGuide.FindPortalAsync(_l1, node.Genesis.Rollup, cancellationToken).ConfigureAwait(false);
         _payments = new BridgePayments(_l1, node.Genesis.Rollup, address.GetValueOrDefault());
         _portal = address is { } portal ? new PortalReader(_l1, portal) : null;
         return (_portal, _portal is null ? Problems.NotFound("The rollup is of a version without withdrawals.") : null);

@@ -144,9 +144,16 @@ internal sealed partial class FleetFront
         return change is FleetChange.Done ? Results.Json(new { name, cancelled = true }) : ResultOf(change);
     }
 
-    private async Task<IResult> ReadPayerAsync(CancellationToken aborted) =>
-        (await _fleet.ReadPayerBalanceAsync(aborted).ConfigureAwait(false))
-            .TryGet(out UInt256 balance, out L1Failure? failure)
-            ? Results.Json(new { address = _fleet.Payer.ToString(), balanceWei = balance.ToString() })
-            : ResultOf(new FleetChange.Unavailable(failure.Message));
+    private async Task<IResult> ReadPayerAsync(CancellationToken aborted)
+    {
+        try
+        {
+            UInt256 balance = await _fleet.ReadPayerBalanceAsync(aborted).ConfigureAwait(false);
+            return Results.Json(new { address = _fleet.Payer.ToString(), balanceWei = balance.ToString() });
+        }
+        catch (L1Exception exception)
+        {
+            return ResultOf(new FleetChange.Unavailable(exception.Message));
+        }
+    }
 }

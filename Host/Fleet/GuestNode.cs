@@ -181,8 +181,8 @@ internal sealed class GuestNode(RollupHostOptions options, IL1Client l1, RollupD
         foreach (Address key in _keys.Signers.Select(static key => key.Address).Union(added))
         {
             ValidatorDuties? earlier = Array.Find(known, one => one.Validator.Address == key);
-            read.Add((await ValidatorDuties.ReadAsync(l1, _deployment.Genesis.Rollup, key, earlier, token)
-                .ConfigureAwait(false)).OrThrow());
+            read.Add(await ValidatorDuties.ReadAsync(l1, _deployment.Genesis.Rollup, key, earlier, token)
+                .ConfigureAwait(false));
         }
 
         _validators = [.. read];

@@ -83,7 +83,7 @@ internal sealed class RollupCreation(string folder, CreationRecord record, Fleet
         }
 
         DeploymentQuote rest =
-            (await DeploymentQuote.ReadAsync(l1, ReadPlan(), folder, paid, token).ConfigureAwait(false)).OrThrow();
+            await DeploymentQuote.ReadAsync(l1, ReadPlan(), folder, paid, token).ConfigureAwait(false);
         return rest.Value + rest.Fees;
     }
 

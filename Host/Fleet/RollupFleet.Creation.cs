@@ -33,11 +33,12 @@ internal sealed partial class RollupFleet
     /// <summary>Without the cache that the rollups share: a sender needs L1's newest block.</summary>
     private L1Client FreshL1 => new(_l1);
 
-    internal async Task<L1Result<UInt256>> ReadPayerBalanceAsync(CancellationToken token) =>
-        !(await FreshL1.GetChainIdAsync(token).ConfigureAwait(false)).TryGet(out ulong id, out L1Failure? failure)
-            ? new L1Result<UInt256>.Failed(failure)
-        : !_options.Rollup.HasPayerOn(id) ? new L1Result<UInt256>.Failed(new L1Failure.Unavailable(NoPayer.Why))
+    internal async Task<UInt256> ReadPayerBalanceAsync(CancellationToken token)
+    {
+        ulong id = await FreshL1.GetChainIdAsync(token).ConfigureAwait(false);
+        return !_options.Rollup.HasPayerOn(id) ? throw new L1Exception(new L1Failure.Unavailable(NoPayer.Why))
         : await FreshL1.GetBalanceAsync(Payer, BlockTag.Latest, token).ConfigureAwait(false);
+    }
 
     /// <summary>Checks a request and records it. The deployment then runs in the background.</summary>
     internal Task<FleetChange> CreateAsync(CreationRequest request, CancellationToken token) =>
@@ -222,9 +223,9 @@ internal sealed partial class RollupFleet
 
         // Of one block, so that a step is either in the balance or owed. A creation learns of its receipts later.
         L1Client l1 = FreshL1;
-        BlockTag block = BlockTag.Of((await l1.GetHeadAsync(token).ConfigureAwait(false)).OrThrow().Number);
-        ulong nonce = (await l1.GetNonceAsync(Payer, block, token).ConfigureAwait(false)).OrThrow();
-        UInt256 balance = (await l1.GetBalanceAsync(Payer, block, token).ConfigureAwait(false)).OrThrow();
+        BlockTag block = BlockTag.Of((await l1.GetHeadAsync(token).ConfigureAwait(false)).Number);
+        ulong nonce = await l1.GetNonceAsync(Payer, block, token).ConfigureAwait(false);
+        UInt256 balance = await l1.GetBalanceAsync(Payer, block, token).ConfigureAwait(false);
         UInt256 owed = default;
         foreach (RollupCreation other in _creations)
         {
@@ -243,7 +244,7 @@ internal sealed partial class RollupFleet
     }
 
     private async Task<DeploymentQuote> QuoteAsync(RollupPlan plan, string folder, CancellationToken token) =>
-        (await DeploymentQuote.ReadAsync(FreshL1, plan, folder, token).ConfigureAwait(false)).OrThrow();
+        await DeploymentQuote.ReadAsync(FreshL1, plan, folder, token).ConfigureAwait(false);
 
     private FolderDraft Draft(CustomerRequest request, ulong l1ChainId, int validators, HostedTerms terms)
     {

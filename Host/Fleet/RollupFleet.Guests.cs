@@ -130,7 +130,7 @@ internal sealed partial class RollupFleet
 
         PinnedViews views = new(FreshL1, deployment.Genesis.Rollup, BlockTag.Latest, token);
         Bytes word = await views.CallAsync(RollupCalls.Query("requiredStake")).ConfigureAwait(false);
-        UInt256 stake = views.Result(new AbiReader(word.Span).UInt256()).OrThrow();
+        UInt256 stake = new AbiReader(word.Span).UInt256();
         RollupPlan usual = _options.Rollup.Plan;
         DeploymentQuote prices = await QuoteAsync(usual, draft.Folder, token).ConfigureAwait(false);
         DeploymentQuote quote = new(prices.Fork, prices.GasPrice, [StakeOrder.CostOf(stake)]);

@@ -91,6 +91,6 @@ internal sealed record StakeOrder(Address Withdrawer, UInt256 Stake, CreationBud
             : null;
 
         async Task<CallOutcome> CallAsync(L1Call call) =>
-            (await l1.CallAsync(call, BlockTag.Latest, token).ConfigureAwait(false)).OrThrow();
+            await l1.CallAsync(call, BlockTag.Latest, token).ConfigureAwait(false);
     }
 }

@@ -24,7 +24,7 @@ internal sealed record StepPayment(Address Payer, ulong Nonce, L1Receipt? Receip
             await SendJournal.Open(journal).FindSignedAsync(step, token).ConfigureAwait(false))
         {
             // Before the receipt, which a reorganisation could otherwise undo in between.
-            L1Block? final = (await l1.GetBlockAsync(BlockTag.Finalized, token).ConfigureAwait(false)).OrThrow();
+            L1Block? final = await l1.GetBlockAsync(BlockTag.Finalized, token).ConfigureAwait(false);
             L1Receipt? receipt = null;
             foreach (LaneAttempt bid in item.Attempts.Where(static one => one is { IsCancel: false, Hash: not null }))
             {
@@ -39,7 +39,7 @@ internal sealed record StepPayment(Address Payer, ulong Nonce, L1Receipt? Receip
             payments.Add(new(payer, item.Nonce, receipt, isPending, isFinal));
 
             async Task<bool> IsUsedAsync(BlockTag block) =>
-                (await l1.GetNonceAsync(payer, block, token).ConfigureAwait(false)).OrThrow() > item.Nonce;
+                await l1.GetNonceAsync(payer, block, token).ConfigureAwait(false) > item.Nonce;
         }
 
         return payments;
@@ -64,9 +64,15 @@ internal sealed record StepPayment(Address Payer, ulong Nonce, L1Receipt? Receip
             $"the former payer {Payer} has paid it. The join resumes when {Receipt.TransactionHash} is final on L1."),
     };
 
-    private static async Task<L1Receipt?> FindReceiptAsync(IL1Client l1, Hash256 hash, CancellationToken token) =>
-        await l1.GetReceiptAsync(hash, token).ConfigureAwait(false) is var found
-        && found is L1Result<L1Receipt?>.Failed { Failure: L1Failure.Refused { IsPruned: true } }
-            ? null
-            : found.OrThrow();
+    private static async Task<L1Receipt?> FindReceiptAsync(IL1Client l1, Hash256 hash, CancellationToken token)
+    {
+        try
+        {
+            return await l1.GetReceiptAsync(hash, token).ConfigureAwait(false);
+        }
+        catch (L1Exception exception) when (exception.Failure is L1Failure.Refused { IsPruned: true })
+        {
+            return null;
+        }
+    }
 }

@@ -45,37 +45,24 @@ internal sealed class BookingRounds
     }
 
     /// <summary>Books what is due. It asks L1 only when another block has become final.</summary>
-    /// <returns>What L1 did not give; null for nothing.</returns>
-    public async Task<L1Failure?> RunAsync(RollupBooks books, CancellationToken token)
+    public async Task RunAsync(RollupBooks books, CancellationToken token)
     {
         if (_l1.View is not { } view || FinalIn(view) == _doneAt)
         {
-            return null;
+            return;
         }
 
         (ulong final, ulong proven) = (FinalIn(view), view.State.Proven.Number);
-        if (!(await _checkpoints.FindRevokedAsync(books.Checkpoints.FirstOrDefault(), proven, token))
-            .TryGet(out UnbookIncome? revoked, out L1Failure? failure))
-        {
-            return failure;
-        }
-
-        if (revoked is not null)
+        if (await _checkpoints.FindRevokedAsync(books.Checkpoints.FirstOrDefault(), proven, token) is { } revoked)
         {
             await _store.ExecuteAsync(revoked, token);
-            return null;
+            return;
         }
 
         // The books of an older rollup begin with what is not proven yet.
         ulong next = books.OpenedAt is null ? proven + 1 : books.NextCheckpoint;
-        if (!(await _payments.ReadAsync(books.Unbooked, final, token))
-                .TryGet(out ImmutableArray<FinalPayment> payments, out failure)
-            || !(await _checkpoints.ReadAsync(next, proven, final, token))
-                .TryGet(out FinalCheckpoints.Page? page, out failure))
-        {
-            return failure;
-        }
-
+        ImmutableArray<FinalPayment> payments = await _payments.ReadAsync(books.Unbooked, final, token);
+        FinalCheckpoints.Page page = await _checkpoints.ReadAsync(next, proven, final, token);
         foreach (FinalPayment payment in payments)
         {
             await _store.ExecuteAsync(new BookL1Cost(payment.Transaction.Hash, payment.At, payment.Wei), token);
@@ -91,18 +78,24 @@ internal sealed class BookingRounds
         Address[] known = [.. books.Repayments?.ToKeys.Keys.Select(static key => Address.Parse(key)) ?? []];
         Address[] keys = [.. known.Union(_own.Payers)];
         _areRepaymentsDue |= _treasury is not null && page.Next > next;
-        if (_treasury is { } treasury && (_areRepaymentsDue || keys.Length > known.Length)
-            && (await ReadRepaidAsync(treasury, keys, final, token)).TryGet(out RepaidTotals? totals, out failure))
+        try
         {
-            await _store.ExecuteAsync(new BookRepayments(at, totals, _own.IsFounder), token);
-            _areRepaymentsDue = false;
+            if (_treasury is { } treasury && (_areRepaymentsDue || keys.Length > known.Length))
+            {
+                RepaidTotals totals = await ReadRepaidAsync(treasury, keys, final, token);
+                await _store.ExecuteAsync(new BookRepayments(at, totals, _own.IsFounder), token);
+                _areRepaymentsDue = false;
+            }
+        }
+        catch (L1Exception) when (!_areRepaymentsDue)
+        {
+            // Only a new key was to be read, and the next final block does that.
         }
 
         _doneAt = hasMore || _areRepaymentsDue ? null : final;
-        return _areRepaymentsDue ? failure : null;
     }
 
-    private async Task<L1Result<RepaidTotals>> ReadRepaidAsync(
+    private async Task<RepaidTotals> ReadRepaidAsync(
         Address treasury, Address[] keys, ulong final, CancellationToken token)
     {
         PinnedViews views = new(_l1.Watcher.Client, treasury, BlockTag.Of(final), token);
@@ -116,7 +109,7 @@ internal sealed class BookingRounds
             totals = new(all, totals.ToKeys.Add(key.ToString(), own));
         }
 
-        return views.Result(totals);
+        return totals;
     }
 
     private static ulong FinalIn(WatcherView view) =>

@@ -1,6 +1,7 @@
 using System.Diagnostics.Metrics;
 using Cloud.Duties;
 using Cloud.Duties.Alarms;
+using Cloud.L1.JsonRpc;
 using Cloud.Tenants;
 using Microsoft.Extensions.Logging;
 
@@ -69,7 +70,16 @@ internal sealed partial class Bookkeeper(
             await sent.StoreAsync(store, token);
             TenantRecord? newer = await store.WatchAsync(RollupBooks.Part, _record?.Version ?? -1, default, token);
             _record = newer ?? _record;
-            return isPublisher() ? (await rounds.RunAsync(_record!.As<RollupBooks>(), token))?.Message : null;
+            if (isPublisher())
+            {
+                await rounds.RunAsync(_record!.As<RollupBooks>(), token);
+            }
+
+            return null;
+        }
+        catch (L1Exception exception)
+        {
+            return exception.Message;
         }
         catch (IOException exception)
         {

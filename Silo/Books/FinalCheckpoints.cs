@@ -19,7 +19,7 @@ internal sealed class FinalCheckpoints(ReplicaNode replica, StoredWatcher watche
     /// <param name="proven">The number of the newest proven one.</param>
     /// <param name="final">The height of L1's final block.</param>
     /// <param name="token">Ends the wait.</param>
-    public async Task<L1Result<Page>> ReadAsync(ulong next, ulong proven, ulong final, CancellationToken token)
+    public async Task<Page> ReadAsync(ulong next, ulong proven, ulong final, CancellationToken token)
     {
         ConsensusTimetable timetable = replica.Timetable.Consensus;
         SlotIncome income = new(replica.View, timetable, own.IsFeeRecipient);
@@ -34,11 +34,13 @@ internal sealed class FinalCheckpoints(ReplicaNode replica, StoredWatcher watche
                 break;
             }
 
-            if (posting?.Checkpoints.Contains(next) != true
-                && !(await costs.ReadAsync(posted, token)).TryGet(out posting, out L1Failure? failure)
-                && failure is not L1Failure.Refused { IsPruned: true })
+            try
             {
-                return new L1Result<Page>.Failed(failure);
+                posting = posting?.Checkpoints.Contains(next) == true ? posting : await costs.ReadAsync(posted, token);
+            }
+            catch (L1Exception exception) when (exception.Failure is L1Failure.Refused { IsPruned: true })
+            {
+                posting = null;
             }
 
             ulong slot = posted.Record.Slot;
@@ -54,17 +56,21 @@ internal sealed class FinalCheckpoints(ReplicaNode replica, StoredWatcher watche
             }
         }
 
-        return new L1Result<Page>.Ok(new Page([.. found], next));
+        return new Page([.. found], next);
     }
 
     /// <summary>What takes a booked checkpoint back; null unless L1 has revoked its proof.</summary>
-    public async Task<L1Result<UnbookIncome?>> FindRevokedAsync(
-        BookedCheckpoint? booked, ulong proven, CancellationToken token) =>
-        booked is null || (booked.Number <= proven && (FindSlot(booked.Number) ?? booked.Slot) == booked.Slot)
-            ? new L1Result<UnbookIncome?>.Ok(null)
-            : (await Revocations.ReadAsync(watcher.Client, replica.Genesis.Rollup, token)).Map(
-                revoked => new L1Result<UnbookIncome?>.Ok(
-                    revoked.FindKeptBelow(booked.Number, booked.At) is { } kept ? Unbook(booked, kept) : null));
+    public async Task<UnbookIncome?> FindRevokedAsync(
+        BookedCheckpoint? booked, ulong proven, CancellationToken token)
+    {
+        if (booked is null || (booked.Number <= proven && (FindSlot(booked.Number) ?? booked.Slot) == booked.Slot))
+        {
+            return null;
+        }
+
+        Revocations revoked = await Revocations.ReadAsync(watcher.Client, replica.Genesis.Rollup, token);
+        return revoked.FindKeptBelow(booked.Number, booked.At) is { } kept ? Unbook(booked, kept) : null;
+    }
 
     /// <exception cref="IOException">The watcher has yet to read that day's checkpoints.</exception>
     private UnbookIncome Unbook(BookedCheckpoint revoked, ulong kept)

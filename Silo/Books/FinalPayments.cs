@@ -18,7 +18,7 @@ internal sealed class FinalPayments(IL1Client client, L1CostReader costs)
     /// <param name="final">The height of L1's final block.</param>
     /// <param name="token">Ends the wait.</param>
     /// <returns>For each key in the order of its nonces.</returns>
-    public async Task<L1Result<ImmutableArray<FinalPayment>>> ReadAsync(
+    public async Task<ImmutableArray<FinalPayment>> ReadAsync(
         ImmutableArray<UnbookedTransaction> unbooked, ulong final, CancellationToken token)
     {
         List<FinalPayment> payments = [];
@@ -26,11 +26,14 @@ internal sealed class FinalPayments(IL1Client client, L1CostReader costs)
         {
             foreach (UnbookedTransaction sent in key.OrderBy(static sent => sent.Nonce))
             {
-                if (!(await client.GetReceiptAsync(Hash256.Parse(sent.Hash), token))
-                        .TryGet(out L1Receipt? receipt, out L1Failure? failure)
-                    && failure is not L1Failure.Refused { IsPruned: true })
+                L1Receipt? receipt;
+                try
                 {
-                    return new L1Result<ImmutableArray<FinalPayment>>.Failed(failure);
+                    receipt = await client.GetReceiptAsync(Hash256.Parse(sent.Hash), token);
+                }
+                catch (L1Exception exception) when (exception.Failure is L1Failure.Refused { IsPruned: true })
+                {
+                    receipt = null;
                 }
 
                 if (receipt?.BlockNumber > final || payments.Count == MaxPerRound)
@@ -41,32 +44,26 @@ internal sealed class FinalPayments(IL1Client client, L1CostReader costs)
                 // Without a receipt it waits, or another attempt has its nonce.
                 if (receipt is not null)
                 {
-                    if (!(await ReadAsync(sent, receipt, token)).TryGet(out FinalPayment? payment, out failure))
-                    {
-                        return new L1Result<ImmutableArray<FinalPayment>>.Failed(failure);
-                    }
-
-                    payments.Add(payment);
+                    payments.Add(await ReadAsync(sent, receipt, token));
                 }
             }
         }
 
-        return new L1Result<ImmutableArray<FinalPayment>>.Ok([.. payments]);
+        return [.. payments];
     }
 
-    private async Task<L1Result<FinalPayment>> ReadAsync(
+    private async Task<FinalPayment> ReadAsync(
         UnbookedTransaction sent, L1Receipt receipt, CancellationToken token)
     {
         // An endpoint that lags can still show the receipt from a block that a reorganisation has removed.
-        if (!(await client.GetBlockAsync(BlockTag.Of(receipt.BlockNumber), token))
-                .TryGet(out L1Block? block, out L1Failure? failure)
-            || block is null || block.Hash != receipt.BlockHash)
+        L1Block? block = await client.GetBlockAsync(BlockTag.Of(receipt.BlockNumber), token);
+        if (block is null || block.Hash != receipt.BlockHash)
         {
-            return new L1Result<FinalPayment>.Failed(failure ?? new L1Failure.Unavailable(
+            throw new L1Exception(new L1Failure.Unavailable(
                 $"The receipt of {sent.Hash} is not from L1's final chain. If this lasts, name another endpoint."));
         }
 
-        return (await costs.ReadAsync(receipt, block, token)).Map(cost => new L1Result<FinalPayment>.Ok(
-            new FinalPayment(sent, BookedValues.TimeOf(block.Timestamp), BookedValues.WeiOf(cost.Wei))));
+        L1Cost cost = await costs.ReadAsync(receipt, block, token);
+        return new FinalPayment(sent, BookedValues.TimeOf(block.Timestamp), BookedValues.WeiOf(cost.Wei));
     }
 }

@@ -6,6 +6,7 @@ using Cloud.Grains.Interfaces;
 using Cloud.Grains.Interfaces.Faults;
 using Cloud.Grains.Validators;
 using Cloud.L1.Client;
+using Cloud.L1.JsonRpc;
 using Cloud.L1.Keys;
 using Cloud.L1.Sending;
 using Cloud.Protocol.Primitives;
@@ -96,7 +97,7 @@ internal sealed partial class RollCallService(
     private async Task StepAsync(CancellationToken cancellationToken)
     {
         if (time.GetUtcNow() < _due
-            || !(await sender.ReadWindowAsync(cancellationToken)).TryGet(out TimeSpan window, out _))
+            || await sender.ReadWindowAsync(cancellationToken).OrNullAsync() is not { } window)
         {
             return;
         }

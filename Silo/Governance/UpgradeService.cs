@@ -62,12 +62,15 @@ internal sealed partial class UpgradeService(
             return;
         }
 
-        _ = (await UpgradeUptake.FindAsync(client, deployment, time, cancellationToken))
-            .TryGet(out RollupDeployment? upgraded, out L1Failure? failure);
-        if (failure is not null)
+        RollupDeployment? upgraded;
+        try
+        {
+            upgraded = await UpgradeUptake.FindAsync(client, deployment, time, cancellationToken);
+        }
+        catch (L1Exception exception)
         {
             // The runner tries again, and raises its alarm if the step keeps failing.
-            throw new IOException($"The rollup has new code, and L1 does not confirm it: {failure.Message}");
+            throw new IOException($"The rollup has new code, and L1 does not confirm it: {exception.Message}");
         }
 
         if (upgraded is not null)

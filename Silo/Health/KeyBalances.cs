@@ -46,9 +46,8 @@ internal sealed class KeyBalances(
         UInt256 reserve = (baseFee + TipWei) * ReserveGas;
         foreach ((string role, Address key) in payer is { } host ? keys.Prepend(("payer", host)) : keys)
         {
-            L1Result<UInt256> answer =
-                await client.GetBalanceAsync(key, BlockTag.Latest, cancellationToken).ConfigureAwait(false);
-            if (answer.TryGet(out UInt256 balance, out _))
+            if (await client.GetBalanceAsync(key, BlockTag.Latest, cancellationToken).OrNullAsync()
+                .ConfigureAwait(false) is { } balance)
             {
                 _read[role] = (balance, reserve);
                 string cause = $"The {role}'s key {key} has {EtherAmount.Text(balance)} on L1; "

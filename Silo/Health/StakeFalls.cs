@@ -30,13 +30,17 @@ internal sealed class StakeFalls(StoredWatcher watcher, RollupClock clock, Alarm
 
         foreach (Address validator in own.Where(one => head.Timestamp >= _due.GetValueOrDefault(one)))
         {
-            if (!(await _audit.FindHiddenAsync(validator, head, token).ConfigureAwait(false))
-                .TryGet(out UInt256 hidden, out L1Failure? failure))
+            UInt256 hidden;
+            try
+            {
+                hidden = await _audit.FindHiddenAsync(validator, head, token).ConfigureAwait(false);
+            }
+            catch (L1Exception exception)
             {
                 // The alarms of L1 name an outage, but not one method that every endpoint refuses.
-                if (failure is L1Failure.Refused { IsTransient: false })
+                if (exception.Failure is L1Failure.Refused { IsTransient: false })
                 {
-                    throw new IOException($"The stake of validator {validator} cannot be read. {failure.Message}");
+                    throw new IOException($"The stake of validator {validator} cannot be read. {exception.Message}");
                 }
 
                 break;

@@ -106,7 +106,7 @@ internal sealed class HostL1(RollupHostOptions options, TimeProvider? peerClock)
     {
         Address rollup = found.Genesis.Rollup;
         if (!IsDown && await GenesisRecord.ReadAsync(Client, rollup, found.Rules, cancellationToken)
-                .ConfigureAwait(false) is L1Result<GenesisRecord?>.Ok { Value: { } record }
+                .OrDefaultAsync().ConfigureAwait(false) is { } record
             && record.Contradicts(found.Genesis))
         {
             throw new RollupStartException(
@@ -120,8 +120,8 @@ internal sealed class HostL1(RollupHostOptions options, TimeProvider? peerClock)
     public async Task<RollupDeployment> TakeUpAsync(RollupDeployment found, CancellationToken cancellationToken)
     {
         if (IsDown || !found.Rules.IsGoverned
-            || await UpgradeUptake.FindAsync(Client, found, Clock, cancellationToken).ConfigureAwait(false)
-                is not L1Result<RollupDeployment?>.Ok { Value: { } upgraded })
+            || await UpgradeUptake.FindAsync(Client, found, Clock, cancellationToken).OrDefaultAsync()
+                .ConfigureAwait(false) is not { } upgraded)
         {
             return found;
         }

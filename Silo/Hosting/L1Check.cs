@@ -15,32 +15,36 @@ namespace Cloud.Silo.Hosting;
 /// <param name="client">L1.</param>
 internal sealed class L1Check(IL1Client client)
 {
-    internal async Task<ulong> ChainIdAsync(CancellationToken cancellationToken) =>
-        (await client.GetChainIdAsync(cancellationToken).ConfigureAwait(false)).TryGet(out ulong chainId, out L1Failure? failure)
-            ? chainId
-            : throw new RollupStartException($"L1 does not answer: {failure.Message}", "Start the L1 node, or correct --l1; without --l1 a local L1 is started.");
+    internal Task<ulong> ChainIdAsync(CancellationToken cancellationToken) => AskAsync(
+        client.GetChainIdAsync(cancellationToken),
+        "L1 does not answer",
+        "Start the L1 node, or correct --l1; without --l1 a local L1 is started.");
 
-    internal async Task<DateTimeOffset> HeadTimeAsync(CancellationToken cancellationToken) =>
-        (await client.GetHeadAsync(cancellationToken).ConfigureAwait(false))
-            .TryGet(out L1Block? head, out L1Failure? failure)
-            ? DateTimeOffset.FromUnixTimeSeconds((long)head.Timestamp)
-            : throw new RollupStartException(
-                $"L1 gives no newest block: {failure.Message}", "Wait until the L1 node is in sync, then start again.");
+    internal async Task<DateTimeOffset> HeadTimeAsync(CancellationToken cancellationToken)
+    {
+        L1Block head = await AskAsync(
+            client.GetHeadAsync(cancellationToken),
+            "L1 gives no newest block",
+            "Wait until the L1 node is in sync, then start again.").ConfigureAwait(false);
+        return DateTimeOffset.FromUnixTimeSeconds((long)head.Timestamp);
+    }
 
     /// <summary>The time of L1's newest block; null if L1 does not give one.</summary>
     internal async Task<DateTimeOffset?> FindHeadTimeAsync(CancellationToken cancellationToken) =>
-        (await client.GetHeadAsync(cancellationToken).ConfigureAwait(false)).TryGet(out L1Block? head, out _)
+        await client.GetHeadAsync(cancellationToken).OrDefaultAsync().ConfigureAwait(false) is { } head
             ? DateTimeOffset.FromUnixTimeSeconds((long)head.Timestamp)
             : null;
 
     /// <summary>The deadline of forced inclusion, in slots. Contracts have one from version 2.</summary>
-    internal async Task<ulong> ForcedAfterAsync(Address rollup) =>
-        (await ContractWord.ReadAsync(client, rollup, RollupCalls.Query("forcedAfter"), CancellationToken.None)
-            .ConfigureAwait(false)).TryGet(out Hash256? read, out L1Failure? failure) && read is { } word
+    internal async Task<ulong> ForcedAfterAsync(Address rollup)
+    {
+        const string What = "L1 does not give the rollup's deadline of forced inclusion";
+        const string Remedy = "Check the L1 node, then start again.";
+        Task<Hash256?> read = ContractWord.ReadAsync(client, rollup, RollupCalls.Query("forcedAfter"), default);
+        return await AskAsync(read, What, Remedy).ConfigureAwait(false) is { } word
             ? (ulong)UInt256.FromBigEndian(Hash256.AsSpan(in word))
-            : throw new RollupStartException(
-                $"L1 does not give the rollup's deadline of forced inclusion: {failure?.Message ?? "the call reverts"}",
-                "Check the L1 node, then start again.");
+            : throw new RollupStartException($"{What}: the call reverts", Remedy);
+    }
 
     /// <summary>Whether the node can start from a snapshot, which needs no L1 block as old as the deployment.</summary>
     internal bool HasSnapshots { get; init; }
@@ -52,7 +56,7 @@ internal sealed class L1Check(IL1Client client)
         deployment?.Genesis.Backlog is not null
         && Directory.Exists(Path.Combine(dataFolder, StoredWatcher.FolderName))
         && Directory.Exists(Path.Combine(dataFolder, ReplicaFolder.Name))
-        && !(await client.GetChainIdAsync(cancellationToken).ConfigureAwait(false)).TryGet(out _, out var failure)
+        && await client.GetChainIdAsync(cancellationToken).FailureAsync().ConfigureAwait(false) is { } failure
         && failure is { IsTransient: true } or L1Failure.Refused { Code: >= 500 and < 600 }
             ? failure.Message
             : null;
@@ -69,9 +73,8 @@ internal sealed class L1Check(IL1Client client)
         }
 
         // Not by block 0: anvil makes another one each time it starts.
-        BlockTag first = BlockTag.Of(deployment.DeploymentBlock);
-        _ = (await client.GetBlockAsync(first, cancellationToken).ConfigureAwait(false))
-            .TryGet(out L1Block? block, out L1Failure? failure);
+        Task<L1Block?> first = client.GetBlockAsync(BlockTag.Of(deployment.DeploymentBlock), cancellationToken);
+        L1Block? block = await first.OrDefaultAsync().ConfigureAwait(false);
         bool startsLater = HasSnapshots
             || Directory.Exists(Path.Combine(dataFolder, StoredWatcher.FolderName))
             || Directory.Exists(Path.Combine(dataFolder, ReplicaFolder.FollowerName));
@@ -82,11 +85,7 @@ internal sealed class L1Check(IL1Client client)
             return;
         }
 
-        if (failure is not null)
-        {
-            throw new RollupStartException($"L1 does not answer: {failure.Message}", "Check the L1 node, then start again.");
-        }
-
+        _ = await AskAsync(first, "L1 does not answer", "Check the L1 node, then start again.").ConfigureAwait(false);
         if (block?.Hash != deployment.DeploymentHash)
         {
             throw new RollupStartException(
@@ -95,9 +94,21 @@ internal sealed class L1Check(IL1Client client)
         }
     }
 
+    private static async Task<T> AskAsync<T>(Task<T> request, string what, string remedy)
+    {
+        try
+        {
+            return await request.ConfigureAwait(false);
+        }
+        catch (L1Exception exception)
+        {
+            throw new RollupStartException($"{what}: {exception.Message}", remedy);
+        }
+    }
+
     private async Task<bool> HasContractAsync(RollupDeployment deployment, CancellationToken cancellationToken) =>
-        await DeployedRollup.ReadAsync(client, deployment.Genesis.Rollup, cancellationToken).ConfigureAwait(false)
-            is L1Result<DeployedRollup>.Ok { Value: var deployed }
+        await DeployedRollup.ReadAsync(client, deployment.Genesis.Rollup, cancellationToken).OrDefaultAsync()
+            .ConfigureAwait(false) is { } deployed
         && deployed.Clock.GenesisTime == (ulong)deployment.Genesis.Timing.Genesis.ToUnixTimeSeconds();
 
     /// <summary>An endpoint of another chain would be found out only when it is needed. One that does not answer now may do so then.</summary>
@@ -106,7 +117,9 @@ internal sealed class L1Check(IL1Client client)
         foreach (Uri fallback in fallbacks)
         {
             using FailoverJsonRpc alone = FailoverJsonRpc.Connect([fallback], TimeProvider.System, new L1Options { Attempts = 2 });
-            if ((await new L1Client(alone).GetChainIdAsync(cancellationToken).ConfigureAwait(false)).TryGet(out ulong other, out _) && await ChainIdAsync(cancellationToken).ConfigureAwait(false) is var first && other != first)
+            if (await new L1Client(alone).GetChainIdAsync(cancellationToken).OrNullAsync()
+                .ConfigureAwait(false) is { } other
+                && await ChainIdAsync(cancellationToken).ConfigureAwait(false) is var first && other != first)
             {
                 throw new RollupStartException($"The L1 endpoints are on different chains: {alone.Endpoint} is on chain {other}, and the first one on chain {first}.", "Name endpoints of one chain with --l1 or PRECONF_L1.");
             }

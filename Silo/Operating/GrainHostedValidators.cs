@@ -20,7 +20,7 @@ internal sealed class GrainHostedValidators(
 
     public ImmutableArray<ValidatorPayment> Payments => store.Book.All;
 
-    public Task<L1Result<RegisteredValidator>> FindAsync(
+    public Task<RegisteredValidator> FindAsync(
         Address validator, CancellationToken cancellationToken = default) =>
         RegisteredValidator.ReadAsync(l1, grains.Rollup, validator, cancellationToken);
 

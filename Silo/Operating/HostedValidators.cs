@@ -43,7 +43,8 @@ internal sealed class HostedValidators(
     internal TimeSpan RepeatWindow { get; init; }
 
     /// <inheritdoc/>
-    public Task<L1Result<RegisteredValidator>> FindAsync(Address validator, CancellationToken cancellationToken = default) => registry.FindAsync(validator, cancellationToken);
+    public Task<RegisteredValidator> FindAsync(Address validator, CancellationToken cancellationToken =
+        default) => registry.FindAsync(validator, cancellationToken);
 
     /// <inheritdoc/>
     public Task<HostedOutcome> RegisterAsync(HostedRegistration registration, CancellationToken cancellationToken = default) => InTurnAsync(
@@ -103,10 +104,14 @@ internal sealed class HostedValidators(
     /// <summary>A stored key stays for good, so none is stored for a stake that the payer lacks.</summary>
     private async Task<HostedOutcome?> CheckFundsAsync(UInt256 stake)
     {
-        if (!(await registry.GetPayerBalanceAsync().ConfigureAwait(false))
-            .TryGet(out UInt256 balance, out L1Failure? failure))
+        UInt256 balance;
+        try
         {
-            return new HostedOutcome.Asked(new ValidatorOutcome.Unknown(failure));
+            balance = await registry.GetPayerBalanceAsync().ConfigureAwait(false);
+        }
+        catch (L1Exception exception)
+        {
+            return new HostedOutcome.Asked(new ValidatorOutcome.Unknown(exception.Failure));
         }
 
         return balance > stake ? null : new HostedOutcome.Asked(new ValidatorOutcome.NotDone(new SenderOutcome.NotSent(
@@ -161,10 +166,14 @@ internal sealed class HostedValidators(
 
     private async Task<HostedOutcome> BookWithdrawalAsync(Address validator, string owner, bool paysAnybody)
     {
-        if (!(await registry.FindAsync(validator).ConfigureAwait(false))
-            .TryGet(out RegisteredValidator? before, out L1Failure? failure))
+        RegisteredValidator before;
+        try
         {
-            return new HostedOutcome.Asked(new ValidatorOutcome.Unknown(failure));
+            before = await registry.FindAsync(validator).ConfigureAwait(false);
+        }
+        catch (L1Exception exception)
+        {
+            return new HostedOutcome.Asked(new ValidatorOutcome.Unknown(exception.Failure));
         }
 
         bool comesBack = before.Withdrawer == registry.Payer;

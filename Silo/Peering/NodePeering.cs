@@ -53,8 +53,7 @@ internal sealed class NodePeering(
         MaxFollowers = settings.MaxFollowers,
         IsRegistered = async (key, cancellationToken) =>
             await RegisteredValidator.ReadAsync(l1, deployment.Genesis.Rollup, key, cancellationToken)
-                .ConfigureAwait(false)
-                is L1Result<RegisteredValidator>.Ok { Value.Status: not RegistrationStatus.None },
+                .OrDefaultAsync().ConfigureAwait(false) is { Status: not RegistrationStatus.None },
     };
 
     /// <summary>Call it after the silo is added, so that the dialer starts after it and stops before it.</summary>

@@ -95,8 +95,8 @@ internal sealed class PeerStart(
         foreach (Address key in keys.Signers.Select(static signer => signer.Address))
         {
             if (l1 is not null
-                && await RegisteredValidator.ReadAsync(l1, rollup, key, cancellationToken).ConfigureAwait(false)
-                    is L1Result<RegisteredValidator>.Ok { Value: var validator })
+                && await RegisteredValidator.ReadAsync(l1, rollup, key, cancellationToken).OrDefaultAsync()
+                    .ConfigureAwait(false) is { } validator)
             {
                 progress?.Invoke($"validator {key}: {validator.Describe()}");
                 unknown += validator.Status == RegistrationStatus.None ? 1 : 0;

@@ -159,8 +159,8 @@ internal sealed class NodeSnapshots(
 
     private async Task<bool> HasHistoryAsync(string dataFolder, CancellationToken token)
     {
-        if (await client.GetBlockAsync(BlockTag.Of(deployment.DeploymentBlock), token).ConfigureAwait(false)
-            is L1Result<L1Block?>.Ok { Value: not null })
+        if (await client.GetBlockAsync(BlockTag.Of(deployment.DeploymentBlock), token).OrDefaultAsync()
+            .ConfigureAwait(false) is not null)
         {
             return true;
         }

@@ -99,13 +99,15 @@ internal sealed partial class HistoryBackfill(
         for (bool hasMore = true; hasMore;)
         {
             LogArchive? archive = archives.ElementAtOrDefault(_archive);
-            if (!(await watcher.ReadEarlierAsync(archive, reader, cancellationToken).ConfigureAwait(false))
-                .TryGet(out hasMore, out L1Failure? failure))
+            try
             {
-                hasMore = true;
+                hasMore = await watcher.ReadEarlierAsync(archive, reader, cancellationToken).ConfigureAwait(false);
+            }
+            catch (L1Exception exception)
+            {
                 if (NextArchive() == 0)
                 {
-                    alarms.Raise(Incomplete, $"Reading L1's events before the snapshot failed: {failure.Message}");
+                    alarms.Raise(Incomplete, $"Reading L1's events before the snapshot failed: {exception.Message}");
                     await Task.Delay(CheckInterval, time, cancellationToken).ConfigureAwait(false);
                 }
             }

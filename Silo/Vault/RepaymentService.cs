@@ -28,7 +28,7 @@ internal sealed partial class RepaymentService(
     private DateTimeOffset _idleUntil;
 
     /// <summary>Finds the steps of the node's role.</summary>
-    internal delegate Task<L1Result<RepaymentKeeper.Step[]>> Plan(
+    internal delegate Task<RepaymentKeeper.Step[]> Plan(
         RepaymentKeeper keeper, TreasuryState treasury, L1Block head, CancellationToken token);
 
     /// <inheritdoc/>
@@ -53,10 +53,14 @@ internal sealed partial class RepaymentService(
             return;
         }
 
-        if (!(await plan(keeper, treasury, view.Head, token))
-            .TryGet(out RepaymentKeeper.Step[]? steps, out L1Failure? failure))
+        RepaymentKeeper.Step[] steps;
+        try
         {
-            LogUnread(failure.Message);
+            steps = await plan(keeper, treasury, view.Head, token);
+        }
+        catch (L1Exception exception)
+        {
+            LogUnread(exception.Message);
             return;
         }
 

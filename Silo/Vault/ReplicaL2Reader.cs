@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using Cloud.Bridge.Withdrawals;
 using Cloud.Execution.State;
-using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Node;
 using Cloud.Replica.Views;
@@ -21,14 +20,14 @@ internal sealed class ReplicaL2Reader(ReplicaNode replica) : IL2Reader
 
     private IStateReader State => replica.View.Latest.State;
 
-    public Task<L1Result<UInt256>> GetBalanceAsync(Address account, CancellationToken cancellationToken) =>
+    public Task<UInt256> GetBalanceAsync(Address account, CancellationToken cancellationToken) =>
         Answer(State.TryGetAccount(in account, out Account found) ? found.Balance : UInt256.Zero);
 
-    public Task<L1Result<UInt256>> GetStorageAsync(
+    public Task<UInt256> GetStorageAsync(
         Address account, UInt256 slot, CancellationToken cancellationToken) =>
         Answer(State.GetStorage(in account, in slot));
 
-    public Task<L1Result<(Hash256 StateRoot, Hash256 Hash)?>> GetHeaderAsync(
+    public Task<(Hash256 StateRoot, Hash256 Hash)?> GetHeaderAsync(
         ulong block, CancellationToken cancellationToken) => Answer<(Hash256 StateRoot, Hash256 Hash)?>(
             replica.View.FindHeader(block) is { } header ? (header.StateRoot, header.ComputeHash()) : null);
 
@@ -42,7 +41,7 @@ internal sealed class ReplicaL2Reader(ReplicaNode replica) : IL2Reader
             .Select(static proof => (proof.StorageRoot, proof.Storage[0].Nodes)).ToAsyncEnumerable();
     }
 
-    public Task<L1Result<IReadOnlyList<Withdrawal>?>> GetWithdrawalsAsync(
+    public Task<IReadOnlyList<Withdrawal>?> GetWithdrawalsAsync(
         ulong first, ulong last, CancellationToken cancellationToken)
     {
         ReplicaView view = replica.View;
@@ -54,5 +53,5 @@ internal sealed class ReplicaL2Reader(ReplicaNode replica) : IL2Reader
             : null);
     }
 
-    private static Task<L1Result<T>> Answer<T>(T value) => Task.FromResult<L1Result<T>>(new L1Result<T>.Ok(value));
+    private static Task<T> Answer<T>(T value) => Task.FromResult<T>(value);
 }

@@ -63,10 +63,14 @@ internal sealed partial class VaultService(
             return;
         }
 
-        if (!(await keeper.TickAsync(view, treasury, cancellationToken))
-            .TryGet(out IReadOnlyList<(VaultStep, SenderOutcome)>? tried, out L1Failure? failure))
+        IReadOnlyList<(VaultStep, SenderOutcome)> tried;
+        try
         {
-            LogUnread(failure.Message);
+            tried = await keeper.TickAsync(view, treasury, cancellationToken);
+        }
+        catch (L1Exception exception)
+        {
+            LogUnread(exception.Message);
             return;
         }
 

@@ -136,14 +136,16 @@ public sealed class L1FaultProxy : IAsyncDisposable
         {
             foreach (PooledTransaction transaction in IsMute ? [] : _pool.Pooled.ToArray())
             {
-                ulong nonce = (await _node.GetNonceAsync(transaction.Sender, BlockTag.Latest, cancellationToken).ConfigureAwait(false)).Require();
+                ulong nonce = await _node.GetNonceAsync(transaction.Sender, BlockTag.Latest, cancellationToken)
+                    .ConfigureAwait(false);
                 if (transaction.Nonce < nonce)
                 {
                     _pool.Mined(transaction.Sender, nonce);
                 }
                 else
                 {
-                    await _node.SendAsync(transaction.Raw.Memory, cancellationToken).ConfigureAwait(false);
+                    _ = await _node.SendAsync(transaction.Raw.Memory, cancellationToken).FailureAsync()
+                        .ConfigureAwait(false);
                 }
             }
         }
@@ -269,8 +271,10 @@ public sealed class L1FaultProxy : IAsyncDisposable
                 when limits.HasNoFinalBlock && request["params"]![0]!.GetValue<string>() is "finalized" or "safe":
                 return Error(request, -39001, "finalized block not found");
             case "eth_getTransactionByHash" when limits.IndexedBlocks is { } indexed && Hex.TryDecode(request["params"]![0]!.GetValue<string>(), out byte[] hash):
-                ulong head = (await _node.GetBlockAsync(BlockTag.Latest, cancellationToken).ConfigureAwait(false)).Require()!.Number;
-                bool isOld = (await _node.GetReceiptAsync(new Hash256(hash), cancellationToken).ConfigureAwait(false)).Require() is { } receipt && receipt.BlockNumber + indexed <= head;
+                ulong head =
+                    (await _node.GetBlockAsync(BlockTag.Latest, cancellationToken).ConfigureAwait(false))!.Number;
+                bool isOld = await _node.GetReceiptAsync(new Hash256(hash), cancellationToken)
+                    .ConfigureAwait(false) is { } receipt && receipt.BlockNumber + indexed <= head;
                 return isOld ? Result(request, null) : null;
             default:
                 return null;
@@ -328,7 +332,7 @@ public sealed class L1FaultProxy : IAsyncDisposable
         await _poolTurn.WaitAsync(token).ConfigureAwait(false);
         try
         {
-            ulong next = (await _node.GetNonceAsync(account, BlockTag.Pending, token).ConfigureAwait(false)).Require();
+            ulong next = await _node.GetNonceAsync(account, BlockTag.Pending, token).ConfigureAwait(false);
             while (_pool.Pooled.Any(pooled => pooled.Sender == account && pooled.Nonce == next))
             {
                 next++;
@@ -362,7 +366,8 @@ public sealed class L1FaultProxy : IAsyncDisposable
         await _poolTurn.WaitAsync(cancellationToken).ConfigureAwait(false);
         try
         {
-            ulong nonce = (await _node.GetNonceAsync(transaction.Sender, BlockTag.Latest, cancellationToken).ConfigureAwait(false)).Require();
+            ulong nonce =
+                await _node.GetNonceAsync(transaction.Sender, BlockTag.Latest, cancellationToken).ConfigureAwait(false);
             if (_pool.Refuse(transaction, nonce) is { } refusal)
             {
                 return Error(request, -32000, refusal);

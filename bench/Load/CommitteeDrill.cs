@@ -82,10 +82,10 @@ internal static class CommitteeDrill
     private static async Task<RollupEvent[]> ReadEventsAsync(PreconfCloud cloud, CancellationToken token)
     {
         Address rollup = cloud.Deployment.Genesis.Rollup;
-        ulong head = (await cloud.L1!.Client.GetBlockAsync(BlockTag.Latest, token)).Require()!.Number;
+        ulong head = (await cloud.L1!.Client.GetBlockAsync(BlockTag.Latest, token))!.Number;
         return
         [
-            .. (await cloud.L1.Client.GetLogsAsync(new LogFilter(rollup, 0, head), token)).Require()
+            .. (await cloud.L1.Client.GetLogsAsync(new LogFilter(rollup, 0, head), token))
                 .Select(RollupEvent.Read).OfType<RollupEvent>(),
         ];
     }

@@ -30,7 +30,8 @@ internal sealed class DrillChain(PreconfCloud cloud, CancellationToken cancellat
             Console.WriteLine("passed");
             return 0;
         }
-        catch (Exception exception) when (exception is InvalidOperationException or OperationCanceledException)
+        catch (Exception exception)
+            when (exception is InvalidOperationException or L1Exception or OperationCanceledException)
         {
             Console.Error.WriteLine($"failed: {exception.Message}");
             return 1;
@@ -61,8 +62,8 @@ internal sealed class DrillChain(PreconfCloud cloud, CancellationToken cancellat
     /// <summary>Sends a transaction that creates a contract.</summary>
     public async Task<Hash256> CreateAsync(TestAccount account, Bytes code)
     {
-        JsonElement nonce = (await _rpc.CallAsync(
-            "eth_getTransactionCount", [account.Address.ToString(), "pending"], cancellationToken)).Require();
+        JsonElement nonce = await _rpc.CallAsync(
+            "eth_getTransactionCount", [account.Address.ToString(), "pending"], cancellationToken);
         Transaction transaction = account.Sign(new TransactionFields
         {
             ChainId = cloud.ChainId,
@@ -72,7 +73,7 @@ internal sealed class DrillChain(PreconfCloud cloud, CancellationToken cancellat
             GasLimit = 100_000,
             Data = code,
         });
-        (await _rpc.CallAsync("eth_sendRawTransaction", [transaction.Raw.ToString()], cancellationToken)).Require();
+        await _rpc.CallAsync("eth_sendRawTransaction", [transaction.Raw.ToString()], cancellationToken);
         return transaction.Hash;
     }
 

@@ -107,7 +107,7 @@ internal static class GovernanceDrill
         DrillChain.Check(
             chain.Cloud.Replica.View is { Pending: null } view && view.Latest.Header.Timestamp < unknown,
             "it builds no block under the unknown rules");
-        JsonElement config = (await chain.Rpc.CallAsync("eth_config", [], token)).Require();
+        JsonElement config = await chain.Rpc.CallAsync("eth_config", [], token);
         ulong since = config.GetProperty("current").GetProperty("activationTime").GetUInt64();
         DrillChain.Check(since == unknown - 3600, $"it serves reads, with Osaka since {GovernanceText.Time(since)}");
     }
@@ -133,7 +133,7 @@ internal static class GovernanceDrill
             "the stranger leaves with its whole stake, and the node's own validator stays");
 
         async Task<bool> IsReportedAsync(Address validator) => (await Settlement.Keeping.AbsenceRecord.ReadAsync(
-            chain.Cloud.L1Client, chain.Cloud.Deployment.Genesis.Rollup, validator, token)).Require().IsReported;
+            chain.Cloud.L1Client, chain.Cloud.Deployment.Genesis.Rollup, validator, token)).IsReported;
     }
 
     private static Task AdvanceAsync(DrillChain chain, ulong to, CancellationToken token) =>
@@ -145,7 +145,7 @@ internal static class GovernanceDrill
     private static async Task<bool> SucceedsAsync(DrillChain chain, Hash256 transaction, CancellationToken token)
     {
         await chain.Cloud.WaitForAsync<TransactionStatus.Attested>(transaction, token);
-        return (await chain.Rpc.CallAsync("eth_getTransactionReceipt", [transaction.ToString()], token)).Require()
+        return (await chain.Rpc.CallAsync("eth_getTransactionReceipt", [transaction.ToString()], token))
             .GetProperty("status").GetString() == "0x1";
     }
 }

@@ -131,8 +131,8 @@ public sealed class BridgeFixture : IAsyncLifetime
         }
 
         internal async Task<(ulong L1, ulong L2)> NoncesAsync() => (
-            (await bridge.L1.Client.GetNonceAsync(Address, BlockTag.Pending, Cancel)).Require(),
-            (await bridge.L2.Client.GetNonceAsync(Address, BlockTag.Pending, Cancel)).Require());
+            await bridge.L1.Client.GetNonceAsync(Address, BlockTag.Pending, Cancel),
+            await bridge.L2.Client.GetNonceAsync(Address, BlockTag.Pending, Cancel));
 
         internal async Task<Address> DeployAsync(Chain chain, string sample)
         {
@@ -149,7 +149,7 @@ public sealed class BridgeFixture : IAsyncLifetime
         private async Task<L1Receipt> SendAsync(Chain chain, Address? to, Bytes data)
         {
             IL1Signer key = Assert.IsType<KeyResult.Loaded>(LocalSigner.Create(Hex.Decode(account.PrivateKey))).Signer;
-            ulong chainId = (await chain.Client.GetChainIdAsync(Cancel)).Require();
+            ulong chainId = await chain.Client.GetChainIdAsync(Cancel);
             (TimeSpan limit, TimeSpan poll) = (TimeSpan.FromMinutes(2), TimeSpan.FromMilliseconds(100));
             L1Sender sender = new(chain.Client, key, chainId, limit, poll, TimeProvider.System);
             SenderOutcome outcome = await sender.SendAsync(new L1Request(to, data), Cancel);

@@ -84,7 +84,7 @@ public sealed class ClaimTests : IDisposable
         // The bridge's side on the L2 was paid by this account.
         UInt256 wei = UInt256.Parse(claimed.GetProperty("wei").GetString()!);
         Assert.True(wei > UInt256.Parse("3400000000000000000") && wei < UInt256.Parse("3500000000000000000"), wei.ToString());
-        Assert.Equal(wei, (await l1.Client.GetBalanceAsync(Receiver, BlockTag.Latest, limit.Token)).Require());
+        Assert.Equal(wei, await l1.Client.GetBalanceAsync(Receiver, BlockTag.Latest, limit.Token));
         Assert.Equal(
             "0", (await CloudProcess.JsonAsync(user, "claim", "--data", _folder)).GetProperty("wei").GetString());
         (code, _, errors) = await CloudProcess.RunAsync(user, "deposit", "1", "--data", _folder);

@@ -60,18 +60,18 @@ public sealed class DeployTests : IDisposable
         // The public networks have the CREATE2 deployer, as anvil has. Hardhat lacks it.
         TokenBridgeGuide guide = new(l1.Client, l1.Client, rollup);
         BridgedPair pair = new(default, default, "Token", "TOK", 6);
-        Assert.False((await guide.FindNextAsync(pair, Cancel)).TryGet(out _, out L1Failure? lacking));
+        L1Exception lacking = await Assert.ThrowsAsync<L1Exception>(() => guide.FindNextAsync(pair, Cancel));
         Assert.Contains("cannot be created under Amsterdam", lacking.Message, StringComparison.Ordinal);
         await using AnvilProcess anvil = await AnvilProcess.StartAsync([], Cancel);
-        Bytes deployer = (await anvil.Client.GetCodeAsync(TokenBridge.Deployer, BlockTag.Latest, Cancel)).Require();
+        Bytes deployer = await anvil.Client.GetCodeAsync(TokenBridge.Deployer, BlockTag.Latest, Cancel);
         await l1.AskAsync("hardhat_setCode", TokenBridge.Deployer.ToString(), deployer.ToString());
         TokenBridgeStep.Send send =
-            Assert.IsType<TokenBridgeStep.Send>((await guide.FindNextAsync(pair, Cancel)).Require());
+            Assert.IsType<TokenBridgeStep.Send>(await guide.FindNextAsync(pair, Cancel));
         L1Sender sender = new(
             l1.Client, LocalL1.Rich, HardhatNode.ChainId, TimeSpan.FromMinutes(1), TimeSpan.FromMilliseconds(10),
             TimeProvider.System);
         Assert.IsType<SenderOutcome.Mined>(await sender.SendAsync(new L1Request(send.To, send.Data), Cancel));
-        Assert.False((await l1.Client.GetCodeAsync(guide.Bridge.OnL1, BlockTag.Latest, Cancel)).Require().IsEmpty);
+        Assert.False((await l1.Client.GetCodeAsync(guide.Bridge.OnL1, BlockTag.Latest, Cancel)).IsEmpty);
 
         List<ulong> limits = [];
         for (ulong number = (await HeadAsync(l1.Client)).Number; number > 0; number--)
@@ -129,5 +129,5 @@ public sealed class DeployTests : IDisposable
     }
 
     private static async Task<L1Block> HeadAsync(L1Client client) =>
-        (await client.GetBlockAsync(BlockTag.Latest, Cancel)).Require()!;
+        (await client.GetBlockAsync(BlockTag.Latest, Cancel))!;
 }

@@ -62,7 +62,7 @@ internal sealed class HardhatNode : IDisposable
     }
 
     public async Task<JsonElement> AskAsync(string method, params JsonNode?[] parameters) =>
-        (await _rpc.CallAsync(method, new JsonArray(parameters), TestContext.Current.CancellationToken)).Require();
+        await _rpc.CallAsync(method, new JsonArray(parameters), TestContext.Current.CancellationToken);
 
     public void Dispose()
     {

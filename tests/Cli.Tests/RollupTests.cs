@@ -137,7 +137,7 @@ public sealed class RollupTests : IDisposable
         PreconfCloudOptions options = new() { DataFolder = _folder, L1 = l1.Address, L1Fallbacks = [other.Address] };
         PreconfCloudException refusal = await Assert.ThrowsAsync<PreconfCloudException>(() => Realistic.StartAsync(options, TestContext.Current.CancellationToken));
         Assert.Contains("is on chain 5, and the first one on chain 31337", refusal.What, StringComparison.Ordinal);
-        Assert.Equal(0UL, (await l1.Client.GetBlockAsync(BlockTag.Latest, TestContext.Current.CancellationToken)).Require()!.Number);
+        Assert.Equal(0UL, (await l1.Client.GetBlockAsync(BlockTag.Latest, TestContext.Current.CancellationToken))!.Number);
     }
 
     [Fact]

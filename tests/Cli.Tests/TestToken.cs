@@ -43,7 +43,7 @@ internal static class TestToken
     internal static async Task<UInt256> BalanceAsync(IL1Client l1, Address token, Address account, CancellationToken cancellationToken)
     {
         Bytes call = new AbiTuple().Add(account).EncodeCall(ContractArtifact.BridgedToken.Selector("balanceOf").Span);
-        CallOutcome units = (await l1.CallAsync(new L1Call(token, call), BlockTag.Latest, cancellationToken)).Require();
+        CallOutcome units = await l1.CallAsync(new L1Call(token, call), BlockTag.Latest, cancellationToken);
         return UInt256.FromBigEndian(Assert.IsType<CallOutcome.Returned>(units).Data.Span);
     }
 }

@@ -58,7 +58,7 @@ public sealed class VaultTests
         Assert.Equal(("0", 0), (shown.Text("vaultWei"), shown.GetProperty("withdrawals").GetArrayLength()));
 
         // The rest is the treasury's reserve, and what has refilled the keys.
-        UInt256 paid = (await cloud.L1Client.GetBalanceAsync(Recipient, BlockTag.Latest, limit.Token)).Require();
+        UInt256 paid = await cloud.L1Client.GetBalanceAsync(Recipient, BlockTag.Latest, limit.Token);
         Assert.True(paid > Fees / 2UL && paid < Fees, $"The recipient has {paid} wei.");
 
         Task<JsonElement> RunAsync(params string[] command) =>

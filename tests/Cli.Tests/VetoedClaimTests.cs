@@ -83,7 +83,7 @@ public sealed class VetoedClaimTests : IDisposable
         {
             Assert.Equal(
                 250_000_000_000_000_000UL,
-                (await l1.Client.GetBalanceAsync(Address.Parse(receiver), BlockTag.Latest, limit.Token)).Require());
+                await l1.Client.GetBalanceAsync(Address.Parse(receiver), BlockTag.Latest, limit.Token));
         }
 
         async Task SkipAsync()

@@ -53,7 +53,7 @@ public sealed class WaitTests : IAsyncLifetime, IJsonRpc
         _limit.Dispose();
     }
 
-    public async Task<L1Result<JsonElement>> CallAsync(
+    public async Task<JsonElement> CallAsync(
         string method, JsonArray parameters, CancellationToken cancellationToken = default)
     {
         if (method == "eth_call")
@@ -67,7 +67,7 @@ public sealed class WaitTests : IAsyncLifetime, IJsonRpc
 
             string output = $"{ContractArtifact.Portal.Selector("getL2OutputIndexAfter")}";
             return data.StartsWith(output, StringComparison.Ordinal)
-                ? new L1Result<JsonElement>.Failed(new L1Failure.Refused(Endpoint, method, 3, "reverted", default))
+                ? throw new L1Exception(new L1Failure.Refused(Endpoint, method, 3, "reverted", default))
                 : Answer(_hasEnded && data == $"{RollupCalls.Query("ended")}" ? $"0x{1:x64}" : Zeros);
         }
 
@@ -80,8 +80,8 @@ public sealed class WaitTests : IAsyncLifetime, IJsonRpc
             ? Answer(given)
             : await _anvil.Rpc.CallAsync(method, parameters, cancellationToken);
 
-        static L1Result<JsonElement> Answer(string text) =>
-            new L1Result<JsonElement>.Ok(JsonSerializer.SerializeToElement(text));
+        static JsonElement Answer(string text) =>
+            JsonSerializer.SerializeToElement(text);
     }
 
     [Fact]

@@ -142,7 +142,7 @@ public sealed partial class WithdrawalTests : IDisposable
         // Through L1, as somebody whose transactions are left out.
         JsonElement paid = await CloudProcess.JsonAsync(user, "withdraw", "--amount", "1.25", "--forced", "--to", Receiver.ToString(), "--wait", "--data", cloud.DataFolder);
         Assert.Equal("paid", paid.GetProperty("stage").GetString());
-        Assert.Equal(UInt256.Parse("1250000000000000000"), (await cloud.L1Client.GetBalanceAsync(Receiver, BlockTag.Latest, limit.Token)).Require());
+        Assert.Equal(UInt256.Parse("1250000000000000000"), await cloud.L1Client.GetBalanceAsync(Receiver, BlockTag.Latest, limit.Token));
         using HttpClient http = new() { BaseAddress = cloud.Address };
         using JsonDocument way = JsonDocument.Parse(await http.GetStringAsync($"api/v1/transactions/{paid.GetProperty("transaction").GetString()}/withdrawals", limit.Token));
         Assert.Equal("paid", Assert.Single(way.RootElement.GetProperty("withdrawals").EnumerateArray()).GetProperty("step").GetString());
@@ -155,7 +155,7 @@ public sealed partial class WithdrawalTests : IDisposable
 
         // All tokens are back but seven, which have left the L2.
         Assert.Equal(TestToken.Supply - 7, await TestToken.BalanceAsync(cloud.L1Client, token, TestAccount.Of(0).Address, limit.Token));
-        Assert.Equal(UInt256.Parse("250000000000000000"), (await cloud.L1Client.GetBalanceAsync(Address.Parse("0x00000000000000000000000000000000000000d1"), BlockTag.Latest, limit.Token)).Require());
+        Assert.Equal(UInt256.Parse("250000000000000000"), await cloud.L1Client.GetBalanceAsync(Address.Parse("0x00000000000000000000000000000000000000d1"), BlockTag.Latest, limit.Token));
     }
 
     /// <summary>Runs the examples as a reader would: in order, in one folder.</summary>

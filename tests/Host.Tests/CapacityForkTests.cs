@@ -61,7 +61,7 @@ public sealed class CapacityForkTests : IDisposable
                 Data = data,
             });
             using FailoverJsonRpc rpc = FailoverJsonRpc.Connect([cloud.RpcUrl], TimeProvider.System);
-            (await rpc.CallAsync("eth_sendRawTransaction", [$"{large.Raw}"], _limit.Token)).Require();
+            await rpc.CallAsync("eth_sendRawTransaction", [$"{large.Raw}"], _limit.Token);
             await cloud.WaitForAsync<TransactionStatus.Proven>(large.Hash, _limit.Token);
             block = cloud.Replica.View.Latest.Header;
             Assert.Equal(cloud.Deployment.Genesis.GasLimit * 8, block.GasLimit);

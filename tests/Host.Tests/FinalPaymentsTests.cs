@@ -38,13 +38,13 @@ public sealed class FinalPaymentsTests
             (payment.Transaction.Hash, payment.Transaction.Nonce, payment.Wei));
 
         async Task<UInt256> BalanceAsync() =>
-            (await anvil.Client.GetBalanceAsync(LocalL1.Rich.Address, BlockTag.Latest, Token)).Require();
+            await anvil.Client.GetBalanceAsync(LocalL1.Rich.Address, BlockTag.Latest, Token);
 
         async Task<ImmutableArray<FinalPayment>> ReadAsync(ulong final)
         {
             await sent.StoreAsync(store, Token);
             RollupBooks books = (await ((ITenantStore)store).ReadAsync(RollupBooks.Part, Token)).As<RollupBooks>();
-            return (await payments.ReadAsync(books.Unbooked, final, Token)).Require();
+            return await payments.ReadAsync(books.Unbooked, final, Token);
         }
 
         async Task<L1Receipt> SendAsync(int bytes)

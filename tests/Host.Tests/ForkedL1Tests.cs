@@ -40,7 +40,7 @@ public sealed class ForkedL1Tests(ITestOutputHelper output) : IDisposable
         foreach (L1Fork fork in (L1Fork[])[L1Fork.Amsterdam, L1Fork.Unknown])
         {
             ulong height = await l1.ForkAsync((ulong)seconds / 3, Cancel);
-            while ((await l1.Client.GetBlockAsync(BlockTag.Of(height), Cancel)).Require()?.Fork != fork)
+            while ((await l1.Client.GetBlockAsync(BlockTag.Of(height), Cancel))?.Fork != fork)
             {
                 await Task.Delay(TimeSpan.FromMilliseconds(200), TimeProvider.System, Cancel);
             }

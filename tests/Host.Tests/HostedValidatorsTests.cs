@@ -117,7 +117,7 @@ public sealed class HostedValidatorsTests : IAsyncLifetime
     [Fact]
     public async Task A_stake_is_charged_before_it_is_sent_and_a_late_order_pays_nothing()
     {
-        UInt256 stake = (await Registry().GetStakeAsync(Cancel)).Require();
+        UInt256 stake = await Registry().GetStakeAsync(Cancel);
         HostedRegistration limited = new("limited", stake + (stake / 2UL), null, null, null);
         Task<HostedOutcome> first = _hosted.RegisterAsync(limited, Cancel);
         await UntilSentAsync(first);
@@ -148,7 +148,7 @@ public sealed class HostedValidatorsTests : IAsyncLifetime
         Task<HostedOutcome> change = _hosted.RegisterAsync(Registration, Cancel);
         await UntilSentAsync(change);
         Address payer = LocalL1.Rich.Address;
-        ulong nonce = (await _l1.Client.GetNonceAsync(payer, BlockTag.Latest, Cancel)).Require();
+        ulong nonce = await _l1.Client.GetNonceAsync(payer, BlockTag.Latest, Cancel);
         await _l1.AskAsync("anvil_dropAllTransactions", [], Cancel);
         await _l1.AskAsync("anvil_setNonce", [payer.ToString(), $"0x{nonce + 1:x}"], Cancel);
         while (!change.IsCompleted)
@@ -165,7 +165,7 @@ public sealed class HostedValidatorsTests : IAsyncLifetime
     [Fact]
     public async Task A_repeated_keystore_is_charged_once_and_an_empty_payer_stores_no_key()
     {
-        UInt256 stake = (await Registry().GetStakeAsync(Cancel)).Require();
+        UInt256 stake = await Registry().GetStakeAsync(Cancel);
         string keystore = KeystoreFile.Encrypt(RollupKeys.CreateKey(), "secret");
         HostedRegistration brought = new("limited", stake, keystore, "secret", null);
         using HostedValidators hasty = Open(Registry(TimeSpan.Zero));
@@ -207,7 +207,7 @@ public sealed class HostedValidatorsTests : IAsyncLifetime
     private async Task RevertAsync(Task<HostedOutcome> change)
     {
         await UntilSentAsync(change);
-        Bytes code = (await _l1.Client.GetCodeAsync(_rollup, BlockTag.Latest, Cancel)).Require();
+        Bytes code = await _l1.Client.GetCodeAsync(_rollup, BlockTag.Latest, Cancel);
         await _l1.AskAsync("anvil_setCode", [_rollup.ToString(), "0x5f5ffd"], Cancel);
         await _l1.AskAsync("evm_mine", [], Cancel);
         SenderOutcome outcome = Assert.IsType<ValidatorOutcome.NotDone>(Of(await change)).Outcome;

@@ -22,7 +22,7 @@ public sealed class InterruptedDeploymentTests : IDisposable
         await using AnvilProcess l1 = await AnvilProcess.StartAsync([], cancel);
         string[] arguments = ["--l1", l1.Address.ToString()];
         RollupPlan plan = RollupPlan.On(RollupPlan.EthereumSlot);
-        int steps = (await DeploymentQuote.ReadAsync(l1.Client, plan, _data, cancel)).Require().Steps.Length;
+        int steps = (await DeploymentQuote.ReadAsync(l1.Client, plan, _data, cancel)).Steps.Length;
         using (HostProcess killed = new(_data, SiloPorts.FindFree(), arguments))
         {
             await killed.SaidAsync("== deploying InboxModule");
@@ -32,7 +32,7 @@ public sealed class InterruptedDeploymentTests : IDisposable
         using HostProcess host = new(_data, SiloPorts.FindFree(), arguments);
         await host.SaidAsync("== resuming the deployment");
         await host.SaidAsync("== drawing the first committees");
-        ulong sent = (await l1.Client.GetNonceAsync(LocalL1.Rich.Address, BlockTag.Latest, cancel)).Require();
+        ulong sent = await l1.Client.GetNonceAsync(LocalL1.Rich.Address, BlockTag.Latest, cancel);
         Assert.Equal(steps - 1, (int)sent);
     }
 }

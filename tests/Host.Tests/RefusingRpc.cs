@@ -15,10 +15,10 @@ internal sealed class RefusingRpc(Uri address) : IJsonRpc, IDisposable
     /// <summary>Gives a request's failure, or null to pass it on.</summary>
     public Func<string, JsonArray, L1Failure?> Before { get; set; } = static (_, _) => null;
 
-    public async Task<L1Result<JsonElement>> CallAsync(
+    public async Task<JsonElement> CallAsync(
         string method, JsonArray parameters, CancellationToken cancellationToken = default) =>
         Before(method, parameters) is { } failure
-            ? new L1Result<JsonElement>.Failed(failure)
+            ? throw new L1Exception(failure)
             : await _inner.CallAsync(method, parameters, cancellationToken);
 
     public void Dispose() => _inner.Dispose();

@@ -260,10 +260,10 @@ public sealed class SafeRollupTests : IAsyncLifetime
     private async Task GoToAsync(ulong time) => await _safe.L1.AskAsync("evm_mine", [time], _token);
 
     private async Task<GovernanceState> ReadGovernanceAsync() =>
-        (await new GovernanceReader(_safe.L1.Client, Rollup).ReadAsync(_token)).Require()!;
+        (await new GovernanceReader(_safe.L1.Client, Rollup).ReadAsync(_token))!;
 
     private async Task<CallOutcome> CallAsync(L1Call call) =>
-        (await _safe.L1.Client.CallAsync(call, BlockTag.Latest, _token)).Require();
+        await _safe.L1.Client.CallAsync(call, BlockTag.Latest, _token);
 
     private async Task<string?> RefusalOfAsync(Bytes call) =>
         await CallAsync(new(Rollup, call, Payer.Address)) is CallOutcome.Reverted reverted

@@ -97,8 +97,8 @@ public sealed class StatusDocumentTests : IDisposable
     private static async Task ReorganiseAsync(LocalL1 l1, ulong from)
     {
         using HttpJsonRpc anvil = new(l1.Address, TimeSpan.FromMinutes(1), 1 << 20, TimeProvider.System);
-        ulong head = Convert.ToUInt64((await anvil.CallAsync("eth_blockNumber", [], Cancel)).Require().GetString(), 16);
-        _ = (await anvil.CallAsync("anvil_rollback", [head - from + 2], Cancel)).Require();
+        ulong head = Convert.ToUInt64((await anvil.CallAsync("eth_blockNumber", [], Cancel)).GetString(), 16);
+        _ = await anvil.CallAsync("anvil_rollback", [head - from + 2], Cancel);
     }
 
     /// <summary>A checkpoint's depth grows with L1.</summary>

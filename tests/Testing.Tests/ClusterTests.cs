@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Cloud.Deployment.Folders;
 using Cloud.Grains.Interfaces;
+using Cloud.L1.JsonRpc;
 using Cloud.L1.Keys;
 using Cloud.L1.Sending;
 using Cloud.Protocol.Primitives;
@@ -134,8 +135,8 @@ public sealed class ClusterTests : IDisposable
         foreach (Address validator in reported)
         {
             await UntilAsync(async () =>
-                (await AbsenceRecord.ReadAsync(cloud.L1Client, rollup, validator, Token))
-                    .TryGet(out AbsenceRecord? record, out _) && !record.IsReported);
+                await AbsenceRecord.ReadAsync(cloud.L1Client, rollup, validator, Token).OrDefaultAsync()
+                    is { IsReported: false });
         }
     }
 

@@ -105,7 +105,7 @@ public sealed class L1OutageTests : IAsyncLifetime
         using HttpJsonRpc rpc = new(L1.Address, TimeSpan.FromMinutes(1), 1 << 24, TimeProvider.System);
         Hash256 transaction = await _http.SendAsync(_cloud, 0, 0, Cancel);
         await L1.RunAsync(TimeSpan.Zero, Cancel);
-        ulong first = (await L1.Client.GetBlockAsync(BlockTag.Latest, Cancel)).Require()!.Number + 1;
+        ulong first = (await L1.Client.GetBlockAsync(BlockTag.Latest, Cancel))!.Number + 1;
 
         // The spike begins when a checkpoint waits in the mempool with a bid for 10 gwei.
         await MineAsync(gwei: 10);
@@ -126,10 +126,10 @@ public sealed class L1OutageTests : IAsyncLifetime
 
         // The contract refuses a duty that is done, so a second transaction for one would have reverted.
         HashSet<Address> senders = [];
-        ulong last = (await L1.Client.GetBlockAsync(BlockTag.Latest, Cancel)).Require()!.Number;
+        ulong last = (await L1.Client.GetBlockAsync(BlockTag.Latest, Cancel))!.Number;
         for (ulong number = first; number <= last; number++)
         {
-            var receipts = (await rpc.CallAsync("eth_getBlockReceipts", [BlockTag.Of(number).Text], Cancel)).Require();
+            var receipts = await rpc.CallAsync("eth_getBlockReceipts", [BlockTag.Of(number).Text], Cancel);
             Assert.All(
                 receipts.EnumerateArray(), receipt => Assert.Equal("0x1", receipt.GetProperty("status").GetString()));
             senders.UnionWith(
@@ -141,7 +141,7 @@ public sealed class L1OutageTests : IAsyncLifetime
         async Task MineAsync(ulong gwei)
         {
             UInt256 fee = gwei * 1_000_000_000;
-            (await rpc.CallAsync("anvil_setNextBlockBaseFeePerGas", [fee.ToQuantity()], Cancel)).Require();
+            await rpc.CallAsync("anvil_setNextBlockBaseFeePerGas", [fee.ToQuantity()], Cancel);
             await L1.MineAsync(Cancel);
             await Task.Delay(TimeSpan.FromSeconds(1), TimeProvider.System, Cancel);
         }
@@ -168,14 +168,14 @@ public sealed class L1OutageTests : IAsyncLifetime
     }
 
     private async Task<bool> HasPendingAsync(Address key) =>
-        (await L1.Client.GetNonceAsync(key, BlockTag.Pending, Cancel)).Require()
-        > (await L1.Client.GetNonceAsync(key, BlockTag.Latest, Cancel)).Require();
+        await L1.Client.GetNonceAsync(key, BlockTag.Pending, Cancel)
+        > await L1.Client.GetNonceAsync(key, BlockTag.Latest, Cancel);
 
     /// <summary>Number of the contract's newest checkpoint.</summary>
     private async Task<ulong> PostedAsync()
     {
         L1Call call = new(_cloud.Deployment.Genesis.Rollup, RollupCalls.Query("tips"));
-        CallOutcome outcome = (await L1.Client.CallAsync(call, BlockTag.Latest, Cancel)).Require();
+        CallOutcome outcome = await L1.Client.CallAsync(call, BlockTag.Latest, Cancel);
         return RollupTips.Read(Assert.IsType<CallOutcome.Returned>(outcome).Data)!.PendingNumber;
     }
 }

@@ -98,6 +98,6 @@ public sealed class LocalL1Tests : IDisposable
             await l1.KeepAsync(token);
         }
 
-        return (await l1.Client.GetBlockAsync(BlockTag.Latest, token)).Require()!.Number;
+        return (await l1.Client.GetBlockAsync(BlockTag.Latest, token))!.Number;
     }
 }

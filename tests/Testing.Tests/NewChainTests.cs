@@ -30,7 +30,7 @@ public sealed class NewChainTests
             if (wanted.Address == TokenBridge.Deployer || wanted.Address == Predeploys.Multicall3.Address)
             {
                 Assert.Equal(
-                    code, (await cloud.L1Client.GetCodeAsync(wanted.Address, BlockTag.Latest, cancel)).Require());
+                    code, await cloud.L1Client.GetCodeAsync(wanted.Address, BlockTag.Latest, cancel));
             }
         }
 
@@ -38,7 +38,7 @@ public sealed class NewChainTests
         Assert.Equal(10, cloud.Accounts.Length);
         foreach (TestAccount account in cloud.Accounts)
         {
-            UInt256 wei = (await cloud.L1Client.GetBalanceAsync(account.Address, BlockTag.Latest, cancel)).Require();
+            UInt256 wei = await cloud.L1Client.GetBalanceAsync(account.Address, BlockTag.Latest, cancel);
             Assert.True(wei >= UInt256.Parse("10000000000000000000000"), $"{account.Address} has {wei} wei");
         }
     }

@@ -1,5 +1,4 @@
 using System.Text.Json;
-using Cloud.L1.Client;
 using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Proofs;
@@ -74,7 +73,7 @@ public sealed class RestartTests : IDisposable
         await cloud.L1!.RunAsync(TimeSpan.Zero, Cancel);
         RollupL1 l1 = cloud.Services.GetRequiredService<RollupL1>();
         BlockTag deployment = BlockTag.Of(cloud.Deployment.DeploymentBlock);
-        while (await cloud.L1Client.GetBlockAsync(deployment, Cancel) is L1Result<L1Block?>.Ok)
+        while (await cloud.L1Client.GetBlockAsync(deployment, Cancel).FailureAsync() is null)
         {
             // The node must have read a block before L1 expires it.
             await l1.Watcher.WaitForPollAsync(Cancel);

@@ -99,10 +99,11 @@ public sealed class StatusTests : IDisposable
             await VerifyInTypeScriptAsync(cloud, text, name);
             if (proof.Rungs.OfType<ProofRung.Checkpointed>().SingleOrDefault() is { L1: var anchor })
             {
-                L1TransactionData posted = (await cloud.L1Client.GetTransactionAsync(anchor.Transaction!.Value, _limit.Token)).Require()!;
+                L1TransactionData posted =
+                    (await cloud.L1Client.GetTransactionAsync(anchor.Transaction!.Value, _limit.Token))!;
                 Assert.Equal(posted.BlobHashes.ToArray(), anchor.BlobHashes.ToArray());
                 Assert.NotEmpty(anchor.BlobHashes);
-                Assert.Equal(anchor.BlockHash, (await cloud.L1Client.GetReceiptAsync(anchor.Transaction.Value, _limit.Token)).Require()!.BlockHash);
+                Assert.Equal(anchor.BlockHash, (await cloud.L1Client.GetReceiptAsync(anchor.Transaction.Value, _limit.Token))!.BlockHash);
             }
         }
 
@@ -185,7 +186,7 @@ public sealed class StatusTests : IDisposable
             UInt256 left;
             do
             {
-                left = (await cloud.L1Client.GetBalanceAsync(address, BlockTag.Of(block--), _limit.Token)).Require();
+                left = await cloud.L1Client.GetBalanceAsync(address, BlockTag.Of(block--), _limit.Token);
             }
             while (left + paid < Realistic.Plan.KeyFunds);
             Assert.Equal(Realistic.Plan.KeyFunds, left + paid);

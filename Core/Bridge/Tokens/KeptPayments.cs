@@ -29,26 +29,26 @@ public sealed class KeptPayments(IL1Client l1, TokenBridge bridge, Address porta
     private Search? _search;
 
     /// <summary>Whether the withdrawal's own payment was refused, and has not been collected since.</summary>
-    public async Task<L1Result<bool>> IsKeptAsync(Withdrawal withdrawal, CancellationToken cancellationToken)
+    public async Task<bool> IsKeptAsync(Withdrawal withdrawal, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(withdrawal);
         if (bridge.ReadWithdrawal(withdrawal) is not { Amount.IsZero: false } payment)
         {
-            return new L1Result<bool>.Ok(false);
+            return false;
         }
 
         try
         {
-            ulong head = (await l1.GetHeadAsync(cancellationToken).ConfigureAwait(false)).OrThrow().Number;
+            ulong head = (await l1.GetHeadAsync(cancellationToken).ConfigureAwait(false)).Number;
             L1Call query = new(bridge.OnL1, OwedPayments.Query(payment.Token, payment.To));
             CallOutcome outcome =
-                (await l1.CallAsync(query, BlockTag.Of(head), cancellationToken).ConfigureAwait(false)).OrThrow();
+                await l1.CallAsync(query, BlockTag.Of(head), cancellationToken).ConfigureAwait(false);
 
             // A bridge of contract version 2 keeps nothing, and has no such function.
             UInt256 owed = outcome is CallOutcome.Returned word ? new AbiReader(word.Data.Span).UInt256() : default;
             if (owed < payment.Amount)
             {
-                return new L1Result<bool>.Ok(false);
+                return false;
             }
 
             foreach (Refusal one in await FindPartsAsync(payment, owed, head, cancellationToken).ConfigureAwait(false))
@@ -56,15 +56,15 @@ public sealed class KeptPayments(IL1Client l1, TokenBridge bridge, Address porta
                 if (one.Amount == payment.Amount
                     && await FindWithdrawalAsync(one, cancellationToken).ConfigureAwait(false) == withdrawal.Hash)
                 {
-                    return new L1Result<bool>.Ok(true);
+                    return true;
                 }
             }
 
-            return new L1Result<bool>.Ok(false);
+            return false;
         }
-        catch (IOException failure)
+        catch (IOException failure) when (failure is not L1Exception)
         {
-            return new L1Result<bool>.Failed(new L1Failure.Unavailable(failure.Message));
+            throw new L1Exception(new L1Failure.Unavailable(failure.Message));
         }
     }
 
@@ -147,7 +147,7 @@ public sealed class KeptPayments(IL1Client l1, TokenBridge bridge, Address porta
     }
 
     private async Task<ImmutableArray<L1Log>> LogsAsync(Address of, ulong first, ulong last, CancellationToken token) =>
-        (await l1.GetLogsAsync(new LogFilter(of, first, last), token).ConfigureAwait(false)).OrThrow();
+        await l1.GetLogsAsync(new LogFilter(of, first, last), token).ConfigureAwait(false);
 
     /// <summary>A payment that the bridge has kept, with the place of its log.</summary>
     private sealed record Refusal(Address Token, Address To, UInt256 Amount, ulong Block, uint Index);

@@ -50,36 +50,29 @@ public sealed class TokenBridgeGuide
     /// <param name="token">The address.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <returns>The token; null where neither chain has one there that crosses.</returns>
-    public async Task<L1Result<BridgedPair?>> FindAsync(Address token, CancellationToken cancellationToken = default)
+    public async Task<BridgedPair?> FindAsync(Address token, CancellationToken cancellationToken = default)
     {
-        L1Result<BridgedPair?> onL2 = await FindOnL2Async(token, cancellationToken).ConfigureAwait(false);
-        return onL2 is L1Result<BridgedPair?>.Ok { Value: null }
-            ? await DescribeAsync(_l1, Bridge, token, cancellationToken).ConfigureAwait(false)
-            : onL2;
+        return await FindOnL2Async(token, cancellationToken).ConfigureAwait(false)
+            ?? await DescribeAsync(_l1, Bridge, token, cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>Reads a token of the L2, with the name that it was created with.</summary>
     /// <param name="token">The address on the L2.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <returns>The token; null where the address is none that this bridge has created.</returns>
-    public async Task<L1Result<BridgedPair?>> FindOnL2Async(
+    public async Task<BridgedPair?> FindOnL2Async(
         Address token, CancellationToken cancellationToken = default)
     {
-        if (!(await AskAsync(_l2, token, "remoteToken", cancellationToken).ConfigureAwait(false))
-            .TryGet(out Bytes remote, out L1Failure? failure))
-        {
-            return new L1Result<BridgedPair?>.Failed(failure);
-        }
-
+        Bytes remote = await AskAsync(_l2, token, "remoteToken", cancellationToken).ConfigureAwait(false);
         if (remote.Length != Hash256.Length)
         {
-            return new L1Result<BridgedPair?>.Ok(null);
+            return null;
         }
 
         // Any contract can name a token of L1. Only the bridge's own has the address that follows from its values.
         Address onL1 = new(remote.Span[^Address.Length..]);
-        return (await ReadPairAsync(_l2, token, Bridge, onL1, cancellationToken).ConfigureAwait(false))
-            .Map(pair => new L1Result<BridgedPair?>.Ok(pair?.OnL2 == token ? pair : null));
+        BridgedPair? pair = await ReadPairAsync(_l2, token, Bridge, onL1, cancellationToken).ConfigureAwait(false);
+        return pair?.OnL2 == token ? pair : null;
     }
 
     /// <summary>Reads a token of L1.</summary>
@@ -88,7 +81,8 @@ public sealed class TokenBridgeGuide
     /// <param name="token">The token's address on L1.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <returns>The token; null where there is none.</returns>
-    public static async Task<L1Result<BridgedPair?>> DescribeAsync(IL1Client l1, TokenBridge bridge, Address token, CancellationToken cancellationToken = default)
+    public static async Task<BridgedPair?> DescribeAsync(IL1Client l1, TokenBridge bridge, Address token, CancellationToken cancellationToken =
+        default)
     {
         ArgumentNullException.ThrowIfNull(l1);
         ArgumentNullException.ThrowIfNull(bridge);
@@ -98,16 +92,10 @@ public sealed class TokenBridgeGuide
             .EncodeCall(ContractArtifact.BridgedToken.Selector("balanceOf").Span);
         Bytes allowance = new AbiTuple().Add(bridge.OnL1).Add(bridge.OnL1)
             .EncodeCall(ContractArtifact.BridgedToken.Selector("allowance").Span);
-        if (!(await AskAsync(l1, token, balanceOf, cancellationToken).ConfigureAwait(false))
-                .TryGet(out Bytes balance, out L1Failure? failure)
-            || !(await AskAsync(l1, token, allowance, cancellationToken).ConfigureAwait(false))
-                .TryGet(out Bytes allowed, out failure))
-        {
-            return new L1Result<BridgedPair?>.Failed(failure);
-        }
-
+        Bytes balance = await AskAsync(l1, token, balanceOf, cancellationToken).ConfigureAwait(false);
+        Bytes allowed = await AskAsync(l1, token, allowance, cancellationToken).ConfigureAwait(false);
         return balance.Length < Hash256.Length || allowed.Length < Hash256.Length
-            ? new L1Result<BridgedPair?>.Ok(null)
+            ? null
             : await ReadPairAsync(l1, token, bridge, token, cancellationToken).ConfigureAwait(false);
     }
 
@@ -115,33 +103,23 @@ public sealed class TokenBridgeGuide
     /// <param name="pair">The token.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <returns>The next step.</returns>
-    public async Task<L1Result<TokenBridgeStep>> FindNextAsync(BridgedPair pair, CancellationToken cancellationToken = default)
+    public async Task<TokenBridgeStep> FindNextAsync(BridgedPair pair, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(pair);
         foreach ((bool isOnL1, Address side, Bytes creation) in ((bool, Address, Bytes)[])[(true, Bridge.OnL1, Bridge.CreationOnL1), (false, Bridge.OnL2, Bridge.CreationOnL2)])
         {
-            L1Result<TokenBridgeStep?> put = await FindCreationAsync(isOnL1, side, creation, cancellationToken).ConfigureAwait(false);
-            if (!put.TryGet(out TokenBridgeStep? step, out L1Failure? failure) && failure is not null)
+            if (await FindCreationAsync(isOnL1, side, creation, cancellationToken).ConfigureAwait(false) is { } step)
             {
-                return new L1Result<TokenBridgeStep>.Failed(failure);
-            }
-
-            if (step is not null)
-            {
-                return new L1Result<TokenBridgeStep>.Ok(step);
+                return step;
             }
         }
 
-        if (!(await AskAsync(_l1, Bridge.OnL1, "isOpen", cancellationToken).ConfigureAwait(false)).TryGet(out Bytes isOpen, out L1Failure? unanswered)
-            || !(await _l2.GetCodeAsync(pair.OnL2, BlockTag.Latest, cancellationToken).ConfigureAwait(false)).TryGet(out Bytes code, out unanswered))
-        {
-            return new L1Result<TokenBridgeStep>.Failed(unanswered);
-        }
-
+        Bytes isOpen = await AskAsync(_l1, Bridge.OnL1, "isOpen", cancellationToken).ConfigureAwait(false);
+        Bytes code = await _l2.GetCodeAsync(pair.OnL2, BlockTag.Latest, cancellationToken).ConfigureAwait(false);
         return !isOpen.Span.ContainsAnyExcept((byte)0) ? await FindOpeningAsync(cancellationToken).ConfigureAwait(false)
-            : new L1Result<TokenBridgeStep>.Ok(code.IsEmpty
+            : code.IsEmpty
                 ? new TokenBridgeStep.Send(false, Bridge.OnL2, TokenBridge.CreateToken(pair.OnL1, pair.Name, pair.Symbol, pair.Decimals), default, TokenGas, $"creates the token {pair.OnL2} on the L2")
-                : new TokenBridgeStep.Ready());
+                : new TokenBridgeStep.Ready();
     }
 
     /// <summary>Decodes the three getters that ERC-20 leaves optional: missing ones are empty and 0.</summary>
@@ -154,20 +132,13 @@ public sealed class TokenBridgeGuide
         return new BridgedPair(onL1, bridge.TokenOnL2(onL1, name, symbol, decimals), name, symbol, decimals);
     }
 
-    private static async Task<L1Result<BridgedPair?>> ReadPairAsync(
+    private static async Task<BridgedPair?> ReadPairAsync(
         IL1Client chain, Address contract, TokenBridge bridge, Address onL1, CancellationToken cancellationToken)
     {
-        if (!(await AskAsync(chain, contract, "name", cancellationToken).ConfigureAwait(false))
-                .TryGet(out Bytes nameAnswer, out L1Failure? failure)
-            || !(await AskAsync(chain, contract, "symbol", cancellationToken).ConfigureAwait(false))
-                .TryGet(out Bytes symbolAnswer, out failure)
-            || !(await AskAsync(chain, contract, "decimals", cancellationToken).ConfigureAwait(false))
-                .TryGet(out Bytes decimalsAnswer, out failure))
-        {
-            return new L1Result<BridgedPair?>.Failed(failure);
-        }
-
-        return new L1Result<BridgedPair?>.Ok(PairOf(bridge, onL1, nameAnswer, symbolAnswer, decimalsAnswer));
+        Bytes nameAnswer = await AskAsync(chain, contract, "name", cancellationToken).ConfigureAwait(false);
+        Bytes symbolAnswer = await AskAsync(chain, contract, "symbol", cancellationToken).ConfigureAwait(false);
+        Bytes decimalsAnswer = await AskAsync(chain, contract, "decimals", cancellationToken).ConfigureAwait(false);
+        return PairOf(bridge, onL1, nameAnswer, symbolAnswer, decimalsAnswer);
     }
 
     /// <summary>ABI strings; some old tokens answer with 32 bytes instead.</summary>
@@ -178,84 +149,77 @@ public sealed class TokenBridgeGuide
         return Encoding.UTF8.GetString(reader.Failed ? answer.Span.TrimEnd((byte)0) : text.Span);
     }
 
-    private async Task<L1Result<TokenBridgeStep?>> FindCreationAsync(bool isOnL1, Address side, Bytes creation, CancellationToken cancellationToken)
+    private async Task<TokenBridgeStep?> FindCreationAsync(bool isOnL1, Address side, Bytes creation, CancellationToken cancellationToken)
     {
         IL1Client chain = isOnL1 ? _l1 : _l2;
         string name = isOnL1 ? "L1" : "the L2";
-        if (!(await chain.GetCodeAsync(side, BlockTag.Latest, cancellationToken).ConfigureAwait(false)).TryGet(out Bytes code, out L1Failure? failure)
-            || !(await chain.GetCodeAsync(TokenBridge.Deployer, BlockTag.Latest, cancellationToken).ConfigureAwait(false)).TryGet(out Bytes deployer, out failure)
-            || !(await chain.GetBalanceAsync(TokenBridge.DeployerSigner, BlockTag.Latest, cancellationToken).ConfigureAwait(false)).TryGet(out UInt256 funds, out failure))
-        {
-            return new L1Result<TokenBridgeStep?>.Failed(failure);
-        }
-
+        Bytes code = await chain.GetCodeAsync(side, BlockTag.Latest, cancellationToken).ConfigureAwait(false);
+        Bytes deployer =
+            await chain.GetCodeAsync(TokenBridge.Deployer, BlockTag.Latest, cancellationToken).ConfigureAwait(false);
+        UInt256 funds =
+            await chain.GetBalanceAsync(TokenBridge.DeployerSigner, BlockTag.Latest, cancellationToken)
+                .ConfigureAwait(false);
         if (isOnL1 && code.IsEmpty && deployer.IsEmpty)
         {
-            L1Result<L1Block> newest = await chain.GetHeadAsync(cancellationToken).ConfigureAwait(false);
+            L1Block newest = await chain.GetHeadAsync(cancellationToken).ConfigureAwait(false);
 
             // The deployer's transaction is signed with 100,000 gas, less than a new account costs under Amsterdam.
-            if (!newest.TryGet(out L1Block? head, out failure) || head.Fork > L1Fork.Osaka)
+            if (newest.Fork > L1Fork.Osaka)
             {
-                return new L1Result<TokenBridgeStep?>.Failed(failure ?? new L1Failure.Unavailable(
+                throw new L1Exception(new L1Failure.Unavailable(
                     $"L1 lacks the CREATE2 deployer {TokenBridge.Deployer}, which cannot be created under Amsterdam's "
                     + "gas rules. Use an L1 that has it, or put its code into the genesis of this one."));
             }
         }
 
-        return new L1Result<TokenBridgeStep?>.Ok(
-            !code.IsEmpty ? null
+        return !code.IsEmpty ? null
             : !deployer.IsEmpty ? new TokenBridgeStep.Send(isOnL1, TokenBridge.Deployer, creation, default, BridgeGas, $"deploys the bridge's side on {name}")
             : funds < TokenBridge.DeployerPrice
                 ? new TokenBridgeStep.Send(isOnL1, TokenBridge.DeployerSigner, default, TokenBridge.DeployerPrice - funds, TransferGas, $"pays for the deployer of contracts on {name}")
-            : new TokenBridgeStep.Publish(isOnL1));
+            : new TokenBridgeStep.Publish(isOnL1);
     }
 
-    private async Task<L1Result<TokenBridgeStep>> FindOpeningAsync(CancellationToken cancellationToken)
+    private async Task<TokenBridgeStep> FindOpeningAsync(CancellationToken cancellationToken)
     {
-        if (!(await _l2.GetHeadAsync(cancellationToken).ConfigureAwait(false))
-            .TryGet(out L1Block? head, out L1Failure? failure))
-        {
-            return new L1Result<TokenBridgeStep>.Failed(failure);
-        }
-
+        L1Block head = await _l2.GetHeadAsync(cancellationToken).ConfigureAwait(false);
         for (ulong from = 0; from <= head.Number; from += BlocksPerQuestion)
         {
             LogFilter filter = new(Withdrawal.MessagePasser, from, Math.Min(head.Number, from + BlocksPerQuestion - 1));
-            if (!(await _l2.GetLogsAsync(filter, cancellationToken).ConfigureAwait(false)).TryGet(out ImmutableArray<L1Log> logs, out failure))
-            {
-                return new L1Result<TokenBridgeStep>.Failed(failure);
-            }
+            ImmutableArray<L1Log> logs = await _l2.GetLogsAsync(filter, cancellationToken).ConfigureAwait(false);
 
             foreach (L1Log log in logs)
             {
                 // Its first message is the word to L1; users' tokens follow it.
                 if (Withdrawal.Read(log) is { } withdrawal && withdrawal.Sender == Bridge.OnL2)
                 {
-                    return new L1Result<TokenBridgeStep>.Ok(new TokenBridgeStep.Open(log.TransactionHash));
+                    return new TokenBridgeStep.Open(log.TransactionHash);
                 }
             }
         }
 
-        return new L1Result<TokenBridgeStep>.Ok(new TokenBridgeStep.Wait());
+        return new TokenBridgeStep.Wait();
     }
 
     /// <summary>What a function without arguments answers; nothing where it refuses, or nobody is there.</summary>
-    private static Task<L1Result<Bytes>> AskAsync(IL1Client chain, Address contract, string function, CancellationToken cancellationToken)
+    private static Task<Bytes> AskAsync(IL1Client chain, Address contract, string function, CancellationToken cancellationToken)
     {
         ContractArtifact artifact = function == "isOpen" ? ContractArtifact.L1StandardBridge : ContractArtifact.BridgedToken;
         return AskAsync(chain, contract, artifact.Selector(function), cancellationToken);
     }
 
-    private static async Task<L1Result<Bytes>> AskAsync(
+    private static async Task<Bytes> AskAsync(
         IL1Client chain, Address contract, Bytes call, CancellationToken cancellationToken)
     {
-        L1Result<CallOutcome> result =
-            await chain.CallAsync(new L1Call(contract, call), BlockTag.Latest, cancellationToken).ConfigureAwait(false);
-
-        // Contracts from before the REVERT opcode halt on a function that they do not have.
-        return result.TryGet(out CallOutcome? outcome, out L1Failure? failure)
-            || ExecutionFailures.In(failure) is not null
-            ? new L1Result<Bytes>.Ok((outcome as CallOutcome.Returned)?.Data ?? default)
-            : new L1Result<Bytes>.Failed(failure);
+        try
+        {
+            CallOutcome outcome = await chain.CallAsync(new L1Call(contract, call), BlockTag.Latest, cancellationToken)
+                .ConfigureAwait(false);
+            return outcome is CallOutcome.Returned returned ? returned.Data : default;
+        }
+        catch (L1Exception exception) when (ExecutionFailures.In(exception.Failure) is not null)
+        {
+            // Contracts from before the REVERT opcode halt on a function that they do not have.
+            return default;
+        }
     }
 }

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Primitives;
 
 namespace Cloud.Bridge.Withdrawals;
@@ -11,13 +10,13 @@ public interface IL2Reader
     string Endpoint { get; }
 
     /// <summary>An account's balance after the newest block, in wei.</summary>
-    Task<L1Result<UInt256>> GetBalanceAsync(Address account, CancellationToken cancellationToken);
+    Task<UInt256> GetBalanceAsync(Address account, CancellationToken cancellationToken);
 
     /// <summary>A storage slot after the newest block.</summary>
-    Task<L1Result<UInt256>> GetStorageAsync(Address account, UInt256 slot, CancellationToken cancellationToken);
+    Task<UInt256> GetStorageAsync(Address account, UInt256 slot, CancellationToken cancellationToken);
 
     /// <summary>A block's state root and hash, also where the block is pruned; null where there is none.</summary>
-    Task<L1Result<(Hash256 StateRoot, Hash256 Hash)?>> GetHeaderAsync(ulong block, CancellationToken cancellationToken);
+    Task<(Hash256 StateRoot, Hash256 Hash)?> GetHeaderAsync(ulong block, CancellationToken cancellationToken);
 
     /// <summary>
     /// Proofs of a slot of the message passer, each with its storage root: after a block, after the proven tip, and
@@ -27,6 +26,6 @@ public interface IL2Reader
         Hash256 slot, ulong block, CancellationToken cancellationToken);
 
     /// <summary>The withdrawals in a range of blocks, in order; null where their logs are pruned.</summary>
-    Task<L1Result<IReadOnlyList<Withdrawal>?>> GetWithdrawalsAsync(
+    Task<IReadOnlyList<Withdrawal>?> GetWithdrawalsAsync(
         ulong first, ulong last, CancellationToken cancellationToken);
 }

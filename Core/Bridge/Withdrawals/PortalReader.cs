@@ -26,63 +26,54 @@ public sealed class PortalReader
     /// <param name="block">Its L2 block.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <returns>The stage.</returns>
-    public async Task<L1Result<WithdrawalStage>> FindStageAsync(Hash256 withdrawal, ulong block, CancellationToken cancellationToken = default)
+    public async Task<WithdrawalStage> FindStageAsync(Hash256 withdrawal, ulong block, CancellationToken cancellationToken =
+        default)
     {
         AbiTuple hash = new AbiTuple().Add(withdrawal);
-        if (!(await AskAsync("finalizedWithdrawals", hash, 0, cancellationToken).ConfigureAwait(false))
-            .TryGet(out UInt256? isPaid, out L1Failure? failure))
-        {
-            return new L1Result<WithdrawalStage>.Failed(failure);
-        }
-
+        UInt256? isPaid = await AskAsync("finalizedWithdrawals", hash, 0, cancellationToken).ConfigureAwait(false);
         if (isPaid is { IsZero: false })
         {
-            return new L1Result<WithdrawalStage>.Ok(new WithdrawalStage.Paid());
+            return new WithdrawalStage.Paid();
         }
 
-        if (!(await FindWaitsAsync(hash, cancellationToken).ConfigureAwait(false))
-            .TryGet(out Waits? waits, out failure))
-        {
-            return new L1Result<WithdrawalStage>.Failed(failure);
-        }
-
+        Waits waits = await FindWaitsAsync(hash, cancellationToken).ConfigureAwait(false);
         if (waits.DelayedUntil == 0 || waits.IsVetoed)
         {
             AbiTuple number = new AbiTuple().Add(block);
-            return (await AskAsync("getL2OutputIndexAfter", number, 0, cancellationToken).ConfigureAwait(false))
-                .Map<WithdrawalStage>(output => new L1Result<WithdrawalStage>.Ok(output is { } index
-                    ? new WithdrawalStage.Provable((ulong)index)
-                    : new WithdrawalStage.Waiting { IsVetoed = waits.IsVetoed }));
+            return await AskAsync("getL2OutputIndexAfter", number, 0, cancellationToken)
+                .ConfigureAwait(false) is { } index
+                ? new WithdrawalStage.Provable((ulong)index)
+                : new WithdrawalStage.Waiting { IsVetoed = waits.IsVetoed };
         }
 
-        return (await _l1.GetHeadAsync(cancellationToken).ConfigureAwait(false))
-            .Map<WithdrawalStage>(head => new L1Result<WithdrawalStage>.Ok(waits.StageAt(head.Timestamp)));
+        return waits.StageAt((await _l1.GetHeadAsync(cancellationToken).ConfigureAwait(false)).Timestamp);
     }
 
     /// <summary>An output as the portal keeps it.</summary>
     /// <param name="output">Its place.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <returns>Its root, and the last L2 block that it has; null where there is none.</returns>
-    public async Task<L1Result<(Hash256 Root, ulong Block)?>> FindOutputAsync(ulong output, CancellationToken cancellationToken = default)
+    public async Task<(Hash256 Root, ulong Block)?> FindOutputAsync(ulong output, CancellationToken cancellationToken =
+        default)
     {
         AbiTuple place = new AbiTuple().Add(output);
-        return !(await AskAsync("getL2Output", place, 0, cancellationToken).ConfigureAwait(false)).TryGet(out UInt256? root, out L1Failure? failure)
-            || !(await AskAsync("getL2Output", place, 2, cancellationToken).ConfigureAwait(false)).TryGet(out UInt256? block, out failure)
-                ? new L1Result<(Hash256, ulong)?>.Failed(failure)
-                : new L1Result<(Hash256, ulong)?>.Ok(root is { } hash && block is { } number ? (ToHash(hash), (ulong)number) : null);
+        UInt256? root = await AskAsync("getL2Output", place, 0, cancellationToken).ConfigureAwait(false);
+        UInt256? block = await AskAsync("getL2Output", place, 2, cancellationToken).ConfigureAwait(false);
+        return root is { } hash && block is { } number ? (ToHash(hash), (ulong)number) : null;
     }
 
     /// <summary>The newest output below every veto, as <see cref="FindOutputAsync"/> gives it; null for none.</summary>
-    internal async Task<L1Result<(Hash256 Root, ulong Block)?>> FindNewestOutputAsync(CancellationToken token) =>
-        !(await CountOutputsAsync(token).ConfigureAwait(false)).TryGet(out ulong count, out L1Failure? failure)
-            ? new L1Result<(Hash256, ulong)?>.Failed(failure)
-            : count == 0 ? new L1Result<(Hash256, ulong)?>.Ok(null)
+    internal async Task<(Hash256 Root, ulong Block)?> FindNewestOutputAsync(CancellationToken token)
+    {
+        ulong count = await CountOutputsAsync(token).ConfigureAwait(false);
+        return count == 0 ? null
             : await FindOutputAsync(count - 1, token).ConfigureAwait(false);
+    }
 
     /// <summary>How many outputs the portal has.</summary>
-    internal async Task<L1Result<ulong>> CountOutputsAsync(CancellationToken cancellationToken) =>
-        (await AskAsync("nextOutputIndex", null, 0, cancellationToken).ConfigureAwait(false))
-            .Map<ulong>(static count => new L1Result<ulong>.Ok((ulong)count.GetValueOrDefault()));
+    internal async Task<ulong> CountOutputsAsync(CancellationToken cancellationToken) =>
+        (ulong)(await AskAsync("nextOutputIndex", null, 0, cancellationToken)
+            .ConfigureAwait(false)).GetValueOrDefault();
 
     private static Hash256 ToHash(in UInt256 word)
     {
@@ -91,43 +82,36 @@ public sealed class PortalReader
         return new Hash256(bytes);
     }
 
-    private async Task<L1Result<Waits>> FindWaitsAsync(AbiTuple hash, CancellationToken cancellationToken)
+    private async Task<Waits> FindWaitsAsync(AbiTuple hash, CancellationToken cancellationToken)
     {
         L1Call call = new(_portal, PortalCalls.Query("waitsOf", hash));
-        if (!(await _l1.CallAsync(call, BlockTag.Latest, cancellationToken).ConfigureAwait(false))
-            .TryGet(out CallOutcome? outcome, out L1Failure? failure))
-        {
-            return new L1Result<Waits>.Failed(failure);
-        }
-
+        CallOutcome outcome = await _l1.CallAsync(call, BlockTag.Latest, cancellationToken).ConfigureAwait(false);
         if (outcome is CallOutcome.Returned returned)
         {
             return Waits.Read(returned.Data) is { } waits
-                ? new L1Result<Waits>.Ok(waits)
-                : new L1Result<Waits>.Failed(
-                    new L1Failure.BadReply(_l1.Endpoint, "eth_call", $"{_portal} is no portal"));
+                ? waits
+                : throw new L1Exception(new L1Failure.BadReply(_l1.Endpoint, "eth_call", $"{_portal} is no portal"));
         }
 
         // A portal of version 2 lacks the function, and has only the delay.
-        if (!(await AskAsync("provenWithdrawals", hash, 1, cancellationToken).ConfigureAwait(false))
-            .TryGet(out UInt256? provenAt, out failure))
+        UInt256? provenAt = await AskAsync("provenWithdrawals", hash, 1, cancellationToken).ConfigureAwait(false);
+        if (provenAt is not { IsZero: false } time)
         {
-            return new L1Result<Waits>.Failed(failure);
+            return new Waits(0);
         }
 
-        return provenAt is not { IsZero: false } time
-            ? new L1Result<Waits>.Ok(new Waits(0))
-            : (await AskAsync("FINALIZATION_PERIOD_SECONDS", null, 0, cancellationToken).ConfigureAwait(false))
-                .Map<Waits>(delay => new L1Result<Waits>.Ok(new Waits((ulong)(time + delay.GetValueOrDefault()))));
+        UInt256? delay =
+            await AskAsync("FINALIZATION_PERIOD_SECONDS", null, 0, cancellationToken).ConfigureAwait(false);
+        return new Waits((ulong)(time + delay.GetValueOrDefault()));
     }
 
     /// <summary>A word of what the portal answers; null where it refuses.</summary>
-    private async Task<L1Result<UInt256?>> AskAsync(string function, AbiTuple? arguments, int word, CancellationToken cancellationToken)
+    private async Task<UInt256?> AskAsync(string function, AbiTuple? arguments, int word, CancellationToken cancellationToken)
     {
-        L1Result<CallOutcome> result = await _l1.CallAsync(new L1Call(_portal, PortalCalls.Query(function, arguments)), BlockTag.Latest, cancellationToken).ConfigureAwait(false);
-        return result.Map<UInt256?>(outcome => outcome is not CallOutcome.Returned returned ? new L1Result<UInt256?>.Ok(null)
-            : returned.Data.Length >= (word + 1) * Hash256.Length ? new L1Result<UInt256?>.Ok(UInt256.FromBigEndian(returned.Data.Span.Slice(word * Hash256.Length, Hash256.Length)))
-            : new L1Result<UInt256?>.Failed(new L1Failure.BadReply(_l1.Endpoint, "eth_call", $"{_portal} is no portal")));
+        CallOutcome result = await _l1.CallAsync(new L1Call(_portal, PortalCalls.Query(function, arguments)), BlockTag.Latest, cancellationToken).ConfigureAwait(false);
+        return result is not CallOutcome.Returned returned ? null
+            : returned.Data.Length >= (word + 1) * Hash256.Length ? UInt256.FromBigEndian(returned.Data.Span.Slice(word * Hash256.Length, Hash256.Length))
+            : throw new L1Exception(new L1Failure.BadReply(_l1.Endpoint, "eth_call", $"{_portal} is no portal"));
     }
 
     /// <summary>The portal's struct of this name. Times are Unix seconds, and the first is 0 before a proof.</summary>

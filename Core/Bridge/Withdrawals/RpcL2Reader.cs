@@ -20,38 +20,39 @@ public sealed class RpcL2Reader(IJsonRpc rpc) : IL2Reader
     public string Endpoint => _client.Endpoint;
 
     /// <inheritdoc/>
-    public Task<L1Result<UInt256>> GetBalanceAsync(Address account, CancellationToken cancellationToken) =>
+    public Task<UInt256> GetBalanceAsync(Address account, CancellationToken cancellationToken) =>
         _client.GetBalanceAsync(account, BlockTag.Latest, cancellationToken);
 
     /// <inheritdoc/>
-    public async Task<L1Result<UInt256>> GetStorageAsync(
+    public async Task<UInt256> GetStorageAsync(
         Address account, UInt256 slot, CancellationToken cancellationToken)
     {
         const string Method = "eth_getStorageAt";
         JsonArray parameters = new(account.ToString(), slot.ToQuantity(), BlockTag.Latest.Text);
-        return (await rpc.CallAsync(Method, parameters, cancellationToken).ConfigureAwait(false))
-            .Map<UInt256>(answer => HashOf(answer) is { } word
-                ? new L1Result<UInt256>.Ok(UInt256.FromBigEndian(word.ToArray()))
-                : new L1Result<UInt256>.Failed(new L1Failure.BadReply(Endpoint, Method, "the result is no word")));
+        return HashOf(await rpc.CallAsync(Method, parameters, cancellationToken).ConfigureAwait(false)) is { } word
+            ? UInt256.FromBigEndian(word.ToArray())
+            : throw new L1Exception(new L1Failure.BadReply(Endpoint, Method, "the result is no word"));
     }
 
     /// <inheritdoc/>
-    public async Task<L1Result<(Hash256 StateRoot, Hash256 Hash)?>> GetHeaderAsync(
+    public async Task<(Hash256 StateRoot, Hash256 Hash)?> GetHeaderAsync(
         ulong block, CancellationToken cancellationToken)
     {
         string number = BlockTag.Of(block).Text;
-        L1Result<JsonElement> answer = await rpc
-            .CallAsync("eth_getBlockByNumber", new JsonArray(number, false), cancellationToken).ConfigureAwait(false);
-        if (!answer.TryGet(out _, out L1Failure? failure) && failure is L1Failure.Refused { Code: PrunedCode })
+        JsonElement header;
+        try
         {
-            answer = await rpc
-                .CallAsync("eth_getHeaderByNumber", new JsonArray(number), cancellationToken).ConfigureAwait(false);
+            header =
+                await rpc.CallAsync("eth_getBlockByNumber", [number, false], cancellationToken).ConfigureAwait(false);
+        }
+        catch (L1Exception exception) when (exception.Failure is L1Failure.Refused { Code: PrunedCode })
+        {
+            header = await rpc.CallAsync("eth_getHeaderByNumber", [number], cancellationToken).ConfigureAwait(false);
         }
 
-        return answer.Map<(Hash256, Hash256)?>(static header => new L1Result<(Hash256, Hash256)?>.Ok(
-            HashOf(Field(header, "stateRoot")) is { } stateRoot && HashOf(Field(header, "hash")) is { } hash
-                ? (stateRoot, hash)
-                : null));
+        return HashOf(Field(header, "stateRoot")) is { } stateRoot && HashOf(Field(header, "hash")) is { } hash
+            ? (stateRoot, hash)
+            : null;
     }
 
     /// <inheritdoc/>
@@ -62,8 +63,8 @@ public sealed class RpcL2Reader(IJsonRpc rpc) : IL2Reader
         {
             JsonArray slots = [(JsonNode)slot.ToString()];
             JsonArray parameters = new(Withdrawal.MessagePasser.ToString(), slots, tag);
-            if ((await rpc.CallAsync("eth_getProof", parameters, cancellationToken).ConfigureAwait(false))
-                    .TryGet(out JsonElement proof, out _)
+            if (await rpc.CallAsync("eth_getProof", parameters, cancellationToken).OrNullAsync().ConfigureAwait(false)
+                    is { } proof
                 && HashOf(Field(proof, "storageHash")) is { } root
                 && Field(proof, "storageProof") is { ValueKind: JsonValueKind.Array } storage
                 && Field(storage.EnumerateArray().FirstOrDefault(), "proof") is { ValueKind: JsonValueKind.Array } path)
@@ -74,14 +75,20 @@ public sealed class RpcL2Reader(IJsonRpc rpc) : IL2Reader
     }
 
     /// <inheritdoc/>
-    public async Task<L1Result<IReadOnlyList<Withdrawal>?>> GetWithdrawalsAsync(
-        ulong first, ulong last, CancellationToken cancellationToken) =>
-        (await _client.GetLogsAsync(new LogFilter(Withdrawal.MessagePasser, first, last), cancellationToken)
-            .ConfigureAwait(false)).TryGet(out ImmutableArray<L1Log> logs, out L1Failure? failure)
-            ? new L1Result<IReadOnlyList<Withdrawal>?>.Ok([.. logs.Select(Withdrawal.Read).OfType<Withdrawal>()])
-            : failure is L1Failure.Refused { Code: PrunedCode }
-                ? new L1Result<IReadOnlyList<Withdrawal>?>.Ok(null)
-                : new L1Result<IReadOnlyList<Withdrawal>?>.Failed(failure);
+    public async Task<IReadOnlyList<Withdrawal>?> GetWithdrawalsAsync(
+        ulong first, ulong last, CancellationToken cancellationToken)
+    {
+        try
+        {
+            LogFilter filter = new(Withdrawal.MessagePasser, first, last);
+            ImmutableArray<L1Log> logs = await _client.GetLogsAsync(filter, cancellationToken).ConfigureAwait(false);
+            return [.. logs.Select(Withdrawal.Read).OfType<Withdrawal>()];
+        }
+        catch (L1Exception exception) when (exception.Failure is L1Failure.Refused { Code: PrunedCode })
+        {
+            return null;
+        }
+    }
 
     private static JsonElement Field(JsonElement element, string name) =>
         element.ValueKind == JsonValueKind.Object && element.TryGetProperty(name, out JsonElement value)

@@ -33,42 +33,40 @@ public sealed class WithdrawalGuide
     /// <param name="rollup">The rollup contract.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <returns>Its address; null for a rollup of version 1, which has none.</returns>
-    public static async Task<L1Result<Address?>> FindPortalAsync(IL1Client l1, Address rollup, CancellationToken cancellationToken = default)
+    public static async Task<Address?> FindPortalAsync(IL1Client l1, Address rollup, CancellationToken cancellationToken =
+        default)
     {
         ArgumentNullException.ThrowIfNull(l1);
-        L1Result<CallOutcome> result = await l1.CallAsync(new L1Call(rollup, RollupCalls.Query("portal")), BlockTag.Latest, cancellationToken).ConfigureAwait(false);
-        return result.Map<Address?>(outcome =>
-        {
-            AbiReader reader = new(outcome is CallOutcome.Returned returned ? returned.Data.Span : default);
-            Address portal = reader.Address();
-            return new L1Result<Address?>.Ok(reader.Failed ? null : portal);
-        });
+        CallOutcome result = await l1.CallAsync(new L1Call(rollup, RollupCalls.Query("portal")), BlockTag.Latest, cancellationToken).ConfigureAwait(false);
+        AbiReader reader = new(result is CallOutcome.Returned returned ? returned.Data.Span : default);
+        Address portal = reader.Address();
+        return reader.Failed ? null : portal;
     }
 
     /// <summary>The withdrawals of an L2 transaction.</summary>
     /// <param name="transaction">The transaction.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <returns>The withdrawals and their block; no block where the transaction is in none yet.</returns>
-    public async Task<L1Result<(ImmutableArray<Withdrawal> Withdrawals, ulong? Block)>> FindAsync(Hash256 transaction, CancellationToken cancellationToken = default) =>
-        (await _l2.GetReceiptAsync(transaction, cancellationToken).ConfigureAwait(false)).Map<(ImmutableArray<Withdrawal>, ulong?)>(receipt =>
-            new L1Result<(ImmutableArray<Withdrawal>, ulong?)>.Ok(receipt is null ? ([], null) : ([.. receipt.Logs.Select(Withdrawal.Read).OfType<Withdrawal>()], receipt.BlockNumber)));
+    public async Task<(ImmutableArray<Withdrawal> Withdrawals, ulong? Block)> FindAsync(Hash256 transaction, CancellationToken cancellationToken =
+        default) =>
+        await _l2.GetReceiptAsync(transaction, cancellationToken).ConfigureAwait(false) is { } receipt
+            ? ([.. receipt.Logs.Select(Withdrawal.Read).OfType<Withdrawal>()], receipt.BlockNumber)
+            : ([], null);
 
     /// <summary>Where a withdrawal stands, and what comes next.</summary>
     /// <param name="withdrawal">The withdrawal.</param>
     /// <param name="block">Its L2 block.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <returns>Its way.</returns>
-    public async Task<L1Result<WithdrawalWay>> FindWayAsync(Withdrawal withdrawal, ulong block, CancellationToken cancellationToken = default)
+    public async Task<WithdrawalWay> FindWayAsync(Withdrawal withdrawal, ulong block, CancellationToken cancellationToken =
+        default)
     {
         ArgumentNullException.ThrowIfNull(withdrawal);
-        if (!(await _portal.FindStageAsync(withdrawal.Hash, block, cancellationToken).ConfigureAwait(false)).TryGet(out WithdrawalStage? stage, out L1Failure? failure))
-        {
-            return new L1Result<WithdrawalWay>.Failed(failure);
-        }
-
+        WithdrawalStage stage =
+            await _portal.FindStageAsync(withdrawal.Hash, block, cancellationToken).ConfigureAwait(false);
         bool isWaiting = stage is WithdrawalStage.Waiting;
-        return new L1Result<WithdrawalWay>.Ok(WithdrawalWay.Of(
-            stage, isWaiting && await HasAsync("safe", block, cancellationToken).ConfigureAwait(false), isWaiting && await HasAsync("proven", block, cancellationToken).ConfigureAwait(false)));
+        return WithdrawalWay.Of(
+            stage, isWaiting && await HasAsync("safe", block, cancellationToken).ConfigureAwait(false), isWaiting && await HasAsync("proven", block, cancellationToken).ConfigureAwait(false));
     }
 
     /// <summary>Proves a withdrawal.</summary>
@@ -76,7 +74,7 @@ public sealed class WithdrawalGuide
     /// <param name="output">The place of an output that has it. The proof may be against a newer one.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <returns>Calldata for the portal.</returns>
-    public Task<L1Result<Bytes>> ProveAsync(Withdrawal withdrawal, ulong output, CancellationToken cancellationToken = default)
+    public Task<Bytes> ProveAsync(Withdrawal withdrawal, ulong output, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(withdrawal);
         return new WithdrawalProver(_portal, new RpcL2Reader(_rpc)).ProveAsync(withdrawal, output, cancellationToken);
@@ -84,6 +82,7 @@ public sealed class WithdrawalGuide
 
     /// <summary>Whether a tip of the L2 has reached a block; not where a node does not know the tip.</summary>
     private async Task<bool> HasAsync(string tip, ulong block, CancellationToken cancellationToken) =>
-        (await _rpc.CallAsync("eth_getBlockByNumber", new JsonArray(tip, false), cancellationToken).ConfigureAwait(false)).TryGet(out JsonElement header, out _)
-        && header.ValueKind == JsonValueKind.Object && UInt256.TryParse(header.GetProperty("number").GetString(), out UInt256 number) && number >= block;
+        await _rpc.CallAsync("eth_getBlockByNumber", new JsonArray(tip, false), cancellationToken).OrDefaultAsync()
+            .ConfigureAwait(false) is { ValueKind: JsonValueKind.Object } header
+        && UInt256.TryParse(header.GetProperty("number").GetString(), out UInt256 number) && number >= block;
 }

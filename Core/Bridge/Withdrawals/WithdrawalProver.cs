@@ -21,21 +21,22 @@ internal sealed class WithdrawalProver(PortalReader portal, IL2Reader l2)
     /// <param name="withdrawal">The withdrawal.</param>
     /// <param name="first">Index of an output that has it.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
-    internal async Task<L1Result<Bytes>> ProveAsync(
+    internal async Task<Bytes> ProveAsync(
         Withdrawal withdrawal, ulong first, CancellationToken cancellationToken)
     {
-        if (!(await portal.CountOutputsAsync(cancellationToken).ConfigureAwait(false))
-            .TryGet(out ulong count, out L1Failure? failure))
-        {
-            return new L1Result<Bytes>.Failed(failure);
-        }
-
+        ulong count = await portal.CountOutputsAsync(cancellationToken).ConfigureAwait(false);
         Output? oldest = null;
+        L1Failure? failure = null;
         foreach (ulong index in count > first + 1 ? [first, count - 1] : (ulong[])[first])
         {
-            if (!(await ReadOutputAsync(index, cancellationToken).ConfigureAwait(false))
-                .TryGet(out Output? output, out failure))
+            Output output;
+            try
             {
+                output = await ReadOutputAsync(index, cancellationToken).ConfigureAwait(false);
+            }
+            catch (L1Exception exception)
+            {
+                failure = exception.Failure;
                 continue;
             }
 
@@ -46,13 +47,13 @@ internal sealed class WithdrawalProver(PortalReader portal, IL2Reader l2)
             {
                 if (IsProof(withdrawal, root, nodes) && output.With(root) is { } found)
                 {
-                    return new L1Result<Bytes>.Ok(PortalCalls.Prove(withdrawal, found, nodes));
+                    return PortalCalls.Prove(withdrawal, found, nodes);
                 }
             }
         }
 
         return oldest is null
-            ? new L1Result<Bytes>.Failed(failure!)
+            ? throw new L1Exception(failure!)
             : await ProveFromLogsAsync(withdrawal, oldest, cancellationToken).ConfigureAwait(false);
     }
 
@@ -62,36 +63,30 @@ internal sealed class WithdrawalProver(PortalReader portal, IL2Reader l2)
         return TrieProof.TryFollow(in root, Hash256.AsSpan(in key), nodes.AsSpan(), out byte[] value) && value is [1];
     }
 
-    private async Task<L1Result<Output>> ReadOutputAsync(ulong index, CancellationToken cancellationToken)
+    private async Task<Output> ReadOutputAsync(ulong index, CancellationToken cancellationToken)
     {
-        if (!(await portal.FindOutputAsync(index, cancellationToken).ConfigureAwait(false))
-            .TryGet(out (Hash256 Root, ulong Block)? kept, out L1Failure? failure))
-        {
-            return new L1Result<Output>.Failed(failure);
-        }
-
+        (Hash256 Root, ulong Block)? kept =
+            await portal.FindOutputAsync(index, cancellationToken).ConfigureAwait(false);
         if (kept is not { } known)
         {
-            return Missing<Output>("eth_call", $"there is no output {index} on L1");
+            throw Missing("eth_call", $"there is no output {index} on L1");
         }
 
-        return (await l2.GetHeaderAsync(known.Block, cancellationToken).ConfigureAwait(false)).Map<Output>(header =>
-            header is var (stateRoot, hash)
-                ? new L1Result<Output>.Ok(new Output(index, known.Block, known.Root, stateRoot, hash))
-                : Missing<Output>("eth_getBlockByNumber", $"block {known.Block} is missing"));
+        return await l2.GetHeaderAsync(known.Block, cancellationToken).ConfigureAwait(false) is var (stateRoot, hash)
+            ? new Output(index, known.Block, known.Root, stateRoot, hash)
+            : throw Missing("eth_getBlockByNumber", $"block {known.Block} is missing");
     }
 
-    private async Task<L1Result<Bytes>> ProveFromLogsAsync(
+    private async Task<Bytes> ProveFromLogsAsync(
         Withdrawal withdrawal, Output output, CancellationToken cancellationToken)
     {
         List<Hash256> hashes = [];
         for (ulong from = 0; from <= output.Block; from += BlocksPerQuery)
         {
             ulong last = Math.Min(output.Block, from + BlocksPerQuery - 1);
-            if (!(await l2.GetWithdrawalsAsync(from, last, cancellationToken).ConfigureAwait(false))
-                .TryGet(out IReadOnlyList<Withdrawal>? passed, out L1Failure? failure) || passed is null)
+            if (await l2.GetWithdrawalsAsync(from, last, cancellationToken).ConfigureAwait(false) is not { } passed)
             {
-                return new L1Result<Bytes>.Failed(failure ?? new L1Failure.Unavailable(
+                throw new L1Exception(new L1Failure.Unavailable(
                     $"The L2 node has pruned the state and the logs of block {output.Block}. Try again when the "
                     + "next output is on L1, or ask a node that keeps all blocks."));
             }
@@ -101,15 +96,15 @@ internal sealed class WithdrawalProver(PortalReader portal, IL2Reader l2)
 
         PassedMessages messages = new(hashes);
         return output.With(messages.Root) is not { } found
-            ? Missing<Bytes>(
+            ? throw Missing(
                 "eth_getLogs", $"the withdrawals up to block {output.Block} are not those that L1 has proven")
             : messages.Prove(withdrawal.Hash) is { } proof
-                ? new L1Result<Bytes>.Ok(PortalCalls.Prove(withdrawal, found, proof))
-                : Missing<Bytes>(
+                ? PortalCalls.Prove(withdrawal, found, proof)
+                : throw Missing(
                     "eth_getLogs", $"withdrawal {withdrawal.Hash} is not among those up to block {output.Block}");
     }
 
-    private L1Result<T>.Failed Missing<T>(string method, string what) =>
+    private L1Exception Missing(string method, string what) =>
         new(new L1Failure.BadReply(l2.Endpoint, method, what));
 
     /// <summary>An output on L1, with what the L2 says of its block.</summary>

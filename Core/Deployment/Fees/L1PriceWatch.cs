@@ -32,12 +32,12 @@ public sealed class L1PriceWatch(IL1Client client, FeePolicy policy, AlarmRegist
         if (head.Hash != _seen)
         {
             _seen = head.Hash;
-            L1Result<UInt256> read = await _market
-                .ReadBlobFeeAsync(head, (ulong)blockTime.TotalSeconds, cancellationToken).ConfigureAwait(false);
+            UInt256? read = await _market.ReadBlobFeeAsync(head, (ulong)blockTime.TotalSeconds, cancellationToken)
+                .OrNullAsync().ConfigureAwait(false);
 
             // The watcher reports an endpoint that fails. Until it answers, the last blob price stands.
             policy.Add(
-                read.TryGet(out UInt256 blobFee, out _) ? new L1Prices(head.BaseFeePerGas, blobFee)
+                read is { } blobFee ? new L1Prices(head.BaseFeePerGas, blobFee)
                 : policy.Prices is { } last ? last with { BaseFee = head.BaseFeePerGas }
                 : L1Prices.AtReserve(head.BaseFeePerGas));
         }

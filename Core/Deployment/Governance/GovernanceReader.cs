@@ -16,19 +16,14 @@ public sealed class GovernanceReader(IL1Client client, Address rollup)
 
     /// <summary>Reads the state as of L1's newest block.</summary>
     /// <returns>The state; null for contract versions 1 and 2, which never change.</returns>
-    public async Task<L1Result<GovernanceState?>> ReadAsync(CancellationToken cancellationToken = default)
+    public async Task<GovernanceState?> ReadAsync(CancellationToken cancellationToken = default)
     {
-        if (!(await client.GetHeadAsync(cancellationToken).ConfigureAwait(false))
-            .TryGet(out L1Block? head, out L1Failure? failure))
-        {
-            return new L1Result<GovernanceState?>.Failed(failure);
-        }
-
+        L1Block head = await client.GetHeadAsync(cancellationToken).ConfigureAwait(false);
         PinnedViews views = new(client, rollup, BlockTag.Of(head.Number), cancellationToken);
         ContractRules rules = new(await views.NumberAsync("VERSION").ConfigureAwait(false));
         if (!rules.IsGoverned)
         {
-            return views.Result<GovernanceState?>(null);
+            return null;
         }
 
         GovernanceState state = Roles(await views.CallAsync(RollupCalls.Query("governance")).ConfigureAwait(false));
@@ -44,7 +39,7 @@ public sealed class GovernanceReader(IL1Client client, Address rollup)
 
         Bytes owner = await views.CallAsync(state.Calls.ToGovernor("owner", new AbiTuple())).ConfigureAwait(false);
         Bytes list = await views.CallAsync(state.Calls.ToGovernor("scheduled", new AbiTuple())).ConfigureAwait(false);
-        return views.Result<GovernanceState?>(state with
+        return state with
         {
             Block = head.Number,
             Time = head.Timestamp,
@@ -56,13 +51,13 @@ public sealed class GovernanceReader(IL1Client client, Address rollup)
             Forks = Forks(views, await views.CallAsync(RollupCalls.Query("forks")).ConfigureAwait(false)),
             Scheduled = await NameProversAsync(Scheduled(views, list, state.Calls), head.Number, cancellationToken)
                 .ConfigureAwait(false),
-        });
+        };
     }
 
     /// <summary>Reads terms, provers and vetoes.</summary>
     /// <param name="block">Number of a recent L1 block.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
-    public async Task<L1Result<GovernanceDetails>> ReadDetailsAsync(
+    public async Task<GovernanceDetails> ReadDetailsAsync(
         ulong block, CancellationToken cancellationToken = default)
     {
         PinnedViews views = new(client, rollup, BlockTag.Of(block), cancellationToken);
@@ -78,7 +73,7 @@ public sealed class GovernanceReader(IL1Client client, Address rollup)
         Bytes word = await views.CallAsync(RollupCalls.Query("verifier")).ConfigureAwait(false);
         Address verifier = new AbiReader(word.Span).Address();
         Address standby = (await StandbyRole.ReadAsync(views, rules).ConfigureAwait(false)).Verifier;
-        return views.Result(new GovernanceDetails(
+        return new GovernanceDetails(
             terms.ToImmutableSortedDictionary(),
             verifier,
             await ProverSet.ReadAsync(views, verifier).ConfigureAwait(false),
@@ -86,7 +81,7 @@ public sealed class GovernanceReader(IL1Client client, Address rollup)
             await views.NumberAsync("usersCanLeave").ConfigureAwait(false) == 1)
         {
             StandbyProvers = standby.IsZero ? null : await ProverSet.ReadAsync(views, standby).ConfigureAwait(false),
-        });
+        };
     }
 
     private static GovernanceState WithRemedies(GovernanceState state, StandbyRole standby, Bytes council)
@@ -199,7 +194,8 @@ public sealed class GovernanceReader(IL1Client client, Address rollup)
         return [.. scheduled];
 
         Task<ProverSet?> ProversOfAsync(Address verifier) =>
-            ProverSet.ReadAsync(new PinnedViews(client, rollup, BlockTag.Of(block), limit.Token), verifier);
+            ProverSet.ReadAsync(new PinnedViews(client, rollup, BlockTag.Of(block), limit.Token), verifier)
+                .OrDefaultAsync();
     }
 
     private GovernanceState Roles(Bytes answer)

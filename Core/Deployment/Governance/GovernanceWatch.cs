@@ -67,10 +67,14 @@ public sealed class GovernanceWatch
     /// <exception cref="StorageException">The file cannot be written.</exception>
     public async Task<L1Failure?> RefreshAsync(CancellationToken cancellationToken = default)
     {
-        if (!(await _reader.ReadAsync(cancellationToken).ConfigureAwait(false))
-            .TryGet(out GovernanceState? state, out L1Failure? failure))
+        GovernanceState? state;
+        try
         {
-            return failure;
+            state = await _reader.ReadAsync(cancellationToken).ConfigureAwait(false);
+        }
+        catch (L1Exception exception)
+        {
+            return exception.Failure;
         }
 
         lock (_gate)

@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using Cloud.L1.Abi;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
@@ -6,11 +7,9 @@ using Cloud.Protocol.Primitives;
 
 namespace Cloud.Deployment.Governance;
 
-/// <summary>Reads views as of one L1 block. After a failure nothing more is asked, and all answers are empty.</summary>
+/// <summary>Reads views as of one L1 block.</summary>
 internal sealed class PinnedViews(IL1Client client, Address rollup, BlockTag block, CancellationToken cancellationToken)
 {
-    private L1Failure? _failure;
-
     /// <summary>Calls a view that must answer.</summary>
     internal async Task<Bytes> CallAsync(L1Call call)
     {
@@ -22,19 +21,15 @@ internal sealed class PinnedViews(IL1Client client, Address rollup, BlockTag blo
     /// <summary>Calls a view of a contract that may lack it, or fail in it. The answer is empty then.</summary>
     internal async Task<Bytes> TryCallAsync(L1Call call)
     {
-        if (_failure is not null)
+        try
+        {
+            CallOutcome outcome = await client.CallAsync(call, block, cancellationToken).ConfigureAwait(false);
+            return outcome is CallOutcome.Returned returned ? returned.Data : default;
+        }
+        catch (L1Exception exception) when (ExecutionFailures.In(exception.Failure) is not null)
         {
             return default;
         }
-
-        if ((await client.CallAsync(call, block, cancellationToken).ConfigureAwait(false))
-            .TryGet(out CallOutcome? outcome, out L1Failure? failure))
-        {
-            return outcome is CallOutcome.Returned returned ? returned.Data : default;
-        }
-
-        _failure = ExecutionFailures.In(failure) is null ? failure : null;
-        return default;
     }
 
     /// <summary>Calls a view of the rollup.</summary>
@@ -48,10 +43,11 @@ internal sealed class PinnedViews(IL1Client client, Address rollup, BlockTag blo
     }
 
     /// <summary>Fails the reading if an answer does not have the form that the contract gives it.</summary>
-    internal void Expect(bool isWellFormed) =>
-        _failure ??= isWellFormed ? null : new L1Failure.WrongVersion(rollup, RollupCalls.Version, null);
-
-    /// <summary>What was read, or the first failure.</summary>
-    internal L1Result<T> Result<T>(T value) =>
-        _failure is null ? new L1Result<T>.Ok(value) : new L1Result<T>.Failed(_failure);
+    internal void Expect([DoesNotReturnIf(false)] bool isWellFormed)
+    {
+        if (!isWellFormed)
+        {
+            throw new L1Exception(new L1Failure.WrongVersion(rollup, RollupCalls.Version, null));
+        }
+    }
 }

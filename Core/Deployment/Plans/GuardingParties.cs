@@ -37,7 +37,7 @@ internal sealed record GuardingParties(Address Owner, ProverSet? Proving, Prover
         account is not { IsZero: false } named || RollupPlan.IsDevelopmentChain(l1ChainId) ? null
 
         // No contract begins with 0xef. It marks a key that delegates (EIP-7702), and can act alone.
-        : (await client.GetCodeAsync(named, BlockTag.Latest, token).ConfigureAwait(false)).OrThrow().Span
+        : (await client.GetCodeAsync(named, BlockTag.Latest, token).ConfigureAwait(false)).Span
             is not ([] or [0xef, ..]);
 
     /// <summary>One sentence for each party that would guard against itself.</summary>

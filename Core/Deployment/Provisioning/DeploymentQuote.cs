@@ -31,28 +31,21 @@ public sealed record DeploymentQuote(L1Fork Fork, UInt256 GasPrice, ImmutableArr
     /// <param name="plan">A plan that passed <see cref="RollupPlan.Check"/>.</param>
     /// <param name="dataFolder">A data folder, which need not exist. What was mined for it is left out.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
-    /// <returns>The quote, or why L1 gave none.</returns>
+    /// <returns>The quote.</returns>
     /// <exception cref="Storage.StorageException">The record of an unfinished deployment cannot be read.</exception>
-    public static Task<L1Result<DeploymentQuote>> ReadAsync(
+    public static Task<DeploymentQuote> ReadAsync(
         IL1Client client, RollupPlan plan, string dataFolder, CancellationToken cancellationToken = default) =>
         ReadAsync(client, plan, dataFolder, paid: null, cancellationToken);
 
     /// <summary>The same after a number of the payer's transactions; null for those that the folder records.</summary>
-    internal static async Task<L1Result<DeploymentQuote>> ReadAsync(
+    internal static async Task<DeploymentQuote> ReadAsync(
         IL1Client client, RollupPlan plan, string dataFolder, int? paid, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(client);
         ArgumentNullException.ThrowIfNull(plan);
-        if (!(await client.GetHeadAsync(cancellationToken).ConfigureAwait(false))
-                .TryGet(out L1Block? head, out L1Failure? failure)
-            || !(await client.GetPriorityFeeAsync(cancellationToken).ConfigureAwait(false))
-                .TryGet(out UInt256 tip, out failure)
-            || !(await client.GetChainIdAsync(cancellationToken).ConfigureAwait(false))
-                .TryGet(out ulong l1ChainId, out failure))
-        {
-            return new L1Result<DeploymentQuote>.Failed(failure);
-        }
-
+        L1Block head = await client.GetHeadAsync(cancellationToken).ConfigureAwait(false);
+        UInt256 tip = await client.GetPriorityFeeAsync(cancellationToken).ConfigureAwait(false);
+        ulong l1ChainId = await client.GetChainIdAsync(cancellationToken).ConfigureAwait(false);
         DeploymentGas gas = DeploymentGas.Of(head.Fork);
         plan = plan.Resuming(dataFolder);
         ImmutableArray<DeploymentStep> steps = DeploymentStep.Of(plan.For(l1ChainId));
@@ -62,17 +55,17 @@ public sealed record DeploymentQuote(L1Fork Fork, UInt256 GasPrice, ImmutableArr
             : DeploymentRecord.Load(dataFolder)?.MinedSteps ?? 0;
 
         // A deployment needs no blobs, so an endpoint that does not name their price is no obstacle.
-        UInt256 blobFee = (await client.GetBlobBaseFeeAsync(cancellationToken).ConfigureAwait(false))
-            .TryGet(out UInt256 named, out _) ? named : L1Prices.AtReserve(head.BaseFeePerGas).BlobBaseFee;
+        UInt256 blobFee = await client.GetBlobBaseFeeAsync(cancellationToken).OrNullAsync().ConfigureAwait(false)
+            ?? L1Prices.AtReserve(head.BaseFeePerGas).BlobBaseFee;
         MarketFees market = new(head.BaseFeePerGas, tip, blobFee);
         market = market with { Tip = new PublishingPolicy().TipFor(market) };
-        return new L1Result<DeploymentQuote>.Ok(new DeploymentQuote(
+        return new DeploymentQuote(
             head.Fork,
             market.BaseFee + market.Tip,
             [.. steps.Skip(done).Select(step => new Line(step.Name, gas.For(step, plan), step.Value))])
         {
             Operation = OperatingCost.Of(plan, l1ChainId, head.Fork, market),
-        });
+        };
     }
 
     /// <summary>One transaction.</summary>

@@ -204,14 +204,19 @@ internal sealed class DeploymentRun(
         L1Failure? failure = null;
         foreach (Hash256 hash in hashes)
         {
-            if ((await client.GetReceiptAsync(hash, cancellationToken).ConfigureAwait(false))
-                .TryGet(out L1Receipt? receipt, out L1Failure? unanswered) && receipt is { Succeeded: true })
+            try
             {
-                Apply(step, receipt);
-                return null;
+                if (await client.GetReceiptAsync(hash, cancellationToken)
+                    .ConfigureAwait(false) is { Succeeded: true } receipt)
+                {
+                    Apply(step, receipt);
+                    return null;
+                }
             }
-
-            failure ??= unanswered;
+            catch (L1Exception exception)
+            {
+                failure ??= exception.Failure;
+            }
         }
 
         return new(
@@ -355,10 +360,14 @@ internal sealed class DeploymentRun(
     /// <summary>As late as possible, and with two L1 blocks for each step up to the last registration.</summary>
     private async Task<SenderOutcome.NotSent?> FixGenesisAsync(CancellationToken cancellationToken)
     {
-        if (!(await client.GetHeadAsync(cancellationToken).ConfigureAwait(false))
-            .TryGet(out L1Block? head, out L1Failure? failure))
+        L1Block head;
+        try
         {
-            return NoBlock(failure);
+            head = await client.GetHeadAsync(cancellationToken).ConfigureAwait(false);
+        }
+        catch (L1Exception exception)
+        {
+            return new SenderOutcome.NotSent(exception.Message);
         }
 
         int steps = RollupContracts.Order.Count(part => part >= RollupPart.ValidatorModule) + plan.CommitteeSize;
@@ -386,11 +395,16 @@ internal sealed class DeploymentRun(
     /// <summary>A validator that registers before genesis joins at once, and a later one in the next epoch.</summary>
     private async Task<SenderOutcome.NotSent?> WaitForValidatorsAsync(CancellationToken cancellationToken)
     {
-        L1Result<L1Block?> found =
-            await client.GetBlockAsync(_lastRegistration!.BlockHash, cancellationToken).ConfigureAwait(false);
-        if (!found.TryGet(out L1Block? block, out L1Failure? failure) || block is null)
+        L1Block block;
+        try
         {
-            return NoBlock(failure);
+            block = await client.GetBlockAsync(_lastRegistration!.BlockHash, cancellationToken).ConfigureAwait(false)
+                ?? throw new L1Exception(
+                    new L1Failure.Unavailable("L1 lacks a block that it should have. Wait until the node is in sync."));
+        }
+        catch (L1Exception exception)
+        {
+            return new SenderOutcome.NotSent(exception.Message);
         }
 
         RollupClock clock = RollupClock.Of(Parameters);
@@ -414,11 +428,11 @@ internal sealed class DeploymentRun(
     }
 
     private async Task<bool> IsDrawnAsync(CancellationToken cancellationToken) =>
-        await client.GetHeadAsync(cancellationToken).ConfigureAwait(false) is L1Result<L1Block>.Ok { Value: var head }
+        await client.GetHeadAsync(cancellationToken).OrDefaultAsync().ConfigureAwait(false) is { } head
         && RollupClock.Of(Parameters).EpochAt(head.Timestamp) is { } epoch
         && await client.CallAsync(
             new L1Call(Contracts.Rollup, RollupCalls.Query("committees", epoch)), BlockTag.Latest, cancellationToken)
-            .ConfigureAwait(false) is L1Result<CallOutcome>.Ok { Value: CallOutcome.Returned commitment }
+            .OrDefaultAsync().ConfigureAwait(false) is CallOutcome.Returned commitment
         && commitment.Data.Span.ContainsAnyExcept((byte)0);
 
     private void Update(DeploymentRecord next)
@@ -426,9 +440,6 @@ internal sealed class DeploymentRun(
         Store?.Invoke(next);
         Record = next;
     }
-
-    private static SenderOutcome.NotSent NoBlock(L1Failure? failure) =>
-        new(failure?.Message ?? "L1 lacks a block that it should have. Wait until the node is in sync.");
 
     private ProvisioningOutcome.Failed Refusal(DeploymentStep step, SenderOutcome outcome) => outcome switch
     {

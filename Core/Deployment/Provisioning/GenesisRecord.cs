@@ -24,45 +24,41 @@ internal sealed record GenesisRecord(Address Rollup, Hash256 Hash, ulong Publish
         .EncodeCall(ContractArtifact.Rollup.Selector("publishGenesis").Span);
 
     /// <summary>Reads the record; null for a rollup that began before version 4, or whose deployer made none.</summary>
-    internal static async Task<L1Result<GenesisRecord?>> ReadAsync(
+    internal static async Task<GenesisRecord?> ReadAsync(
         IL1Client client, Address rollup, ContractRules rules, CancellationToken token)
     {
         PinnedViews views = new(client, rollup, BlockTag.Latest, token);
         if (!rules.PublishesGenesis)
         {
-            return views.Result<GenesisRecord?>(null);
+            return null;
         }
 
         Bytes answer = await views.CallAsync(RollupCalls.Query("genesisFile")).ConfigureAwait(false);
         AbiReader reader = new(answer.Span);
         GenesisRecord record = new(rollup, reader.Hash(), reader.UInt64(), reader.UInt64());
         views.Expect(!reader.Failed);
-        return views.Result(record.Hash.IsZero ? null : record);
+        return record.Hash.IsZero ? null : record;
     }
 
     /// <summary>Whether a genesis has other rules or accounts than the recorded one.</summary>
     internal bool Contradicts(GenesisConfig genesis) => GenesisPackage.HashOf(genesis) != Hash;
 
     /// <summary>Reads the file from its event; null where the deployer has published only the hash.</summary>
-    internal async Task<L1Result<GenesisConfig?>> FetchAsync(IL1Client client, CancellationToken token)
+    internal async Task<GenesisConfig?> FetchAsync(IL1Client client, CancellationToken token)
     {
-        if (!(await client.GetLogsAsync(new LogFilter(Rollup, PublishedIn, PublishedIn), token).ConfigureAwait(false))
-            .TryGet(out ImmutableArray<L1Log> logs, out L1Failure? failure))
-        {
-            return new L1Result<GenesisConfig?>.Failed(failure);
-        }
-
+        ImmutableArray<L1Log> logs =
+            await client.GetLogsAsync(new LogFilter(Rollup, PublishedIn, PublishedIn), token).ConfigureAwait(false);
         if (logs.FirstOrDefault(static log => log.Topics is [var topic, ..] && topic == Topic) is not { } published)
         {
-            return Unavailable("lacks the event with the genesis file. Add an endpoint with full history to --l1.");
+            throw Unavailable("lacks the event with the genesis file. Add an endpoint with full history to --l1.");
         }
 
         Bytes packed = new AbiReader(published.Data.Span).Bytes();
-        return packed.IsEmpty ? new L1Result<GenesisConfig?>.Ok(null)
-            : GenesisPackage.Unpack(packed, Hash) is { } genesis ? new L1Result<GenesisConfig?>.Ok(genesis)
-            : Unavailable($"gives no valid genesis file with the hash {Hash}. Try another endpoint, or release.");
+        return packed.IsEmpty ? null
+            : GenesisPackage.Unpack(packed, Hash)
+            ?? throw Unavailable($"gives no valid genesis file with the hash {Hash}. Try another endpoint, or release.");
 
-        L1Result<GenesisConfig?>.Failed Unavailable(string what) =>
+        L1Exception Unavailable(string what) =>
             new(new L1Failure.Unavailable($"Block {PublishedIn} of L1 endpoint {client.Endpoint} {what}"));
     }
 }

@@ -46,13 +46,17 @@ internal sealed class ResumeCheck(IL1Client client, string folder, DeploymentRec
             return null;
         }
 
-        if (!(await client.GetReceiptAsync(record.LastMined, cancellationToken).ConfigureAwait(false))
-                .TryGet(out L1Receipt? receipt, out L1Failure? failure)
-            || !(await client.GetHeadAsync(cancellationToken).ConfigureAwait(false))
-                .TryGet(out L1Block? head, out failure))
+        L1Receipt? receipt;
+        L1Block head;
+        try
+        {
+            receipt = await client.GetReceiptAsync(record.LastMined, cancellationToken).ConfigureAwait(false);
+            head = await client.GetHeadAsync(cancellationToken).ConfigureAwait(false);
+        }
+        catch (L1Exception exception)
         {
             return new(
-                $"{Begun} cannot be resumed: {failure.Message}", "Check that L1 can be reached, then try again.");
+                $"{Begun} cannot be resumed: {exception.Message}", "Check that L1 can be reached, then try again.");
         }
 
         if (receipt is null)

@@ -289,8 +289,16 @@ public sealed class RollupProvisioner
         (ulong newest, long seenAt) = (0, _time.GetTimestamp());
         while (true)
         {
-            _ = (await _client.GetHeadAsync(cancellationToken).ConfigureAwait(false))
-                .TryGet(out L1Block? head, out L1Failure? failure);
+            (L1Block? head, L1Failure? failure) = (null, null);
+            try
+            {
+                head = await _client.GetHeadAsync(cancellationToken).ConfigureAwait(false);
+            }
+            catch (L1Exception exception)
+            {
+                failure = exception.Failure;
+            }
+
             if (head?.Timestamp >= (ulong)genesis.ToUnixTimeSeconds())
             {
                 return;

@@ -32,7 +32,7 @@ internal sealed record RunningCode(
         [RollupPart.FaultJudge, RollupPart.AttestationJudge, RollupPart.PortalCode, .. Modules, RollupPart.Core];
 
     /// <summary>Reads it as of the block of a state.</summary>
-    internal static async Task<L1Result<RunningCode>> ReadAsync(
+    internal static async Task<RunningCode> ReadAsync(
         IL1Client client, ulong l1ChainId, GovernanceState state, GovernanceDetails details, CancellationToken token)
     {
         PinnedViews views = new(client, state.Calls.Rollup, BlockTag.Of(state.Block), token);
@@ -85,11 +85,11 @@ internal sealed record RunningCode(
             StandbyDelay = state.Rules.HasRemedies ? Term(RollupTerm.StandbyDelay) : 0,
         };
         ulong validators = await views.NumberAsync("activeCount").ConfigureAwait(false);
-        return views.Result(new RunningCode(
+        return new RunningCode(
             parameters, contracts, new AbiReader(judge.Span).Hash(), tips?.PendingNumber - tips?.ProvenNumber ?? 0)
         {
             AwaitsValidators = tips?.PendingNumber == 0 && validators < parameters.MinCommittee,
-        });
+        };
 
         Task<Bytes> WordAsync(string function) => views.CallAsync(RollupCalls.Query(function));
 

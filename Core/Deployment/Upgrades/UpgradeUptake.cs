@@ -19,14 +19,13 @@ internal static class UpgradeUptake
     /// <param name="time">The clock.</param>
     /// <param name="token">Ends the wait.</param>
     /// <returns>The deployment with L1's values; null where it has them, or L1's are not settled or known.</returns>
-    internal static async Task<L1Result<RollupDeployment?>> FindAsync(
+    internal static async Task<RollupDeployment?> FindAsync(
         IL1Client client, RollupDeployment known, TimeProvider time, CancellationToken token)
     {
-        _ = (await client.GetHeadAsync(token).ConfigureAwait(false))
-            .TryGet(out L1Block? head, out L1Failure? failure);
-        if (head is null || time.GetUtcNow() - GovernanceText.Instant(head.Timestamp) > OldestHead)
+        L1Block head = await client.GetHeadAsync(token).ConfigureAwait(false);
+        if (time.GetUtcNow() - GovernanceText.Instant(head.Timestamp) > OldestHead)
         {
-            return new L1Result<RollupDeployment?>.Failed(failure ?? new L1Failure.Unavailable("L1 is behind."));
+            throw new L1Exception(new L1Failure.Unavailable("L1 is behind."));
         }
 
         PinnedViews views = At(head.Number);
@@ -34,14 +33,14 @@ internal static class UpgradeUptake
         if (newest == (known.Version, known.ProofWindow)
             || FindFault(known, new(newest.Version), newest.Window) is not null)
         {
-            return views.Result<RollupDeployment?>(null);
+            return null;
         }
 
         // The change must be settled, because a node never takes one back.
         views = At(head.Number - Math.Min(head.Number, L1Depth.Settled));
-        return views.Result(await ReadAsync(views).ConfigureAwait(false) == newest
+        return await ReadAsync(views).ConfigureAwait(false) == newest
             ? known with { Version = newest.Version, ProofWindow = newest.Window }
-            : null);
+            : null;
 
         PinnedViews At(ulong block) => new(client, known.Genesis.Rollup, BlockTag.Of(block), token);
     }

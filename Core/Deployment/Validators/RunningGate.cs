@@ -19,8 +19,7 @@ internal static class RunningGate
     {
         Address rollup = state.Calls.Rollup;
         GovernanceDetails details =
-            (await new GovernanceReader(l1, rollup).ReadDetailsAsync(state.Block, token).ConfigureAwait(false))
-            .OrThrow();
+            await new GovernanceReader(l1, rollup).ReadDetailsAsync(state.Block, token).ConfigureAwait(false);
         (Address payer, bool canPayerStop) = state.Rules.HasRemedies
             ? await ReadPayerAsync(l1, state, token).ConfigureAwait(false)
             : default;
@@ -57,7 +56,7 @@ internal static class RunningGate
     {
         PinnedViews views = new(l1, state.Calls.Rollup, BlockTag.Of(state.Block), token);
         Bytes answer =
-            views.Result(await views.CallAsync(RollupCalls.Query("registrar")).ConfigureAwait(false)).OrThrow();
+            await views.CallAsync(RollupCalls.Query("registrar")).ConfigureAwait(false);
         AbiReader reader = new(answer.Span);
         (Address payer, bool isAdmitted, UInt256 seats) = (reader.Address(), reader.Boolean(), reader.UInt256());
         if (payer.IsZero || isAdmitted)
@@ -66,8 +65,7 @@ internal static class RunningGate
         }
 
         SeatShare share =
-            (await SeatShare.ReadOfPayerAsync(l1, state.Calls.Rollup, payer, seats, token).ConfigureAwait(false))
-            .OrThrow();
+            await SeatShare.ReadOfPayerAsync(l1, state.Calls.Rollup, payer, seats, token).ConfigureAwait(false);
         return (payer, share.Seats > 0 && !share.IsTolerated);
     }
 }

@@ -45,20 +45,27 @@ internal sealed record SeatShare(int Seats, int Committee)
 
     /// <summary>The warning for whoever adds a validator, or none.</summary>
     internal static async Task<string[]> WarnAsync(
-        IL1Client client, Address rollup, Address[] own, Address[] joining, CancellationToken token) =>
-        !(await ReadAsync(client, rollup, own, joining, token).ConfigureAwait(false))
-            .TryGet(out SeatShare? share, out L1Failure? failure)
-            ? [$"The operators' seats cannot be counted: {failure.Message}"]
-            : share.IsTolerated ? [] : [$"With this validator, {share}."];
+        IL1Client client, Address rollup, Address[] own, Address[] joining, CancellationToken token)
+    {
+        try
+        {
+            SeatShare share = await ReadAsync(client, rollup, own, joining, token).ConfigureAwait(false);
+            return share.IsTolerated ? [] : [$"With this validator, {share}."];
+        }
+        catch (L1Exception exception)
+        {
+            return [$"The operators' seats cannot be counted: {exception.Message}"];
+        }
+    }
 
     /// <summary>Reads the validator set, and the caller's own validators, which may not be in it yet.</summary>
-    internal static Task<L1Result<SeatShare>> ReadAsync(
+    internal static Task<SeatShare> ReadAsync(
         IL1Client client, Address rollup, IReadOnlyCollection<Address> own, Address[] joining,
         CancellationToken cancellationToken) =>
         ReadAsync(client, rollup, own, (all, size) => Of(all, own, size, joining), cancellationToken);
 
     /// <summary>The share of a payer: the validators that it may still register, and those that it can exit.</summary>
-    internal static Task<L1Result<SeatShare>> ReadOfPayerAsync(
+    internal static Task<SeatShare> ReadOfPayerAsync(
         IL1Client client, Address rollup, Address payer, UInt256 seats, CancellationToken cancellationToken)
     {
         return ReadAsync(client, rollup, [], Judge, cancellationToken);
@@ -72,7 +79,7 @@ internal sealed record SeatShare(int Seats, int Committee)
         }
     }
 
-    private static async Task<L1Result<SeatShare>> ReadAsync(
+    private static async Task<SeatShare> ReadAsync(
         IL1Client client, Address rollup, IReadOnlyCollection<Address> own,
         Func<RegisteredValidator[], int, SeatShare> judge, CancellationToken cancellationToken)
     {
@@ -80,7 +87,7 @@ internal sealed record SeatShare(int Seats, int Committee)
         ulong count = await views.NumberAsync("validatorCount").ConfigureAwait(false);
         if (count > MaxValidators)
         {
-            return new L1Result<SeatShare>.Failed(new L1Failure.Unavailable(
+            throw new L1Exception(new L1Failure.Unavailable(
                 Invariant($"The set has {count} validators, and at most {MaxValidators} are read.")));
         }
 
@@ -100,6 +107,6 @@ internal sealed record SeatShare(int Seats, int Committee)
 
         views.Expect(!all.Contains(null));
         int size = (int)Math.Min(await views.NumberAsync("committeeSize").ConfigureAwait(false), int.MaxValue);
-        return views.Result(judge([.. all.OfType<RegisteredValidator>()], size));
+        return judge([.. all.OfType<RegisteredValidator>()], size);
     }
 }

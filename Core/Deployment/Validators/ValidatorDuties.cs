@@ -24,37 +24,26 @@ internal sealed record ValidatorDuties(RegisteredValidator Validator, DateTimeOf
         : "; its last seat is over");
 
     /// <summary>Reads L1. An earlier reading of the same removal saves the search for it.</summary>
-    internal static async Task<L1Result<ValidatorDuties>> ReadAsync(
+    internal static async Task<ValidatorDuties> ReadAsync(
         IL1Client client, Address rollup, Address address, ValidatorDuties? earlier, CancellationToken token)
     {
-        if (!(await RegisteredValidator.ReadAsync(client, rollup, address, token).ConfigureAwait(false))
-            .TryGet(out RegisteredValidator? validator, out L1Failure? failure))
-        {
-            return new L1Result<ValidatorDuties>.Failed(failure);
-        }
-
+        RegisteredValidator validator =
+            await RegisteredValidator.ReadAsync(client, rollup, address, token).ConfigureAwait(false);
         if (validator.WithdrawableAt is null)
         {
-            return new L1Result<ValidatorDuties>.Ok(new(validator, null));
+            return new(validator, null);
         }
 
-        try
-        {
-            L1Block head = (await client.GetHeadAsync(token).ConfigureAwait(false)).OrThrow();
-            DateTimeOffset? end = earlier?.Validator == validator
-                ? earlier.End
-                : await FindEndAsync(client, rollup, validator, head, token).ConfigureAwait(false);
+        L1Block head = await client.GetHeadAsync(token).ConfigureAwait(false);
+        DateTimeOffset? end = earlier?.Validator == validator
+            ? earlier.End
+            : await FindEndAsync(client, rollup, validator, head, token).ConfigureAwait(false);
 
-            // A committee decides and signs off its slots however late. A chain that stands holds nobody for ever.
-            bool isNeeded = end > TimeOf(head.Timestamp)
-                || (end is not null && validator.WithdrawableAt > TimeOf(head.Timestamp)
-                    && end > await FindPostedUntilAsync(client, rollup, token).ConfigureAwait(false));
-            return new L1Result<ValidatorDuties>.Ok(new(validator, isNeeded ? end : null));
-        }
-        catch (IOException unanswered)
-        {
-            return new L1Result<ValidatorDuties>.Failed(new L1Failure.Unavailable(unanswered.Message));
-        }
+        // A committee decides and signs off its slots however late. A chain that stands holds nobody for ever.
+        bool isNeeded = end > TimeOf(head.Timestamp)
+            || (end is not null && validator.WithdrawableAt > TimeOf(head.Timestamp)
+                && end > await FindPostedUntilAsync(client, rollup, token).ConfigureAwait(false));
+        return new(validator, isNeeded ? end : null);
     }
 
     /// <summary>The end of its last seat. One in the past can come out too early after an upgrade.</summary>
@@ -69,13 +58,13 @@ internal sealed record ValidatorDuties(RegisteredValidator Validator, DateTimeOf
         ulong window = await views.NumberAsync("inclusionWindow").ConfigureAwait(false);
         ulong slot = await views.NumberAsync("slotDuration").ConfigureAwait(false);
         ulong delay = await views.NumberAsync("exitDelay").ConfigureAwait(false);
-        ulong seconds = views.Result(((lag * epoch) + window) * slot).OrThrow();
+        ulong seconds = ((lag * epoch) + window) * slot;
 
         ulong from = await FindFirstAsync(client, head, seconds, token).ConfigureAwait(false);
         Hash256[] topics =
             [ContractArtifact.Rollup.Topic("ValidatorRemoved"), new(new AbiTuple().Add(validator.Address).Encode())];
-        L1Log? removal = (await client.GetLogsAsync(new(rollup, from, head.Number), token).ConfigureAwait(false))
-            .OrThrow().LastOrDefault(log => log.Topics.SequenceEqual(topics));
+        L1Log? removal = (await client.GetLogsAsync(new(rollup, from, head.Number), token)
+            .ConfigureAwait(false)).LastOrDefault(log => log.Topics.SequenceEqual(topics));
 
         // Only the event has the time. An upgrade can make the delay longer, so the unlock gives the earliest one.
         ulong unlock = (ulong)validator.WithdrawableAt!.Value.ToUnixTimeSeconds();
@@ -94,7 +83,7 @@ internal sealed record ValidatorDuties(RegisteredValidator Validator, DateTimeOf
         ulong genesis = await views.NumberAsync("genesisTime").ConfigureAwait(false);
         ulong window = await views.NumberAsync("inclusionWindow").ConfigureAwait(false);
         ulong slot = await views.NumberAsync("slotDuration").ConfigureAwait(false);
-        return TimeOf(genesis + ((views.Result(tips).OrThrow()!.PendingSlot + 1 + window) * slot));
+        return TimeOf(genesis + ((tips!.PendingSlot + 1 + window) * slot));
     }
 
     /// <summary>The first block that is less than so many seconds older than the head.</summary>
@@ -105,17 +94,18 @@ internal sealed record ValidatorDuties(RegisteredValidator Validator, DateTimeOf
         while (low < high)
         {
             ulong middle = low + ((high - low) / 2);
-            L1Block? block = (await client.GetKeptBlockAsync(middle, token).ConfigureAwait(false)).OrThrow();
+            L1Block? block = await client.GetKeptBlockAsync(middle, token).ConfigureAwait(false);
             (low, high) = block?.Timestamp + seconds > head.Timestamp ? (low, middle) : (middle + 1, high);
         }
 
         return head.Number - low < MaxBlocks
             ? low
-            : throw new IOException($"A seat outlasts the {MaxBlocks} L1 blocks that are searched for an exit.");
+            : throw new L1Exception(new L1Failure.Unavailable(
+                $"A seat outlasts the {MaxBlocks} L1 blocks that are searched for an exit."));
     }
 
-    private static L1Block Known(L1Result<L1Block?> block) =>
-        block.OrThrow() ?? throw new IOException("L1 lacks a recent block. Wait until its node is in sync.");
+    private static L1Block Known(L1Block? block) => block ?? throw new L1Exception(
+        new L1Failure.Unavailable("L1 lacks a recent block. Wait until its node is in sync."));
 
     private static DateTimeOffset TimeOf(ulong seconds) => DateTimeOffset.FromUnixTimeSeconds((long)seconds);
 }

@@ -21,24 +21,25 @@ public sealed class ValidatorRegistry(IL1Client client, L1Sender payer, Address 
     /// <summary>Reads a validator.</summary>
     /// <param name="validator">Its address.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
-    /// <returns>The validator, or why nothing is known.</returns>
-    public Task<L1Result<RegisteredValidator>> FindAsync(Address validator, CancellationToken cancellationToken = default) => RegisteredValidator.ReadAsync(client, rollup, validator, cancellationToken);
+    /// <returns>The validator.</returns>
+    public Task<RegisteredValidator> FindAsync(Address validator, CancellationToken cancellationToken =
+        default) => RegisteredValidator.ReadAsync(client, rollup, validator, cancellationToken);
 
     /// <summary>Reads the payer's balance.</summary>
     /// <param name="cancellationToken">Ends the wait.</param>
-    /// <returns>Wei, or why nothing is known.</returns>
-    public Task<L1Result<UInt256>> GetPayerBalanceAsync(CancellationToken cancellationToken = default) =>
+    /// <returns>Wei.</returns>
+    public Task<UInt256> GetPayerBalanceAsync(CancellationToken cancellationToken = default) =>
         client.GetBalanceAsync(Payer, BlockTag.Latest, cancellationToken);
 
     /// <summary>What the contract wants as the stake of a new validator.</summary>
     /// <param name="cancellationToken">Ends the wait.</param>
-    /// <returns>Wei, or why nothing is known.</returns>
-    public async Task<L1Result<UInt256>> GetStakeAsync(CancellationToken cancellationToken = default)
+    /// <returns>Wei.</returns>
+    public async Task<UInt256> GetStakeAsync(CancellationToken cancellationToken = default)
     {
         L1Call call = new(rollup, RollupCalls.Query("requiredStake"));
-        return !(await client.CallAsync(call, BlockTag.Latest, cancellationToken).ConfigureAwait(false)).TryGet(out CallOutcome? answer, out L1Failure? failure) ? new L1Result<UInt256>.Failed(failure)
-            : answer is CallOutcome.Returned { Data: { Length: 32 } data } ? new L1Result<UInt256>.Ok(UInt256.FromBigEndian(data.Span))
-            : new L1Result<UInt256>.Failed(new L1Failure.WrongVersion(rollup, RollupCalls.Version, null));
+        CallOutcome answer = await client.CallAsync(call, BlockTag.Latest, cancellationToken).ConfigureAwait(false);
+        return answer is CallOutcome.Returned { Data: { Length: 32 } data } ? UInt256.FromBigEndian(data.Span)
+            : throw new L1Exception(new L1Failure.WrongVersion(rollup, RollupCalls.Version, null));
     }
 
     /// <summary>Registers a validator with its stake.</summary>
@@ -63,26 +64,25 @@ public sealed class ValidatorRegistry(IL1Client client, L1Sender payer, Address 
     {
         ArgumentNullException.ThrowIfNull(validator);
         ArgumentNullException.ThrowIfNull(keep);
-        if (!(await FindAsync(validator.Address, cancellationToken).ConfigureAwait(false)).TryGet(out RegisteredValidator? found, out L1Failure? failure)
-            || !(await GetStakeAsync(cancellationToken).ConfigureAwait(false)).TryGet(out UInt256 stake, out failure))
+        RegisteredValidator found;
+        UInt256 stake;
+        try
         {
-            return new ValidatorOutcome.Unknown(failure);
-        }
+            found = await FindAsync(validator.Address, cancellationToken).ConfigureAwait(false);
+            stake = await GetStakeAsync(cancellationToken).ConfigureAwait(false);
+            if (found.Status != RegistrationStatus.None)
+            {
+                return new ValidatorOutcome.Refused(ValidatorRefusal.IsRegistered, found, Payer);
+            }
 
-        if (found.Status != RegistrationStatus.None)
-        {
-            return new ValidatorOutcome.Refused(ValidatorRefusal.IsRegistered, found, Payer);
+            if (!await MayRegisterAsync(validator.Address, cancellationToken).ConfigureAwait(false))
+            {
+                return new ValidatorOutcome.Refused(ValidatorRefusal.IsNotAllowed, found, Payer);
+            }
         }
-
-        if (!(await MayRegisterAsync(validator.Address, cancellationToken).ConfigureAwait(false))
-            .TryGet(out bool isAllowed, out failure))
+        catch (L1Exception exception)
         {
-            return new ValidatorOutcome.Unknown(failure);
-        }
-
-        if (!isAllowed)
-        {
-            return new ValidatorOutcome.Refused(ValidatorRefusal.IsNotAllowed, found, Payer);
+            return new ValidatorOutcome.Unknown(exception.Failure);
         }
 
         if (!await keep(stake).ConfigureAwait(false))
@@ -115,12 +115,12 @@ public sealed class ValidatorRegistry(IL1Client client, L1Sender payer, Address 
         ExitAsync(validator, needsSpare: false, cancellationToken);
 
     /// <summary>Contract versions 1 and 2 have no allow-list, and so no answer.</summary>
-    private async Task<L1Result<bool>> MayRegisterAsync(Address validator, CancellationToken cancellationToken)
+    private async Task<bool> MayRegisterAsync(Address validator, CancellationToken cancellationToken)
     {
         Bytes call = new AbiTuple().Add(Payer).Add(validator)
             .EncodeCall(ContractArtifact.Rollup.Selector("mayRegister").Span);
-        return (await ContractWord.ReadAsync(client, rollup, call, cancellationToken).ConfigureAwait(false))
-            .Map<bool>(static word => new L1Result<bool>.Ok(word is not { IsZero: true }));
+        return await ContractWord.ReadAsync(client, rollup, call, cancellationToken)
+            .ConfigureAwait(false) is not { IsZero: true };
     }
 
     private Task<ValidatorOutcome> ExitAsync(
@@ -161,23 +161,23 @@ public sealed class ValidatorRegistry(IL1Client client, L1Sender payer, Address 
             return new ValidatorOutcome.NotDone(busy);
         }
 
-        if (!(await FindAsync(validator, cancellationToken).ConfigureAwait(false)).TryGet(out RegisteredValidator? found, out L1Failure? failure)
-            || !(await client.GetHeadAsync(cancellationToken).ConfigureAwait(false))
-                .TryGet(out L1Block? head, out failure))
+        RegisteredValidator found;
+        ValidatorRefusal? refusal;
+        try
         {
-            return new ValidatorOutcome.Unknown(failure);
-        }
-
-        ValidatorRefusal? refusal = check(found, DateTimeOffset.FromUnixTimeSeconds((long)head.Timestamp));
-        if (refusal is null && needsSpare)
-        {
-            if (!(await ValidatorSetSize.ReadAsync(client, rollup, head?.Number ?? 0, cancellationToken)
-                .ConfigureAwait(false)).TryGet(out ValidatorSetSize? size, out failure))
+            found = await FindAsync(validator, cancellationToken).ConfigureAwait(false);
+            L1Block head = await client.GetHeadAsync(cancellationToken).ConfigureAwait(false);
+            refusal = check(found, DateTimeOffset.FromUnixTimeSeconds((long)head.Timestamp));
+            if (refusal is null && needsSpare)
             {
-                return new ValidatorOutcome.Unknown(failure);
+                ValidatorSetSize size = await ValidatorSetSize.ReadAsync(client, rollup, head.Number, cancellationToken)
+                    .ConfigureAwait(false);
+                refusal = size.HasSpare ? null : ValidatorRefusal.WouldStopChain;
             }
-
-            refusal = size.HasSpare ? null : ValidatorRefusal.WouldStopChain;
+        }
+        catch (L1Exception exception)
+        {
+            return new ValidatorOutcome.Unknown(exception.Failure);
         }
 
         return refusal is { } why
@@ -185,8 +185,17 @@ public sealed class ValidatorRegistry(IL1Client client, L1Sender payer, Address 
             : await ReportAsync(validator, await payer.SendAsync(request, cancellationToken).ConfigureAwait(false), cancellationToken).ConfigureAwait(false);
     }
 
-    private async Task<ValidatorOutcome> ReportAsync(Address validator, SenderOutcome outcome, CancellationToken cancellationToken) =>
-        outcome is not SenderOutcome.Mined mined ? new ValidatorOutcome.NotDone(outcome)
-        : (await FindAsync(validator, cancellationToken).ConfigureAwait(false)).TryGet(out RegisteredValidator? found, out L1Failure? failure) ? new ValidatorOutcome.Done(found, mined.Receipt)
-        : new ValidatorOutcome.Unknown(failure);
+    private async Task<ValidatorOutcome> ReportAsync(Address validator, SenderOutcome outcome, CancellationToken token)
+    {
+        try
+        {
+            return outcome is SenderOutcome.Mined mined
+                ? new ValidatorOutcome.Done(await FindAsync(validator, token).ConfigureAwait(false), mined.Receipt)
+                : new ValidatorOutcome.NotDone(outcome);
+        }
+        catch (L1Exception exception)
+        {
+            return new ValidatorOutcome.Unknown(exception.Failure);
+        }
+    }
 }

@@ -16,12 +16,12 @@ internal sealed record ValidatorSetSize(ulong Validators, ulong Floor)
     internal bool HasSpare => Validators > Floor;
 
     /// <summary>Reads it as of one L1 block.</summary>
-    internal static Task<L1Result<ValidatorSetSize>> ReadAsync(
+    internal static Task<ValidatorSetSize> ReadAsync(
         IL1Client client, Address rollup, ulong block, CancellationToken cancellationToken) =>
         ReadAsync(client, rollup, block, ulong.MaxValue, cancellationToken);
 
     /// <summary>The same for a contract that a customer has named, of which only so many validators are read.</summary>
-    internal static async Task<L1Result<ValidatorSetSize>> ReadAsync(
+    internal static async Task<ValidatorSetSize> ReadAsync(
         IL1Client client, Address rollup, ulong block, ulong most, CancellationToken cancellationToken)
     {
         PinnedViews views = new(client, rollup, BlockTag.Of(block), cancellationToken);
@@ -32,8 +32,7 @@ internal sealed record ValidatorSetSize(ulong Validators, ulong Floor)
         ulong changes = await views.NumberAsync("pendingChanges").ConfigureAwait(false);
         if (changes > 0 && count > most)
         {
-            return new L1Result<ValidatorSetSize>.Failed(
-                new L1Failure.Unavailable($"The set has more than the {most} validators that are read."));
+            throw new L1Exception(new L1Failure.Unavailable($"The set has more than the {most} validators that are read."));
         }
 
         // The contract does not list its queue. Exits show in the members' statuses, and the other changes are joins.
@@ -43,15 +42,12 @@ internal sealed record ValidatorSetSize(ulong Validators, ulong Floor)
         {
             Bytes word = await views.CallAsync(RollupCalls.Query("validatorAt", index)).ConfigureAwait(false);
             Address member = new AbiReader(word.Span).Address();
-            if (!(await RegisteredValidator.ReadAsync(client, rollup, member, cancellationToken).ConfigureAwait(false))
-                .TryGet(out RegisteredValidator? validator, out L1Failure? failure))
-            {
-                return new L1Result<ValidatorSetSize>.Failed(failure);
-            }
+            RegisteredValidator validator =
+                await RegisteredValidator.ReadAsync(client, rollup, member, cancellationToken).ConfigureAwait(false);
 
             exits += validator.Status == RegistrationStatus.Active ? 0UL : 1UL;
         }
 
-        return views.Result(new ValidatorSetSize(count - exits + (changes - exits), floor));
+        return new ValidatorSetSize(count - exits + (changes - exits), floor);
     }
 }

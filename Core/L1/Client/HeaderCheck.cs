@@ -27,7 +27,7 @@ internal sealed class HeaderCheck(IJsonRpc rpc)
     /// <param name="header">The header.</param>
     /// <param name="isNewest">Whether it is the endpoint's newest block.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
-    public async Task<L1Result<L1Block?>> CheckAsync(
+    public async Task<L1Block?> CheckAsync(
         L1Header header, bool isNewest, CancellationToken cancellationToken)
     {
         string endpoint = rpc.Endpoint;
@@ -43,8 +43,8 @@ internal sealed class HeaderCheck(IJsonRpc rpc)
             : header.UnknownFields.IsEmpty ? $"the header of block {block.Number} does not give its hash {block.Hash}"
             : await FindContradictionAsync(header, endpoint, cancellationToken).ConfigureAwait(false);
         return lie is null
-            ? new L1Result<L1Block?>.Ok(block)
-            : new L1Result<L1Block?>.Failed(new L1Failure.Lie(endpoint, lie));
+            ? block
+            : throw new L1Exception(new L1Failure.Lie(endpoint, lie));
     }
 
     private async Task RecordOthersForksAsync(ulong number, string endpoint, CancellationToken cancellationToken)
@@ -120,23 +120,25 @@ internal sealed class HeaderCheck(IJsonRpc rpc)
             return null;
         }
 
-        L1Result<JsonElement> result =
-            await rpc.CallAsync("debug_getRawHeader", [hash.ToString()], cancellationToken).ConfigureAwait(false);
-        if (result.TryGet(out JsonElement value, out L1Failure? failure))
+        try
         {
+            JsonElement value =
+                await rpc.CallAsync("debug_getRawHeader", [hash.ToString()], cancellationToken).ConfigureAwait(false);
             return value.ValueKind == JsonValueKind.String && Hex.TryDecode(value.GetString(), out byte[] raw)
                 && raw.Length > 0
                     ? (Bytes?)raw
                     : default(Bytes?);
         }
-
-        // Most providers keep the debug namespace closed, each in its own words.
-        if (failure is L1Failure.Refused { IsTransient: false } or L1Failure.BadReply)
+        catch (L1Exception exception)
         {
-            _lacksRawHeaders[endpoint] = true;
-        }
+            // Most providers keep the debug namespace closed, each in its own words.
+            if (exception.Failure is L1Failure.Refused { IsTransient: false } or L1Failure.BadReply)
+            {
+                _lacksRawHeaders[endpoint] = true;
+            }
 
-        return null;
+            return null;
+        }
     }
 
     private static L1Header? TryRead(JsonElement block)

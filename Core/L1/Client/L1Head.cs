@@ -6,9 +6,7 @@ namespace Cloud.L1.Client;
 internal static class L1Head
 {
     /// <summary>The newest block. A node that has none has failed, so that nobody takes height or time 0.</summary>
-    public static async Task<L1Result<L1Block>> GetHeadAsync(this IL1Client client, CancellationToken token) =>
-        (await client.GetBlockAsync(BlockTag.Latest, token).ConfigureAwait(false)).Map<L1Block>(head => head is not null
-            ? new L1Result<L1Block>.Ok(head)
-            : new L1Result<L1Block>.Failed(
-                new L1Failure.Unavailable($"{client.Endpoint} has no newest block. Wait until the node is in sync.")));
+    public static async Task<L1Block> GetHeadAsync(this IL1Client client, CancellationToken token) =>
+        await client.GetBlockAsync(BlockTag.Latest, token).ConfigureAwait(false) ?? throw new L1Exception(
+            new L1Failure.Unavailable($"{client.Endpoint} has no newest block. Wait until the node is in sync."));
 }

@@ -49,8 +49,8 @@ public sealed class L1HeadTracker
 
     /// <summary>Looks at the head once.</summary>
     /// <param name="cancellationToken">Ends the wait.</param>
-    /// <returns>The change, empty where there is none; or why L1 did not answer, with nothing changed.</returns>
-    public Task<L1Result<L1HeadChange>> PollAsync(CancellationToken cancellationToken = default) =>
+    /// <returns>The change; empty where there is none. A failure of L1 changes nothing.</returns>
+    public Task<L1HeadChange> PollAsync(CancellationToken cancellationToken = default) =>
         PollAsync(0, ulong.MaxValue, DateTimeOffset.MaxValue, cancellationToken);
 
     /// <summary>Looks at the chain up to a height, so that a gap of any length can be closed piece by piece.</summary>
@@ -58,30 +58,26 @@ public sealed class L1HeadTracker
     /// <param name="highest">The height.</param>
     /// <param name="now">The time by which L1's blocks are made.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
-    internal async Task<L1Result<L1HeadChange>> PollAsync(
+    internal async Task<L1HeadChange> PollAsync(
         ulong final, ulong highest, DateTimeOffset now, CancellationToken cancellationToken)
     {
-        L1Result<L1Block?> latest = await _client.GetBlockAsync(BlockTag.Latest, cancellationToken).ConfigureAwait(false);
-        if (latest is L1Result<L1Block?>.Ok { Value: { Number: var newest } top })
+        L1Block? head = await _client.GetBlockAsync(BlockTag.Latest, cancellationToken).ConfigureAwait(false);
+        if (head is { Number: var newest } top)
         {
             if (newest < final && (Math.Abs(AgeOf(top, now)) > ServerHead.MaxAge || MayBeAncestor(top, now)))
             {
-                return new L1Result<L1HeadChange>.Failed(
-                    new L1Failure.Behind(_client.Endpoint, $"at block {newest}, below the final block {final}"));
+                throw new L1Exception(new L1Failure.Behind(_client.Endpoint, $"at block {newest}, below the final block {final}"));
             }
 
             NewestNumber = newest;
-            latest = newest > highest ? await _client.GetBlockAsync(BlockTag.Of(highest), cancellationToken).ConfigureAwait(false) : latest;
-        }
-
-        if (!latest.TryGet(out L1Block? head, out L1Failure? failure) && failure is not null)
-        {
-            return new L1Result<L1HeadChange>.Failed(failure);
+            head = newest > highest
+                ? await _client.GetBlockAsync(BlockTag.Of(highest), cancellationToken).ConfigureAwait(false)
+                : head;
         }
 
         if (head is null)
         {
-            return new L1Result<L1HeadChange>.Failed(new L1Failure.Lie(_client.Endpoint, "it has no newest block"));
+            throw new L1Exception(new L1Failure.Lie(_client.Endpoint, "it has no newest block"));
         }
 
         List<L1Block> added = [];
@@ -101,15 +97,10 @@ public sealed class L1HeadTracker
                 break;
             }
 
-            L1Result<L1Block?> parent = await _client.GetBlockAsync(block.ParentHash, cancellationToken).ConfigureAwait(false);
-            if (!parent.TryGet(out L1Block? below, out failure) && failure is not null)
-            {
-                return new L1Result<L1HeadChange>.Failed(failure);
-            }
-
+            L1Block? below = await _client.GetBlockAsync(block.ParentHash, cancellationToken).ConfigureAwait(false);
             if (below is null || below.Hash != block.ParentHash || below.Number + 1 != block.Number)
             {
-                return new L1Result<L1HeadChange>.Failed(new L1Failure.Lie(_client.Endpoint, $"block {block.Number} has no parent {block.ParentHash}"));
+                throw new L1Exception(new L1Failure.Lie(_client.Endpoint, $"block {block.Number} has no parent {block.ParentHash}"));
             }
 
             block = below;
@@ -125,7 +116,7 @@ public sealed class L1HeadTracker
             _chain.RemoveRange(0, _chain.Count - _depth);
         }
 
-        return new L1Result<L1HeadChange>.Ok(new L1HeadChange(removed, [.. added]));
+        return new L1HeadChange(removed, [.. added]);
     }
 
     private static double AgeOf(L1Block block, DateTimeOffset now) =>
@@ -140,12 +131,12 @@ public sealed class L1HeadTracker
         : _chain is not [var oldest, ..]
             || (block.Timestamp <= oldest.Timestamp && AgeOf(oldest, now) >= -ServerHead.MaxAge);
 
-    private L1Result<L1HeadChange>.Ok Replace(List<L1Block> added, bool isComplete)
+    private L1HeadChange Replace(List<L1Block> added, bool isComplete)
     {
         ImmutableArray<L1Block> removed = [.. Enumerable.Reverse(_chain)];
         added.Reverse();
         _chain.Clear();
         _chain.AddRange(added);
-        return new L1Result<L1HeadChange>.Ok(new L1HeadChange(removed, [.. added], isComplete));
+        return new L1HeadChange(removed, [.. added], isComplete);
     }
 }

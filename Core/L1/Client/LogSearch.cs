@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
-using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Primitives;
 
 namespace Cloud.L1.Client;
@@ -17,7 +16,7 @@ internal static class LogSearch
     /// <param name="to">The last one, where the search begins.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <returns>The events of each range in the chain's order.</returns>
-    internal static async IAsyncEnumerable<L1Result<ImmutableArray<L1Log>>> BackwardsAsync(
+    internal static async IAsyncEnumerable<ImmutableArray<L1Log>> BackwardsAsync(
         IL1Client client, Address contract, ulong from, ulong to, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         while (to >= from)

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using Cloud.L1.JsonRpc;
 
 namespace Cloud.L1.Client;
 
@@ -15,7 +14,7 @@ internal sealed class SharedAnswers<T>(TimeSpan freshness, TimeProvider time)
     internal void Clear() => _answers.Clear();
 
     /// <summary>The answer that another one got a moment ago, or waits for; else a new one, which does not end with whoever asked first.</summary>
-    internal Task<L1Result<T>> AskAsync(string question, Func<Task<L1Result<T>>> ask, CancellationToken cancellationToken)
+    internal Task<T> AskAsync(string question, Func<Task<T>> ask, CancellationToken cancellationToken)
     {
         if (time.GetElapsedTime(Interlocked.Read(ref _swept)) > freshness)
         {
@@ -33,12 +32,12 @@ internal sealed class SharedAnswers<T>(TimeSpan freshness, TimeProvider time)
         return shared.Result.Value.WaitAsync(cancellationToken);
     }
 
-    private Answer New(Func<Task<L1Result<T>>> ask) => new(new Lazy<Task<L1Result<T>>>(ask), time.GetTimestamp());
+    private Answer New(Func<Task<T>> ask) => new(new Lazy<Task<T>>(ask), time.GetTimestamp());
 
     /// <summary>What failed is asked again by the next one. What takes long is waited for, and not asked twice.</summary>
     private bool IsGood(Answer answer) =>
         !answer.Result.IsValueCreated || !answer.Result.Value.IsCompleted
-        || (time.GetElapsedTime(answer.AskedAt) <= freshness && answer.Result.Value is { IsCompletedSuccessfully: true, Result: L1Result<T>.Ok });
+        || (time.GetElapsedTime(answer.AskedAt) <= freshness && answer.Result.Value.IsCompletedSuccessfully);
 
-    private sealed record Answer(Lazy<Task<L1Result<T>>> Result, long AskedAt);
+    private sealed record Answer(Lazy<Task<T>> Result, long AskedAt);
 }

@@ -13,11 +13,11 @@ internal static class ContractWord
     /// <param name="call">Calldata.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <returns>The word; null where the call reverts, or the contract has no such function.</returns>
-    internal static async Task<L1Result<Hash256?>> ReadAsync(IL1Client client, Address contract, Bytes call, CancellationToken cancellationToken)
+    internal static async Task<Hash256?> ReadAsync(IL1Client client, Address contract, Bytes call, CancellationToken cancellationToken)
     {
-        L1Result<CallOutcome> result = await client.CallAsync(new L1Call(contract, call), BlockTag.Latest, cancellationToken).ConfigureAwait(false);
-        return result.Map<Hash256?>(outcome => new L1Result<Hash256?>.Ok(
-            outcome is CallOutcome.Returned { Data.Length: Hash256.Length } returned ? new Hash256(returned.Data.Span) : null));
+        CallOutcome result = await client.CallAsync(new L1Call(contract, call), BlockTag.Latest, cancellationToken)
+            .ConfigureAwait(false);
+        return result is CallOutcome.Returned { Data.Length: Hash256.Length } word ? new Hash256(word.Data.Span) : null;
     }
 
     /// <summary>The address in a word.</summary>

@@ -19,24 +19,21 @@ public sealed record RegisteredValidator(Address Address, Address Withdrawer, UI
     /// <param name="rollup">The rollup contract.</param>
     /// <param name="validator">Its address.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
-    /// <returns>The validator, with <see cref="RegistrationStatus.None"/> for a stranger; or why nothing is known.</returns>
-    public static Task<L1Result<RegisteredValidator>> ReadAsync(IL1Client client, Address rollup, Address validator, CancellationToken cancellationToken = default) =>
+    /// <returns>The validator, with <see cref="RegistrationStatus.None"/> for a stranger.</returns>
+    public static Task<RegisteredValidator> ReadAsync(IL1Client client, Address rollup, Address validator, CancellationToken cancellationToken =
+        default) =>
         ReadAtAsync(client, rollup, validator, BlockTag.Latest, cancellationToken);
 
     /// <summary>Reads one from a block whose state L1 still has.</summary>
-    internal static async Task<L1Result<RegisteredValidator>> ReadAtAsync(
+    internal static async Task<RegisteredValidator> ReadAtAsync(
         IL1Client client, Address rollup, Address validator, BlockTag block, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(client);
         L1Call call = new(rollup, RollupCalls.Query("validators", validator));
-        if (!(await client.CallAsync(call, block, cancellationToken).ConfigureAwait(false)).TryGet(out CallOutcome? outcome, out L1Failure? failure))
-        {
-            return new L1Result<RegisteredValidator>.Failed(failure);
-        }
-
+        CallOutcome outcome = await client.CallAsync(call, block, cancellationToken).ConfigureAwait(false);
         return outcome is CallOutcome.Returned returned && Read(validator, returned.Data.Span) is { } read
-            ? new L1Result<RegisteredValidator>.Ok(read)
-            : new L1Result<RegisteredValidator>.Failed(new L1Failure.WrongVersion(rollup, RollupCalls.Version, null));
+            ? read
+            : throw new L1Exception(new L1Failure.WrongVersion(rollup, RollupCalls.Version, null));
     }
 
     /// <summary>Says how far it is.</summary>

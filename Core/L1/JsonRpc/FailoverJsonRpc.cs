@@ -80,7 +80,7 @@ public sealed class FailoverJsonRpc : IJsonRpc, IDisposable
     public string Endpoint => (_last ?? _servers[0]).Name;
 
     /// <inheritdoc/>
-    public Task<L1Result<JsonElement>> CallAsync(
+    public Task<JsonElement> CallAsync(
         string method, JsonArray parameters, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(parameters);
@@ -88,7 +88,7 @@ public sealed class FailoverJsonRpc : IJsonRpc, IDisposable
     }
 
     /// <inheritdoc/>
-    public Task<L1Result<JsonElement>> GetHeaderAsync(string block, CancellationToken cancellationToken = default)
+    public Task<JsonElement> GetHeaderAsync(string block, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(block);
         return AnswerAsync(RpcQuestion.ForHeader(block), cancellationToken);
@@ -111,7 +111,7 @@ public sealed class FailoverJsonRpc : IJsonRpc, IDisposable
                 CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
             try
             {
-                if (await AskAsync(other, question, both.Token).ConfigureAwait(false) is L1Result<JsonElement>.Ok ok)
+                if (await AskAsync(other, question, both.Token).ConfigureAwait(false) is { Failure: null } ok)
                 {
                     results.Add((other.Name, ok.Value));
                 }
@@ -147,7 +147,7 @@ public sealed class FailoverJsonRpc : IJsonRpc, IDisposable
             foreach (JsonArray parameters in calls)
             {
                 if (await server.AskAsync(new RpcQuestion(method, parameters), cancellationToken).ConfigureAwait(false)
-                    is L1Result<JsonElement>.Failed { Failure.IsTransient: true })
+                    is { Failure.IsTransient: true })
                 {
                     return;
                 }
@@ -178,15 +178,7 @@ public sealed class FailoverJsonRpc : IJsonRpc, IDisposable
         }
     }
 
-    /// <summary>Whether every server would say the same.</summary>
-    private static bool IsFinal(L1Result<JsonElement> result) =>
-        result.TryGet(out _, out L1Failure? failure) || failure is L1Failure.Refused { IsVerdict: true };
-
-    /// <summary>Whether a node may have carried out a call that gave no answer.</summary>
-    private static bool IsLost(L1Result<JsonElement> result) =>
-        !result.TryGet(out _, out L1Failure? failure) && failure is not L1Failure.Refused { IsInconclusive: false };
-
-    private async Task<L1Result<JsonElement>> AnswerAsync(RpcQuestion question, CancellationToken token)
+    private async Task<JsonElement> AnswerAsync(RpcQuestion question, CancellationToken token)
     {
         await (_survey?.BeginAsync() ?? Task.CompletedTask).WaitAsync(token).ConfigureAwait(false);
         bool wasLost = false;
@@ -199,17 +191,17 @@ public sealed class FailoverJsonRpc : IJsonRpc, IDisposable
                 await Task.Delay(wait, _time, token).ConfigureAwait(false);
             }
 
-            (server, L1Result<JsonElement> result, bool wasRaced) =
+            (server, ServerAnswer result, bool wasRaced) =
                 await RaceAsync(server, question, token).ConfigureAwait(false);
             wasLost |= wasRaced;
-            bool isTransient = result is L1Result<JsonElement>.Failed { Failure.IsTransient: true };
+            bool isTransient = result.Failure is { IsTransient: true };
 
             // Any other refusal may be this server's alone: expired history, a closed method, a quota, a revoked key.
-            foreach (RpcServer other in isTransient || IsFinal(result) ? [] : _ranking.StandIns(server))
+            foreach (RpcServer other in isTransient || result.IsFinal ? [] : _ranking.StandIns(server))
             {
-                L1Result<JsonElement> second = await AskAsync(other, question, token).ConfigureAwait(false);
-                wasLost |= IsLost(second) || IsLost(result);
-                if (IsFinal(second))
+                ServerAnswer second = await AskAsync(other, question, token).ConfigureAwait(false);
+                wasLost |= second.IsLost || result.IsLost;
+                if (second.IsFinal)
                 {
                     (server, result) = (other, second);
                     break;
@@ -217,24 +209,28 @@ public sealed class FailoverJsonRpc : IJsonRpc, IDisposable
             }
 
             _last = server;
-            if (IsFinal(result))
+            if (result.IsFinal)
             {
                 _ranking.Confirm(server);
             }
 
             if (!isTransient || attempt >= _attempts)
             {
-                return wasLost && result is L1Result<JsonElement>.Failed { Failure: L1Failure.Refused refused }
-                    ? new L1Result<JsonElement>.Failed(refused with { FollowsLostAttempt = true })
-                    : result;
+                return result.Failure switch
+                {
+                    null => result.Value,
+                    L1Failure.Refused refused when wasLost =>
+                        throw new L1Exception(refused with { FollowsLostAttempt = true }),
+                    var failure => throw new L1Exception(failure),
+                };
             }
 
-            wasLost |= IsLost(result);
+            wasLost |= result.IsLost;
         }
     }
 
     /// <summary>Asks a server, and the next one too if it takes long. One that is overtaken loses its place.</summary>
-    private async Task<(RpcServer Server, L1Result<JsonElement> Result, bool WasRaced)> RaceAsync(
+    private async Task<(RpcServer Server, ServerAnswer Result, bool WasRaced)> RaceAsync(
         RpcServer server, RpcQuestion question, CancellationToken token)
     {
         if (_survey is null)
@@ -245,16 +241,16 @@ public sealed class FailoverJsonRpc : IJsonRpc, IDisposable
         using CancellationTokenSource race = CancellationTokenSource.CreateLinkedTokenSource(token);
         try
         {
-            Task<L1Result<JsonElement>> first = AskAsync(server, question, race.Token);
+            Task<ServerAnswer> first = AskAsync(server, question, race.Token);
             if (await Task.WhenAny(first, Task.Delay(Patience, _time, race.Token)).ConfigureAwait(false) == first
                 || _ranking.StandIns(server) is not [var next, ..])
             {
                 return (server, await first.ConfigureAwait(false), false);
             }
 
-            Task<L1Result<JsonElement>> second = AskAsync(next, question, race.Token);
+            Task<ServerAnswer> second = AskAsync(next, question, race.Token);
             if (await Task.WhenAny(first, second).ConfigureAwait(false) == second
-                && await second.ConfigureAwait(false) is var answer && IsFinal(answer))
+                && await second.ConfigureAwait(false) is { IsFinal: true } answer)
             {
                 _ranking.Suspend(server, new L1Failure.TimedOut(server.Name, question.Method, Patience));
                 return (next, answer, true);
@@ -268,7 +264,7 @@ public sealed class FailoverJsonRpc : IJsonRpc, IDisposable
         }
     }
 
-    private async Task<L1Result<JsonElement>> AskAsync(RpcServer server, RpcQuestion question, CancellationToken token)
+    private async Task<ServerAnswer> AskAsync(RpcServer server, RpcQuestion question, CancellationToken token)
     {
         ServerRanking.Asking asking = _ranking.Begin(server, question);
         return _ranking.End(asking, await server.AskAsync(question, token).ConfigureAwait(false));

@@ -45,7 +45,8 @@ public sealed class HttpJsonRpc : IJsonRpc, IDisposable
     public string Endpoint { get; }
 
     /// <inheritdoc/>
-    public async Task<L1Result<JsonElement>> CallAsync(string method, JsonArray parameters, CancellationToken cancellationToken = default)
+    public async Task<JsonElement> CallAsync(string method, JsonArray parameters, CancellationToken cancellationToken =
+        default)
     {
         long id = Interlocked.Increment(ref _lastId);
         ArgumentNullException.ThrowIfNull(parameters);
@@ -62,22 +63,22 @@ public sealed class HttpJsonRpc : IJsonRpc, IDisposable
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            return new L1Result<JsonElement>.Failed(new L1Failure.TimedOut(Endpoint, method, _timeout));
+            throw new L1Exception(new L1Failure.TimedOut(Endpoint, method, _timeout));
         }
         catch (HttpRequestException exception) when (exception.HttpRequestError == HttpRequestError.ConfigurationLimitExceeded)
         {
-            return Bad(method, $"the answer is longer than {_maxReplyLength} bytes");
+            throw Bad(method, $"the answer is longer than {_maxReplyLength} bytes");
         }
-        catch (Exception exception) when (exception is HttpRequestException or IOException)
+        catch (Exception exception) when (exception is HttpRequestException or (IOException and not L1Exception))
         {
-            return new L1Result<JsonElement>.Failed(new L1Failure.Unreachable(Endpoint, PublicCause.Of(exception)));
+            throw new L1Exception(new L1Failure.Unreachable(Endpoint, PublicCause.Of(exception)));
         }
     }
 
     /// <inheritdoc/>
     public void Dispose() => _http.Dispose();
 
-    private L1Result<JsonElement> Read(string method, long id, HttpStatusCode status, Stream body)
+    private JsonElement Read(string method, long id, HttpStatusCode status, Stream body)
     {
         JsonElement reply;
         try
@@ -87,13 +88,13 @@ public sealed class HttpJsonRpc : IJsonRpc, IDisposable
         }
         catch (JsonException)
         {
-            return status == HttpStatusCode.OK
+            throw status == HttpStatusCode.OK
                 ? Bad(method, "the body is no JSON")
-                : new L1Result<JsonElement>.Failed(JsonRpcReply.FailureOf(Endpoint, method, status));
+                : new L1Exception(JsonRpcReply.FailureOf(Endpoint, method, status));
         }
 
         return JsonRpcReply.Read(Endpoint, method, id, reply, status);
     }
 
-    private L1Result<JsonElement>.Failed Bad(string method, string why) => JsonRpcReply.Bad(Endpoint, method, why);
+    private L1Exception Bad(string method, string why) => JsonRpcReply.Bad(Endpoint, method, why);
 }

@@ -4,6 +4,7 @@ using System.Text.Json.Nodes;
 namespace Cloud.L1.JsonRpc;
 
 /// <summary>A JSON-RPC server.</summary>
+/// <remarks>A call throws <see cref="L1Exception"/> if the server gives no result.</remarks>
 public interface IJsonRpc
 {
     /// <summary>Where it is, for messages; without credentials.</summary>
@@ -13,14 +14,14 @@ public interface IJsonRpc
     /// <param name="method">Name of the method.</param>
     /// <param name="parameters">Its parameters in their order.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
-    /// <returns>The result, which may be JSON's null, or why there is none.</returns>
-    Task<L1Result<JsonElement>> CallAsync(string method, JsonArray parameters, CancellationToken cancellationToken = default);
+    /// <returns>The result, which may be JSON's null.</returns>
+    Task<JsonElement> CallAsync(string method, JsonArray parameters, CancellationToken cancellationToken = default);
 
     /// <summary>Asks for a block, of which the header is enough.</summary>
     /// <param name="block">Its tag, height or hash, as JSON-RPC has them.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
-    /// <returns>An object with the header's fields, JSON's null, or why there is neither.</returns>
-    Task<L1Result<JsonElement>> GetHeaderAsync(string block, CancellationToken cancellationToken = default)
+    /// <returns>An object with the header's fields, or JSON's null.</returns>
+    Task<JsonElement> GetHeaderAsync(string block, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(block);
         RpcQuestion question = RpcQuestion.ForHeader(block);

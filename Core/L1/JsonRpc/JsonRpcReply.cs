@@ -4,7 +4,7 @@ using Cloud.Protocol.Primitives;
 
 namespace Cloud.L1.JsonRpc;
 
-/// <summary>Reads a JSON-RPC answer, whatever brought it. Total.</summary>
+/// <summary>Reads a JSON-RPC answer, whatever brought it.</summary>
 internal static class JsonRpcReply
 {
     /// <summary>What an answer says.</summary>
@@ -13,30 +13,33 @@ internal static class JsonRpcReply
     /// <param name="id">The call.</param>
     /// <param name="reply">The answer.</param>
     /// <param name="status">HTTP's status, where there is one.</param>
-    /// <returns>The result, or why there is none.</returns>
-    public static L1Result<JsonElement> Read(string endpoint, string method, long id, JsonElement reply, HttpStatusCode status = HttpStatusCode.OK)
+    /// <returns>The result.</returns>
+    public static JsonElement Read(string endpoint, string method, long id, JsonElement reply, HttpStatusCode status =
+        HttpStatusCode.OK)
     {
         if (reply.ValueKind != JsonValueKind.Object)
         {
-            return Bad(endpoint, method, "the body is no JSON object");
+            throw Bad(endpoint, method, "the body is no JSON object");
         }
 
         if (reply.TryGetProperty("error", out JsonElement error) && error.ValueKind == JsonValueKind.Object)
         {
-            return new L1Result<JsonElement>.Failed(Refusal(endpoint, method, error, status));
+            throw new L1Exception(Refusal(endpoint, method, error, status));
         }
 
         if (status != HttpStatusCode.OK)
         {
-            return new L1Result<JsonElement>.Failed(FailureOf(endpoint, method, status));
+            throw new L1Exception(FailureOf(endpoint, method, status));
         }
 
         if (!reply.TryGetProperty("id", out JsonElement replyId) || replyId.ValueKind != JsonValueKind.Number || !replyId.TryGetInt64(out long got) || got != id)
         {
-            return Bad(endpoint, method, "the answer belongs to another call");
+            throw Bad(endpoint, method, "the answer belongs to another call");
         }
 
-        return reply.TryGetProperty("result", out JsonElement result) ? new L1Result<JsonElement>.Ok(result) : Bad(endpoint, method, "neither result nor error");
+        return reply.TryGetProperty("result", out JsonElement result)
+            ? result
+            : throw Bad(endpoint, method, "neither result nor error");
     }
 
     /// <summary>An answer that is of no use.</summary>
@@ -44,7 +47,8 @@ internal static class JsonRpcReply
     /// <param name="method">What was called.</param>
     /// <param name="why">What is wrong with it.</param>
     /// <returns>The failure.</returns>
-    public static L1Result<JsonElement>.Failed Bad(string endpoint, string method, string why) => new(new L1Failure.BadReply(endpoint, method, why));
+    public static L1Exception Bad(string endpoint, string method, string why) =>
+        new(new L1Failure.BadReply(endpoint, method, why));
 
     /// <summary>What an HTTP status says where no JSON-RPC error came with it.</summary>
     /// <param name="endpoint">Who gave it.</param>

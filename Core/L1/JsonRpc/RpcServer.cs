@@ -31,25 +31,26 @@ internal sealed class RpcServer(IJsonRpc rpc, Uri? address = null)
     public async Task LearnChainAsync(CancellationToken token)
     {
         if (ChainId is null
-            && await rpc.CallAsync("eth_chainId", [], token).ConfigureAwait(false) is L1Result<JsonElement>.Ok answer)
+            && await CallAsync(new RpcQuestion("eth_chainId", []), token)
+                .ConfigureAwait(false) is { Failure: null } answer)
         {
             Volatile.Write(ref _chainId, ServerHead.NumberIn(answer.Value) ?? 0);
         }
     }
 
-    public async Task<L1Result<JsonElement>> AskAsync(RpcQuestion question, CancellationToken token)
+    public async Task<ServerAnswer> AskAsync(RpcQuestion question, CancellationToken token)
     {
-        L1Result<JsonElement> result = question.WantsHeader
+        ServerAnswer result = question.WantsHeader
             ? await AskForHeaderAsync(question, token).ConfigureAwait(false)
             : await CallAsync(question, token).ConfigureAwait(false);
-        if (result is not L1Result<JsonElement>.Failed { Failure: L1Failure.Refused refused })
+        if (result.Failure is not L1Failure.Refused refused)
         {
             return result;
         }
 
         // The contract says this only of a transaction without blobs, so the server has not passed their hashes on.
         bool hasDropped = question.HasBlobHashes && ContractArtifact.Rollup.Explain(refused.Data)?.Name == "NoBlobs";
-        return new L1Result<JsonElement>.Failed(hasDropped
+        return new ServerAnswer(default, hasDropped
             ? new L1Failure.DropsBlobHashes(Name)
             : refused with { Reason = _secrets.Aggregate(refused.Reason, Hide) });
 
@@ -64,21 +65,21 @@ internal sealed class RpcServer(IJsonRpc rpc, Uri? address = null)
     ];
 
     /// <summary>A block lists its transactions, and strangers decide how many. A header has one size.</summary>
-    private async Task<L1Result<JsonElement>> AskForHeaderAsync(RpcQuestion question, CancellationToken token)
+    private async Task<ServerAnswer> AskForHeaderAsync(RpcQuestion question, CancellationToken token)
     {
         (string which, bool byHash) = ($"{question.Parameters[0]}", question.Method == "eth_getBlockByHash");
         List<HeaderMethod> refused = [];
         foreach (HeaderMethod method in HeaderMethod.All.Where(one => _works.GetValueOrDefault((one, byHash), true)))
         {
             bool hasWorked = _works.GetValueOrDefault((method, byHash));
-            L1Result<JsonElement> answer =
-                await rpc.CallAsync(byHash ? method.ByHash : method.ByNumber, [which], token).ConfigureAwait(false);
-            if (answer.TryGet(out JsonElement value, out L1Failure? failure)
-                && method.HeaderIn(value, byHash ? which : null) is { } header)
+            RpcQuestion shorter = new(byHash ? method.ByHash : method.ByNumber, [which]);
+            ServerAnswer answer = await CallAsync(shorter, token).ConfigureAwait(false);
+            L1Failure? failure = answer.Failure;
+            if (failure is null && method.HeaderIn(answer.Value, byHash ? which : null) is { } header)
             {
                 Strike(refused, byHash);
                 _works[(method, byHash)] = true;
-                return new L1Result<JsonElement>.Ok(header);
+                return new ServerAnswer(header);
             }
 
             if (failure is L1Failure.Refused { Code: L1Failure.Refused.MethodNotFound })
@@ -102,8 +103,8 @@ internal sealed class RpcServer(IJsonRpc rpc, Uri? address = null)
             }
         }
 
-        L1Result<JsonElement> block = await CallAsync(question, token).ConfigureAwait(false);
-        Strike(block is L1Result<JsonElement>.Ok { Value.ValueKind: JsonValueKind.Object } ? refused : [], byHash);
+        ServerAnswer block = await CallAsync(question, token).ConfigureAwait(false);
+        Strike(block.Value.ValueKind == JsonValueKind.Object ? refused : [], byHash);
         return block;
     }
 
@@ -111,6 +112,16 @@ internal sealed class RpcServer(IJsonRpc rpc, Uri? address = null)
     private void Strike(List<HeaderMethod> refused, bool byHash) =>
         refused.ForEach(method => _works.TryAdd((method, byHash), false));
 
-    private Task<L1Result<JsonElement>> CallAsync(RpcQuestion question, CancellationToken token) =>
-        rpc.CallAsync(question.Method, (JsonArray)question.Parameters.DeepClone(), token);
+    private async Task<ServerAnswer> CallAsync(RpcQuestion question, CancellationToken token)
+    {
+        try
+        {
+            JsonArray parameters = (JsonArray)question.Parameters.DeepClone();
+            return new ServerAnswer(await rpc.CallAsync(question.Method, parameters, token).ConfigureAwait(false));
+        }
+        catch (L1Exception exception)
+        {
+            return new ServerAnswer(default, exception.Failure);
+        }
+    }
 }

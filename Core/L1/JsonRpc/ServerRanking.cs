@@ -19,7 +19,7 @@ internal sealed class ServerRanking(
     /// <summary>The same for another chain, which a fork at the tip also shows for a moment.</summary>
     private static readonly TimeSpan LastingFork = TimeSpan.FromSeconds(ServerHead.MaxAge);
 
-    private static readonly JsonElement NoBlock = JsonElement.Parse("null");
+    private static readonly ServerAnswer NoBlock = new(JsonElement.Parse("null"));
 
     private readonly Dictionary<RpcServer, Standing> _standings = servers.ToDictionary(one => one, _ => new Standing());
     private readonly Lock _gate = new();
@@ -89,18 +89,19 @@ internal sealed class ServerRanking(
     /// The same; or a failure in place of a head that is old or of another chain; or no final block in place of one
     /// that a better server has not reached.
     /// </returns>
-    public L1Result<JsonElement> End(Asking asking, L1Result<JsonElement> result)
+    public ServerAnswer End(Asking asking, ServerAnswer result)
     {
         lock (_gate)
         {
             (Standing standing, TimeSpan now) = (_standings[asking.Server], Now);
-            bool isOk = result.TryGet(out JsonElement value, out L1Failure? failure);
+            (JsonElement value, L1Failure? failure) = result;
+            bool isOk = failure is null;
             if (asking.Question.HasBlobHashes && (isOk || failure is L1Failure.DropsBlobHashes))
             {
                 standing.Unfit = failure is null ? null : new Trouble(failure, standing.Unfit?.Since ?? now);
             }
 
-            bool isAnswer = failure is null or L1Failure.Refused { IsVerdict: true };
+            bool isAnswer = result.IsFinal;
             if (!asking.Question.IsForHead)
             {
                 standing.Unanswered = isAnswer ? null : (standing.Unanswered?.First ?? now, now);
@@ -114,7 +115,7 @@ internal sealed class ServerRanking(
             if (isOk && asking.Question.IsForFinal && ServerHead.In(value) is { } final
                 && IsPremature(asking.Server, final))
             {
-                result = new L1Result<JsonElement>.Ok(NoBlock);
+                result = NoBlock;
             }
 
             // Whatever its words are, a server that refuses the newest block is of no use. Other refusals may be of
@@ -129,7 +130,7 @@ internal sealed class ServerRanking(
                 (standing.Fault, standing.Failures, standing.RestsUntil) = (null, 0, default);
             }
 
-            return isOk && failure is not null ? new L1Result<JsonElement>.Failed(failure) : result;
+            return failure is null ? result : new ServerAnswer(default, failure);
         }
     }
 

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.Text.Json;
 using Cloud.Protocol.Primitives;
 
 namespace Cloud.L1.JsonRpc;
@@ -88,15 +87,15 @@ internal sealed class ServerSurvey(
         closed.ThrowIfCancellationRequested();
         ServerRanking.Asking asking = ranking.Begin(server, RpcQuestion.ForHeader(BlockTag.Latest.Text));
         Task overdue = Task.Delay(patience, time, closed);
-        L1Result<JsonElement> head = await server.AskAsync(asking.Question, closed).ConfigureAwait(false);
-        if (head is L1Result<JsonElement>.Ok && overdue.IsCompletedSuccessfully && ranking.StandIns(server).Length > 0)
+        ServerAnswer head = await server.AskAsync(asking.Question, closed).ConfigureAwait(false);
+        if (head.Failure is null && overdue.IsCompletedSuccessfully && ranking.StandIns(server).Length > 0)
         {
             // Before the answer is noted, so that it tells the head and does not end the fault.
             ranking.Suspend(server, new L1Failure.TimedOut(server.Name, asking.Question.Method, patience));
         }
 
         _ = ranking.End(asking, head);
-        if (head.TryGet(out JsonElement newest, out _) && ServerHead.In(newest) is { } own)
+        if (head.Failure is null && ServerHead.In(head.Value) is { } own)
         {
             await CompareAsync(server, own, closed).ConfigureAwait(false);
         }
@@ -109,8 +108,8 @@ internal sealed class ServerSurvey(
         {
             Hash256? hash = its.Number == own.Number ? own.Hash
                 : its.Number + 1 == own.Number ? own.ParentHash
-                : (await server.AskAsync(RpcQuestion.ForHeader(BlockTag.Of(its.Number).Text), closed)
-                    .ConfigureAwait(false)).TryGet(out JsonElement header, out _) ? ServerHead.In(header)?.Hash
+                : await server.AskAsync(RpcQuestion.ForHeader(BlockTag.Of(its.Number).Text), closed)
+                    .ConfigureAwait(false) is { Failure: null } header ? ServerHead.In(header.Value)?.Hash
                 : null;
             if (hash is not null && its.Hash is not null)
             {

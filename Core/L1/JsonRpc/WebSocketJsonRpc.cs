@@ -39,7 +39,8 @@ public sealed class WebSocketJsonRpc : IJsonRpc, IDisposable
     public string Endpoint { get; }
 
     /// <inheritdoc/>
-    public async Task<L1Result<JsonElement>> CallAsync(string method, JsonArray parameters, CancellationToken cancellationToken = default)
+    public async Task<JsonElement> CallAsync(string method, JsonArray parameters, CancellationToken cancellationToken =
+        default)
     {
         long id = Interlocked.Increment(ref _lastId);
         ArgumentNullException.ThrowIfNull(parameters);
@@ -68,15 +69,16 @@ public sealed class WebSocketJsonRpc : IJsonRpc, IDisposable
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            return new L1Result<JsonElement>.Failed(new L1Failure.TimedOut(Endpoint, method, _timeout));
+            throw new L1Exception(new L1Failure.TimedOut(Endpoint, method, _timeout));
         }
         catch (InvalidDataException exception)
         {
-            return JsonRpcReply.Bad(Endpoint, method, exception.Message);
+            throw JsonRpcReply.Bad(Endpoint, method, exception.Message);
         }
-        catch (Exception exception) when (exception is WebSocketException or HttpRequestException or IOException or ObjectDisposedException)
+        catch (Exception exception) when (exception
+            is WebSocketException or HttpRequestException or (IOException and not L1Exception) or ObjectDisposedException)
         {
-            return new L1Result<JsonElement>.Failed(new L1Failure.Unreachable(Endpoint, PublicCause.Of(exception)));
+            throw new L1Exception(new L1Failure.Unreachable(Endpoint, PublicCause.Of(exception)));
         }
         finally
         {

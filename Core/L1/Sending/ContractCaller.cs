@@ -34,30 +34,44 @@ public sealed class ContractCaller(L1Sender sender, IL1Client client, Address co
 
     /// <summary>Simulates a call on the newest block, which costs nothing.</summary>
     /// <returns>Why it would not be mined; null where the contract takes it.</returns>
-    internal async Task<ContractCallOutcome?> FindObstacleAsync(
+    internal Task<ContractCallOutcome?> FindObstacleAsync(
         Bytes data, ImmutableArray<Hash256> blobs, CancellationToken token)
     {
         L1Call call = new(contract, data, sender.Address, default, blobs);
-        return ObstacleOf(await client.CallAsync(call, BlockTag.Latest, token).ConfigureAwait(false), artifact);
+        return ObstacleOfAsync(client.CallAsync(call, BlockTag.Latest, token), artifact);
     }
 
     /// <summary>Why a simulated call would not be mined; null where the contract takes it.</summary>
-    internal static ContractCallOutcome? ObstacleOf(L1Result<CallOutcome> result, ContractArtifact? artifact = null) =>
-        !result.TryGet(out CallOutcome? outcome, out L1Failure? failure) ? new ContractCallOutcome.Delayed(failure.Message)
-        : outcome is CallOutcome.Reverted reverted ? Refusal(reverted.Data, reverted.Message, artifact)
-        : null;
+    internal static async Task<ContractCallOutcome?> ObstacleOfAsync(
+        Task<CallOutcome> simulation, ContractArtifact? artifact = null)
+    {
+        try
+        {
+            return await simulation.ConfigureAwait(false) is CallOutcome.Reverted reverted
+                ? Refusal(reverted.Data, reverted.Message, artifact)
+                : null;
+        }
+        catch (L1Exception exception)
+        {
+            return new ContractCallOutcome.Delayed(exception.Message);
+        }
+    }
 
     /// <summary>Finds the gas of a call on the newest block, or why it would not be mined.</summary>
     internal async Task<(ulong Gas, ContractCallOutcome? Obstacle)> EstimateAsync(
         Bytes data, CancellationToken cancellationToken)
     {
         L1Call call = new L1Request(contract, data).ToCall(sender.Address);
-        return await FindObstacleAsync(data, [], cancellationToken).ConfigureAwait(false) is { } obstacle
-            ? (0, obstacle)
-            : (await client.EstimateGasAsync(call, cancellationToken).ConfigureAwait(false))
-                .TryGet(out ulong gas, out L1Failure? failure)
-                ? (gas, null)
-                : (0, new ContractCallOutcome.Delayed(failure.Message));
+        try
+        {
+            return await FindObstacleAsync(data, [], cancellationToken).ConfigureAwait(false) is { } obstacle
+                ? (0, obstacle)
+                : (await client.EstimateGasAsync(call, cancellationToken).ConfigureAwait(false), null);
+        }
+        catch (L1Exception exception)
+        {
+            return (0, new ContractCallOutcome.Delayed(exception.Message));
+        }
     }
 
     private async Task<ContractCallOutcome> SendAsync(L1Request request, CancellationToken cancellationToken) =>

@@ -20,41 +20,39 @@ internal sealed class FeeMarket(IL1Client client)
     /// <param name="hasBlobs">Whether blobs are to be paid for. If not, their price is zero.</param>
     /// <param name="blockTime">Seconds of an L1 slot.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
-    public async Task<L1Result<MarketFees>> ReadAsync(
+    public async Task<MarketFees> ReadAsync(
         L1Block head, bool hasBlobs, ulong blockTime, CancellationToken cancellationToken)
     {
-        L1Result<UInt256> tips = await client.GetPriorityFeeAsync(cancellationToken).ConfigureAwait(false);
-        if (!tips.TryGet(out UInt256 tip, out L1Failure? failure))
-        {
-            return new L1Result<MarketFees>.Failed(failure);
-        }
-
-        L1Result<UInt256> blobFee = hasBlobs
+        UInt256 tip = await client.GetPriorityFeeAsync(cancellationToken).ConfigureAwait(false);
+        UInt256 blobFee = hasBlobs
             ? await ReadBlobFeeAsync(head, blockTime, cancellationToken).ConfigureAwait(false)
-            : new L1Result<UInt256>.Ok(default);
-        return blobFee.Map(fee => new L1Result<MarketFees>.Ok(new MarketFees(head.BaseFeePerGas, tip, fee)));
+            : default;
+        return new MarketFees(head.BaseFeePerGas, tip, blobFee);
     }
 
     /// <summary>A fork may change only the blob parameters (EIP-7892), so the schedule is read again.</summary>
-    public async Task<L1Result<UInt256>> ReadBlobFeeAsync(
+    public async Task<UInt256> ReadBlobFeeAsync(
         L1Block head, ulong blockTime, CancellationToken cancellationToken)
     {
         if (head.Number >= _scheduleUntil)
         {
-            L1Result<BlobSchedule> read = await client.GetBlobScheduleAsync(cancellationToken).ConfigureAwait(false);
-            if (read.TryGet(out BlobSchedule? schedule, out L1Failure? failure))
+            try
             {
-                Schedule = schedule;
-            }
-
-            if (failure is null or L1Failure.Refused { IsTransient: false })
-            {
+                Schedule = await client.GetBlobScheduleAsync(cancellationToken).ConfigureAwait(false);
                 _scheduleUntil = head.Number + ScheduleBlocks;
+            }
+            catch (L1Exception exception)
+            {
+                // An endpoint that lacks the method is not asked at every block.
+                if (exception.Failure is L1Failure.Refused { IsTransient: false })
+                {
+                    _scheduleUntil = head.Number + ScheduleBlocks;
+                }
             }
         }
 
         return Schedule is { } known
-            ? new L1Result<UInt256>.Ok(known.NextPrice(head, blockTime))
+            ? known.NextPrice(head, blockTime)
             : await client.GetBlobBaseFeeAsync(cancellationToken).ConfigureAwait(false);
     }
 }

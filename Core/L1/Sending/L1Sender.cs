@@ -132,11 +132,22 @@ public sealed class L1Sender
     internal Task<SenderOutcome?> ReplaceAsync(SendJournal abandoned, CancellationToken cancellationToken) =>
         Journal.InTurnAsync<SenderOutcome?>(
             async () =>
-                !(await _client.GetNonceAsync(Address, BlockTag.Latest, cancellationToken).ConfigureAwait(false))
-                    .TryGet(out ulong next, out L1Failure? failure) ? SendRefusals.Of(failure, Address)
-                : abandoned.HasSigned(Address, next)
+            {
+                ulong next;
+                try
+                {
+                    next =
+                        await _client.GetNonceAsync(Address, BlockTag.Latest, cancellationToken).ConfigureAwait(false);
+                }
+                catch (L1Exception exception)
+                {
+                    return SendRefusals.Of(exception.Failure, Address);
+                }
+
+                return abandoned.HasSigned(Address, next)
                     ? await RunAsync(new L1Request(Address, default), cancellationToken).ConfigureAwait(false)
-                    : null,
+                    : null;
+            },
             cancellationToken);
 
     private async Task<SenderOutcome> SendInTurnAsync(L1Request request, CancellationToken cancellationToken) =>
@@ -151,17 +162,18 @@ public sealed class L1Sender
     {
         for (long begin = _time.GetTimestamp(); ; await Task.Delay(_poll, _time, token).ConfigureAwait(false))
         {
-            if (!(await _client.GetNonceAsync(Address, BlockTag.Pending, token).ConfigureAwait(false))
-                    .TryGet(out ulong pending, out L1Failure? failure)
-                || !(await _client.GetNonceAsync(Address, BlockTag.Latest, token).ConfigureAwait(false))
-                    .TryGet(out ulong mined, out failure))
+            try
             {
-                return SendRefusals.Of(failure, Address);
+                ulong pending = await _client.GetNonceAsync(Address, BlockTag.Pending, token).ConfigureAwait(false);
+                ulong mined = await _client.GetNonceAsync(Address, BlockTag.Latest, token).ConfigureAwait(false);
+                if (pending <= mined || _time.GetElapsedTime(begin) >= limit)
+                {
+                    return pending <= mined ? null : new SenderOutcome.NotSent(SendRefusals.WaitsFor(Address, mined));
+                }
             }
-
-            if (pending <= mined || _time.GetElapsedTime(begin) >= limit)
+            catch (L1Exception exception)
             {
-                return pending <= mined ? null : new SenderOutcome.NotSent(SendRefusals.WaitsFor(Address, mined));
+                return SendRefusals.Of(exception.Failure, Address);
             }
         }
     }
@@ -201,9 +213,7 @@ public sealed class L1Sender
         while (true)
         {
             SenderOutcome? outcome = await pending.FindReceiptAsync(cancellationToken).ConfigureAwait(false)
-                ?? await pending.StepAsync(
-                        await _client.GetHeadAsync(cancellationToken).ConfigureAwait(false), cancellationToken)
-                    .ConfigureAwait(false);
+                ?? await pending.StepAsync(cancellationToken).ConfigureAwait(false);
             if (outcome is not null)
             {
                 Journal.Unfinished = null;

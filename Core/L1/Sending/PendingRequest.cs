@@ -44,8 +44,8 @@ internal sealed class PendingRequest(
     {
         foreach (Hash256 hash in Hashes.Reverse())
         {
-            L1Result<L1Receipt?> found = await client.GetReceiptAsync(hash, cancellationToken).ConfigureAwait(false);
-            if (found is L1Result<L1Receipt?>.Ok { Value: { } receipt })
+            if (await client.GetReceiptAsync(hash, cancellationToken).OrDefaultAsync()
+                .ConfigureAwait(false) is { } receipt)
             {
                 if (request.Name.Length == 0 || !receipt.Succeeded)
                 {
@@ -60,13 +60,21 @@ internal sealed class PendingRequest(
     }
 
     /// <summary>Lets the manager act, once for each block.</summary>
-    public async Task<SenderOutcome?> StepAsync(L1Result<L1Block> newest, CancellationToken cancellationToken)
+    public async Task<SenderOutcome?> StepAsync(CancellationToken cancellationToken)
     {
-        if (!newest.TryGet(out L1Block? head, out L1Failure? failure))
+        try
         {
-            return UnlessSigned(SendRefusals.Of(failure, manager.Address));
+            L1Block head = await client.GetHeadAsync(cancellationToken).ConfigureAwait(false);
+            return await StepAsync(head, cancellationToken).ConfigureAwait(false);
         }
+        catch (L1Exception exception)
+        {
+            return UnlessSigned(SendRefusals.Of(exception.Failure, manager.Address));
+        }
+    }
 
+    private async Task<SenderOutcome?> StepAsync(L1Block head, CancellationToken cancellationToken)
+    {
         // A resting L2 makes no blocks, so their time must do for the wait after which a used nonce counts as lost.
         bool isResting = head.Hash == _steppedAt;
         if (isResting && (!mayRest || Item?.LostAt is null
@@ -82,12 +90,7 @@ internal sealed class PendingRequest(
         }
 
         bool isNew = Item is null;
-        if (!(await ReadViewAsync(head, cancellationToken).ConfigureAwait(false))
-            .TryGet(out LaneView? view, out failure))
-        {
-            return UnlessSigned(SendRefusals.Of(failure, manager.Address));
-        }
-
+        LaneView view = await ReadViewAsync(head, cancellationToken).ConfigureAwait(false);
         PublishingPolicy rules = isResting ? policy with { LostBlocks = 0 } : policy;
         LaneStep step = await manager.StepAsync(this, view, rules, cancellationToken).ConfigureAwait(false);
         _steppedSince = time.GetTimestamp();
@@ -170,10 +173,14 @@ internal sealed class PendingRequest(
             return null;
         }
 
-        if (!(await client.GetNonceAsync(manager.Address, BlockTag.Pending, token).ConfigureAwait(false))
-            .TryGet(out ulong free, out L1Failure? failure))
+        ulong free;
+        try
         {
-            return failure.Message;
+            free = await client.GetNonceAsync(manager.Address, BlockTag.Pending, token).ConfigureAwait(false);
+        }
+        catch (L1Exception exception)
+        {
+            return exception.Message;
         }
 
         _blocksAboveGap = free < Item.Nonce ? _blocksAboveGap + 1 : 0;
@@ -195,29 +202,21 @@ internal sealed class PendingRequest(
         return Item is { MayBeSent: true } ? null : refusal;
     }
 
-    private async Task<L1Result<LaneView>> ReadViewAsync(L1Block head, CancellationToken cancellationToken)
+    private async Task<LaneView> ReadViewAsync(L1Block head, CancellationToken cancellationToken)
     {
         Address key = manager.Address;
         int blobs = request.Sidecar?.Blobs.Length ?? 0;
         bool isNew = Item is null;
-        L1Result<ulong> limit = (Item?.Job.GasLimit ?? request.GasLimit) is { } fixedLimit
-            ? new L1Result<ulong>.Ok(fixedLimit)
-            : await manager.EstimateAsync(request, head, cancellationToken).ConfigureAwait(false);
+        ulong gas = Item?.Job.GasLimit ?? request.GasLimit
+            ?? await manager.EstimateAsync(request, head, cancellationToken).ConfigureAwait(false);
         BlockTag nonceAt = isNew && !ownsKey ? BlockTag.Pending : BlockTag.Latest;
-        if (!limit.TryGet(out ulong gas, out L1Failure? failure)
-            || !(await market.ReadAsync(head, blobs > 0, policy.L1BlockTime, cancellationToken).ConfigureAwait(false))
-                .TryGet(out MarketFees fees, out failure)
-            || !(await client.GetBalanceAsync(key, BlockTag.Latest, cancellationToken).ConfigureAwait(false))
-                .TryGet(out UInt256 balance, out failure)
-            || !(await client.GetNonceAsync(key, nonceAt, cancellationToken).ConfigureAwait(false))
-                .TryGet(out ulong nonce, out failure))
-        {
-            return new L1Result<LaneView>.Failed(failure);
-        }
+        MarketFees fees =
+            await market.ReadAsync(head, blobs > 0, policy.L1BlockTime, cancellationToken).ConfigureAwait(false);
+        UInt256 balance = await client.GetBalanceAsync(key, BlockTag.Latest, cancellationToken).ConfigureAwait(false);
+        ulong nonce = await client.GetNonceAsync(key, nonceAt, cancellationToken).ConfigureAwait(false);
 
         // No block counts as final, so the lane keeps a mined item until its receipt is read above.
         PublicationJob job = new(_id, Slot: 0, Deadline: ulong.MaxValue, gas, blobs) { Value = request.Value };
-        return new L1Result<LaneView>.Ok(
-            new LaneView(head, 0, nonce, balance, fees, [], [], isNew ? [job] : []) { OwnsKey = ownsKey });
+        return new LaneView(head, 0, nonce, balance, fees, [], [], isNew ? [job] : []) { OwnsKey = ownsKey };
     }
 }

@@ -24,12 +24,13 @@ internal sealed class TransactionManager(IL1Client client, IL1Signer signer, ulo
     /// <summary>Told before each time that a transaction is sent; null for nobody. It must not block.</summary>
     public Action<SentTransaction>? Sending { get; set; }
 
-    /// <summary>Simulates a request and gives its gas limit. A revert is a failure with the revert data.</summary>
-    public async Task<L1Result<ulong>> EstimateAsync(
-        L1Request request, L1Block head, CancellationToken cancellationToken) =>
-        (await client.EstimateGasAsync(request.ToCall(Address), cancellationToken).ConfigureAwait(false))
-            .Map(gas => new L1Result<ulong>.Ok(
-                GasLimits.WithMargin(gas, request.To is null, head.Fork, head.GasLimit)));
+    /// <summary>Simulates a request and gives its gas limit. The exception for a revert has the revert data.</summary>
+    public async Task<ulong> EstimateAsync(
+        L1Request request, L1Block head, CancellationToken cancellationToken)
+    {
+        ulong gas = await client.EstimateGasAsync(request.ToCall(Address), cancellationToken).ConfigureAwait(false);
+        return GasLimits.WithMargin(gas, request.To is null, head.Fork, head.GasLimit);
+    }
 
     /// <summary>Finds out what became of the lane's transactions, and signs, sends or replaces what is due.</summary>
     /// <param name="owner">Whose lane it is.</param>
@@ -40,13 +41,17 @@ internal sealed class TransactionManager(IL1Client client, IL1Signer signer, ulo
         ILaneOwner owner, LaneView view, PublishingPolicy policy, CancellationToken cancellationToken)
     {
         LaneState lane = owner.LaneOf(Address);
-        if (!(await FindIncludedAsync(owner, lane, cancellationToken).ConfigureAwait(false))
-            .TryGet(out ImmutableDictionary<Hash256, Inclusion>? included, out L1Failure? failure))
+        try
         {
-            return new LaneStep([], failure);
+            view =
+                view with { Included = await FindIncludedAsync(owner, lane, cancellationToken).ConfigureAwait(false) };
+        }
+        catch (L1Exception exception)
+        {
+            return new LaneStep([], exception.Failure);
         }
 
-        LaneDecision decision = PublicationLane.Decide(lane, view with { Included = included }, policy);
+        LaneDecision decision = PublicationLane.Decide(lane, view, policy);
         Run run = new(client, signer, chainId, owner, view, Sending, cancellationToken);
         bool goesOn = await owner.StoreAsync(decision).ConfigureAwait(false);
         for (int i = 0; goesOn && i < decision.Actions.Length; i++)
@@ -79,11 +84,22 @@ internal sealed class TransactionManager(IL1Client client, IL1Signer signer, ulo
 
         var signed = empty.With(signature);
         Sending?.Invoke(new SentTransaction(Address, nonce, signed.Hash));
-        L1Result<SendOutcome> result = await client.SendAsync(signed.Raw.Memory, token).ConfigureAwait(false);
+        string? error;
+        try
+        {
+            SendOutcome outcome = await client.SendAsync(signed.Raw.Memory, token).ConfigureAwait(false);
+            string reason = (outcome as SendOutcome.Refused)?.Reason ?? outcome.GetType().Name;
+            error = outcome is SendOutcome.Accepted or SendOutcome.AlreadyKnown
+                ? null
+                : $"The mempool refuses an empty one: {reason}";
+        }
+        catch (L1Exception exception)
+        {
+            error = exception.Message;
+        }
+
         await client.SendToOthersAsync([signed.Raw], token).ConfigureAwait(false);
-        return !result.TryGet(out SendOutcome? outcome, out L1Failure? failure) ? failure.Message
-            : outcome is SendOutcome.Accepted or SendOutcome.AlreadyKnown ? null
-            : $"The mempool refuses an empty one: {(outcome as SendOutcome.Refused)?.Reason ?? outcome.GetType().Name}";
+        return error;
     }
 
     /// <summary>Pools replace a transaction with blobs only by one with blobs, Nethermind by no fewer.</summary>
@@ -99,7 +115,7 @@ internal sealed class TransactionManager(IL1Client client, IL1Signer signer, ulo
             [.. Enumerable.Repeat(items, count).SelectMany(static all => all)];
     }
 
-    private async Task<L1Result<ImmutableDictionary<Hash256, Inclusion>>> FindIncludedAsync(
+    private async Task<ImmutableDictionary<Hash256, Inclusion>> FindIncludedAsync(
         ILaneOwner owner, LaneState lane, CancellationToken cancellationToken)
     {
         ImmutableDictionary<Hash256, Inclusion> included = [];
@@ -113,12 +129,14 @@ internal sealed class TransactionManager(IL1Client client, IL1Signer signer, ulo
                     continue;
                 }
 
-                // A receipt that L1 has expired never comes back. The key's nonce then ends the item.
-                if (!(await client.GetReceiptAsync(hash, cancellationToken).ConfigureAwait(false))
-                        .TryGet(out L1Receipt? receipt, out L1Failure? failure)
-                    && failure is not L1Failure.Refused { IsPruned: true })
+                L1Receipt? receipt = null;
+                try
                 {
-                    return new L1Result<ImmutableDictionary<Hash256, Inclusion>>.Failed(failure);
+                    receipt = await client.GetReceiptAsync(hash, cancellationToken).ConfigureAwait(false);
+                }
+                catch (L1Exception exception) when (exception.Failure is L1Failure.Refused { IsPruned: true })
+                {
+                    // A receipt that L1 has expired never comes back. The key's nonce then ends the item.
                 }
 
                 if (receipt is not null && owner.Accepts(receipt))
@@ -129,7 +147,7 @@ internal sealed class TransactionManager(IL1Client client, IL1Signer signer, ulo
             }
         }
 
-        return new L1Result<ImmutableDictionary<Hash256, Inclusion>>.Ok(included);
+        return included;
     }
 
     /// <summary>The actions of one step. Each returns false where the owner's store refused a write.</summary>
@@ -206,26 +224,25 @@ internal sealed class TransactionManager(IL1Client client, IL1Signer signer, ulo
 
             sending?.Invoke(new SentTransaction(signer.Address, item.Nonce, hash));
             Bytes raw = transaction.With(item.Last.Signature).Raw;
-            L1Result<SendOutcome> result = await client.SendAsync(raw.Memory, cancellationToken).ConfigureAwait(false);
+            (SendOutcome? outcome, L1Failure? failure) = await OfferAsync(raw).ConfigureAwait(false);
 
             // Nodes word a bad proof in many ways. The signature does not cover the proofs, so the hash stays the same.
-            if (result is L1Result<SendOutcome>.Ok { Value: SendOutcome.Refused }
-                    or L1Result<SendOutcome>.Failed { Failure: L1Failure.Refused { IsTransient: false } }
+            if ((outcome is SendOutcome.Refused || failure is L1Failure.Refused { IsTransient: false })
                 && transaction.Sidecar is { } refused
                 && await BlobSidecarBuilder.CorrectAsync(refused, cancellationToken).ConfigureAwait(false) is { } right)
             {
                 raw = (transaction with { Sidecar = right }).With(item.Last.Signature).Raw;
-                result = await client.SendAsync(raw.Memory, cancellationToken).ConfigureAwait(false);
+                (outcome, failure) = await OfferAsync(raw).ConfigureAwait(false);
             }
 
             // The endpoint in use may pass nothing on. But if it rejects a new transaction, the caller may pay anew.
-            if (result is L1Result<SendOutcome>.Ok { Value: SendOutcome.Accepted or SendOutcome.AlreadyKnown }
+            if (outcome is SendOutcome.Accepted or SendOutcome.AlreadyKnown
                 || item.Attempts[0].DecidedAt != view.Head.Number)
             {
                 ForOthers.Add(raw);
             }
 
-            if (!result.TryGet(out SendOutcome? outcome, out L1Failure? failure))
+            if (outcome is null)
             {
                 // It may have arrived; the next step finds out.
                 Failure = failure;
@@ -240,6 +257,18 @@ internal sealed class TransactionManager(IL1Client client, IL1Signer signer, ulo
             }
 
             return await owner.StoreAsync(new LaneDecision(after, [])).ConfigureAwait(false);
+        }
+
+        private async Task<(SendOutcome? Outcome, L1Failure? Failure)> OfferAsync(Bytes raw)
+        {
+            try
+            {
+                return (await client.SendAsync(raw.Memory, cancellationToken).ConfigureAwait(false), null);
+            }
+            catch (L1Exception exception)
+            {
+                return (null, exception.Failure);
+            }
         }
 
         private async Task<L1Transaction?> TransactionOfAsync(LaneItem item)

@@ -95,8 +95,8 @@ internal sealed class ProvenCheckpoints(IL1Client client, RollupDeployment deplo
     /// <exception cref="IOException">L1 does not answer.</exception>
     internal async Task<List<SnapshotManifest>> FindFallbacksAsync(SnapshotManifest[] all, CancellationToken token)
     {
-        Revocations revoked = Require(await Revocations.ReadAsync(client, Rollup, token).ConfigureAwait(false));
-        ulong now = Require(await client.GetHeadAsync(token).ConfigureAwait(false)).Timestamp;
+        Revocations revoked = await AskAsync(Revocations.ReadAsync(client, Rollup, token)).ConfigureAwait(false);
+        ulong now = (await AskAsync(client.GetHeadAsync(token)).ConfigureAwait(false)).Timestamp;
         ProofReader reader = new(client, Rollup);
         List<SnapshotManifest> found = [];
         foreach (SnapshotManifest one in all.Where(one => revoked.FindKeptBelow(one.Checkpoint, one.ProvenIn) is null))
@@ -112,8 +112,17 @@ internal sealed class ProvenCheckpoints(IL1Client client, RollupDeployment deplo
         return found;
     }
 
-    private static T Require<T>(L1Result<T> result) =>
-        result.TryGet(out T? value, out L1Failure? failure) ? value : throw Unreadable(failure.Message);
+    private static async Task<T> AskAsync<T>(Task<T> request)
+    {
+        try
+        {
+            return await request.ConfigureAwait(false);
+        }
+        catch (L1Exception exception)
+        {
+            throw Unreadable(exception.Message);
+        }
+    }
 
     private static SnapshotException Unreadable(string cause) => new(
         $"The proven checkpoint cannot be read from L1: {cause}", "Check --l1 and the node behind it, then try again.")
@@ -122,10 +131,10 @@ internal sealed class ProvenCheckpoints(IL1Client client, RollupDeployment deplo
     };
 
     private async Task<ulong> FindFinalAsync(CancellationToken token) =>
-        Require(await client.GetBlockAsync(BlockTag.Finalized, token).ConfigureAwait(false))?.Number ?? 0;
+        (await AskAsync(client.GetBlockAsync(BlockTag.Finalized, token)).ConfigureAwait(false))?.Number ?? 0;
 
-    private async Task<ImmutableArray<L1Log>> ReadLogsAsync(ulong from, ulong to, CancellationToken token) =>
-        Require(await Revocations.GetLogsAsync(client, new LogFilter(Rollup, from, to), token).ConfigureAwait(false));
+    private Task<ImmutableArray<L1Log>> ReadLogsAsync(ulong from, ulong to, CancellationToken token) =>
+        AskAsync(Revocations.GetLogsAsync(client, new LogFilter(Rollup, from, to), token));
 
     /// <summary>A call through another contract can hide the header, so calldata is only its second source.</summary>
     private async Task<Proven?> DescribeAsync(
@@ -135,7 +144,7 @@ internal sealed class ProvenCheckpoints(IL1Client client, RollupDeployment deplo
         Func<PostedCheckpoint, CheckpointHeader?> findHeader,
         CancellationToken token)
     {
-        L1Block block = Require(await client.GetBlockAsync(BlockTag.Of(log.BlockNumber), token).ConfigureAwait(false))
+        L1Block block = await AskAsync(client.GetBlockAsync(BlockTag.Of(log.BlockNumber), token)).ConfigureAwait(false)
             ?? throw Lacking();
         PostedCheckpoint posted = new(
             proposed.Number, proposed.Record, new(block.Number, block.Hash), block.Timestamp, log.TransactionHash);
@@ -145,7 +154,7 @@ internal sealed class ProvenCheckpoints(IL1Client client, RollupDeployment deplo
         }
 
         L1TransactionData transaction =
-            Require(await client.GetTransactionAsync(log.TransactionHash, log.BlockHash, token).ConfigureAwait(false))
+            await AskAsync(client.GetTransactionAsync(log.TransactionHash, log.BlockHash, token)).ConfigureAwait(false)
             ?? throw Lacking();
         return HeaderSearch.Find(transaction.Input.Span, posted.Record.PayloadHash) is { } header
             ? new Proven(posted, header, provenIn)

@@ -90,7 +90,7 @@ public sealed class SnapshotInstaller(SnapshotStore store, RollupDeployment depl
         return null;
 
         async Task<ulong> ReadTimeAsync(BlockTag block) =>
-            (await client.GetBlockAsync(block, token).ConfigureAwait(false)).OrThrow()?.Timestamp
+            (await client.GetBlockAsync(block, token).ConfigureAwait(false))?.Timestamp
             ?? throw new IOException("L1 lacks a block.");
     }
 

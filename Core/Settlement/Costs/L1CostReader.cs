@@ -22,18 +22,20 @@ public sealed class L1CostReader(IL1Client client, Address rollup)
     /// <param name="receipt">Its receipt.</param>
     /// <param name="block">Its block.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
-    /// <returns>The cost, or why L1 did not give the price of its blobs.</returns>
-    public async Task<L1Result<L1Cost>> ReadAsync(L1Receipt receipt, L1Block block, CancellationToken cancellationToken)
+    /// <returns>The cost.</returns>
+    public async Task<L1Cost> ReadAsync(L1Receipt receipt, L1Block block, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(receipt);
         ArgumentNullException.ThrowIfNull(block);
         if (receipt.BlobGasUsed > 0 && block.Timestamp >= _scheduleUntil)
         {
-            if (!(await client.GetBlobScheduleAsync(cancellationToken).ConfigureAwait(false))
-                    .TryGet(out _schedule, out L1Failure? failure)
-                && failure is not L1Failure.Refused { IsTransient: false })
+            try
             {
-                return new L1Result<L1Cost>.Failed(failure);
+                _schedule = await client.GetBlobScheduleAsync(cancellationToken).ConfigureAwait(false);
+            }
+            catch (L1Exception exception) when (exception.Failure is L1Failure.Refused { IsTransient: false })
+            {
+                _schedule = null;
             }
 
             _scheduleUntil = block.Timestamp + ScheduleLife;
@@ -43,11 +45,11 @@ public sealed class L1CostReader(IL1Client client, Address rollup)
         UInt256 blobPrice = _schedule?.At(block.Timestamp).ActivationTime <= block.Timestamp
             ? _schedule.PriceOf(block.ExcessBlobGas, block.Timestamp)
             : receipt.BlobGasPrice;
-        return new L1Result<L1Cost>.Ok(new L1Cost(
+        return new L1Cost(
             receipt.GasUsed,
             Times(receipt.EffectiveGasPrice, receipt.GasUsed),
             receipt.BlobGasUsed,
-            Times(blobPrice, receipt.BlobGasUsed)));
+            Times(blobPrice, receipt.BlobGasUsed));
 
         // An endpoint can report any price. The bound keeps sums from overflowing.
         static UInt256 Times(UInt256 price, ulong gas) => UInt256.Min(price, ulong.MaxValue) * gas;
@@ -57,58 +59,42 @@ public sealed class L1CostReader(IL1Client client, Address rollup)
     /// <param name="posted">The checkpoint.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <returns>The cost, or what L1 did not give.</returns>
-    public async Task<L1Result<PostingCost>> ReadAsync(PostedCheckpoint posted, CancellationToken cancellationToken)
+    public async Task<PostingCost> ReadAsync(PostedCheckpoint posted, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(posted);
-        if (!(await ReadMinedAsync(posted.Transaction, cancellationToken).ConfigureAwait(false))
-                .TryGet(out (L1Receipt Receipt, L1Cost Cost) own, out L1Failure? failure)
-            || !(await client.GetTransactionAsync(posted.Transaction, posted.Block.Hash, cancellationToken)
-                .ConfigureAwait(false)).TryGet(out L1TransactionData? transaction, out failure))
-        {
-            return new L1Result<PostingCost>.Failed(failure);
-        }
-
+        (L1Receipt Receipt, L1Cost Cost) own =
+            await ReadMinedAsync(posted.Transaction, cancellationToken).ConfigureAwait(false);
+        L1TransactionData? transaction =
+            await client.GetTransactionAsync(posted.Transaction, posted.Block.Hash, cancellationToken)
+                .ConfigureAwait(false);
         ImmutableArray<ulong> numbers = [.. own.Receipt.Logs.Where(log => log.Address == rollup)
             .Select(RollupEvent.Read).OfType<RollupEvent.CheckpointProposed>().Select(static one => one.Number)];
         if (transaction is null || own.Receipt.BlockHash != posted.Block.Hash || !numbers.Contains(posted.Number))
         {
-            return new L1Result<PostingCost>.Failed(Missing(posted.Transaction));
+            throw new L1Exception(Missing(posted.Transaction));
         }
 
         ImmutableArray<ImmutableArray<Hash256>> parts =
             PostedBlobs.PartsOf(transaction, posted.Record.BlobsHash) ?? [];
-        if (!(await PostedBlobs.FindAsync(client, rollup, posted, parts, cancellationToken).ConfigureAwait(false))
-            .TryGet(out ImmutableArray<L1Log> ahead, out failure))
-        {
-            return new L1Result<PostingCost>.Failed(failure);
-        }
+        ImmutableArray<L1Log> ahead =
+            await PostedBlobs.FindAsync(client, rollup, posted, parts, cancellationToken).ConfigureAwait(false);
 
         L1Cost whole = own.Cost;
         foreach (Hash256 part in ahead.Select(static log => log.TransactionHash).Distinct())
         {
-            if (!(await ReadMinedAsync(part, cancellationToken).ConfigureAwait(false)).TryGet(out own, out failure))
-            {
-                return new L1Result<PostingCost>.Failed(failure);
-            }
-
+            own = await ReadMinedAsync(part, cancellationToken).ConfigureAwait(false);
             whole = whole.Add(own.Cost);
         }
 
-        return new L1Result<PostingCost>.Ok(
-            new PostingCost(whole, numbers, [.. transaction.BlobHashes, .. parts.SelectMany(static part => part)]));
+        return new PostingCost(whole, numbers, [.. transaction.BlobHashes, .. parts.SelectMany(static part => part)]);
     }
 
     private static L1Failure.Unavailable Missing(Hash256 transaction) =>
         new($"L1 does not show the mined transaction {transaction}. If this lasts, name another endpoint (--l1).");
 
-    private async Task<L1Result<(L1Receipt, L1Cost)>> ReadMinedAsync(Hash256 hash, CancellationToken token) =>
-        (await client.GetReceiptAsync(hash, token).ConfigureAwait(false))
-            .TryGet(out L1Receipt? receipt, out L1Failure? failure)
-        && receipt is not null
-        && (await client.GetBlockAsync(receipt.BlockHash, token).ConfigureAwait(false))
-            .TryGet(out L1Block? block, out failure)
-        && block is not null
-        && (await ReadAsync(receipt, block, token).ConfigureAwait(false)).TryGet(out L1Cost cost, out failure)
-            ? new L1Result<(L1Receipt, L1Cost)>.Ok((receipt, cost))
-            : new L1Result<(L1Receipt, L1Cost)>.Failed(failure ?? Missing(hash));
+    private async Task<(L1Receipt, L1Cost)> ReadMinedAsync(Hash256 hash, CancellationToken token) =>
+        await client.GetReceiptAsync(hash, token).ConfigureAwait(false) is { } receipt
+        && await client.GetBlockAsync(receipt.BlockHash, token).ConfigureAwait(false) is { } block
+            ? (receipt, await ReadAsync(receipt, block, token).ConfigureAwait(false))
+            : throw new L1Exception(Missing(hash));
 }

@@ -5,6 +5,7 @@ using Cloud.Execution.Verification;
 using Cloud.L1.Blobs;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
+using Cloud.L1.JsonRpc;
 using Cloud.L1.Work;
 using Cloud.Protocol.Blocks;
 using Cloud.Protocol.Committees;
@@ -198,8 +199,8 @@ public sealed class Follower
     {
         List<FollowerEvent> events = [];
         _hasReachedDisk = HasPassedSettled;
-        if (!IsRevoked && !HasBacklog && (await _watcher.PollAsync(cancellationToken).ConfigureAwait(false))
-            .TryGet(out ImmutableArray<WatchStep> steps, out _))
+        if (!IsRevoked && !HasBacklog
+            && await _watcher.PollAsync(cancellationToken).OrNullAsync().ConfigureAwait(false) is { } steps)
         {
             foreach (WatchStep step in steps)
             {

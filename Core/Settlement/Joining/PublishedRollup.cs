@@ -16,9 +16,9 @@ internal static class PublishedRollup
     /// <exception cref="IOException">L1 does not answer, or the address is no rollup's.</exception>
     internal static async Task<RollupDeployment?> ReadAsync(IL1Client l1, Address rollup, CancellationToken token)
     {
-        DeployedRollup deployed = (await DeployedRollup.ReadAsync(l1, rollup, token).ConfigureAwait(false)).OrThrow();
+        DeployedRollup deployed = await DeployedRollup.ReadAsync(l1, rollup, token).ConfigureAwait(false);
         if (deployed.GenesisRecord is not { } record
-            || (await record.FetchAsync(l1, token).ConfigureAwait(false)).OrThrow() is not { } genesis)
+            || await record.FetchAsync(l1, token).ConfigureAwait(false) is not { } genesis)
         {
             return null;
         }
@@ -29,12 +29,12 @@ internal static class PublishedRollup
             throw new IOException($"The genesis file of {rollup} names the rollup {genesis.Rollup}.");
         }
 
-        L1Block created = (await l1.GetBlockAsync(BlockTag.Of(record.CreatedIn), token).ConfigureAwait(false)).OrThrow()
+        L1Block created = await l1.GetBlockAsync(BlockTag.Of(record.CreatedIn), token).ConfigureAwait(false)
             ?? throw new IOException($"L1 lacks block {record.CreatedIn}. Add an endpoint with full history to --l1.");
         GovernanceState? governance =
-            (await new GovernanceReader(l1, rollup).ReadAsync(token).ConfigureAwait(false)).OrThrow();
+            await new GovernanceReader(l1, rollup).ReadAsync(token).ConfigureAwait(false);
         return new RollupDeployment(
-            (await l1.GetChainIdAsync(token).ConfigureAwait(false)).OrThrow(),
+            await l1.GetChainIdAsync(token).ConfigureAwait(false),
             created.Number,
             created.Hash,
             deployed.Verifier,
@@ -44,7 +44,7 @@ internal static class PublishedRollup
             genesis)
         {
             Version = deployed.Version,
-            Portal = (await WithdrawalGuide.FindPortalAsync(l1, rollup, token).ConfigureAwait(false)).OrThrow(),
+            Portal = await WithdrawalGuide.FindPortalAsync(l1, rollup, token).ConfigureAwait(false),
             Governor = governance?.Calls.Governor,
             IsAdopted = true,
         };

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Cloud.Bridge.Withdrawals;
 using Cloud.Deployment.Folders;
 using Cloud.Deployment.Genesis;
@@ -174,8 +173,7 @@ public sealed class RollupAdopter(IL1Client l1)
         // An L1 node may have expired these blocks, or limit the range.
         LogFilter before = new(
             deployment.Genesis.Rollup, block.Number - Math.Min(block.Number, DeploymentBlocks), block.Number);
-        return await l1.GetLogsAsync(before, token).ConfigureAwait(false)
-            is not L1Result<ImmutableArray<L1Log>>.Ok { Value: var logs }
+        return await l1.GetLogsAsync(before, token).OrNullAsync().ConfigureAwait(false) is not { } logs
             || logs.All(log => log.BlockNumber >= block.Number);
     }
 
@@ -183,27 +181,34 @@ public sealed class RollupAdopter(IL1Client l1)
     private async Task<Adoption> ConfirmAsync(RollupDeployment deployment, string source, CancellationToken token)
     {
         Address rollup = deployment.Genesis.Rollup;
-        ulong chainId = (await l1.GetChainIdAsync(token).ConfigureAwait(false)).OrThrow();
-        L1Result<DeployedRollup> read = await DeployedRollup.ReadAsync(l1, rollup, token).ConfigureAwait(false);
-        if (chainId == deployment.L1ChainId
-            && read is L1Result<DeployedRollup>.Failed { Failure: L1Failure.WrongVersion(_, _, { } version) })
+        ulong chainId = await l1.GetChainIdAsync(token).ConfigureAwait(false);
+        DeployedRollup? read = null;
+        try
         {
-            return new Adoption.Refused(
-                Invariant($"The rollup {rollup} has contract version {version}, which this release does not know."),
-                "Run the same release as the rollup's operator.");
+            read = await DeployedRollup.ReadAsync(l1, rollup, token).ConfigureAwait(false);
+        }
+        catch (L1Exception exception)
+            when (chainId != deployment.L1ChainId || exception.Failure is L1Failure.WrongVersion)
+        {
+            if (chainId == deployment.L1ChainId && exception.Failure is L1Failure.WrongVersion(_, _, { } version))
+            {
+                return new Adoption.Refused(
+                    Invariant($"The rollup {rollup} has contract version {version}, which this release does not know."),
+                    "Run the same release as the rollup's operator.");
+            }
         }
 
         string? mismatch = chainId != deployment.L1ChainId
                 ? Invariant($"it is on chain {deployment.L1ChainId}, and L1 is chain {chainId}")
-            : read is L1Result<DeployedRollup>.Failed { Failure: L1Failure.WrongVersion }
+            : read is null
                 ? $"{rollup} is no rollup contract that this release knows"
-            : await FindOtherValueAsync(deployment, read.OrThrow(), token).ConfigureAwait(false) is { } value
+            : await FindOtherValueAsync(deployment, read, token).ConfigureAwait(false) is { } value
                 ? $"the contract has another {value}"
-            : read.OrThrow().GenesisRecord is null && deployment.Genesis.LongestRest is not null
+            : read.GenesisRecord is null && deployment.Genesis.LongestRest is not null
                 ? "it names a longest rest, which a rollup of that age cannot have"
             : null;
         return mismatch is null
-            ? new Adoption.Adopted(deployment) { Caveat = read.OrThrow().GenesisRecord is null ? Caveat : null }
+            ? new Adoption.Adopted(deployment) { Caveat = read!.GenesisRecord is null ? Caveat : null }
             : new Adoption.Refused($"L1 does not confirm the rollup that {source} describes: {mismatch}.", OtherPeer);
     }
 
@@ -225,11 +230,11 @@ public sealed class RollupAdopter(IL1Client l1)
         }
 
         // An L1 node may have expired the block of an old deployment.
-        _ = (await l1.GetBlockAsync(BlockTag.Of(deployment.DeploymentBlock), token).ConfigureAwait(false))
-            .TryGet(out L1Block? first, out _);
-        ulong head = (await l1.GetHeadAsync(token).ConfigureAwait(false)).OrThrow().Number;
+        L1Block? first = await l1.GetBlockAsync(BlockTag.Of(deployment.DeploymentBlock), token).OrDefaultAsync()
+            .ConfigureAwait(false);
+        ulong head = (await l1.GetHeadAsync(token).ConfigureAwait(false)).Number;
         Address? portal =
-            (await WithdrawalGuide.FindPortalAsync(l1, genesis.Rollup, token).ConfigureAwait(false)).OrThrow();
+            await WithdrawalGuide.FindPortalAsync(l1, genesis.Rollup, token).ConfigureAwait(false);
         RollupClock clock = new(
             (ulong)genesis.Timing.Genesis.ToUnixTimeSeconds(),
             (uint)genesis.Timing.Slot.TotalSeconds,
@@ -260,8 +265,8 @@ public sealed class RollupAdopter(IL1Client l1)
             : null;
 
         async Task<bool> DiffersAsync(string function, ulong expected) =>
-            (await ContractWord.ReadAsync(l1, genesis.Rollup, RollupCalls.Query(function), token)
-                .ConfigureAwait(false)).OrThrow() is not { } word
+            await ContractWord.ReadAsync(l1, genesis.Rollup, RollupCalls.Query(function), token)
+                .ConfigureAwait(false) is not { } word
             || UInt256.FromBigEndian(Hash256.AsSpan(in word)) != expected;
     }
 }

@@ -13,12 +13,12 @@ namespace Cloud.Settlement.Keeping;
 public sealed record AbsenceRecord(bool IsReported, ulong Since)
 {
     /// <summary>Reads it from L1's newest block.</summary>
-    public static async Task<L1Result<AbsenceRecord>> ReadAsync(
+    public static async Task<AbsenceRecord> ReadAsync(
         IL1Client client, Address rollup, Address validator, CancellationToken cancellationToken = default)
     {
         PinnedViews views = new(client, rollup, BlockTag.Latest, cancellationToken);
         Bytes answer = await views.CallAsync(RollupCalls.Query("absence", validator)).ConfigureAwait(false);
         AbiReader reader = new(answer.Span);
-        return views.Result(new AbsenceRecord(reader.Boolean(), reader.UInt64()));
+        return new AbsenceRecord(reader.Boolean(), reader.UInt64());
     }
 }

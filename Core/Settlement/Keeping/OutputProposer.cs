@@ -4,6 +4,7 @@ using Cloud.Execution.State;
 using Cloud.L1.Abi;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
+using Cloud.L1.JsonRpc;
 using Cloud.L1.Sending;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Messages;
@@ -99,9 +100,18 @@ public sealed class OutputProposer
 
         // A reorganisation or a lifted veto can remove an output or a refusal, although no later proof comes.
         if (drafts is not [.., var last]
-            || (_looked is var (record, head) && record == last.Record && !SlowPoll.IsDue(head, view.Head))
-            || !(await new PortalReader(_sender.Client, _portal).FindNewestOutputAsync(cancellationToken)
-                .ConfigureAwait(false)).TryGet(out (Hash256 Root, ulong Block)? newest, out _))
+            || (_looked is var (record, head) && record == last.Record && !SlowPoll.IsDue(head, view.Head)))
+        {
+            return null;
+        }
+
+        (Hash256 Root, ulong Block)? newest;
+        try
+        {
+            newest = await new PortalReader(_sender.Client, _portal).FindNewestOutputAsync(cancellationToken)
+                .ConfigureAwait(false);
+        }
+        catch (L1Exception)
         {
             return null;
         }

@@ -54,7 +54,7 @@ public sealed class RollCall(RollCallSender sender, IL1Client client, Address ro
             List<RegisteredValidator> ours = [];
             foreach (Address validator in own)
             {
-                ours.Add((await RegisteredValidator.ReadAsync(client, rollup, validator, cancellationToken)).OrThrow());
+                ours.Add(await RegisteredValidator.ReadAsync(client, rollup, validator, cancellationToken));
             }
 
             IL1Signer[] witnesses = Array.FindAll(
@@ -63,7 +63,7 @@ public sealed class RollCall(RollCallSender sender, IL1Client client, Address ro
             foreach (Address stranger in strangers)
             {
                 RegisteredValidator found =
-                    (await RegisteredValidator.ReadAsync(client, rollup, stranger, cancellationToken)).OrThrow();
+                    await RegisteredValidator.ReadAsync(client, rollup, stranger, cancellationToken);
 
                 // With one of our withdrawers it is ours too: its key has not reached this silo, or was lost here.
                 if (found.Status != RegistrationStatus.Active || ours.Exists(our => our.Withdrawer == found.Withdrawer))
@@ -93,5 +93,5 @@ public sealed class RollCall(RollCallSender sender, IL1Client client, Address ro
     }
 
     private async Task<bool> IsReportedAsync(Address validator, CancellationToken cancellationToken) =>
-        (await AbsenceRecord.ReadAsync(client, rollup, validator, cancellationToken)).OrThrow().IsReported;
+        (await AbsenceRecord.ReadAsync(client, rollup, validator, cancellationToken)).IsReported;
 }

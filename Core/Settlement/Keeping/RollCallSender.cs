@@ -19,11 +19,11 @@ public sealed class RollCallSender(L1Sender payer, IL1Client client, Address rol
     private readonly ContractCaller _caller = new(payer, client, rollup);
 
     /// <summary>Reads the time in which a validator can answer a report.</summary>
-    public async Task<L1Result<TimeSpan>> ReadWindowAsync(CancellationToken cancellationToken = default)
+    public async Task<TimeSpan> ReadWindowAsync(CancellationToken cancellationToken = default)
     {
         PinnedViews views = new(client, rollup, BlockTag.Latest, cancellationToken);
         ulong seconds = await views.NumberAsync("term", (ulong)RollupTerm.AbsenceWindow).ConfigureAwait(false);
-        return views.Result(TimeSpan.FromSeconds(Math.Min(seconds, uint.MaxValue)));
+        return TimeSpan.FromSeconds(Math.Min(seconds, uint.MaxValue));
     }
 
     /// <summary>Reports a validator absent, or with its own key answers such a report.</summary>
@@ -35,10 +35,14 @@ public sealed class RollCallSender(L1Sender payer, IL1Client client, Address rol
     {
         ArgumentNullException.ThrowIfNull(key);
         PinnedViews views = new(client, rollup, BlockTag.Latest, cancellationToken);
-        if (!views.Result(await views.NumberAsync("currentEpoch").ConfigureAwait(false))
-            .TryGet(out ulong epoch, out L1Failure? failure))
+        ulong epoch;
+        try
         {
-            return new ContractCallOutcome.Delayed(failure.Message);
+            epoch = await views.NumberAsync("currentEpoch").ConfigureAwait(false);
+        }
+        catch (L1Exception exception)
+        {
+            return new ContractCallOutcome.Delayed(exception.Message);
         }
 
         SigningOutcome outcome = await key

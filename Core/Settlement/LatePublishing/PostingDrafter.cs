@@ -194,7 +194,7 @@ public sealed class PostingDrafter(
         };
     }
 
-    private async Task<ContractCallOutcome?> SimulateAsync(
-        Bytes data, ImmutableArray<Hash256> blobs, WatcherView view, CancellationToken token) =>
-        ContractCaller.ObstacleOf(await publisher.SimulateAsync(data, blobs, view, token).ConfigureAwait(false));
+    private Task<ContractCallOutcome?> SimulateAsync(
+    Bytes data, ImmutableArray<Hash256> blobs, WatcherView view, CancellationToken token) =>
+        ContractCaller.ObstacleOfAsync(publisher.SimulateAsync(data, blobs, view, token));
 }

@@ -175,10 +175,15 @@ public sealed class PromiseChallenge(SignedPromise promise, SlotOnL1 l1, L1Sende
     private async Task<ChallengeStep> ChargeAsync(
         Address offender, string deed, ulong share, Bytes call, CancellationToken cancellationToken)
     {
-        if (!(await RegisteredValidator.ReadAsync(sender.Client, Rollup, offender, cancellationToken)
-            .ConfigureAwait(false)).TryGet(out RegisteredValidator? validator, out L1Failure? failure))
+        RegisteredValidator validator;
+        try
         {
-            return new ChallengeStep.Failed($"{offender} {deed}: {failure.Message}");
+            validator = await RegisteredValidator.ReadAsync(sender.Client, Rollup, offender, cancellationToken)
+                .ConfigureAwait(false);
+        }
+        catch (L1Exception exception)
+        {
+            return new ChallengeStep.Failed($"{offender} {deed}: {exception.Message}");
         }
 
         return await SendAsync(call, $"{offender} {deed}", Slashed, cancellationToken).ConfigureAwait(false);

@@ -28,7 +28,6 @@ internal static class ProofOnL1
         views.Expect(slots is > 0 and <= int.MaxValue);
         Bytes drawn = await views.CallAsync(RollupCalls.Query("committees", proof.Committee?.Epoch ?? 0))
             .ConfigureAwait(false);
-        _ = views.Result(drawn).OrThrow();
         return given with
         {
             // A given committee that differs from the proof's stays, and so fails it.
@@ -46,14 +45,14 @@ internal static class ProofOnL1
     private static async Task<int> CountStatusesAsync(
         IL1Client client, Address rollup, ContractRules rules, L1Anchor anchor, CancellationToken token)
     {
-        ulong head = (await client.GetHeadAsync(token).ConfigureAwait(false)).OrThrow().Number;
+        ulong head = (await client.GetHeadAsync(token).ConfigureAwait(false)).Number;
         ProofReader proofs = new(client, rollup);
         (ulong number, bool isPosted) = (anchor.Checkpoint, false);
         for (ulong from = anchor.BlockNumber; from <= head; from += Page)
         {
             LogFilter range = new(rollup, from, Math.Min(head, from + Page - 1));
             foreach (L1Log log in
-                (await Revocations.GetLogsAsync(client, range, token).ConfigureAwait(false)).OrThrow())
+                await Revocations.GetLogsAsync(client, range, token).ConfigureAwait(false))
             {
                 switch (RollupEvent.Read(log))
                 {
@@ -75,7 +74,7 @@ internal static class ProofOnL1
         return isPosted ? 1 : 0;
 
         async Task<bool> IsFinalAsync(ulong provenIn) =>
-            (await client.GetBlockAsync(BlockTag.Finalized, token).ConfigureAwait(false)).OrThrow() is { } final
+            await client.GetBlockAsync(BlockTag.Finalized, token).ConfigureAwait(false) is { } final
             && final.Number >= provenIn
             && (!rules.HasVetoes
                 || (await proofs.FindBeyondVetoAsync(number, 0, final.Timestamp, token).ConfigureAwait(false) is { }

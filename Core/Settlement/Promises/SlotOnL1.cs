@@ -60,8 +60,8 @@ public sealed class SlotOnL1
     /// <param name="deploymentBlock">The L1 block of its deployment; null if it is not known.</param>
     /// <param name="slot">The slot.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
-    /// <returns>What L1 shows, or why it gave no answer. Blobs that are missing are no failure.</returns>
-    public static async Task<L1Result<SlotOnL1>> ReadAsync(
+    /// <returns>What L1 shows. Blobs that are missing are no failure.</returns>
+    public static async Task<SlotOnL1> ReadAsync(
         IL1Client client,
         IBlobSource blobs,
         SigningContext context,
@@ -73,12 +73,10 @@ public sealed class SlotOnL1
         ArgumentNullException.ThrowIfNull(client);
         ArgumentNullException.ThrowIfNull(deployed);
         SlotOnL1 found = new(deployed, slot);
-        if ((await found.WatchAsync(client, context.Rollup, deploymentBlock, cancellationToken).ConfigureAwait(false)
-            ?? await found.ReadPricesAsync(client, context.Rollup, cancellationToken).ConfigureAwait(false))
-            is { } failure)
-        {
-            return new L1Result<SlotOnL1>.Failed(failure);
-        }
+        await found.WatchAsync(client, context.Rollup, deploymentBlock, cancellationToken).ConfigureAwait(false);
+        found.Penalties = await Penalties.ReadAsync(client, context.Rollup, cancellationToken).ConfigureAwait(false);
+        UInt256 tip = await client.GetPriorityFeeAsync(cancellationToken).ConfigureAwait(false);
+        found.GasPrice = found.View.Head.BaseFeePerGas + tip;
 
         CheckpointReader reader = new(client, blobs, new SigningDomains(context), deployed.Clock.EpochSlots);
         foreach (PostedCheckpoint posted in found._posted)
@@ -92,50 +90,34 @@ public sealed class SlotOnL1
             }
         }
 
-        return new L1Result<SlotOnL1>.Ok(found);
+        return found;
     }
 
     /// <summary>The last block before a time, or block 0. An endpoint may have dropped old blocks.</summary>
-    private static async Task<L1Result<ulong>> FindBlockAsync(
+    private static async Task<ulong> FindBlockAsync(
         IL1Client client, ulong timestamp, ulong head, CancellationToken cancellationToken)
     {
         (ulong low, ulong high) = (0, head);
         while (low < high)
         {
             ulong middle = high - ((high - low) / 2);
-            if (!(await client.GetBlockAsync(BlockTag.Of(middle), cancellationToken).ConfigureAwait(false))
-                .TryGet(out L1Block? block, out L1Failure? failure))
-            {
-                return new L1Result<ulong>.Failed(failure);
-            }
+            L1Block? block = await client.GetBlockAsync(BlockTag.Of(middle), cancellationToken).ConfigureAwait(false);
 
             (low, high) = block is null || block.Timestamp < timestamp ? (middle, high) : (low, middle - 1);
         }
 
-        return new L1Result<ulong>.Ok(low);
+        return low;
     }
 
-    private async Task<L1Failure?> WatchAsync(
-        IL1Client client, Address rollup, ulong? deploymentBlock, CancellationToken token)
+    private async Task WatchAsync(IL1Client client, Address rollup, ulong? deploymentBlock, CancellationToken token)
     {
-        if (!(await client.GetHeadAsync(token).ConfigureAwait(false))
-            .TryGet(out L1Block? head, out L1Failure? failure))
-        {
-            return failure;
-        }
-
+        L1Block head = await client.GetHeadAsync(token).ConfigureAwait(false);
         RollupClock clock = Deployed.Clock;
         ulong earliest = clock.GenesisTime - Math.Min(clock.GenesisTime, BeforeGenesis);
         ulong from = clock.StartOf(_slot) - Math.Min(clock.StartOf(_slot), SlotsAhead * clock.SlotDuration);
-        L1Result<ulong> origin = deploymentBlock is { } known
-            ? new L1Result<ulong>.Ok(known)
-            : await FindBlockAsync(client, earliest, head.Number, token).ConfigureAwait(false);
-        if (!origin.TryGet(out ulong deployment, out failure)
-            || !(await FindBlockAsync(client, from, head.Number, token).ConfigureAwait(false))
-                .TryGet(out ulong first, out failure))
-        {
-            return failure;
-        }
+        ulong deployment =
+            deploymentBlock ?? await FindBlockAsync(client, earliest, head.Number, token).ConfigureAwait(false);
+        ulong first = await FindBlockAsync(client, from, head.Number, token).ConfigureAwait(false);
 
         Hash256 firstParent = Deployed.FirstParent;
         WatcherOptions options = new() { Rollup = rollup, GenesisHash = firstParent, DeploymentBlock = deployment };
@@ -143,12 +125,7 @@ public sealed class SlotOnL1
         RollupWatcher watcher = new(client, options with { FirstBlock = first });
         do
         {
-            if (!(await watcher.PollAsync(token).ConfigureAwait(false))
-                .TryGet(out ImmutableArray<WatchStep> steps, out failure))
-            {
-                return failure;
-            }
-
+            ImmutableArray<WatchStep> steps = await watcher.PollAsync(token).ConfigureAwait(false);
             foreach (WatchStep.Added added in steps.OfType<WatchStep.Added>())
             {
                 Observe(added.Block);
@@ -161,21 +138,6 @@ public sealed class SlotOnL1
         {
             Standing = null;
         }
-
-        return null;
-    }
-
-    private async Task<L1Failure?> ReadPricesAsync(IL1Client client, Address rollup, CancellationToken token)
-    {
-        if (!(await Penalties.ReadAsync(client, rollup, token).ConfigureAwait(false))
-                .TryGet(out Penalties? penalties, out L1Failure? failure)
-            || !(await client.GetPriorityFeeAsync(token).ConfigureAwait(false)).TryGet(out UInt256 tip, out failure))
-        {
-            return failure;
-        }
-
-        (Penalties, GasPrice) = (penalties, View.Head.BaseFeePerGas + tip);
-        return null;
     }
 
     private void Observe(WatchedBlock block)

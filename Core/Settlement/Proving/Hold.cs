@@ -102,10 +102,9 @@ internal sealed class Hold(ProverAccount account, Address rollup, string folder)
     private async Task<ulong?> FindTimeAsync(Hash256 transaction, CancellationToken token)
     {
         IL1Client client = account.Sender.Client;
-        return (await client.GetReceiptAsync(transaction, token).ConfigureAwait(false)).OrThrow()
+        return await client.GetReceiptAsync(transaction, token).ConfigureAwait(false)
             is { Succeeded: true } receipt
-            ? (await client.GetBlockAsync(BlockTag.Of(receipt.BlockNumber), token).ConfigureAwait(false))
-                .OrThrow()?.Timestamp
+            ? (await client.GetBlockAsync(BlockTag.Of(receipt.BlockNumber), token).ConfigureAwait(false))?.Timestamp
             : null;
     }
 }

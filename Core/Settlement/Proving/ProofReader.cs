@@ -27,6 +27,18 @@ public sealed class ProofReader(IL1Client client, Address rollup)
     /// <returns>The terms.</returns>
     public async Task<ProvingTerms> ReadTermsAsync(CancellationToken cancellationToken = default)
     {
+        try
+        {
+            return _known = await AskTermsAsync(cancellationToken).ConfigureAwait(false);
+        }
+        catch (L1Exception exception) when (exception.Failure is L1Failure.WrongVersion)
+        {
+            throw new IOException(Malformed);
+        }
+    }
+
+    private async Task<ProvingTerms> AskTermsAsync(CancellationToken cancellationToken)
+    {
         PinnedViews views = new(client, rollup, BlockTag.Latest, cancellationToken);
         Bytes word = await views.CallAsync(RollupCalls.Query("verifier")).ConfigureAwait(false);
         Address verifier = new AbiReader(word.Span).Address();
@@ -34,7 +46,7 @@ public sealed class ProofReader(IL1Client client, Address rollup)
         StandbyRole role = await StandbyRole.ReadAsync(views, rules).ConfigureAwait(false);
         ProverSet provers = await ProversOfAsync(verifier).ConfigureAwait(false);
         ProverSet reserve = await ProversOfAsync(role.Verifier).ConfigureAwait(false);
-        ProvingTerms terms = new(
+        return new ProvingTerms(
             verifier,
             provers.Provers,
             (int)provers.Threshold,
@@ -51,8 +63,6 @@ public sealed class ProofReader(IL1Client client, Address rollup)
                     Set = reserve,
                 },
         };
-        return _known = views.Result(terms).TryGet(out _, out L1Failure? failure) ? terms
-            : throw new IOException(failure is L1Failure.WrongVersion ? Malformed : failure.Message);
 
         // A verifier's provers never change. One that has shown none is asked again, since the endpoint may lag.
         async Task<ProverSet> ProversOfAsync(Address one) =>
@@ -114,7 +124,7 @@ public sealed class ProofReader(IL1Client client, Address rollup)
         Decode(
             await CallAsync(rollup, RollupCalls.Query("closeDelay"), token).ConfigureAwait(false),
             static (ref reader) => reader.UInt64()),
-        (await Revocations.ReadAsync(client, rollup, token).ConfigureAwait(false)).OrThrow().LastTime);
+        (await Revocations.ReadAsync(client, rollup, token).ConfigureAwait(false)).LastTime);
 
     /// <summary>The hash of the last checkpoint of the proof that covers a checkpoint; null for none.</summary>
     internal async Task<Hash256?> FindProofEndAsync(ulong number, CancellationToken token) =>
@@ -201,10 +211,8 @@ public sealed class ProofReader(IL1Client client, Address rollup)
     /// <summary>Returns null if the call reverts.</summary>
     private async Task<Bytes?> CallAsync(Address contract, Bytes data, CancellationToken token)
     {
-        L1Result<CallOutcome> result = await client
+        CallOutcome result = await client
             .CallAsync(new L1Call(contract, data), BlockTag.Latest, token).ConfigureAwait(false);
-        return result.TryGet(out CallOutcome? outcome, out L1Failure? failure)
-            ? (outcome as CallOutcome.Returned)?.Data
-            : throw new IOException(failure.Message);
+        return (result as CallOutcome.Returned)?.Data;
     }
 }

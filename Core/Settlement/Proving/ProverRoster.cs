@@ -54,7 +54,7 @@ internal sealed class ProverRoster(IL1Client client, ulong l1ChainId, Address ro
             all.Add(new(
                 prover,
                 terms.Set.IsSecond(place),
-                (await client.GetBalanceAsync(prover, BlockTag.Latest, token).ConfigureAwait(false)).OrThrow(),
+                await client.GetBalanceAsync(prover, BlockTag.Latest, token).ConfigureAwait(false),
                 endorsed,
                 drops.FirstOrDefault(drop => drop.Number > endorsed && own.Contains(drop.Hash))?.Number));
         }
@@ -77,8 +77,7 @@ internal sealed class ProverRoster(IL1Client client, ulong l1ChainId, Address ro
 
         // A sole prover approves nothing.
         ImmutableArray<L1Log> logs = terms.Provers.Length < 2 || from > view.Head.Number ? []
-            : (await client.GetLogsAsync(new(terms.Verifier, from, view.Head.Number), token).ConfigureAwait(false))
-                .OrThrow();
+            : await client.GetLogsAsync(new(terms.Verifier, from, view.Head.Number), token).ConfigureAwait(false);
         _approvals.RemoveAll(log => log.BlockNumber < oldest || log.BlockNumber >= from);
         _approvals.AddRange(logs.Where(static log => log.Topics is [var topic, _, _] && topic == Approved));
         _readBefore = view.FirmNumber;

@@ -36,7 +36,7 @@ internal sealed class UnchallengedProofs(StoredWatcher watcher, CheckpointReader
         }
 
         L1Block final = view.Blocks.FirstOrDefault(block => block.Number == height)
-            ?? (await watcher.Client.GetBlockAsync(BlockTag.Of(height), token).ConfigureAwait(false)).OrThrow()
+            ?? await watcher.Client.GetBlockAsync(BlockTag.Of(height), token).ConfigureAwait(false)
             ?? throw new IOException($"L1 lacks its final block {height}.");
         ProofReader proofs = new(watcher.Client, watcher.Options.Rollup);
         ulong last =

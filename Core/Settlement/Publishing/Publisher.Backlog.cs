@@ -32,7 +32,7 @@ public sealed partial class Publisher
             && (key is null || _managers.Any(manager => manager.Address == key)));
 
     /// <summary>Simulates a call with blobs at L1's head.</summary>
-    internal Task<L1Result<CallOutcome>> SimulateAsync(
+    internal Task<CallOutcome> SimulateAsync(
         Bytes calldata, ImmutableArray<Hash256> blobs, WatcherView view, CancellationToken cancellationToken) =>
         _client.CallAsync(CallOf(calldata, blobs), BlockTag.Of(view.Head.Number), cancellationToken);
 
@@ -138,19 +138,14 @@ public sealed partial class Publisher
             HasNonce(timely.Checkpoint) && !Policy.HasExpired(timely.Job, view.Head);
 
         /// <summary>Sends the postings of the chain, and cancels all others.</summary>
-        private async Task<bool> CheckPostingsAsync()
+        private async Task CheckPostingsAsync()
         {
             HashSet<Hash256> valid = [.. Chain.Transactions.Select(static queued => queued.Job.Checkpoint)];
             QueuedPublication? first = Chain.Transactions.FirstOrDefault(static queued => queued.Part is null);
             if (first?.Posting is { } posting)
             {
-                L1Result<CallOutcome> result = await owner
+                CallOutcome outcome = await owner
                     .SimulateAsync(posting.Calldata, posting.Blobs, view, cancellationToken).ConfigureAwait(false);
-                if (!result.TryGet(out CallOutcome? outcome, out _failure))
-                {
-                    return false;
-                }
-
                 if (outcome is not CallOutcome.Reverted reverted)
                 {
                     await EstimateAsync(first, posting).ConfigureAwait(false);
@@ -173,7 +168,6 @@ public sealed partial class Publisher
                 from queued in _ledger.Queue
                 where queued.Posting is not null && !valid.Contains(queued.Job.Checkpoint)
                 select queued.Job.Checkpoint);
-            return true;
         }
 
         /// <summary>Whether a transaction is a part of a posting, and is in no block of L1's present chain.</summary>
@@ -188,8 +182,8 @@ public sealed partial class Publisher
         {
             L1Call call = owner.CallOf(posting.Calldata, posting.Blobs);
             if (!Begun().Contains(first.Checkpoint)
-                && (await owner._client.EstimateGasAsync(call, cancellationToken).ConfigureAwait(false))
-                    .TryGet(out ulong gas, out _))
+                && await owner._client.EstimateGasAsync(call, cancellationToken).OrNullAsync().ConfigureAwait(false)
+                    is { } gas)
             {
                 _estimates[first.Checkpoint] =
                     GasLimits.WithMargin(gas, isCreation: false, view.Head.Fork, view.Head.GasLimit);

@@ -116,51 +116,51 @@ public sealed partial class Publisher : IDisposable
 
         public async Task<PublisherTick> RunAsync()
         {
-            if (await HandOverAsync().ConfigureAwait(false) && await PrepareAsync().ConfigureAwait(false)
-                && await SimulateAllAsync().ConfigureAwait(false) && await CheckPostingsAsync().ConfigureAwait(false))
+            try
             {
-                Dictionary<Address, ImmutableArray<PublicationJob>> shares = Share();
-                foreach (TransactionManager manager in owner._managers)
+                if (await HandOverAsync().ConfigureAwait(false))
                 {
-                    if (_failure is not null || _isConflict)
+                    await PrepareAsync().ConfigureAwait(false);
+                    await SimulateAllAsync().ConfigureAwait(false);
+                    await CheckPostingsAsync().ConfigureAwait(false);
+                    Dictionary<Address, ImmutableArray<PublicationJob>> shares = Share();
+                    foreach (TransactionManager manager in owner._managers)
                     {
-                        break;
-                    }
+                        if (_failure is not null || _isConflict)
+                        {
+                            break;
+                        }
 
-                    await RunLaneAsync(manager, shares[manager.Address]).ConfigureAwait(false);
+                        await RunLaneAsync(manager, shares[manager.Address]).ConfigureAwait(false);
+                    }
                 }
+            }
+            catch (L1Exception exception)
+            {
+                // The lanes that have run have their outcomes and alarms all the same.
+                _failure = exception.Failure;
             }
 
             return new PublisherTick(_outcomes.ToImmutable(), _alarms.ToImmutable(), _failure, _isConflict);
         }
 
         /// <summary>Reads prices and balances.</summary>
-        private async Task<bool> PrepareAsync()
+        private async Task PrepareAsync()
         {
-            L1Result<MarketFees> fees =
-                await owner._market.ReadAsync(view.Head, hasBlobs: true, Policy.L1BlockTime, cancellationToken).ConfigureAwait(false);
-            if (!fees.TryGet(out _market, out _failure))
-            {
-                return false;
-            }
-
+            _market = await owner._market.ReadAsync(view.Head, hasBlobs: true, Policy.L1BlockTime, cancellationToken)
+                .ConfigureAwait(false);
             owner._lastMarket = new(_market);
             foreach (TransactionManager manager in owner._managers)
             {
-                L1Result<UInt256> balance = await owner._client.GetBalanceAsync(manager.Address, BlockTag.Of(view.Head.Number), cancellationToken).ConfigureAwait(false);
-                if (!balance.TryGet(out UInt256 wei, out _failure))
-                {
-                    return false;
-                }
-
+                UInt256 wei = await owner._client
+                    .GetBalanceAsync(manager.Address, BlockTag.Of(view.Head.Number), cancellationToken)
+                    .ConfigureAwait(false);
                 Watch(manager.Address, wei, _ledger.LaneOf(manager.Address).Items.Count(item => item.Inclusion is null));
             }
-
-            return true;
         }
 
         /// <summary>Finds out which publications the contract has, would take, or would never take.</summary>
-        private async Task<bool> SimulateAllAsync()
+        private async Task SimulateAllAsync()
         {
             HashSet<Hash256> included = [.. _ledger.Lanes.SelectMany(lane => lane.Items).Where(item => item.Inclusion is { Succeeded: true }).Select(item => item.Job.Checkpoint)];
             HashSet<Hash256> begun = Begun();
@@ -177,10 +177,9 @@ public sealed partial class Publisher : IDisposable
                     held.Add(checkpoint);
                 }
                 else if (!included.Contains(checkpoint) && ParentOf(queued) is { } parent
-                    && view.Head.Timestamp + Policy.L1BlockTime >= queued.NotBefore && !Policy.HasExpired(queued.Job, view.Head)
-                    && !await SimulateAsync(queued, parent, begun.Contains(checkpoint)).ConfigureAwait(false))
+                    && view.Head.Timestamp + Policy.L1BlockTime >= queued.NotBefore && !Policy.HasExpired(queued.Job, view.Head))
                 {
-                    return false;
+                    await SimulateAsync(queued, parent, begun.Contains(checkpoint)).ConfigureAwait(false);
                 }
             }
 
@@ -206,13 +205,12 @@ public sealed partial class Publisher : IDisposable
             {
                 Array.ForEach(parts, part => _estimates[part.Job.Checkpoint] = gas);
             }
-
-            return true;
         }
 
         /// <summary>Where the endpoint gives no estimate, the table of <see cref="JobOf"/> serves.</summary>
         private async Task<ulong?> EstimateAsync(QueuedPublication queued, TransactionManager manager, L1Request request) =>
-            (await manager.EstimateAsync(request, view.Head, cancellationToken).ConfigureAwait(false)).TryGet(out ulong gas, out _)
+            await manager.EstimateAsync(request, view.Head, cancellationToken).OrNullAsync()
+                .ConfigureAwait(false) is { } gas
                 ? _estimates[queued.Job.Checkpoint] = gas
                 : null;
 
@@ -234,20 +232,20 @@ public sealed partial class Publisher : IDisposable
             : view.State.Pending.Record.PayloadHash == queued.Parent ? view.State.Pending
             : null;
 
-        private async Task<bool> SimulateAsync(QueuedPublication queued, PostedCheckpoint parent, bool isBegun)
+        private async Task SimulateAsync(QueuedPublication queued, PostedCheckpoint parent, bool isBegun)
         {
             // Not even simulated: whoever sees the proposer's signature can post it.
             if (owner._options.Calls?.Refuse(view.State, queued.Job.Slot, queued.Job.Checkpoint, queued.Parent)
                 is { } reserved)
             {
                 _alarms.Add(new LaneAlarm.Refused(queued.Job.Slot, reserved));
-                return true;
+                return;
             }
 
             if (await owner.Queue.FindAsync(queued.Job.Checkpoint, cancellationToken).ConfigureAwait(false) is not { } payload)
             {
                 _alarms.Add(new LaneAlarm.PayloadMissing(queued.Job.Slot));
-                return true;
+                return;
             }
 
             BlobSidecar sidecar = await SidecarAsync(queued.Job.Checkpoint, payload).ConfigureAwait(false);
@@ -255,12 +253,9 @@ public sealed partial class Publisher : IDisposable
             // Some nodes want to see the money for the blobs also in a simulation.
             TransactionManager richest = owner._managers.MaxBy(manager => owner._keys[manager.Address].Balance)!;
             L1Request request = new(owner._options.Rollup, payload.Calldata(parent.Record.BlobsHash)) { Sidecar = sidecar };
-            L1Result<CallOutcome> result = await owner._client.CallAsync(request.ToCall(richest.Address), BlockTag.Of(view.Head.Number), cancellationToken).ConfigureAwait(false);
-            if (!result.TryGet(out CallOutcome? outcome, out _failure))
-            {
-                return false;
-            }
-
+            CallOutcome outcome = await owner._client
+                .CallAsync(request.ToCall(richest.Address), BlockTag.Of(view.Head.Number), cancellationToken)
+                .ConfigureAwait(false);
             if (outcome is not CallOutcome.Reverted reverted)
             {
                 if (!isBegun)
@@ -269,7 +264,7 @@ public sealed partial class Publisher : IDisposable
                 }
 
                 _ready.Add(queued.Job.Checkpoint);
-                return true;
+                return;
             }
 
             ContractError? error = ContractArtifact.Rollup.Explain(reverted.Data);
@@ -277,7 +272,7 @@ public sealed partial class Publisher : IDisposable
             // Its other blobs are on their way.
             if (error?.Name == "BlobsNotPosted" && payload.Parts > 0)
             {
-                return true;
+                return;
             }
 
             // The newest block is before the slot, the next one is in it; or was to be, and was not: the same is not paid for twice.
@@ -297,8 +292,6 @@ public sealed partial class Publisher : IDisposable
             {
                 _alarms.Add(new LaneAlarm.Refused(queued.Job.Slot, $"in a simulation, {error?.ToString() ?? reverted.Message}"));
             }
-
-            return true;
         }
 
         /// <summary>Gives each publication that has no nonce yet to a key: one with nothing in flight first, then the one with the most money.</summary>
@@ -369,12 +362,8 @@ public sealed partial class Publisher : IDisposable
                 return;
             }
 
-            L1Result<ulong> nonce = await owner._client.GetNonceAsync(manager.Address, BlockTag.Of(view.Head.Number), cancellationToken).ConfigureAwait(false);
-            if (!nonce.TryGet(out ulong next, out _failure))
-            {
-                return;
-            }
-
+            ulong next = await owner._client
+                .GetNonceAsync(manager.Address, BlockTag.Of(view.Head.Number), cancellationToken).ConfigureAwait(false);
             LaneView laneView = new(
                 view.Head, view.FirmNumber, next, owner._keys[manager.Address].Balance, _market, [], [.. _posted],
                 waiting)
@@ -391,7 +380,9 @@ public sealed partial class Publisher : IDisposable
         private async Task<ulong> ReadPendingNonceAsync(LaneState lane, ulong next) =>
             _ledger.Queue.Any(static queued => queued is not { Part: null, Posting: null })
                 && lane.Items.Any(item => item.Nonce >= next)
-                && (await owner._client.GetNonceAsync(lane.Publisher, BlockTag.Pending, cancellationToken).ConfigureAwait(false)).TryGet(out ulong pending, out _) ? pending : 0;
+                ? await owner._client.GetNonceAsync(lane.Publisher, BlockTag.Pending, cancellationToken)
+                    .OrDefaultAsync().ConfigureAwait(false)
+                : 0;
 
         public LaneState LaneOf(Address key) => _ledger.LaneOf(key);
 

@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
-using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Primitives;
 
@@ -22,28 +21,17 @@ public sealed class ProvenCheckpointReader(IL1Client client, Address rollup, Rol
     /// <param name="above">Number of a checkpoint: it and those before it are left out.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <returns>The checkpoints, oldest first; those are left out whose events are older than the first block.</returns>
-    public async Task<L1Result<ImmutableArray<ProvenCheckpoint>>> ReadAsync(ulong searchFrom, ulong above = 0, CancellationToken cancellationToken = default)
+    public async Task<ImmutableArray<ProvenCheckpoint>> ReadAsync(ulong searchFrom, ulong above =
+        0, CancellationToken cancellationToken = default)
     {
-        if (!(await client.GetHeadAsync(cancellationToken).ConfigureAwait(false))
-            .TryGet(out L1Block? head, out L1Failure? failure))
-        {
-            return new L1Result<ImmutableArray<ProvenCheckpoint>>.Failed(failure);
-        }
+        L1Block head = await client.GetHeadAsync(cancellationToken).ConfigureAwait(false);
 
-        await foreach (L1Result<ImmutableArray<L1Log>> range in LogSearch
+        await foreach (ImmutableArray<L1Log> logs in LogSearch
             .BackwardsAsync(client, rollup, searchFrom, head.Number, cancellationToken).ConfigureAwait(false))
         {
-            if (!range.TryGet(out ImmutableArray<L1Log> logs, out failure))
-            {
-                return new L1Result<ImmutableArray<ProvenCheckpoint>>.Failed(failure);
-            }
-
             for (int i = logs.Length - 1; i >= 0; i--)
             {
-                if (await TakeAsync(RollupEvent.Read(logs[i]), above, cancellationToken).ConfigureAwait(false) is { } unread)
-                {
-                    return new L1Result<ImmutableArray<ProvenCheckpoint>>.Failed(unread);
-                }
+                await TakeAsync(RollupEvent.Read(logs[i]), above, cancellationToken).ConfigureAwait(false);
             }
 
             if (IsComplete)
@@ -55,11 +43,8 @@ public sealed class ProvenCheckpointReader(IL1Client client, Address rollup, Rol
         ImmutableArray<ProvenCheckpoint>.Builder found = ImmutableArray.CreateBuilder<ProvenCheckpoint>();
         foreach ((ulong number, CheckpointRecord record) in _records)
         {
-            if (!(await ContractWord.ReadAsync(client, rollup, RollupCalls.Query("latePublishers", record.Hash()), cancellationToken).ConfigureAwait(false)).TryGet(out Hash256? late, out failure))
-            {
-                return new L1Result<ImmutableArray<ProvenCheckpoint>>.Failed(failure);
-            }
-
+            Hash256? late =
+                await ContractWord.ReadAsync(client, rollup, RollupCalls.Query("latePublishers", record.Hash()), cancellationToken).ConfigureAwait(false);
             if (_committees.TryGetValue(EpochOf(record), out Committee? committee))
             {
                 found.Add(new ProvenCheckpoint(
@@ -67,30 +52,28 @@ public sealed class ProvenCheckpointReader(IL1Client client, Address rollup, Rol
             }
         }
 
-        return new L1Result<ImmutableArray<ProvenCheckpoint>>.Ok(found.ToImmutable());
+        return found.ToImmutable();
     }
 
     private bool IsComplete => _hasAll && _records.Values.All(record => _committees.ContainsKey(EpochOf(record)));
 
     private ulong EpochOf(CheckpointRecord record) => clock.EpochOf(record.Slot);
 
-    private async Task<L1Failure?> TakeAsync(RollupEvent? read, ulong above, CancellationToken cancellationToken)
+    private async Task TakeAsync(RollupEvent? read, ulong above, CancellationToken cancellationToken)
     {
         switch (read)
         {
             case RollupEvent.CommitteeDrawn drawn when Committee.Of(drawn.Epoch, drawn.Members, drawn.Seed) is CommitteeResult.Formed formed:
                 _committees.TryAdd(drawn.Epoch, formed.Committee);
-                return null;
+                break;
             case RollupEvent.CheckpointProposed posted when posted.Number <= above:
                 _hasAll = true;
-                return null;
+                break;
             case RollupEvent.CheckpointProposed posted
                 when !_hasAll && !posted.Record.IsInsideBatch && !_records.ContainsKey(posted.Number):
-                if (!(await ContractWord.ReadAsync(client, rollup, RollupCalls.Query("provenHash", posted.Number), cancellationToken).ConfigureAwait(false)).TryGet(out Hash256? kept, out L1Failure? failure))
-                {
-                    return failure;
-                }
-
+                Hash256? kept = await ContractWord
+                    .ReadAsync(client, rollup, RollupCalls.Query("provenHash", posted.Number), cancellationToken)
+                    .ConfigureAwait(false);
                 if (kept == posted.Record.Hash())
                 {
                     _records.Add(posted.Number, posted.Record);
@@ -98,9 +81,7 @@ public sealed class ProvenCheckpointReader(IL1Client client, Address rollup, Rol
 
                 // The contract forgets the oldest first: below one that it does not know any more there is nothing.
                 _hasAll = kept is null or { IsZero: true } && _records.Count > 0 && posted.Number < _records.Keys.First();
-                return null;
-            default:
-                return null;
+                break;
         }
     }
 }

@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using Cloud.L1.Abi;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
-using Cloud.L1.JsonRpc;
 using Cloud.L1.Sending;
 using Cloud.Protocol.Primitives;
 
@@ -33,11 +32,14 @@ public sealed class PublicationFund(L1Sender sender, IL1Client client)
     /// <param name="fund">The fund.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <returns>The rollup; null for an address that is no fund.</returns>
-    public static async Task<L1Result<Address?>> FindRollupAsync(IL1Client client, Address fund, CancellationToken cancellationToken = default)
+    public static async Task<Address?> FindRollupAsync(IL1Client client, Address fund, CancellationToken cancellationToken =
+        default)
     {
         ArgumentNullException.ThrowIfNull(client);
-        return (await ContractWord.ReadAsync(client, fund, ContractArtifact.PublicationFund.Selector("rollup"), cancellationToken).ConfigureAwait(false))
-            .Map(static word => new L1Result<Address?>.Ok(word is { } found ? ContractWord.ToAddress(in found) : null));
+        Bytes call = ContractArtifact.PublicationFund.Selector("rollup");
+        return await ContractWord.ReadAsync(client, fund, call, cancellationToken).ConfigureAwait(false) is { } found
+            ? ContractWord.ToAddress(in found)
+            : null;
     }
 
     /// <summary>Has the fund pay for checkpoints, whoever posted them. What was paid already costs nothing.</summary>

@@ -33,10 +33,16 @@ public sealed class RewardCollector(PublicationFund funds, IL1Client client, Rew
         }
 
         ProvenCheckpointReader reader = new(client, options.Rollup, options.Clock);
-        if (!(await reader.ReadAsync(options.DeploymentBlock, _collected, cancellationToken).ConfigureAwait(false)).TryGet(out ImmutableArray<ProvenCheckpoint> found, out L1Failure? failure))
+        ImmutableArray<ProvenCheckpoint> found;
+        try
+        {
+            found =
+                await reader.ReadAsync(options.DeploymentBlock, _collected, cancellationToken).ConfigureAwait(false);
+        }
+        catch (L1Exception exception)
         {
             _retries.Failed();
-            return ([], failure.Message);
+            return ([], exception.Message);
         }
 
         ProvenCheckpoint[] own = [.. found.Where(checkpoint => options.IsOwn(checkpoint.Publisher))];

@@ -41,22 +41,18 @@ public sealed record DeployedRollup(Hash256 GenesisHash, RollupClock Clock, Addr
     /// <param name="client">L1.</param>
     /// <param name="rollup">The rollup contract.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
-    /// <returns>Its values; or why there are none, such as a contract that is no rollup.</returns>
-    public static async Task<L1Result<DeployedRollup>> ReadAsync(IL1Client client, Address rollup, CancellationToken cancellationToken = default)
+    /// <exception cref="L1Exception">L1 does not answer, or the contract is no rollup.</exception>
+    public static async Task<DeployedRollup> ReadAsync(IL1Client client, Address rollup, CancellationToken cancellationToken =
+        default)
     {
         ArgumentNullException.ThrowIfNull(client);
         Hash256[] words = new Hash256[Functions.Length];
         for (int i = 0; i < Functions.Length; i++)
         {
-            L1Result<Hash256?> read = await ContractWord.ReadAsync(client, rollup, RollupCalls.Query(Functions[i]), cancellationToken).ConfigureAwait(false);
-            if (!read.TryGet(out Hash256? word, out L1Failure? failure) && failure is not null)
-            {
-                return new L1Result<DeployedRollup>.Failed(failure);
-            }
-
+            Hash256? word = await ContractWord.ReadAsync(client, rollup, RollupCalls.Query(Functions[i]), cancellationToken).ConfigureAwait(false);
             if (word is null || (i == 0 && ToUInt64(word.Value) is < RollupCalls.OldestVersion or > RollupCalls.Version))
             {
-                return new L1Result<DeployedRollup>.Failed(new L1Failure.WrongVersion(rollup, RollupCalls.Version, i == 0 && word is { } got ? ToUInt64(got) : null));
+                throw new L1Exception(new L1Failure.WrongVersion(rollup, RollupCalls.Version, i == 0 && word is { } got ? ToUInt64(got) : null));
             }
 
             words[i] = word.Value;
@@ -64,20 +60,14 @@ public sealed record DeployedRollup(Hash256 GenesisHash, RollupClock Clock, Addr
 
         RollupClock clock = new(ToUInt64(words[2]), (uint)ToUInt64(words[3]), (uint)ToUInt64(words[4]), (uint)ToUInt64(words[5]), (uint)ToUInt64(words[6]), (uint)ToUInt64(words[7]));
         Address verifier = ContractWord.ToAddress(words[8]);
-        L1Result<Hash256?> threshold = await ContractWord.ReadAsync(client, verifier, Verify("threshold"), cancellationToken).ConfigureAwait(false);
-        if (!threshold.TryGet(out Hash256? needed, out L1Failure? failed) && failed is not null)
-        {
-            return new L1Result<DeployedRollup>.Failed(failed);
-        }
-
+        Hash256? needed = await ContractWord.ReadAsync(client, verifier, Verify("threshold"), cancellationToken)
+            .ConfigureAwait(false);
         ImmutableArray<Address>.Builder provers = ImmutableArray.CreateBuilder<Address>();
         while (needed is not null && provers.Count < MaxProvers)
         {
-            L1Result<Hash256?> prover = await ContractWord.ReadAsync(client, verifier, Verify("provers", (ulong)provers.Count), cancellationToken).ConfigureAwait(false);
-            if (!prover.TryGet(out Hash256? word, out failed) && failed is not null)
-            {
-                return new L1Result<DeployedRollup>.Failed(failed);
-            }
+            Hash256? word = await ContractWord
+                .ReadAsync(client, verifier, Verify("provers", (ulong)provers.Count), cancellationToken)
+                .ConfigureAwait(false);
 
             // Behind the last one the call reverts.
             if (word is null)
@@ -93,8 +83,9 @@ public sealed record DeployedRollup(Hash256 GenesisHash, RollupClock Clock, Addr
             {
                 Version = ToUInt64(words[0]),
             };
-        return (await GenesisRecord.ReadAsync(client, rollup, deployed.Rules, cancellationToken).ConfigureAwait(false))
-            .Map<DeployedRollup>(record => new L1Result<DeployedRollup>.Ok(deployed with { GenesisRecord = record }));
+        GenesisRecord? record =
+            await GenesisRecord.ReadAsync(client, rollup, deployed.Rules, cancellationToken).ConfigureAwait(false);
+        return deployed with { GenesisRecord = record };
     }
 
     private static ImmutableArray<string> Functions { get; } =

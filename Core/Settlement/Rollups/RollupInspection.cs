@@ -49,45 +49,43 @@ public sealed record RollupInspection(
     /// <param name="checkpoints">Newest checkpoints to read, from 0.</param>
     /// <param name="searchFrom">First L1 block that is searched for the committee's members.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
-    /// <returns>What it holds; or why that is not known.</returns>
-    public static async Task<L1Result<RollupInspection>> ReadAsync(IL1Client client, Address rollup, int checkpoints, ulong searchFrom, CancellationToken cancellationToken = default)
+    /// <returns>What it holds.</returns>
+    public static async Task<RollupInspection> ReadAsync(IL1Client client, Address rollup, int checkpoints, ulong searchFrom, CancellationToken cancellationToken =
+        default)
     {
         ArgumentNullException.ThrowIfNull(client);
         ArgumentOutOfRangeException.ThrowIfNegative(checkpoints);
-        try
+        L1Block head = await client.GetHeadAsync(cancellationToken).ConfigureAwait(false);
+        Reading reading = new(client, rollup, head, cancellationToken);
+        DeployedRollup deployed =
+            await DeployedRollup.ReadAsync(client, rollup, cancellationToken).ConfigureAwait(false);
+        ImmutableArray<(string, UInt256)>.Builder parameters = ImmutableArray.CreateBuilder<(string, UInt256)>();
+        foreach (string name in NamesOf(deployed.Rules))
         {
-            Reading reading = new(client, rollup, await HeadAsync(client, cancellationToken).ConfigureAwait(false), cancellationToken);
-            DeployedRollup deployed = Require(await DeployedRollup.ReadAsync(client, rollup, cancellationToken).ConfigureAwait(false));
-            ImmutableArray<(string, UInt256)>.Builder parameters = ImmutableArray.CreateBuilder<(string, UInt256)>();
-            foreach (string name in NamesOf(deployed.Rules))
-            {
-                parameters.Add((name, await reading.NumberAsync(RollupCalls.Query(name)).ConfigureAwait(false)));
-            }
+            parameters.Add((name, await reading.NumberAsync(RollupCalls.Query(name)).ConfigureAwait(false)));
+        }
 
-            RollupTips tips = RollupTips.Read(await reading.CallAsync(RollupCalls.Query("tips")).ConfigureAwait(false)) ?? throw new Unreadable(Wrong(rollup));
-            ImmutableArray<(ulong, Hash256)> ring = await reading.RingAsync(tips, checkpoints).ConfigureAwait(false);
-            ulong count = (ulong)await reading.NumberAsync(RollupCalls.Query("validatorCount")).ConfigureAwait(false);
-            ImmutableArray<Validator> validators = await reading.ValidatorsAsync(count).ConfigureAwait(false);
-            ulong? epoch = deployed.Clock.EpochAt(reading.Head.Timestamp);
-            Hash256 commitment = epoch is { } current ? await reading.WordAsync(RollupCalls.Query("committees", current)).ConfigureAwait(false) : default;
-            return new L1Result<RollupInspection>.Ok(new RollupInspection(
-                reading.Head.Number,
-                deployed,
-                parameters.ToImmutable(),
-                deployed.Clock.SlotAt(reading.Head.Timestamp),
-                epoch,
-                tips,
-                (ulong)await reading.NumberAsync(RollupCalls.Query("depositCount")).ConfigureAwait(false),
-                ring,
-                validators,
-                count,
-                commitment == default ? [] : await reading.CommitteeAsync(commitment, searchFrom).ConfigureAwait(false),
-                commitment));
-        }
-        catch (Unreadable unreadable)
-        {
-            return new L1Result<RollupInspection>.Failed(unreadable.Failure);
-        }
+        RollupTips tips = RollupTips.Read(await reading.CallAsync(RollupCalls.Query("tips")).ConfigureAwait(false))
+            ?? throw Wrong(rollup);
+        ImmutableArray<(ulong, Hash256)> ring = await reading.RingAsync(tips, checkpoints).ConfigureAwait(false);
+        ulong count = (ulong)await reading.NumberAsync(RollupCalls.Query("validatorCount")).ConfigureAwait(false);
+        ImmutableArray<Validator> validators = await reading.ValidatorsAsync(count).ConfigureAwait(false);
+        ulong? epoch = deployed.Clock.EpochAt(reading.Head.Timestamp);
+        Hash256 commitment = epoch is { } current ? await reading.WordAsync(RollupCalls.Query("committees", current))
+            .ConfigureAwait(false) : default;
+        return new RollupInspection(
+            reading.Head.Number,
+            deployed,
+            parameters.ToImmutable(),
+            deployed.Clock.SlotAt(reading.Head.Timestamp),
+            epoch,
+            tips,
+            (ulong)await reading.NumberAsync(RollupCalls.Query("depositCount")).ConfigureAwait(false),
+            ring,
+            validators,
+            count,
+            commitment == default ? [] : await reading.CommitteeAsync(commitment, searchFrom).ConfigureAwait(false),
+            commitment);
     }
 
     private static ImmutableArray<string> Names { get; } =
@@ -100,18 +98,8 @@ public sealed record RollupInspection(
     private static ImmutableArray<string> NamesOf(ContractRules rules) =>
         [.. Names, .. rules.TakesLocks ? NamesOfVersion2 : [], .. rules.IsGoverned ? NamesOfVersion3 : []];
 
-    private static async Task<L1Block> HeadAsync(IL1Client client, CancellationToken cancellationToken) =>
-        Require(await client.GetHeadAsync(cancellationToken).ConfigureAwait(false));
-
-    private static L1Failure.WrongVersion Wrong(Address rollup) => new(rollup, RollupCalls.Version, null);
-
-    private static T Require<T>(L1Result<T> result) => result.TryGet(out T? value, out L1Failure? failure) || failure is null ? value! : throw new Unreadable(failure);
-
-    /// <summary>Ends a reading of many calls at the first that fails; it never leaves <see cref="ReadAsync"/>.</summary>
-    private sealed class Unreadable(L1Failure failure) : Exception(failure.Message)
-    {
-        internal L1Failure Failure { get; } = failure;
-    }
+    private static L1Exception Wrong(Address rollup) =>
+        new(new L1Failure.WrongVersion(rollup, RollupCalls.Version, null));
 
     /// <summary>Calls of one contract on one block.</summary>
     private sealed class Reading(IL1Client client, Address rollup, L1Block head, CancellationToken cancellationToken)
@@ -119,14 +107,14 @@ public sealed record RollupInspection(
         internal L1Block Head => head;
 
         internal async Task<Bytes> CallAsync(Bytes call) =>
-            Require(await client.CallAsync(new L1Call(rollup, call), BlockTag.Of(head.Number), cancellationToken).ConfigureAwait(false)) is CallOutcome.Returned returned
-                ? returned.Data
-                : throw new Unreadable(Wrong(rollup));
+            await client.CallAsync(new L1Call(rollup, call), BlockTag.Of(head.Number), cancellationToken)
+                .ConfigureAwait(false)
+                is CallOutcome.Returned returned ? returned.Data : throw Wrong(rollup);
 
         internal async Task<Hash256> WordAsync(Bytes call)
         {
             Bytes data = await CallAsync(call).ConfigureAwait(false);
-            return data.Length == Hash256.Length ? new Hash256(data.Span) : throw new Unreadable(Wrong(rollup));
+            return data.Length == Hash256.Length ? new Hash256(data.Span) : throw Wrong(rollup);
         }
 
         internal async Task<UInt256> NumberAsync(Bytes call)
@@ -171,9 +159,9 @@ public sealed record RollupInspection(
         /// <summary>A committee's members stand in the event of its drawing only; it is found from the newest block backwards.</summary>
         internal async Task<ImmutableArray<Address>> CommitteeAsync(Hash256 commitment, ulong searchFrom)
         {
-            await foreach (L1Result<ImmutableArray<L1Log>> logs in LogSearch.BackwardsAsync(client, rollup, searchFrom, head.Number, cancellationToken).ConfigureAwait(false))
+            await foreach (ImmutableArray<L1Log> logs in LogSearch.BackwardsAsync(client, rollup, searchFrom, head.Number, cancellationToken).ConfigureAwait(false))
             {
-                foreach (L1Log log in Require(logs))
+                foreach (L1Log log in logs)
                 {
                     if (RollupEvent.Read(log) is RollupEvent.CommitteeDrawn drawn && drawn.Commitment == commitment)
                     {
@@ -189,7 +177,7 @@ public sealed record RollupInspection(
         {
             AbiReader reader = new(data.Span);
             Validator validator = new(address, reader.Address(), reader.UInt256());
-            return reader.Failed ? throw new Unreadable(Wrong(rollup)) : validator;
+            return reader.Failed ? throw Wrong(rollup) : validator;
         }
     }
 }

@@ -205,7 +205,7 @@ public sealed partial class RollupL1 : IL1, IDisposable
         {
             Task polled = _watcher.Polled;
             ImmutableArray<WatchStep> steps =
-                (await reader.PollAsync(cancellationToken).ConfigureAwait(false)).Require();
+                await reader.PollAsync(cancellationToken).ConfigureAwait(false);
             foreach (WatchStep step in steps)
             {
                 if (await UpdateOfAsync(step, mended, cancellationToken).ConfigureAwait(false) is not { } told)

@@ -30,23 +30,25 @@ internal sealed class EvidenceCalls(IL1Client client, Address rollup, ulong depl
     internal async Task<EvidenceCall> PrepareAsync(
         Address offender, Evidence evidence, WatcherView view, CancellationToken cancellationToken)
     {
-        if (!(await RegisteredValidator.ReadAsync(client, rollup, offender, cancellationToken).ConfigureAwait(false))
-            .TryGet(out RegisteredValidator? validator, out L1Failure? failure))
+        try
         {
-            return new EvidenceCall.Unknown(failure.Message);
-        }
+            RegisteredValidator validator =
+                await RegisteredValidator.ReadAsync(client, rollup, offender, cancellationToken).ConfigureAwait(false);
+            if (validator.Stake.IsZero)
+            {
+                return new EvidenceCall.Useless("nothing is left of its stake");
+            }
 
-        if (validator.Stake.IsZero)
+            return await MakeAsync(offender, evidence, view, cancellationToken).ConfigureAwait(false) is { } data
+                ? new EvidenceCall.Ready(data, validator)
+                : new EvidenceCall.Useless(evidence is Evidence.FalseEntry
+                    ? "the chain has not skipped the slot of the denied vote"
+                    : "the checkpoint that it conflicts with did not reach L1");
+        }
+        catch (L1Exception exception)
         {
-            return new EvidenceCall.Useless("nothing is left of its stake");
+            return new EvidenceCall.Unknown(exception.Message);
         }
-
-        return !(await MakeAsync(offender, evidence, view, cancellationToken).ConfigureAwait(false))
-                .TryGet(out Bytes? call, out failure) ? new EvidenceCall.Unknown(failure.Message)
-            : call is { } data ? new EvidenceCall.Ready(data, validator)
-            : new EvidenceCall.Useless(evidence is Evidence.FalseEntry
-                ? "the chain has not skipped the slot of the denied vote"
-                : "the checkpoint that it conflicts with did not reach L1");
     }
 
     /// <summary>Makes the call.</summary>
@@ -55,26 +57,29 @@ internal sealed class EvidenceCalls(IL1Client client, Address rollup, ulong depl
     /// <param name="view">L1.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <returns>Calldata; null where L1 has nothing that was passed by.</returns>
-    private async Task<L1Result<Bytes?>> MakeAsync(Address offender, Evidence evidence, WatcherView view, CancellationToken cancellationToken) => evidence switch
+    private async Task<Bytes?> MakeAsync(Address offender, Evidence evidence, WatcherView view, CancellationToken cancellationToken) =>
+        evidence switch
     {
-        Evidence.Equivocation equivocation => Of(RollupCalls.SlashEquivocation(
-            EquivocationPosition.Of(equivocation.Duty),
-            new EquivocatingMessage(equivocation.FirstHash, CompactSignature.From(equivocation.FirstSignature)),
-            new EquivocatingMessage(equivocation.SecondHash, CompactSignature.From(equivocation.SecondSignature)))),
+        Evidence.Equivocation equivocation => RollupCalls.SlashEquivocation(
+        EquivocationPosition.Of(equivocation.Duty),
+        new EquivocatingMessage(equivocation.FirstHash, CompactSignature.From(equivocation.FirstSignature)),
+            new EquivocatingMessage(equivocation.SecondHash, CompactSignature.From(equivocation.SecondSignature))),
         Evidence.FalseEntry entry when !new ContractRules(version).SlashesBrokenLocks =>
-            (await FindGapAsync(entry.Slot, view, cancellationToken).ConfigureAwait(false)).Map(gap => gap is null
-                ? new L1Result<Bytes?>.Ok(null)
-                : Of(SlashingCalls.SlashFalseEntry(
-                    entry.Slot, entry.CheckpointHash, CompactSignature.From(entry.Vote), entry.Entry, gap))),
-        Evidence.FalseEntry entry => Of(RollupCalls.SlashFalseEntry(entry.Slot, entry.CheckpointHash, CompactSignature.From(entry.Vote), entry.Entry)),
-        Evidence.LockPassedBy passed => (await FindPostedAsync(passed.Lock.Checkpoint, view.Head.Number, cancellationToken).ConfigureAwait(false)).Map(posted =>
-            posted is null ? new L1Result<Bytes?>.Ok(null) : Of(RollupCalls.SlashBrokenLock(
-                posted.Number, posted.Record, CompactSignature.From(VoteOf(offender, passed.Lock)), CompactSignature.From(passed.Attestation), AttestationKind.Executed, passed.Later, passed.Below))),
-        Evidence.SkippedCommit skipped => Of(CallOf(skipped)),
+            await FindGapAsync(entry.Slot, view, cancellationToken).ConfigureAwait(false) is { } gap
+                ? SlashingCalls.SlashFalseEntry(
+                    entry.Slot, entry.CheckpointHash, CompactSignature.From(entry.Vote), entry.Entry, gap)
+                : default(Bytes?),
+        Evidence.FalseEntry entry => RollupCalls.SlashFalseEntry(entry.Slot, entry.CheckpointHash, CompactSignature.From(entry.Vote), entry.Entry),
+        Evidence.LockPassedBy passed =>
+            await FindPostedAsync(passed.Lock.Checkpoint, view.Head.Number, cancellationToken)
+                .ConfigureAwait(false) is { } posted
+                ? RollupCalls.SlashBrokenLock(
+                    posted.Number, posted.Record, CompactSignature.From(VoteOf(offender, passed.Lock)),
+                    CompactSignature.From(passed.Attestation), AttestationKind.Executed, passed.Later, passed.Below)
+                : default(Bytes?),
+        Evidence.SkippedCommit skipped => CallOf(skipped),
         _ => throw new ArgumentException("The contract cannot judge it.", nameof(evidence)),
     };
-
-    private static L1Result<Bytes?> Of(Bytes call) => new L1Result<Bytes?>.Ok(call);
 
     private static Bytes CallOf(Evidence.SkippedCommit evidence)
     {
@@ -96,19 +101,14 @@ internal sealed class EvidenceCalls(IL1Client client, Address rollup, ulong depl
     }
 
     /// <summary>The proven checkpoints around a slot; null if the chain has one for that slot.</summary>
-    private async Task<L1Result<ProvenGap?>> FindGapAsync(
+    private async Task<ProvenGap?> FindGapAsync(
         ulong slot, WatcherView view, CancellationToken cancellationToken)
     {
         (ulong number, CheckpointRecord above) = (view.State.Proven.Number, view.State.Proven.Record);
         ulong from = view.State.Proven.Block.Number;
-        await foreach (L1Result<ImmutableArray<L1Log>> range in
+        await foreach (ImmutableArray<L1Log> logs in
             LogSearch.BackwardsAsync(client, rollup, deploymentBlock, from, cancellationToken).ConfigureAwait(false))
         {
-            if (!range.TryGet(out ImmutableArray<L1Log> logs, out L1Failure? failure))
-            {
-                return new L1Result<ProvenGap?>.Failed(failure);
-            }
-
             // Of several checkpoints that were posted with one number, the last one is proven.
             foreach (RollupEvent.CheckpointProposed posted in
                 logs.Reverse().Select(RollupEvent.Read).OfType<RollupEvent.CheckpointProposed>())
@@ -125,28 +125,24 @@ internal sealed class EvidenceCalls(IL1Client client, Address rollup, ulong depl
         return GapAbove(CheckpointRecord.Genesis(default));
 
         // Checkpoint 0 has slot 0 without taking it.
-        L1Result<ProvenGap?> GapAbove(CheckpointRecord below) => new L1Result<ProvenGap?>.Ok(
-            (below.Slot < slot || number == 1) && slot < above.Slot ? new ProvenGap(number - 1, below, above) : null);
+        ProvenGap? GapAbove(CheckpointRecord below) =>
+            (below.Slot < slot || number == 1) && slot < above.Slot ? new ProvenGap(number - 1, below, above) : null;
     }
 
-    private async Task<L1Result<RollupEvent.CheckpointProposed?>> FindPostedAsync(CheckpointHeader locked, ulong head, CancellationToken cancellationToken)
+    private async Task<RollupEvent.CheckpointProposed?> FindPostedAsync(CheckpointHeader locked, ulong head, CancellationToken cancellationToken)
     {
-        await foreach (L1Result<ImmutableArray<L1Log>> range in LogSearch.BackwardsAsync(client, rollup, deploymentBlock, head, cancellationToken).ConfigureAwait(false))
+        await foreach (ImmutableArray<L1Log> logs in
+            LogSearch.BackwardsAsync(client, rollup, deploymentBlock, head, cancellationToken).ConfigureAwait(false))
         {
-            if (!range.TryGet(out ImmutableArray<L1Log> logs, out L1Failure? failure))
-            {
-                return new L1Result<RollupEvent.CheckpointProposed?>.Failed(failure);
-            }
-
             for (int i = logs.Length - 1; i >= 0; i--)
             {
                 if (RollupEvent.Read(logs[i]) is RollupEvent.CheckpointProposed posted && posted.Record.Slot <= locked.Slot)
                 {
-                    return new L1Result<RollupEvent.CheckpointProposed?>.Ok(posted.Record.PayloadHash == locked.Hash ? posted : null);
+                    return posted.Record.PayloadHash == locked.Hash ? posted : null;
                 }
             }
         }
 
-        return new L1Result<RollupEvent.CheckpointProposed?>.Ok(null);
+        return null;
     }
 }

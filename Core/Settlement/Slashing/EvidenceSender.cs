@@ -151,10 +151,14 @@ public sealed class EvidenceSender
             return null;
         }
 
-        if (!(await Penalties.ReadAsync(_client, _options.Rollup, cancellationToken).ConfigureAwait(false))
-            .TryGet(out Penalties? penalties, out L1Failure? failure))
+        Penalties penalties;
+        try
         {
-            return failure.Message;
+            penalties = await Penalties.ReadAsync(_client, _options.Rollup, cancellationToken).ConfigureAwait(false);
+        }
+        catch (L1Exception exception)
+        {
+            return exception.Message;
         }
 
         // A refusal shows again when the evidence is sent, and is handled there.

@@ -1,6 +1,5 @@
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
-using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Primitives;
 
 namespace Cloud.Settlement.Slashing;
@@ -25,27 +24,23 @@ public sealed record Penalties(ulong Equivocation, ulong Withholding, ulong Rewa
     /// <param name="client">L1.</param>
     /// <param name="rollup">The rollup contract.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
-    /// <returns>The penalties, or why L1 gave none.</returns>
-    public static async Task<L1Result<Penalties>> ReadAsync(
+    /// <returns>The penalties.</returns>
+    public static async Task<Penalties> ReadAsync(
         IL1Client client, Address rollup, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(client);
         UInt256[] words = new UInt256[Functions.Length];
         for (int i = 0; i < words.Length; i++)
         {
-            L1Result<Hash256?> read = await ContractWord
+            Hash256? word = await ContractWord
                 .ReadAsync(client, rollup, RollupCalls.Query(Functions[i]), cancellationToken).ConfigureAwait(false);
-            if (!read.TryGet(out Hash256? word, out L1Failure? failure))
-            {
-                return new L1Result<Penalties>.Failed(failure);
-            }
 
             // Version 1 has no penalty for withholding.
             words[i] = word is { } value ? UInt256.FromBigEndian(value.ToArray()) : default;
         }
 
-        return new L1Result<Penalties>.Ok(new Penalties(
-            Share(words[1]), Share(words[2]), Share(words[3]), words[0] < 3UL ? words[4] : (UInt256?)null));
+        return new Penalties(
+            Share(words[1]), Share(words[2]), Share(words[3]), words[0] < 3UL ? words[4] : (UInt256?)null);
 
         static ulong Share(in UInt256 word) => (ulong)UInt256.Min(word, BasisPoints);
     }

@@ -28,26 +28,21 @@ internal sealed class StakeAudit(StoredWatcher watcher)
     private readonly Dictionary<Address, Finding> _findings = [];
     private Penalties? _terms;
 
-    /// <summary>Wei that a validator has lost without an event; or why that is not known at present.</summary>
+    /// <summary>Wei that a validator has lost without an event.</summary>
     /// <param name="validator">The validator.</param>
     /// <param name="head">The newest block whose events are stored.</param>
     /// <param name="token">Ends the wait.</param>
-    public async Task<L1Result<UInt256>> FindHiddenAsync(Address validator, L1Block head, CancellationToken token)
+    public async Task<UInt256> FindHiddenAsync(Address validator, L1Block head, CancellationToken token)
     {
         BlockTag at = BlockTag.Of(head.Number);
-        if (!(await ReadLossAsync(validator, at, token).ConfigureAwait(false))
-            .TryGet(out UInt256 loss, out L1Failure? failure))
-        {
-            return new L1Result<UInt256>.Failed(failure);
-        }
-
+        UInt256 loss = await ReadLossAsync(validator, at, token).ConfigureAwait(false);
         ulong gapEnd = watcher.Find(static log => log.Gap)?.Below ?? 0;
         Finding? last = _findings.GetValueOrDefault(validator) ?? Load(validator);
 
         // A loss without an event is looked for again, since a reorganisation or a repair can bring the event.
         if (last is { Hidden.IsZero: true } && last.Loss == loss && last.GapEnd == gapEnd)
         {
-            return new L1Result<UInt256>.Ok(UInt256.Zero);
+            return UInt256.Zero;
         }
 
         Finding found = new(loss, gapEnd, UInt256.Zero, UInt256.Zero);
@@ -55,11 +50,10 @@ internal sealed class StakeAudit(StoredWatcher watcher)
         {
             // The stake and the events must be of one chain.
             if (Subtract(validator, loss, gapEnd, head, token) is not var (rest, isComplete)
-                || !(await watcher.Client.GetBlockAsync(at, token).ConfigureAwait(false))
-                    .TryGet(out L1Block? same, out _)
-                || same?.Hash != head.Hash)
+                || (await watcher.Client.GetBlockAsync(at, token).OrDefaultAsync()
+                    .ConfigureAwait(false))?.Hash != head.Hash)
             {
-                return new L1Result<UInt256>.Failed(new L1Failure.Unavailable($"Block {head.Number} is read again."));
+                throw new L1Exception(new L1Failure.Unavailable($"Block {head.Number} is read again."));
             }
 
             // Missing events excuse only what was lost at the first comparison, or was explained before they went.
@@ -75,7 +69,7 @@ internal sealed class StakeAudit(StoredWatcher watcher)
         }
 
         _findings[validator] = found;
-        return new L1Result<UInt256>.Ok(found.Hidden);
+        return found.Hidden;
     }
 
     private static Hash256 NameOf(Address validator) => Keccak256.Hash([.. "stake"u8, .. validator.ToArray()]);
@@ -94,16 +88,12 @@ internal sealed class StakeAudit(StoredWatcher watcher)
             writer.WriteUInt256(found.Hidden);
         }));
 
-    private async Task<L1Result<UInt256>> ReadLossAsync(Address validator, BlockTag at, CancellationToken token)
+    private async Task<UInt256> ReadLossAsync(Address validator, BlockTag at, CancellationToken token)
     {
         (IL1Client client, Address rollup) = (watcher.Client, watcher.Options.Rollup);
-        if ((_terms is null && !(await Penalties.ReadAsync(client, rollup, token).ConfigureAwait(false))
-                .TryGet(out _terms, out L1Failure? failure))
-            || !(await RegisteredValidator.ReadAtAsync(client, rollup, validator, at, token).ConfigureAwait(false))
-                .TryGet(out RegisteredValidator? state, out failure))
-        {
-            return new L1Result<UInt256>.Failed(failure);
-        }
+        _terms ??= await Penalties.ReadAsync(client, rollup, token).ConfigureAwait(false);
+        RegisteredValidator state =
+            await RegisteredValidator.ReadAtAsync(client, rollup, validator, at, token).ConfigureAwait(false);
 
         // Before version 3 all validators have the same deposit.
         if ((state.Status == RegistrationStatus.None ? UInt256.Zero : _terms.Deposit) is { } deposit)
@@ -113,10 +103,10 @@ internal sealed class StakeAudit(StoredWatcher watcher)
 
         Hash256 first = Keccak256.Hash(new AbiTuple().Add(validator).Add(ValidatorsSlot).Encode());
         UInt256 second = UInt256.FromBigEndian(first.ToArray()) + UInt256.One;
-        return (await client.GetStorageAsync(rollup, second, at, token).ConfigureAwait(false))
-            .Map(word => LossOf(UInt256.FromBigEndian(word.ToArray().AsSpan(DepositBytes))));
+        Hash256 word = await client.GetStorageAsync(rollup, second, at, token).ConfigureAwait(false);
+        return LossOf(UInt256.FromBigEndian(word.ToArray().AsSpan(DepositBytes)));
 
-        L1Result<UInt256> LossOf(UInt256 paid) => new L1Result<UInt256>.Ok(paid - UInt256.Min(paid, state.Stake));
+        UInt256 LossOf(UInt256 paid) => paid - UInt256.Min(paid, state.Stake);
     }
 
     /// <summary>Takes the slashings of the present registration from a loss, newest first.</summary>

@@ -33,18 +33,17 @@ internal sealed class RepaymentKeeper(L1Sender sender, ulong l1ChainId, Address 
     /// <param name="head">L1's newest block.</param>
     /// <param name="token">Ends the wait.</param>
     /// <returns>The steps that are due.</returns>
-    public async Task<L1Result<Step[]>> PlanForAllAsync(
+    public async Task<Step[]> PlanForAllAsync(
         IEnumerable<Address> payees, L1Block head, CancellationToken token)
     {
         PinnedViews views = new(sender.Client, treasury, BlockTag.Latest, token);
         return await ReadRosterAsync(views).ConfigureAwait(false) is not { } roster
-            ? views.Result<Step[]>([])
-            : views.Result<Step[]>(
-            [
+            ? []
+            : [
                 .. roster.Provers.Except(payees).Except(roster.Enrolled.Select(static one => one.Account))
                     .Select(prover => StepOf($"the enrolment of prover {prover}", RepaymentCalls.EnrolProver(prover))),
                 .. Claims(roster.Enrolled, head),
-            ]);
+            ];
     }
 
     /// <summary>A member's part: it acts for its own validators.</summary>
@@ -53,13 +52,13 @@ internal sealed class RepaymentKeeper(L1Sender sender, ulong l1ChainId, Address 
     /// <param name="head">L1's newest block.</param>
     /// <param name="token">Ends the wait.</param>
     /// <returns>The steps that are due. The treasury refuses to enrol a validator outside the set.</returns>
-    public async Task<L1Result<Step[]>> PlanForOwnAsync(
+    public async Task<Step[]> PlanForOwnAsync(
         IReadOnlyList<IL1Signer> validators, ImmutableArray<Address> keys, L1Block head, CancellationToken token)
     {
         PinnedViews views = new(sender.Client, treasury, BlockTag.Latest, token);
         if (await ReadRosterAsync(views).ConfigureAwait(false) is not { } roster)
         {
-            return views.Result<Step[]>([]);
+            return [];
         }
 
         List<Step> steps = [];
@@ -85,7 +84,7 @@ internal sealed class RepaymentKeeper(L1Sender sender, ulong l1ChainId, Address 
         }
 
         Shared = shared;
-        return views.Result<Step[]>([.. steps]);
+        return [.. steps];
     }
 
     /// <summary>Null for the treasury of an earlier release, which lacks the function.</summary>

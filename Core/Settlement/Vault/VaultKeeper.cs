@@ -22,16 +22,12 @@ public sealed class VaultKeeper(L1Sender sender, VaultReader reader)
     /// <param name="treasury">The treasury, as of a recent block.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <returns>The steps that were tried, in order. Only the last one can be mined.</returns>
-    public async Task<L1Result<IReadOnlyList<(VaultStep Step, SenderOutcome Outcome)>>> TickAsync(
+    public async Task<IReadOnlyList<(VaultStep Step, SenderOutcome Outcome)>> TickAsync(
         WatcherView view, TreasuryState treasury, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(view);
-        if (!(await reader.ReadAsync(view.Head.Number, view.FinalizedNumber, cancellationToken).ConfigureAwait(false))
-            .TryGet(out VaultState? vault, out L1Failure? failure))
-        {
-            return new L1Result<IReadOnlyList<(VaultStep, SenderOutcome)>>.Failed(failure);
-        }
-
+        VaultState vault =
+            await reader.ReadAsync(view.Head.Number, view.FinalizedNumber, cancellationToken).ConfigureAwait(false);
         VaultRules rules =
             new(vault, treasury, view.Head) { Tip = sender.Policy.MinTip, DistributedAt = _distributedAt };
         List<(VaultStep, SenderOutcome)> tried = [];
@@ -54,7 +50,7 @@ public sealed class VaultKeeper(L1Sender sender, VaultReader reader)
             }
         }
 
-        return new L1Result<IReadOnlyList<(VaultStep, SenderOutcome)>>.Ok(tried);
+        return tried;
     }
 
     /// <summary>The pause covers a view that lags, and bounds the cost of a message that fails on the L2.</summary>
@@ -81,25 +77,25 @@ public sealed class VaultKeeper(L1Sender sender, VaultReader reader)
     /// <returns>Null for a distribution that would pay too little, since receivers refuse or it is done.</returns>
     private async Task<SenderOutcome?> TryAsync(VaultStep step, VaultRules rules, CancellationToken cancellationToken)
     {
-        if (!(await reader.CallOfAsync(step, cancellationToken).ConfigureAwait(false))
-            .TryGet(out L1Call? call, out L1Failure? failure))
+        L1Call call;
+        try
         {
-            return new SenderOutcome.NotSent(failure.Message);
+            call = await reader.CallOfAsync(step, cancellationToken).ConfigureAwait(false);
+            if (step is VaultStep.Distribute)
+            {
+                CallOutcome simulated =
+                    await sender.Client.CallAsync(call, BlockTag.Latest, cancellationToken).ConfigureAwait(false);
+                UInt256 paid =
+                    simulated is CallOutcome.Returned answer ? TreasuryCalls.ReadPaid(answer.Data) : step.Value;
+                if (paid.IsZero || !rules.IsDue(new VaultStep.Distribute(call.To, paid)))
+                {
+                    return null;
+                }
+            }
         }
-
-        if (step is VaultStep.Distribute)
+        catch (L1Exception exception)
         {
-            if (!(await sender.Client.CallAsync(call, BlockTag.Latest, cancellationToken).ConfigureAwait(false))
-                .TryGet(out CallOutcome? simulated, out failure))
-            {
-                return new SenderOutcome.NotSent(failure.Message);
-            }
-
-            UInt256 paid = simulated is CallOutcome.Returned answer ? TreasuryCalls.ReadPaid(answer.Data) : step.Value;
-            if (paid.IsZero || !rules.IsDue(new VaultStep.Distribute(call.To, paid)))
-            {
-                return null;
-            }
+            return new SenderOutcome.NotSent(exception.Message);
         }
 
         return await sender.SendAsync(new L1Request(call.To, call.Data), cancellationToken).ConfigureAwait(false);

@@ -3,7 +3,6 @@ using Cloud.Deployment.Genesis;
 using Cloud.Deployment.Governance;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
-using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Primitives;
 
 namespace Cloud.Settlement.Vault;
@@ -30,15 +29,11 @@ public sealed class VaultReader(IL1Client l1, IL2Reader l2, Address rollup, Addr
     /// <param name="head">L1's newest block.</param>
     /// <param name="finalized">L1's newest final block.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
-    public async Task<L1Result<VaultState>> ReadAsync(ulong head, ulong finalized, CancellationToken cancellationToken)
+    public async Task<VaultState> ReadAsync(ulong head, ulong finalized, CancellationToken cancellationToken)
     {
-        if (!(await l2.GetBalanceAsync(VaultContract.Address, cancellationToken).ConfigureAwait(false))
-                .TryGet(out UInt256 balance, out L1Failure? failure)
-            || !(await SlotAsync(VaultContract.HeadSlot).ConfigureAwait(false)).TryGet(out UInt256 first, out failure)
-            || !(await SlotAsync(VaultContract.CountSlot).ConfigureAwait(false)).TryGet(out UInt256 all, out failure))
-        {
-            return new L1Result<VaultState>.Failed(failure);
-        }
+        UInt256 balance = await l2.GetBalanceAsync(VaultContract.Address, cancellationToken).ConfigureAwait(false);
+        UInt256 first = await SlotAsync(VaultContract.HeadSlot).ConfigureAwait(false);
+        UInt256 all = await SlotAsync(VaultContract.CountSlot).ConfigureAwait(false);
 
         (Address treasury, ulong nextAt) = VaultContract.ReadHead(first);
         ulong count = (ulong)all;
@@ -53,19 +48,11 @@ public sealed class VaultReader(IL1Client l1, IL2Reader l2, Address rollup, Addr
                 continue;
             }
 
-            if (!(await SlotAsync(VaultContract.SlotOf(index)).ConfigureAwait(false))
-                .TryGet(out UInt256 word, out failure))
-            {
-                return new L1Result<VaultState>.Failed(failure);
-            }
+            UInt256 word = await SlotAsync(VaultContract.SlotOf(index)).ConfigureAwait(false);
 
             (Withdrawal withdrawal, ulong block) = VaultContract.ReadSent(word, treasury);
-            if (!(await _portal.FindStageAsync(withdrawal.Hash, block, cancellationToken).ConfigureAwait(false))
-                .TryGet(out WithdrawalStage? stage, out failure))
-            {
-                return new L1Result<VaultState>.Failed(failure);
-            }
-
+            WithdrawalStage stage =
+                await _portal.FindStageAsync(withdrawal.Hash, block, cancellationToken).ConfigureAwait(false);
             if (stage is WithdrawalStage.Paid)
             {
                 paid[index] = (seenAt, seenAt < finalized);
@@ -77,25 +64,24 @@ public sealed class VaultReader(IL1Client l1, IL2Reader l2, Address rollup, Addr
         }
 
         _paid = paid;
-        return new L1Result<VaultState>.Ok(new VaultState(balance, nextAt, [.. open]));
+        return new VaultState(balance, nextAt, [.. open]);
 
-        Task<L1Result<UInt256>> SlotAsync(UInt256 slot) =>
+        Task<UInt256> SlotAsync(UInt256 slot) =>
             l2.GetStorageAsync(VaultContract.Address, slot, cancellationToken);
     }
 
     /// <summary>The L1 transaction of a step.</summary>
-    public async Task<L1Result<L1Call>> CallOfAsync(VaultStep step, CancellationToken cancellationToken) => step switch
+    public async Task<L1Call> CallOfAsync(VaultStep step, CancellationToken cancellationToken) => step switch
     {
-        VaultStep.Withdraw => new L1Result<L1Call>.Ok(new L1Call(
+        VaultStep.Withdraw => new L1Call(
             rollup,
-            RollupCalls.Deposit(VaultContract.Address, VaultContract.WithdrawGas, VaultContract.Withdraw.Span))),
-        VaultStep.Prove prove => (await new WithdrawalProver(_portal, l2)
-                .ProveAsync(prove.Withdrawal, prove.Output, cancellationToken).ConfigureAwait(false))
-            .Map(data => new L1Result<L1Call>.Ok(new L1Call(portal, data))),
+            RollupCalls.Deposit(VaultContract.Address, VaultContract.WithdrawGas, VaultContract.Withdraw.Span)),
+        VaultStep.Prove prove => new L1Call(portal, await new WithdrawalProver(_portal, l2)
+            .ProveAsync(prove.Withdrawal, prove.Output, cancellationToken).ConfigureAwait(false)),
         VaultStep.Deliver deliver =>
-            new L1Result<L1Call>.Ok(new L1Call(portal, PortalCalls.Deliver(deliver.Withdrawal))),
+            new L1Call(portal, PortalCalls.Deliver(deliver.Withdrawal)),
         VaultStep.Distribute distribute =>
-            new L1Result<L1Call>.Ok(new L1Call(distribute.Treasury, TreasuryCalls.Distribute)),
+            new L1Call(distribute.Treasury, TreasuryCalls.Distribute),
         _ => throw new InvalidOperationException($"Unknown step {step}."),
     };
 }

@@ -24,26 +24,27 @@ public sealed partial class CheckpointReader
     private async Task<CheckpointReading> OrMendedAsync(
         CheckpointReading reading, PostedCheckpoint posted, PostingRecord posting, Bytes first, CancellationToken token)
     {
-        if (reading is not CheckpointReading.Unreadable)
+        try
         {
-            return reading;
+            return reading is CheckpointReading.Unreadable
+                ? await ReadMendsAsync(reading, posted, posting, first, token).ConfigureAwait(false)
+                : reading;
         }
-
-        if (!(await FindHeadAsync(token).ConfigureAwait(false)).TryGet(out ulong head, out L1Failure? failure))
+        catch (L1Exception exception)
         {
-            return new CheckpointReading.Unavailable(failure.Message);
+            return new CheckpointReading.Unavailable(exception.Message);
         }
+    }
 
+    private async Task<CheckpointReading> ReadMendsAsync(
+        CheckpointReading reading, PostedCheckpoint posted, PostingRecord posting, Bytes first, CancellationToken token)
+    {
+        ulong head = await FindHeadAsync(token).ConfigureAwait(false);
         ulong firm = L1Depth.FirmBlock(final: 0, head);
-        await foreach (L1Result<L1Log> listed in PostedMends
+        await foreach (L1Log log in PostedMends
             .ListAsync(client, domains.Context.Rollup, posted, _falseMends.StartOf(posted), head, token)
             .ConfigureAwait(false))
         {
-            if (!listed.TryGet(out L1Log? log, out failure))
-            {
-                return new CheckpointReading.Unavailable(failure.Message);
-            }
-
             if (reading is CheckpointReading.Unreadable)
             {
                 // Every earlier mend was read, and is false.
@@ -89,20 +90,29 @@ public sealed partial class CheckpointReader
             : null;
 
     /// <summary>The newest block that the watcher has, so that its readers are told if a mend is reorganised.</summary>
-    private async Task<L1Result<ulong>> FindHeadAsync(CancellationToken token) =>
+    private async Task<ulong> FindHeadAsync(CancellationToken token) =>
         _watcher?.Find(static log => log.Place) is { } place
-            ? new L1Result<ulong>.Ok(place.Position.Number)
-            : (await client.GetHeadAsync(token).ConfigureAwait(false))
-                .Map<ulong>(static head => new L1Result<ulong>.Ok(head.Number));
+            ? place.Position.Number
+            : (await client.GetHeadAsync(token).ConfigureAwait(false)).Number;
 
     private async Task<BlobReading> ReadMendAsync(
         PostedCheckpoint posted, RollupEvent.CheckpointMended mend, L1Log log, CancellationToken token)
     {
-        if (!(await client.GetBlockAsync(log.BlockHash, token).ConfigureAwait(false))
-            .TryGet(out L1Block? block, out L1Failure? failure) || block is null)
+        L1Block? block;
+        try
+        {
+            block = await client.GetBlockAsync(log.BlockHash, token).ConfigureAwait(false);
+        }
+        catch (L1Exception exception)
+        {
+            // A later mend may still fit.
+            return new BlobReading.Unavailable(exception.Message);
+        }
+
+        if (block is null)
         {
             return new BlobReading.Unavailable(
-                failure?.Message ?? $"L1 lacks the block {log.BlockNumber}, which mends checkpoint {posted.Number}.");
+                $"L1 lacks the block {log.BlockNumber}, which mends checkpoint {posted.Number}.");
         }
 
         PostedCheckpoint again =

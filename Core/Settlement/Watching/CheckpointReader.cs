@@ -112,16 +112,20 @@ public sealed partial class CheckpointReader(IL1Client client, IBlobSource blobs
     /// <summary>The transaction that posted a checkpoint, with the hashes of all its blobs, and the blobs; or why they cannot be had.</summary>
     private async Task<(PostingRecord? Posting, ImmutableArray<Bytes> Blobs, string? Problem)> ReadDataAsync(PostedCheckpoint posted, CancellationToken cancellationToken)
     {
-        if (!(await client.GetTransactionAsync(posted.Transaction, posted.Block.Hash, cancellationToken).ConfigureAwait(false)).TryGet(out L1TransactionData? transaction, out L1Failure? failure)
-            || transaction is null)
+        L1TransactionData transaction;
+        ImmutableArray<Hash256> parts;
+        try
         {
-            return (null, [], failure?.Message ?? $"L1 does not know the transaction {posted.Transaction} of a block that it has. Name another endpoint (--l1).");
+            transaction = await client.GetTransactionAsync(posted.Transaction, posted.Block.Hash, cancellationToken)
+                .ConfigureAwait(false)
+                ?? throw new L1Exception(new L1Failure.Unavailable(
+                    $"L1 does not know the transaction {posted.Transaction} of a block that it has. "
+                    + "Name another endpoint (--l1)."));
+            parts = await _parts.FindAsync(posted, transaction, cancellationToken).ConfigureAwait(false);
         }
-
-        if (!(await _parts.FindAsync(posted, transaction, cancellationToken).ConfigureAwait(false))
-            .TryGet(out ImmutableArray<Hash256> parts, out failure))
+        catch (L1Exception exception)
         {
-            return (null, [], failure.Message);
+            return (null, [], exception.Message);
         }
 
         PostingRecord posting = new(transaction, parts);
@@ -157,23 +161,39 @@ public sealed partial class CheckpointReader(IL1Client client, IBlobSource blobs
     private async Task<BlobReading> ReadPartsAsync(
         PostedCheckpoint posted, ImmutableArray<Hash256> ahead, CancellationToken cancellationToken)
     {
-        _ = (await PostedBlobs.LocateAsync(client, domains.Context.Rollup, posted, ahead, cancellationToken)
-            .ConfigureAwait(false)).TryGet(out ImmutableArray<PostedPart>? located, out L1Failure? failure);
-        if (located is not { } parts)
+        ImmutableArray<PostedPart> parts;
+        try
+        {
+            parts = await PostedBlobs.LocateAsync(client, domains.Context.Rollup, posted, ahead, cancellationToken)
+                .ConfigureAwait(false) ?? throw new L1Exception(PostedBlobs.LacksEvents(posted));
+        }
+        catch (L1Exception exception)
         {
             // Only a beacon node needs their block. A store and peers find blobs by their hashes.
             return await blobs.ReadAsync(posted.Block, posted.Timestamp, ahead, cancellationToken).ConfigureAwait(false)
                 is BlobReading.Found kept
                 ? kept
-                : new BlobReading.Unavailable((failure ?? PostedBlobs.LacksEvents(posted)).Message);
+                : new BlobReading.Unavailable(exception.Message);
         }
 
         ImmutableArray<Bytes>.Builder all = ImmutableArray.CreateBuilder<Bytes>();
         foreach ((ImmutableArray<Hash256> hashes, L1Log log) in parts)
         {
-            if (!(await client.GetBlockAsync(log.BlockHash, cancellationToken).ConfigureAwait(false)).TryGet(out L1Block? block, out failure) || block is null)
+            L1Block? block;
+            try
             {
-                return new BlobReading.Unavailable(failure?.Message ?? $"L1 does not have the block {log.BlockNumber} any more, in which blobs of checkpoint {posted.Number} were.");
+                block = await client.GetBlockAsync(log.BlockHash, cancellationToken).ConfigureAwait(false);
+            }
+            catch (L1Exception exception)
+            {
+                return new BlobReading.Unavailable(exception.Message);
+            }
+
+            if (block is null)
+            {
+                return new BlobReading.Unavailable(
+                    $"L1 does not have the block {log.BlockNumber} any more, in which blobs of checkpoint "
+                    + $"{posted.Number} were.");
             }
 
             BlobReading reading = await blobs.ReadAsync(new L1BlockRef(block.Number, block.Hash), block.Timestamp, hashes, cancellationToken).ConfigureAwait(false);

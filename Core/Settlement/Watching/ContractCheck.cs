@@ -26,14 +26,12 @@ internal sealed class ContractCheck(IL1Client client, Address rollup, BlockTag a
     private static readonly Hash256 CallTopic = ContractArtifact.Rollup.Topic("CheckpointCalled");
     private static readonly Hash256 RegistrationTopic = ContractArtifact.Rollup.Topic("ValidatorRegistered");
 
-    private L1Failure? _failure;
-
     /// <summary>Finds a difference.</summary>
     /// <param name="state">What the events up to the block gave.</param>
     /// <param name="added">The blocks up to it that are new, oldest first.</param>
     /// <param name="doubted">The newest blocks before those, if they too are in doubt; null if they are not.</param>
     /// <returns>The end of a sentence that begins with "its events give"; null where both agree.</returns>
-    public async Task<L1Result<string?>> FindDifferenceAsync(
+    public async Task<string?> FindDifferenceAsync(
         RollupState state, IReadOnlyList<WatchedBlock> added, IReadOnlyList<WatchedBlock>? doubted)
     {
         RollupEvent[] events = [.. added.SelectMany(static block => block.Events).Select(static one => one.Event)];
@@ -41,21 +39,20 @@ internal sealed class ContractCheck(IL1Client client, Address rollup, BlockTag a
 
         // The block may be older than the contract.
         bool isUntouched = state.Pending.Number == 0 && state.Inbox.Count == 0 && state.Committees.IsEmpty;
-        string? difference = isUntouched && tips.IsEmpty ? null
+        return isUntouched && tips.IsEmpty ? null
             : await InCheckpointsAsync(state, RollupTips.Read(tips)).ConfigureAwait(false)
                 ?? await InMessagesAsync(state, doubted is not null || events.OfType<RollupEvent.DepositQueued>().Any())
                     .ConfigureAwait(false)
                 ?? await InCommitteesAsync(state, events, doubted is not null).ConfigureAwait(false)
                 ?? await InPunishmentsAsync(events).ConfigureAwait(false)
                 ?? await InCallsAsync(state, [.. doubted ?? [], .. added]).ConfigureAwait(false);
-        return ResultOf(difference);
     }
 
     /// <summary>Compares committees of any age, which the contract keeps for ever.</summary>
     /// <param name="blocks">Their drawings must be the contract's, and their checkpoints must find a committee.</param>
     /// <param name="found">Further committees.</param>
     /// <returns>As for <see cref="FindDifferenceAsync"/>.</returns>
-    public async Task<L1Result<string?>> FindOtherCommitteeAsync(
+    public async Task<string?> FindOtherCommitteeAsync(
         IReadOnlyList<WatchedBlock> blocks, IEnumerable<Committee> found)
     {
         (WatchedBlock Block, RollupEvent Event)[] events =
@@ -66,7 +63,7 @@ internal sealed class ContractCheck(IL1Client client, Address rollup, BlockTag a
                 && !events.Any(static one => one.Event is RollupEvent.CommitteeDrawn or RollupEvent.CheckpointProposed))
             || NumberIn(await AskAsync("epochSlots").ConfigureAwait(false)) is not (> 0 and ulong epochSlots))
         {
-            return ResultOf(null);
+            return null;
         }
 
         foreach ((WatchedBlock block, RollupEvent read) in events)
@@ -82,7 +79,7 @@ internal sealed class ContractCheck(IL1Client client, Address rollup, BlockTag a
             }
         }
 
-        return ResultOf(await InCommitmentsAsync(commitments).ConfigureAwait(false));
+        return await InCommitmentsAsync(commitments).ConfigureAwait(false);
     }
 
     private static Hash256 WordIn(Bytes answer) => answer.Length == Hash256.Length ? new Hash256(answer.Span) : default;
@@ -96,9 +93,6 @@ internal sealed class ContractCheck(IL1Client client, Address rollup, BlockTag a
         ulong number = reader.UInt64();
         return reader.Failed ? null : number;
     }
-
-    private L1Result<string?> ResultOf(string? difference) =>
-        _failure is null ? new L1Result<string?>.Ok(difference) : new L1Result<string?>.Failed(_failure);
 
     private async Task<string?> InCheckpointsAsync(RollupState state, RollupTips? tips)
     {
@@ -203,7 +197,7 @@ internal sealed class ContractCheck(IL1Client client, Address rollup, BlockTag a
             .. blocks.Select(static block => block.Header).Where(header =>
                 header.LogsBloom.MayContain(rollup.ToArray()) && header.LogsBloom.MayContain(CallTopic.ToArray())),
         ];
-        if (suspects.Length == 0 || _failure is not null)
+        if (suspects.Length == 0)
         {
             return default;
         }
@@ -239,19 +233,11 @@ internal sealed class ContractCheck(IL1Client client, Address rollup, BlockTag a
             && ContractArtifact.RollupVersion2.Explain(reverted.Data) is { Name: not "NotWithheld" };
     }
 
-    /// <summary>What a view returns; nothing where it reverts, as an older version's does, or L1 has failed.</summary>
+    /// <summary>What a view returns; nothing where it reverts, as an older version's does.</summary>
     private async Task<Bytes> AskAsync(string function, ulong? argument = null) =>
         await CallAsync(RollupCalls.Query(function, argument)).ConfigureAwait(false) is CallOutcome.Returned returned
             ? returned.Data
             : default;
 
-    private async Task<CallOutcome?> CallAsync(Bytes data)
-    {
-        L1Call call = new(rollup, data);
-        return _failure is null
-            && (await client.CallAsync(call, at, token).ConfigureAwait(false))
-                .TryGet(out CallOutcome? outcome, out _failure)
-                ? outcome
-                : null;
-    }
+    private Task<CallOutcome> CallAsync(Bytes data) => client.CallAsync(new L1Call(rollup, data), at, token);
 }

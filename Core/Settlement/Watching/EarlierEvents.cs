@@ -17,32 +17,35 @@ internal sealed class EarlierEvents(IL1Client l1, StoredWatcher watcher, LogArch
     private const ulong Range = 1000;
 
     /// <summary>Reads and stores the next range.</summary>
-    /// <returns>Whether there was one; or why it cannot be read.</returns>
-    public async Task<L1Result<bool>> ReadAsync(CancellationToken token)
+    /// <returns>Whether there was one.</returns>
+    public async Task<bool> ReadAsync(CancellationToken token)
     {
         if (watcher.Find(static log => log.Gap) is not { } gap)
         {
-            return new L1Result<bool>.Ok(false);
+            return false;
         }
 
         WatcherOptions options = watcher.Options;
         ulong length = Math.Min(gap.Below - options.DeploymentBlock, Math.Min(Range, options.LogRange));
         LogFilter range = new(options.Rollup, gap.Below - length, gap.Below - 1);
-        if (!(await ReadBlocksAsync(range, token).ConfigureAwait(false))
-            .TryGet(out List<LoggedBlock>? blocks, out L1Failure? failure))
+        List<LoggedBlock> blocks;
+        try
+        {
+            blocks = await ReadBlocksAsync(range, token).ConfigureAwait(false);
+        }
+        catch (L1Exception exception) when (archive is not null
+            && exception.Failure is L1Failure.Unavailable or L1Failure.Refused { IsTransient: false })
         {
             // An endpoint that is only down or busy is waited for, since less can be checked without it.
-            bool isGone = failure is L1Failure.Unavailable or L1Failure.Refused { IsTransient: false };
-            return archive is not null && isGone
-                ? await ReadArchiveAsync(archive, gap, failure, token).ConfigureAwait(false)
-                : new L1Result<bool>.Failed(failure);
+            return await ReadArchiveAsync(archive, gap, exception.Failure, token).ConfigureAwait(false);
         }
 
         LogPart part = new(range.From, gap.Below, [.. blocks], []);
         (List<PostedCheckpoint> stayed, ulong? missing) = FindStayed(part, gap);
         if (missing is { } number)
         {
-            return Missing(number);
+            watcher.ForgetEarlier();
+            throw new L1Exception(new L1Failure.Unavailable($"L1 does not give the event of checkpoint {number}."));
         }
 
         List<L1TransactionData> transactions =
@@ -50,20 +53,16 @@ internal sealed class EarlierEvents(IL1Client l1, StoredWatcher watcher, LogArch
         return Store(part with { Transactions = [.. transactions] }, stayed, gap);
     }
 
-    private async Task<L1Result<bool>> ReadArchiveAsync(
+    private async Task<bool> ReadArchiveAsync(
         LogArchive source, LogGap gap, L1Failure refusal, CancellationToken token)
     {
         // The log may have been emptied meanwhile.
         if (watcher.Find(static log => log.Origin)?.State is not { } origin)
         {
-            return new L1Result<bool>.Ok(true);
+            return true;
         }
 
-        if (!(await FindParentAsync(gap, origin, token).ConfigureAwait(false))
-            .TryGet(out List<Hash256>? parents, out L1Failure? failure))
-        {
-            return new L1Result<bool>.Failed(failure);
-        }
+        List<Hash256> parents = await FindParentAsync(gap, origin, token).ConfigureAwait(false);
 
         LogPart part;
         try
@@ -72,68 +71,63 @@ internal sealed class EarlierEvents(IL1Client l1, StoredWatcher watcher, LogArch
         }
         catch (InvalidDataException damage)
         {
-            return Refuse(damage.Message);
+            throw Refusal(damage.Message);
         }
         catch (IOException unreadable)
         {
-            return Refuse($"cannot be read: {PublicCause.Of(unreadable)}");
+            throw Refusal($"cannot be read: {PublicCause.Of(unreadable)}");
         }
 
         // A part may have been written before the revocation.
-        if (!(await Revocations.ReadAsync(l1, watcher.Options.Rollup, token).ConfigureAwait(false))
-            .TryGet(out Revocations? revoked, out failure))
-        {
-            return new L1Result<bool>.Failed(failure);
-        }
-
+        Revocations revoked = await Revocations.ReadAsync(l1, watcher.Options.Rollup, token).ConfigureAwait(false);
         part = part with { Blocks = [.. part.Blocks.Select(one => one with { Logs = revoked.RemoveFrom(one.Logs) })] };
         (List<PostedCheckpoint> stayed, ulong? missing) = FindStayed(part, gap);
         if (missing is not null)
         {
             watcher.ForgetEarlier();
-            return Refuse($"or a later part lacks checkpoint {missing}");
+            throw Refusal($"or a later part lacks checkpoint {missing}");
         }
 
         if (watcher.Find(log => part.Blocks.Select(block => log.FindBlock(block.Header.Hash))
             .FirstOrDefault(known => known?.Header.Number >= log.Start.Next)) is { } newer)
         {
-            return Refuse($"gives an old block the hash of L1 block {newer.Header.Number}");
+            throw Refusal($"gives an old block the hash of L1 block {newer.Header.Number}");
         }
 
         return LogPartCheck.FindFault(part, stayed, origin, parents) is { } fault
-            ? Refuse(fault)
+            ? throw Refusal(fault)
             : Store(part, stayed, gap);
 
-        L1Result<bool> Refuse(string what) => new L1Result<bool>.Failed(new L1Failure.Unavailable(
+        L1Exception Refusal(string what) => new(new L1Failure.Unavailable(
             $"In the store of snapshots, {LogArchive.NameOf(gap.Below - 1, watcher.Options)} {what}. "
             + refusal.Message));
     }
 
     /// <summary>The hash of the gap's last checkpoint, from the header above it; none if the origin has it.</summary>
-    private async Task<L1Result<List<Hash256>>> FindParentAsync(
+    private async Task<List<Hash256>> FindParentAsync(
         LogGap gap, RollupState origin, CancellationToken token)
     {
         if (origin.At(gap.Checkpoint) is not null)
         {
-            return new L1Result<List<Hash256>>.Ok([]);
+            return [];
         }
 
         ulong number = gap.Checkpoint + 1;
         PostedCheckpoint? child = watcher.Find(log => log.FindCheckpoint(number));
         if (child is not null
             && await watcher.Client.GetTransactionAsync(child.Transaction, child.Block.Hash, token)
-                .ConfigureAwait(false) is L1Result<L1TransactionData?>.Ok { Value: { } transaction }
+                .OrDefaultAsync().ConfigureAwait(false) is { } transaction
             && child.FindParents(transaction) is { Count: > 0 } parents)
         {
-            return new L1Result<List<Hash256>>.Ok(parents);
+            return parents;
         }
 
         // The call went through a contract that hides the header, which the blobs have too.
         CheckpointReading? reading =
             child is null || reader is null ? null : await reader.ReadProvenAsync(child, token).ConfigureAwait(false);
         return reading is CheckpointReading.Readable readable
-            ? new L1Result<List<Hash256>>.Ok([readable.Data.Header.Parent])
-            : new L1Result<List<Hash256>>.Failed(new L1Failure.Unavailable(
+            ? [readable.Data.Header.Parent]
+            : throw new L1Exception(new L1Failure.Unavailable(
                 $"L1 does not give the header of checkpoint {number}. "
                 + (reading as CheckpointReading.Unavailable)?.Message));
     }
@@ -160,7 +154,7 @@ internal sealed class EarlierEvents(IL1Client l1, StoredWatcher watcher, LogArch
         return (stayed, part.From == watcher.Options.DeploymentBlock && wanted > 0 ? wanted : null);
     }
 
-    private L1Result<bool>.Ok Store(LogPart part, List<PostedCheckpoint> stayed, LogGap gap)
+    private bool Store(LogPart part, List<PostedCheckpoint> stayed, LogGap gap)
     {
         ulong below = part.From == watcher.Options.DeploymentBlock ? 0 : part.From;
         _ = watcher.Find(log =>
@@ -173,54 +167,32 @@ internal sealed class EarlierEvents(IL1Client l1, StoredWatcher watcher, LogArch
 
             return log;
         });
-        return new L1Result<bool>.Ok(true);
+        return true;
     }
 
-    /// <summary>An earlier answer may be the one that left the event out, so everything is read again.</summary>
-    private L1Result<bool>.Failed Missing(ulong checkpoint)
-    {
-        watcher.ForgetEarlier();
-        return new(new L1Failure.Unavailable($"L1 does not give the event of checkpoint {checkpoint}."));
-    }
-
-    private async Task<L1Result<List<LoggedBlock>>> ReadBlocksAsync(LogFilter range, CancellationToken token)
+    private async Task<List<LoggedBlock>> ReadBlocksAsync(LogFilter range, CancellationToken token)
     {
         // An endpoint may answer with no events for blocks that it has deleted.
-        L1Result<L1Block?> first = await l1.GetKeptBlockAsync(range.From, token).ConfigureAwait(false);
-        if (!Require(first, range.From).TryGet(out _, out L1Failure? failure)
-            || !(await Revocations.GetLogsAsync(l1, range, token).ConfigureAwait(false))
-                .TryGet(out ImmutableArray<L1Log> logs, out failure))
-        {
-            return new L1Result<List<LoggedBlock>>.Failed(failure);
-        }
-
+        _ = await l1.GetKeptBlockAsync(range.From, token).ConfigureAwait(false) ?? throw Lacking(range.From);
+        ImmutableArray<L1Log> logs = await Revocations.GetLogsAsync(l1, range, token).ConfigureAwait(false);
         List<LoggedBlock> blocks = [];
         foreach (IGrouping<ulong, L1Log> inBlock in logs.GroupBy(static log => log.BlockNumber))
         {
-            if (!(await ReadHeaderAsync(inBlock.Key, token).ConfigureAwait(false))
-                .TryGet(out L1Block? header, out failure))
-            {
-                return new L1Result<List<LoggedBlock>>.Failed(failure);
-            }
-
+            L1Block header = await ReadHeaderAsync(inBlock.Key, token).ConfigureAwait(false);
             if (inBlock.Key < range.From || inBlock.Key > range.To
                 || inBlock.Any(log => log.BlockHash != header.Hash || log.Address != range.Contract))
             {
-                return new L1Result<List<LoggedBlock>>.Failed(
-                    new L1Failure.Lie(l1.Endpoint, $"its events of block {inBlock.Key} are not those asked for"));
+                throw new L1Exception(new L1Failure.Lie(l1.Endpoint, $"its events of block {inBlock.Key} are not those asked for"));
             }
 
             blocks.Add(new LoggedBlock(header, [.. inBlock], 0));
         }
 
-        return new L1Result<List<LoggedBlock>>.Ok(blocks);
+        return blocks;
     }
 
-    private async Task<L1Result<L1Block>> ReadHeaderAsync(ulong number, CancellationToken token) =>
-        Require(await l1.GetBlockAsync(BlockTag.Of(number), token).ConfigureAwait(false), number);
+    private async Task<L1Block> ReadHeaderAsync(ulong number, CancellationToken token) =>
+        await l1.GetBlockAsync(BlockTag.Of(number), token).ConfigureAwait(false) ?? throw Lacking(number);
 
-    private static L1Result<L1Block> Require(L1Result<L1Block?> answer, ulong number) => answer.Map<L1Block>(
-        block => block is not null
-            ? new L1Result<L1Block>.Ok(block)
-            : new L1Result<L1Block>.Failed(new L1Failure.Unavailable($"L1 lacks block {number}.")));
+    private static L1Exception Lacking(ulong number) => new(new L1Failure.Unavailable($"L1 lacks block {number}."));
 }

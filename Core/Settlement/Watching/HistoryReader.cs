@@ -24,7 +24,7 @@ internal sealed class HistoryReader(StoredWatcher watcher) : IWatchSteps
     public WatcherView? View => null;
 
     /// <exception cref="InvalidDataException">The stored events contradict each other.</exception>
-    public Task<L1Result<ImmutableArray<WatchStep>>> PollAsync(CancellationToken cancellationToken = default)
+    public Task<ImmutableArray<WatchStep>> PollAsync(CancellationToken cancellationToken = default)
     {
         ulong next = Position?.Number + 1 ?? 0;
         ulong final = 0;
@@ -55,7 +55,7 @@ internal sealed class HistoryReader(StoredWatcher watcher) : IWatchSteps
 
         Behind = final - Math.Min(final, Position?.Number ?? 0);
         Problem = steps.Count == 0 ? watcher.Problem : null;
-        return Task.FromResult<L1Result<ImmutableArray<WatchStep>>>(
-            new L1Result<ImmutableArray<WatchStep>>.Ok([.. steps]));
+        return Task.FromResult<ImmutableArray<WatchStep>>(
+            [.. steps]);
     }
 }

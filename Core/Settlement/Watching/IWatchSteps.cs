@@ -23,5 +23,5 @@ internal interface IWatchSteps
     WatcherView? View { get; }
 
     /// <summary>Returns the steps since the last call.</summary>
-    Task<L1Result<ImmutableArray<WatchStep>>> PollAsync(CancellationToken cancellationToken = default);
+    Task<ImmutableArray<WatchStep>> PollAsync(CancellationToken cancellationToken = default);
 }

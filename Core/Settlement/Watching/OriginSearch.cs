@@ -45,33 +45,29 @@ internal sealed class OriginSearch(IL1Client client, WatcherOptions options)
     /// <summary>Finds the block below <see cref="WatcherOptions.StartBlock"/>, and the state after it.</summary>
     /// <param name="head">L1's newest block.</param>
     /// <param name="token">Ends the wait.</param>
-    internal async Task<L1Result<(L1BlockRef Block, RollupState State)>> FindAsync(
+    internal async Task<(L1BlockRef Block, RollupState State)> FindAsync(
         L1Block head, CancellationToken token)
     {
-        if (!(await ReadBlockAsync(Last, token).ConfigureAwait(false)).TryGet(out L1Block? last, out L1Failure? failure)
-            || !(await CallAsync("epochSlots", null, head, token).ConfigureAwait(false))
-                .TryGet(out Hash256 epochSlots, out failure)
-            || !(await CountMessagesAsync(head, token).ConfigureAwait(false)).TryGet(out _messagesBelow, out failure))
-        {
-            return new L1Result<(L1BlockRef, RollupState)>.Failed(failure);
-        }
-
+        L1Block last = await ReadBlockAsync(Last, token).ConfigureAwait(false);
+        Hash256 epochSlots = await CallAsync("epochSlots", null, head, token).ConfigureAwait(false);
+        _messagesBelow = await CountMessagesAsync(head, token).ConfigureAwait(false);
         _epochSlots = Math.Max(1, NumberIn(epochSlots));
         ulong range = Math.Min(Range, options.LogRange);
         for (ulong end = Last + 1; end > options.DeploymentBlock && !HasAll;)
         {
             ulong from = Math.Max(options.DeploymentBlock, end - Math.Min(end, range));
-            if (!(await Revocations.GetLogsAsync(client, new(options.Rollup, from, end - 1), token)
-                .ConfigureAwait(false)).TryGet(out ImmutableArray<L1Log> logs, out failure))
+            ImmutableArray<L1Log> logs;
+            try
+            {
+                logs = await Revocations.GetLogsAsync(client, new(options.Rollup, from, end - 1), token)
+                    .ConfigureAwait(false);
+            }
+            catch (L1Exception exception)
+                when (exception.Failure is L1Failure.Refused { IsPruned: true } && end - from > 1)
             {
                 // L1 may still have the upper part of the range, and that may be enough.
                 range = (end - from) / 2;
-                if (failure is L1Failure.Refused { IsPruned: true } && range > 0)
-                {
-                    continue;
-                }
-
-                return new L1Result<(L1BlockRef, RollupState)>.Failed(failure);
+                continue;
             }
 
             for (int i = logs.Length - 1; i >= 0; i--)
@@ -82,8 +78,7 @@ internal sealed class OriginSearch(IL1Client client, WatcherOptions options)
             end = from;
         }
 
-        return (await BuildAsync(last, head, token).ConfigureAwait(false)).Map(state =>
-            new L1Result<(L1BlockRef, RollupState)>.Ok((new L1BlockRef(last.Number, last.Hash), state)));
+        return (new L1BlockRef(last.Number, last.Hash), await BuildAsync(last, head, token).ConfigureAwait(false));
     }
 
     private static ulong NumberIn(Hash256 word) => new AbiReader(word.ToArray()).UInt64();
@@ -124,95 +119,73 @@ internal sealed class OriginSearch(IL1Client client, WatcherOptions options)
         }
     }
 
-    private async Task<L1Result<RollupState>> BuildAsync(L1Block last, L1Block head, CancellationToken token)
+    private async Task<RollupState> BuildAsync(L1Block last, L1Block head, CancellationToken token)
     {
-        L1Failure? failure;
         List<PostedCheckpoint> checkpoints = _proven is null ? [RollupState.Genesis(options.GenesisHash).Proven] : [];
         for (ulong number = _proven ?? 1; number <= Math.Max(_proven ?? 0, _pending ?? 0); number++)
         {
             if (!_checkpoints.TryGetValue(number, out (RollupEvent.CheckpointProposed Event, L1Log Log) found))
             {
-                return Lie($"the event of checkpoint {number} is missing");
+                throw Lie($"the event of checkpoint {number} is missing");
             }
 
-            if (!(await ReadBlockAsync(found.Log.BlockNumber, token).ConfigureAwait(false))
-                .TryGet(out L1Block? block, out failure))
-            {
-                return new L1Result<RollupState>.Failed(failure);
-            }
+            L1Block block = await ReadBlockAsync(found.Log.BlockNumber, token).ConfigureAwait(false);
 
             checkpoints.AddRange(PostedCheckpoint.In(block, [found.Log]));
         }
 
-        if (!(await CallAsync("inHashOf", _messagesBelow, head, token).ConfigureAwait(false))
-            .TryGet(out Hash256 inHash, out failure))
-        {
-            return new L1Result<RollupState>.Failed(failure);
-        }
-
+        Hash256 inHash = await CallAsync("inHashOf", _messagesBelow, head, token).ConfigureAwait(false);
         RollupState state = RollupState.Restore(Inbox.After(_messagesBelow, inHash), checkpoints, [], [], []);
         foreach ((RollupEvent read, L1Log log) in Enumerable.Reverse(_others))
         {
             // The deadline of forced inclusion counts from a message's own block.
-            L1Block? block = last;
-            if (read is RollupEvent.DepositQueued queued && queued.Index > state.Proven.Record.DepositCount
-                && !(await ReadBlockAsync(log.BlockNumber, token).ConfigureAwait(false)).TryGet(out block, out failure))
-            {
-                return new L1Result<RollupState>.Failed(failure);
-            }
-
+            L1Block block = read is RollupEvent.DepositQueued queued && queued.Index > state.Proven.Record.DepositCount
+                ? await ReadBlockAsync(log.BlockNumber, token).ConfigureAwait(false)
+                : last;
             (state, string? fault) = state.Apply(block, log, read);
             if (fault is not null)
             {
-                return Lie(fault);
+                throw Lie(fault);
             }
         }
 
         return state.Inbox.Forgotten > state.Proven.Record.DepositCount
-            ? Lie($"the event of message {state.Inbox.Forgotten} is missing")
-            : new L1Result<RollupState>.Ok(state with { IsReserved = _isReserved });
+            ? throw Lie($"the event of message {state.Inbox.Forgotten} is missing")
+            : state with { IsReserved = _isReserved };
     }
 
     /// <summary>How many messages were queued below the block. Few nodes could answer a call at that block.</summary>
-    private async Task<L1Result<ulong>> CountMessagesAsync(L1Block head, CancellationToken token)
+    private async Task<ulong> CountMessagesAsync(L1Block head, CancellationToken token)
     {
         for (ulong from = Last + 1; from <= head.Number; from += options.LogRange)
         {
             LogFilter range = new(options.Rollup, from, Math.Min(head.Number, from + options.LogRange - 1));
-            if (!(await client.GetLogsAsync(range, token).ConfigureAwait(false))
-                .TryGet(out ImmutableArray<L1Log> logs, out L1Failure? failure))
-            {
-                return new L1Result<ulong>.Failed(failure);
-            }
-
+            ImmutableArray<L1Log> logs = await client.GetLogsAsync(range, token).ConfigureAwait(false);
             if (logs.Select(RollupEvent.Read).OfType<RollupEvent.DepositQueued>().FirstOrDefault() is { } next)
             {
-                return new L1Result<ulong>.Ok(next.Index - 1);
+                return next.Index - 1;
             }
         }
 
-        return (await CallAsync("depositCount", null, head, token).ConfigureAwait(false))
-            .Map(static count => new L1Result<ulong>.Ok(NumberIn(count)));
+        return NumberIn(await CallAsync("depositCount", null, head, token).ConfigureAwait(false));
     }
 
-    private async Task<L1Result<Hash256>> CallAsync(
+    private async Task<Hash256> CallAsync(
         string function, ulong? argument, L1Block at, CancellationToken token)
     {
         L1Call call = new(options.Rollup, RollupCalls.Query(function, argument));
-        return (await client.CallAsync(call, BlockTag.Of(at.Number), token).ConfigureAwait(false)).Map<Hash256>(
-            outcome => outcome is CallOutcome.Returned { Data: { Length: Hash256.Length } word }
-                ? new L1Result<Hash256>.Ok(new Hash256(word.Span))
-                : new L1Result<Hash256>.Failed(
-                    new L1Failure.Lie(client.Endpoint, $"the rollup's contract does not answer {function}")));
+        CallOutcome outcome = await client.CallAsync(call, BlockTag.Of(at.Number), token).ConfigureAwait(false);
+        return outcome is CallOutcome.Returned { Data: { Length: Hash256.Length } word }
+            ? new Hash256(word.Span)
+            : throw new L1Exception(
+                new L1Failure.Lie(client.Endpoint, $"the rollup's contract does not answer {function}"));
     }
 
-    private async Task<L1Result<L1Block>> ReadBlockAsync(ulong number, CancellationToken token) =>
-        (await client.GetBlockAsync(BlockTag.Of(number), token).ConfigureAwait(false)).Map<L1Block>(
-            block => block is not null
-                ? new L1Result<L1Block>.Ok(block)
-                : new L1Result<L1Block>.Failed(new L1Failure.Unavailable(
-                    $"L1 lacks block {number}. Start from a newer snapshot, or add an endpoint that has it to --l1.")));
+    private async Task<L1Block> ReadBlockAsync(ulong number, CancellationToken token) =>
+        await client.GetBlockAsync(BlockTag.Of(number), token).ConfigureAwait(false)
+        ?? throw new L1Exception(new L1Failure.Unavailable(
+            $"L1 lacks block {number}. Start from a newer snapshot, or add an endpoint that has it to --l1."));
 
-    private L1Result<RollupState>.Failed Lie(string what) =>
+    private L1Exception Lie(string what) =>
         new(new L1Failure.Lie(client.Endpoint, $"below block {options.StartBlock} {what}"));
 }

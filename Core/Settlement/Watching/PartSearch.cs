@@ -25,43 +25,43 @@ internal sealed class PartSearch(IL1Client client, IBlobSource blobs, Address ro
 
     /// <summary>Asks the calldata, the event of version 4, whoever has kept the list, and older events.</summary>
     /// <returns>Versioned hashes in order; none where its own blobs are all.</returns>
-    internal async Task<L1Result<Hashes>> FindAsync(
+    internal async Task<Hashes> FindAsync(
         PostedCheckpoint posted, L1TransactionData transaction, CancellationToken token)
     {
         if (PostedBlobs.AheadOf(transaction, posted.Record.BlobsHash) is { } named)
         {
-            return new L1Result<Hashes>.Ok(named);
+            return named;
         }
 
         // A batch has no parts.
         ImmutableArray<Hash256> own = transaction.BlobHashes;
         if (own.IsEmpty || posted.Record.IsInsideBatch)
         {
-            return FalseHashes(posted.Transaction);
+            throw FalseHashes(posted.Transaction);
         }
 
         return (await FindNamedAsync(posted, token).ConfigureAwait(false)
             ?? await blobs.FindListAsync(posted.Record.BlobsHash, token).ConfigureAwait(false)) is not { } all
             ? await SearchAsync(posted, transaction, token).ConfigureAwait(false)
             : all.AsSpan().StartsWith(own.AsSpan())
-                ? new L1Result<Hashes>.Ok(all[own.Length..])
-                : FalseHashes(posted.Transaction);
+                ? all[own.Length..]
+                : throw FalseHashes(posted.Transaction);
     }
 
-    private static L1Result<Hashes>.Failed FalseHashes(Hash256 transaction) => new(new L1Failure.Unavailable(
+    private static L1Exception FalseHashes(Hash256 transaction) => new(new L1Failure.Unavailable(
         $"L1 gives other blob hashes for the transaction {transaction} than the contract saw. "
         + "Name another endpoint (--l1): this one returns false data."));
 
     /// <summary>The list in the posting's event; null without one. If L1 fails, the search reports that.</summary>
     private async Task<Hashes?> FindNamedAsync(PostedCheckpoint posted, CancellationToken token) =>
-        (await client.GetLogsAsync(new LogFilter(rollup, posted.Block.Number, posted.Block.Number), token)
-            .ConfigureAwait(false)).TryGet(out ImmutableArray<L1Log> logs, out _)
+        await client.GetLogsAsync(new LogFilter(rollup, posted.Block.Number, posted.Block.Number), token)
+            .OrNullAsync().ConfigureAwait(false) is { } logs
             ? logs.Select(RollupEvent.Read).OfType<RollupEvent.BlobsNamed>().FirstOrDefault(
                 named => CheckpointRecord.HashOfBlobs(named.VersionedHashes.AsSpan()) == posted.Record.BlobsHash)
                 ?.VersionedHashes
             : null;
 
-    private async Task<L1Result<Hashes>> SearchAsync(
+    private async Task<Hashes> SearchAsync(
         PostedCheckpoint posted, L1TransactionData transaction, CancellationToken token)
     {
         (ImmutableArray<Hash256> own, Hash256 wanted) = (transaction.BlobHashes, posted.Record.BlobsHash);
@@ -69,27 +69,19 @@ internal sealed class PartSearch(IL1Client client, IBlobSource blobs, Address ro
         Attempt attempt = _last = _last is { } last && last.Key == (posted, ownHash) ? last : new((posted, ownHash));
         List<ImmutableArray<Hash256>> newestFirst = [];
         HashSet<Hash256> seen = [];
-        await foreach (L1Result<ImmutableArray<L1Log>> page in
+        await foreach (ImmutableArray<L1Log> events in
             PostedBlobs.ListAsync(client, rollup, posted, token).ConfigureAwait(false))
         {
-            if (!page.TryGet(out ImmutableArray<L1Log> events, out L1Failure? failure))
-            {
-                return new L1Result<Hashes>.Failed(failure);
-            }
-
             foreach (L1Log log in events.Where(log => seen.Count < MaxCandidates && seen.Add(log.Topics[1])))
             {
                 if (!attempt.Parts.TryGetValue(log.Topics[1], out ImmutableArray<Hash256> part))
                 {
-                    if (!(await client.GetTransactionAsync(log.TransactionHash, log.BlockHash, token)
-                        .ConfigureAwait(false)).TryGet(out L1TransactionData? sent, out failure))
-                    {
-                        return new L1Result<Hashes>.Failed(failure);
-                    }
-
+                    L1TransactionData? sent =
+                        await client.GetTransactionAsync(log.TransactionHash, log.BlockHash, token)
+                        .ConfigureAwait(false);
                     if (sent is null || CheckpointRecord.HashOfBlobs(sent.BlobHashes.AsSpan()) != log.Topics[1])
                     {
-                        return FalseHashes(log.TransactionHash);
+                        throw FalseHashes(log.TransactionHash);
                     }
 
                     part = attempt.Parts[log.Topics[1]] = sent.BlobHashes;
@@ -103,11 +95,11 @@ internal sealed class PartSearch(IL1Client client, IBlobSource blobs, Address ro
             {
                 Hashes ahead = [.. found.SelectMany(static part => part)];
                 await blobs.KeepListAsync([.. own, .. ahead], token).ConfigureAwait(false);
-                return new L1Result<Hashes>.Ok(ahead);
+                return ahead;
             }
         }
 
-        return new L1Result<Hashes>.Failed(new L1Failure.Unavailable(
+        throw new L1Exception(new L1Failure.Unavailable(
             $"Neither the transaction {posted.Transaction} nor the contract's events show which blobs checkpoint "
             + $"{posted.Number} has. Name a blob store of the committee (--blobs) or a peer, which keep the list. If "
             + "the call went to the contract directly, name another endpoint (--l1): this one returns false data."));

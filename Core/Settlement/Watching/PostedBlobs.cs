@@ -81,7 +81,7 @@ public static class PostedBlobs
     /// <param name="parts">What <see cref="PartsOf"/> gave.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <returns>The contract's event of each such transaction; or what went wrong.</returns>
-    public static async Task<L1Result<ImmutableArray<L1Log>>> FindAsync(
+    public static async Task<ImmutableArray<L1Log>> FindAsync(
         IL1Client client, Address rollup, PostedCheckpoint posted, ImmutableArray<ImmutableArray<Hash256>> parts, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(client);
@@ -90,10 +90,11 @@ public static class PostedBlobs
 
         // The contract takes parts that were never posted in slot 0, and those have no transaction.
         bool mayLackEvents = posted.Record.Slot == 0 || ahead.Length >= BlobFrame.MaxBlobs;
-        return (await LocateAsync(client, rollup, posted, ahead, cancellationToken).ConfigureAwait(false))
-            .Map<ImmutableArray<L1Log>>(found => found is not null || mayLackEvents
-                ? new L1Result<ImmutableArray<L1Log>>.Ok([.. (found ?? []).Select(static one => one.Event)])
-                : new L1Result<ImmutableArray<L1Log>>.Failed(LacksEvents(posted)));
+        ImmutableArray<PostedPart>? found =
+            await LocateAsync(client, rollup, posted, ahead, cancellationToken).ConfigureAwait(false);
+        return found is not null || mayLackEvents
+            ? [.. (found ?? []).Select(static one => one.Event)]
+            : throw new L1Exception(LacksEvents(posted));
     }
 
     /// <summary>What the operator is told while the events do not show the parts of a checkpoint.</summary>
@@ -103,7 +104,7 @@ public static class PostedBlobs
 
     /// <summary>Cuts the blobs that were posted ahead of a checkpoint into the parts that the events show.</summary>
     /// <returns>The parts; null for a list that is too long for a checkpoint, or that the events do not show.</returns>
-    internal static async Task<L1Result<ImmutableArray<PostedPart>?>> LocateAsync(
+    internal static async Task<ImmutableArray<PostedPart>?> LocateAsync(
         IL1Client client,
         Address rollup,
         PostedCheckpoint posted,
@@ -112,18 +113,12 @@ public static class PostedBlobs
     {
         if (ahead.Length is 0 or >= BlobFrame.MaxBlobs)
         {
-            return new L1Result<ImmutableArray<PostedPart>?>.Ok(ahead.IsEmpty ? [] : null);
+            return ahead.IsEmpty ? [] : null;
         }
 
         Dictionary<Hash256, L1Log> newest = [];
-        await foreach (L1Result<ImmutableArray<L1Log>> page in
-            ListAsync(client, rollup, posted, token).ConfigureAwait(false))
+        await foreach (ImmutableArray<L1Log> logs in ListAsync(client, rollup, posted, token).ConfigureAwait(false))
         {
-            if (!page.TryGet(out ImmutableArray<L1Log> logs, out L1Failure? failure))
-            {
-                return new L1Result<ImmutableArray<PostedPart>?>.Failed(failure);
-            }
-
             foreach (L1Log log in logs)
             {
                 newest.TryAdd(log.Topics[1], log);
@@ -131,27 +126,26 @@ public static class PostedBlobs
 
             if (PartOrder.Split(ahead, newest.Keys.ToHashSet()) is { } parts)
             {
-                return new L1Result<ImmutableArray<PostedPart>?>.Ok(
-                [
+                return [
                     .. parts.Select(part => new PostedPart(part, newest[CheckpointRecord.HashOfBlobs(part.AsSpan())])),
-                ]);
+                ];
             }
         }
 
-        return new L1Result<ImmutableArray<PostedPart>?>.Ok(null);
+        return null;
     }
 
     /// <summary>The events of the parts up to a checkpoint's block, newest first, in ever longer ranges.</summary>
-    internal static async IAsyncEnumerable<L1Result<ImmutableArray<L1Log>>> ListAsync(
+    internal static async IAsyncEnumerable<ImmutableArray<L1Log>> ListAsync(
         IL1Client client, Address rollup, PostedCheckpoint posted, [EnumeratorCancellation] CancellationToken token)
     {
         Hash256 topic = ContractArtifact.Rollup.Topic("BlobsPosted");
         for (ulong range = FirstRange, end = posted.Block.Number + 1; range <= MostBlocks && end > 0; range *= 2)
         {
             ulong from = posted.Block.Number - Math.Min(posted.Block.Number, range);
-            yield return (await client.GetLogsAsync(new LogFilter(rollup, from, end - 1), token).ConfigureAwait(false))
-                .Map(logs => new L1Result<ImmutableArray<L1Log>>.Ok(
-                    [.. logs.Where(log => log.Topics.Length == 2 && log.Topics[0] == topic).Reverse()]));
+            ImmutableArray<L1Log> logs =
+                await client.GetLogsAsync(new LogFilter(rollup, from, end - 1), token).ConfigureAwait(false);
+            yield return [.. logs.Where(log => log.Topics.Length == 2 && log.Topics[0] == topic).Reverse()];
             end = from;
         }
     }

@@ -1,8 +1,6 @@
-using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
-using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Primitives;
 
 namespace Cloud.Settlement.Watching;
@@ -14,14 +12,14 @@ internal static class PostedMends
     private const ulong FirstRange = 32;
     private const ulong LongestRange = 1 << 13;
 
-    /// <summary>The logs of a checkpoint's mends until L1 removes it, oldest first. A failure ends the list.</summary>
+    /// <summary>The logs of a checkpoint's mends until L1 removes it, oldest first.</summary>
     /// <param name="client">L1.</param>
     /// <param name="rollup">The contract.</param>
     /// <param name="posted">The checkpoint.</param>
     /// <param name="start">The L1 block of its posting, or a later one at whose start it is still posted.</param>
     /// <param name="head">The newest L1 block to look at.</param>
     /// <param name="token">Ends the wait.</param>
-    internal static async IAsyncEnumerable<L1Result<L1Log>> ListAsync(
+    internal static async IAsyncEnumerable<L1Log> ListAsync(
         IL1Client client,
         Address rollup,
         PostedCheckpoint posted,
@@ -34,14 +32,7 @@ internal static class PostedMends
             (from, range) = (from + range, Math.Min(2 * range, LongestRange)))
         {
             LogFilter filter = new(rollup, from, Math.Min(head, from + range - 1));
-            if (!(await client.GetLogsAsync(filter, token).ConfigureAwait(false))
-                .TryGet(out ImmutableArray<L1Log> logs, out L1Failure? failure))
-            {
-                yield return new L1Result<L1Log>.Failed(failure);
-                yield break;
-            }
-
-            foreach (L1Log log in logs)
+            foreach (L1Log log in await client.GetLogsAsync(filter, token).ConfigureAwait(false))
             {
                 RollupEvent read = RollupEvent.Read(log);
                 // Its own block can post the same checkpoint, remove it, and post it again.
@@ -54,7 +45,7 @@ internal static class PostedMends
 
                 if (isPosted && read is RollupEvent.CheckpointMended mend && mend.Number == posted.Number)
                 {
-                    yield return new L1Result<L1Log>.Ok(log);
+                    yield return log;
                 }
             }
         }

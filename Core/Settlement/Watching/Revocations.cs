@@ -16,13 +16,13 @@ namespace Cloud.Settlement.Watching;
 /// <param name="all">Of each revocation the last checkpoint that stayed, its L1 block and its Unix time.</param>
 internal sealed class Revocations(ImmutableArray<(ulong Kept, ulong Block, ulong Time)> all)
 {
-    private static readonly L1Result<Revocations> None = new L1Result<Revocations>.Ok(new([]));
+    private static readonly Revocations None = new([]);
 
     /// <summary>The Unix time of the last one; 0 for none.</summary>
     internal ulong LastTime => all.IsEmpty ? 0 : all[^1].Time;
 
     /// <summary>Asks the contract at L1's newest block. Only one before version 4 may give no list.</summary>
-    internal static async Task<L1Result<Revocations>> ReadAsync(
+    internal static async Task<Revocations> ReadAsync(
         IL1Client client, Address rollup, CancellationToken token)
     {
         PinnedViews views = new(client, rollup, BlockTag.Latest, token);
@@ -35,42 +35,40 @@ internal sealed class Revocations(ImmutableArray<(ulong Kept, ulong Block, ulong
             answer = await views.TryCallAsync(call).ConfigureAwait(false);
         }
 
-        return views.Result(answer).Map(list => isOlder ? None : Decode(list, client.Endpoint));
+        return isOlder ? None : Decode(answer, client.Endpoint);
     }
 
     /// <summary>The same, but L1 is asked only if some logs have a proof or a prune.</summary>
-    internal static Task<L1Result<Revocations>> ReadForAsync(
+    internal static Task<Revocations> ReadForAsync(
         IEnumerable<L1Log> logs, IL1Client client, Address rollup, CancellationToken token) =>
         logs.Any(static log => RollupEvent.Read(log) is RollupEvent.EpochProven or RollupEvent.ChainPruned)
             ? ReadAsync(client, rollup, token)
             : Task.FromResult(None);
 
     /// <summary>Reads a range of the rollup's logs, without those of revoked proofs.</summary>
-    internal static async Task<L1Result<ImmutableArray<L1Log>>> GetLogsAsync(
-        IL1Client client, LogFilter range, CancellationToken token) =>
-        (await client.GetLogsAsync(range, token).ConfigureAwait(false))
-            .TryGet(out ImmutableArray<L1Log> logs, out L1Failure? failure)
-        && (await ReadForAsync(logs, client, range.Contract, token).ConfigureAwait(false))
-            .TryGet(out Revocations? revoked, out failure)
-            ? new L1Result<ImmutableArray<L1Log>>.Ok(revoked.RemoveFrom(logs))
-            : new L1Result<ImmutableArray<L1Log>>.Failed(failure);
+    internal static async Task<ImmutableArray<L1Log>> GetLogsAsync(
+        IL1Client client, LogFilter range, CancellationToken token)
+    {
+        ImmutableArray<L1Log> logs = await client.GetLogsAsync(range, token).ConfigureAwait(false);
+        Revocations revoked = await ReadForAsync(logs, client, range.Contract, token).ConfigureAwait(false);
+        return revoked.RemoveFrom(logs);
+    }
 
-    /// <summary>Null if the L1 block of the revocation that has kept a checkpoint has its event.</summary>
-    internal async Task<L1Failure?> ConfirmAsync(ulong kept, IL1Client client, Address rollup, CancellationToken token)
+    /// <summary>Fails unless the L1 block of the revocation that has kept a checkpoint has its event.</summary>
+    internal async Task ConfirmAsync(ulong kept, IL1Client client, Address rollup, CancellationToken token)
     {
         ulong block = all.Last(one => one.Kept == kept).Block;
-        if (!(await client.GetLogsAsync(new LogFilter(rollup, block, block), token).ConfigureAwait(false))
-                .TryGet(out ImmutableArray<L1Log> logs, out L1Failure? failure)
-            || logs.Any(log => RollupEvent.Read(log) is RollupEvent.ChainPruned pruned && pruned.ProvenNumber == kept)
-            || !(await ReadAsync(client, rollup, token).ConfigureAwait(false))
-                .TryGet(out Revocations? again, out failure))
+        ImmutableArray<L1Log> logs =
+            await client.GetLogsAsync(new LogFilter(rollup, block, block), token).ConfigureAwait(false);
+        if (logs.Any(log => RollupEvent.Read(log) is RollupEvent.ChainPruned pruned && pruned.ProvenNumber == kept))
         {
-            return failure;
+            return;
         }
 
-        return again.Has(kept, block)
+        Revocations again = await ReadAsync(client, rollup, token).ConfigureAwait(false);
+        throw new L1Exception(again.Has(kept, block)
             ? new L1Failure.Lie(client.Endpoint, $"it lists a revocation in block {block}, which has no such event")
-            : new L1Failure.Unavailable($"L1 has replaced block {block}, which had a revocation; reading it again.");
+            : new L1Failure.Unavailable($"L1 has replaced block {block}, which had a revocation; reading it again."));
     }
 
     /// <summary>The checkpoint that stayed, if one that was proven before an L1 block's end did not.</summary>
@@ -86,7 +84,7 @@ internal sealed class Revocations(ImmutableArray<(ulong Kept, ulong Block, ulong
         log => RollupEvent.Read(log) is RollupEvent.EpochProven proof
             && FindKeptBelow(proof.To, log.BlockNumber) is not null);
 
-    private static L1Result<Revocations> Decode(Bytes answer, string endpoint)
+    private static Revocations Decode(Bytes answer, string endpoint)
     {
         // The array's offset and length come first.
         AbiReader reader = new(answer.Span);
@@ -97,8 +95,8 @@ internal sealed class Revocations(ImmutableArray<(ulong Kept, ulong Block, ulong
         }
 
         return reader.Failed
-            ? new L1Result<Revocations>.Failed(new L1Failure.Lie(endpoint, "it gives no valid list of revocations"))
-            : new L1Result<Revocations>.Ok(new([.. entries]));
+            ? throw new L1Exception(new L1Failure.Lie(endpoint, "it gives no valid list of revocations"))
+            : new([.. entries]);
     }
 
     private bool Has(ulong kept, ulong block) => all.Any(one => one.Kept == kept && one.Block == block);

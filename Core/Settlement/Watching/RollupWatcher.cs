@@ -96,16 +96,12 @@ public sealed class RollupWatcher : IWatchSteps
 
     /// <summary>Reads what is new. While history is read each call takes one range of blocks.</summary>
     /// <param name="cancellationToken">Ends the wait.</param>
-    /// <returns>The steps since the last call, in order, none where nothing is new; or why L1 gave no answer, with nothing changed.</returns>
-    public async Task<L1Result<ImmutableArray<WatchStep>>> PollAsync(CancellationToken cancellationToken = default)
+    /// <returns>The steps since the last call, in order; none where nothing is new.</returns>
+    /// <exception cref="L1Exception">There is no step. After a step, only <see cref="Problem"/> has a failure.</exception>
+    public async Task<ImmutableArray<WatchStep>> PollAsync(CancellationToken cancellationToken = default)
     {
         List<WatchStep> steps = [];
-        L1Failure? failure = _tracker is null ? await ReadHistoryAsync(steps, cancellationToken).ConfigureAwait(false) : null;
-        if (failure is null && _tracker is not null)
-        {
-            failure = await FollowAsync(_tracker, steps, cancellationToken).ConfigureAwait(false);
-        }
-
+        L1Failure? failure = await ReadAsync(steps, cancellationToken).FailureAsync().ConfigureAwait(false);
         Doubt(failure);
         if (_mustStartAgain)
         {
@@ -113,17 +109,40 @@ public sealed class RollupWatcher : IWatchSteps
         }
 
         Problem = failure;
-        return failure is not null && steps.Count == 0 ? new L1Result<ImmutableArray<WatchStep>>.Failed(failure) : new L1Result<ImmutableArray<WatchStep>>.Ok([.. steps]);
+        return failure is not null && steps.Count == 0 ? throw new L1Exception(failure) : [.. steps];
     }
 
     /// <summary>Why L1 cannot be read from the first needed block on; null if it can.</summary>
     internal static async Task<L1Failure?> ProbeHistoryAsync(
-        IL1Client client, WatcherOptions options, CancellationToken cancellationToken) =>
-        (await client.GetKeptBlockAsync(options.StartBlock, cancellationToken).ConfigureAwait(false))
-            .TryGet(out L1Block? block, out L1Failure? failure) && block is null
+        IL1Client client, WatcherOptions options, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await client.GetKeptBlockAsync(options.StartBlock, cancellationToken).ConfigureAwait(false) is null
             ? new L1Failure.Unavailable(
                 $"L1 lacks block {options.StartBlock}. Add an endpoint with full history to --l1.")
-            : failure;
+                : null;
+        }
+        catch (L1Exception exception)
+        {
+            return exception.Failure;
+        }
+    }
+
+    private async Task ReadAsync(List<WatchStep> steps, CancellationToken cancellationToken)
+    {
+        if (_tracker is null)
+        {
+            await ReadHistoryAsync(steps, cancellationToken).ConfigureAwait(false);
+        }
+
+        if (_tracker is not null)
+        {
+            await FollowAsync(_tracker, steps, cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    private L1Exception Lie(string what) => new(new L1Failure.Lie(_client.Endpoint, what));
 
     /// <summary>Who contradicts himself is not asked for a while. Where an answer contradicts what was read before, either may be the lie: when it stays, everything is read again, from somebody else.</summary>
     private void Doubt(L1Failure? failure)
@@ -146,29 +165,15 @@ public sealed class RollupWatcher : IWatchSteps
         }
     }
 
-    private async Task<L1Failure?> ReadHistoryAsync(List<WatchStep> steps, CancellationToken cancellationToken)
+    private async Task ReadHistoryAsync(List<WatchStep> steps, CancellationToken cancellationToken)
     {
-        L1Result<L1Block?> latest = await _client.GetBlockAsync(BlockTag.Latest, cancellationToken).ConfigureAwait(false);
-        if (!latest.TryGet(out L1Block? head, out L1Failure? failure) || head is null)
-        {
-            return failure ?? new L1Failure.Lie(_client.Endpoint, "it has no newest block");
-        }
-
+        L1Block head = await _client.GetBlockAsync(BlockTag.Latest, cancellationToken).ConfigureAwait(false)
+            ?? throw Lie("it has no newest block");
         if (_baseBlock is null && _options.StartBlock > _options.DeploymentBlock)
         {
-            if (!(await new OriginSearch(_client, _options).FindAsync(head, cancellationToken).ConfigureAwait(false))
-                .TryGet(out (L1BlockRef Block, RollupState State) origin, out failure))
-            {
-                return failure;
-            }
-
-            if (await CheckCommitteesAsync(
-                    BlockTag.Latest, origin.Block, [], origin.State.Committees.Values, cancellationToken)
-                .ConfigureAwait(false) is { } other)
-            {
-                return other;
-            }
-
+            (L1BlockRef Block, RollupState State) origin =
+                await new OriginSearch(_client, _options).FindAsync(head, cancellationToken).ConfigureAwait(false);
+            await CheckCommitteesAsync(BlockTag.Latest, origin.Block, [], origin.State.Committees.Values, cancellationToken).ConfigureAwait(false);
             (_baseBlock, _base, _next, _isUncertain) = (origin.Block, origin.State, _options.StartBlock, true);
             Origin = new LogPoint(_next, _base, 0);
         }
@@ -181,43 +186,28 @@ public sealed class RollupWatcher : IWatchSteps
         // With room to spare: L1 may grow by a block between two calls for ever.
         if (_next > firm || firm == 0 || Behind < depth + (depth / 4))
         {
-            return await StartTrackingAsync(_next, cancellationToken).ConfigureAwait(false);
+            await StartTrackingAsync(_next, cancellationToken).ConfigureAwait(false);
+            return;
         }
 
         LogFilter range = new(_options.Rollup, _next, Math.Min(firm, _next + _options.LogRange - 1));
-        if (!(await _client.GetFirstLogsAsync(range, cancellationToken).ConfigureAwait(false)).TryGet(out L1Logs read, out failure))
-        {
-            return failure;
-        }
-
-        if (!(await LeaveOutRevokedAsync(read.Logs, cancellationToken).ConfigureAwait(false))
-            .TryGet(out ImmutableArray<L1Log> logs, out failure))
-        {
-            return failure;
-        }
-
+        L1Logs read = await _client.GetFirstLogsAsync(range, cancellationToken).ConfigureAwait(false);
+        ImmutableArray<L1Log> logs = await LeaveOutRevokedAsync(read.Logs, cancellationToken).ConfigureAwait(false);
         ulong to = read.To;
-        L1Result<L1Block?> last = await _client.GetBlockAsync(BlockTag.Of(to), cancellationToken).ConfigureAwait(false);
-        if (!last.TryGet(out L1Block? end, out failure) || end is null)
-        {
-            return failure ?? new L1Failure.Lie(_client.Endpoint, $"block {to} is missing below its head {head.Number}");
-        }
+        L1Block end = await _client.GetBlockAsync(BlockTag.Of(to), cancellationToken).ConfigureAwait(false)
+            ?? throw Lie($"block {to} is missing below its head {head.Number}");
 
         _isUncertain = true;
         RollupState state = _base;
         List<WatchedBlock> added = [];
         foreach (IGrouping<ulong, L1Log> inBlock in logs.GroupBy(log => log.BlockNumber))
         {
-            L1Result<L1Block?> block = await _client.GetBlockAsync(BlockTag.Of(inBlock.Key), cancellationToken).ConfigureAwait(false);
-            if (!block.TryGet(out L1Block? header, out failure) || header is null)
-            {
-                return failure ?? new L1Failure.Lie(_client.Endpoint, $"block {inBlock.Key} has events and is missing");
-            }
-
+            L1Block header =
+                await _client.GetBlockAsync(BlockTag.Of(inBlock.Key), cancellationToken).ConfigureAwait(false)
+                ?? throw Lie($"block {inBlock.Key} has events and is missing");
             if (inBlock.FirstOrDefault(log => log.Address != _options.Rollup) is { } foreign)
             {
-                return new L1Failure.Lie(
-                    _client.Endpoint, $"an event of {foreign.Address} was given for {_options.Rollup}");
+                throw Lie($"an event of {foreign.Address} was given for {_options.Rollup}");
             }
 
             (WatchedBlock watched, string? fault) =
@@ -225,7 +215,7 @@ public sealed class RollupWatcher : IWatchSteps
             if (fault is not null)
             {
                 _isContradicted = true;
-                return new L1Failure.Lie(_client.Endpoint, $"in block {header.Number} {fault}");
+                throw Lie($"in block {header.Number} {fault}");
             }
 
             state = watched.After;
@@ -234,97 +224,74 @@ public sealed class RollupWatcher : IWatchSteps
 
         // A range can take so long that L1 has dropped the state of the head that was read before it.
         L1BlockRef reached = new(end.Number, end.Hash);
-        if (await CheckCommitteesAsync(BlockTag.Latest, reached, added, [], cancellationToken).ConfigureAwait(false)
-            is { } wrong)
-        {
-            return wrong;
-        }
-
+        await CheckCommitteesAsync(BlockTag.Latest, reached, added, [], cancellationToken).ConfigureAwait(false);
         steps.AddRange(added.Select(static block => new WatchStep.Added(block)));
         _base = state;
         _baseBlock = reached;
         _next = to + 1;
         Behind = head.Number - to;
-        return null;
     }
 
     /// <summary>Fails if a proof that was taken before is revoked too, because the state rests on that one.</summary>
-    private async Task<L1Result<ImmutableArray<L1Log>>> LeaveOutRevokedAsync(
+    private async Task<ImmutableArray<L1Log>> LeaveOutRevokedAsync(
         ImmutableArray<L1Log> logs, CancellationToken token)
     {
-        if (!(await Revocations.ReadForAsync(logs, _client, _options.Rollup, token).ConfigureAwait(false))
-            .TryGet(out Revocations? revoked, out L1Failure? failure))
-        {
-            return new L1Result<ImmutableArray<L1Log>>.Failed(failure);
-        }
-
+        Revocations revoked =
+            await Revocations.ReadForAsync(logs, _client, _options.Rollup, token).ConfigureAwait(false);
         if (revoked.FindKeptBelow(State.Proven.Number, Position?.Number ?? 0) is not { } kept)
         {
-            return new L1Result<ImmutableArray<L1Log>>.Ok(revoked.RemoveFrom(logs));
+            return revoked.RemoveFrom(logs);
         }
 
         // Only reading all of L1 again brings removed proofs back.
-        if (await revoked.ConfirmAsync(kept, _client, _options.Rollup, token).ConfigureAwait(false) is { } doubt)
-        {
-            return new L1Result<ImmutableArray<L1Log>>.Failed(doubt);
-        }
-
+        await revoked.ConfirmAsync(kept, _client, _options.Rollup, token).ConfigureAwait(false);
         IsOutdated = TryRevokeStored(revoked, kept);
         _mustStartAgain = !IsOutdated;
-        return new L1Result<ImmutableArray<L1Log>>.Failed(
-            new L1Failure.Unavailable($"L1 has revoked the proofs above checkpoint {kept}; going back."));
+        throw new L1Exception(new L1Failure.Unavailable($"L1 has revoked the proofs above checkpoint {kept}; going back."));
     }
 
-    private async Task<L1Failure?> StartTrackingAsync(ulong at, CancellationToken cancellationToken)
+    private async Task StartTrackingAsync(ulong at, CancellationToken cancellationToken)
     {
         // The block below the first one that is tracked, where there is one.
         ulong number = at == 0 ? 0 : at - 1;
-        L1Result<L1Block?> start = await _client.GetBlockAsync(BlockTag.Of(number), cancellationToken).ConfigureAwait(false);
-        if (!start.TryGet(out L1Block? block, out L1Failure? failure) || block is null)
-        {
-            return failure ?? new L1Failure.Lie(_client.Endpoint, $"block {number} is missing");
-        }
-
+        L1Block block = await _client.GetBlockAsync(BlockTag.Of(number), cancellationToken).ConfigureAwait(false)
+            ?? throw Lie($"block {number} is missing");
         if (_baseBlock is { } known && known.Number == number && known.Hash != block.Hash)
         {
             // History moved while it was read: from the start, which is rare and safe.
             _mustStartAgain = true;
-            return new L1Failure.Lie(_client.Endpoint, $"block {number} has another hash than before");
+            throw Lie($"block {number} has another hash than before");
         }
 
         _baseBlock = new L1BlockRef(block.Number, block.Hash);
         _tracker = new L1HeadTracker(_client, block, _options.ReorgDepth);
-        return null;
     }
 
-    private Task<L1Result<string?>> CompareAsync(
+    private Task<string?> CompareAsync(
         RollupState state, ulong height, IReadOnlyList<WatchedBlock> added, bool doubtsAll, CancellationToken token) =>
         new ContractCheck(_client, _options.Rollup, BlockTag.Of(height), token)
             .FindDifferenceAsync(state, added, doubtsAll ? _blocks : null);
 
     /// <summary>A false committee would make good attestations look bad, and a missing one stop every reader.</summary>
     /// <remarks>A committee never changes, so the contract may be asked at any block from the last one on.</remarks>
-    private async Task<L1Failure?> CheckCommitteesAsync(
+    private async Task CheckCommitteesAsync(
         BlockTag at,
         L1BlockRef last,
         IReadOnlyList<WatchedBlock> added,
         IEnumerable<Committee> found,
         CancellationToken token)
     {
-        if (!(await new ContractCheck(_client, _options.Rollup, at, token).FindOtherCommitteeAsync(added, found)
-            .ConfigureAwait(false)).TryGet(out string? difference, out L1Failure? failure) || difference is null)
+        ContractCheck check = new(_client, _options.Rollup, at, token);
+        if (await check.FindOtherCommitteeAsync(added, found).ConfigureAwait(false) is not { } difference)
         {
-            return failure;
+            return;
         }
 
-        if (await RecheckAsync(last, token).ConfigureAwait(false) is { } replaced)
-        {
-            return replaced;
-        }
+        await RecheckAsync(last, token).ConfigureAwait(false);
 
         // The event of a missing one belongs to a block that was taken before.
         _isContradicted = true;
-        return new L1Failure.Lie(_client.Endpoint, $"its events give {difference}");
+        throw Lie($"its events give {difference}");
     }
 
     /// <summary>Finds out what is to blame for new events that cannot be true, and were not taken.</summary>
@@ -335,17 +302,19 @@ public sealed class RollupWatcher : IWatchSteps
     private async Task<L1Failure> BlameAsync(L1Block head, string what, CancellationToken token)
     {
         string endpoint = _client.Endpoint;
-        if (await RecheckAsync(new L1BlockRef(head.Number, head.Hash), token).ConfigureAwait(false) is { } replaced)
-        {
-            return replaced;
-        }
-
+        await RecheckAsync(new L1BlockRef(head.Number, head.Hash), token).ConfigureAwait(false);
         bool isLasting = ++_doubts >= MaxDoubts;
         if (isLasting || _isUncertain)
         {
-            _ = (await CompareAsync(State, Position!.Value.Number, [], doubtsAll: true, token).ConfigureAwait(false))
-                .TryGet(out string? earlier, out L1Failure? failure);
-            _mustStartAgain = earlier is not null || (isLasting && failure is { IsTransient: false });
+            try
+            {
+                _mustStartAgain = await CompareAsync(State, Position!.Value.Number, [], doubtsAll: true, token)
+                    .ConfigureAwait(false) is not null;
+            }
+            catch (L1Exception exception)
+            {
+                _mustStartAgain = isLasting && !exception.Failure.IsTransient;
+            }
         }
 
         if (!isLasting && !_mustStartAgain)
@@ -357,35 +326,34 @@ public sealed class RollupWatcher : IWatchSteps
         return new L1Failure.Lie(endpoint, what);
     }
 
-    /// <summary>Null if a block is still on the chain. Only then does a difference to its events show a lie.</summary>
-    private async Task<L1Failure?> RecheckAsync(L1BlockRef block, CancellationToken token) =>
-        (await _client.GetBlockAsync(BlockTag.Of(block.Number), token).ConfigureAwait(false))
-            .TryGet(out L1Block? same, out L1Failure? failure) && same?.Hash == block.Hash
-            ? null
-            : failure ?? LeftTheChain(block.Number);
+    /// <summary>Fails if a block has left the chain, since a difference to its events then shows no lie.</summary>
+    private async Task RecheckAsync(L1BlockRef block, CancellationToken token)
+    {
+        if ((await _client.GetBlockAsync(BlockTag.Of(block.Number), token).ConfigureAwait(false))?.Hash != block.Hash)
+        {
+            throw new L1Exception(LeftTheChain(block.Number));
+        }
+    }
 
     private static L1Failure.Unavailable LeftTheChain(ulong number) =>
         new($"Block {number} of L1 left the chain while it was read; retrying at the next poll.");
 
-    private async Task<L1Failure?> FollowAsync(L1HeadTracker tracker, List<WatchStep> steps, CancellationToken cancellationToken)
+    private async Task FollowAsync(L1HeadTracker tracker, List<WatchStep> steps, CancellationToken cancellationToken)
     {
         // After an outage L1 is further ahead than the tracker remembers. It catches up in pieces that leave a quarter
         // of its memory for a reorganisation. Reading everything again would look like one back to the deployment.
         // The first piece after a restart is one block, which leaves all of it for a reorganisation across the stop.
         ulong highest = Position!.Value.Number + (_isResuming ? 1 : (ulong)Math.Max(1, _options.ReorgDepth * 3 / 4));
-        if (!(await tracker.PollAsync(Finalized?.Number ?? 0, highest, _options.Time.GetUtcNow(), cancellationToken)
-            .ConfigureAwait(false)).TryGet(out L1HeadChange? change, out L1Failure? failure))
-        {
-            return failure;
-        }
-
+        L1HeadChange change = await tracker
+            .PollAsync(Finalized?.Number ?? 0, highest, _options.Time.GetUtcNow(), cancellationToken)
+            .ConfigureAwait(false);
         _isResuming = false;
         L1Block? head = tracker.Head;
         if (head is null || !change.IsComplete)
         {
             // Deeper than anything that L1 should do: everything is read again, and followers are told to start again.
             _mustStartAgain = true;
-            return null;
+            return;
         }
 
         int keep = _blocks.Count;
@@ -403,51 +371,47 @@ public sealed class RollupWatcher : IWatchSteps
             Finalized = Finalized?.Number > Position.Value.Number ? null : Finalized;
         }
 
-        failure = await AddAsync(tracker, head, steps, cancellationToken).ConfigureAwait(false);
-        Behind = tracker.NewestNumber - Math.Min(tracker.NewestNumber, Position?.Number ?? 0);
-        if (tracker.NewestNumber > head.Number)
+        try
         {
-            // Nothing is decided by an old block.
-            _isUncertain = true;
+            await AddAsync(tracker, head, steps, cancellationToken).ConfigureAwait(false);
+        }
+        finally
+        {
+            Behind = tracker.NewestNumber - Math.Min(tracker.NewestNumber, Position?.Number ?? 0);
+            if (tracker.NewestNumber > head.Number)
+            {
+                // Nothing is decided by an old block.
+                _isUncertain = true;
+            }
+
+            if (!_mustStartAgain)
+            {
+                Trim();
+            }
         }
 
-        if (_mustStartAgain)
+        if (!_mustStartAgain)
         {
-            return failure;
+            await FinalizeAsync(tracker, steps, cancellationToken).ConfigureAwait(false);
         }
-
-        Trim();
-        return failure ?? await FinalizeAsync(tracker, steps, cancellationToken).ConfigureAwait(false);
     }
 
-    private async Task<L1Failure?> AddAsync(L1HeadTracker tracker, L1Block head, List<WatchStep> steps, CancellationToken cancellationToken)
+    private async Task AddAsync(L1HeadTracker tracker, L1Block head, List<WatchStep> steps, CancellationToken cancellationToken)
     {
         // All of them or none: what is decided by a picture of L1 is decided at its head.
         List<WatchedBlock> added = [];
         for (ulong number = Position!.Value.Number + 1; number <= head.Number; number++)
         {
             L1Block header = tracker.At(number) ?? throw new InvalidOperationException($"The tracker has run ahead of block {number}.");
-            if (!(await _client.GetLogsAsync(header, _options.Rollup, cancellationToken).ConfigureAwait(false)).TryGet(out ImmutableArray<L1Log>? logs, out L1Failure? failure))
-            {
-                return failure;
-            }
-
-            if (logs is not { } own)
-            {
-                return LeftTheChain(number);
-            }
-
-            if (!(await LeaveOutRevokedAsync(own, cancellationToken).ConfigureAwait(false))
-                .TryGet(out own, out failure))
-            {
-                return failure;
-            }
-
+            ImmutableArray<L1Log> own = await _client.GetLogsAsync(header, _options.Rollup, cancellationToken)
+                .ConfigureAwait(false) ?? throw new L1Exception(LeftTheChain(number));
+            own = await LeaveOutRevokedAsync(own, cancellationToken).ConfigureAwait(false);
             (WatchedBlock watched, string? fault) =
                 WatchedBlock.Of(header, own, added.LastOrDefault()?.After ?? State, _options.EpochSlots, Shelf);
             if (fault is not null)
             {
-                return await BlameAsync(head, $"in block {number} {fault}", cancellationToken).ConfigureAwait(false);
+                throw new L1Exception(await BlameAsync(head, $"in block {number} {fault}", cancellationToken)
+                    .ConfigureAwait(false));
             }
 
             added.Add(watched);
@@ -460,58 +424,42 @@ public sealed class RollupWatcher : IWatchSteps
         if (isCompared)
         {
             RollupState after = added.LastOrDefault()?.After ?? State;
-            if (!(await CompareAsync(after, head.Number, added, _isUncertain, cancellationToken).ConfigureAwait(false))
-                .TryGet(out string? difference, out L1Failure? unanswered))
-            {
-                return unanswered;
-            }
-
-            if (difference is not null)
+            if (await CompareAsync(after, head.Number, added, _isUncertain, cancellationToken)
+                .ConfigureAwait(false) is { } difference)
             {
                 string what = $"up to block {head.Number} its events give {difference}";
-                return await BlameAsync(head, what, cancellationToken).ConfigureAwait(false);
+                throw new L1Exception(await BlameAsync(head, what, cancellationToken).ConfigureAwait(false));
             }
         }
 
         // By number: a server that lags behind the others then fails, and does not deny a new committee.
         BlockTag newest = BlockTag.Of(tracker.NewestNumber);
-        if (await CheckCommitteesAsync(newest, new L1BlockRef(head.Number, head.Hash), added, [], cancellationToken)
-            .ConfigureAwait(false) is { } wrong)
-        {
-            return wrong;
-        }
-
+        await CheckCommitteesAsync(newest, new L1BlockRef(head.Number, head.Hash), added, [], cancellationToken)
+            .ConfigureAwait(false);
         _isUncertain &= !isCompared;
         _blocks.AddRange(added);
         steps.AddRange(added.Select(block => new WatchStep.Added(block)));
-        return null;
     }
 
-    private async Task<L1Failure?> FinalizeAsync(L1HeadTracker tracker, List<WatchStep> steps, CancellationToken cancellationToken)
+    private async Task FinalizeAsync(L1HeadTracker tracker, List<WatchStep> steps, CancellationToken cancellationToken)
     {
         // Blocks become final with a new head, and providers are paid by the request.
         if (_finalityAskedAt == Position)
         {
-            return null;
+            return;
         }
 
-        L1Result<L1Block?> final = await _client.GetBlockAsync(BlockTag.Finalized, cancellationToken).ConfigureAwait(false);
-        if (!final.TryGet(out L1Block? block, out L1Failure? failure))
-        {
-            return failure;
-        }
-
+        L1Block? block = await _client.GetBlockAsync(BlockTag.Finalized, cancellationToken).ConfigureAwait(false);
         _finalityAskedAt = Position;
 
         // A node that was started lately has none; one above what was read is told next time.
         if (block is null || block.Number <= (Finalized?.Number ?? 0) || block.Number > Position!.Value.Number || (tracker.At(block.Number) is { } known && known.Hash != block.Hash))
         {
-            return null;
+            return;
         }
 
         Finalized = new L1BlockRef(block.Number, block.Hash);
         steps.Add(new WatchStep.Finalized(Finalized.Value));
-        return null;
     }
 
     private void Trim()

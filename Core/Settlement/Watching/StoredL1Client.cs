@@ -12,12 +12,12 @@ internal sealed class StoredL1Client(IL1Client l1, StoredWatcher watcher) : IL1C
 
     public void Distrust() => l1.Distrust();
 
-    public async Task<L1Result<L1Block?>> GetBlockAsync(Hash256 hash, CancellationToken cancellationToken = default) =>
+    public async Task<L1Block?> GetBlockAsync(Hash256 hash, CancellationToken cancellationToken = default) =>
         watcher.Find(log => log.FindBlock(hash)) is { } stored
-            ? new L1Result<L1Block?>.Ok(stored.Header)
+            ? stored.Header
             : await l1.GetBlockAsync(hash, cancellationToken).ConfigureAwait(false);
 
-    public async Task<L1Result<ImmutableArray<L1Log>>> GetLogsAsync(
+    public async Task<ImmutableArray<L1Log>> GetLogsAsync(
         LogFilter filter, CancellationToken cancellationToken = default)
     {
         if (filter.Contract == watcher.Options.Rollup && watcher.Find(static log => log.Gap) is { Below: var first }
@@ -25,12 +25,12 @@ internal sealed class StoredL1Client(IL1Client l1, StoredWatcher watcher) : IL1C
         {
             // The log began at a snapshot, and only L1 has what it has not filled in yet.
             LogFilter below = filter with { To = Math.Min(filter.To, first - 1) };
-            L1Result<ImmutableArray<L1Log>> older =
+            ImmutableArray<L1Log> older =
                 await l1.GetLogsAsync(below, cancellationToken).ConfigureAwait(false);
-            return filter.To < first || !older.TryGet(out ImmutableArray<L1Log> found, out _)
+            return filter.To < first
                 ? older
-                : (await GetLogsAsync(filter with { From = first }, cancellationToken).ConfigureAwait(false))
-                    .Map(rest => new L1Result<ImmutableArray<L1Log>>.Ok([.. found, .. rest]));
+                : [.. older, .. await GetLogsAsync(filter with { From = first }, cancellationToken)
+                    .ConfigureAwait(false)];
         }
 
         ulong next = filter.From;
@@ -45,23 +45,23 @@ internal sealed class StoredL1Client(IL1Client l1, StoredWatcher watcher) : IL1C
             next = Math.Max(next, newest + 1);
             return logs;
         });
-        L1Result<ImmutableArray<L1Log>> newer = next > filter.To
-            ? new L1Result<ImmutableArray<L1Log>>.Ok([])
+        ImmutableArray<L1Log> newer = next > filter.To
+            ? []
             : await l1.GetLogsAsync(filter with { From = next }, cancellationToken).ConfigureAwait(false);
-        return newer.Map(logs => new L1Result<ImmutableArray<L1Log>>.Ok([.. stored ?? [], .. logs]));
+        return [.. stored ?? [], .. newer];
     }
 
-    public async Task<L1Result<L1TransactionData?>> GetTransactionAsync(
+    public async Task<L1TransactionData?> GetTransactionAsync(
         Hash256 transaction, Hash256 block, CancellationToken cancellationToken = default)
     {
         if (watcher.Find(log => log.FindTransaction(transaction, log.FindBlock(block)?.Header.Number)) is { } stored)
         {
-            return new L1Result<L1TransactionData?>.Ok(stored);
+            return stored;
         }
 
-        L1Result<L1TransactionData?> result =
+        L1TransactionData? result =
             await l1.GetTransactionAsync(transaction, block, cancellationToken).ConfigureAwait(false);
-        if (result is L1Result<L1TransactionData?>.Ok { Value: { } fetched })
+        if (result is { } fetched)
         {
             _ = watcher.Find(log =>
             {
@@ -78,58 +78,58 @@ internal sealed class StoredL1Client(IL1Client l1, StoredWatcher watcher) : IL1C
         return result;
     }
 
-    public Task<L1Result<L1Block?>> GetBlockAsync(BlockTag block, CancellationToken cancellationToken = default) =>
+    public Task<L1Block?> GetBlockAsync(BlockTag block, CancellationToken cancellationToken = default) =>
         l1.GetBlockAsync(block, cancellationToken);
 
-    public Task<L1Result<L1Block?>> GetKeptBlockAsync(ulong number, CancellationToken cancellationToken = default) =>
+    public Task<L1Block?> GetKeptBlockAsync(ulong number, CancellationToken cancellationToken = default) =>
         l1.GetKeptBlockAsync(number, cancellationToken);
 
     IReadOnlyList<EndpointStatus> IL1Client.Report(DateTimeOffset chainTime) => l1.Report(chainTime);
 
-    public Task<L1Result<ulong>> GetChainIdAsync(CancellationToken cancellationToken = default) =>
+    public Task<ulong> GetChainIdAsync(CancellationToken cancellationToken = default) =>
         l1.GetChainIdAsync(cancellationToken);
 
-    public Task<L1Result<ulong>> GetNonceAsync(
+    public Task<ulong> GetNonceAsync(
         Address account, BlockTag block, CancellationToken cancellationToken = default) =>
         l1.GetNonceAsync(account, block, cancellationToken);
 
-    public Task<L1Result<UInt256>> GetBalanceAsync(
+    public Task<UInt256> GetBalanceAsync(
         Address account, BlockTag block, CancellationToken cancellationToken = default) =>
         l1.GetBalanceAsync(account, block, cancellationToken);
 
-    public Task<L1Result<Hash256>> GetStorageAsync(
+    public Task<Hash256> GetStorageAsync(
         Address account, UInt256 slot, BlockTag block, CancellationToken cancellationToken = default) =>
         l1.GetStorageAsync(account, slot, block, cancellationToken);
 
-    public Task<L1Result<Bytes>> GetCodeAsync(
+    public Task<Bytes> GetCodeAsync(
         Address account, BlockTag block, CancellationToken cancellationToken = default) =>
         l1.GetCodeAsync(account, block, cancellationToken);
 
-    public Task<L1Result<CallOutcome>> CallAsync(
+    public Task<CallOutcome> CallAsync(
         L1Call call, BlockTag block, CancellationToken cancellationToken = default) =>
         l1.CallAsync(call, block, cancellationToken);
 
-    public Task<L1Result<ulong>> EstimateGasAsync(L1Call call, CancellationToken cancellationToken = default) =>
+    public Task<ulong> EstimateGasAsync(L1Call call, CancellationToken cancellationToken = default) =>
         l1.EstimateGasAsync(call, cancellationToken);
 
-    public Task<L1Result<UInt256>> GetPriorityFeeAsync(CancellationToken cancellationToken = default) =>
+    public Task<UInt256> GetPriorityFeeAsync(CancellationToken cancellationToken = default) =>
         l1.GetPriorityFeeAsync(cancellationToken);
 
-    public Task<L1Result<UInt256>> GetBlobBaseFeeAsync(CancellationToken cancellationToken = default) =>
+    public Task<UInt256> GetBlobBaseFeeAsync(CancellationToken cancellationToken = default) =>
         l1.GetBlobBaseFeeAsync(cancellationToken);
 
-    public Task<L1Result<SendOutcome>> SendAsync(
+    public Task<SendOutcome> SendAsync(
         ReadOnlyMemory<byte> raw, CancellationToken cancellationToken = default) =>
         l1.SendAsync(raw, cancellationToken);
 
     public Task SendToOthersAsync(IReadOnlyList<Bytes> raws, CancellationToken cancellationToken = default) =>
         l1.SendToOthersAsync(raws, cancellationToken);
 
-    public Task<L1Result<L1Receipt?>> GetReceiptAsync(
+    public Task<L1Receipt?> GetReceiptAsync(
         Hash256 transaction, CancellationToken cancellationToken = default) =>
         l1.GetReceiptAsync(transaction, cancellationToken);
 
-    public Task<L1Result<ImmutableArray<L1Log>?>> GetLogsAsync(
+    public Task<ImmutableArray<L1Log>?> GetLogsAsync(
         L1Block block, Address contract, CancellationToken cancellationToken = default) =>
         l1.GetLogsAsync(block, contract, cancellationToken);
 
@@ -137,15 +137,14 @@ internal sealed class StoredL1Client(IL1Client l1, StoredWatcher watcher) : IL1C
         LogFilter filter, Hash256 topic, CancellationToken cancellationToken = default) =>
         l1.GetOthersLogsAsync(filter, topic, cancellationToken);
 
-    public async Task<L1Result<L1Logs>> GetFirstLogsAsync(
+    public async Task<L1Logs> GetFirstLogsAsync(
         LogFilter filter, CancellationToken cancellationToken = default) =>
-        (await GetLogsAsync(filter, cancellationToken).ConfigureAwait(false))
-            .Map(logs => new L1Result<L1Logs>.Ok(new L1Logs(filter.To, logs)));
+        new(filter.To, await GetLogsAsync(filter, cancellationToken).ConfigureAwait(false));
 
-    public Task<L1Result<L1TransactionData?>> GetTransactionAsync(
+    public Task<L1TransactionData?> GetTransactionAsync(
         Hash256 transaction, CancellationToken cancellationToken = default) =>
         l1.GetTransactionAsync(transaction, cancellationToken);
 
-    public Task<L1Result<BlobSchedule>> GetBlobScheduleAsync(CancellationToken cancellationToken = default) =>
+    public Task<BlobSchedule> GetBlobScheduleAsync(CancellationToken cancellationToken = default) =>
         l1.GetBlobScheduleAsync(cancellationToken);
 }

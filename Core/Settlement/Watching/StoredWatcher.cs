@@ -139,12 +139,12 @@ public sealed class StoredWatcher : IDisposable
     /// <summary>Stores the next range of the events before a snapshot, going back to the deployment.</summary>
     /// <param name="archive">Where to look for a range that L1 no longer serves; null for nowhere.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
-    /// <returns>Whether there was such a range; or why it cannot be read. One caller at a time.</returns>
-    public Task<L1Result<bool>> ReadEarlierAsync(LogArchive? archive, CancellationToken cancellationToken) =>
+    /// <returns>Whether there was such a range. One caller at a time.</returns>
+    public Task<bool> ReadEarlierAsync(LogArchive? archive, CancellationToken cancellationToken) =>
         ReadEarlierAsync(archive, null, cancellationToken);
 
     /// <summary>The same, with a reader for a checkpoint whose calldata does not show its header.</summary>
-    internal Task<L1Result<bool>> ReadEarlierAsync(
+    internal Task<bool> ReadEarlierAsync(
         LogArchive? archive, CheckpointReader? reader, CancellationToken cancellationToken) =>
         new EarlierEvents(_l1, this, archive, reader).ReadAsync(cancellationToken);
 
@@ -337,8 +337,8 @@ public sealed class StoredWatcher : IDisposable
 
     private async Task<bool> TryAdvanceAsync(RollupWatcher watcher, CancellationToken cancellationToken)
     {
-        ImmutableArray<WatchStep> steps = (await watcher.PollAsync(cancellationToken).ConfigureAwait(false))
-            is L1Result<ImmutableArray<WatchStep>>.Ok read ? read.Value : [];
+        ImmutableArray<WatchStep> steps =
+            await watcher.PollAsync(cancellationToken).OrNullAsync().ConfigureAwait(false) ?? [];
         if (watcher.IsOutdated)
         {
             View = null;
@@ -389,8 +389,8 @@ public sealed class StoredWatcher : IDisposable
             }
 
             L1BlockRef block = posted.Block;
-            if (await _l1.GetTransactionAsync(posted.Transaction, block.Hash, cancellationToken).ConfigureAwait(false)
-                is not L1Result<L1TransactionData?>.Ok { Value: { } transaction })
+            if (await _l1.GetTransactionAsync(posted.Transaction, block.Hash, cancellationToken).OrDefaultAsync()
+                .ConfigureAwait(false) is not { } transaction)
             {
                 break;
             }

@@ -27,7 +27,7 @@ internal sealed class WatchReader(StoredWatcher watcher, L1BlockRef? after) : IW
 
     public WatcherView? View { get; private set; }
 
-    public async Task<L1Result<ImmutableArray<WatchStep>>> PollAsync(CancellationToken cancellationToken = default)
+    public async Task<ImmutableArray<WatchStep>> PollAsync(CancellationToken cancellationToken = default)
     {
         if (!watcher.HasLoop)
         {
@@ -38,7 +38,7 @@ internal sealed class WatchReader(StoredWatcher watcher, L1BlockRef? after) : IW
         List<WatchStep>? steps = watcher.Find(Read);
         Problem = watcher.Problem
             ?? (steps is null ? new L1Failure.Unavailable("A stored L1 block is damaged; it is read again.") : null);
-        return new L1Result<ImmutableArray<WatchStep>>.Ok([.. steps ?? []]);
+        return [.. steps ?? []];
     }
 
     /// <summary>Takes back the steps that the consumer has not used.</summary>

@@ -159,7 +159,7 @@ public sealed class AnvilProcess : IAsyncDisposable
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <returns>The result.</returns>
     public async Task<JsonElement> AskAsync(string method, JsonArray parameters, CancellationToken cancellationToken = default) =>
-        (await _rpc.CallAsync(method, parameters, cancellationToken).ConfigureAwait(false)).Require();
+        await _rpc.CallAsync(method, parameters, cancellationToken).ConfigureAwait(false);
 
     /// <summary>Copies the chain as it is, in the form that <c>--load-state</c> takes. However long the chain is, little of it is in memory at a time.</summary>
     /// <param name="destination">Where to.</param>

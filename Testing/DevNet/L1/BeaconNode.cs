@@ -57,8 +57,8 @@ public sealed class BeaconNode : IAsyncDisposable
         builder.WebHost.ConfigureKestrel(static kestrel => kestrel.Listen(IPAddress.Loopback, 0));
         WebApplication server = builder.Build();
         BeaconNode node = new(options, server);
-        node._genesis = (await node._client.GetBlockAsync(BlockTag.Of(0), cancellationToken).ConfigureAwait(false)).Require()!;
-        node._chainId = (await node._client.GetChainIdAsync(cancellationToken).ConfigureAwait(false)).Require();
+        node._genesis = (await node._client.GetBlockAsync(BlockTag.Of(0), cancellationToken).ConfigureAwait(false))!;
+        node._chainId = await node._client.GetChainIdAsync(cancellationToken).ConfigureAwait(false);
         server.MapGet("/eth/v1/beacon/genesis", node.Genesis);
         server.MapGet("/eth/v1/config/spec", node.Specification);
         server.MapGet("/eth/v1/node/syncing", node.SyncingAsync);
@@ -190,13 +190,14 @@ public sealed class BeaconNode : IAsyncDisposable
         return heights;
 
         async Task<bool> IsInSlotAsync(ulong number) =>
-            (await _client.GetBlockAsync(BlockTag.Of(number), cancellationToken).ConfigureAwait(false)).Require()
+            await _client.GetBlockAsync(BlockTag.Of(number), cancellationToken).ConfigureAwait(false)
                 is { } other && SlotOf(other) == SlotOf(block);
     }
 
     private ulong SlotOf(L1Block block) => (block.Timestamp - GenesisTime) / _options.SecondsPerSlot;
 
-    private async Task<L1Block> HeadAsync(CancellationToken cancellationToken) => (await _client.GetBlockAsync(BlockTag.Latest, cancellationToken).ConfigureAwait(false)).Require()!;
+    private async Task<L1Block> HeadAsync(CancellationToken cancellationToken) =>
+        (await _client.GetBlockAsync(BlockTag.Latest, cancellationToken).ConfigureAwait(false))!;
 
     private async Task<bool> IsFinalAsync(L1Block block, CancellationToken cancellationToken) =>
         SlotOf(block) + (2 * _options.SlotsPerEpoch) <= SlotOf(await HeadAsync(cancellationToken).ConfigureAwait(false));
@@ -213,7 +214,8 @@ public sealed class BeaconNode : IAsyncDisposable
             case "genesis":
                 return (_genesis, null);
             case "finalized":
-                return ((await _client.GetBlockAsync(BlockTag.Finalized, cancellationToken).ConfigureAwait(false)).Require()!, null);
+                return ((await _client.GetBlockAsync(BlockTag.Finalized, cancellationToken)
+                    .ConfigureAwait(false))!, null);
             default:
                 if (id.StartsWith("0x", StringComparison.Ordinal) && Hex.TryDecode(id, out byte[] root) && root.Length == Hash256.Length)
                 {
@@ -235,7 +237,8 @@ public sealed class BeaconNode : IAsyncDisposable
         while (low <= high)
         {
             ulong middle = (low + high) / 2;
-            L1Block block = (await _client.GetBlockAsync(BlockTag.Of(middle), cancellationToken).ConfigureAwait(false)).Require()!;
+            L1Block block =
+                (await _client.GetBlockAsync(BlockTag.Of(middle), cancellationToken).ConfigureAwait(false))!;
             ulong its = SlotOf(block);
             if (its == slot)
             {

@@ -1,3 +1,4 @@
+using Cloud.L1.JsonRpc;
 using Cloud.Silo;
 using Cloud.Silo.Hosting;
 using Cloud.Silo.Rollups;
@@ -73,7 +74,7 @@ public sealed class DevNetL1(Action<string>? progress = null) : IOwnL1
         {
             throw new RollupStartException(exception.Message, "Install anvil, or name another L1 with --l1. In a checkout, ./run.sh installs it.", exception);
         }
-        catch (InvalidOperationException exception)
+        catch (Exception exception) when (exception is InvalidOperationException or L1Exception)
         {
             throw new RollupStartException($"The local L1 did not start: {exception.Message}", $"Free disk space where it is full. To begin a new chain, name another folder than {dataFolder} with --data.", exception);
         }
@@ -149,7 +150,7 @@ public sealed class DevNetL1(Action<string>? progress = null) : IOwnL1
         {
             await Chain.RunAsync(TimeSpan.Zero).ConfigureAwait(false);
         }
-        catch (InvalidOperationException)
+        catch (Exception exception) when (exception is InvalidOperationException or L1Exception)
         {
             // It has ended before: then it makes no blocks either.
         }

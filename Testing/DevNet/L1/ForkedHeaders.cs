@@ -114,8 +114,7 @@ internal sealed class ForkedHeaders(IJsonRpc node, Func<L1Habits> habits)
         while (!_shown.TryGetValue(real, out shown))
         {
             JsonElement answer =
-                (await node.CallAsync("eth_getBlockByHash", [real, false], cancellationToken).ConfigureAwait(false))
-                .Require();
+                await node.CallAsync("eth_getBlockByHash", [real, false], cancellationToken).ConfigureAwait(false);
             if (JsonObject.Create(answer) is not { } block || !IsForked(block["number"]))
             {
                 shown = real;

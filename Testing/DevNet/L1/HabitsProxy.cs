@@ -185,9 +185,9 @@ internal sealed class HabitsProxy : IAsyncDisposable
 
     private async Task<JsonObject?> ShowBlockAsync(string method, string name, CancellationToken cancellationToken)
     {
-        L1Result<JsonElement> answer =
-            await _anvil.Rpc.CallAsync(method, [name, false], cancellationToken).ConfigureAwait(false);
-        JsonObject? block = answer.TryGet(out JsonElement found, out _) ? JsonObject.Create(found) : null;
+        JsonElement? answer =
+            await _anvil.Rpc.CallAsync(method, [name, false], cancellationToken).OrNullAsync().ConfigureAwait(false);
+        JsonObject? block = answer is { } found ? JsonObject.Create(found) : null;
         await _headers.ShowAsync(block, cancellationToken).ConfigureAwait(false);
         return block;
     }

@@ -168,7 +168,8 @@ public sealed class LocalL1 : IAsyncDisposable
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <returns>The time.</returns>
     public async Task<DateTimeOffset> HeadTimeAsync(CancellationToken cancellationToken = default) =>
-        DateTimeOffset.FromUnixTimeSeconds((long)((await Client.GetBlockAsync(BlockTag.Latest, cancellationToken).ConfigureAwait(false)).Require()?.Timestamp ?? 0));
+        DateTimeOffset.FromUnixTimeSeconds((long)((await Client.GetBlockAsync(BlockTag.Latest, cancellationToken)
+            .ConfigureAwait(false))?.Timestamp ?? 0));
 
     /// <summary>Sets its clock.</summary>
     /// <param name="now">What time it is; after its newest block.</param>

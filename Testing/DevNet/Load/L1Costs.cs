@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Cloud.L1.Blobs;
 using Cloud.L1.Client;
+using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.BlobStores;
 using Cloud.Settlement.Watching;
@@ -24,7 +25,7 @@ internal sealed record L1Costs(ulong Gas, double GasPerPropose, UInt256 Wei, int
         UInt256 wei = default;
         List<double> full = [];
         List<double> last = [];
-        UInt256 blobFee = (await rollup.L1Client.GetBlobBaseFeeAsync().ConfigureAwait(false)).TryGet(out UInt256 fee, out _) ? fee : default;
+        UInt256 blobFee = await rollup.L1Client.GetBlobBaseFeeAsync().OrDefaultAsync().ConfigureAwait(false);
         foreach (PostedCheckpoint posted in landed)
         {
             // The last checkpoint of a batch has the cost of all.
@@ -34,8 +35,10 @@ internal sealed record L1Costs(ulong Gas, double GasPerPropose, UInt256 Wei, int
                 continue;
             }
 
-            if (!(await rollup.L1Client.GetReceiptAsync(posted.Transaction).ConfigureAwait(false)).TryGet(out L1Receipt? receipt, out _) || receipt is null
-                || !(await rollup.L1Client.GetTransactionAsync(posted.Transaction).ConfigureAwait(false)).TryGet(out L1TransactionData? transaction, out _) || transaction is null)
+            if (await rollup.L1Client.GetReceiptAsync(posted.Transaction).OrDefaultAsync().ConfigureAwait(false)
+                    is not { } receipt
+                || await rollup.L1Client.GetTransactionAsync(posted.Transaction).OrDefaultAsync().ConfigureAwait(false)
+                    is not { } transaction)
             {
                 continue;
             }
@@ -44,11 +47,14 @@ internal sealed record L1Costs(ulong Gas, double GasPerPropose, UInt256 Wei, int
             gas += receipt.GasUsed;
             wei += (receipt.EffectiveGasPrice * receipt.GasUsed) + (blobFee * receipt.BlobGasUsed);
             ImmutableArray<ImmutableArray<Hash256>> parts = PostedBlobs.PartsOf(transaction, posted.Record.BlobsHash) ?? [];
-            if (!parts.IsEmpty && (await PostedBlobs.FindAsync(rollup.L1Client, rollup.Deployment.Genesis.Rollup, posted, parts).ConfigureAwait(false)).TryGet(out ImmutableArray<L1Log> ahead, out _))
+            if (!parts.IsEmpty
+                && await PostedBlobs.FindAsync(rollup.L1Client, rollup.Deployment.Genesis.Rollup, posted, parts)
+                    .OrNullAsync().ConfigureAwait(false) is { } ahead)
             {
                 foreach (L1Log log in ahead)
                 {
-                    if ((await rollup.L1Client.GetReceiptAsync(log.TransactionHash).ConfigureAwait(false)).TryGet(out L1Receipt? part, out _) && part is not null)
+                    if (await rollup.L1Client.GetReceiptAsync(log.TransactionHash).OrDefaultAsync()
+                        .ConfigureAwait(false) is { } part)
                     {
                         gas += part.GasUsed;
                         wei += (part.EffectiveGasPrice * part.GasUsed) + (blobFee * part.BlobGasUsed);

@@ -35,7 +35,7 @@ internal sealed record Round(ImmutableArray<TestAccount> Senders, ImmutableArray
         L1Client client = new(rpc);
         foreach (TestAccount sender in Senders)
         {
-            while ((await client.GetNonceAsync(sender.Address, tag, token)).Require() < NextNonce)
+            while (await client.GetNonceAsync(sender.Address, tag, token) < NextNonce)
             {
                 if (Stopwatch.GetElapsedTime(begin) > Patience)
                 {

@@ -24,10 +24,10 @@ internal sealed class DrivenTreasury(DrivenRollup rollup)
     {
         RepaymentKeeper keeper = new(_sender, AnvilProcess.ChainId, _treasury);
         L1Block head = await rollup.L1.ReadHeadAsync(token);
-        List<RepaymentKeeper.Step> steps = [.. (await keeper.PlanForAllAsync([], head, token)).Require()];
+        List<RepaymentKeeper.Step> steps = [.. await keeper.PlanForAllAsync([], head, token)];
         foreach (DrivenOperator member in rollup.Operators.Skip(1))
         {
-            steps.AddRange((await keeper.PlanForOwnAsync(member.Validators, [member.Key], head, token)).Require());
+            steps.AddRange(await keeper.PlanForOwnAsync(member.Validators, [member.Key], head, token));
         }
 
         foreach (RepaymentKeeper.Step step in steps)
@@ -50,7 +50,7 @@ internal sealed class DrivenTreasury(DrivenRollup rollup)
         UInt256 fees = rollup.Chain.ReadVault();
         await rollup.L1.SetBalanceAsync(_treasury, fees, token);
         CallOutcome answer =
-            (await _client.CallAsync(new(_treasury, RepaymentCalls.Workers), BlockTag.Latest, token)).Require();
+            await _client.CallAsync(new(_treasury, RepaymentCalls.Workers), BlockTag.Latest, token);
         Dictionary<Address, double> shares = RepaymentCalls.ReadWorkers(((CallOutcome.Returned)answer).Data)!.Enrolled
             .ToDictionary(static one => one.Account, static one => (double)(BigInteger)one.Share);
         List<(string Name, double Share, double Cost)> rows = [];
@@ -62,7 +62,7 @@ internal sealed class DrivenTreasury(DrivenRollup rollup)
             }
 
             rows.Add((name, workers.Sum(one => shares[one]), payments.Sum(one => one.From == key ? one.Wei : 0)));
-            if ((await _client.GetBalanceAsync(key, BlockTag.Latest, token)).Require() != DrivenRollup.KeyFunds)
+            if (await _client.GetBalanceAsync(key, BlockTag.Latest, token) != DrivenRollup.KeyFunds)
             {
                 throw new GoalMissedException($"A key was not refilled. Its owner, share and cost: {rows[^1]}.");
             }

@@ -35,7 +35,7 @@ internal sealed class PricedL1(AnvilProcess anvil, L1Prices prices) : IJsonRpc
     }
 
     public async Task<L1Block> ReadHeadAsync(CancellationToken cancellation) =>
-        (await anvil.Client.GetBlockAsync(BlockTag.Latest, cancellation)).Require()!;
+        (await anvil.Client.GetBlockAsync(BlockTag.Latest, cancellation))!;
 
     public Task SetBalanceAsync(Address account, UInt256 wei, CancellationToken cancellation) =>
         anvil.AskAsync("anvil_setBalance", [account.ToString(), wei.ToQuantity()], cancellation);
@@ -47,7 +47,7 @@ internal sealed class PricedL1(AnvilProcess anvil, L1Prices prices) : IJsonRpc
         foreach ((Hash256 hash, UInt256 blobPrice) in _sent)
         {
             JsonElement sent = await anvil.AskAsync("eth_getTransactionReceipt", [hash.ToString()], cancellation);
-            L1Receipt receipt = (await anvil.Client.GetReceiptAsync(hash, cancellation)).Require()
+            L1Receipt receipt = await anvil.Client.GetReceiptAsync(hash, cancellation)
                 ?? throw new InvalidOperationException($"Transaction {hash} was not mined.");
             payments.Add(new L1Payment(Address.Parse(sent.GetProperty("from").GetString()!), receipt, blobPrice));
         }
@@ -56,14 +56,13 @@ internal sealed class PricedL1(AnvilProcess anvil, L1Prices prices) : IJsonRpc
         return payments;
     }
 
-    public async Task<L1Result<JsonElement>> CallAsync(
+    public async Task<JsonElement> CallAsync(
         string method, JsonArray parameters, CancellationToken cancellationToken = default)
     {
         switch (method)
         {
             case "eth_config":
-                return new L1Result<JsonElement>.Failed(
-                    new L1Failure.Refused(Endpoint, method, L1Failure.Refused.MethodNotFound, "not found", default));
+                throw new L1Exception(new L1Failure.Refused(Endpoint, method, L1Failure.Refused.MethodNotFound, "not found", default));
             case "eth_blobBaseFee":
                 return Quantity(Prices.BlobBaseFee);
             case "eth_maxPriorityFeePerGas":
@@ -74,34 +73,31 @@ internal sealed class PricedL1(AnvilProcess anvil, L1Prices prices) : IJsonRpc
                 return await anvil.Rpc.CallAsync(method, parameters, cancellationToken);
         }
 
-        static L1Result<JsonElement> Quantity(UInt256 wei) =>
-            new L1Result<JsonElement>.Ok(JsonSerializer.SerializeToElement(wei.ToQuantity()));
+        static JsonElement Quantity(UInt256 wei) =>
+            JsonSerializer.SerializeToElement(wei.ToQuantity());
     }
 
-    private async Task<L1Result<JsonElement>> SendAsync(
+    private async Task<JsonElement> SendAsync(
         string method, JsonArray parameters, CancellationToken cancellation)
     {
         await SetBaseFeeAsync(cancellation);
-        L1Result<JsonElement> result = await anvil.Rpc.CallAsync(method, parameters, cancellation);
-        if (result.TryGet(out JsonElement answer, out _))
-        {
-            // Anvil mines after it has answered, and the prices must not change before that.
-            Hash256 hash = Hash256.Parse(answer.GetString()!);
-            long sentAt = TimeProvider.System.GetTimestamp();
-            while ((await anvil.Client.GetReceiptAsync(hash, cancellation)).Require() is null)
-            {
-                if (TimeProvider.System.GetElapsedTime(sentAt) > TimeSpan.FromMinutes(1))
-                {
-                    JsonElement waiting = await anvil.AskAsync("txpool_inspect", [], cancellation);
-                    throw new GoalMissedException($"Anvil has not mined {hash}. Its mempool has: {waiting}");
-                }
+        JsonElement result = await anvil.Rpc.CallAsync(method, parameters, cancellation);
+        Hash256 hash = Hash256.Parse(result.GetString()!);
 
-                await Task.Delay(TimeSpan.FromMilliseconds(2), TimeProvider.System, cancellation);
+        // Anvil mines after it has answered, and the prices must not change before that.
+        long sentAt = TimeProvider.System.GetTimestamp();
+        while (await anvil.Client.GetReceiptAsync(hash, cancellation) is null)
+        {
+            if (TimeProvider.System.GetElapsedTime(sentAt) > TimeSpan.FromMinutes(1))
+            {
+                JsonElement waiting = await anvil.AskAsync("txpool_inspect", [], cancellation);
+                throw new GoalMissedException($"Anvil has not mined {hash}. Its mempool has: {waiting}");
             }
 
-            _sent.Add((hash, Prices.BlobBaseFee));
+            await Task.Delay(TimeSpan.FromMilliseconds(2), TimeProvider.System, cancellation);
         }
 
+        _sent.Add((hash, Prices.BlobBaseFee));
         return result;
     }
 

@@ -103,7 +103,7 @@ internal sealed class QuietCell(DrivenRollup rollup, BenchRun bench)
     private async Task<double> FillAsync(L1Payment batch, CancellationToken cancellation)
     {
         L1TransactionData sent =
-            (await new L1Client(rollup.L1).GetTransactionAsync(batch.Receipt.TransactionHash, cancellation)).Require()!;
+            (await new L1Client(rollup.L1).GetTransactionAsync(batch.Receipt.TransactionHash, cancellation))!;
         BlobResult<BlobFrame> frame =
             BlobFrame.Decode((await rollup.Chain.Blobs.FindAsync(sent.BlobHashes, cancellation))!.Value);
         return 100.0 * ((BlobResult<BlobFrame>.Ok)frame).Value.Body.Length / BlobSidecar.BlobLength;

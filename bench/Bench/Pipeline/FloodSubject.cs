@@ -116,7 +116,7 @@ internal sealed class FloodSubject : ISubject
         }
 
         async Task<double> ReadAsync(string block, string field) => Convert.ToUInt64(
-            (await rpc.CallAsync("eth_getBlockByNumber", [block, false], token)).Require()
+            (await rpc.CallAsync("eth_getBlockByNumber", [block, false], token))
                 .GetProperty(field).GetString(),
             16);
     }
@@ -150,7 +150,7 @@ internal sealed class FloodSubject : ISubject
         async Task<JsonElement> RunAsync(TransactionFields fields)
         {
             string raw = $"{rich.Sign(fields with { Nonce = nonce++ }).Raw}";
-            JsonElement receipt = (await rpc.CallAsync("eth_sendRawTransactionSync", [raw], token)).Require();
+            JsonElement receipt = await rpc.CallAsync("eth_sendRawTransactionSync", [raw], token);
             return receipt.GetProperty("status").ValueEquals("0x1")
                 ? receipt
                 : throw new InvalidOperationException($"A transaction has failed: {receipt}");
@@ -165,10 +165,10 @@ internal sealed class FloodSubject : ISubject
         public async Task<Submission> SubmitAsync(Transaction transaction)
         {
             JsonObject conditions = new() { ["paysCoinbase"] = "0xffffffffffffffff" };
-            return (await rpc.CallAsync("eth_sendRawTransactionConditional", [$"{transaction.Raw}", conditions]))
-                .TryGet(out _, out L1Failure? failure)
-                ? new Submission.Accepted(IsShown: false)
-                : new Submission.Refused(failure.Message);
+            return await rpc.CallAsync("eth_sendRawTransactionConditional", [$"{transaction.Raw}", conditions])
+                .FailureAsync() is { } failure
+                ? new Submission.Refused(failure.Message)
+                : new Submission.Accepted(IsShown: false);
         }
 
         public Task<ulong?> NextNonceAsync(Address account) => new RpcTarget(rpc, waits: false).NextNonceAsync(account);

@@ -96,7 +96,7 @@ internal sealed class MarketLoad(Market market, IJsonRpc node)
     internal async Task SendUnpaidAsync(int rate, int seconds, CancellationToken token)
     {
         const int Gap = 8;
-        List<Task<L1Result<JsonElement>>> answers = [];
+        List<Task<JsonElement>> answers = [];
         for (long begin = Stopwatch.GetTimestamp(); answers.Count < rate * seconds; await Task.Delay(1, token))
         {
             while (answers.Count < rate * Stopwatch.GetElapsedTime(begin).TotalSeconds)
@@ -108,7 +108,8 @@ internal sealed class MarketLoad(Market market, IJsonRpc node)
         }
 
         // A full queue may refuse later ones. If it refused the first, nothing was measured.
-        _ = (await Task.WhenAll(answers))[0].Require();
+        await Task.WhenAll(answers.Select(static answer => answer.FailureAsync()));
+        _ = await answers[0];
     }
 
     private async Task<L1Failure?> SendNextAsync()
@@ -116,21 +117,20 @@ internal sealed class MarketLoad(Market market, IJsonRpc node)
         int holder = (int)(Interlocked.Increment(ref _sent) % market.Holders);
         if (_unsure.TryRemove(holder, out _))
         {
-            _nonces[holder] = (uint)(await new L1Client(node)
-                .GetNonceAsync(market.AccountOf(holder).Address, BlockTag.Pending)).Require();
+            _nonces[holder] = (uint)await new L1Client(node)
+                .GetNonceAsync(market.AccountOf(holder).Address, BlockTag.Pending);
         }
 
-        L1Result<JsonElement> answer =
-            await node.CallAsync("eth_sendRawTransactionSync", [$"{market.Sign(holder, _nonces[holder]++).Raw}"]);
-        if (answer.TryGet(out JsonElement receipt, out L1Failure? failure))
+        try
         {
-            RequireSuccess(receipt);
+            string raw = $"{market.Sign(holder, _nonces[holder]++).Raw}";
+            RequireSuccess(await node.CallAsync("eth_sendRawTransactionSync", [raw]));
+            return null;
         }
-        else
+        catch (L1Exception exception)
         {
             _unsure[holder] = true;
+            return exception.Failure;
         }
-
-        return failure;
     }
 }

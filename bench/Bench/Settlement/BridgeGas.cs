@@ -59,7 +59,8 @@ internal sealed class BridgeGas
     internal async Task MeasureAsync(
         BenchRun bench, AnvilProcess anvil, L1Sender sender, Address rollup, (ulong Number, CheckpointRecord Record, CheckpointHeader Header) proven, CancellationToken cancellation)
     {
-        Address portal = (await WithdrawalGuide.FindPortalAsync(anvil.Client, rollup, cancellation).ConfigureAwait(false)).Require()!.Value;
+        Address portal =
+            (await WithdrawalGuide.FindPortalAsync(anvil.Client, rollup, cancellation).ConfigureAwait(false))!.Value;
         ulong deposit = await SendAsync("deposit of ether", rollup, RollupCalls.Deposit(sender.Address, DepositGas, []),
             Value).ConfigureAwait(false);
         ImmutableArray<Bytes> accountProof = SortedTrie.Prove(_accounts, _account, 0);

@@ -157,7 +157,7 @@ public sealed class SettlementSubject : ISubject
         L1Sender sender = new(anvil.Client, Signer(RichKey), AnvilProcess.ChainId, TimeSpan.FromSeconds(30), TimeSpan.FromMilliseconds(2), TimeProvider.System);
         RollupDeployer deployer = new(sender);
         Address verifier = Receipt(await deployer.DeployVerifierAsync([sender.Address], 1, cancellation).ConfigureAwait(false)).ContractAddress!.Value;
-        L1Block head = (await anvil.Client.GetBlockAsync(BlockTag.Latest, cancellation).ConfigureAwait(false)).Require()!;
+        L1Block head = (await anvil.Client.GetBlockAsync(BlockTag.Latest, cancellation).ConfigureAwait(false))!;
         RollupParameters parameters = new()
         {
             ChainId = ChainId,
@@ -234,7 +234,7 @@ public sealed class SettlementSubject : ISubject
     private static async Task<byte[]> SignProofAsync(
         AnvilProcess anvil, Address rollup, Address verifier, CancellationToken cancellation)
     {
-        CallOutcome answer = (await anvil.Client.CallAsync(new L1Call(rollup, RollupCalls.Query("proofStatement", Slots)), BlockTag.Latest, cancellation).ConfigureAwait(false)).Require();
+        CallOutcome answer = await anvil.Client.CallAsync(new L1Call(rollup, RollupCalls.Query("proofStatement", Slots)), BlockTag.Latest, cancellation).ConfigureAwait(false);
         Hash256 statement = new(((CallOutcome.Returned)answer).Data.Span);
         byte[] proof = new byte[Hash256.Length + CompactSignature.Length];
         proof[Hash256.Length - 1] = 1;

@@ -102,7 +102,7 @@ internal sealed class ChainDrill(MadeChain chain, string folder, AnvilProcess an
             CloudLog,
             ["withdraw", "--transaction", hash, "--wait", "--data", Data, "--url", node.Address, "--l1", l1.Address],
             token);
-        return (await anvil.Client.GetBalanceAsync(ChainTraffic.Receiver, BlockTag.Latest, token)).Require()
+        return await anvil.Client.GetBalanceAsync(ChainTraffic.Receiver, BlockTag.Latest, token)
             == ChainTraffic.Amount;
     }
 
@@ -143,7 +143,7 @@ internal sealed class ChainDrill(MadeChain chain, string folder, AnvilProcess an
             MaxFeePerGas = 10_000_000_000,
             To = ChainTraffic.User.Address,
             ChainId = ChainMaker.Plan.ChainId,
-            Nonce = (await l2.GetNonceAsync(ChainTraffic.User.Address, BlockTag.Pending, token)).Require(),
+            Nonce = await l2.GetNonceAsync(ChainTraffic.User.Address, BlockTag.Pending, token),
         });
         _ = await node.AskAsync("eth_sendRawTransaction", [Hex.Encode(transfer.Raw.Span)], token);
         await node.UntilAsync(
@@ -174,7 +174,7 @@ internal sealed class ChainDrill(MadeChain chain, string folder, AnvilProcess an
     }
 
     private async Task<ulong> ReadL1HeadAsync(CancellationToken token) =>
-        (await anvil.Client.GetBlockAsync(BlockTag.Latest, token)).Require()!.Number;
+        (await anvil.Client.GetBlockAsync(BlockTag.Latest, token))!.Number;
 
     private async Task<double> ReadReceiptsAsync(NodeProcess node, CancellationToken token)
     {

@@ -60,7 +60,7 @@ internal sealed class L1History : IJsonRpc
 
     private ulong EpochSlots => (ulong)_genesis.Committee.SlotsPerEpoch;
 
-    public Task<L1Result<JsonElement>> CallAsync(
+    public Task<JsonElement> CallAsync(
         string method, JsonArray parameters, CancellationToken cancellationToken = default)
     {
         JsonNode first = parameters[0]!;
@@ -76,8 +76,8 @@ internal sealed class L1History : IJsonRpc
             "eth_call" => JsonValue.Create($"0x{32:x64}{0:x64}"),
             _ => throw new NotSupportedException($"The made history has no {method}."),
         };
-        return Task.FromResult<L1Result<JsonElement>>(
-            new L1Result<JsonElement>.Ok(JsonSerializer.SerializeToElement(result)));
+        return Task.FromResult<JsonElement>(
+            JsonSerializer.SerializeToElement(result));
     }
 
     /// <summary>The height that a parameter names; null for a tag.</summary>

@@ -92,7 +92,7 @@ internal sealed class NodeProcess : IAsyncDisposable
         CultureInfo.InvariantCulture);
 
     internal async Task<JsonElement> AskAsync(string method, JsonArray parameters, CancellationToken token) =>
-        (await Rpc.CallAsync(method, parameters, token)).Require();
+        await Rpc.CallAsync(method, parameters, token);
 
     internal async Task UntilAsync(string state, Func<Task<bool>> holds, CancellationToken token)
     {

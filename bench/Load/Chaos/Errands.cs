@@ -100,7 +100,7 @@ internal sealed class Errands(Run run, PublicL1 l1, Site site, CloudCommand clou
     }
 
     private async Task<Bytes> AskAsync(string function, BlockTag block) =>
-        (await l1.Client.CallAsync(new(site.Rollup, RollupCalls.Query(function)), block)).Require()
+        await l1.Client.CallAsync(new(site.Rollup, RollupCalls.Query(function)), block)
             is CallOutcome.Returned returned
             ? returned.Data
             : throw new InvalidOperationException($"{function}() reverts.");
@@ -145,7 +145,7 @@ internal sealed class Errands(Run run, PublicL1 l1, Site site, CloudCommand clou
         await (await OpenAccountAsync(48)).SendAsync(site.Rollup, deposit, L1Account.Ether * 1_000);
 
         // Validators and provers have 65 %, and the treasury keeps a reserve.
-        while ((await l1.Client.GetBalanceAsync(Site.FeeRecipient, BlockTag.Latest)).Require() < L1Account.Ether * 250)
+        while (await l1.Client.GetBalanceAsync(Site.FeeRecipient, BlockTag.Latest) < L1Account.Ether * 250)
         {
             await run.WaitAsync(1);
         }
@@ -244,7 +244,7 @@ internal sealed class Errands(Run run, PublicL1 l1, Site site, CloudCommand clou
     /// <summary>Sends an exit that L1 lacks. A fault can cut it short, and a reorganisation can take it back.</summary>
     /// <returns>Whether L1 has it, or the command has succeeded.</returns>
     private async Task<bool> ExitAsync(Address validator, TestAccount withdrawer, params string[] options) =>
-        (await RegisteredValidator.ReadAsync(l1.Client, site.Rollup, validator, run.Token)).Require().Status
+        (await RegisteredValidator.ReadAsync(l1.Client, site.Rollup, validator, run.Token)).Status
             != RegistrationStatus.Active
         || await cloud.TryAsync(withdrawer, ["validator", "exit", $"{validator}", .. options]);
 

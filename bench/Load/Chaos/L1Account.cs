@@ -27,7 +27,7 @@ internal sealed class L1Account(PublicL1 l1, TestAccount key)
         L1Transaction transaction = new()
         {
             ChainId = PublicL1.ChainId,
-            Nonce = (await l1.Client.GetNonceAsync(key.Address, BlockTag.Pending)).Require(),
+            Nonce = await l1.Client.GetNonceAsync(key.Address, BlockTag.Pending),
             MaxPriorityFeePerGas = Tip,
             MaxFeePerGas = Gwei * 10_000,
             MaxFeePerBlobGas = blobs is null ? default : Gwei * 10_000,
@@ -38,7 +38,7 @@ internal sealed class L1Account(PublicL1 l1, TestAccount key)
             Sidecar = blobs,
         };
         Signature signature = Secp256k1.Sign(Hex.Decode(key.PrivateKey), Keccak256.Hash(transaction.SigningMessage()));
-        SendOutcome outcome = (await l1.Client.SendAsync(transaction.With(signature).Raw.Memory)).Require();
+        SendOutcome outcome = await l1.Client.SendAsync(transaction.With(signature).Raw.Memory);
         return (outcome as SendOutcome.Accepted)?.Hash;
     }
 
@@ -47,7 +47,7 @@ internal sealed class L1Account(PublicL1 l1, TestAccount key)
     {
         L1Receipt? receipt = null;
         _ = await SendAsync(to, data, value) is { } hash && await run.UntilAsync(
-            20, async () => (receipt = (await l1.Client.GetReceiptAsync(hash, run.Token)).Require()) is not null);
+            20, async () => (receipt = await l1.Client.GetReceiptAsync(hash, run.Token)) is not null);
         return receipt;
     }
 }

@@ -86,8 +86,7 @@ internal sealed class Outsider(Run run, PublicL1 l1, Site site)
     private async Task<bool> IsAcceptedAsync(PendingCall call)
     {
         L1Call trial = new(call.To, call.Data, _account.Key.Address, default, call.Blobs?.VersionedHashes ?? default);
-        return await l1.Client.CallAsync(trial, BlockTag.Latest)
-            is L1Result<CallOutcome>.Ok { Value: CallOutcome.Returned };
+        return await l1.Client.CallAsync(trial, BlockTag.Latest).OrDefaultAsync() is CallOutcome.Returned;
     }
 
     private PendingCall Invent()

@@ -137,7 +137,7 @@ internal sealed class Verdict(Run run, PublicL1 l1, Site site, Users users, Prom
         RollupWatcher watcher = new(l1.Client, RebuiltRollup.WatcherOptionsOf(site.Deployment));
         do
         {
-            (await watcher.PollAsync(run.Token)).Require();
+            await watcher.PollAsync(run.Token);
         }
         while (watcher.Behind > 0);
 

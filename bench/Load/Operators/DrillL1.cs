@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Text.Json;
 using Cloud.Deployment.Folders;
+using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Blocks;
@@ -87,7 +88,7 @@ internal sealed class DrillL1(AnvilProcess anvil, CancellationToken token) : IAs
         for (; ; await Task.Delay(Poll, stopped))
         {
             // After a failure the state is that of the last poll.
-            _ = await watcher.PollAsync(stopped);
+            _ = await watcher.PollAsync(stopped).FailureAsync();
             foreach (PostedCheckpoint posted in watcher.State.Checkpoints.Where(static one => one.Number > 0))
             {
                 _checkpoints[posted.Record.Slot] = posted;

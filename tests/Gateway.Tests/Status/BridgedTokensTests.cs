@@ -78,13 +78,13 @@ public sealed class BridgedTokensTests
 
         public string Endpoint => "a counting L1";
 
-        public Task<L1Result<JsonElement>> CallAsync(
+        public Task<JsonElement> CallAsync(
             string method, JsonArray parameters, CancellationToken cancellationToken = default)
         {
             Calls++;
-            return Task.FromResult<L1Result<JsonElement>>(IsDown
-                ? new L1Result<JsonElement>.Failed(new L1Failure.Unavailable(Endpoint))
-                : new L1Result<JsonElement>.Ok(JsonSerializer.SerializeToElement($"0x{3:x64}")));
+            return Task.FromResult<JsonElement>(IsDown
+                ? throw new L1Exception(new L1Failure.Unavailable(Endpoint))
+                : JsonSerializer.SerializeToElement($"0x{3:x64}"));
         }
     }
 }

@@ -167,7 +167,7 @@ public sealed class ClusterOperationTests : IDisposable
         return Address.Parse(validator);
 
         async Task<ulong> NonceAsync() =>
-            (await l1.Client.GetNonceAsync(LocalL1.Rich.Address, BlockTag.Pending, _token)).Require();
+            await l1.Client.GetNonceAsync(LocalL1.Rich.Address, BlockTag.Pending, _token);
     }
 
     private async Task TwoActivationsShareALimitAndAnotherKeeperPaysNothingAsync(RollupHost silo, LocalL1 l1)

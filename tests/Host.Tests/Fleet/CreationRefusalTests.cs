@@ -182,12 +182,12 @@ public sealed class CreationRefusalTests : IAsyncLifetime
 
         Assert.Equal(HttpStatusCode.OK, (await cancel).Status);
         Assert.Equal((1UL, 1UL), (await NonceAsync(BlockTag.Latest), await NonceAsync(BlockTag.Pending)));
-        UInt256 left = (await _l1.Client.GetBalanceAsync(LocalL1.Rich.Address, BlockTag.Latest, _token)).Require();
+        UInt256 left = await _l1.Client.GetBalanceAsync(LocalL1.Rich.Address, BlockTag.Latest, _token);
         Assert.True(left > UInt256.Parse("24900000000000000000"), $"{left} wei");
     }
 
     private async Task<ulong> NonceAsync(BlockTag block) =>
-        (await _l1.Client.GetNonceAsync(LocalL1.Rich.Address, block, _token)).Require();
+        await _l1.Client.GetNonceAsync(LocalL1.Rich.Address, block, _token);
 
     private static async Task<bool> SaysAsync(HostApi api, string name, string text) =>
         (await api.GetAsync($"{HostApi.Rollups}/{name}")).GetProperty("progress").GetProperty("text").GetString()!

@@ -192,7 +192,7 @@ public sealed partial class FleetTests : IAsyncLifetime, IDisposable
         Directory.CreateDirectory(folder);
         RollupKeys keys = RollupKeys.LoadOrCreate(Path.Combine(folder, RollupKeys.FileName), plan.CommitteeSize);
         RollupProvisioner provisioner = new(_l1.Client, AnvilProcess.ChainId, LocalL1.Rich, TimeSpan.FromMilliseconds(50), TimeProvider.System);
-        L1Block head = (await _l1.Client.GetBlockAsync(BlockTag.Latest, _token)).Require()!;
+        L1Block head = (await _l1.Client.GetBlockAsync(BlockTag.Latest, _token))!;
         DateTimeOffset genesis = DateTimeOffset.FromUnixTimeSeconds((long)head.Timestamp) + RollupProvisioner.TimeFor(plan);
         ProvisioningOutcome outcome = await provisioner.DeployAsync(plan, keys, genesis, null, null, _token);
         Assert.IsType<ProvisioningOutcome.Deployed>(outcome).Deployment.Save(folder);

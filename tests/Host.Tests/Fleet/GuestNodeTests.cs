@@ -115,7 +115,7 @@ public sealed class GuestNodeTests : IAsyncLifetime
         Assert.Empty(_log);
         Assert.Equal((nonce + 1, nonce + 1), (await NonceAsync(BlockTag.Latest), await NonceAsync(BlockTag.Pending)));
         Address unpaid = _keys.Publisher.Address;
-        Assert.True((await Chain.Client.GetBalanceAsync(unpaid, BlockTag.Latest, _token)).Require().IsZero);
+        Assert.True((await Chain.Client.GetBalanceAsync(unpaid, BlockTag.Latest, _token)).IsZero);
 
         async Task MineDearBlockAsync()
         {
@@ -145,7 +145,7 @@ public sealed class GuestNodeTests : IAsyncLifetime
         Assert.Equal(3UL, await NonceAsync(BlockTag.Pending, NewPayer));
         foreach (IL1Signer key in (IL1Signer[])[_keys.Publisher, _keys.Keeper, _keys.Prover])
         {
-            UInt256 funds = (await Chain.Client.GetBalanceAsync(key.Address, BlockTag.Latest, _token)).Require();
+            UInt256 funds = await Chain.Client.GetBalanceAsync(key.Address, BlockTag.Latest, _token);
             Assert.Equal((UInt256)Ether, funds);
         }
     }
@@ -346,5 +346,5 @@ public sealed class GuestNodeTests : IAsyncLifetime
     });
 
     private async Task<ulong> NonceAsync(BlockTag block, IL1Signer? payer = null) =>
-        (await Chain.Client.GetNonceAsync((payer ?? LocalL1.Rich).Address, block, _token)).Require();
+        await Chain.Client.GetNonceAsync((payer ?? LocalL1.Rich).Address, block, _token);
 }

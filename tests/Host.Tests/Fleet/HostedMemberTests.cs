@@ -106,7 +106,7 @@ public sealed class HostedMemberTests : IAsyncLifetime
         L1Call own = RequestOf(left.GetProperty("withdrawCall")).ToCall(Customer.Address);
         await HostApi.UntilAsync(
             async () =>
-                (await _founder.L1Client.CallAsync(own, BlockTag.Latest, _token)).Require() is CallOutcome.Returned,
+                await _founder.L1Client.CallAsync(own, BlockTag.Latest, _token) is CallOutcome.Returned,
             Pause);
         await HostApi.UntilAsync(
             async () => (await api.SendAsync(HttpMethod.Post, withdraw)).Status == HttpStatusCode.OK, Pause);
@@ -290,8 +290,8 @@ public sealed class HostedMemberTests : IAsyncLifetime
     }
 
     private async Task<ulong> NonceAsync(Address key) =>
-        (await _founder.L1Client.GetNonceAsync(key, BlockTag.Pending, _token)).Require();
+        await _founder.L1Client.GetNonceAsync(key, BlockTag.Pending, _token);
 
     private async Task<UInt256> BalanceAsync() =>
-        (await _founder.L1Client.GetBalanceAsync(Customer.Address, BlockTag.Latest, _token)).Require();
+        await _founder.L1Client.GetBalanceAsync(Customer.Address, BlockTag.Latest, _token);
 }

@@ -48,11 +48,11 @@ internal sealed class KilledHost : IAsyncDisposable
 
     /// <summary>The payer's nonce, with the mempool.</summary>
     public async Task<ulong> NonceAsync() =>
-        (await L1.Client.GetNonceAsync(LocalL1.Rich.Address, BlockTag.Pending, Token)).Require();
+        await L1.Client.GetNonceAsync(LocalL1.Rich.Address, BlockTag.Pending, Token);
 
     /// <summary>The payer's wei.</summary>
     public async Task<UInt256> BalanceAsync() =>
-        (await L1.Client.GetBalanceAsync(LocalL1.Rich.Address, BlockTag.Latest, Token)).Require();
+        await L1.Client.GetBalanceAsync(LocalL1.Rich.Address, BlockTag.Latest, Token);
 
     public async ValueTask DisposeAsync()
     {

@@ -218,7 +218,7 @@ public sealed class MemberTests : IAsyncLifetime
         await liar.StartAsync(Token);
         Uri url = new(liar.Urls.First());
         RollupHostOptions follower = Options(Participation.Follower) with { Peers = [url] };
-        L1Block later = (await _founder.L1Client.GetBlockAsync(BlockTag.Latest, Token)).Require()!;
+        L1Block later = (await _founder.L1Client.GetBlockAsync(BlockTag.Latest, Token))!;
         (string Cause, string File, Action<JsonNode> Change)[] lies =
         [
             ("block 0", "genesis.json", file =>

@@ -61,7 +61,7 @@ public sealed class FalseChainTests : IDisposable
         {
             promised = await SendAsync(host, account: 0, static status => status is TransactionStatus.Locked);
             LogFilter all = new(host.Deployment.Genesis.Rollup, 0, await HeightAsync(l1));
-            ulong drawnIn = (await l1.Chain.Client.GetLogsAsync(all, Cancel)).Require()
+            ulong drawnIn = (await l1.Chain.Client.GetLogsAsync(all, Cancel))
                 .First(static log => RollupEvent.Read(log) is RollupEvent.CommitteeDrawn).BlockNumber;
             await RollBackAsync(host, l1, drawnIn - 1, later: TimeSpan.FromSeconds(24));
         }));
@@ -79,13 +79,13 @@ public sealed class FalseChainTests : IDisposable
     private static async Task RollBackAsync(RollupHost host, DevNetL1 l1, ulong fork, TimeSpan later)
     {
         using HttpJsonRpc anvil = new(l1.Address, TimeSpan.FromMinutes(1), 1 << 20, TimeProvider.System);
-        _ = (await anvil.CallAsync("anvil_rollback", [await HeightAsync(l1) - fork], Cancel)).Require();
+        _ = await anvil.CallAsync("anvil_rollback", [await HeightAsync(l1) - fork], Cancel);
         await l1.AdvanceAsync(later, Cancel);
         await StoppedChain.UntilAsync(static () => false, host);
     }
 
     private static async Task<ulong> HeightAsync(DevNetL1 l1) =>
-        (await l1.Chain.Client.GetBlockAsync(BlockTag.Latest, Cancel)).Require()!.Number;
+        (await l1.Chain.Client.GetBlockAsync(BlockTag.Latest, Cancel))!.Number;
 
     private static Task<Hash256> FinalizeAsync(RollupHost host, int account) =>
         SendAsync(host, account, static status => status is TransactionStatus.Finalized);

@@ -83,7 +83,7 @@ public sealed class OpenProofTests : IDisposable
 
             async Task<bool> PaysAsync(SnapshotManifest snapshot) =>
                 (await reader.FindProofAsync(snapshot.Checkpoint, Cancel))!.PayableAt
-                <= (await host.L1Client.GetBlockAsync(BlockTag.Latest, Cancel)).Require()!.Timestamp;
+                <= (await host.L1Client.GetBlockAsync(BlockTag.Latest, Cancel))!.Timestamp;
         }
     }
 }

@@ -73,12 +73,12 @@ public sealed partial class ContractUpgradeTests : IDisposable
         string L1() => L1Address().Matches(node.Output)[^1].Groups[1].Value;
 
         async Task<UInt256> BalanceAsync() =>
-            (await new L1Client(rpc).GetBalanceAsync(TestAccount.Of(9).Address, BlockTag.Latest, token)).Require();
+            await new L1Client(rpc).GetBalanceAsync(TestAccount.Of(9).Address, BlockTag.Latest, token);
 
         async Task<ulong> ProvenAsync()
         {
             L1Call tips = new(upgraded.Genesis.Rollup, RollupCalls.Query("tips"));
-            CallOutcome answer = (await new L1Client(rpc).CallAsync(tips, BlockTag.Latest, token)).Require();
+            CallOutcome answer = await new L1Client(rpc).CallAsync(tips, BlockTag.Latest, token);
             return RollupTips.Read(((CallOutcome.Returned)answer).Data)!.ProvenNumber;
         }
 

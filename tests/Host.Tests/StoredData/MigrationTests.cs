@@ -70,7 +70,7 @@ public sealed class MigrationTests : IDisposable
         using FailoverJsonRpc rpc = FailoverJsonRpc.Connect([cloud.RpcUrl], TimeProvider.System);
         foreach (string[] receipt in expected.GetProperty("receipts").Deserialize<string[][]>()!)
         {
-            JsonElement stored = (await rpc.CallAsync("eth_getTransactionReceipt", [receipt[0]], Token)).Require();
+            JsonElement stored = await rpc.CallAsync("eth_getTransactionReceipt", [receipt[0]], Token);
             Assert.Equal(
                 (receipt[1], receipt[2]), ($"{stored.GetProperty("status")}", $"{stored.GetProperty("blockHash")}"));
         }

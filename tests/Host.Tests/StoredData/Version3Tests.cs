@@ -51,7 +51,7 @@ public sealed class Version3Tests : IDisposable
         ulong number = 0;
         foreach (JsonElement hash in expected.RootElement.GetProperty("blocks").EnumerateArray())
         {
-            L1Block? block = (await l2.GetBlockAsync(BlockTag.Of(number++), Cancel)).Require();
+            L1Block? block = await l2.GetBlockAsync(BlockTag.Of(number++), Cancel);
             Assert.Equal(Hash256.Parse(hash.GetString()!), block!.Hash);
         }
     }
@@ -69,7 +69,7 @@ public sealed class Version3Tests : IDisposable
         L1Sender stranger =
             new(cloud.L1.Client, LocalL1.Rich, AnvilProcess.ChainId, Patience, Poll, TimeProvider.System);
 
-        (await rpc.CallAsync("anvil_setBalance", [publisher, "0x0"], Cancel)).Require();
+        await rpc.CallAsync("anvil_setBalance", [publisher, "0x0"], Cancel);
         LatePublication called = await AwaitLateAsync();
         Bytes call = RollupCalls.CallForCheckpoint(
             called.ParentBlobsHash,
@@ -80,7 +80,7 @@ public sealed class Version3Tests : IDisposable
         await UntilAsync(() => cloud.Replica.View.CheckpointedSlot == called.Checkpoint.Header.Slot);
 
         LatePublication next = await AwaitLateAsync();
-        (await rpc.CallAsync("anvil_setBalance", [publisher, "0x8ac7230489e80000"], Cancel)).Require();
+        await rpc.CallAsync("anvil_setBalance", [publisher, "0x8ac7230489e80000"], Cancel);
         await UntilAsync(() => l1.View?.State.Find(next.Checkpoint.Header.Hash) is not null);
 
         async Task<LatePublication> AwaitLateAsync()

@@ -73,15 +73,14 @@ public sealed class L1PriceWatchTests
 
         string IJsonRpc.Endpoint => "l1";
 
-        public Task<L1Result<JsonElement>> CallAsync(
+        public Task<JsonElement> CallAsync(
             string method, JsonArray parameters, CancellationToken cancellationToken = default)
         {
             Requests++;
             var blobSchedule = new { baseFeeUpdateFraction = UpdateFraction, max = 21, target = 14 };
-            return Task.FromResult<L1Result<JsonElement>>(IsDown || method != "eth_config"
-                ? new L1Result<JsonElement>.Failed(new L1Failure.Unreachable("l1", "down"))
-                : new L1Result<JsonElement>.Ok(
-                    JsonSerializer.SerializeToElement(new { current = new { activationTime = 0, blobSchedule } })));
+            return Task.FromResult<JsonElement>(IsDown || method != "eth_config"
+                ? throw new L1Exception(new L1Failure.Unreachable("l1", "down"))
+                : JsonSerializer.SerializeToElement(new { current = new { activationTime = 0, blobSchedule } }));
         }
     }
 }

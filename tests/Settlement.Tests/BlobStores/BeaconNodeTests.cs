@@ -150,7 +150,7 @@ public sealed class BeaconNodeTests : IAsyncLifetime
             return (reply.StatusCode, body.RootElement.Clone());
         }
 
-        ulong genesis = (await _anvil.Client.GetBlockAsync(BlockTag.Of(0), Cancel)).Require()!.Timestamp;
+        ulong genesis = (await _anvil.Client.GetBlockAsync(BlockTag.Of(0), Cancel))!.Timestamp;
         ulong slot = (block.Timestamp - genesis) / Slot;
         JsonElement header = (await GetAsync($"/eth/v1/beacon/headers/{slot}")).Body.GetProperty("data");
         Assert.Equal($"{slot}", header.GetProperty("header").GetProperty("message").GetProperty("slot").GetString());
@@ -170,7 +170,7 @@ public sealed class BeaconNodeTests : IAsyncLifetime
         Assert.SkipUnless(Directory.Exists(Path.Combine(clients, "node_modules", "@lodestar", "api")), "tests/clients is not installed: run npm ci there, or ./test.sh");
         L1Block block = await PostAsync(missed: 3);
         await using BeaconNode node = await BeaconNode.StartAsync(new BeaconNodeOptions { Execution = _anvil.Address }, Cancel);
-        ulong genesis = (await _anvil.Client.GetBlockAsync(BlockTag.Of(0), Cancel)).Require()!.Timestamp;
+        ulong genesis = (await _anvil.Client.GetBlockAsync(BlockTag.Of(0), Cancel))!.Timestamp;
         Dictionary<string, string?> variables = new()
         {
             ["BEACON"] = node.Address.ToString().TrimEnd('/'),
@@ -187,7 +187,7 @@ public sealed class BeaconNodeTests : IAsyncLifetime
         await _anvil.AskAsync("anvil_mine", 3);
         await _anvil.AskAsync("evm_setNextBlockTimestamp", (await _anvil.HeadAsync()).Timestamp + ((missed + 1) * Slot));
         L1Receipt receipt = await _anvil.SendAsync(Anvil.Rich, Bytes.Empty, sidecar: Sidecars.One);
-        return (await _anvil.Client.GetBlockAsync(receipt.BlockHash, Cancel)).Require()!;
+        return (await _anvil.Client.GetBlockAsync(receipt.BlockHash, Cancel))!;
     }
 
     private static async Task<BlobReading> ReadAsync(Uri node, L1Block block)

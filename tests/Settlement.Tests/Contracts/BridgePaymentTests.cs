@@ -66,7 +66,7 @@ public sealed class BridgePaymentTests : IAsyncDisposable
         // INVALID uses all gas, like a token that is given too little.
         await SetCodeAsync(_token, "0xfe");
         Withdrawal first = left[0].Logs.Select(Withdrawal.Read).OfType<Withdrawal>().Single();
-        await _chains.PortalAsync((await _chains.Guide.ProveAsync(first, 1, Cancel)).Require());
+        await _chains.PortalAsync(await _chains.Guide.ProveAsync(first, 1, Cancel));
         await WaitAsync(TwoChains.Delay);
         L1Receipt starved = await _chains.L1.SendAsync(_chains.Portal, PortalCalls.Deliver(first), gas: 3_000_000);
         Assert.False(starved.Succeeded);
@@ -126,7 +126,7 @@ public sealed class BridgePaymentTests : IAsyncDisposable
             foreach ((int index, L1Receipt receipt) in left.Index())
             {
                 Withdrawal withdrawal = receipt.Logs.Select(Withdrawal.Read).OfType<Withdrawal>().Single();
-                if ((await payments.IsKeptAsync(withdrawal, Cancel)).Require())
+                if (await payments.IsKeptAsync(withdrawal, Cancel))
                 {
                     kept.Add(index);
                 }
@@ -290,7 +290,7 @@ public sealed class BridgePaymentTests : IAsyncDisposable
     private async Task<string> ErrorAsync(Bytes data, Anvil? chain = null, Address? contract = null)
     {
         L1Call call = new(contract ?? _bridge.OnL1, data, User);
-        CallOutcome outcome = (await (chain ?? _chains.L1).Client.CallAsync(call, BlockTag.Latest, Cancel)).Require();
+        CallOutcome outcome = await (chain ?? _chains.L1).Client.CallAsync(call, BlockTag.Latest, Cancel);
         Bytes error = Assert.IsType<CallOutcome.Reverted>(outcome).Data;
         ContractArtifact[] known =
             [ContractArtifact.L1StandardBridge, ContractArtifact.Portal, ContractArtifact.Rollup];
@@ -305,10 +305,10 @@ public sealed class BridgePaymentTests : IAsyncDisposable
         await _chains.L1.AskAsync("anvil_setCode", account.ToString(), code);
 
     private async Task<Bytes> CodeAsync(Address account) =>
-        (await _chains.L1.Client.GetCodeAsync(account, BlockTag.Latest, Cancel)).Require();
+        await _chains.L1.Client.GetCodeAsync(account, BlockTag.Latest, Cancel);
 
     private async Task<ulong> EtherAsync(Address account) =>
-        (ulong)(await _chains.L1.Client.GetBalanceAsync(account, BlockTag.Latest, Cancel)).Require();
+        (ulong)await _chains.L1.Client.GetBalanceAsync(account, BlockTag.Latest, Cancel);
 
     private async Task<ulong> BalanceAsync(Address account) => (ulong)UInt256.FromBigEndian(
         (await _chains.L1.CallAsync(new L1Call(_token, Call("balanceOf(address)", account)))).Span);

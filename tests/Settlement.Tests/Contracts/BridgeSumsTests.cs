@@ -147,10 +147,10 @@ public sealed class BridgeSumsTests(ITestOutputHelper output) : IAsyncLifetime
     /// <summary>Does the next step of a withdrawal. One that is paid is refused a second time, and forgotten.</summary>
     private async Task GoOnAsync((Withdrawal Withdrawal, ulong Block) entry)
     {
-        switch ((await _chains.Guide.FindWayAsync(entry.Withdrawal, entry.Block, Cancel)).Require().Stage)
+        switch ((await _chains.Guide.FindWayAsync(entry.Withdrawal, entry.Block, Cancel)).Stage)
         {
             case WithdrawalStage.Provable provable:
-                await _chains.PortalAsync((await _chains.Guide.ProveAsync(entry.Withdrawal, provable.Output, Cancel)).Require());
+                await _chains.PortalAsync(await _chains.Guide.ProveAsync(entry.Withdrawal, provable.Output, Cancel));
                 Count("proven");
                 break;
             case WithdrawalStage.Payable:
@@ -193,7 +193,8 @@ public sealed class BridgeSumsTests(ITestOutputHelper output) : IAsyncLifetime
         return (kept.L1, (await _chains.L2.AskAsync("evm_snapshot")).GetString()!, kept.Books);
     }
 
-    private async Task<UInt256> EtherAsync(Anvil chain, Address account) => (await chain.Client.GetBalanceAsync(account, BlockTag.Latest, Cancel)).Require();
+    private async Task<UInt256> EtherAsync(Anvil chain, Address account) =>
+        await chain.Client.GetBalanceAsync(account, BlockTag.Latest, Cancel);
 
     private async Task OnL1Async(Address to, Bytes data) => Assert.True((await _chains.L1.SendAsync(to, data)).Succeeded);
 

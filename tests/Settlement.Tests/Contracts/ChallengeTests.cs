@@ -54,8 +54,8 @@ public sealed class ChallengeTests(Anvil anvil) : IClassFixture<Anvil>
         await StartAsync(proofs: 0);
         await _rollup.ProposeInAsync(0);
         Bytes approval = ProofCalls.Approve(new Hash256((await _rollup.QueryAsync("proofStatement", 1)).Span));
-        CallOutcome stranger = (await anvil.Client.CallAsync(
-            new L1Call(_rollup.Parameters.Verifier, approval, Anvil.Rich), BlockTag.Latest, Cancel)).Require();
+        CallOutcome stranger = await anvil.Client.CallAsync(
+            new L1Call(_rollup.Parameters.Verifier, approval, Anvil.Rich), BlockTag.Latest, Cancel);
         Bytes reason = Assert.IsType<CallOutcome.Reverted>(stranger).Data;
         Assert.Equal("NotAProver", ContractArtifact.AttestedVerifier.Explain(reason)?.Name);
 

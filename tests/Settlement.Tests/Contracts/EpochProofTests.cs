@@ -1,4 +1,3 @@
-using System.Text.Json;
 using System.Text.Json.Nodes;
 using Cloud.L1.Abi;
 using Cloud.L1.Client;
@@ -129,8 +128,9 @@ public sealed class EpochProofTests(Anvil anvil)
             AbiTuple list = new();
             Array.ForEach(provers, prover => list.Add(prover));
             byte[] creation = [.. ContractArtifact.AttestedVerifier.CreationCode.Span, .. new AbiTuple().AddArray(list).Add(threshold).Add(0UL).Add(0UL).Encode()];
-            L1Result<JsonElement> result = await anvil.Rpc.CallAsync("eth_call", [new JsonObject { ["data"] = Hex.Encode(creation) }, "latest"], TestContext.Current.CancellationToken);
-            L1Failure.Refused refused = Assert.IsType<L1Failure.Refused>(Assert.IsType<L1Result<JsonElement>.Failed>(result).Failure);
+            L1Failure.Refused refused = Assert.IsType<L1Failure.Refused>(await anvil.Rpc
+                .CallAsync("eth_call", [new JsonObject { ["data"] = Hex.Encode(creation) }, "latest"], TestContext.Current.CancellationToken)
+                .FailureAsync());
             Assert.Equal("BadProvers()", ContractArtifact.AttestedVerifier.Explain(refused.Data)?.ToString());
         }
     }
@@ -140,7 +140,8 @@ public sealed class EpochProofTests(Anvil anvil)
     {
         // The prover is whoever the signature recovers to when a high s is allowed. The verifier's address, which the digest needs, follows from sender and nonce.
         Hash256 statement = Keccak256.Hash([1]);
-        ulong nonce = (await anvil.Client.GetNonceAsync(Anvil.Rich, BlockTag.Latest, TestContext.Current.CancellationToken)).Require();
+        ulong nonce =
+            await anvil.Client.GetNonceAsync(Anvil.Rich, BlockTag.Latest, TestContext.Current.CancellationToken);
         using Protocol.Rlp.RlpWriter writer = Protocol.Rlp.RlpWriter.Rent();
         int list = writer.BeginList();
         writer.Write(Anvil.Rich);

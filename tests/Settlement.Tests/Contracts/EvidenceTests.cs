@@ -180,10 +180,11 @@ public sealed class EvidenceTests(Anvil anvil)
         UInt256 stake = rollup.Parameters.Stake;
         UInt256 reward = stake * rollup.Parameters.EquivocationPenalty / 10_000UL / 10UL;
         await rollup.SendAsync(RollupCalls.Deposit(Anvil.Rich, 30_000, []), 123UL);
-        UInt256 balance = (await anvil.Client.GetBalanceAsync(rollup.Address, BlockTag.Latest, TestContext.Current.CancellationToken)).Require();
+        UInt256 balance =
+            await anvil.Client.GetBalanceAsync(rollup.Address, BlockTag.Latest, TestContext.Current.CancellationToken);
         Assert.Equal((stake * 4UL) - reward, balance);
-        Address portal = (await WithdrawalGuide.FindPortalAsync(anvil.Client, rollup.Address, TestContext.Current.CancellationToken)).Require()!.Value;
-        Assert.Equal(123UL, (await anvil.Client.GetBalanceAsync(portal, BlockTag.Latest, TestContext.Current.CancellationToken)).Require());
+        Address portal = (await WithdrawalGuide.FindPortalAsync(anvil.Client, rollup.Address, TestContext.Current.CancellationToken))!.Value;
+        Assert.Equal(123UL, await anvil.Client.GetBalanceAsync(portal, BlockTag.Latest, TestContext.Current.CancellationToken));
     }
 
     private static Bytes Evidence(TestRollup rollup, byte[] key, Duty duty) =>

@@ -175,12 +175,12 @@ public sealed class ExitWindowTests
     private static async Task<Withdrawal> ProveAsync(TwoChains chains, L1Receipt left)
     {
         Withdrawal withdrawal = Assert.Single(left.Logs.Select(Withdrawal.Read).OfType<Withdrawal>());
-        WithdrawalWay way = (await chains.Guide.FindWayAsync(withdrawal, left.BlockNumber, Cancel)).Require();
+        WithdrawalWay way = await chains.Guide.FindWayAsync(withdrawal, left.BlockNumber, Cancel);
         ulong output = Assert.IsType<WithdrawalStage.Provable>(way.Stage).Output;
-        await chains.PortalAsync((await chains.Guide.ProveAsync(withdrawal, output, Cancel)).Require());
+        await chains.PortalAsync(await chains.Guide.ProveAsync(withdrawal, output, Cancel));
         return withdrawal;
     }
 
     private static async Task<ulong> BalanceAsync(TwoChains chains, Address account) =>
-        (ulong)(await chains.L1.Client.GetBalanceAsync(account, BlockTag.Latest, Cancel)).Require();
+        (ulong)await chains.L1.Client.GetBalanceAsync(account, BlockTag.Latest, Cancel);
 }

@@ -49,7 +49,7 @@ public sealed class FeeVaultTests(Anvil anvil)
             await anvil.SendAsync(VaultContract.Address, VaultContract.Withdraw, gas: VaultContract.WithdrawGas);
         Withdrawal sent = receipt.Logs.Select(Withdrawal.Read).OfType<Withdrawal>().Single();
         Assert.Equal((Treasury, (UInt256)value), (sent.Target, sent.Value));
-        Assert.True((await anvil.Client.GetBalanceAsync(sent.Sender, BlockTag.Latest, Cancel)).Require().IsZero);
+        Assert.True((await anvil.Client.GetBalanceAsync(sent.Sender, BlockTag.Latest, Cancel)).IsZero);
 
         // What nodes read from storage is the withdrawal that the message passer has recorded.
         (Withdrawal read, ulong block) = VaultContract.ReadSent(await SlotAsync(VaultContract.SlotOf(index)), Treasury);
@@ -58,12 +58,12 @@ public sealed class FeeVaultTests(Anvil anvil)
     }
 
     private async Task<UInt256> SlotAsync(UInt256 slot) =>
-        (await new RpcL2Reader(anvil.Rpc).GetStorageAsync(VaultContract.Address, slot, Cancel)).Require();
+        await new RpcL2Reader(anvil.Rpc).GetStorageAsync(VaultContract.Address, slot, Cancel);
 
     private async Task<string> ErrorAsync()
     {
         L1Call call = new(VaultContract.Address, VaultContract.Withdraw);
-        CallOutcome outcome = (await anvil.Client.CallAsync(call, BlockTag.Latest, Cancel)).Require();
+        CallOutcome outcome = await anvil.Client.CallAsync(call, BlockTag.Latest, Cancel);
         return $"{VaultContract.Artifact.Explain(Assert.IsType<CallOutcome.Reverted>(outcome).Data)}";
     }
 }

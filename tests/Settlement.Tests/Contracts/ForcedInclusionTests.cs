@@ -213,7 +213,7 @@ public sealed class ForcedInclusionTests(Anvil anvil, ITestOutputHelper output)
             anvil.Client, new WatcherOptions { Rollup = rollup.Address, GenesisHash = rollup.Parameters.GenesisHash });
         do
         {
-            (await watcher.PollAsync(TestContext.Current.CancellationToken)).Require();
+            await watcher.PollAsync(TestContext.Current.CancellationToken);
         }
         while (watcher.Behind > 0);
         return watcher.State.Inbox;

@@ -110,8 +110,8 @@ public sealed class FuzzTests(Anvil anvil)
 
     private static async Task MustRevertAsync(TestRollup rollup, byte[] data, Dictionary<string, int> errors, UInt256 value = default)
     {
-        CallOutcome outcome = (await rollup.Anvil.Client.CallAsync(
-            new L1Call(rollup.Address, data, Anvil.Rich, value, Sidecars.One.VersionedHashes), BlockTag.Latest, TestContext.Current.CancellationToken)).Require();
+        CallOutcome outcome = await rollup.Anvil.Client.CallAsync(
+            new L1Call(rollup.Address, data, Anvil.Rich, value, Sidecars.One.VersionedHashes), BlockTag.Latest, TestContext.Current.CancellationToken);
         CallOutcome.Reverted reverted = Assert.IsType<CallOutcome.Reverted>(outcome);
         string name = reverted.Data.IsEmpty ? "undecodable" : ContractArtifact.Rollup.Explain(reverted.Data)?.Name ?? "unknown";
         Assert.NotEqual("unknown", name);

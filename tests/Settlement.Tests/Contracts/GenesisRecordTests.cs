@@ -29,7 +29,7 @@ public sealed class GenesisRecordTests(Anvil anvil)
             await rollup.SendAsync(GenesisRecord.Publish(genesis));
         }
 
-        DeployedRollup deployed = (await DeployedRollup.ReadAsync(anvil.Client, rollup.Address, Cancel)).Require();
+        DeployedRollup deployed = await DeployedRollup.ReadAsync(anvil.Client, rollup.Address, Cancel);
         Assert.False(deployed.Contradicts(genesis));
         Assert.Equal(tells, deployed.Contradicts(genesis with { MaxTransactionsPerChunk = 7 }));
     }

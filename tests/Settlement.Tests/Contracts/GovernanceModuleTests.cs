@@ -193,8 +193,8 @@ public sealed class GovernanceModuleTests(Anvil anvil)
 
     private static L2Fork Fork(ulong time) => new(L2Fork.IdOf("osaka")!.Value, time);
 
-    private async Task<GovernanceDetails> DetailsAsync() => (await new GovernanceReader(anvil.Client, _rollup.Address)
-        .ReadDetailsAsync((await anvil.HeadAsync()).Number, Cancel)).Require();
+    private async Task<GovernanceDetails> DetailsAsync() => await new GovernanceReader(anvil.Client, _rollup.Address)
+        .ReadDetailsAsync((await anvil.HeadAsync()).Number, Cancel);
 
     private async Task StartAsync(Func<RollupParameters, RollupParameters>? change = null)
     {

@@ -49,7 +49,7 @@ public sealed class MessagePasserTests(Anvil anvil)
 
     private async Task<string> ErrorAsync(Bytes data)
     {
-        CallOutcome outcome = (await anvil.Client.CallAsync(new L1Call(Withdrawal.MessagePasser, data), BlockTag.Latest, TestContext.Current.CancellationToken)).Require();
+        CallOutcome outcome = await anvil.Client.CallAsync(new L1Call(Withdrawal.MessagePasser, data), BlockTag.Latest, TestContext.Current.CancellationToken);
         return ContractArtifact.MessagePasser.Explain(Assert.IsType<CallOutcome.Reverted>(outcome).Data)!.ToString();
     }
 }

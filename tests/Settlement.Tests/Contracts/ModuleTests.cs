@@ -157,7 +157,7 @@ public sealed class ModuleTests(Anvil anvil)
             $"NotTheDeployer(caller: {stranger})",
             await ErrorAsync(creation with { From = stranger }, RollupPart.RollupFactory));
         CallOutcome direct =
-            (await anvil.Client.CallAsync(creation with { To = waiting.Creator }, BlockTag.Latest, Cancel)).Require();
+            await anvil.Client.CallAsync(creation with { To = waiting.Creator }, BlockTag.Latest, Cancel);
         Assert.Equal(
             $"NotTheFactory(caller: {Anvil.Rich})",
             ContractArtifact.RollupCreator.Explain(Assert.IsType<CallOutcome.Reverted>(direct).Data)?.ToString());
@@ -235,8 +235,7 @@ public sealed class ModuleTests(Anvil anvil)
     }
 
     private async Task<string> AnswerAsync(Address contract, Bytes data, UInt256 value = default) =>
-        (await anvil.Client.CallAsync(new L1Call(contract, data, Anvil.Rich, value), BlockTag.Latest, Cancel))
-            .Require() switch
+        (await anvil.Client.CallAsync(new L1Call(contract, data, Anvil.Rich, value), BlockTag.Latest, Cancel)) switch
         {
             CallOutcome.Returned returned => returned.Data.ToString(),
             CallOutcome other => $"reverted {Assert.IsType<CallOutcome.Reverted>(other).Data}",
@@ -244,7 +243,7 @@ public sealed class ModuleTests(Anvil anvil)
 
     private async Task<string?> ErrorAsync(L1Call call, RollupPart part)
     {
-        CallOutcome outcome = (await anvil.Client.CallAsync(call, BlockTag.Latest, Cancel)).Require();
+        CallOutcome outcome = await anvil.Client.CallAsync(call, BlockTag.Latest, Cancel);
         return ContractArtifact.Of(part).Explain(Assert.IsType<CallOutcome.Reverted>(outcome).Data)?.ToString();
     }
 }

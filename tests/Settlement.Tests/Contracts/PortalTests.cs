@@ -91,7 +91,8 @@ public sealed class PortalTests(Anvil anvil, ITestOutputHelper output)
         {
             byte[] data = [.. good];
             data[places[random.Next(places.Length)]] ^= (byte)(1 << random.Next(8));
-            CallOutcome outcome = (await anvil.Client.CallAsync(new L1Call(_portal, data, Anvil.Rich), BlockTag.Latest, Cancel)).Require();
+            CallOutcome outcome =
+                await anvil.Client.CallAsync(new L1Call(_portal, data, Anvil.Rich), BlockTag.Latest, Cancel);
             Bytes reason = Assert.IsType<CallOutcome.Reverted>(outcome).Data;
             Assert.True(reason.IsEmpty || ContractArtifact.Portal.Explain(reason) is { Name: not "Panic" }, $"{reason} with {(Bytes)data}");
         }
@@ -255,7 +256,7 @@ public sealed class PortalTests(Anvil anvil, ITestOutputHelper output)
     private async Task StartAsync(ulong deposited)
     {
         _rollup = await TestRollup.StartAsync(anvil, change: p => p with { WithdrawalDelay = Delay, CloseDelay = CloseDelay });
-        _portal = (await WithdrawalGuide.FindPortalAsync(anvil.Client, _rollup.Address, Cancel)).Require()!.Value;
+        _portal = (await WithdrawalGuide.FindPortalAsync(anvil.Client, _rollup.Address, Cancel))!.Value;
         if (deposited != 0)
         {
             L1Receipt receipt = await _rollup.SendAsync(RollupCalls.Deposit(User, 30_000, []), deposited);
@@ -292,7 +293,8 @@ public sealed class PortalTests(Anvil anvil, ITestOutputHelper output)
         return (await anvil.SendAsync(null, creation)).ContractAddress!.Value;
     }
 
-    private async Task<UInt256> BalanceAsync(Address account) => (await anvil.Client.GetBalanceAsync(account, BlockTag.Latest, Cancel)).Require();
+    private async Task<UInt256> BalanceAsync(Address account) =>
+        await anvil.Client.GetBalanceAsync(account, BlockTag.Latest, Cancel);
 
     private async Task<L1Receipt> SendAsync(Bytes data)
     {
@@ -303,7 +305,8 @@ public sealed class PortalTests(Anvil anvil, ITestOutputHelper output)
 
     private async Task<string> ErrorAsync(Bytes data)
     {
-        CallOutcome outcome = (await anvil.Client.CallAsync(new L1Call(_portal, data, Anvil.Rich), BlockTag.Latest, Cancel)).Require();
+        CallOutcome outcome =
+            await anvil.Client.CallAsync(new L1Call(_portal, data, Anvil.Rich), BlockTag.Latest, Cancel);
         CallOutcome.Reverted reverted = Assert.IsType<CallOutcome.Reverted>(outcome);
         return (ContractArtifact.Portal.Explain(reverted.Data) ?? throw new InvalidOperationException($"no known error: {reverted.Data} {reverted.Message}")).ToString();
     }

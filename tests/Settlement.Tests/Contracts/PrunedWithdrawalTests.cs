@@ -27,14 +27,14 @@ public sealed class PrunedWithdrawalTests
         await chains.CheckpointAsync();
 
         // The newest state fits the newest output, which has the first withdrawal too.
-        await chains.PortalAsync((await guide.ProveAsync(first, 0, Cancel)).Require());
+        await chains.PortalAsync(await guide.ProveAsync(first, 0, Cancel));
 
         // A withdrawal that no output has yet: no state fits any more.
         await WithdrawAsync(chains);
-        Assert.False((await guide.ProveAsync(second, 1, Cancel)).TryGet(out _, out L1Failure? failure));
+        L1Exception failure = await Assert.ThrowsAsync<L1Exception>(() => guide.ProveAsync(second, 1, Cancel));
         Assert.Contains("Try again when the next output is on L1", failure.Message, StringComparison.Ordinal);
         node.HasLogs = true;
-        await chains.PortalAsync((await guide.ProveAsync(second, 1, Cancel)).Require());
+        await chains.PortalAsync(await guide.ProveAsync(second, 1, Cancel));
     }
 
     private static async Task<Withdrawal> WithdrawAsync(TwoChains chains)
@@ -51,7 +51,7 @@ public sealed class PrunedWithdrawalTests
 
         public bool HasLogs { get; set; }
 
-        public Task<L1Result<JsonElement>> CallAsync(
+        public Task<JsonElement> CallAsync(
             string method, JsonArray parameters, CancellationToken cancellationToken = default) => method switch
             {
                 "eth_getHeaderByNumber" => inner.CallAsync(
@@ -59,8 +59,7 @@ public sealed class PrunedWithdrawalTests
                 "eth_getProof" when (string?)parameters[2] == "latest" => inner.CallAsync(
                     method, parameters, cancellationToken),
                 "eth_getLogs" when HasLogs => inner.CallAsync(method, parameters, cancellationToken),
-                _ => Task.FromResult<L1Result<JsonElement>>(new L1Result<JsonElement>.Failed(
-                    new L1Failure.Refused(Endpoint, method, 4444, "pruned history unavailable", default))),
+                _ => Task.FromException<JsonElement>(new L1Exception(new L1Failure.Refused(Endpoint, method, 4444, "pruned history unavailable", default))),
             };
     }
 }

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using System.Text.Json.Nodes;
 using Cloud.L1.Abi;
 using Cloud.L1.Client;
@@ -56,7 +55,7 @@ public sealed class PublicationFundTests(Anvil anvil, ITestOutputHelper output)
 
         async Task<string> ErrorAsync(Bytes data)
         {
-            CallOutcome outcome = (await anvil.Client.CallAsync(new L1Call(fund, data), BlockTag.Latest, TestContext.Current.CancellationToken)).Require();
+            CallOutcome outcome = await anvil.Client.CallAsync(new L1Call(fund, data), BlockTag.Latest, TestContext.Current.CancellationToken);
             return ContractArtifact.PublicationFund.Explain(Assert.IsType<CallOutcome.Reverted>(outcome).Data)!.ToString();
         }
     }
@@ -67,10 +66,12 @@ public sealed class PublicationFundTests(Anvil anvil, ITestOutputHelper output)
     public async Task A_fund_pays_something_and_never_more_than_all_of_it(ulong reward, ushort lateShare)
     {
         JsonObject call = new() { ["data"] = PublicationFundCalls.Creation(Anvil.Rich, reward, lateShare).ToString() };
-        L1Result<JsonElement> result = await anvil.Rpc.CallAsync("eth_call", [call, "latest"], TestContext.Current.CancellationToken);
-        L1Failure.Refused refused = Assert.IsType<L1Failure.Refused>(Assert.IsType<L1Result<JsonElement>.Failed>(result).Failure);
+        L1Failure.Refused refused = Assert.IsType<L1Failure.Refused>(
+            await anvil.Rpc.CallAsync("eth_call", [call, "latest"], TestContext.Current.CancellationToken)
+                .FailureAsync());
         Assert.Equal("BadReward", ContractArtifact.PublicationFund.Explain(refused.Data)?.Name);
     }
 
-    private async Task<UInt256> BalanceAsync(Address account) => (await anvil.Client.GetBalanceAsync(account, BlockTag.Latest, TestContext.Current.CancellationToken)).Require();
+    private async Task<UInt256> BalanceAsync(Address account) =>
+        await anvil.Client.GetBalanceAsync(account, BlockTag.Latest, TestContext.Current.CancellationToken);
 }

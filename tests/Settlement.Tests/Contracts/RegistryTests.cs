@@ -123,13 +123,16 @@ public sealed class RegistryTests(Anvil anvil)
         Assert.Equal($"NotActive(validator: {validator})", (await rollup.RevertAsync(RollupCalls.RequestExit(validator), key: withdrawerKey)).ToString());
         Assert.Equal($"NotWithdrawable(validator: {validator}, withdrawableAt: 0)", (await rollup.RevertAsync(RollupCalls.WithdrawStake(validator))).ToString());
         L1Receipt removal = await rollup.SetUpAtAsync(8);
-        ulong removedAt = (await anvil.Client.GetBlockAsync(removal.BlockHash, TestContext.Current.CancellationToken)).Require()!.Timestamp;
+        ulong removedAt =
+            (await anvil.Client.GetBlockAsync(removal.BlockHash, TestContext.Current.CancellationToken))!.Timestamp;
         ulong free = removedAt + rollup.Parameters.ExitDelay;
         Assert.Equal($"NotWithdrawable(validator: {validator}, withdrawableAt: {free})", (await rollup.RevertAsync(RollupCalls.WithdrawStake(validator))).ToString());
         await anvil.GoToAsync(free);
-        UInt256 before = (await anvil.Client.GetBalanceAsync(withdrawer, BlockTag.Latest, TestContext.Current.CancellationToken)).Require();
+        UInt256 before =
+            await anvil.Client.GetBalanceAsync(withdrawer, BlockTag.Latest, TestContext.Current.CancellationToken);
         await rollup.SendAsync(RollupCalls.WithdrawStake(validator));
-        UInt256 after = (await anvil.Client.GetBalanceAsync(withdrawer, BlockTag.Latest, TestContext.Current.CancellationToken)).Require();
+        UInt256 after =
+            await anvil.Client.GetBalanceAsync(withdrawer, BlockTag.Latest, TestContext.Current.CancellationToken);
         Assert.Equal(Ether, after - before);
         Assert.Equal(Status.None, await StatusAsync(rollup, key));
         Assert.Equal("NotWithdrawable", (await rollup.RevertAsync(RollupCalls.WithdrawStake(validator))).Name);
@@ -246,9 +249,9 @@ public sealed class RegistryTests(Anvil anvil)
             // The first contract that takes the parameters; the other modules and the core share its checks.
             Bytes creation = deployed.Contracts.Creation(RollupPart.ValidatorModule, parameters).Data;
             System.Text.Json.Nodes.JsonObject call = new() { ["data"] = creation.ToString(), ["gas"] = "0xe4e1c0" };
-            L1Result<System.Text.Json.JsonElement> result = await anvil.Rpc.CallAsync("eth_call", [call, "latest"], TestContext.Current.CancellationToken);
-            Assert.Equal(valid, result is L1Result<System.Text.Json.JsonElement>.Ok);
-            if (result is L1Result<System.Text.Json.JsonElement>.Failed { Failure: L1Failure.Refused refused })
+            L1Failure? failure = await anvil.Rpc.CallAsync("eth_call", [call, "latest"], TestContext.Current.CancellationToken).FailureAsync();
+            Assert.Equal(valid, failure is null);
+            if (failure is L1Failure.Refused refused)
             {
                 Assert.Equal($"BadParameter(name: {parameter.Split(' ')[0]})", ContractArtifact.Rollup.Explain(refused.Data)?.ToString());
             }

@@ -128,7 +128,7 @@ public sealed class RepaymentTests(Anvil anvil)
         Assert.Equal(Validator, Assert.Single(keeper.Shared));
 
         async Task<RepaymentKeeper.Step[]> PlanAsync() =>
-            (await keeper.PlanForOwnAsync([validator], [_key], await anvil.HeadAsync(), Cancel)).Require();
+            await keeper.PlanForOwnAsync([validator], [_key], await anvil.HeadAsync(), Cancel);
     }
 
     private static byte[] NewKey() => TestRollup.Key($"{Guid.NewGuid()}");
@@ -152,8 +152,8 @@ public sealed class RepaymentTests(Anvil anvil)
     /// <summary>Takes the founder's steps, and counts them.</summary>
     private async Task<int> KeepAsync(Address treasury, Address payee)
     {
-        RepaymentKeeper.Step[] steps = (await (await NewKeeperAsync(treasury))
-            .PlanForAllAsync([payee], await anvil.HeadAsync(), Cancel)).Require();
+        RepaymentKeeper.Step[] steps = await (await NewKeeperAsync(treasury))
+            .PlanForAllAsync([payee], await anvil.HeadAsync(), Cancel);
         foreach (RepaymentKeeper.Step step in steps)
         {
             Assert.IsType<ContractCallOutcome.Mined>(await step.SendAsync(Cancel));
@@ -180,11 +180,11 @@ public sealed class RepaymentTests(Anvil anvil)
         Assert.True((await anvil.SendAsync(_treasury, data, wei)).Succeeded);
 
     private async Task<string?> ErrorAsync(Bytes data) =>
-        (await anvil.Client.CallAsync(new L1Call(_treasury, data), BlockTag.Latest, Cancel)).Require()
+        await anvil.Client.CallAsync(new L1Call(_treasury, data), BlockTag.Latest, Cancel)
             is CallOutcome.Reverted reverted ? TreasuryCalls.Artifact.Explain(reverted.Data)?.Name : null;
 
     private async Task<ulong> BalanceAsync(Address account) =>
-        (ulong)(await anvil.Client.GetBalanceAsync(account, BlockTag.Latest, Cancel)).Require();
+        (ulong)await anvil.Client.GetBalanceAsync(account, BlockTag.Latest, Cancel);
 
     private async Task SetBalanceAsync(Address account, ulong wei) =>
         await anvil.AskAsync("anvil_setBalance", $"{account}", ((UInt256)wei).ToQuantity());

@@ -250,5 +250,5 @@ public sealed class RollCallTests(Anvil anvil)
     private async Task PassWindowAsync() => await anvil.GoToAsync((await anvil.HeadAsync()).Timestamp + Window);
 
     private async Task<RegisteredValidator> ReadAsync(Address validator) =>
-        (await RegisteredValidator.ReadAsync(anvil.Client, _rollup.Address, validator, Cancel)).Require();
+        await RegisteredValidator.ReadAsync(anvil.Client, _rollup.Address, validator, Cancel);
 }

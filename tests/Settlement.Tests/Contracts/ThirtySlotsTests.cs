@@ -305,7 +305,7 @@ public sealed class ThirtySlotsTests(ITestOutputHelper output) : IAsyncLifetime
         await _anvil.AskAsync("anvil_mine", 6);
         await FollowAsync();
         Assert.Equal(good, _events.OfType<FollowerEvent.Finalized>().Last().Number);
-        CallOutcome final = (await _anvil.Client.CallAsync(new L1Call(_rollup.Address, RollupCalls.Query("tips")), BlockTag.Finalized, Cancel)).Require();
+        CallOutcome final = await _anvil.Client.CallAsync(new L1Call(_rollup.Address, RollupCalls.Query("tips")), BlockTag.Finalized, Cancel);
         Assert.Equal(12UL, RollupTips.Read(Assert.IsType<CallOutcome.Returned>(final).Data)!.ProvenNumber);
     }
 

@@ -199,7 +199,7 @@ public sealed class TokenBridgeTests(ITestOutputHelper output) : IAsyncLifetime
 
     private static async Task<Bytes> RevertAsync(Anvil chain, Address to, Bytes data, Address? from = null)
     {
-        CallOutcome outcome = (await chain.Client.CallAsync(new L1Call(to, data, from ?? User), BlockTag.Latest, Cancel)).Require();
+        CallOutcome outcome = await chain.Client.CallAsync(new L1Call(to, data, from ?? User), BlockTag.Latest, Cancel);
         return Assert.IsType<CallOutcome.Reverted>(outcome).Data;
     }
 

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using System.Text.Json.Nodes;
 using Cloud.Deployment.Fees;
 using Cloud.Deployment.Governance;
@@ -79,8 +78,7 @@ public sealed class TreasuryTests(Anvil anvil)
             ["data"] = $"{TreasuryCalls.Distribute}",
             ["gas"] = "0x40000",
         };
-        L1Result<JsonElement> result = await anvil.Rpc.CallAsync("eth_call", [call, "latest"], Cancel);
-        L1Failure failure = Assert.IsType<L1Result<JsonElement>.Failed>(result).Failure;
+        L1Failure? failure = await anvil.Rpc.CallAsync("eth_call", [call, "latest"], Cancel).FailureAsync();
         Bytes error = Assert.IsType<L1Failure.Refused>(failure).Data;
         Assert.Equal("TooLittleGas", TreasuryCalls.Artifact.Explain(error)?.Name);
     }
@@ -184,7 +182,7 @@ public sealed class TreasuryTests(Anvil anvil)
         List<ulong> balances = [];
         foreach (Address account in (Address[])[_first, _second, _owner, _treasury])
         {
-            balances.Add((ulong)(await anvil.Client.GetBalanceAsync(account, BlockTag.Latest, Cancel)).Require());
+            balances.Add((ulong)await anvil.Client.GetBalanceAsync(account, BlockTag.Latest, Cancel));
         }
 
         return balances;
@@ -207,7 +205,7 @@ public sealed class TreasuryTests(Anvil anvil)
     private async Task<ContractError?> ErrorAsync(GovernedChange change, Address from)
     {
         L1Call call = new GovernanceCalls(default, default) { Treasury = _treasury }.Encode(change);
-        return (await anvil.Client.CallAsync(call with { From = from }, BlockTag.Latest, Cancel)).Require()
+        return await anvil.Client.CallAsync(call with { From = from }, BlockTag.Latest, Cancel)
             is CallOutcome.Reverted reverted
                 ? Assert.IsType<ContractError>(TreasuryCalls.Artifact.Explain(reverted.Data))
                 : null;

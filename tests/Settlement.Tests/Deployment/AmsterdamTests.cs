@@ -230,9 +230,9 @@ public sealed class AmsterdamTests
 
         // The token contract takes no ether.
         Withdrawal stuck = refused.Logs.Select(Withdrawal.Read).OfType<Withdrawal>().Single();
-        WithdrawalWay way = (await chains.Guide.FindWayAsync(stuck, refused.BlockNumber, Cancel)).Require();
+        WithdrawalWay way = await chains.Guide.FindWayAsync(stuck, refused.BlockNumber, Cancel);
         ulong output = Assert.IsType<WithdrawalStage.Provable>(way.Stage).Output;
-        await chains.PortalAsync((await chains.Guide.ProveAsync(stuck, output, Cancel)).Require());
+        await chains.PortalAsync(await chains.Guide.ProveAsync(stuck, output, Cancel));
         await chains.L1.GoToAsync((await chains.L1.HeadAsync()).Timestamp + (2 * TwoChains.Delay));
         await chains.PortalAsync(PortalCalls.Redirect(stuck, NewAccount("redirected")));
         return (token, tokenOnL2);

@@ -114,7 +114,7 @@ public sealed class ResumedDeploymentTests : IAsyncLifetime
         ProvisioningOutcome.Failed dry = Assert.IsType<ProvisioningOutcome.Failed>(await DeployAsync());
         Assert.Contains("'registering validator 2' was not sent", dry.What, StringComparison.Ordinal);
         Assert.Contains($"{Payer.Address} has ETH on L1", dry.Remedy, StringComparison.Ordinal);
-        DeploymentQuote rest = (await DeploymentQuote.ReadAsync(_anvil.Client, Plan, _folder.Path, Cancel)).Require();
+        DeploymentQuote rest = await DeploymentQuote.ReadAsync(_anvil.Client, Plan, _folder.Path, Cancel);
         Assert.Equal(("registering validator 2", (UInt256)Ether + 10UL), (rest.Steps[0].Name, rest.Value));
 
         await GiveAsync(2);
@@ -169,8 +169,8 @@ public sealed class ResumedDeploymentTests : IAsyncLifetime
             await DeployAsync(plan: plan with { Safeguards = plan.Safeguards with { Council = council } }));
         RollupDeployment saved = RollupDeployment.Load(_folder.Path)!;
         GovernanceReader reader = new(_anvil.Client, saved.Genesis.Rollup);
-        GovernanceState state = (await reader.ReadAsync(Cancel)).Require()!;
-        ProverSet standby = (await reader.ReadDetailsAsync(state.Block, Cancel)).Require().StandbyProvers!;
+        GovernanceState state = (await reader.ReadAsync(Cancel))!;
+        ProverSet standby = (await reader.ReadDetailsAsync(state.Block, Cancel)).StandbyProvers!;
         Assert.Equal((4UL, council, Anvil.Rich), (saved.Version, state.Council, standby.Provers.Single()));
     }
 
@@ -294,10 +294,10 @@ public sealed class ResumedDeploymentTests : IAsyncLifetime
         await _anvil.AskAsync("anvil_setBalance", Payer.Address.ToString(), ((UInt256)Ether * ether).ToQuantity());
 
     private async Task<ulong> NonceAsync(Address account) =>
-        (await _anvil.Client.GetNonceAsync(account, BlockTag.Latest, Cancel)).Require();
+        await _anvil.Client.GetNonceAsync(account, BlockTag.Latest, Cancel);
 
     private async Task<UInt256> BalanceAsync(Address account) =>
-        (await _anvil.Client.GetBalanceAsync(account, BlockTag.Latest, Cancel)).Require();
+        await _anvil.Client.GetBalanceAsync(account, BlockTag.Latest, Cancel);
 
     /// <summary>
     /// The way to anvil. It ends the run at each new transaction, and moves L1 on where the run waits.
@@ -318,14 +318,14 @@ public sealed class ResumedDeploymentTests : IAsyncLifetime
 
         public void OnProgress(string line) => _waitsForTime |= line.StartsWith("drawing", StringComparison.Ordinal);
 
-        public async Task<L1Result<JsonElement>> CallAsync(
+        public async Task<JsonElement> CallAsync(
             string method, JsonArray parameters, CancellationToken cancellationToken = default)
         {
             if (method == "eth_sendRawTransaction" && Kill is { } kill && _seen.Add(parameters[0]!.ToString()))
             {
                 if (kill != ResumedDeploymentTests.Kill.BeforeSending)
                 {
-                    (await anvil.Rpc.CallAsync(method, parameters, cancellationToken)).Require();
+                    await anvil.Rpc.CallAsync(method, parameters, cancellationToken);
                 }
 
                 throw new OperationCanceledException();
@@ -333,7 +333,7 @@ public sealed class ResumedDeploymentTests : IAsyncLifetime
 
             if (method == "eth_getTransactionReceipt" && OnlyReceipt is { } only && $"{parameters[0]}" != $"{only}")
             {
-                return new L1Result<JsonElement>.Ok(JsonElement.Parse("null"));
+                return JsonElement.Parse("null");
             }
 
             // A run that asks for nothing but the head, or for a receipt in vain, is waiting.

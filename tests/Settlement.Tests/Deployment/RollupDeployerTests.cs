@@ -46,7 +46,7 @@ public sealed class RollupDeployerTests : IAsyncLifetime
         await _anvil.GoToAsync(parameters.GenesisTime);
         L1Receipt setUp = Receipt(await deployer.SetUpEpochAsync(rollup, Cancel));
         Assert.Equal(3, setUp.Logs.Select(RollupEvent.Read).OfType<RollupEvent.CommitteeDrawn>().Count(drawn => drawn.Members.Length == 3));
-        DeployedRollup deployed = (await DeployedRollup.ReadAsync(_anvil.Client, rollup, Cancel)).Require();
+        DeployedRollup deployed = await DeployedRollup.ReadAsync(_anvil.Client, rollup, Cancel);
         Assert.Equal((parameters.GenesisTime, parameters.SlotDuration, verifier), (deployed.Clock.GenesisTime, deployed.Clock.SlotDuration, deployed.Verifier));
     }
 
@@ -55,7 +55,7 @@ public sealed class RollupDeployerTests : IAsyncLifetime
     {
         RollupDeployer deployer = new(Sender(Anvil.RichKey));
         Assert.NotNull(Assert.IsType<SenderOutcome.NotSent>(await deployer.DeployVerifierAsync([], 1, Cancel)).RevertData);
-        Assert.Equal(0UL, (await _anvil.Client.GetNonceAsync(Anvil.Rich, BlockTag.Pending, Cancel)).Require());
+        Assert.Equal(0UL, await _anvil.Client.GetNonceAsync(Anvil.Rich, BlockTag.Pending, Cancel));
         RollupDeployer poor = new(Sender(TestRollup.Key("poor")));
         SenderOutcome.NotSent refused = Assert.IsType<SenderOutcome.NotSent>(await poor.DeployVerifierAsync([Anvil.Rich], 1, Cancel));
         Assert.Contains("has insufficient funds", refused.Message, StringComparison.Ordinal);

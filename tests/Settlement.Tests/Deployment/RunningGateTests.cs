@@ -48,7 +48,7 @@ public sealed class RunningGateTests(Anvil anvil)
     private async Task<OpenPoint?> FindAsync(TestRollup rollup, string name)
     {
         CancellationToken token = TestContext.Current.CancellationToken;
-        GovernanceState state = (await new GovernanceReader(anvil.Client, rollup.Address).ReadAsync(token)).OrThrow()!;
+        GovernanceState state = (await new GovernanceReader(anvil.Client, rollup.Address).ReadAsync(token))!;
         OpenPoint[] open = await RunningGate.ReadAsync(anvil.Client, state, OwnKeys.None, token);
         return Array.Find(open, one => one.Name == name);
     }

@@ -182,7 +182,7 @@ public sealed class MendedCheckpointTests(Anvil anvil) : IClassFixture<Anvil>, I
         PostedCheckpoint posted = view.State.Pending;
         Assert.Single(await PostedMends
             .ListAsync(anvil.Client, _rollup.Address, posted, posted.Block.Number, view.Head.Number, _limit.Token)
-            .Select(static listed => listed.Require()).ToListAsync(_limit.Token));
+            .ToListAsync(_limit.Token));
     }
 
     [Fact]
@@ -243,7 +243,7 @@ public sealed class MendedCheckpointTests(Anvil anvil) : IClassFixture<Anvil>, I
             new(anvil.Client, new() { Rollup = _rollup.Address, GenesisHash = _rollup.Parameters.GenesisHash });
         while (watcher.View is null || watcher.Behind > 0)
         {
-            (await watcher.PollAsync(_limit.Token)).Require();
+            await watcher.PollAsync(_limit.Token);
         }
 
         RollupState state = watcher.View.State;
@@ -290,7 +290,7 @@ public sealed class MendedCheckpointTests(Anvil anvil) : IClassFixture<Anvil>, I
     }
 
     private async Task<ulong> NonceAsync() =>
-        (await anvil.Client.GetNonceAsync(Key.Address, BlockTag.Pending, _limit.Token)).Require();
+        await anvil.Client.GetNonceAsync(Key.Address, BlockTag.Pending, _limit.Token);
 
     private async Task<WatcherView> ViewAsync()
     {

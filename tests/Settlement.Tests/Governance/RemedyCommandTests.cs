@@ -151,5 +151,5 @@ public sealed class RemedyCommandTests(Anvil anvil) : IClassFixture<Anvil>
     }
 
     private async Task<ValidatorDuties> ReadAsync(ValidatorDuties? earlier) =>
-        (await ValidatorDuties.ReadAsync(anvil.Client, _rollup.Address, Validator, earlier, Cancel)).Require();
+        await ValidatorDuties.ReadAsync(anvil.Client, _rollup.Address, Validator, earlier, Cancel);
 }

@@ -78,8 +78,8 @@ public sealed class UpgradeCommandTests(Anvil anvil) : IClassFixture<Anvil>
 
         // A release can differ in the core alone.
         string core = $"0x{(await anvil.Client.GetStorageAsync(
-            _rollup.Address, RunningCode.CodeSlot, BlockTag.Latest, Cancel)).Require().ToString()[^40..]}";
-        Bytes code = (await anvil.Client.GetCodeAsync(Address.Parse(core), BlockTag.Latest, Cancel)).Require();
+            _rollup.Address, RunningCode.CodeSlot, BlockTag.Latest, Cancel)).ToString()[^40..]}";
+        Bytes code = await anvil.Client.GetCodeAsync(Address.Parse(core), BlockTag.Latest, Cancel);
         await anvil.AskAsync("anvil_setCode", core, $"{code}00");
         Assert.NotEmpty(await _owner.CalldataAsync(Upgrade));
 
@@ -128,8 +128,8 @@ public sealed class UpgradeCommandTests(Anvil anvil) : IClassFixture<Anvil>
         string? fault = UpgradeUptake.FindFault(known, upgraded.Rules, upgraded.ProofWindow);
         Assert.Contains("check the L1 endpoint", fault, StringComparison.Ordinal);
 
-        async Task<RollupDeployment?> FindAsync() => (await UpgradeUptake.FindAsync(
-            anvil.Client, known, TimeProvider.System, Cancel)).Require();
+        async Task<RollupDeployment?> FindAsync() => await UpgradeUptake.FindAsync(
+            anvil.Client, known, TimeProvider.System, Cancel);
     }
 
     [Fact]

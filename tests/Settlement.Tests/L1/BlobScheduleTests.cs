@@ -60,7 +60,7 @@ public sealed class BlobScheduleTests(Anvil anvil)
     [Fact]
     public async Task A_nodes_configuration_is_read()
     {
-        BlobSchedule read = (await anvil.Client.GetBlobScheduleAsync(TestContext.Current.CancellationToken)).Require();
+        BlobSchedule read = await anvil.Client.GetBlobScheduleAsync(TestContext.Current.CancellationToken);
         Assert.Equal((6UL, 9UL, 5_007_716UL), (read.At(ulong.MaxValue).Target, read.At(ulong.MaxValue).Max, read.At(ulong.MaxValue).UpdateFraction));
     }
 }

@@ -52,7 +52,7 @@ public sealed class EndpointTests(Anvil anvil) : IAsyncLifetime
         await HeadAsync();
         (_first.Status, _first.Error) = (status, (code, message));
 
-        Assert.Equal(Anvil.ChainId, (await _client.GetChainIdAsync(Cancel)).Require());
+        Assert.Equal(Anvil.ChainId, await _client.GetChainIdAsync(Cancel));
         Assert.Equal((await anvil.HeadAsync()).Number, await HeadAsync());
         AssertFirstIsNamed(cause);
 
@@ -71,11 +71,11 @@ public sealed class EndpointTests(Anvil anvil) : IAsyncLifetime
 
         // An old head would look like a reorganisation, so no answer is better.
         _second.Status = 502;
-        Assert.IsType<L1Result<L1Block?>.Failed>(await _client.GetBlockAsync(BlockTag.Latest, Cancel));
-        Assert.IsType<L1Result<ulong>.Failed>(await _client.GetNonceAsync(Anvil.Rich, BlockTag.Latest, Cancel));
+        await Assert.ThrowsAsync<L1Exception>(() => _client.GetBlockAsync(BlockTag.Latest, Cancel));
+        await Assert.ThrowsAsync<L1Exception>(() => _client.GetNonceAsync(Anvil.Rich, BlockTag.Latest, Cancel));
 
         _first.Head = null;
-        await UntilAsync(async () => (await _client.GetBlockAsync(BlockTag.Latest, Cancel)).TryGet(out _, out _));
+        await UntilAsync(async () => await _client.GetBlockAsync(BlockTag.Latest, Cancel).FailureAsync() is null);
     }
 
     [Fact]
@@ -95,7 +95,7 @@ public sealed class EndpointTests(Anvil anvil) : IAsyncLifetime
         _first.Head = 1;
         _time.Step = DateTimeOffset.FromUnixTimeSeconds((long)(await anvil.HeadAsync()).Timestamp + 60)
             - TimeProvider.System.GetUtcNow();
-        (await _client.GetNonceAsync(Anvil.Rich, BlockTag.Latest, Cancel)).Require();
+        await _client.GetNonceAsync(Anvil.Rich, BlockTag.Latest, Cancel);
         Assert.Equal(_second.Name, _client.Endpoint);
         Assert.Equal((await anvil.HeadAsync()).Number, await HeadAsync());
     }
@@ -134,7 +134,7 @@ public sealed class EndpointTests(Anvil anvil) : IAsyncLifetime
     {
         await HeadAsync();
         _first.Hangs = method => method == "eth_getBalance";
-        (await _client.GetBalanceAsync(Anvil.Rich, BlockTag.Latest, Cancel).WaitAsync(Limit, Cancel)).Require();
+        await _client.GetBalanceAsync(Anvil.Rich, BlockTag.Latest, Cancel).WaitAsync(Limit, Cancel);
         AssertFirstIsNamed("did not answer eth_getBalance");
     }
 
@@ -146,16 +146,16 @@ public sealed class EndpointTests(Anvil anvil) : IAsyncLifetime
         L1Call call = new(rollup.Address, RollupCalls.PostBlobs(), Anvil.Rich, default, Sidecars.One.VersionedHashes);
         _first.DropsBlobHashes = true;
 
-        Assert.IsType<CallOutcome.Returned>((await _client.CallAsync(call, BlockTag.Latest, Cancel)).Require());
-        Assert.True((await _client.EstimateGasAsync(call, Cancel)).Require() > 21_000);
+        Assert.IsType<CallOutcome.Returned>(await _client.CallAsync(call, BlockTag.Latest, Cancel));
+        Assert.True(await _client.EstimateGasAsync(call, Cancel) > 21_000);
         AssertFirstIsNamed("drops blobVersionedHashes");
 
         // The contract is not blamed where no endpoint is fit.
         _second.DropsBlobHashes = true;
-        Assert.IsType<L1Result<CallOutcome>.Failed>(await _client.CallAsync(call, BlockTag.Latest, Cancel));
+        await Assert.ThrowsAsync<L1Exception>(() => _client.CallAsync(call, BlockTag.Latest, Cancel));
     }
 
-    private async Task<ulong> HeadAsync() => (await _client.GetBlockAsync(BlockTag.Latest, Cancel)).Require()!.Number;
+    private async Task<ulong> HeadAsync() => (await _client.GetBlockAsync(BlockTag.Latest, Cancel))!.Number;
 
     private async Task<bool> IsFirstInUseAsync()
     {

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using System.Text.Json.Nodes;
 using Cloud.L1.Client;
 using Cloud.L1.JsonRpc;
@@ -90,7 +89,7 @@ public sealed class FaultProxyTests : IAsyncLifetime
         Assert.IsType<SendOutcome.Accepted>(await SendAsync(0, blobs: true, tip: 2));
         Assert.IsType<SendOutcome.Accepted>(await SendAsync(2, blobs: true));
         await _anvil.AskAsync("evm_mine");
-        Assert.Equal(3UL, (await _client.GetNonceAsync(Anvil.AddressOf(Key), BlockTag.Latest, Cancel)).Require());
+        Assert.Equal(3UL, await _client.GetNonceAsync(Anvil.AddressOf(Key), BlockTag.Latest, Cancel));
     }
 
     [Fact]
@@ -115,7 +114,7 @@ public sealed class FaultProxyTests : IAsyncLifetime
         }
 
         writer.EndList(list);
-        SendOutcome outcome = (await _client.SendAsync(writer.ToArray(), Cancel)).Require();
+        SendOutcome outcome = await _client.SendAsync(writer.ToArray(), Cancel);
         Assert.Contains("sidecar version", Assert.IsType<SendOutcome.Refused>(outcome).Reason, StringComparison.Ordinal);
     }
 
@@ -123,14 +122,14 @@ public sealed class FaultProxyTests : IAsyncLifetime
     public async Task What_a_reorg_removes_comes_back_as_from_geth_s_limbo()
     {
         SignedL1Transaction signed = Sign(0, blobs: true);
-        Assert.IsType<SendOutcome.Accepted>((await _client.SendAsync(signed.Raw.Memory, Cancel)).Require());
+        Assert.IsType<SendOutcome.Accepted>(await _client.SendAsync(signed.Raw.Memory, Cancel));
         await _anvil.AskAsync("evm_mine");
-        Assert.NotNull((await _client.GetReceiptAsync(signed.Hash, Cancel)).Require());
+        Assert.NotNull(await _client.GetReceiptAsync(signed.Hash, Cancel));
         await _anvil.AskAsync("anvil_rollback", 1);
-        Assert.Null((await _client.GetReceiptAsync(signed.Hash, Cancel)).Require());
+        Assert.Null(await _client.GetReceiptAsync(signed.Hash, Cancel));
         await _proxy.ReinjectAsync(Cancel);
         await _anvil.AskAsync("evm_mine");
-        Assert.NotNull((await _client.GetReceiptAsync(signed.Hash, Cancel)).Require());
+        Assert.NotNull(await _client.GetReceiptAsync(signed.Hash, Cancel));
     }
 
     [Theory]
@@ -144,11 +143,11 @@ public sealed class FaultProxyTests : IAsyncLifetime
         _proxy.Expect("eth_chainId", fault);
         using HttpJsonRpc impatient = new(_proxy.Address, TimeSpan.FromMilliseconds(fault == L1Fault.TimeOut ? 100 : 20_000), 1 << 20, TimeProvider.System);
         L1Client client = new(impatient);
-        L1Failure met = Assert.IsType<L1Result<ulong>.Failed>(await client.GetChainIdAsync(Cancel)).Failure;
+        L1Failure met = (await Assert.ThrowsAsync<L1Exception>(() => client.GetChainIdAsync(Cancel))).Failure;
         Assert.IsType(failure, met);
         Assert.True(met.IsTransient);
         Assert.Equal(1, _proxy.Met[fault]);
-        Assert.Equal(new L1Result<ulong>.Ok(Anvil.ChainId), await _client.GetChainIdAsync(Cancel));
+        Assert.Equal(Anvil.ChainId, await _client.GetChainIdAsync(Cancel));
     }
 
     [Theory]
@@ -158,7 +157,7 @@ public sealed class FaultProxyTests : IAsyncLifetime
     public async Task Late_and_doubled_requests_are_answered_all_the_same(L1Fault fault)
     {
         _proxy.Expect("eth_chainId", fault);
-        Assert.Equal(new L1Result<ulong>.Ok(Anvil.ChainId), await _client.GetChainIdAsync(Cancel));
+        Assert.Equal(Anvil.ChainId, await _client.GetChainIdAsync(Cancel));
     }
 
     [Fact]
@@ -166,13 +165,13 @@ public sealed class FaultProxyTests : IAsyncLifetime
     {
         SignedL1Transaction signed = Sign(0, blobs: true);
         _proxy.Expect("eth_sendRawTransaction", L1Fault.DropTransaction);
-        Assert.Equal(new SendOutcome.Accepted(signed.Hash), (await _client.SendAsync(signed.Raw.Memory, Cancel)).Require());
-        Assert.Equal(0UL, (await _client.GetNonceAsync(Anvil.AddressOf(Key), BlockTag.Pending, Cancel)).Require());
+        Assert.Equal(new SendOutcome.Accepted(signed.Hash), await _client.SendAsync(signed.Raw.Memory, Cancel));
+        Assert.Equal(0UL, await _client.GetNonceAsync(Anvil.AddressOf(Key), BlockTag.Pending, Cancel));
         _proxy.Expect("eth_sendRawTransaction", L1Fault.Underprice);
-        Assert.IsType<SendOutcome.Underpriced>((await _client.SendAsync(signed.Raw.Memory, Cancel)).Require());
+        Assert.IsType<SendOutcome.Underpriced>(await _client.SendAsync(signed.Raw.Memory, Cancel));
         _proxy.Expect("eth_sendRawTransaction", L1Fault.Duplicate);
-        Assert.IsType<SendOutcome.AlreadyKnown>((await _client.SendAsync(signed.Raw.Memory, Cancel)).Require());
-        Assert.Equal(1UL, (await _client.GetNonceAsync(Anvil.AddressOf(Key), BlockTag.Pending, Cancel)).Require());
+        Assert.IsType<SendOutcome.AlreadyKnown>(await _client.SendAsync(signed.Raw.Memory, Cancel));
+        Assert.Equal(1UL, await _client.GetNonceAsync(Anvil.AddressOf(Key), BlockTag.Pending, Cancel));
     }
 
     [Fact]
@@ -187,8 +186,7 @@ public sealed class FaultProxyTests : IAsyncLifetime
             using HttpJsonRpc rpc = new(proxy.Address, TimeSpan.FromSeconds(20), 1 << 20, TimeProvider.System);
             for (int i = 0; i < 40; i++)
             {
-                L1Result<JsonElement> result = await rpc.CallAsync("eth_chainId", [], Cancel);
-                run.Add(result is L1Result<JsonElement>.Failed failed ? failed.Failure.GetType().Name : "ok");
+                run.Add((await rpc.CallAsync("eth_chainId", [], Cancel).FailureAsync())?.GetType().Name ?? "ok");
             }
         }
 
@@ -222,14 +220,14 @@ public sealed class FaultProxyTests : IAsyncLifetime
         for (int i = 0; i < 60; i++)
         {
             dying.IsDead = i is >= 20 and < 40;
-            Assert.Equal(new L1Result<ulong>.Ok(Anvil.ChainId), await client.GetChainIdAsync(Cancel));
+            Assert.Equal(Anvil.ChainId, await client.GetChainIdAsync(Cancel));
         }
 
         Assert.True(faulty.Met.Values.Sum() > 0);
     }
 
     private async Task<SendOutcome> SendAsync(ulong nonce, bool blobs, ulong tip = 1, ulong fee = 1, ulong blobFee = 1) =>
-        (await _client.SendAsync(Sign(nonce, blobs, tip, fee, blobFee).Raw.Memory, Cancel)).Require();
+        await _client.SendAsync(Sign(nonce, blobs, tip, fee, blobFee).Raw.Memory, Cancel);
 
     /// <summary>Prices are multiples of 1, 4 and 1 gwei.</summary>
     private static SignedL1Transaction Sign(ulong nonce, bool blobs, ulong tip = 1, ulong fee = 1, ulong blobFee = 1)

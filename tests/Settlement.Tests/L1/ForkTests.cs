@@ -34,7 +34,7 @@ public sealed class ForkTests : IDisposable
         await using LocalL1 l1 = await StartAsync(_folder, Forks with { ServesRawHeaders = servesRawHeaders });
         L1HeadTracker tracker = new(l1.Client, await BlockAsync(l1.Client, 1));
 
-        L1HeadChange change = (await tracker.PollAsync(Cancel)).Require();
+        L1HeadChange change = await tracker.PollAsync(Cancel);
 
         Assert.True(change.IsComplete);
         Assert.Equal(
@@ -57,8 +57,8 @@ public sealed class ForkTests : IDisposable
         Assert.Equal(await BlockAsync(l1.Client, 2), await BlockAsync(raw, 2));
         Assert.Equal(await BlockAsync(l1.Client, 4), await BlockAsync(raw, 4));
         L1Block unknown = await BlockAsync(l1.Client, 6) with { UnknownFields = "field24" };
-        Assert.Equal(unknown, (await raw.GetBlockAsync(unknown.Hash, Cancel)).Require());
-        Assert.Null((await raw.GetBlockAsync(BlockTag.Of(7), Cancel)).Require());
+        Assert.Equal(unknown, await raw.GetBlockAsync(unknown.Hash, Cancel));
+        Assert.Null(await raw.GetBlockAsync(BlockTag.Of(7), Cancel));
     }
 
     [Theory]
@@ -73,7 +73,7 @@ public sealed class ForkTests : IDisposable
         L1Client client = new(Changing(rpc, field));
 
         Assert.Contains(
-            words, LieIn(await client.GetBlockAsync(BlockTag.Of(number), Cancel)), StringComparison.Ordinal);
+            words, await LieInAsync(client.GetBlockAsync(BlockTag.Of(number), Cancel)), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -84,7 +84,7 @@ public sealed class ForkTests : IDisposable
         using FailoverJsonRpc both =
             new([Changing(honest, "gasLimit"), honest], 1, default, default, TimeProvider.System);
 
-        string lie = LieIn(await new L1Client(both).GetBlockAsync(BlockTag.Of(6), Cancel));
+        string lie = await LieInAsync(new L1Client(both).GetBlockAsync(BlockTag.Of(6), Cancel));
 
         Assert.Contains($"differs from the one that {honest.Endpoint} has", lie, StringComparison.Ordinal);
     }
@@ -99,7 +99,7 @@ public sealed class ForkTests : IDisposable
 
         Assert.Equal((L1Fork.Unknown, "an empty logsBloom"), (block.Fork, block.UnknownFields));
         Assert.True(block.LogsBloom.MayContain(Anvil.Rich.ToArray()));
-        string lie = LieIn(await new L1Client(Changing(rpc, "gasLimit")).GetBlockAsync(BlockTag.Of(4), Cancel));
+        string lie = await LieInAsync(new L1Client(Changing(rpc, "gasLimit")).GetBlockAsync(BlockTag.Of(4), Cancel));
         Assert.Contains("does not give its hash", lie, StringComparison.Ordinal);
     }
 
@@ -125,7 +125,7 @@ public sealed class ForkTests : IDisposable
         Assert.Matches(
             $"{stale.Address.Port}.*other side of that fork and needs an upgrade",
             Assert.IsType<SenderOutcome.NotSent>(outcome).Message);
-        Assert.Equal(0UL, (await stale.Client.GetNonceAsync(Anvil.Rich, BlockTag.Pending, Cancel)).Require());
+        Assert.Equal(0UL, await stale.Client.GetNonceAsync(Anvil.Rich, BlockTag.Pending, Cancel));
     }
 
     [Fact]
@@ -140,14 +140,14 @@ public sealed class ForkTests : IDisposable
         Assert.Equal(await BlockAsync(archive.Client, 1), await BlockAsync(client, 1));
         Assert.Equal(await BlockAsync(pruned.Client, 6), await BlockAsync(client, 6));
         Assert.EndsWith($":{pruned.Address.Port}", client.Endpoint.TrimEnd('/'), StringComparison.Ordinal);
-        Assert.False((await pruned.Client.GetLogsAsync(new LogFilter(Anvil.Rich, 1, 6), Cancel)).TryGet(
-            out _, out L1Failure? failure));
+        L1Exception failure = await Assert.ThrowsAsync<L1Exception>(
+            () => pruned.Client.GetLogsAsync(new LogFilter(Anvil.Rich, 1, 6), Cancel));
         Assert.Contains("Add an endpoint with full history", failure.Message, StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task Geths_answer_while_it_indexes_means_that_there_is_no_receipt_yet() =>
-        Assert.Null((await new L1Client(new IndexingRpc()).GetReceiptAsync(default, Cancel)).Require());
+        Assert.Null(await new L1Client(new IndexingRpc()).GetReceiptAsync(default, Cancel));
 
     [Fact]
     public async Task A_local_L1_keeps_its_forks_and_hashes_through_a_restart()
@@ -159,7 +159,7 @@ public sealed class ForkTests : IDisposable
         }
 
         await using LocalL1 again = await StartAsync(_folder, null);
-        Assert.Equal(last.Hash, (await again.Client.GetBlockAsync(last.Hash, Cancel)).Require()!.Hash);
+        Assert.Equal(last.Hash, (await again.Client.GetBlockAsync(last.Hash, Cancel))!.Hash);
     }
 
     /// <summary>Two that begin at the same time have the same blocks, up to a fork.</summary>
@@ -170,7 +170,7 @@ public sealed class ForkTests : IDisposable
         using HttpJsonRpc rpc = new(l1.Address, TimeSpan.FromMinutes(1), 1 << 20, TimeProvider.System);
         for (int block = 1; block <= 6; block++)
         {
-            _ = (await rpc.CallAsync("evm_mine", [begin.ToUnixTimeSeconds() + block], Cancel)).Require();
+            _ = await rpc.CallAsync("evm_mine", [begin.ToUnixTimeSeconds() + block], Cancel);
         }
 
         return l1;
@@ -180,10 +180,10 @@ public sealed class ForkTests : IDisposable
         FailoverJsonRpc.Connect(endpoints.Select(l1 => l1.Address), TimeProvider.System);
 
     private static async Task<L1Block> BlockAsync(IL1Client client, ulong number) =>
-        (await client.GetBlockAsync(BlockTag.Of(number), Cancel)).Require()!;
+        (await client.GetBlockAsync(BlockTag.Of(number), Cancel))!;
 
-    private static string LieIn(L1Result<L1Block?> result) =>
-        Assert.IsType<L1Failure.Lie>(Assert.IsType<L1Result<L1Block?>.Failed>(result).Failure).Message;
+    private static async Task<string> LieInAsync(Task request) =>
+        Assert.IsType<L1Failure.Lie>(await request.FailureAsync()).Message;
 
     private static LyingRpc Changing(IJsonRpc rpc, string field) => new(rpc)
     {
@@ -202,9 +202,8 @@ public sealed class ForkTests : IDisposable
     {
         public string Endpoint => "geth";
 
-        public Task<L1Result<JsonElement>> CallAsync(
+        public Task<JsonElement> CallAsync(
             string method, JsonArray parameters, CancellationToken cancellationToken = default) =>
-            Task.FromResult<L1Result<JsonElement>>(new L1Result<JsonElement>.Failed(
-                new L1Failure.Refused(Endpoint, method, -32000, "transaction indexing is in progress", default)));
+            Task.FromException<JsonElement>(new L1Exception(new L1Failure.Refused(Endpoint, method, -32000, "transaction indexing is in progress", default)));
     }
 }

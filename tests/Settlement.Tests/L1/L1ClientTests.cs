@@ -19,18 +19,18 @@ public sealed class L1ClientTests(Anvil anvil)
     [Fact]
     public async Task Blocks_balances_code_and_prices_are_read()
     {
-        L1Block head = (await anvil.Client.GetBlockAsync(BlockTag.Latest, Cancel)).Require()!;
-        Assert.Equal(head, (await anvil.Client.GetBlockAsync(head.Hash, Cancel)).Require());
-        Assert.Equal(head, (await anvil.Client.GetBlockAsync(BlockTag.Of(head.Number), Cancel)).Require());
-        Assert.Null((await anvil.Client.GetBlockAsync(BlockTag.Of(head.Number + 1_000_000), Cancel)).Require());
-        Assert.Null((await anvil.Client.GetBlockAsync(new Hash256(new byte[32]), Cancel)).Require());
-        Assert.True((await anvil.Client.GetBalanceAsync(Anvil.Rich, BlockTag.Latest, Cancel)).Require() > UInt256.Zero);
-        Assert.True((await anvil.Client.GetCodeAsync(Anvil.Rich, BlockTag.Latest, Cancel)).Require().IsEmpty);
-        Assert.True((await anvil.Client.GetBlobBaseFeeAsync(Cancel)).Require() > UInt256.Zero);
-        Assert.True((await anvil.Client.GetPriorityFeeAsync(Cancel)).Require() > UInt256.Zero);
-        Assert.Equal(21_000UL, (await anvil.Client.EstimateGasAsync(new L1Call(Anvil.Rich, Bytes.Empty, Anvil.Rich), Cancel)).Require());
-        Assert.Null((await anvil.Client.GetReceiptAsync(new Hash256(new byte[32]), Cancel)).Require());
-        Assert.Null((await anvil.Client.GetTransactionAsync(new Hash256(new byte[32]), Cancel)).Require());
+        L1Block head = (await anvil.Client.GetBlockAsync(BlockTag.Latest, Cancel))!;
+        Assert.Equal(head, await anvil.Client.GetBlockAsync(head.Hash, Cancel));
+        Assert.Equal(head, await anvil.Client.GetBlockAsync(BlockTag.Of(head.Number), Cancel));
+        Assert.Null(await anvil.Client.GetBlockAsync(BlockTag.Of(head.Number + 1_000_000), Cancel));
+        Assert.Null(await anvil.Client.GetBlockAsync(new Hash256(new byte[32]), Cancel));
+        Assert.True(await anvil.Client.GetBalanceAsync(Anvil.Rich, BlockTag.Latest, Cancel) > UInt256.Zero);
+        Assert.True((await anvil.Client.GetCodeAsync(Anvil.Rich, BlockTag.Latest, Cancel)).IsEmpty);
+        Assert.True(await anvil.Client.GetBlobBaseFeeAsync(Cancel) > UInt256.Zero);
+        Assert.True(await anvil.Client.GetPriorityFeeAsync(Cancel) > UInt256.Zero);
+        Assert.Equal(21_000UL, await anvil.Client.EstimateGasAsync(new L1Call(Anvil.Rich, Bytes.Empty, Anvil.Rich), Cancel));
+        Assert.Null(await anvil.Client.GetReceiptAsync(new Hash256(new byte[32]), Cancel));
+        Assert.Null(await anvil.Client.GetTransactionAsync(new Hash256(new byte[32]), Cancel));
     }
 
     [Fact]
@@ -38,7 +38,7 @@ public sealed class L1ClientTests(Anvil anvil)
     {
         TestRollup rollup = await TestRollup.DeployAsync(anvil, committee: 3);
         L1Block head = await anvil.HeadAsync();
-        L1Log[] logs = [.. (await anvil.Client.GetLogsAsync(new LogFilter(rollup.Address, 0, head.Number), Cancel)).Require()];
+        L1Log[] logs = [.. await anvil.Client.GetLogsAsync(new LogFilter(rollup.Address, 0, head.Number), Cancel)];
 
         // One of the proxy, and two for each validator.
         Assert.Equal(7, logs.Length);
@@ -53,7 +53,7 @@ public sealed class L1ClientTests(Anvil anvil)
         byte[] code = Hex.Decode("0x600760005260206000f3");
         byte[] creation = [0x60, (byte)code.Length, 0x80, 0x60, 0x0b, 0x60, 0x00, 0x39, 0x60, 0x00, 0xf3, .. code];
         Address other = (await anvil.SendAsync(null, creation)).ContractAddress!.Value;
-        L1Failure failure = Assert.IsType<L1Result<DeployedRollup>.Failed>(await DeployedRollup.ReadAsync(anvil.Client, other, Cancel)).Failure;
+        L1Failure failure = (await Assert.ThrowsAsync<L1Exception>(() => DeployedRollup.ReadAsync(anvil.Client, other, Cancel))).Failure;
         Assert.Equal(new L1Failure.WrongVersion(other, RollupCalls.Version, 7), failure);
     }
 
@@ -75,7 +75,8 @@ public sealed class L1ClientTests(Anvil anvil)
     {
         using StubServer server = new(body, status);
         using HttpJsonRpc rpc = new(server.Address, TimeSpan.FromSeconds(20), 1 << 16, TimeProvider.System);
-        L1Failure met = Assert.IsType<L1Result<ulong>.Failed>(await new L1Client(rpc).GetChainIdAsync(Cancel)).Failure;
+        L1Failure met =
+            (await Assert.ThrowsAsync<L1Exception>(() => new L1Client(rpc).GetChainIdAsync(Cancel))).Failure;
         Assert.IsType(failure, met);
         Assert.Contains(server.Address.GetLeftPart(UriPartial.Authority), met.Message, StringComparison.Ordinal);
     }
@@ -85,7 +86,8 @@ public sealed class L1ClientTests(Anvil anvil)
     {
         using StubServer server = new(new string(' ', 100_000), 200);
         using HttpJsonRpc rpc = new(server.Address, TimeSpan.FromSeconds(20), 1 << 16, TimeProvider.System);
-        L1Failure met = Assert.IsType<L1Result<ulong>.Failed>(await new L1Client(rpc).GetChainIdAsync(Cancel)).Failure;
+        L1Failure met =
+            (await Assert.ThrowsAsync<L1Exception>(() => new L1Client(rpc).GetChainIdAsync(Cancel))).Failure;
         Assert.Contains("longer than 65536 bytes", met.Message, StringComparison.Ordinal);
     }
 
@@ -93,7 +95,8 @@ public sealed class L1ClientTests(Anvil anvil)
     public async Task Nobody_listening_is_unreachable_and_a_message_shows_no_credentials()
     {
         using HttpJsonRpc rpc = new(new Uri("http://user:secret@127.0.0.1:9/v3/apikey"), TimeSpan.FromSeconds(20), 1 << 16, TimeProvider.System);
-        L1Failure met = Assert.IsType<L1Result<ulong>.Failed>(await new L1Client(rpc).GetChainIdAsync(Cancel)).Failure;
+        L1Failure met =
+            (await Assert.ThrowsAsync<L1Exception>(() => new L1Client(rpc).GetChainIdAsync(Cancel))).Failure;
         Assert.IsType<L1Failure.Unreachable>(met);
         Assert.DoesNotContain("secret", met.Message, StringComparison.Ordinal);
         Assert.DoesNotContain("apikey", met.Message, StringComparison.Ordinal);

@@ -47,7 +47,8 @@ public sealed class ProviderTests : IAsyncLifetime
         // Whoever asks for a range gets all of it.
         L1Block head = await _anvil.HeadAsync();
         LogFilter all = new(rollup.Address, 0, head.Number);
-        Assert.Equal((await _anvil.Client.GetLogsAsync(all, Cancel)).Require(), (await client.GetLogsAsync(all, Cancel)).Require(), (left, right) => left.Index == right.Index && left.BlockHash == right.BlockHash);
+        Assert.Equal(await _anvil.Client.GetLogsAsync(all, Cancel), await client.GetLogsAsync(all, Cancel), (left, right) =>
+            left.Index == right.Index && left.BlockHash == right.BlockHash);
     }
 
     [Fact]
@@ -58,9 +59,9 @@ public sealed class ProviderTests : IAsyncLifetime
         await using L1FaultProxy proxy = await ProxyAsync(new ProviderLimits { IndexedBlocks = 5 });
         using FailoverJsonRpc rpc = FailoverJsonRpc.Connect([proxy.Address], TimeProvider.System);
         L1Client client = new(rpc);
-        Assert.Null((await client.GetTransactionAsync(receipt.TransactionHash, Cancel)).Require());
-        Assert.Equal((byte[])[1, 2, 3], (await client.GetTransactionAsync(receipt.TransactionHash, receipt.BlockHash, Cancel)).Require()!.Input.ToArray());
-        Assert.Null((await client.GetTransactionAsync(receipt.BlockHash, receipt.BlockHash, Cancel)).Require());
+        Assert.Null(await client.GetTransactionAsync(receipt.TransactionHash, Cancel));
+        Assert.Equal((byte[])[1, 2, 3], (await client.GetTransactionAsync(receipt.TransactionHash, receipt.BlockHash, Cancel))!.Input.ToArray());
+        Assert.Null(await client.GetTransactionAsync(receipt.BlockHash, receipt.BlockHash, Cancel));
     }
 
     [Fact]
@@ -75,7 +76,7 @@ public sealed class ProviderTests : IAsyncLifetime
         SenderOutcome.NotSent refused = Assert.IsType<SenderOutcome.NotSent>(await new RollupDeployer(SenderOf(rpc)).DeployAsync(parameters, Cancel));
         Assert.Contains("1000 gwei", refused.Message, StringComparison.Ordinal);
         Assert.Contains("--rpc.txfeecap", refused.Message, StringComparison.Ordinal);
-        Assert.Equal(0UL, (await _anvil.Client.GetNonceAsync(Anvil.Rich, BlockTag.Latest, Cancel)).Require());
+        Assert.Equal(0UL, await _anvil.Client.GetNonceAsync(Anvil.Rich, BlockTag.Latest, Cancel));
     }
 
     [Fact]

@@ -42,7 +42,7 @@ public sealed class ServerRankingTests
             Assert.Same(_spare, ranking.Choose(true).Server);
             ranking.End(
                 ranking.Begin(_spare, new RpcQuestion("eth_call", [])),
-                new L1Result<JsonElement>.Failed(new L1Failure.Unreachable("spare", "closed")));
+                new ServerAnswer(default, new L1Failure.Unreachable("spare", "closed")));
         }
 
         Show(ranking, _spare, 210);
@@ -146,7 +146,7 @@ public sealed class ServerRankingTests
 
     private void Show(ServerRanking ranking, RpcServer server, ulong number, long age = 0) => ranking.End(
         ranking.Begin(server, RpcQuestion.ForHeader(BlockTag.Latest.Text)),
-        new L1Result<JsonElement>.Ok(JsonSerializer.SerializeToElement(new JsonObject
+        new ServerAnswer(JsonSerializer.SerializeToElement(new JsonObject
         {
             ["number"] = $"0x{number:x}",
             ["timestamp"] = $"0x{_time.GetUtcNow().ToUnixTimeSeconds() - age:x}",
@@ -156,10 +156,10 @@ public sealed class ServerRankingTests
     {
         public string Endpoint => name;
 
-        public Task<L1Result<JsonElement>> CallAsync(
+        public Task<JsonElement> CallAsync(
             string method, JsonArray parameters, CancellationToken cancellationToken = default) =>
-            Task.FromResult<L1Result<JsonElement>>(
-                new L1Result<JsonElement>.Ok(JsonSerializer.SerializeToElement(chain)));
+            Task.FromResult<JsonElement>(
+                JsonSerializer.SerializeToElement(chain));
     }
 
     private sealed class Clock : TimeProvider

@@ -36,15 +36,15 @@ public sealed class SharedL1ClientTests
     {
         _rpc.Gate = new TaskCompletionSource();
         using CancellationTokenSource impatient = new();
-        Task<L1Result<L1Block?>> first = _client.GetBlockAsync(BlockTag.Latest, impatient.Token);
+        Task<L1Block?> first = _client.GetBlockAsync(BlockTag.Latest, impatient.Token);
         _time.Advance(Freshness * 2);
-        Task<L1Result<L1Block?>> second = _client.GetBlockAsync(BlockTag.Latest, Cancel);
+        Task<L1Block?> second = _client.GetBlockAsync(BlockTag.Latest, Cancel);
 
         // Who gives up takes nothing from the others.
         await impatient.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => first);
         _rpc.Gate.SetResult();
-        Assert.IsType<L1Result<L1Block?>.Ok>(await second);
+        Assert.Null(await second.FailureAsync());
         Assert.Equal(1, _rpc.Asked);
     }
 
@@ -52,9 +52,9 @@ public sealed class SharedL1ClientTests
     public async Task What_failed_or_is_not_believed_is_asked_again()
     {
         _rpc.Failure = new L1Failure.Unavailable("L1 is away.");
-        Assert.IsType<L1Result<L1Block?>.Failed>(await _client.GetBlockAsync(BlockTag.Latest, Cancel));
+        await Assert.ThrowsAsync<L1Exception>(() => _client.GetBlockAsync(BlockTag.Latest, Cancel));
         _rpc.Failure = null;
-        Assert.IsType<L1Result<L1Block?>.Ok>(await _client.GetBlockAsync(BlockTag.Latest, Cancel));
+        Assert.Null(await _client.GetBlockAsync(BlockTag.Latest, Cancel).FailureAsync());
         _client.Distrust();
         await _client.GetBlockAsync(BlockTag.Latest, Cancel);
         Assert.Equal(3, _rpc.Asked);
@@ -66,10 +66,10 @@ public sealed class SharedL1ClientTests
         _rpc.Result = "0x7";
         await _client.GetPriorityFeeAsync(Cancel);
         _rpc.Result = "0x9";
-        Assert.Equal((UInt256)7, (await _client.GetPriorityFeeAsync(Cancel)).Require());
-        Assert.Equal((UInt256)9, (await _client.GetBlobBaseFeeAsync(Cancel)).Require());
+        Assert.Equal((UInt256)7, await _client.GetPriorityFeeAsync(Cancel));
+        Assert.Equal((UInt256)9, await _client.GetBlobBaseFeeAsync(Cancel));
         _time.Advance(Freshness * 2);
-        Assert.Equal((UInt256)9, (await _client.GetPriorityFeeAsync(Cancel)).Require());
+        Assert.Equal((UInt256)9, await _client.GetPriorityFeeAsync(Cancel));
     }
 
     /// <summary>A node that gives one answer to everything.</summary>
@@ -85,11 +85,12 @@ public sealed class SharedL1ClientTests
 
         internal L1Failure? Failure { get; set; }
 
-        public async Task<L1Result<JsonElement>> CallAsync(string method, JsonArray parameters, CancellationToken cancellationToken = default)
+        public async Task<JsonElement> CallAsync(string method, JsonArray parameters, CancellationToken cancellationToken =
+            default)
         {
             Asked++;
             await (Gate?.Task ?? Task.CompletedTask);
-            return Failure is { } failure ? new L1Result<JsonElement>.Failed(failure) : new L1Result<JsonElement>.Ok(JsonSerializer.SerializeToElement(Result));
+            return Failure is { } failure ? throw new L1Exception(failure) : JsonSerializer.SerializeToElement(Result);
         }
     }
 }

@@ -32,13 +32,13 @@ public sealed class SpareServerTests
 
         public TaskCompletionSource GotTwo { get; } = new();
 
-        public async Task<L1Result<JsonElement>> CallAsync(
+        public async Task<JsonElement> CallAsync(
             string method, JsonArray parameters, CancellationToken cancellationToken = default)
         {
             Got.Add(parameters[0]!.GetValue<int>());
             _ = Got.Count == 2 && GotTwo.TrySetResult();
             await answer;
-            return new L1Result<JsonElement>.Ok(JsonElement.Parse("null"));
+            return JsonElement.Parse("null");
         }
     }
 }

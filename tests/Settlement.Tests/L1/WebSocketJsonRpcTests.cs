@@ -4,7 +4,6 @@ using System.Text;
 using System.Text.Json.Nodes;
 using Cloud.L1.Client;
 using Cloud.L1.JsonRpc;
-using Cloud.Protocol.Primitives;
 using Cloud.Settlement.Tests.Support;
 using Cloud.Silo;
 using Cloud.Testing.L1;
@@ -22,9 +21,10 @@ public sealed class WebSocketJsonRpcTests(Anvil anvil)
     {
         L1Client client = L1Client.Create(new L1Options { Endpoints = [SocketOf(anvil.Address)], ChainId = Anvil.ChainId, Rollup = Anvil.Rich }, TimeProvider.System);
         L1Block head = await anvil.HeadAsync();
-        L1Block?[] blocks = await Task.WhenAll(Enumerable.Range(0, 100).Select(async _ => (await client.GetBlockAsync(BlockTag.Of(head.Number), Cancel)).Require()));
+        L1Block?[] blocks = await Task.WhenAll(Enumerable.Range(0, 100).Select(async _ => await client.GetBlockAsync(BlockTag.Of(head.Number), Cancel)));
         Assert.All(blocks, block => Assert.Equal(head, block));
-        Assert.IsType<L1Failure.Refused>(Assert.IsType<L1Result<Bytes>.Failed>(await client.GetCodeAsync(Anvil.Rich, BlockTag.Of(ulong.MaxValue), Cancel)).Failure);
+        Assert.IsType<L1Failure.Refused>((await Assert.ThrowsAsync<L1Exception>(() =>
+            client.GetCodeAsync(Anvil.Rich, BlockTag.Of(ulong.MaxValue), Cancel))).Failure);
     }
 
     [Theory]
@@ -58,10 +58,10 @@ public sealed class WebSocketJsonRpcTests(Anvil anvil)
             Cancel);
         using WebSocketJsonRpc rpc = new(SocketOf(new Uri(server.Prefixes.Single())), TimeSpan.FromMinutes(1), 1 << 20, TimeProvider.System);
         L1Client client = new(rpc);
-        L1Failure failure = Assert.IsType<L1Result<ulong>.Failed>(await client.GetChainIdAsync(Cancel)).Failure;
+        L1Failure failure = (await Assert.ThrowsAsync<L1Exception>(() => client.GetChainIdAsync(Cancel))).Failure;
         Assert.IsType(unreadable is null ? typeof(L1Failure.Unreachable) : typeof(L1Failure.BadReply), failure);
         Assert.Contains(unreadable is null ? "--l1" : "no JSON", failure.Message, StringComparison.Ordinal);
-        Assert.Equal(7UL, (await client.GetChainIdAsync(Cancel)).Require());
+        Assert.Equal(7UL, await client.GetChainIdAsync(Cancel));
         await serving;
     }
 
@@ -73,7 +73,7 @@ public sealed class WebSocketJsonRpcTests(Anvil anvil)
         Uri address = new UriBuilder(SocketOf(front.Address)) { UserName = "operator", Password = "secret" }.Uri;
         using WebSocketJsonRpc rpc = new(address, TimeSpan.FromMinutes(1), 1 << 20, TimeProvider.System);
 
-        await rpc.CallAsync("eth_chainId", [], Cancel);
+        await Assert.ThrowsAsync<L1Exception>(() => rpc.CallAsync("eth_chainId", [], Cancel));
 
         Assert.Equal("Basic b3BlcmF0b3I6c2VjcmV0", front.Authorization);
     }
@@ -83,17 +83,18 @@ public sealed class WebSocketJsonRpcTests(Anvil anvil)
     {
         TimeOutsOnDemand time = new();
         using WebSocketJsonRpc slow = new(SocketOf(anvil.Address), TimeSpan.FromSeconds(9), 1 << 20, time);
-        Task<L1Result<System.Text.Json.JsonElement>> call = slow.CallAsync("eth_chainId", [], Cancel);
+        Task<System.Text.Json.JsonElement> call = slow.CallAsync("eth_chainId", [], Cancel);
         while (!call.IsCompleted)
         {
             time.Elapse();
             await Task.Yield();
         }
 
-        Assert.True(await call is L1Result<System.Text.Json.JsonElement>.Ok or L1Result<System.Text.Json.JsonElement>.Failed { Failure: L1Failure.TimedOut });
+        Assert.True(await call.FailureAsync() is null or L1Failure.TimedOut);
         using WebSocketJsonRpc narrow = new(SocketOf(anvil.Address), TimeSpan.FromMinutes(1), 100, TimeProvider.System);
-        L1Result<System.Text.Json.JsonElement> block = await narrow.CallAsync("eth_getBlockByNumber", new JsonArray("latest", false), Cancel);
-        Assert.Contains("longer than 100 bytes", Assert.IsType<L1Failure.BadReply>(Assert.IsType<L1Result<System.Text.Json.JsonElement>.Failed>(block).Failure).Message, StringComparison.Ordinal);
+        L1Failure? failure =
+            await narrow.CallAsync("eth_getBlockByNumber", new JsonArray("latest", false), Cancel).FailureAsync();
+        Assert.Contains("longer than 100 bytes", Assert.IsType<L1Failure.BadReply>(failure).Message, StringComparison.Ordinal);
     }
 
     private static Uri SocketOf(Uri http) => new UriBuilder(http) { Scheme = "ws" }.Uri;

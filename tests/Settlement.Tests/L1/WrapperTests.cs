@@ -34,7 +34,7 @@ public sealed class WrapperTests
     {
         public string Endpoint => "throwing";
 
-        public Task<L1Result<JsonElement>> CallAsync(
+        public Task<JsonElement> CallAsync(
             string method, JsonArray parameters, CancellationToken cancellationToken = default) =>
             throw new InvalidOperationException("planted");
     }

@@ -36,7 +36,7 @@ public sealed class BacklogPosterTests
         List<L1Cost> shares = [];
         foreach (PostedCheckpoint posted in scene.View.State.Checkpoints.Skip(1))
         {
-            shares.Add((await costs.ReadAsync(posted, Cancel)).Require().ShareOf(posted.Number));
+            shares.Add((await costs.ReadAsync(posted, Cancel)).ShareOf(posted.Number));
         }
 
         Assert.Equal(

@@ -275,7 +275,7 @@ internal sealed class BacklogScene : IAsyncDisposable, IBacklog, ILockedCheckpoi
     {
         do
         {
-            (await _watcher.PollAsync(Cancel)).Require();
+            await _watcher.PollAsync(Cancel);
         }
         while (_watcher.View is null || _watcher.Behind > 0);
     }

@@ -147,7 +147,8 @@ public sealed class LatePublishingTests : IAsyncLifetime, ILockedCheckpoints
 
         async Task<string> ReasonAsync(LockedCheckpoint bad) => Assert.IsType<ContractCallOutcome.Refused>(await PostAsync(bad)).Reason;
 
-        async Task<UInt256> MoneyAsync() => (await _anvil.Client.GetBalanceAsync(TestKeys.Signer("stranger").Address, BlockTag.Latest, Cancel)).Require();
+        async Task<UInt256> MoneyAsync() =>
+            await _anvil.Client.GetBalanceAsync(TestKeys.Signer("stranger").Address, BlockTag.Latest, Cancel);
     }
 
     [Fact]
@@ -167,7 +168,7 @@ public sealed class LatePublishingTests : IAsyncLifetime, ILockedCheckpoints
         Hash256 posted = (await ViewAsync()).State.Pending.Record.Hash();
         Bytes query = new AbiTuple().Add(posted).EncodeCall(ContractArtifact.Rollup.Selector("latePublishers").Span);
         CallOutcome answer =
-            (await _anvil.Client.CallAsync(new L1Call(_rollup.Address, query), BlockTag.Latest, Cancel)).Require();
+            await _anvil.Client.CallAsync(new L1Call(_rollup.Address, query), BlockTag.Latest, Cancel);
         Address signer = new(Assert.IsType<CallOutcome.Returned>(answer).Data.Span[12..]);
         Assert.DoesNotContain(signer, (Address[])[default, proposer]);
     }
@@ -381,7 +382,7 @@ public sealed class LatePublishingTests : IAsyncLifetime, ILockedCheckpoints
     {
         do
         {
-            (await _watcher.PollAsync(Cancel)).Require();
+            await _watcher.PollAsync(Cancel);
         }
         while (_watcher.View is null || _watcher.Behind > 0);
         return _watcher.View;

@@ -59,11 +59,11 @@ public sealed class PromiseChallengeTests : IAsyncLifetime
         (CheckpointData first, CheckpointData second) = BuildTwo();
         SignedPromise promise = PromiseOf(first, signers: 0..3);
         SignedStatement[] other = [.. SignedStatement.In(PromiseOf(second, signers: 1..4).Proof)];
-        Penalties penalties = (await Penalties.ReadAsync(_anvil.Client, _rollup.Address, Cancel)).Require();
+        Penalties penalties = await Penalties.ReadAsync(_anvil.Client, _rollup.Address, Cancel);
         UInt256 shown = penalties.Of(penalties.Equivocation, _rollup.Parameters.Stake);
 
         ChallengeStep.Slashed[] quoted = Slashed(await SlashAsync(promise, other, isDryRun: true));
-        Assert.Equal(0UL, (await _anvil.Client.GetNonceAsync(User, BlockTag.Pending, Cancel)).Require());
+        Assert.Equal(0UL, await _anvil.Client.GetNonceAsync(User, BlockTag.Pending, Cancel));
         UInt256 before = await BalanceAsync();
         ChallengeStep.Slashed[] done = Slashed(await SlashAsync(promise, other));
 
@@ -136,7 +136,7 @@ public sealed class PromiseChallengeTests : IAsyncLifetime
             new(two, default),
         ];
         AssertFruitless("nothing is left of its stake", Assert.Single(await SlashAsync(promise, junk)));
-        Assert.Equal(0UL, (await _anvil.Client.GetNonceAsync(User, BlockTag.Pending, Cancel)).Require());
+        Assert.Equal(0UL, await _anvil.Client.GetNonceAsync(User, BlockTag.Pending, Cancel));
 
         Committee other = ((CommitteeResult.Formed)Committee.Of(0, Committee.Members[..3], default)).Committee;
         promise = promise with { Proof = promise.Proof with { Committee = other } };
@@ -254,7 +254,7 @@ public sealed class PromiseChallengeTests : IAsyncLifetime
     }
 
     private async Task<UInt256> BalanceAsync() =>
-        (await _anvil.Client.GetBalanceAsync(User, BlockTag.Latest, Cancel)).Require();
+        await _anvil.Client.GetBalanceAsync(User, BlockTag.Latest, Cancel);
 
     private async Task<List<ChallengeStep>> SlashAsync(
         SignedPromise promise, SignedStatement[] others, bool isDryRun = false) =>
@@ -262,11 +262,11 @@ public sealed class PromiseChallengeTests : IAsyncLifetime
 
     private async Task<PromiseChallenge> ChallengeAsync(SignedPromise promise, bool isDryRun = false)
     {
-        DeployedRollup deployed = (await DeployedRollup.ReadAsync(_anvil.Client, _rollup.Address, Cancel)).Require();
-        L1Result<SlotOnL1> slot =
+        DeployedRollup deployed = await DeployedRollup.ReadAsync(_anvil.Client, _rollup.Address, Cancel);
+        SlotOnL1 slot =
             await SlotOnL1.ReadAsync(_anvil.Client, _beacon, _rollup.Context, deployed, null, promise.Slot, Cancel);
         (TimeSpan timeout, TimeSpan poll) = (TimeSpan.FromMinutes(1), TimeSpan.FromMilliseconds(2));
         L1Sender user = new(_anvil.Client, TestKeys.Signer("user"), Anvil.ChainId, timeout, poll, TimeProvider.System);
-        return new PromiseChallenge(promise, slot.Require(), user, isDryRun);
+        return new PromiseChallenge(promise, slot, user, isDryRun);
     }
 }

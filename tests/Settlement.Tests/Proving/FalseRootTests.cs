@@ -115,7 +115,7 @@ public sealed class FalseRootTests(Anvil anvil) : IClassFixture<Anvil>, IDisposa
     private async Task StartAsync(int version, int attesters)
     {
         _scene = await ProvingScene.StartAsync(anvil, version);
-        _portal = (await WithdrawalGuide.FindPortalAsync(anvil.Client, Rollup.Address, Cancel)).Require()!.Value;
+        _portal = (await WithdrawalGuide.FindPortalAsync(anvil.Client, Rollup.Address, Cancel))!.Value;
         L1Receipt deposit = await Rollup.SendAsync(RollupCalls.Deposit(User, 50_000, []), Deposited);
         RollupEvent.DepositQueued queued =
             deposit.Logs.Select(RollupEvent.Read).OfType<RollupEvent.DepositQueued>().Single();
@@ -155,11 +155,11 @@ public sealed class FalseRootTests(Anvil anvil) : IClassFixture<Anvil>, IDisposa
     private async Task<string?> ErrorAsync(Bytes data)
     {
         L1Call call = new(_portal, data, Anvil.Rich);
-        CallOutcome outcome = (await anvil.Client.CallAsync(call, BlockTag.Latest, Cancel)).Require();
+        CallOutcome outcome = await anvil.Client.CallAsync(call, BlockTag.Latest, Cancel);
         Bytes reason = Assert.IsType<CallOutcome.Reverted>(outcome).Data;
         return (ContractArtifact.Portal.Explain(reason) ?? ContractArtifact.Rollup.Explain(reason))?.Name;
     }
 
     private async Task<UInt256> BalanceAsync(Address account) =>
-        (await anvil.Client.GetBalanceAsync(account, BlockTag.Latest, Cancel)).Require();
+        await anvil.Client.GetBalanceAsync(account, BlockTag.Latest, Cancel);
 }

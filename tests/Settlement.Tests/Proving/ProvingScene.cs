@@ -380,7 +380,7 @@ internal sealed class ProvingScene : IDisposable
     }
 
     public async Task<ulong> NonceAsync(int prover) =>
-        (await L1.Client.GetNonceAsync(AddressOf(prover), BlockTag.Latest, Cancel)).Require();
+        await L1.Client.GetNonceAsync(AddressOf(prover), BlockTag.Latest, Cancel);
 
     public async Task WaitAsync(ulong seconds) => await L1.GoToAsync((await L1.HeadAsync()).Timestamp + seconds);
 

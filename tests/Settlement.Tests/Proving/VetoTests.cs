@@ -213,7 +213,7 @@ public sealed class VetoTests(Anvil anvil) : IClassFixture<Anvil>
             await keeper.TickAsync(follower, Cancel);
         }
 
-        Assert.NotNull((await new PortalReader(anvil.Client, portal).FindNewestOutputAsync(Cancel)).Require());
+        Assert.NotNull(await new PortalReader(anvil.Client, portal).FindNewestOutputAsync(Cancel));
     }
 
     [Fact]
@@ -237,7 +237,7 @@ public sealed class VetoTests(Anvil anvil) : IClassFixture<Anvil>
             Assert.Equal(slot == 0, await keepers[slot % 2].TickAsync(follower.View, Cancel) is not null);
         }
 
-        Assert.Equal(1UL, (await new PortalReader(anvil.Client, portal).CountOutputsAsync(Cancel)).Require());
+        Assert.Equal(1UL, await new PortalReader(anvil.Client, portal).CountOutputsAsync(Cancel));
     }
 
     [Theory]
@@ -272,7 +272,7 @@ public sealed class VetoTests(Anvil anvil) : IClassFixture<Anvil>
         await StepAsync(reader);
         await keeper.TickAsync(reader.Follower, Cancel);
 
-        Assert.NotNull((await new PortalReader(anvil.Client, portal).FindNewestOutputAsync(Cancel)).Require());
+        Assert.NotNull(await new PortalReader(anvil.Client, portal).FindNewestOutputAsync(Cancel));
     }
 
     [Fact]

@@ -32,7 +32,7 @@ public sealed class BlobForkTests
         {
             do
             {
-                (await watcher.PollAsync(Cancel)).Require();
+                await watcher.PollAsync(Cancel);
             }
             while (watcher.View is null || watcher.Behind > 0);
             Assert.Null((await publisher.TickAsync(watcher.View, Cancel)).Failure);

@@ -15,7 +15,8 @@ internal sealed class CrashingRpc(IJsonRpc inner, KillSwitch kill) : IJsonRpc
         string method, IEnumerable<JsonArray> calls, CancellationToken cancellationToken = default) =>
         inner.TellOthersAsync(method, calls, cancellationToken);
 
-    public async Task<L1Result<JsonElement>> CallAsync(string method, JsonArray parameters, CancellationToken cancellationToken = default)
+    public async Task<JsonElement> CallAsync(string method, JsonArray parameters, CancellationToken cancellationToken =
+        default)
     {
         if (method != "eth_sendRawTransaction")
         {
@@ -23,8 +24,9 @@ internal sealed class CrashingRpc(IJsonRpc inner, KillSwitch kill) : IJsonRpc
         }
 
         kill.Step();
-        L1Result<JsonElement> result = await inner.CallAsync(method, parameters, cancellationToken);
+        Task<JsonElement> call = inner.CallAsync(method, parameters, cancellationToken);
+        _ = await call.FailureAsync();
         kill.Step();
-        return result;
+        return await call;
     }
 }

@@ -178,7 +178,7 @@ public sealed class PublisherFaultTests(ITestOutputHelper output)
             bool onChain = false;
             foreach (LaneAttempt attempt in record.Attempts.Where(attempt => attempt.Hash is not null && !attempt.IsCancel))
             {
-                if ((await world.Anvil.Client.GetReceiptAsync(attempt.Hash!.Value, Cancel)).Require() is { } receipt)
+                if (await world.Anvil.Client.GetReceiptAsync(attempt.Hash!.Value, Cancel) is { } receipt)
                 {
                     paid++;
                     onChain |= receipt.Succeeded;

@@ -198,7 +198,7 @@ internal sealed class PublisherWorld : IAsyncDisposable
             // After a start history comes first, in ranges.
             do
             {
-                if (!(await _watcher.PollAsync(Cancel)).TryGet(out _, out _))
+                if (await _watcher.PollAsync(Cancel).FailureAsync() is not null)
                 {
                     return null;
                 }

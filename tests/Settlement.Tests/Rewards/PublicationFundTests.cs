@@ -39,15 +39,15 @@ public sealed class PublicationFundTests(Anvil anvil)
         PublicationFund funds = new(await SenderAsync(), anvil.Client);
         (SenderOutcome outcome, Address? fund) = await funds.CreateAsync(rollup.Address, Reward, lateShare: 2_500, money: Reward, Cancel);
         Assert.IsType<SenderOutcome.Mined>(outcome);
-        Assert.Equal(rollup.Address, (await PublicationFund.FindRollupAsync(anvil.Client, fund!.Value, Cancel)).Require());
-        Assert.Null((await PublicationFund.FindRollupAsync(anvil.Client, Anvil.Rich, Cancel)).Require());
+        Assert.Equal(rollup.Address, await PublicationFund.FindRollupAsync(anvil.Client, fund!.Value, Cancel));
+        Assert.Null(await PublicationFund.FindRollupAsync(anvil.Client, Anvil.Rich, Cancel));
 
         // Who posted one has it paid, and asks for nobody else's.
         RewardCollectorOptions options = new()
         {
             Fund = fund.Value,
             Rollup = rollup.Address,
-            Clock = (await DeployedRollup.ReadAsync(anvil.Client, rollup.Address, Cancel)).Require().Clock,
+            Clock = (await DeployedRollup.ReadAsync(anvil.Client, rollup.Address, Cancel)).Clock,
             DeploymentBlock = 0,
             IsOwn = publisher => publisher == Anvil.AddressOf(helper),
         };
@@ -73,8 +73,8 @@ public sealed class PublicationFundTests(Anvil anvil)
 
     private async Task<ImmutableArray<ProvenCheckpoint>> ProvenAsync(TestRollup rollup)
     {
-        DeployedRollup deployed = (await DeployedRollup.ReadAsync(anvil.Client, rollup.Address, Cancel)).Require();
-        return (await new ProvenCheckpointReader(anvil.Client, rollup.Address, deployed.Clock).ReadAsync(0, cancellationToken: Cancel)).Require();
+        DeployedRollup deployed = await DeployedRollup.ReadAsync(anvil.Client, rollup.Address, Cancel);
+        return await new ProvenCheckpointReader(anvil.Client, rollup.Address, deployed.Clock).ReadAsync(0, cancellationToken: Cancel);
     }
 
     private async Task<WatcherView> ViewAsync(TestRollup rollup)
@@ -82,7 +82,7 @@ public sealed class PublicationFundTests(Anvil anvil)
         RollupWatcher watcher = new(anvil.Client, new WatcherOptions { Rollup = rollup.Address, GenesisHash = rollup.Parameters.GenesisHash });
         while (watcher.View is null || watcher.State.Proven.Number == 0)
         {
-            _ = (await watcher.PollAsync(Cancel)).Require();
+            _ = await watcher.PollAsync(Cancel);
         }
 
         return watcher.View;

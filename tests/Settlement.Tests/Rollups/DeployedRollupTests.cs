@@ -16,7 +16,8 @@ public sealed class DeployedRollupTests(Anvil anvil)
     public async Task A_deployment_is_read_back_with_its_verifiers_provers()
     {
         TestRollup rollup = await TestRollup.DeployAsync(anvil);
-        DeployedRollup read = (await DeployedRollup.ReadAsync(anvil.Client, rollup.Address, TestContext.Current.CancellationToken)).Require();
+        DeployedRollup read =
+            await DeployedRollup.ReadAsync(anvil.Client, rollup.Address, TestContext.Current.CancellationToken);
         Assert.Equal(
             (rollup.Parameters.GenesisHash, RollupClock.Of(rollup.Parameters), rollup.Parameters.Verifier, 2), (read.GenesisHash, read.Clock, read.Verifier, read.Threshold));
         Assert.Equal(rollup.ProverKeys.Select(key => Anvil.AddressOf(key)), read.Provers);
@@ -41,12 +42,12 @@ public sealed class DeployedRollupTests(Anvil anvil)
         RollupWatcher watcher = new(anvil.Client, new WatcherOptions { Rollup = rollup.Address, GenesisHash = rollup.Parameters.GenesisHash });
         while (watcher.View is null || watcher.Behind > 0)
         {
-            (await watcher.PollAsync(cancel)).Require();
+            await watcher.PollAsync(cancel);
         }
 
         Assert.Equal((2UL, 1UL, 1UL), (watcher.State.Pending.Number, watcher.State.Proven.Number, watcher.State.Inbox.Count));
-        Assert.Equal(1UL, (await DeployedRollup.ReadAsync(anvil.Client, rollup.Address, cancel)).Require().Version);
-        Assert.Null((await WithdrawalGuide.FindPortalAsync(anvil.Client, rollup.Address, cancel)).Require());
+        Assert.Equal(1UL, (await DeployedRollup.ReadAsync(anvil.Client, rollup.Address, cancel)).Version);
+        Assert.Null(await WithdrawalGuide.FindPortalAsync(anvil.Client, rollup.Address, cancel));
     }
 
     [Theory]
@@ -64,22 +65,21 @@ public sealed class DeployedRollupTests(Anvil anvil)
         RollupWatcher watcher = new(anvil.Client, new WatcherOptions { Rollup = rollup.Address, GenesisHash = default });
         while (watcher.View is null || watcher.Behind > 0)
         {
-            (await watcher.PollAsync(cancel)).Require();
+            await watcher.PollAsync(cancel);
         }
 
         RollupState state = watcher.State;
         Assert.Equal((2UL, 1UL, 1UL), (state.Pending.Number, state.Proven.Number, state.Inbox.Count));
-        DeployedRollup read = (await DeployedRollup.ReadAsync(anvil.Client, rollup.Address, cancel)).Require();
+        DeployedRollup read = await DeployedRollup.ReadAsync(anvil.Client, rollup.Address, cancel);
         Assert.Equal((ulong)version, read.Version);
-        Address portal = (await WithdrawalGuide.FindPortalAsync(anvil.Client, rollup.Address, cancel)).Require()!.Value;
-        Assert.Equal((UInt256)5UL, (await anvil.Client.GetBalanceAsync(portal, BlockTag.Latest, cancel)).Require());
+        Address portal = (await WithdrawalGuide.FindPortalAsync(anvil.Client, rollup.Address, cancel))!.Value;
+        Assert.Equal((UInt256)5UL, await anvil.Client.GetBalanceAsync(portal, BlockTag.Latest, cancel));
     }
 
     [Fact]
     public async Task What_is_no_rollup_is_refused()
     {
-        L1Result<DeployedRollup> read = await DeployedRollup.ReadAsync(anvil.Client, Address.Parse("0x00000000000000000000000000000000000000aa"), TestContext.Current.CancellationToken);
-        Assert.False(read.TryGet(out _, out L1Failure? failure));
+        L1Failure? failure = await DeployedRollup.ReadAsync(anvil.Client, Address.Parse("0x00000000000000000000000000000000000000aa"), TestContext.Current.CancellationToken).FailureAsync();
         Assert.IsType<L1Failure.WrongVersion>(failure);
     }
 }

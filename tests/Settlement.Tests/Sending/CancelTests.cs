@@ -65,7 +65,7 @@ public sealed class CancelTests
 
         public List<Bytes> Sent { get; } = [];
 
-        public Task<L1Result<JsonElement>> CallAsync(
+        public Task<JsonElement> CallAsync(
             string method, JsonArray parameters, CancellationToken cancellationToken = default)
         {
             string? result = null;
@@ -75,8 +75,8 @@ public sealed class CancelTests
                 result = $"{default(Hash256)}";
             }
 
-            return Task.FromResult<L1Result<JsonElement>>(
-                new L1Result<JsonElement>.Ok(JsonSerializer.SerializeToElement(result)));
+            return Task.FromResult<JsonElement>(
+                JsonSerializer.SerializeToElement(result));
         }
     }
 }

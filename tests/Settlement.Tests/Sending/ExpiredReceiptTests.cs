@@ -38,9 +38,8 @@ public sealed class ExpiredReceiptTests
     {
         public string Endpoint => "expired";
 
-        public Task<L1Result<JsonElement>> CallAsync(
+        public Task<JsonElement> CallAsync(
             string method, JsonArray parameters, CancellationToken cancellationToken = default) =>
-            Task.FromResult<L1Result<JsonElement>>(new L1Result<JsonElement>.Failed(
-                new L1Failure.Refused(Endpoint, method, L1Failure.Refused.PrunedHistory, "pruned history", default)));
+            Task.FromException<JsonElement>(new L1Exception(new L1Failure.Refused(Endpoint, method, L1Failure.Refused.PrunedHistory, "pruned history", default)));
     }
 }

@@ -151,7 +151,7 @@ public sealed class L1SenderTests : IAsyncLifetime
         };
 
         Assert.IsType<SenderOutcome.Mined>(await keeper.SendAsync(Payment, Cancel));
-        Assert.Equal(1UL, (await _anvil.Client.GetNonceAsync(other.Address, BlockTag.Latest, Cancel)).Require());
+        Assert.Equal(1UL, await _anvil.Client.GetNonceAsync(other.Address, BlockTag.Latest, Cancel));
     }
 
     [Fact]
@@ -308,7 +308,7 @@ public sealed class L1SenderTests : IAsyncLifetime
         Assert.IsType<SenderOutcome.Mined>(await sender.SendAsync(Payment, Cancel));
 
         // Only the requests of a key's owner can be repeated without harm.
-        UInt256 paid = (await _anvil.Client.GetBalanceAsync(Receiver, BlockTag.Latest, Cancel)).Require();
+        UInt256 paid = await _anvil.Client.GetBalanceAsync(Receiver, BlockTag.Latest, Cancel);
         Assert.Equal(Payment.Value * (ownsKey ? 2UL : 1UL), paid);
     }
 
@@ -411,9 +411,9 @@ public sealed class L1SenderTests : IAsyncLifetime
         await _anvil.AskAsync("anvil_setNextBlockBaseFeePerGas", "0x1");
         await _proxy.ReinjectAsync(Cancel);
         await _anvil.AskAsync("evm_mine");
-        Assert.Equal(times, (await _anvil.Client.GetNonceAsync(Anvil.Rich, BlockTag.Pending, Cancel)).Require());
+        Assert.Equal(times, await _anvil.Client.GetNonceAsync(Anvil.Rich, BlockTag.Pending, Cancel));
         Assert.Equal(
-            Payment.Value * times, (await _anvil.Client.GetBalanceAsync(Receiver, BlockTag.Latest, Cancel)).Require());
+            Payment.Value * times, await _anvil.Client.GetBalanceAsync(Receiver, BlockTag.Latest, Cancel));
     }
 
     /// <summary>Mines a block at 10 gwei, or at 100 in a spike, before each question for the newest one.</summary>
@@ -441,11 +441,12 @@ public sealed class L1SenderTests : IAsyncLifetime
 
         public Task TellOthersAsync(
             string method, IEnumerable<JsonArray> calls, CancellationToken cancellationToken = default) =>
-            Task.WhenAll(calls.Where(_ => HasSpare).Select(one => anvil.Rpc.CallAsync(method, one, cancellationToken)));
+            Task.WhenAll(calls.Where(_ => HasSpare)
+                .Select(one => anvil.Rpc.CallAsync(method, one, cancellationToken).FailureAsync()));
 
         public void Spike(int afterBlocks, int blocks) => _spike = (afterBlocks, afterBlocks + blocks);
 
-        public async Task<L1Result<JsonElement>> CallAsync(
+        public async Task<JsonElement> CallAsync(
             string method, JsonArray parameters, CancellationToken cancellationToken = default)
         {
             if (!Rests && method is "eth_getBlockByNumber" or "ots_getBlockDetails")
@@ -459,17 +460,18 @@ public sealed class L1SenderTests : IAsyncLifetime
 
             if (HidesReceipts && method == "eth_getTransactionReceipt")
             {
-                return new L1Result<JsonElement>.Ok(JsonElement.Parse("null"));
+                return JsonElement.Parse("null");
             }
 
             // A fixed tip keeps the bids the same in every version of anvil.
-            L1Result<JsonElement> result = method == "eth_maxPriorityFeePerGas"
-                ? new L1Result<JsonElement>.Ok(JsonSerializer.SerializeToElement(((UInt256)Gwei).ToQuantity()))
-                : await inner.CallAsync(method, parameters, cancellationToken);
+            Task<JsonElement> call = method == "eth_maxPriorityFeePerGas"
+                ? Task.FromResult(JsonSerializer.SerializeToElement(((UInt256)Gwei).ToQuantity()))
+                : inner.CallAsync(method, parameters, cancellationToken);
+            _ = await call.FailureAsync();
             return --CallsUntilCrash == 0 ? throw new CrashException()
                 : method == Send && AnswersToSends.TryDequeue(out L1Failure? failure)
-                    ? new L1Result<JsonElement>.Failed(failure)
-                : result;
+                    ? throw new L1Exception(failure)
+                : await call;
         }
     }
 }

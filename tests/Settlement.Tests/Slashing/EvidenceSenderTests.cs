@@ -281,7 +281,7 @@ public sealed class EvidenceSenderTests : IAsyncLifetime
     {
         do
         {
-            (await _watcher.PollAsync(Cancel)).Require();
+            await _watcher.PollAsync(Cancel);
         }
         while (_watcher.View is null || _watcher.Behind > 0);
         return _watcher.View;

@@ -77,9 +77,10 @@ public sealed class Anvil : IAsyncLifetime
     }
 
     public async Task<JsonElement> AskAsync(string method, params JsonNode?[] parameters) =>
-        (await Rpc.CallAsync(method, new JsonArray(parameters), TestContext.Current.CancellationToken)).Require();
+        await Rpc.CallAsync(method, new JsonArray(parameters), TestContext.Current.CancellationToken);
 
-    public async Task<L1Block> HeadAsync() => (await Client.GetBlockAsync(BlockTag.Latest, TestContext.Current.CancellationToken)).Require()!;
+    public async Task<L1Block> HeadAsync() =>
+        (await Client.GetBlockAsync(BlockTag.Latest, TestContext.Current.CancellationToken))!;
 
     /// <summary>Mines an empty block at a time in seconds since 1970, later than the head's.</summary>
     public async Task GoToAsync(ulong time)
@@ -96,7 +97,7 @@ public sealed class Anvil : IAsyncLifetime
     {
         CancellationToken cancel = TestContext.Current.CancellationToken;
         bool rich = key.AsSpan().SequenceEqual(RichKey);
-        ulong nonce = rich ? _nonce : (await Client.GetNonceAsync(AddressOf(key), BlockTag.Pending, cancel)).Require();
+        ulong nonce = rich ? _nonce : await Client.GetNonceAsync(AddressOf(key), BlockTag.Pending, cancel);
         L1Transaction transaction = new()
         {
             ChainId = ChainId,
@@ -111,7 +112,7 @@ public sealed class Anvil : IAsyncLifetime
             Sidecar = sidecar,
         };
         SignedL1Transaction signed = transaction.With(Secp256k1.Sign(key, Keccak256.Hash(transaction.SigningMessage())));
-        SendOutcome outcome = (await Client.SendAsync(signed.Raw.Memory, cancel)).Require();
+        SendOutcome outcome = await Client.SendAsync(signed.Raw.Memory, cancel);
         Assert.Equal(new SendOutcome.Accepted(signed.Hash), outcome);
         if (rich)
         {
@@ -135,12 +136,12 @@ public sealed class Anvil : IAsyncLifetime
             Data = data,
         };
         SignedL1Transaction signed = transaction.With(Secp256k1.Sign(RichKey, Keccak256.Hash(transaction.SigningMessage())));
-        Assert.Equal(new SendOutcome.Accepted(signed.Hash), (await Client.SendAsync(signed.Raw.Memory, TestContext.Current.CancellationToken)).Require());
+        Assert.Equal(new SendOutcome.Accepted(signed.Hash), await Client.SendAsync(signed.Raw.Memory, TestContext.Current.CancellationToken));
         return signed.Hash;
     }
 
     /// <summary>After a rollback the rich account's nonce is read again.</summary>
-    public void ForgetNonce() => _nonce = Client.GetNonceAsync(Rich, BlockTag.Latest).GetAwaiter().GetResult().Require();
+    public void ForgetNonce() => _nonce = Client.GetNonceAsync(Rich, BlockTag.Latest).GetAwaiter().GetResult();
 
     /// <summary>Waits until a transaction is mined.</summary>
     public async Task<L1Receipt> ReceiptAsync(Hash256 transaction)
@@ -148,7 +149,7 @@ public sealed class Anvil : IAsyncLifetime
         using CancellationTokenSource limit = new(TimeSpan.FromSeconds(60));
         while (true)
         {
-            if ((await Client.GetReceiptAsync(transaction, limit.Token)).Require() is { } receipt)
+            if (await Client.GetReceiptAsync(transaction, limit.Token) is { } receipt)
             {
                 return receipt;
             }
@@ -160,7 +161,7 @@ public sealed class Anvil : IAsyncLifetime
     /// <summary>What a call would revert with; fails where it would not revert.</summary>
     public async Task<ContractError> RevertAsync(L1Call call)
     {
-        CallOutcome outcome = (await Client.CallAsync(call, BlockTag.Latest, TestContext.Current.CancellationToken)).Require();
+        CallOutcome outcome = await Client.CallAsync(call, BlockTag.Latest, TestContext.Current.CancellationToken);
         CallOutcome.Reverted reverted = Assert.IsType<CallOutcome.Reverted>(outcome);
         ContractError? error = ContractArtifact.Rollup.Explain(reverted.Data)
             ?? ContractArtifact.RollupVersion2.Explain(reverted.Data);
@@ -170,7 +171,7 @@ public sealed class Anvil : IAsyncLifetime
 
     public async Task<Bytes> CallAsync(L1Call call)
     {
-        CallOutcome outcome = (await Client.CallAsync(call, BlockTag.Latest, TestContext.Current.CancellationToken)).Require();
+        CallOutcome outcome = await Client.CallAsync(call, BlockTag.Latest, TestContext.Current.CancellationToken);
         return Assert.IsType<CallOutcome.Returned>(outcome).Data;
     }
 

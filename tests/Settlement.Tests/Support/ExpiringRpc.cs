@@ -20,7 +20,7 @@ internal sealed class ExpiringRpc(IJsonRpc inner) : IJsonRpc
     /// <summary>Without it, block 0 stays the newest final one.</summary>
     public bool HasFinality { get; set; } = true;
 
-    public async Task<L1Result<JsonElement>> CallAsync(
+    public async Task<JsonElement> CallAsync(
         string method, JsonArray parameters, CancellationToken cancellationToken = default)
     {
         Interlocked.Increment(ref _requests);
@@ -30,8 +30,8 @@ internal sealed class ExpiringRpc(IJsonRpc inner) : IJsonRpc
             parameters[0] = "0x0";
         }
 
-        L1Result<JsonElement> result = await inner.CallAsync(method, parameters, cancellationToken);
-        JsonNode? answer = result.TryGet(out JsonElement value, out _) ? JsonNode.Parse(value.GetRawText()) : null;
+        Task<JsonElement> call = inner.CallAsync(method, parameters, cancellationToken);
+        JsonNode? answer = await call.OrNullAsync() is { } value ? JsonNode.Parse(value.GetRawText()) : null;
         JsonNode? height = method switch
         {
             "eth_getBlockByNumber" when first!.ToString() is "latest" or "finalized" => null,
@@ -42,8 +42,7 @@ internal sealed class ExpiringRpc(IJsonRpc inner) : IJsonRpc
         };
         return height is not null
             && ulong.Parse(height.ToString().AsSpan(2), NumberStyles.HexNumber, CultureInfo.InvariantCulture) < Oldest
-            ? new L1Result<JsonElement>.Failed(
-                new L1Failure.Refused(Endpoint, method, L1Failure.Refused.PrunedHistory, "pruned history", default))
-            : result;
+            ? throw new L1Exception(new L1Failure.Refused(Endpoint, method, L1Failure.Refused.PrunedHistory, "pruned history", default))
+            : await call;
     }
 }

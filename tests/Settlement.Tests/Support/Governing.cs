@@ -50,9 +50,8 @@ internal sealed class Governing(TestRollup rollup, GovernanceCalls calls)
 
     /// <summary>What a call reverts with, in the owner's name by default; null if it succeeds.</summary>
     public async Task<string?> ErrorAsync(L1Call call, Address? from = null) =>
-        (await Anvil.Client.CallAsync(
-            call with { From = from ?? Anvil.Rich }, BlockTag.Latest, TestContext.Current.CancellationToken))
-        .Require() is CallOutcome.Reverted { Data: var data }
+        await Anvil.Client.CallAsync(
+            call with { From = from ?? Anvil.Rich }, BlockTag.Latest, TestContext.Current.CancellationToken) is CallOutcome.Reverted { Data: var data }
             ? (ContractArtifact.Governor.Explain(data) ?? ContractArtifact.Rollup.Explain(data))?.Name ?? $"{data}"
             : null;
 
@@ -68,5 +67,5 @@ internal sealed class Governing(TestRollup rollup, GovernanceCalls calls)
 
     private static async Task<GovernanceState> ReadAsync(TestRollup rollup) =>
         (await new GovernanceReader(rollup.Anvil.Client, rollup.Address)
-            .ReadAsync(TestContext.Current.CancellationToken)).Require()!;
+            .ReadAsync(TestContext.Current.CancellationToken))!;
 }

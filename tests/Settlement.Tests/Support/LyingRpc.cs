@@ -18,17 +18,18 @@ internal sealed class LyingRpc(IJsonRpc inner) : IJsonRpc
     /// <summary>Whether it has the state of no block but the newest.</summary>
     public bool LacksOldState { get; init; }
 
-    public async Task<L1Result<JsonElement>> CallAsync(string method, JsonArray parameters, CancellationToken cancellationToken = default)
+    public async Task<JsonElement> CallAsync(string method, JsonArray parameters, CancellationToken cancellationToken =
+        default)
     {
         if (method == Refused || (LacksOldState && method == "eth_call" && $"{parameters[1]}" != "latest"))
         {
-            return new L1Result<JsonElement>.Failed(new L1Failure.Refused(Endpoint, method, -32000, "closed", default));
+            throw new L1Exception(new L1Failure.Refused(Endpoint, method, -32000, "closed", default));
         }
 
-        L1Result<JsonElement> result = await inner.CallAsync(method, parameters, cancellationToken);
-        return Lie is { } lie && result.TryGet(out JsonElement value, out _) && value.ValueKind is JsonValueKind.Object or JsonValueKind.Array or JsonValueKind.String
-            && lie(method, JsonNode.Parse(value.GetRawText())!) is { } told
-            ? new L1Result<JsonElement>.Ok(JsonSerializer.SerializeToElement(told))
+        JsonElement result = await inner.CallAsync(method, parameters, cancellationToken);
+        return Lie is { } lie && result.ValueKind is JsonValueKind.Object or JsonValueKind.Array or JsonValueKind.String
+            && lie(method, JsonNode.Parse(result.GetRawText())!) is { } told
+            ? JsonSerializer.SerializeToElement(told)
             : result;
     }
 }

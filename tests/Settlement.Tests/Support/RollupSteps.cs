@@ -38,8 +38,7 @@ internal static class RollupSteps
     {
         L1Call call = new(rollup.Address, data, from ?? Anvil.Rich, BlobHashes: sidecar?.VersionedHashes ?? []);
         CallOutcome outcome =
-            (await rollup.Anvil.Client.CallAsync(call, BlockTag.Latest, TestContext.Current.CancellationToken))
-            .Require();
+            await rollup.Anvil.Client.CallAsync(call, BlockTag.Latest, TestContext.Current.CancellationToken);
         return outcome is CallOutcome.Reverted { Data: var error }
             ? ContractArtifact.Rollup.Explain(error)?.Name ?? $"{error}"
             : null;

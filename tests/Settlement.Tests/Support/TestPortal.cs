@@ -46,7 +46,7 @@ internal sealed class TestPortal(TestRollup rollup, Address address)
             },
             version: version);
         await rollup.SendAsync(RollupCalls.Deposit(Anvil.Rich, 30_000, []), 1_000UL);
-        Address? portal = (await WithdrawalGuide.FindPortalAsync(anvil.Client, rollup.Address, Cancel)).Require();
+        Address? portal = await WithdrawalGuide.FindPortalAsync(anvil.Client, rollup.Address, Cancel);
         return new TestPortal(rollup, portal!.Value);
     }
 
@@ -108,10 +108,10 @@ internal sealed class TestPortal(TestRollup rollup, Address address)
     public async Task WaitAsync(ulong seconds) => await Anvil.GoToAsync((await Anvil.HeadAsync()).Timestamp + seconds);
 
     public async Task<UInt256> BalanceAsync(Address account) =>
-        (await Anvil.Client.GetBalanceAsync(account, BlockTag.Latest, Cancel)).Require();
+        await Anvil.Client.GetBalanceAsync(account, BlockTag.Latest, Cancel);
 
     public async Task<WithdrawalStage> StageAsync(Withdrawal withdrawal, ulong block) =>
-        (await new PortalReader(Anvil.Client, address).FindStageAsync(withdrawal.Hash, block, Cancel)).Require();
+        await new PortalReader(Anvil.Client, address).FindStageAsync(withdrawal.Hash, block, Cancel);
 
     /// <summary>A word of what a view answers.</summary>
     public async Task<UInt256> ReadAsync(string function, AbiTuple? arguments = null, int word = 0) =>
@@ -130,7 +130,7 @@ internal sealed class TestPortal(TestRollup rollup, Address address)
     public async Task<ContractError> ErrorAsync(Bytes data, Address? through = null)
     {
         L1Call call = new(through ?? address, data, Anvil.Rich);
-        CallOutcome outcome = (await Anvil.Client.CallAsync(call, BlockTag.Latest, Cancel)).Require();
+        CallOutcome outcome = await Anvil.Client.CallAsync(call, BlockTag.Latest, Cancel);
         Bytes error = Assert.IsType<CallOutcome.Reverted>(outcome).Data;
         return ContractArtifact.Portal.Explain(error) ?? ContractArtifact.Rollup.Explain(error)
             ?? throw new InvalidOperationException($"no known error: {error}");

@@ -206,7 +206,7 @@ public sealed class TestRollup
         L1Receipt receipt = await Anvil.SendAsync(key ?? Anvil.RichKey, to, input, value, sidecar);
         if (!receipt.Succeeded)
         {
-            CallOutcome why = (await Anvil.Client.CallAsync(CallOf(data, value, sidecar, key), BlockTag.Latest, TestContext.Current.CancellationToken)).Require();
+            CallOutcome why = await Anvil.Client.CallAsync(CallOf(data, value, sidecar, key), BlockTag.Latest, TestContext.Current.CancellationToken);
             Assert.Fail($"reverted: {(why is CallOutcome.Reverted reverted ? ContractArtifact.Rollup.Explain(reverted.Data)?.ToString() ?? reverted.Message : "not in a call")}");
         }
 

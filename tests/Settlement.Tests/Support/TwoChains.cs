@@ -55,7 +55,7 @@ internal sealed class TwoChains : IAsyncDisposable
         await l2.AskAsync("anvil_setCode", Withdrawal.MessagePasser.ToString(), ContractArtifact.MessagePasser.Code.ToString());
         TestRollup rollup = await TestRollup.StartAsync(
             l1, change: p => (change?.Invoke(p) ?? p) with { WithdrawalDelay = Delay }, version: version);
-        return new TwoChains(l1, l2, rollup, (await WithdrawalGuide.FindPortalAsync(l1.Client, rollup.Address, Cancel)).Require()!.Value);
+        return new TwoChains(l1, l2, rollup, (await WithdrawalGuide.FindPortalAsync(l1.Client, rollup.Address, Cancel))!.Value);
     }
 
     public async ValueTask DisposeAsync()
@@ -82,7 +82,7 @@ internal sealed class TwoChains : IAsyncDisposable
         ImmutableArray<L1Receipt>.Builder receipts = ImmutableArray.CreateBuilder<L1Receipt>();
         foreach (InboxMessage message in (await ReadInboxAsync()).Where(message => message.Index > Taken))
         {
-            UInt256 balance = (await L2.Client.GetBalanceAsync(message.Sender, BlockTag.Latest, Cancel)).Require();
+            UInt256 balance = await L2.Client.GetBalanceAsync(message.Sender, BlockTag.Latest, Cancel);
             await L2.AskAsync("anvil_setBalance", message.Sender.ToString(), Hex(balance + message.Minted));
             receipts.Add(await ActAsync(message.Sender, message.To, message.Data, message.Sent, message.GasLimit));
             Taken = message.Index;
@@ -127,8 +127,8 @@ internal sealed class TwoChains : IAsyncDisposable
     public async Task<L1Receipt> PayAsync(L1Receipt left)
     {
         Withdrawal withdrawal = Assert.Single(left.Logs.Select(Withdrawal.Read).OfType<Withdrawal>());
-        WithdrawalWay way = (await Guide.FindWayAsync(withdrawal, left.BlockNumber, Cancel)).Require();
-        await PortalAsync((await Guide.ProveAsync(withdrawal, Assert.IsType<WithdrawalStage.Provable>(way.Stage).Output, Cancel)).Require());
+        WithdrawalWay way = await Guide.FindWayAsync(withdrawal, left.BlockNumber, Cancel);
+        await PortalAsync(await Guide.ProveAsync(withdrawal, Assert.IsType<WithdrawalStage.Provable>(way.Stage).Output, Cancel));
         await L1.GoToAsync((await L1.HeadAsync()).Timestamp + Delay);
         return await L1.SendAsync(Portal, PortalCalls.Deliver(withdrawal));
     }
@@ -146,7 +146,7 @@ internal sealed class TwoChains : IAsyncDisposable
         ulong head = (await L1.HeadAsync()).Number;
         return
         [
-            .. (await L1.Client.GetLogsAsync(new LogFilter(Rollup.Address, 0, head), Cancel)).Require()
+            .. (await L1.Client.GetLogsAsync(new LogFilter(Rollup.Address, 0, head), Cancel))
                 .Select(RollupEvent.Read).OfType<RollupEvent.DepositQueued>()
                 .Select(queued => new InboxMessage(queued.Index, queued.Sender, queued.To, queued.Value, queued.GasLimit, queued.Data)),
         ];

@@ -154,15 +154,15 @@ public sealed class FalseEventTests(Anvil anvil)
     }
 
     private static async Task<string?> CompareAsync(L1Client client, TestRollup rollup, WatchedBlock block) =>
-        (await new ContractCheck(client, rollup.Address, BlockTag.Of(block.Header.Number), Cancel)
-            .FindDifferenceAsync(block.After, [block], null)).Require();
+        await new ContractCheck(client, rollup.Address, BlockTag.Of(block.Header.Number), Cancel)
+            .FindDifferenceAsync(block.After, [block], null);
 
     private static async Task PollAsync(RollupWatcher watcher, Func<bool> isDone)
     {
         for (int look = 0; !isDone(); look++)
         {
             Assert.True(look < 200, $"{watcher.Problem}");
-            await watcher.PollAsync(Cancel);
+            _ = await watcher.PollAsync(Cancel).FailureAsync();
         }
     }
 
@@ -185,10 +185,10 @@ public sealed class FalseEventTests(Anvil anvil)
     {
         public string Endpoint => inner.Endpoint;
 
-        public async Task<L1Result<JsonElement>> CallAsync(
+        public async Task<JsonElement> CallAsync(
             string method, JsonArray parameters, CancellationToken cancellationToken = default) =>
             await before(method, parameters) is { } failure
-                ? new L1Result<JsonElement>.Failed(failure)
+                ? throw new L1Exception(failure)
                 : await inner.CallAsync(method, parameters, cancellationToken);
     }
 }

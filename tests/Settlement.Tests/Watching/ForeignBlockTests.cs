@@ -43,7 +43,7 @@ public sealed class ForeignBlockTests : IAsyncLifetime
         RollupWatcher watcher = new(new L1Client(rpc), options);
         while (watcher.View is null)
         {
-            (await watcher.PollAsync(Cancel)).Require();
+            await watcher.PollAsync(Cancel);
         }
 
         // LOG1 with the gas that is left as the topic, until little is left. Some thousands fill the bloom.
@@ -66,7 +66,7 @@ public sealed class ForeignBlockTests : IAsyncLifetime
 
             await _anvil.AskAsync("evm_mine");
             long before = front.Bytes;
-            (await watcher.PollAsync(Cancel)).Require();
+            await watcher.PollAsync(Cancel);
             Assert.Equal((await _anvil.HeadAsync()).Hash, watcher.View!.Head.Hash);
             Assert.True(watcher.View.Head.LogsBloom.MayContain(rollup.Address.ToArray()));
             return front.Bytes - before;
@@ -87,7 +87,7 @@ public sealed class ForeignBlockTests : IAsyncLifetime
         WatcherOptions options = new() { Rollup = rollup.Address, GenesisHash = rollup.Parameters.GenesisHash };
         RollupWatcher watcher = new(new L1Client(forked), options);
 
-        (await watcher.PollAsync(Cancel)).Require();
+        await watcher.PollAsync(Cancel);
 
         Assert.Equal(1UL, watcher.View!.State.Pending.Number);
     }

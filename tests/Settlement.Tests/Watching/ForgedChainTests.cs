@@ -152,14 +152,14 @@ public sealed class ForgedChainTests : IAsyncLifetime
         Assert.True(_watcher.Finalized?.Number > 2);
 
         balancer.Target = _forged.Address;
-        await _watcher.PollAsync(Cancel);
+        _ = await _watcher.PollAsync(Cancel).FailureAsync();
 
         Assert.IsType<L1Failure.Behind>(_watcher.Problem);
         Assert.Equal(await HeadOfAsync(_true), _watcher.Head);
     }
 
     private static async Task<L1Block> HeadOfAsync(AnvilProcess chain) =>
-        (await new L1Client(chain.Rpc).GetBlockAsync(BlockTag.Latest, Cancel)).Require()!;
+        (await new L1Client(chain.Rpc).GetBlockAsync(BlockTag.Latest, Cancel))!;
 
     private void Connect(params Uri[] endpoints)
     {
@@ -213,7 +213,7 @@ public sealed class ForgedChainTests : IAsyncLifetime
                 $"at block {_watcher.Head?.Number} of {_rpc!.Endpoint}: {_watcher.Problem}");
             _time.Shift += TimeSpan.FromSeconds(step);
             await MineAsync(growing);
-            await _watcher.PollAsync(Cancel);
+            _ = await _watcher.PollAsync(Cancel).FailureAsync();
         }
     }
 

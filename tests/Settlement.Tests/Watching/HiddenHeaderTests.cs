@@ -60,7 +60,7 @@ public sealed class HiddenHeaderTests
         });
 
         CheckpointReader reader = new(late, store, new SigningDomains(new SigningContext(1, Options.Rollup)), 4);
-        Assert.True((await late.ReadEarlierAsync(archive, reader, Cancel)).Require());
+        Assert.True(await late.ReadEarlierAsync(archive, reader, Cancel));
         Assert.Equal(expired.After.Pending, late.FindCheckpoint(1)?.Posted);
     }
 
@@ -90,18 +90,17 @@ public sealed class HiddenHeaderTests
     {
         public string Endpoint => "expired";
 
-        public Task<L1Result<JsonElement>> CallAsync(
+        public Task<JsonElement> CallAsync(
             string method, JsonArray parameters, CancellationToken cancellationToken = default) =>
-            Task.FromResult<L1Result<JsonElement>>(method == "eth_call"
-                ? new L1Result<JsonElement>.Ok(JsonSerializer.SerializeToElement($"0x{32:x64}{0:x64}"))
+            Task.FromResult<JsonElement>(method == "eth_call"
+                ? JsonSerializer.SerializeToElement($"0x{32:x64}{0:x64}")
                 : method == "eth_getTransactionByHash"
-                ? new L1Result<JsonElement>.Ok(JsonSerializer.SerializeToElement(new JsonObject
+                ? JsonSerializer.SerializeToElement(new JsonObject
                 {
                     ["hash"] = $"{transaction}",
                     ["input"] = "0x00",
                     ["blobVersionedHashes"] = new JsonArray($"{blob}"),
-                }))
-                : new L1Result<JsonElement>.Failed(
-                    new L1Failure.Refused(Endpoint, method, L1Failure.Refused.PrunedHistory, "no", default)));
+                })
+                : throw new L1Exception(new L1Failure.Refused(Endpoint, method, L1Failure.Refused.PrunedHistory, "no", default)));
     }
 }

@@ -177,7 +177,7 @@ public sealed class HiddenSlashingTests(Anvil anvil) : IDisposable
     {
         await _rollup.SetUpAtAsync(_rollup.Parameters.EpochSlots);
         RegisteredValidator leaving =
-            (await RegisteredValidator.ReadAsync(anvil.Client, _rollup.Address, Own, Cancel)).Require();
+            await RegisteredValidator.ReadAsync(anvil.Client, _rollup.Address, Own, Cancel);
         await anvil.GoToAsync((ulong)leaving.WithdrawableAt!.Value.ToUnixTimeSeconds());
         await _rollup.SendAsync(RollupCalls.Query("withdrawStake", Own));
     }

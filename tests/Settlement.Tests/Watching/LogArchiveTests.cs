@@ -153,7 +153,7 @@ public sealed class LogArchiveTests : IDisposable
         Assert.Contains("log/0000001000.events", problem, StringComparison.Ordinal);
         Assert.Contains(cause, problem, StringComparison.Ordinal);
         Assert.All((ulong[])[3, 4], number => Assert.Null(_new.FindCheckpoint(number)));
-        Assert.Empty((await new HistoryReader(_new).PollAsync(Cancel)).Require());
+        Assert.Empty(await new HistoryReader(_new).PollAsync(Cancel));
         await MendAsync();
 
         byte[] With(LoggedBlock block, L1TransactionData? transaction = null) =>
@@ -189,8 +189,8 @@ public sealed class LogArchiveTests : IDisposable
 
         Assert.Null(await FillAsync());
         await AssertWholeAsync();
-        Assert.IsType<L1Result<L1TransactionData?>.Failed>(
-            await _new.Client.GetTransactionAsync(Word(99), _blocks[^1].Header.Hash, Cancel));
+        await Assert.ThrowsAsync<L1Exception>(() =>
+            _new.Client.GetTransactionAsync(Word(99), _blocks[^1].Header.Hash, Cancel));
     }
 
     private static Hash256 Word(ulong number) => new(new AbiTuple().Add(number).Encode());
@@ -252,16 +252,19 @@ public sealed class LogArchiveTests : IDisposable
     /// <returns>What stopped it; null once the log is whole.</returns>
     private async Task<string?> FillAsync()
     {
-        L1Failure? failure;
-        while ((await _new.ReadEarlierAsync(_archive, Cancel)).TryGet(out bool hasMore, out failure))
+        try
         {
-            if (!hasMore)
+            for (bool hasMore = true; hasMore;)
             {
-                return null;
+                hasMore = await _new.ReadEarlierAsync(_archive, Cancel);
             }
-        }
 
-        return failure.Message;
+            return null;
+        }
+        catch (L1Exception exception)
+        {
+            return exception.Message;
+        }
     }
 
     private async Task MendAsync()
@@ -282,7 +285,7 @@ public sealed class LogArchiveTests : IDisposable
             Assert.Equal(Word(number), Assert.Single(found.Blobs));
         }
 
-        ImmutableArray<WatchStep> steps = (await new HistoryReader(_new).PollAsync(Cancel)).Require();
+        ImmutableArray<WatchStep> steps = await new HistoryReader(_new).PollAsync(Cancel);
         Assert.Equal(
             _blocks.Select(static block => block.After.Inbox.InHash),
             steps.OfType<WatchStep.Added>().Select(static added => added.Block.After.Inbox.InHash));
@@ -294,10 +297,10 @@ public sealed class LogArchiveTests : IDisposable
 
         public long Code { get; set; } = L1Failure.Refused.PrunedHistory;
 
-        public Task<L1Result<JsonElement>> CallAsync(
+        public Task<JsonElement> CallAsync(
             string method, JsonArray parameters, CancellationToken cancellationToken = default) =>
-            Task.FromResult<L1Result<JsonElement>>(method == "eth_call"
-                ? new L1Result<JsonElement>.Ok(JsonSerializer.SerializeToElement($"0x{32:x64}{0:x64}"))
-                : new L1Result<JsonElement>.Failed(new L1Failure.Refused(Endpoint, method, Code, "no", default)));
+            Task.FromResult<JsonElement>(method == "eth_call"
+                ? JsonSerializer.SerializeToElement($"0x{32:x64}{0:x64}")
+                : throw new L1Exception(new L1Failure.Refused(Endpoint, method, Code, "no", default)));
     }
 }

@@ -51,8 +51,8 @@ public sealed class OriginSearchTests
         {
             Assert.False(late.HasDeployment);
             Assert.Equal(
-                (await anvil.Client.GetLogsAsync(across, Cancel)).Require().Select(static log => log.TransactionHash),
-                (await late.Client.GetLogsAsync(across, Cancel)).Require().Select(static log => log.TransactionHash));
+                (await anvil.Client.GetLogsAsync(across, Cancel)).Select(static log => log.TransactionHash),
+                (await late.Client.GetLogsAsync(across, Cancel)).Select(static log => log.TransactionHash));
         }
 
         // A reader that needs expired blocks waits with the remedy, and what is stored stays.
@@ -60,7 +60,7 @@ public sealed class OriginSearchTests
         using (StoredWatcher late = Open("5", 0))
         {
             WatchReader reader = new(late, null);
-            Assert.Empty((await reader.PollAsync(Cancel)).Require());
+            Assert.Empty(await reader.PollAsync(Cancel));
             Assert.Contains("start from a snapshot", reader.Problem!.Message, StringComparison.Ordinal);
         }
 
@@ -75,17 +75,17 @@ public sealed class OriginSearchTests
         using (StoredWatcher late = Open("4", blocks[4].Posted))
         {
             Assert.Null(late.FindCheckpoint(3));
-            Assert.IsType<L1Result<bool>.Failed>(await FillAsync(late));
+            await Assert.ThrowsAsync<L1Exception>(() => FillAsync(late));
             Assert.Equal(blocks[2].Posted, late.FindCheckpoint(3)!.Posted.Block.Number);
             Assert.Null(late.FindCheckpoint(2));
-            Assert.Empty((await new HistoryReader(late).PollAsync(Cancel)).Require());
+            Assert.Empty(await new HistoryReader(late).PollAsync(Cancel));
         }
 
         rpc.Oldest = 0;
         using (StoredWatcher late = Open("4", blocks[4].Posted))
         {
             Assert.Equal(new LogGap(blocks[2].Posted, 2), late.Find(static log => log.Gap));
-            Assert.False((await FillAsync(late)).Require());
+            Assert.False(await FillAsync(late));
         }
 
         // From then on L1 may forget them.
@@ -95,7 +95,7 @@ public sealed class OriginSearchTests
         using (StoredWatcher late = Open("4", blocks[4].Posted))
         using (StoredWatcher early = Open("whole", null))
         {
-            Assert.False((await late.ReadEarlierAsync(null, Cancel)).Require());
+            Assert.False(await late.ReadEarlierAsync(null, Cancel));
             for (ulong number = 1; number <= 4; number++)
             {
                 (CheckpointTrace expected, CheckpointTrace found) =
@@ -104,18 +104,18 @@ public sealed class OriginSearchTests
                 Assert.Equal(found.Posted.Record.BlobsHash, CheckpointRecord.HashOfBlobs(found.Blobs.AsSpan()));
             }
 
-            AssertSame((await new HistoryReader(late).PollAsync(Cancel)).Require()
+            AssertSame((await new HistoryReader(late).PollAsync(Cancel))
                 .OfType<WatchStep.Added>().Last().Block.After);
         }
 
-        static async Task<L1Result<bool>> FillAsync(StoredWatcher watcher)
+        static async Task<bool> FillAsync(StoredWatcher watcher)
         {
-            L1Result<bool> result;
+            bool result;
             do
             {
                 result = await watcher.ReadEarlierAsync(null, Cancel);
             }
-            while (result is L1Result<bool>.Ok { Value: true });
+            while (result);
             return result;
         }
 
@@ -140,7 +140,7 @@ public sealed class OriginSearchTests
             for (int poll = 0; reader.View is null; poll++)
             {
                 Assert.True(poll < 100, $"L1 is not followed: {reader.Problem}");
-                steps.AddRange((await reader.PollAsync(Cancel)).Require());
+                steps.AddRange(await reader.PollAsync(Cancel));
             }
 
             Assert.Equal(

@@ -24,8 +24,8 @@ public sealed class RevocationReadingTests(Anvil anvil) : IClassFixture<Anvil>
     {
         TestRollup rollup = await TestRollup.StartAsync(anvil, committee: 1, version: version);
         LyingRpc liar = new(anvil.Rpc) { Lie = (_, answer) => $"{answer}" == EmptyList ? "0x" : null };
-        L1Result<Revocations> read = await Revocations.ReadAsync(new L1Client(liar), rollup.Address, Cancel);
-        Assert.Equal(isRead, read.TryGet(out _, out _));
+        L1Failure? failure = await Revocations.ReadAsync(new L1Client(liar), rollup.Address, Cancel).FailureAsync();
+        Assert.Equal(isRead, failure is null);
     }
 
     [Fact]
@@ -34,7 +34,7 @@ public sealed class RevocationReadingTests(Anvil anvil) : IClassFixture<Anvil>
         TestRollup rollup = await TestRollup.StartAsync(anvil, committee: 1);
         int calls = 0;
         LyingRpc node = new(anvil.Rpc) { Lie = (_, answer) => $"{answer}" == EmptyList && calls++ == 0 ? "0x" : null };
-        (await Revocations.ReadAsync(new L1Client(node), rollup.Address, Cancel)).Require();
+        await Revocations.ReadAsync(new L1Client(node), rollup.Address, Cancel);
     }
 
     [Fact]
@@ -45,10 +45,10 @@ public sealed class RevocationReadingTests(Anvil anvil) : IClassFixture<Anvil>
         string former = $"0x{32:x64}{1:x64}{0:x64}{head.Number:x64}{head.Timestamp:x64}";
         LyingRpc endpoint = new(anvil.Rpc) { Lie = (_, answer) => $"{answer}" == EmptyList ? former : null };
         L1Client client = new(endpoint);
-        Revocations read = (await Revocations.ReadAsync(client, rollup.Address, Cancel)).Require();
+        Revocations read = await Revocations.ReadAsync(client, rollup.Address, Cancel);
 
         endpoint.Lie = null;
-        Assert.IsType<L1Failure.Unavailable>(await read.ConfirmAsync(0, client, rollup.Address, Cancel));
+        Assert.IsType<L1Failure.Unavailable>(await read.ConfirmAsync(0, client, rollup.Address, Cancel).FailureAsync());
     }
 
     [Fact]
@@ -65,18 +65,18 @@ public sealed class RevocationReadingTests(Anvil anvil) : IClassFixture<Anvil>
             DeploymentBlock = before,
         };
         RollupWatcher watcher = new(new L1Client(liar), options) { TryRevokeStored = (_, _) => ++rewrites > 0 };
-        (await watcher.PollAsync(Cancel)).Require();
+        await watcher.PollAsync(Cancel);
         await portal.ProveStateAsync(20);
         L1Block head = await anvil.HeadAsync();
         string invented = $"0x{32:x64}{1:x64}{0:x64}{head.Number:x64}{head.Timestamp:x64}";
 
         liar.Lie = (_, answer) => $"{answer}" == EmptyList ? invented : null;
-        await watcher.PollAsync(Cancel);
+        _ = await watcher.PollAsync(Cancel).FailureAsync();
         Assert.Equal((0, 1UL), (rewrites, watcher.State.Proven.Number));
         Assert.IsType<L1Failure.Lie>(watcher.Problem);
 
         liar.Lie = null;
-        (await watcher.PollAsync(Cancel)).Require();
+        await watcher.PollAsync(Cancel);
         Assert.Equal(2UL, watcher.State.Proven.Number);
     }
 

@@ -31,7 +31,7 @@ public sealed class RollupWatcherTests(Anvil anvil)
         for (int look = 0; watcher.View is null; look++)
         {
             Assert.True(look < 100, $"still {watcher.Behind} blocks behind");
-            (await watcher.PollAsync(Cancel)).Require();
+            await watcher.PollAsync(Cancel);
             await anvil.AskAsync("evm_mine");
         }
 
@@ -52,7 +52,7 @@ public sealed class RollupWatcherTests(Anvil anvil)
             asked.Add(method);
             return null;
         };
-        (await watcher.PollAsync(Cancel)).Require();
+        await watcher.PollAsync(Cancel);
         Assert.Equal(["eth_getBlockByNumber"], asked);
     }
 
@@ -93,7 +93,7 @@ public sealed class RollupWatcherTests(Anvil anvil)
         while (watcher.Head?.Number != newest)
         {
             Assert.True(steps.Count == 0 || watcher.View is null, "an old block is offered as L1's newest");
-            steps.AddRange((await watcher.PollAsync(Cancel)).Require());
+            steps.AddRange(await watcher.PollAsync(Cancel));
         }
 
         Assert.Empty(steps.OfType<WatchStep.Reorged>());
@@ -123,7 +123,7 @@ public sealed class RollupWatcherTests(Anvil anvil)
                     proxy.Expect("eth_getLogs", L1Fault.ServerError);
                 }
 
-                await watcher.PollAsync(Cancel);
+                _ = await watcher.PollAsync(Cancel).FailureAsync();
                 failed += watcher.Problem is L1Failure.Unreachable ? 1 : 0;
             }
         }
@@ -198,7 +198,7 @@ public sealed class RollupWatcherTests(Anvil anvil)
             for (int look = 0; each.Problem is null; look++)
             {
                 Assert.True(look < 100, $"believed: checkpoint {each.State.Pending.Number}, {each.State.Inbox.Count} messages");
-                await each.PollAsync(Cancel);
+                _ = await each.PollAsync(Cancel).FailureAsync();
             }
 
             Assert.Null(each.View);
@@ -235,7 +235,7 @@ public sealed class RollupWatcherTests(Anvil anvil)
 
         Assert.Contains("and the contract has", (await LieAsync(watcher)).Message, StringComparison.Ordinal);
 
-        Assert.DoesNotContain((await watcher.PollAsync(Cancel)).Require(), step => step is WatchStep.Reorged);
+        Assert.DoesNotContain(await watcher.PollAsync(Cancel), step => step is WatchStep.Reorged);
         Assert.Equal((await anvil.HeadAsync()).Hash, watcher.View!.Head.Hash);
 
         async Task<L1Receipt> CallAsync()
@@ -337,7 +337,7 @@ public sealed class RollupWatcherTests(Anvil anvil)
         await rollup.ProposeInAsync(1);
         late.Lie = (method, _) => method == "eth_getLogs" ? new JsonArray() : null;
 
-        await watcher.PollAsync(Cancel);
+        _ = await watcher.PollAsync(Cancel).FailureAsync();
         Assert.IsType<L1Failure.Unavailable>(watcher.Problem);
         late.Lie = null;
         await watcher.PollAsync(Cancel);
@@ -359,11 +359,11 @@ public sealed class RollupWatcherTests(Anvil anvil)
         L1Block head = watcher.Head!;
 
         front.Head = watcher.Finalized!.Value.Number - 1;
-        await watcher.PollAsync(Cancel);
+        _ = await watcher.PollAsync(Cancel).FailureAsync();
 
         Assert.IsType<L1Failure.Behind>(watcher.Problem);
         front.Head = null;
-        Assert.Empty((await watcher.PollAsync(Cancel)).Require());
+        Assert.Empty(await watcher.PollAsync(Cancel));
         Assert.Equal(head, watcher.Head);
     }
 
@@ -383,7 +383,7 @@ public sealed class RollupWatcherTests(Anvil anvil)
         for (int look = 0; watcher.State.Pending.Number != 2; look++)
         {
             Assert.True(look < 50, "never read again");
-            await watcher.PollAsync(Cancel);
+            _ = await watcher.PollAsync(Cancel).FailureAsync();
             refused += watcher.Problem?.Message.Contains("checkpoint 2 is posted after checkpoint 0", StringComparison.Ordinal) == true ? 1 : 0;
         }
 
@@ -405,7 +405,7 @@ public sealed class RollupWatcherTests(Anvil anvil)
     {
         for (int look = 0; look < 3 && watcher.Problem is not L1Failure.Lie; look++)
         {
-            Assert.False((await watcher.PollAsync(Cancel)).TryGet(out _, out _), "steps were reported");
+            await Assert.ThrowsAsync<L1Exception>(() => watcher.PollAsync(Cancel));
         }
 
         return Assert.IsType<L1Failure.Lie>(watcher.Problem);
@@ -416,7 +416,7 @@ public sealed class RollupWatcherTests(Anvil anvil)
         for (int look = 0; watcher.Problem is null; look++)
         {
             Assert.True(look < 100 && watcher.View is null, "it was believed");
-            await watcher.PollAsync(Cancel);
+            _ = await watcher.PollAsync(Cancel).FailureAsync();
         }
 
         return watcher.Problem.Message;
@@ -440,7 +440,7 @@ public sealed class RollupWatcherTests(Anvil anvil)
         for (int look = 0; watcher.State.Pending.Number != number || watcher.View is null || watcher.Behind > 0; look++)
         {
             Assert.True(look < 200, $"the other one is not followed: {watcher.Problem}");
-            await watcher.PollAsync(Cancel);
+            _ = await watcher.PollAsync(Cancel).FailureAsync();
         }
     }
 
@@ -448,7 +448,7 @@ public sealed class RollupWatcherTests(Anvil anvil)
     {
         do
         {
-            (await watcher.PollAsync(Cancel)).Require();
+            await watcher.PollAsync(Cancel);
         }
         while (watcher.View is null || watcher.Behind > 0);
     }

@@ -125,7 +125,7 @@ public sealed class WatchLogTests
         }
 
         ImmutableArray<WatchStep> steps =
-            (await new WatchReader(watcher, null).PollAsync(TestContext.Current.CancellationToken)).Require();
+            await new WatchReader(watcher, null).PollAsync(TestContext.Current.CancellationToken);
         Assert.Equal(
             ["1", "final 1", "2", "final 2", "3", "4", "5", "final 3"],
             steps.Select(static step => step is WatchStep.Finalized final
