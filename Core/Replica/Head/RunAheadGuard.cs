@@ -13,7 +13,7 @@ public sealed class RunAheadGuard
 {
     /// <summary>
     /// After a pause of the process, the two checkpoints that were on their way to L1 look like a full backlog. L1
-    /// gets so many slots to accept them before transactions are rejected.
+    /// gets so many slots to accept them before transactions are rejected. A new process gets as many to read L1.
     /// </summary>
     private const int GraceSlots = 2;
 
@@ -25,6 +25,7 @@ public sealed class RunAheadGuard
     private readonly CurrentView _view;
     private readonly L1Inbox _inbox;
     private readonly TimeProvider _time;
+    private readonly ulong _firstSlot;
     private long _stoppedSince = Never;
     private long _rejected;
 
@@ -34,8 +35,11 @@ public sealed class RunAheadGuard
         BlockTree tree,
         CurrentView view,
         L1Inbox inbox,
-        TimeProvider time) =>
+        TimeProvider time)
+    {
         (_rule, _timetable, _tree, _view, _inbox, _time) = (rule, timetable, tree, view, inbox, time);
+        _firstSlot = BuildingSlot;
+    }
 
     /// <summary>The rollup's bounds.</summary>
     public BacklogRules Bounds => _rule.Bounds;
@@ -74,7 +78,8 @@ public sealed class RunAheadGuard
         }
 
         long since = Interlocked.CompareExchange(ref _stoppedSince, (long)slot, Never);
-        return view.Locks.Length > GraceSlots || (since != Never && (long)slot >= since + GraceSlots) ? stop : null;
+        bool needsNoGrace = view.Locks.Length > GraceSlots && slot >= _firstSlot + GraceSlots;
+        return needsNoGrace || (since != Never && (long)slot >= since + GraceSlots) ? stop : null;
     }
 
     /// <summary>Like <see cref="FindStop"/>, and counts a rejected transaction. Thread-safe.</summary>

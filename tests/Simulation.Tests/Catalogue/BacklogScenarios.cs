@@ -156,6 +156,25 @@ public sealed class BacklogScenarios
         },
         Short.On(SimulatedTransport.Clustered));
 
+    [Fact]
+    public void A_node_that_starts_on_a_full_backlog_gets_two_slots_to_read_L1_before_it_rejects() => PipelineTest.Run(
+        async pipeline =>
+        {
+            await pipeline.UntilSlot(2);
+            Begin(pipeline, Outage.BlobFeesAboveTheCeiling);
+            await pipeline.Until(() => pipeline.Replica(0).RunAhead!.FindStop() is not null, TimeSpan.FromMinutes(5));
+            await pipeline.Delay(pipeline.Setup.Slot);
+            pipeline.Kill(0);
+            await pipeline.Restart(0);
+            Assert.InRange(pipeline.Replica(0).View.Locks.Length, 3, int.MaxValue);
+            Assert.Null(pipeline.Replica(0).RunAhead!.FindStop());
+
+            await pipeline.Delay(2 * pipeline.Setup.Slot);
+            Assert.IsType<RunAheadStop.BacklogFull>(pipeline.Replica(0).RunAhead!.FindStop());
+            await pipeline.SettleAsync();
+        },
+        Short);
+
     [Theory]
     [InlineData(6)]
     [InlineData(7)]
