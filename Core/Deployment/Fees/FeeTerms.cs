@@ -12,8 +12,9 @@ public sealed record FeeTerms(uint MarginPercent, ulong MinFloor, ulong MaxFloor
     /// <summary>The least gas of a byte of calldata that is not zero (EIP-7623).</summary>
     private const ulong GasPerByte = 40;
 
-    /// <summary>Twice the cost, from 0.001 to 5 gwei. That follows an L1 base fee of about 0.05 to 250 gwei.</summary>
-    public static FeeTerms Default { get; } = new(200, 1_000_000, 5_000_000_000);
+    /// <summary>Twice the cost, from 0.001 to 100 gwei.</summary>
+    /// <remarks>The greatest floor pays for a byte at the highest prices that a publisher bids by default.</remarks>
+    public static FeeTerms Default { get; } = new(200, 1_000_000, 100_000_000_000);
 
     /// <summary>The base fee at which data pays for L1 with the margin.</summary>
     /// <param name="prices">L1's prices.</param>

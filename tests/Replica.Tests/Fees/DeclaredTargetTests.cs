@@ -165,7 +165,7 @@ public sealed class DeclaredTargetTests
         await node.SubmitAsync(cheap);
         Assert.False(node.Node.AwaitsLowerBaseFee);
 
-        node.Node.Fees.Terms = () => FeeTerms.Default;
+        node.Node.Fees.Terms = () => FeeTerms.Default with { MaxFloor = 5_000_000_000 };
         Assert.True(node.Node.AwaitsLowerBaseFee);
         Assert.Empty((await node.BuildAsync(1, 0)).Header.Transactions);
         Assert.IsType<TransactionStatus.Pending>(node.StatusOf(cheap.Hash));

@@ -21,8 +21,8 @@ public sealed class HonestTargetTests
     [Theory]
     [InlineData(3 * Gwei, Gwei, 100_000_000, false)]
     [InlineData(7, 1, 1_000_000, false)]
-    [InlineData(0, 100 * Gwei, 5 * Gwei, false)]
-    [InlineData(0, 101 * Gwei, 5 * Gwei, true)]
+    [InlineData(0, 2_000 * Gwei, 100 * Gwei, false)]
+    [InlineData(0, 2_001 * Gwei, 100 * Gwei, true)]
     public void The_floor_makes_40_gas_pay_twice_for_a_byte_within_its_bounds(
         ulong baseFee, ulong blobFee, ulong floor, bool isExceeded)
     {
@@ -65,7 +65,7 @@ public sealed class HonestTargetTests
         L1Prices absurd = new(UInt256.MaxValue, UInt256.MaxValue);
         FeeTerms widest = new(uint.MaxValue, 0, ulong.MaxValue);
 
-        Assert.Equal(5 * Gwei, FeeTerms.Default.FloorAt(absurd));
+        Assert.Equal(100 * Gwei, FeeTerms.Default.FloorAt(absurd));
         Assert.Equal(ulong.MaxValue, widest.FloorAt(absurd));
         Assert.Equal(ulong.MaxValue, Target.WithBacklog(ulong.MaxValue, ulong.MaxValue, widest));
         Assert.Equal(ulong.MaxValue, Target.For(0, UInt256.MaxValue, long.MaxValue));
@@ -86,7 +86,7 @@ public sealed class HonestTargetTests
     [InlineData(Gwei / 100, 21, Gwei / 100 * 21 / 20)]
     [InlineData(Gwei / 100, 40, Gwei / 100 * 2)]
     [InlineData(Gwei / 100, 5_000, Gwei / 100 * 16)]
-    [InlineData(Gwei, 5_000, 5 * Gwei)]
+    [InlineData(20 * Gwei, 5_000, 100 * Gwei)]
     public void A_backlog_beyond_two_slots_raises_the_floor_with_each_blob_up_to_a_bound(
         ulong floor, ulong blobs, ulong raised) =>
         Assert.Equal(raised, Target.WithBacklog(floor, blobs, FeeTerms.Default));
