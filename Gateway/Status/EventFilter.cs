@@ -8,6 +8,9 @@ namespace Cloud.Gateway.Status;
 /// <param name="Transactions">Hashes whose transaction events are wanted; null for none named.</param>
 internal sealed record EventFilter(FrozenSet<string>? Types, FrozenSet<Hash256>? Transactions)
 {
+    /// <summary>Whether the reader also gets private transactions that it has not named, as webhooks do.</summary>
+    public bool IsTrusted { get; init; }
+
     /// <summary>Whether transaction events are wanted at all.</summary>
     public bool WantsTransactions => Transactions is not null || Types?.Contains(EventNames.Transaction) == true;
 
@@ -17,6 +20,6 @@ internal sealed record EventFilter(FrozenSet<string>? Types, FrozenSet<Hash256>?
     public bool Wants(LoggedEvent logged) =>
         logged.Sequence is null
         || (logged.Transaction is { } transaction
-            ? Transactions?.Contains(transaction) ?? Types?.Contains(EventNames.Transaction) == true
+            ? Transactions?.Contains(transaction) ?? (WantsTransactions && (IsTrusted || !logged.IsPrivate))
             : Types?.Contains(logged.Name) ?? EventNames.IsDefault(logged.Name));
 }

@@ -197,7 +197,11 @@ internal sealed class EventLog
         missed.RemoveAll(logged => !filter.Wants(logged));
     }
 
-    private static LoggedEvent EventOf((long Sequence, TransactionStep Step) kept) => new(kept.Sequence, EventNames.Transaction, kept.Step, kept.Step.Transaction);
+    private static LoggedEvent EventOf((long Sequence, TransactionStep Step) kept) =>
+        new(kept.Sequence, EventNames.Transaction, kept.Step, kept.Step.Transaction)
+        {
+            IsPrivate = kept.Step.IsPrivate,
+        };
 
     private void Offer(LoggedEvent logged)
     {

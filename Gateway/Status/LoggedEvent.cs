@@ -27,6 +27,9 @@ internal sealed class LoggedEvent
 
     public Hash256? Transaction { get; }
 
+    /// <inheritdoc cref="TransactionStep.IsPrivate"/>
+    public bool IsPrivate { get; init; }
+
     /// <summary>JSON on one line.</summary>
     public byte[] Data
     {

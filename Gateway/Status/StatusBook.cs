@@ -598,7 +598,9 @@ internal sealed partial class StatusBook : IDisposable
 
         if (isNewIncident || (!_isReplay && (!_isRebuilding || change.Broken is not null || change.Status.Level < 2)))
         {
-            Log.Add(new TransactionStep(this, change.Transaction, history));
+            bool isPrivate = change is { Status.Level: < 2, Broken: null }
+                && _transactions.Find(change.Transaction) is { IsPrivate: true };
+            Log.Add(new TransactionStep(this, change.Transaction, history) { IsPrivate = isPrivate });
         }
     }
 

@@ -32,7 +32,7 @@ internal sealed class EventTap(EventLog log) : IDisposable
         {
             string now = log.LastId;
             Read();
-            Open(types.Count == 0 ? null : new EventFilter(types, null), now);
+            Open(types.Count == 0 ? null : new EventFilter(types, null) { IsTrusted = true }, now);
         }
     }
 

@@ -35,11 +35,11 @@ internal sealed class SenderChain(Address sender)
     /// <summary>The first nonce that no pending transaction has.</summary>
     public ulong NextNonce => Nonce + (ulong)PendingCount;
 
+    /// <summary>The same for a stranger, who must not learn that a private transaction waits.</summary>
+    public ulong NextPublicNonce => Nonce + (ulong)CountPendingBefore(static entry => entry.IsPrivate);
+
     /// <summary>How many of the pending entries come before the first one with conditions.</summary>
-    public int CountPlain() =>
-        Entries.FindIndex(0, PendingCount, static entry => entry.Conditions is not null) is >= 0 and int first
-            ? first
-            : PendingCount;
+    public int CountPlain() => CountPendingBefore(static entry => entry.Conditions is not null);
 
     /// <summary>Place of a nonce among the entries, or the complement of where it belongs.</summary>
     public int IndexOf(ulong nonce)
@@ -130,4 +130,7 @@ internal sealed class SenderChain(Address sender)
             Entries[count].IsPending = false;
         }
     }
+
+    private int CountPendingBefore(Predicate<PoolEntry> ends) =>
+        Entries.FindIndex(0, PendingCount, ends) is >= 0 and int first ? first : PendingCount;
 }

@@ -142,7 +142,7 @@ public sealed partial class TransactionPool
 
     /// <summary>The nonce that an account's next transaction should have: after its flashblocks and its pending transactions.</summary>
     /// <param name="address">The account.</param>
-    /// <returns>The first free nonce.</returns>
+    /// <returns>The first nonce that is free, or that a transaction has which only members may see.</returns>
     public ulong NextNonce(in Address address)
     {
         IStateReader view;
@@ -150,7 +150,7 @@ public sealed partial class TransactionPool
         {
             if (_chains.TryGetValue(address, out SenderChain? chain))
             {
-                return chain.NextNonce;
+                return chain.NextPublicNonce;
             }
 
             view = _view;

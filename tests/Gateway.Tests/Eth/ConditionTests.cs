@@ -28,9 +28,9 @@ public sealed class ConditionTests
     public async Task A_reverting_bundle_costs_nothing_and_its_senders_are_told()
     {
         await using StatusChain chain = await StatusChain.StartAsync();
-        await using EventStreamTests.EventReader events =
-            await EventStreamTests.EventReader.OpenAsync(chain, "?types=transaction");
         Transaction[] sent = [chain.Transfer(0, 0), chain.Transfer(1, 0, gas: 99_000, data: Reverts, creates: true)];
+        await using EventStreamTests.EventReader events =
+            await EventStreamTests.EventReader.OpenAsync(chain, $"?transaction={sent[0].Hash},{sent[1].Hash}");
         string?[] before = await BalancesAsync();
         JsonElement answer = await chain.ResultAsync(Bundle, new { txs = Raw(sent) });
         Assert.Equal(

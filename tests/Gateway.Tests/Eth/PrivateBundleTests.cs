@@ -42,11 +42,37 @@ public sealed class PrivateBundleTests
             """{"pending":{},"queued":{}}""", $"{await chain.ResultAsync("txpool_contentFrom", $"{chain.User(0)}")}");
         Assert.Equal(JsonValueKind.Null, (await FindAsync("eth_getTransactionByHash")).ValueKind);
         Assert.Equal("0x", (await FindAsync("eth_getRawTransactionByHash")).GetString());
+        Assert.Equal("0x0", $"{await chain.ResultAsync("eth_getTransactionCount", $"{chain.User(0)}", "pending")}");
 
         await chain.SealAsync();
         Assert.Equal($"{bundled.Raw}", (await FindAsync("eth_getRawTransactionByHash")).GetString());
 
         Task<JsonElement> FindAsync(string method) => chain.ResultAsync(method, $"{bundled.Hash}");
+    }
+
+    [Fact]
+    public async Task The_stream_of_all_transactions_names_a_bundle_only_once_it_has_run()
+    {
+        await using StatusChain chain = await StatusChain.StartAsync();
+        await using EventStreamTests.EventReader events =
+            await EventStreamTests.EventReader.OpenAsync(chain, "?types=transaction");
+        Transaction failing = chain.Transfer(1, 0, gas: 100_000, data: [0xfe], creates: true);
+        Transaction bundled = chain.Transfer(0, 0);
+        await chain.ResultAsync("eth_sendBundle", new { txs = (string[])[$"{failing.Raw}"] });
+        await chain.SealAsync();
+        await chain.GetUntilAsync(
+            $"/api/v1/transactions/{failing.Hash}", one => $"{one.GetProperty("state")}" == "dropped");
+        await chain.ResultAsync("eth_sendBundle", new { txs = (string[])[$"{bundled.Raw}"] });
+        await chain.SealAsync();
+
+        (string name, JsonElement first) = ("", default);
+        while (name != "transaction")
+        {
+            (_, name, first) = await events.NextAsync();
+        }
+
+        Assert.Equal($"{bundled.Hash}", $"{first.GetProperty("hash")}");
+        Assert.NotEqual("pending", $"{first.GetProperty("state")}");
     }
 
     [Fact]
