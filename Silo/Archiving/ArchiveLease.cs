@@ -87,8 +87,10 @@ internal sealed class ArchiveLease(
                 }
             }
 
-            LeaseMark mark = await marks.BeginAsync(lease, own, isBehind: !own.Knows(lease)).ConfigureAwait(false);
-            byte[] taken = LeaseOf(mark, marks.Place).Encode();
+            // A holder that has not stopped cleanly may have signed after its last renewal, and after it was copied.
+            bool isBehind = !own.Knows(lease) || (lease.Store is not null && lease.Store != marks.Store);
+            LeaseMark mark = await marks.BeginAsync(lease, own, isBehind).ConfigureAwait(false);
+            byte[] taken = LeaseOf(mark, marks).Encode();
             if (await store.WithinAsync(
                     Patience, time, ended => store.ReplaceAsync(name, taken, found?.Version, ended), token)
                 .ConfigureAwait(false))
@@ -186,12 +188,18 @@ internal sealed class ArchiveLease(
             throw await Lost.ConfigureAwait(false);
         }
 
-        Lease next = LeaseOf(mark with { Count = Math.Max(mark.Count, lease.Count) }, isKept ? _marks.Place : null);
+        Lease next = LeaseOf(mark with { Count = Math.Max(mark.Count, lease.Count) }, isKept ? _marks : null);
         return await store.ReplaceAsync(name, next.Encode(), version, token).ConfigureAwait(false);
     }
 
-    private Lease LeaseOf(LeaseMark mark, string? place) =>
-        new() { Term = mark.Term, Count = mark.Count, Place = place, RenewedAt = time.GetUtcNow() };
+    private Lease LeaseOf(LeaseMark mark, ILeaseMarks? holder) => new()
+    {
+        Term = mark.Term,
+        Count = mark.Count,
+        Place = holder?.Place,
+        Store = holder?.Store,
+        RenewedAt = time.GetUtcNow(),
+    };
 
     private StorageException Taken(string what) => new(
         StorageFault.Locked, store.Address, what, "Run one of the two only, because both would sign and lose stake.");

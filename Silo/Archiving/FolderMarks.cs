@@ -10,13 +10,15 @@ namespace Cloud.Silo.Archiving;
 /// <param name="catchUp">Prepares a folder that is behind the archive. It must be durable, and bear a repeat.</param>
 internal sealed class FolderMarks(string dataFolder, bool hasSignatures, Action catchUp) : ILeaseMarks
 {
+    private readonly FileIdentity _lock = FileIdentity.Of(Path.Combine(dataFolder, DirectoryLock.FileName));
     private LeaseMark _mark = hasSignatures ? Read(FileOf(dataFolder)) : new LeaseMark();
 
     public bool IsShared => false;
 
     /// <summary>The folder's lock in this run of the machine. Whoever had it before has therefore ended.</summary>
-    public string Place { get; } = $"{DurableFile.Read("/proc/sys/kernel/random/boot_id").Trim()} "
-        + FileIdentity.Of(Path.Combine(dataFolder, DirectoryLock.FileName));
+    public string Place => field ??= $"{DurableFile.Read("/proc/sys/kernel/random/boot_id").Trim()} {_lock}";
+
+    public string Store => $"{_lock.Inode} {_lock.Created}";
 
     public Task<LeaseMark> ReadAsync() => Task.FromResult(_mark);
 

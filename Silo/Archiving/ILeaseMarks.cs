@@ -9,6 +9,9 @@ internal interface ILeaseMarks
     /// <summary>Names the holder. Without <see cref="IsShared"/>, no two running processes have one place.</summary>
     string Place { get; }
 
+    /// <summary>Tells the store from a copy of its files, also after the machine has restarted.</summary>
+    string Store { get; }
+
     Task<LeaseMark> ReadAsync();
 
     /// <summary>Stores a new term that replaces a lease.</summary>

@@ -21,6 +21,9 @@ internal sealed record Lease
     /// <summary>The holder's <see cref="ILeaseMarks.Place"/>; null after a clean stop.</summary>
     public string? Place { get; init; }
 
+    /// <summary>The holder's <see cref="ILeaseMarks.Store"/>; null after a clean stop.</summary>
+    public string? Store { get; init; }
+
     /// <summary>By the holder's clock. It makes each renewal a new version of the file.</summary>
     public DateTimeOffset RenewedAt { get; init; }
 

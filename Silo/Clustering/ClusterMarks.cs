@@ -9,6 +9,8 @@ internal sealed class ClusterMarks(ClusterGuard guard) : ILeaseMarks
 
     public string Place => "cluster";
 
+    public string Store => Place;
+
     public async Task<LeaseMark> ReadAsync() => (await guard.ReadAsync().ConfigureAwait(false)).Lease;
 
     /// <remarks>Silos that start together get one term: only the first changes the mark that all have read.</remarks>

@@ -117,6 +117,19 @@ public sealed class ArchiveTests(ArchiveServers servers) : IClassFixture<Archive
         Assert.Equal(["old"], _caughtUp);
     }
 
+    [Fact]
+    public async Task A_copy_from_after_the_last_renewal_catches_up_unless_its_original_has_stopped_cleanly()
+    {
+        ArchiveStore store = await servers.OpenAsync("folder");
+        await (await TakeAsync(store, "node")).RenewAsync(Token);
+        Copy("node", "late");
+
+        await (await TakeAsync(store, "late")).ReleaseAsync();
+        Copy("late", "moved");
+        await TakeAsync(store, "moved");
+        Assert.Equal(["late"], _caughtUp);
+    }
+
     [Theory]
     [MemberData(nameof(Kinds))]
     public async Task A_second_copy_is_refused_while_the_first_renews_and_ends_a_first_that_stood_still(string kind)
