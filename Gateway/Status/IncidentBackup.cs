@@ -10,9 +10,6 @@ public static class IncidentBackup
 {
     private const string FileName = "incidents.bin";
 
-    // In bytes. An archive unpacks to at most 64 MiB, and a move also takes the mempool.
-    private const int MaxLength = 16 << 20;
-
     /// <summary>Reads a rollup into a backup. A process that runs it may go on, unless it is this one.</summary>
     /// <param name="dataFolder">Its data folder.</param>
     /// <param name="warn">Told of incidents that are left out. They never keep the keys from being saved.</param>
@@ -30,10 +27,10 @@ public static class IncidentBackup
 
         try
         {
-            (byte[] incidents, bool isComplete) = status.Export(MaxLength);
+            (byte[] incidents, bool isComplete) = status.Export(StatusFolder.MaxExport);
             if (!isComplete)
             {
-                warn($"the oldest incidents are left out: a backup has room for {MaxLength >> 20} MiB of them");
+                warn($"the oldest incidents are left out: a backup has room for {StatusFolder.MaxExport >> 20} MiB");
             }
 
             return Add(backup, incidents);

@@ -31,6 +31,9 @@ internal sealed class IncidentStore
         NewestReorgs = [.. Reorgs(null).Take(NewestReorgsKept)];
     }
 
+    /// <summary>It changes with each new incident, and is 0 before the first.</summary>
+    public ulong LastId => _last;
+
     /// <summary>The few reorganisations of an overview, without a read from disk.</summary>
     public ImmutableArray<ReorgDocument> NewestReorgs { get; private set; }
 
@@ -40,7 +43,7 @@ internal sealed class IncidentStore
         .ToDictionary();
 
     /// <summary>Builds the indexes of an imported archive, and rules out the ids of its lost incidents.</summary>
-    /// <param name="archive">An archive without indexes.</param>
+    /// <param name="archive">An archive whose indexes lack some incidents, or all.</param>
     /// <param name="now">The present.</param>
     public static void Reindex(StatusArchive archive, DateTimeOffset now)
     {
@@ -48,7 +51,9 @@ internal sealed class IncidentStore
         {
             BrokenPromiseDocument broken = StatusJson.Read<BrokenPromiseDocument>(value);
             byte[] key = KeyOfBroken(broken.Transaction);
-            archive.Put(key, StatusJson.Write(ReadBroken(archive.Find(key)).Insert(0, broken)));
+            ImmutableArray<BrokenPromiseDocument> later =
+                ReadBroken(archive.Find(key)).RemoveAll(listed => listed.Id == broken.Id);
+            archive.Put(key, StatusJson.Write(later.Insert(0, broken)));
         }
 
         foreach ((ulong number, byte[] value) in archive.ReadBelow(StatusArchive.Evidence, ulong.MaxValue))

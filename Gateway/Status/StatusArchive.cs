@@ -81,15 +81,17 @@ internal sealed class StatusArchive : IDisposable
     public static IEnumerable<(byte[] Key, byte[] Value)> ReadIncidents(string folder)
     {
         using RecordStore store = RecordStore.Open(folder, Options with { IsReadOnly = true });
-
-        // The progress comes first, so that it claims no incident that is stored during this read.
-        foreach (byte table in (byte[])[Progress, Evidence, Reorgs, Broken])
+        foreach ((byte[] Key, byte[] Value) record in ReadIncidents(store))
         {
-            foreach ((ulong number, byte[] value) in ReadBelow(store, table, ulong.MaxValue))
-            {
-                yield return (RecordKey.Of(table, number), value);
-            }
+            yield return record;
         }
+    }
+
+    /// <summary>The same for the process that has the folder open.</summary>
+    public IEnumerable<(byte[] Key, byte[] Value)> ReadIncidents()
+    {
+        Flush();
+        return ReadIncidents(_store);
     }
 
     /// <summary>Records how far this process has come.</summary>
@@ -194,6 +196,12 @@ internal sealed class StatusArchive : IDisposable
             }
         }
     }
+
+    /// <remarks>The progress comes first, so that it claims no incident that is stored during this read.</remarks>
+    private static IEnumerable<(byte[] Key, byte[] Value)> ReadIncidents(RecordStore store) =>
+        from table in (byte[])[Progress, Evidence, Reorgs, Broken]
+        from record in ReadBelow(store, table, ulong.MaxValue)
+        select (RecordKey.Of(table, record.Number), record.Value);
 
     private static IEnumerable<(ulong Number, byte[] Value)> ReadBelow(RecordStore store, byte table, ulong bound)
     {

@@ -152,6 +152,22 @@ internal sealed partial class StatusBook
         }
     }
 
+    /// <summary>Exports the incidents for <see cref="StatusFolder.Import"/>, unless there is no new one.</summary>
+    /// <param name="exported">What the last export has given as its id; 0 for none.</param>
+    public (byte[] Content, ulong LastId)? ExportIncidents(ulong exported)
+    {
+        ulong last;
+        using (Enter())
+        {
+            last = _incidents.LastId;
+        }
+
+        // Outside the lock, because reading and hashing 16 MiB would hold up every answer.
+        return last == exported
+            ? null
+            : (StatusFolder.Export(_archive.ReadIncidents(), StatusFolder.MaxExport).Content, last);
+    }
+
     /// <summary>The parts of an overview that the book has.</summary>
     public OverviewDocument Overview(NetworkDocument network, string position, HealthDocument health, ImmutableArray<PublisherDocument> publishers)
     {

@@ -13,6 +13,9 @@ public sealed record StatusFolder(string Path)
     /// <summary>Its name in a node's data folder.</summary>
     public const string Name = "status";
 
+    /// <summary>The most bytes of exported incidents. A move unpacks to at most 64 MiB, with the mempool.</summary>
+    internal const int MaxExport = 16 << 20;
+
     /// <summary>Fills this new folder with what is intact in a damaged one.</summary>
     /// <param name="damaged">The damaged folder, which no gateway has open.</param>
     /// <param name="now">The present, from which the ids of later incidents are derived.</param>
@@ -29,12 +32,15 @@ public sealed record StatusFolder(string Path)
 
     /// <summary>Encodes the incidents, and how far events were emitted. A hash follows the records.</summary>
     /// <param name="limit">The most bytes of records. The oldest broken promises are left out first.</param>
-    internal (byte[] Content, bool IsComplete) Export(int limit)
+    internal (byte[] Content, bool IsComplete) Export(int limit) => Export(StatusArchive.ReadIncidents(Path), limit);
+
+    /// <summary>The same for the incidents of a folder that is open.</summary>
+    internal static (byte[] Content, bool IsComplete) Export(IEnumerable<(byte[], byte[])> incidents, int limit)
     {
         bool isComplete = true;
         byte[] records = RecordFields.Encode(writer =>
         {
-            foreach ((byte[] key, byte[] value) in StatusArchive.ReadIncidents(Path))
+            foreach ((byte[] key, byte[] value) in incidents)
             {
                 if (writer.BaseStream.Length + key.Length + value.Length > limit)
                 {
@@ -49,8 +55,8 @@ public sealed record StatusFolder(string Path)
         return ([.. records, .. Keccak256.Hash(records).ToArray()], isComplete);
     }
 
-    /// <summary>Fills this new folder, and rules out the ids that were given after the export.</summary>
-    /// <param name="content">What <see cref="Export"/> has given; empty for a backup without incidents.</param>
+    /// <summary>Adds the incidents that this folder lacks, and rules out the ids that were given after them.</summary>
+    /// <param name="content">What <see cref="Export(int)"/> has given; empty for a backup without incidents.</param>
     /// <param name="now">The present.</param>
     /// <exception cref="InvalidDataException">The content is damaged.</exception>
     internal void Import(byte[] content, DateTimeOffset now)
@@ -61,11 +67,16 @@ public sealed record StatusFolder(string Path)
             throw new InvalidDataException("The incidents do not match their checksum.");
         }
 
+        bool isNew = !Directory.Exists(Path);
         using StatusArchive archive = new(Path);
         try
         {
-            archive.Import(RecordFields.Decode(records, ReadRecords));
-            IncidentStore.Reindex(archive, now);
+            List<(byte[] Key, byte[] Value)> found = RecordFields.Decode(records, ReadRecords);
+            if (isNew || found.Exists(record => archive.Find(record.Key) is null))
+            {
+                archive.Import(found);
+                IncidentStore.Reindex(archive, now);
+            }
         }
         catch (Exception malformed) when (malformed is EndOfStreamException or FormatException or JsonException)
         {

@@ -28,12 +28,6 @@ internal sealed class NodeArchive : ILockArchive, IBlobStore
     private static readonly TimeSpan PruneInterval = TimeSpan.FromHours(1);
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
-    private static readonly AlarmKind NotArchived = new(
-        "blobs-not-archived",
-        AlarmSeverity.Degraded,
-        "Check the archive (--blobs), and delete damaged blobs from it. While it is away, a node with validators locks "
-        + "nothing, posts each checkpoint at once, and cannot restart.");
-
     private readonly FolderStore _local;
     private readonly BlobOutbox _outbox;
     private readonly AlarmRegistry _alarms;
@@ -69,6 +63,12 @@ internal sealed class NodeArchive : ILockArchive, IBlobStore
             _opened.SetResult();
         }
     }
+
+    internal static AlarmKind NotArchived { get; } = new(
+        "blobs-not-archived",
+        AlarmSeverity.Degraded,
+        "Check the archive (--blobs), and delete damaged blobs from it. While it is away, a node with validators locks "
+        + "nothing, posts each checkpoint at once, and cannot restart.");
 
     internal ArchiveStore Store { get; }
 

@@ -5,6 +5,7 @@ using Cloud.Duties.Alarms;
 using Cloud.Gateway;
 using Cloud.Gateway.Health;
 using Cloud.Gateway.Http;
+using Cloud.Gateway.Status;
 using Cloud.L1.Client;
 using Cloud.L1.Keys;
 using Cloud.Migrations;
@@ -301,6 +302,8 @@ public sealed class RollupHost : IAsyncDisposable
         Action<string> say = _options.Progress ?? (static _ => { });
         NodeSnapshots snapshots = new(silo, _archive?.Store, _peering.Clients, Deployment, L1Client, Clock);
         RollupNodeOptions options = NodeOptionsOf(silo, prover).WithPeers(_peering, Deployment.Genesis.Timing);
+        ArchivedIncidents? incidents = FindIncidents(silo, role);
+        StatusFolder status = new(Path.Combine(folder, StatusFolder.Name));
         NodeRepair repair = _repair = new(folder, Clock, say);
         Own(repair.Dispose);
         Node = await repair.OpenAsync(async () =>
@@ -310,6 +313,12 @@ public sealed class RollupHost : IAsyncDisposable
             if (!isNew)
             {
                 await snapshots.InstallAsync(folder, repair.FormerReplicas, say, token).ConfigureAwait(false);
+            }
+
+            // A gateway that has its folder starts without the archive.
+            if (incidents is not null && (role.Signs || !Directory.Exists(status.Path)))
+            {
+                await incidents.RecallAsync(status, Clock.GetUtcNow(), say, token).ConfigureAwait(false);
             }
 
             // The host opens it later, when damage could no longer be repaired within this start.
@@ -334,6 +343,22 @@ public sealed class RollupHost : IAsyncDisposable
                 () => !archive.IsAway && Node.Parts.IsPublisher(all)(),
                 Alarms)]);
         }
+
+        if (incidents is not null)
+        {
+            TimeSpan slot = Deployment.Genesis.Timing.Slot;
+            services.AddLoops(
+                all => [incidents.Loop(all.GetRequiredService<StatusBook>(), () => _archive!.IsAway, slot)]);
+        }
+    }
+
+    /// <summary>Null also for a lone node without keys, which may be reading another operator's archive.</summary>
+    private ArchivedIncidents? FindIncidents(SiloOptions silo, NodeRole role)
+    {
+        string gateway = silo.IsClustered ? $"{silo.AdvertisedAddress}-{silo.SiloPort}" : "node";
+        return _archive is { } archive && RoleChoice.ServesUsers(silo) && (role.Signs || silo.IsClustered)
+            ? new(archive.Store, $"{Lease.FolderOf(Deployment)}/incidents/of-{gateway}")
+            : null;
     }
 
     private RollupNodeOptions NodeOptionsOf(SiloOptions silo, IL1Signer? prover) => new()

@@ -79,6 +79,8 @@ public sealed class StatusDocumentTests : IDisposable
             next.Terminate();
             Assert.Equal(0, (await next.EndedAsync()).ExitCode);
         }
+
+        await AssertTheArchiveKeepsBrokenPromisesAsync(l1);
     }
 
     private static Transaction Transfer(ulong chain, int account, ulong nonce, ulong fee) =>
@@ -113,7 +115,31 @@ public sealed class StatusDocumentTests : IDisposable
         return node;
     }
 
-    private HostProcess Start(LocalL1 l1) => new(Path.Combine(_folder, "data"), _port, "--l1", $"{l1.Address}");
+    private HostProcess Start(LocalL1 l1, params string[] more) =>
+        new(Path.Combine(_folder, "data"), _port, ["--l1", $"{l1.Address}", .. more]);
+
+    private async Task AssertTheArchiveKeepsBrokenPromisesAsync(LocalL1 l1)
+    {
+        string archive = Path.Combine(_folder, "archive");
+        string[] listed;
+        using (HostProcess first = Start(l1, "--blobs", archive))
+        {
+            await first.StartedAsync();
+            listed = await ListBrokenAsync();
+            await HostApi.UntilAsync(() =>
+                Task.FromResult(Directory.GetFiles(archive, "of-node", SearchOption.AllDirectories).Length > 0));
+            first.KillNow();
+        }
+
+        Directory.Delete(Path.Combine(_folder, "data", "status"), recursive: true);
+        using HostProcess next = Start(l1, "--blobs", archive);
+        await next.StartedAsync();
+        Assert.NotEmpty(listed);
+        Assert.Equal(listed, await ListBrokenAsync());
+
+        async Task<string[]> ListBrokenAsync() =>
+            [.. (await GetAsync("broken-promises"))["items"]!.AsArray().Select(static one => one!.ToJsonString())];
+    }
 
     /// <summary>Every resource about the transactions, and about all that is finalized.</summary>
     private async Task<string[]> ListAsync(Hash256[] transactions)

@@ -124,10 +124,20 @@ public sealed class StatusRestartTests : IDisposable
         Assert.Equal((broken, reorgs), ($"{await moved.GetAsync(Broken)}", $"{await moved.GetAsync(Reorgs)}"));
 
         // Beyond the limit the broken promises go first.
+        byte[] whole = content;
         (content, isComplete) = old.Export(content.Length - 64);
         cut.Import(content, now);
-        using StatusArchive rest = new(cut.Path);
-        Assert.Equal((false, 0UL), (isComplete, rest.LastOf(StatusArchive.Broken)));
+        using (StatusArchive rest = new(cut.Path))
+        {
+            Assert.Equal((false, 0UL), (isComplete, rest.LastOf(StatusArchive.Broken)));
+        }
+
+        // A folder gets what it lacks, and one that lacks nothing stays as it is.
+        cut.Import(whole, now);
+        cut.Import(whole, now.AddDays(1));
+        using StatusArchive filled = new(cut.Path);
+        Assert.Single(new IncidentStore(filled).BrokenOf(hash));
+        Assert.Equal(86_400_000_000UL, filled.LastOf(StatusArchive.SpentIds));
     }
 
     [Fact]
