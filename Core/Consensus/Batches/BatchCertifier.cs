@@ -73,16 +73,18 @@ internal sealed partial class BatchCertifier(
 
         async Task AskAsync(Address member)
         {
-            await scope.Runner.RetryAsync(DutyKind.Batch, slot, policy, _ => TryAsync(member), scope.Stopped);
+            await scope.Runner.RetryAsync(
+                DutyKind.Batch, slot, policy, attempt => TryAsync(member, isRetry: attempt > 1), scope.Stopped);
             if (--open + tally.Signers < committee.Quorum || tally.Certificate is not null)
             {
                 done.TrySetResult(tally.Certificate);
             }
         }
 
-        async Task<bool> TryAsync(Address member)
+        async Task<bool> TryAsync(Address member, bool isRetry)
         {
-            if (done.Task.IsCompleted || isUnwanted())
+            // A sender can spend its funds after the bundling. The next batch must not wait until this one expires.
+            if (done.Task.IsCompleted || isUnwanted() || (isRetry && replica.Node.CheckFunds(batch) is not null))
             {
                 return true;
             }

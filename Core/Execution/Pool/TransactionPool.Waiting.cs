@@ -1,3 +1,4 @@
+using Cloud.Execution.State;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
 
@@ -53,6 +54,28 @@ public sealed partial class TransactionPool
 
             return false;
         }
+    }
+
+    /// <summary>Whether a transaction lacks a sender, or one whose nonce is unused lacks the funds.</summary>
+    /// <remarks>Other waiting transactions do not count, since a sender can give each node other ones.</remarks>
+    internal bool IsUnfunded(Transaction transaction)
+    {
+        if (!_senderCache.TryGetSender(transaction, out Address sender))
+        {
+            return true;
+        }
+
+        IStateReader view;
+        lock (_gate)
+        {
+            view = _view;
+        }
+
+        Account account = view.TryGetAccount(in sender, out Account found) ? found : default;
+
+        // A fee cap of zero must not let an empty account pass.
+        UInt256 cost = UInt256.Max(CostOf(transaction), UInt256.Min(Head.BaseFeePerGas, 1));
+        return account.Nonce <= transaction.Nonce && account.Balance < cost;
     }
 
     /// <summary>Whether a transaction waits only for the builder, as all of its sender's before it do.</summary>

@@ -68,4 +68,7 @@ public enum BatchFault
 
     /// <summary>A list is signed by a member that does not propose its slot.</summary>
     NotTheProposer,
+
+    /// <summary>The sender of one of its transactions cannot pay for it, in the member's newest state.</summary>
+    Unfunded,
 }

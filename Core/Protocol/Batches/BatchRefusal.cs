@@ -6,7 +6,8 @@ namespace Cloud.Protocol.Batches;
 public sealed record BatchRefusal(BatchFault Fault, string Detail)
 {
     /// <summary>Whether the same request may succeed later.</summary>
-    public bool MayRetry => Fault is BatchFault.TooFarAhead or BatchFault.ProducerBudgetExceeded or BatchFault.NotAvailable or BatchFault.NotReady;
+    public bool MayRetry => Fault is BatchFault.TooFarAhead or BatchFault.ProducerBudgetExceeded
+        or BatchFault.NotAvailable or BatchFault.NotReady or BatchFault.Unfunded;
 
     internal static BatchRefusal NoCommittee(ulong slot) =>
         new(BatchFault.NotReady, $"the committee of slot {slot} is not known here");

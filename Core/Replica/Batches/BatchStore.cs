@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Collections.Immutable;
+using Cloud.Duties.Memory;
 using Cloud.Execution.Pool;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Crypto;
@@ -22,6 +23,10 @@ public sealed class BatchStore(BatchRules rules, ConsensusTimetable timetable) :
 
     // Bytes of a slot's lists without a certificate. Those with one name each batch only once.
     private const int MaxOfferedListBytes = 2 * Batch.MaxBytes;
+
+    // In bytes of memory: a batch's header and certificate, and each transaction's hash, anchor and place.
+    private const int BatchOverhead = 2048;
+    private const int TransactionOverhead = 256;
 
     private readonly Lock _gate = new();
     private readonly Dictionary<Hash256, Entry> _entries = [];
@@ -63,6 +68,9 @@ public sealed class BatchStore(BatchRules rules, ConsensusTimetable timetable) :
 
     /// <summary>Until when the batches of a release without lists could be built. Set only in a replay.</summary>
     internal DateTimeOffset UndeclaredUntil { get; private set; }
+
+    /// <summary>What batches and lists count against. Each producer has a share of it.</summary>
+    internal MemoryShare Memory { get; init; } = new(long.MaxValue);
 
     /// <summary>A batch by its hash, also one that is built already, and its certificate; null for what is not here.</summary>
     /// <remarks>It also answers <see cref="BatchList.NewestOf"/>.</remarks>
@@ -154,6 +162,15 @@ public sealed class BatchStore(BatchRules rules, ConsensusTimetable timetable) :
         }
     }
 
+    /// <summary>Whether its producer's share of the memory has room for a new batch or list; null if it has.</summary>
+    internal BatchRefusal? CheckMemory(Batch batch)
+    {
+        using MemoryShare trial = Memory.OpenFor($"{batch.Header.Producer}");
+        return trial.TryResize(MemoryOf(batch))
+            ? null
+            : new BatchRefusal(BatchFault.ProducerBudgetExceeded, $"it has {trial.OwnerLimit} bytes of memory here");
+    }
+
     /// <summary>Keeps a batch.</summary>
     /// <returns>False where it is here already.</returns>
     public bool Add(Batch batch)
@@ -166,7 +183,8 @@ public sealed class BatchStore(BatchRules rules, ConsensusTimetable timetable) :
                 return false;
             }
 
-            Entry entry = new(batch, RankOf(header));
+            Entry entry = new(batch, RankOf(header), Memory.OpenFor($"{header.Producer}"));
+            entry.Memory.Resize(MemoryOf(batch));
             _entries.Add(header.Hash, entry);
             _expiries.Enqueue(entry, header.Expiry);
             if (BatchList.Of(batch) is { } list)
@@ -306,6 +324,9 @@ public sealed class BatchStore(BatchRules rules, ConsensusTimetable timetable) :
         }
     }
 
+    private static long MemoryOf(Batch batch) =>
+        BatchOverhead + batch.Header.Length + ((long)TransactionOverhead * batch.Hashes.Length);
+
     private static long BytesOf(List<Entry> entries)
     {
         long bytes = 0;
@@ -350,6 +371,7 @@ public sealed class BatchStore(BatchRules rules, ConsensusTimetable timetable) :
     {
         BatchHeader header = entry.Batch.Header;
         _entries.Remove(header.Hash);
+        entry.Memory.Dispose();
         Hash256 slot = BatchList.NewestOf(header.Round.Slot);
         if (_lists.TryGetValue(slot, out List<Entry>? lists) && lists.Remove(entry) && lists.Count == 0)
         {
@@ -394,11 +416,13 @@ public sealed class BatchStore(BatchRules rules, ConsensusTimetable timetable) :
         }
     }
 
-    private sealed class Entry(Batch batch, long rank)
+    private sealed class Entry(Batch batch, long rank, MemoryShare memory)
     {
         internal Batch Batch => batch;
 
         internal long Rank => rank;
+
+        internal MemoryShare Memory => memory;
 
         internal BatchCertificate? Certificate { get; set; }
 

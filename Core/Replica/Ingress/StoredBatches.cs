@@ -56,9 +56,12 @@ internal sealed class StoredBatches(
     internal BatchRefusal? Admit(Batch batch, DateTimeOffset now)
     {
         BatchHeader header = batch.Header;
-        bool isCharged = header.Listing is null && store.Find(header.Hash).Batch is null;
-        BatchRefusal? refusal = order.CheckLoad(header) ?? store.CheckBudget(header, store.WasOrdered)
-            ?? (isCharged ? _debts.Charge(header, now) : null);
+        BatchRefusal? refusal = order.CheckLoad(header) ?? store.CheckBudget(header, store.WasOrdered);
+        if (refusal is null && store.Find(header.Hash).Batch is null)
+        {
+            refusal = store.CheckMemory(batch) ?? (header.Listing is null ? _debts.Charge(header, now) : null);
+        }
+
         if (refusal is null)
         {
             Keep(batch, now);

@@ -178,6 +178,24 @@ internal sealed class TransactionIngress(
         }
     }
 
+    /// <summary>Refuses a batch with a transaction that its sender cannot pay for. Thread-safe.</summary>
+    /// <remarks>What the mempool would offer to a producer passes, so that no producer refuses its own batch.</remarks>
+    internal BatchRefusal? CheckFunds(Batch batch)
+    {
+        TransactionRules rules = new() { ChainId = batch.Context.ChainId };
+        for (int i = 0; i < batch.Transactions.Length; i++)
+        {
+            if (pool.Status(batch.Hashes[i]) is PoolStatus.Unknown or PoolStatus.Queued or PoolStatus.Dropped
+                && Transaction.Decode(batch.Transactions[i].Span, rules) is TransactionDecoding.Decoded decoded
+                && pool.IsUnfunded(decoded.Transaction))
+            {
+                return new BatchRefusal(BatchFault.Unfunded, $"the sender of {batch.Hashes[i]} cannot pay for it");
+            }
+        }
+
+        return null;
+    }
+
     /// <summary>Queues the mempool's evictions and changes of terms for a turn. Runs on the changing thread.</summary>
     internal void OnPoolChanged(IReadOnlyList<PoolChange> changes)
     {

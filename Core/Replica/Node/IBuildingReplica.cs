@@ -34,6 +34,8 @@ internal interface IBuildingReplica : IReplicaReader
 
     Task<BatchRefusal?> StoreBatchAsync(Batch batch);
 
+    BatchRefusal? CheckFunds(Batch batch);
+
     /// <summary>Takes back all chunks that no certified proposal has, if this block is still the first.</summary>
     Task GiveUpAsync(Hash256 block);
 

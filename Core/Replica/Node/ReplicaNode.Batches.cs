@@ -26,6 +26,12 @@ public sealed partial class ReplicaNode
     /// <returns>Null when it is durable.</returns>
     public async Task<BatchRefusal?> StoreBatchAsync(Batch batch)
     {
+        if (batch.Header.Listing is null
+            && await _work.RunAsync(() => Task.FromResult(CheckFunds(batch))) is { } unfunded)
+        {
+            return unfunded;
+        }
+
         BatchRefusal? refusal = await _turns.AskAsync(
             now => _storedBatches!.Admit(batch, now),
             static () => new BatchRefusal(BatchFault.NotReady, nameof(ReplicaOptions.MaxInbox)));
@@ -37,6 +43,11 @@ public sealed partial class ReplicaNode
 
         return refusal;
     }
+
+    /// <summary>Checks that the senders of a batch can pay, in the newest state here.</summary>
+    /// <remarks>It recovers unknown senders on the caller's thread.</remarks>
+    /// <returns>Null if all can, and for a list.</returns>
+    public BatchRefusal? CheckFunds(Batch batch) => batch.Header.Listing is null ? _ingress.CheckFunds(batch) : null;
 
     /// <summary>Takes a batch or list with a certificate that was checked, whatever its producer's budget.</summary>
     /// <remarks>It recovers unknown senders on the caller's thread.</remarks>

@@ -103,7 +103,9 @@ public sealed partial class ReplicaNode
         // The head of the chain, and the mempool.
         _tree = new BlockTree(
             storage, timetable, options.Chain, new BlockMemory(Memory, options.DataFolder, services.Alarms));
-        Batches = genesis.Batches is { } batchRules ? new BatchStore(batchRules, consensus) : null;
+        Batches = genesis.Batches is { } batchRules
+            ? new BatchStore(batchRules, consensus) { Memory = Memory[MemoryPart.Peers].Open(0.5) }
+            : null;
         TransactionTerms terms = new(statuses);
         Pool = new TransactionPool(
             options.Pool, genesis.Chain.ChainId, PoolFollower.HeadOf(_tree.Head, Rules), Senders, time)

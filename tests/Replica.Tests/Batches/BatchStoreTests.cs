@@ -1,3 +1,4 @@
+using Cloud.Duties.Memory;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Tests.Support;
@@ -45,6 +46,23 @@ public sealed class BatchStoreTests
         Assert.Null(_store.CheckBudget(third.Header, _ => false));
         Assert.Null(_store.CheckBudget(_batches.Make([new byte[1000]], round: 3).Header, batch => batch == second));
         Assert.Same(second, _store.Find(second.Header.Hash).Batch);
+    }
+
+    [Fact]
+    public void A_producer_gets_half_of_the_memory_that_the_others_leave_and_has_it_back_after_the_expiry()
+    {
+        BatchStore store = new(_batches.Rules, _batches.Timetable) { Memory = new MemoryShare(20_000) };
+        uint round = 0;
+        for (; store.CheckMemory(_batches.Make([new byte[900]], round)) is null; round++)
+        {
+            store.Add(_batches.Make([new byte[900]], round));
+        }
+
+        Assert.InRange(store.Memory.Used, 7_000, 10_000);
+        Assert.Null(store.CheckMemory(_batches.Make([new byte[900]], producer: _batches.Members[1])));
+        store.Expire(Expiry.AddHours(1));
+        Assert.Equal(0, store.Memory.Used);
+        Assert.Null(store.CheckMemory(_batches.Make([new byte[900]], round)));
     }
 
     [Fact]

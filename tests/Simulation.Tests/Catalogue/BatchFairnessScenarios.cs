@@ -1,3 +1,4 @@
+using Cloud.Execution.State;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
@@ -41,6 +42,72 @@ public sealed class BatchFairnessScenarios
             Assert.Equal(2, stored);
             await p.Delay(4 * p.Setup.Slot);
             Assert.True(await OfferAsync(p, forged.Make([.. Enumerable.Repeat(forged.Rubbish(0), 10)])));
+        });
+
+    [Theory]
+    [InlineData(10_000_000_000UL)]
+    [InlineData(0UL)]
+    public void No_member_stores_or_signs_a_batch_with_a_transaction_of_an_account_without_funds(ulong feeCap) => Run(
+        Plain with { Silos = 3 },
+        async p =>
+        {
+            ForgedBatches forged = new(p, p.Validators[0]);
+            Transaction unfunded = new TransactionFields
+            {
+                Type = TransactionType.DynamicFee,
+                ChainId = p.Genesis.Chain.ChainId,
+                GasLimit = 21_000,
+                MaxFeePerGas = feeCap,
+                To = p.Depositor,
+            }.Sign(SimulatedPipeline.KeyOf(p.Setup.Users));
+            Batch batch = forged.Make(Transfer(p, 1, 0), unfunded.Raw);
+            await forged.ServeAsync(batch);
+
+            foreach (Address member in p.Validators.Skip(1))
+            {
+                Assert.Equal(BatchFault.Unfunded, (await forged.AskAsync(member, batch))!.Fault);
+            }
+
+            Assert.Single(p.Replicas.Values, node => node.Batches!.Find(batch.Header.Hash).Batch is not null);
+        });
+
+    [Fact]
+    public void A_sender_that_spends_its_funds_after_the_bundling_does_not_hold_up_its_producer() => Run(
+        Plain,
+        async p =>
+        {
+            int[] alike = [.. Enumerable.Range(0, 8).GroupBy(user => ProducerOf(p, user)).MaxBy(its => its.Count())!];
+            Address producer = ProducerOf(p, alike[0]);
+            p.RefuseToSign = (key, duty) => duty.Attestation == AttestationKind.Stored && key != producer;
+            Address sender = SimulatedPipeline.AddressOf(alike[0]);
+            Assert.True(p.Replica(0).View.Latest.State.TryGetAccount(sender, out Account account));
+            UInt256 most = account.Balance / 3UL * 2UL;
+            await p.Ask(p.Replica(0).SubmitAsync(Pay(1).Raw.Memory));
+            await p.Ask(p.Replica(0).SubmitAsync(Transfer(p, alike[0], 0).Memory));
+            await p.Delay(2 * Lasting.Interval);
+
+            // Another transaction with the first nonce runs, from another member's batch.
+            Batch rival = new ForgedBatches(p, p.Validators.First(member => member != producer)).Make(Pay(0).Raw);
+            Certify(p, rival);
+            await UntilSealedAsync(p, rival.Hashes[0]);
+
+            // Only this producer's later batches get signatures, so no other member can take over.
+            BatchRound from = Lasting.RoundAt(p.Now, p.Timetable);
+            p.RefuseToSign = (_, duty) => duty.Attestation == AttestationKind.Stored
+                && (duty.Producer != producer || from.IsAfter(new BatchRound(duty.Slot, duty.Index)));
+            await UntilSealedAsync(p, (await p.Submit(alike[1]))!.Value);
+
+            Transaction Pay(ulong nonce) => new TransactionFields
+            {
+                Type = TransactionType.DynamicFee,
+                ChainId = p.Genesis.Chain.ChainId,
+                Nonce = nonce,
+                GasLimit = 21_000,
+                MaxFeePerGas = 10_000_000_000,
+                MaxPriorityFeePerGas = 1_000_000,
+                To = p.Depositor,
+                Value = most,
+            }.Sign(SimulatedPipeline.KeyOf(alike[0]));
         });
 
     [Fact]

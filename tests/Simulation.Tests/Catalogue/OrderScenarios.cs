@@ -1,7 +1,6 @@
 using Cloud.Grains.Interfaces.Feed;
 using Cloud.Grains.Interfaces.Validators;
 using Cloud.Protocol.Batches;
-using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Transactions;
@@ -257,7 +256,7 @@ public sealed class OrderScenarios
     });
 
     [Fact]
-    public void Unfunded_transactions_with_the_gas_of_a_whole_chunk_do_not_hold_up_others() => Run(async p =>
+    public void Invalid_transactions_with_the_gas_of_a_whole_chunk_do_not_hold_up_others() => Run(async p =>
     {
         ForgedBatches forged = new(p, p.Validators.First(member => member != ProducerOf(p, 0)));
         ulong gas = p.Replica(0).Rules.ShareAfter(default, p.Settings.Timetable.ChunksPerSlot).Gas;
@@ -266,7 +265,9 @@ public sealed class OrderScenarios
         {
             BatchHeader now = forged.Make().Header;
             TransactionFields fields = new() { ChainId = p.Genesis.Chain.ChainId, Nonce = nonce, GasLimit = gas };
-            Bytes raw = fields.Sign(Keccak256.Hash("unfunded"u8).ToArray()).Raw;
+
+            // Its sender has funds, and its fee cap is zero.
+            Bytes raw = fields.Sign(SimulatedPipeline.KeyOf(1)).Raw;
             Batch batch = new(p.Genesis.Context, now.Round, now.Producer, now.Expiry, [raw], [], gas);
             junk.Add((batch, Assert.Single(await forged.CertifyAsync(batch))));
             await p.Delay(p.Setup.Batches!.Interval);

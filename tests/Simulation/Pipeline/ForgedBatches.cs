@@ -3,6 +3,7 @@ using Cloud.Grains.Interfaces.Validators;
 using Cloud.Network.Gossiping;
 using Cloud.Protocol.Batches;
 using Cloud.Protocol.Primitives;
+using Cloud.Protocol.Transactions;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Cloud.Simulation.Pipeline;
@@ -12,8 +13,18 @@ internal sealed class ForgedBatches(SimulatedPipeline pipeline, Address producer
 {
     private BatchRules Rules => pipeline.Setup.Batches!;
 
-    /// <summary>A transfer of an account without funds: well-formed, and never valid.</summary>
-    internal Bytes Rubbish(ulong number) => SimulatedPipeline.Transfer(pipeline.Genesis.Chain.ChainId, pipeline.Setup.Users, number);
+    /// <summary>A transfer that has no gas for its byte of data: well-formed and funded, and never valid.</summary>
+    internal Bytes Rubbish(ulong number) => new TransactionFields
+    {
+        Type = TransactionType.DynamicFee,
+        ChainId = pipeline.Genesis.Chain.ChainId,
+        Nonce = number,
+        GasLimit = 21_000,
+        MaxFeePerGas = 10_000_000_000,
+        MaxPriorityFeePerGas = 1_000_000,
+        To = producer,
+        Data = new byte[] { 1 },
+    }.Sign(SimulatedPipeline.KeyOf(0)).Raw;
 
     /// <summary>A batch of the round that runs.</summary>
     internal Batch Make(params ImmutableArray<Bytes> transactions)
