@@ -1,3 +1,4 @@
+import { join } from 'node:path';
 import type { Wallet } from 'ethers/wallet';
 import { describe } from './base/errors.js';
 import { Server } from './base/http.js';
@@ -11,7 +12,7 @@ import { Duties } from './duties/duties.js';
 import { Follower } from './gateway/follower.js';
 import { Gateway } from './gateway/gateway.js';
 import { Reporter } from './gateway/reporter.js';
-import { sourcesOf } from './l1/blob-sources.js';
+import { keptIn, sourcesOf } from './l1/blob-sources.js';
 import { Blobs } from './l1/blobs.js';
 import type { Endpoints } from './l1/endpoints.js';
 import { BaseRevoked } from './l1/revocations.js';
@@ -48,7 +49,7 @@ export class Prover {
     const blocks = new BlockStore(store);
     this.watcher = new Watcher(l1, store, identity.createdIn);
     this.verifier = new Verifier(genesis, blocks, options.workers);
-    this.blobs = new Blobs(l1, genesis, sourcesOf(options));
+    this.blobs = new Blobs(l1, genesis, sourcesOf(options), keptIn(join(options.data, 'blobs')));
     this.derivation = new Derivation(genesis, blocks, new Judge(this.blobs, this.verifier));
     this.duties = sender && new Duties(l1, genesis, sender, identity.firstCheckpoint, store);
     for (const [index, server] of options.gateways.map((url) => new Server(url)).entries()) {

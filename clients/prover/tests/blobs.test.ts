@@ -1,9 +1,12 @@
 import assert from 'node:assert/strict';
+import { mkdtempDisposableSync, readFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
 import { fromHex } from '../dist/base/bytes.js';
 import { hashOf } from '../dist/base/crypto.js';
 import { describe, Unavailable } from '../dist/base/errors.js';
-import { sourcesOf } from '../dist/l1/blob-sources.js';
+import { keptIn, sourcesOf, type BlobSource } from '../dist/l1/blob-sources.js';
 import { Blobs } from '../dist/l1/blobs.js';
 import { versionedHashOf } from '../dist/l1/commitment.js';
 import { Endpoints } from '../dist/l1/endpoints.js';
@@ -33,10 +36,16 @@ async function openArchive(
   const l1 = await serve(t, (body) => Object.entries(answers).find(([name]) => body.includes(name))?.[1]
     ?? { result: Object.entries(results).find(([name]) => body.includes(name))![1] });
   const options = parseOptions(['--l1', l1, '--rollup', genesis.rollup, '--data', 'data', option, archive + path]);
-  const blobs = new Blobs(new Endpoints(options.l1), genesis, sourcesOf({ ...options, beacons: [] }));
-  t.after(() => blobs.hasher.close());
+  const kept = mkdtempDisposableSync(join(tmpdir(), 'blobs-'));
+  const open = (sources: BlobSource[]): Blobs => {
+    const opened = new Blobs(new Endpoints(options.l1), genesis, sources, keptIn(kept.path));
+    t.after(() => opened.hasher.close());
+    return opened;
+  };
+  const blobs = open(sourcesOf({ ...options, beacons: [] }));
+  t.after(() => kept.remove());
   const read = (own: string, ahead = '0x') => blobs.ofMend({ origin: proposed(checkpoints[0]!).origin, own, ahead });
-  return { files, requests, read, blobs };
+  return { files, requests, read, blobs, open, kept: kept.path };
 }
 
 test('--blobs URL reads a store with or without subfolders, and accepts no false blob', async (t) => {
@@ -51,6 +60,15 @@ test('--blobs URL reads a store with or without subfolders, and accepts no false
   }
   files.set(nested.path, nested.blob).set(`/store/${flat.hash.slice(2)}?sig=secret`, flat.blob);
   assert.deepEqual(await read(nested.hash, flat.hash), [nested.blob, flat.blob]);
+});
+
+test('the prover keeps each blob in the layout of a store, and needs no other source for it afterwards', async (t) => {
+  const { files, read, open, kept } = await openArchive(t);
+  const { blob, hash, path } = sample(1);
+  files.set(path, blob);
+  await read(hash);
+  assert.deepEqual(readFileSync(join(kept, hash.slice(4, 6), hash.slice(2))), blob);
+  assert.deepEqual(await open([]).ofMend({ origin: proposed(checkpoints[0]!).origin, own: hash, ahead: '0x' }), [blob]);
 });
 
 test('a gateway supplies the blobs that L1 has pruned, however its URL is written', async (t) => {

@@ -1,5 +1,6 @@
-import { readFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { existsSync } from 'node:fs';
+import { mkdir, readFile, rename, writeFile } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
 import { fromHex, type Hex } from '../base/bytes.js';
 import { Refused, Server } from '../base/http.js';
 import type { L1Block } from './endpoints.js';
@@ -10,9 +11,15 @@ export interface BlobSource {
   candidates(versionedHash: Hex, block: L1Block): Promise<Uint8Array[]>;
 }
 
+/** The prover's own copy of each blob that it has read. Users can claim with it if the operator is gone. */
+export interface KeptBlobs extends BlobSource {
+  keep(versionedHash: Hex, blob: Uint8Array): Promise<void>;
+}
+
 /** More than an L1 block has, for a beacon node that ignores the filter. */
 const mostCandidates = 128;
 
+const pathOf = (hash: Hex): string => `${hash.slice(4, 6)}/${hash.slice(2)}`;
 const isAbsent = (error: unknown): boolean => error instanceof Refused && [400, 404, 405].includes(error.status);
 
 export function beaconNode(url: string): BlobSource {
@@ -47,7 +54,6 @@ export function beaconNode(url: string): BlobSource {
 
 /** A node's blob store: a folder, or a server that has the files with or without their subfolders. */
 function blobArchive(place: string): BlobSource {
-  const pathOf = (hash: Hex): string => `${hash.slice(4, 6)}/${hash.slice(2)}`;
   if (!/^https?:/.test(place)) {
     return { name: place, candidates: async (hash) => [await readFile(join(place, pathOf(hash)))] };
   }
@@ -61,6 +67,21 @@ function blobArchive(place: string): BlobSource {
         if (isAbsent(error)) return [await server.get(hash.slice(2))];
         throw error;
       }
+    },
+  };
+}
+
+/** The folder has the layout of a node's store, so that `--blobs` of every program reads it. */
+export function keptIn(folder: string): KeptBlobs {
+  const fileOf = (hash: Hex): string => join(folder, pathOf(hash));
+  return {
+    name: 'its data folder',
+    candidates: async (hash) => existsSync(fileOf(hash)) ? [await readFile(fileOf(hash))] : [],
+    async keep(hash, blob) {
+      const file = fileOf(hash);
+      await mkdir(dirname(file), { recursive: true });
+      await writeFile(`${file}.draft`, blob, { flush: true });
+      await rename(`${file}.draft`, file);
     },
   };
 }

@@ -5,7 +5,7 @@ import { describe, Unavailable } from '../base/errors.js';
 import { Pool } from '../base/pool.js';
 import { blobBytes, mostBlobs } from '../rules/frame.js';
 import type { Genesis } from '../rules/genesis.js';
-import type { BlobSource } from './blob-sources.js';
+import type { BlobSource, KeptBlobs } from './blob-sources.js';
 import { abi, eventsOf, topicOf, type Origin } from './contracts.js';
 import type { Endpoints, L1Block } from './endpoints.js';
 import type { Entry, Mend } from './ledger.js';
@@ -42,6 +42,7 @@ export class Blobs implements BlobReader {
 
   constructor(
     private readonly l1: Endpoints, private readonly genesis: Genesis, private readonly sources: BlobSource[],
+    private readonly kept: KeptBlobs,
   ) {}
 
   async ofPosting({ origin, blobsHash }: Entry): Promise<Uint8Array[]> {
@@ -103,7 +104,7 @@ export class Blobs implements BlobReader {
 
   private async fetch(hash: Hex, block: L1Block): Promise<Uint8Array> {
     const reasons: string[] = [];
-    for (const source of this.sources) {
+    for (const source of [...this.sources, this.kept]) {
       let candidates: Uint8Array[];
       try {
         candidates = await source.candidates(hash, block);
@@ -112,7 +113,9 @@ export class Blobs implements BlobReader {
         continue;
       }
       for (const blob of candidates) {
-        if (blob.length === blobBytes && await this.hasher.run(blob, commitmentTimeoutMs) === hash) return blob;
+        if (blob.length !== blobBytes || await this.hasher.run(blob, commitmentTimeoutMs) !== hash) continue;
+        if (source !== this.kept) await this.kept.keep(hash, blob);
+        return blob;
       }
       reasons.push(`${source.name} ${candidates.length > 0 ? 'gives other bytes' : 'lacks it'}`);
     }
