@@ -70,7 +70,8 @@ internal static class NodeAlarms
         "proof-vetoed",
         AlarmSeverity.Degraded,
         "Ask the prover's operator why, and check the checkpoint with cloud prove. If the veto is a mistake, they end "
-        + "it with cloud prove lift. If it stands for the close delay, the transactions since are lost.");
+        + "it with cloud prove lift. Meanwhile have the owner schedule overrule, which takes the governance delay. If "
+        + "the veto stands for the close delay, the transactions since are lost.");
 
     public static AlarmKind ProofUnverified { get; } = new(
         "proof-unverified",

@@ -98,9 +98,24 @@ export class Session {
     }
   }
 
-  /** The holders of ETH that block 0 gave away could withdraw a deposit. On a development L1 all ETH is free. */
+  /** On a development L1 all funds are free. */
+  private get isOnPublicL1(): boolean {
+    return ![31_337, 1_337].includes(this.network.l1ChainId);
+  }
+
+  /** Under a veto a deposit cannot be withdrawn, and what it buys can be taken back. */
+  async checkUnvetoed(): Promise<void> {
+    const vetoes = this.isOnPublicL1 ? await this.l1.ask((client) =>
+      client.readContract({ address: this.rollup, abi: rollupAbi, functionName: 'vetoes' }).catch(absent)) : null;
+    if (vetoes !== null && vetoes[0].length > 0) {
+      throw new Refusal('A prover has vetoed a proof of this rollup. A deposit could not be withdrawn until the veto '
+        + 'ends, which can take weeks.');
+    }
+  }
+
+  /** The holders of ETH that block 0 gave away could withdraw a deposit. */
   async checkBacked(): Promise<void> {
-    if ([31_337, 1_337].includes(this.network.l1ChainId)) {
+    if (!this.isOnPublicL1) {
       return;
     }
     const unbacked = await this.l1.ask((client) =>

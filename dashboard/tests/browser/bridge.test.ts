@@ -41,7 +41,7 @@ test('tokens are not sent to an address that is reserved for the chain', async (
   assert.match(await refusal().innerText(), /^Nothing was sent\. The receiver is reserved/);
 });
 
-test('on a public L1, ETH is not sent into a rollup whose block 0 has unbacked ETH', async () => {
+test('on a public L1, ETH is not sent into a rollup that has unbacked ETH or a veto', async () => {
   const network = { ...desk.api.scenario.network(), l1ChainId: 11_155_111 };
   await page.route('**/api/v1/network', (route) => route.fulfill({ json: network }));
   await page.route('**/api/v1/overview', async (route) =>
@@ -54,6 +54,12 @@ test('on a public L1, ETH is not sent into a rollup whose block 0 has unbacked E
   assert.equal(chains.sent.length, 0);
 
   chains.unbacked = 0n;
+  chains.vetoes = [token.onL1];
+  await deposit('2');
+  await refusal().getByText('A prover has vetoed a proof').waitFor();
+  assert.equal(chains.sent.length, 0);
+
+  chains.vetoes = [];
   await deposit('2');
   await page.locator('.transfer[data-stage=sent]').waitFor();
 });

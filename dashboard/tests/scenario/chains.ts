@@ -1,7 +1,7 @@
 import type { BrowserContext } from 'playwright-core';
 import {
-  decodeFunctionData, encodeAbiParameters, encodeEventTopics, erc20Abi, keccak256, pad, parseAbiParameters, toHex,
-  zeroHash, type Address, type Hex,
+  decodeFunctionData, encodeAbiParameters, encodeEventTopics, encodeFunctionResult, erc20Abi, keccak256, pad,
+  parseAbiParameters, toHex, zeroHash, type Address, type Hex,
 } from 'viem';
 import type { Network } from '../../src/api/types.js';
 import { rollupAbi, tokenBridgeAbi } from '../../src/chain/abi.js';
@@ -35,6 +35,7 @@ export class Chains {
 
   /** Wei that block 0 has given away. */
   unbacked = 0n;
+  vetoes: Address[] = [];
 
   /** The wallet's account. Only the first one has ETH. */
   account = account;
@@ -118,6 +119,8 @@ export class Chains {
     switch (name) {
       case 'genesisTime': return word(Math.floor(Date.parse(this.network.timing.genesis) / 1000));
       case 'unbackedEther': return word(this.unbacked);
+      case 'vetoes':
+        return encodeFunctionResult({ abi: rollupAbi, functionName: name, result: [this.vetoes, [], []] });
       case 'portal': return pad(portal);
       case 'ended': return pad('0x00', { size: 64 });
       case 'remoteToken': return pad(token.onL1);
