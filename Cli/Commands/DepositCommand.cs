@@ -106,9 +106,10 @@ internal static class DepositCommand
         BridgeSession session, L2Message message, TimeSpan followFor, CancellationToken cancellationToken)
     {
         if (!session.SkipsChecks && !message.Value.IsZero
-            && await session.Rollup.CheckBackedAsync(cancellationToken).ConfigureAwait(false) is { } unbacked)
+            && (await session.Rollup.CheckBackedAsync(cancellationToken).ConfigureAwait(false)
+                ?? await session.Rollup.CheckUnvetoedAsync(cancellationToken).ConfigureAwait(false)) is { } risk)
         {
-            return unbacked.Report(session.Terminal);
+            return risk.Report(session.Terminal);
         }
 
         if (session is { Gateway: { } l2, SkipsChecks: false } && !message.Value.IsZero

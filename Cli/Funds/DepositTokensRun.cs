@@ -88,6 +88,9 @@ internal sealed class DepositTokensRun(BridgeSession session, Address portal, bo
         const string Remedy = "no tokens have moved";
         TokenChecks checks = new(session, _guide.Bridge, pair, units);
         if ((await session.Rollup.CheckRunsAsync(cancellationToken).ConfigureAwait(false)
+            ?? (session.SkipsChecks
+                ? null
+                : await session.Rollup.CheckUnvetoedAsync(cancellationToken).ConfigureAwait(false))
             ?? await checks.CheckDepositAsync(to, cancellationToken).ConfigureAwait(false)
             ?? await PrepareAsync(pair, cancellationToken).ConfigureAwait(false)) is { } unready)
         {

@@ -7,6 +7,7 @@ using Cloud.Execution.Processing;
 using Cloud.L1.Contracts;
 using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Primitives;
+using Cloud.Settlement.Proving;
 using Cloud.Settlement.Rollups;
 using Cloud.Silo.Rollups;
 
@@ -81,6 +82,22 @@ internal sealed record RollupOnL1(Chain L1, ulong L1ChainId, Address Address, De
             : new Refusal(
                 "the chain has ended on L1",
                 $"nothing was sent; get the account's funds with {CommandLine.Launcher.Cli} claim");
+
+    /// <summary>Refuses a deposit on a public L1 while a veto stands: what it buys can be taken back.</summary>
+    public async Task<Refusal?> CheckUnvetoedAsync(CancellationToken cancellationToken)
+    {
+        if (RollupPlan.IsDevelopmentChain(L1ChainId) || !Deployed.Rules.HasVetoes)
+        {
+            return null;
+        }
+
+        ProofReader proofs = new(L1.Client, Address);
+        return await L1.AskAsync(proofs.ReadVetoesAsync(cancellationToken)).ConfigureAwait(false) is []
+            ? null
+            : new Refusal(
+                "a prover has vetoed a proof of this rollup, so the deposit could not be withdrawn for weeks",
+                $"nothing was sent; wait until the veto has ended, {BridgeSession.OrSkip}");
+    }
 
     /// <summary>Refuses where the holders of block 0's ETH could withdraw what is deposited on a public L1.</summary>
     /// <remarks>L1 keeps no record of what was donated to back it.</remarks>

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Cloud.Cli.Funds;
 using Cloud.Deployment.Governance;
 using Cloud.Deployment.Validators;
 using Cloud.L1.Contracts;
@@ -55,6 +56,22 @@ public sealed class RemedyCommandTests(Anvil anvil) : IClassFixture<Anvil>
             ($"{Other}", 0, false, null),
             ($"{shown.GetProperty("provers")[0]}", shown.GetProperty("vetoes").GetArrayLength(),
                 shown.GetProperty("councilMayAct").GetBoolean(), shown.GetProperty("pausedUntil").GetString()));
+    }
+
+    [Fact]
+    public async Task On_a_public_L1_a_deposit_is_refused_while_a_veto_stands()
+    {
+        await StartAsync(council: default);
+        Assert.True((await RollupOnL1.FindAsync(Chain.L1(anvil.Rpc), _rollup.Address, null, Cancel))
+            .TryGet(out RollupOnL1? local, out _));
+        RollupOnL1 onPublic = local with { L1ChainId = 1 };
+        await _rollup.ProposeInAsync(0);
+        await _rollup.SendAsync(_rollup.SubmitProof(1, _rollup.Tip, null, await _rollup.ProofAsync(1)));
+        Assert.Null(await onPublic.CheckUnvetoedAsync(Cancel));
+
+        await _rollup.SendAsync(ProofCalls.Veto(1), key: await _governing.FundAsync(_rollup.ProverKeys[2]));
+        Assert.Contains("has vetoed", $"{await onPublic.CheckUnvetoedAsync(Cancel)}", StringComparison.Ordinal);
+        Assert.Null(await local.CheckUnvetoedAsync(Cancel));
     }
 
     [Fact]
