@@ -116,7 +116,7 @@ show_slowest() {
     | LC_ALL=C awk 'NR <= 20 { time = $1; $1 = ""; printf "%6.1f s%s\n", time, $0 }'
 }
 
-# name_failures: each failed job, with the names of its failed .NET tests, for a reader who sees only the last lines.
+# name_failures: each failed job, with its failed .NET tests and their messages, for a reader of only the last lines.
 name_failures() {
   local file name failed
   for file in "$results"/*.counts; do
@@ -124,8 +124,7 @@ name_failures() {
     read -r _ failed _ <"$file"
     [ "$failed" != 0 ] || continue
     echo "== $failed failed in $name; see ${results#"$root"/}/$name.log"
-    grep -so '<test [^>]*result="Fail"[^>]*' "$results/$name.xml" | head -n 20 \
-      | sed -n 's/.* type="Cloud\.\([^"]*\)" method="\([^"]*\)".*/   \1.\2/p' || true
+    grep -s -m 10 -A 4 '\[FAIL\]$' "$results/$name.log" | cut -c -300 || true
   done
 }
 

@@ -55,6 +55,9 @@ internal static class ArchiveCheck
             }
 
             string name = $"probes/{Guid.NewGuid():N}";
+
+            // A short write comes first: a server that refuses a long one may hang up before its answer is read.
+            await store.WriteAsync(name, [0], token).ConfigureAwait(false);
             await store.WriteAsync(name, new byte[Kzg.BlobLength], token).ConfigureAwait(false);
             string? first = (await store.ReadVersionAsync(name, Kzg.BlobLength, token).ConfigureAwait(false))?.Version;
             bool isConditional = first is not null

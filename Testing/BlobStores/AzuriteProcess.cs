@@ -15,7 +15,9 @@ public sealed class AzuriteProcess : IAsyncDisposable
 
     private const string Blobs = "blob";
     private const string Started = "successfully ";
-    private static readonly TimeSpan StartLimit = TimeSpan.FromSeconds(60);
+
+    // Its start takes seconds of CPU, and whole-system tests can leave it a tenth of a core.
+    private static readonly TimeSpan StartLimit = TimeSpan.FromMinutes(5);
 
     private readonly Process _process;
 

@@ -78,7 +78,7 @@ public sealed class ArchiveTests(ArchiveServers servers) : IClassFixture<Archive
         ArchiveStore store = await servers.OpenAsync(kind, denied);
         StorageException refusal = await Assert.ThrowsAsync<StorageException>(
             () => ArchiveCheck.RunAsync(store, _folder, AnvilProcess.ChainId, Token));
-        Assert.Contains("denies access", refusal.Rule, StringComparison.Ordinal);
+        Assert.True(refusal.Rule.Contains("denies access", StringComparison.Ordinal), $"{refusal}");
         Assert.DoesNotContain("sig=", refusal.Message, StringComparison.Ordinal);
     }
 
