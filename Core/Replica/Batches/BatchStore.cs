@@ -162,9 +162,20 @@ public sealed class BatchStore(BatchRules rules, ConsensusTimetable timetable) :
         }
     }
 
-    /// <summary>Whether its producer's share of the memory has room for a new batch or list; null if it has.</summary>
+    /// <summary>Whether its producer's share of the memory has room for a new batch; null if it has.</summary>
+    /// <remarks>
+    /// Batches expire by the chain's time, which stands still without them. So a producer always has room for one.
+    /// </remarks>
     internal BatchRefusal? CheckMemory(Batch batch)
     {
+        lock (_gate)
+        {
+            if (_charged.GetValueOrDefault(batch.Header.Producer)?.Exists(static entry => !entry.WasOrdered) != true)
+            {
+                return null;
+            }
+        }
+
         using MemoryShare trial = Memory.OpenFor($"{batch.Header.Producer}");
         return trial.TryResize(MemoryOf(batch))
             ? null

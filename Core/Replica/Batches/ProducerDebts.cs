@@ -13,6 +13,9 @@ internal sealed class ProducerDebts(BatchRules rules)
 {
     // In bytes, and above zero.
     private readonly Dictionary<Address, double> _debts = [];
+
+    // The batch that each of those producers was last charged for. It offers that one again until it has a quorum.
+    private readonly Dictionary<Address, Hash256> _newest = [];
     private DateTimeOffset _repaidAt;
 
     /// <summary>A whole budget can be bundled again after a proposer has ordered it and executed nothing.</summary>
@@ -23,6 +26,11 @@ internal sealed class ProducerDebts(BatchRules rules)
     {
         Repay(rules.ProducerBudget * Math.Max(0, (now - _repaidAt) / rules.Lifetime));
         _repaidAt = now;
+        if (_newest.GetValueOrDefault(batch.Producer) == batch.Hash)
+        {
+            return null;
+        }
+
         double debt = _debts.GetValueOrDefault(batch.Producer);
         if (debt + batch.Length > Limit)
         {
@@ -30,7 +38,7 @@ internal sealed class ProducerDebts(BatchRules rules)
                 BatchFault.ProducerBudgetExceeded, $"{(long)debt} of {Limit} bytes were stored and got into no block");
         }
 
-        _debts[batch.Producer] = debt + batch.Length;
+        (_debts[batch.Producer], _newest[batch.Producer]) = (debt + batch.Length, batch.Hash);
         return null;
     }
 
@@ -42,6 +50,7 @@ internal sealed class ProducerDebts(BatchRules rules)
             if ((_debts[producer] -= bytes) <= 0)
             {
                 _debts.Remove(producer);
+                _newest.Remove(producer);
             }
         }
     }

@@ -52,16 +52,19 @@ internal sealed class StoredBatches(
         : lists.OpenSlots is [var oldest, ..] ? timetable.Deadlines(oldest).Orphaned.AddTicks(1)
         : null;
 
-    /// <summary>Keeps a batch within its producer's budget, in one turn so that two cannot pass it together.</summary>
-    internal BatchRefusal? Admit(Batch batch, DateTimeOffset now)
+    /// <summary>Checks a batch or list against its producer's budgets, and adds a new batch to its debt.</summary>
+    internal BatchRefusal? Charge(Batch batch, DateTimeOffset now)
     {
         BatchHeader header = batch.Header;
-        BatchRefusal? refusal = order.CheckLoad(header) ?? store.CheckBudget(header, store.WasOrdered);
-        if (refusal is null && store.Find(header.Hash).Batch is null)
-        {
-            refusal = store.CheckMemory(batch) ?? (header.Listing is null ? _debts.Charge(header, now) : null);
-        }
+        bool isCharged = header.Listing is null && store.Find(header.Hash).Batch is null;
+        return order.CheckLoad(header) ?? store.CheckBudget(header, store.WasOrdered)
+            ?? (isCharged ? store.CheckMemory(batch) ?? _debts.Charge(header, now) : null);
+    }
 
+    /// <summary>Keeps a batch within its producer's budgets, in one turn so that two cannot pass together.</summary>
+    internal BatchRefusal? Admit(Batch batch, DateTimeOffset now)
+    {
+        BatchRefusal? refusal = Charge(batch, now);
         if (refusal is null)
         {
             Keep(batch, now);

@@ -26,22 +26,26 @@ public sealed partial class ReplicaNode
     /// <returns>Null when it is durable.</returns>
     public async Task<BatchRefusal?> StoreBatchAsync(Batch batch)
     {
-        if (batch.Header.Listing is null
-            && await _work.RunAsync(() => Task.FromResult(CheckFunds(batch))) is { } unfunded)
+        if (batch.Header.Listing is not null)
         {
-            return unfunded;
+            return await AskAsync(_storedBatches!.Admit);
         }
 
-        BatchRefusal? refusal = await _turns.AskAsync(
-            now => _storedBatches!.Admit(batch, now),
-            static () => new BatchRefusal(BatchFault.NotReady, nameof(ReplicaOptions.MaxInbox)));
-        if (refusal is null && batch.Header.Listing is null)
+        // The debt comes first, so that it also bounds how many senders a producer can have recovered.
+        BatchRefusal? refusal = await AskAsync(_storedBatches!.Charge)
+            ?? await _work.RunAsync(() => Task.FromResult(CheckFunds(batch)))
+            ?? await AskAsync(_storedBatches.Admit);
+        if (refusal is null)
         {
             // If its producer dies before it has a certificate, the transactions are here to be bundled again.
             _work.Post(() => _ingress.SubmitMissing(batch));
         }
 
         return refusal;
+
+        Task<BatchRefusal?> AskAsync(Func<Batch, DateTimeOffset, BatchRefusal?> step) => _turns.AskAsync(
+            now => step(batch, now),
+            static () => new BatchRefusal(BatchFault.NotReady, nameof(ReplicaOptions.MaxInbox)));
     }
 
     /// <summary>Checks that the senders of a batch can pay, in the newest state here.</summary>

@@ -66,6 +66,18 @@ public sealed class BatchStoreTests
     }
 
     [Fact]
+    public void A_producer_whose_batches_are_all_ordered_gets_one_more_also_without_memory()
+    {
+        BatchStore store = new(_batches.Rules, _batches.Timetable) { Memory = new MemoryShare(0) };
+        (Batch first, Batch second) = (_batches.Make(), _batches.Make(round: 1));
+        Assert.Null(store.CheckMemory(first));
+        store.Add(first);
+        Assert.Equal(BatchFault.ProducerBudgetExceeded, store.CheckMemory(second)?.Fault);
+        store.Release(first.Header.Hash, wasOrdered: true);
+        Assert.Null(store.CheckMemory(second));
+    }
+
+    [Fact]
     public void Older_rounds_come_first_whenever_they_arrive_and_each_producer_is_first_as_often()
     {
         Batch[] all = [.. Enumerable.Range(0, 400).Reverse().Select(i => Certified(_batches.Make([BitConverter.GetBytes(i), BitConverter.GetBytes(-1 - i)], (uint)(i / 4), _batches.Members[i % 4])))];

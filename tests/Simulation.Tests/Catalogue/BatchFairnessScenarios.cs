@@ -72,6 +72,23 @@ public sealed class BatchFairnessScenarios
         });
 
     [Fact]
+    public void Each_unfunded_batch_adds_to_its_producers_debt_once() => Run(
+        Tight,
+        async p =>
+        {
+            ForgedBatches forged = new(p, p.Validators[0]);
+            List<BatchFault?> faults = [];
+            for (ulong nonce = 0; nonce < 3; nonce++)
+            {
+                Batch batch = forged.Make([.. Enumerable.Repeat(Transfer(p, p.Setup.Users, nonce), 10)]);
+                faults.Add((await p.Ask(p.Replica(0).StoreBatchAsync(batch)))?.Fault);
+                Assert.Equal(faults[^1], (await p.Ask(p.Replica(0).StoreBatchAsync(batch)))?.Fault);
+            }
+
+            Assert.Equal([BatchFault.Unfunded, BatchFault.Unfunded, BatchFault.ProducerBudgetExceeded], faults);
+        });
+
+    [Fact]
     public void A_sender_that_spends_its_funds_after_the_bundling_does_not_hold_up_its_producer() => Run(
         Plain,
         async p =>
