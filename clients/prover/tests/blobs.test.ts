@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { mkdtempDisposableSync, readFileSync } from 'node:fs';
+import { mkdtempDisposableSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
@@ -69,6 +69,14 @@ test('the prover keeps each blob in the layout of a store, and needs no other so
   await read(hash);
   assert.deepEqual(readFileSync(join(kept, hash.slice(4, 6), hash.slice(2))), blob);
   assert.deepEqual(await open([]).ofMend({ origin: proposed(checkpoints[0]!).origin, own: hash, ahead: '0x' }), [blob]);
+});
+
+test('a blob that cannot be kept is read all the same', async (t) => {
+  const { files, read, kept } = await openArchive(t);
+  const { blob, hash, path } = sample(1);
+  files.set(path, blob);
+  writeFileSync(join(kept, hash.slice(4, 6)), 'a file in the place of the folder');
+  assert.deepEqual(await read(hash), [blob]);
 });
 
 test('a gateway supplies the blobs that L1 has pruned, however its URL is written', async (t) => {

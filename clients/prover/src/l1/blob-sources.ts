@@ -2,7 +2,9 @@ import { existsSync } from 'node:fs';
 import { mkdir, readFile, rename, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { fromHex, type Hex } from '../base/bytes.js';
+import { describe } from '../base/errors.js';
 import { Refused, Server } from '../base/http.js';
+import { warn } from '../base/log.js';
 import type { L1Block } from './endpoints.js';
 
 /** A place that may have a blob. It is not trusted. */
@@ -79,9 +81,14 @@ export function keptIn(folder: string): KeptBlobs {
     candidates: async (hash) => existsSync(fileOf(hash)) ? [await readFile(fileOf(hash))] : [],
     async keep(hash, blob) {
       const file = fileOf(hash);
-      await mkdir(dirname(file), { recursive: true });
-      await writeFile(`${file}.draft`, blob, { flush: true });
-      await rename(`${file}.draft`, file);
+      try {
+        await mkdir(dirname(file), { recursive: true });
+        await writeFile(`${file}.draft`, blob, { flush: true });
+        await rename(`${file}.draft`, file);
+      } catch (error) {
+        // A verdict or a veto must not wait for the copy.
+        warn(`the blob ${hash} is not kept for claims: ${describe(error)}. Give ${folder} room and the right to write`);
+      }
     },
   };
 }
