@@ -66,6 +66,16 @@ internal sealed class IncidentStore
         archive.Put(RecordKey.Of(StatusArchive.SpentIds, (ulong)microseconds), []);
     }
 
+    /// <summary>Whether an archive has an exported record, and its index has it too.</summary>
+    public static bool Has(StatusArchive archive, byte[] key, byte[] value) => key switch
+    {
+        [StatusArchive.Broken, ..] when StatusJson.Read<BrokenPromiseDocument>(value) is var broken =>
+            ReadBroken(archive.Find(KeyOfBroken(broken.Transaction))).Any(listed => listed.Id == broken.Id),
+        [StatusArchive.Evidence, ..] =>
+            archive.Find(KeyOfEvidence(StatusJson.Read<EvidenceDocument>(value).Id)) is not null,
+        _ => archive.Find(key) is not null,
+    };
+
     /// <summary>Reorganisations before the one with an id; all for null.</summary>
     public IEnumerable<ReorgDocument> Reorgs(string? before) =>
         Read<ReorgDocument>(StatusArchive.Reorgs, BoundOf(before, 'r'));

@@ -72,7 +72,7 @@ public sealed record StatusFolder(string Path)
         try
         {
             List<(byte[] Key, byte[] Value)> found = RecordFields.Decode(records, ReadRecords);
-            if (isNew || found.Exists(record => archive.Find(record.Key) is null))
+            if (isNew || !found.TrueForAll(record => IncidentStore.Has(archive, record.Key, record.Value)))
             {
                 archive.Import(found);
                 IncidentStore.Reindex(archive, now);

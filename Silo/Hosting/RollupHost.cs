@@ -303,7 +303,6 @@ public sealed class RollupHost : IAsyncDisposable
         NodeSnapshots snapshots = new(silo, _archive?.Store, _peering.Clients, Deployment, L1Client, Clock);
         RollupNodeOptions options = NodeOptionsOf(silo, prover).WithPeers(_peering, Deployment.Genesis.Timing);
         ArchivedIncidents? incidents = FindIncidents(silo, role);
-        StatusFolder status = new(Path.Combine(folder, StatusFolder.Name));
         NodeRepair repair = _repair = new(folder, Clock, say);
         Own(repair.Dispose);
         Node = await repair.OpenAsync(async () =>
@@ -315,9 +314,9 @@ public sealed class RollupHost : IAsyncDisposable
                 await snapshots.InstallAsync(folder, repair.FormerReplicas, say, token).ConfigureAwait(false);
             }
 
-            // A gateway that has its folder starts without the archive.
-            if (incidents is not null && (role.Signs || !Directory.Exists(status.Path)))
+            if (incidents is not null)
             {
+                StatusFolder status = new(Path.Combine(folder, StatusFolder.Name));
                 await incidents.RecallAsync(status, Clock.GetUtcNow(), say, token).ConfigureAwait(false);
             }
 
@@ -346,18 +345,17 @@ public sealed class RollupHost : IAsyncDisposable
 
         if (incidents is not null)
         {
-            TimeSpan slot = Deployment.Genesis.Timing.Slot;
-            services.AddLoops(
-                all => [incidents.Loop(all.GetRequiredService<StatusBook>(), () => _archive!.IsAway, slot)]);
+            services.AddDuties(all => incidents.CopyFrom(all.GetRequiredService<StatusBook>()));
         }
     }
 
     /// <summary>Null also for a lone node without keys, which may be reading another operator's archive.</summary>
     private ArchivedIncidents? FindIncidents(SiloOptions silo, NodeRole role)
     {
-        string gateway = silo.IsClustered ? $"{silo.AdvertisedAddress}-{silo.SiloPort}" : "node";
+        string machine = silo.AdvertisedAddress is "" ? Environment.MachineName : silo.AdvertisedAddress;
+        string gateway = silo.IsClustered ? $"{machine}-{silo.SiloPort}" : "node";
         return _archive is { } archive && RoleChoice.ServesUsers(silo) && (role.Signs || silo.IsClustered)
-            ? new(archive.Store, $"{Lease.FolderOf(Deployment)}/incidents/of-{gateway}")
+            ? new(archive, $"{Lease.FolderOf(Deployment)}/incidents/of-{gateway}", Deployment.Genesis.Timing.Slot)
             : null;
     }
 

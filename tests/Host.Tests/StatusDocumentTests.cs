@@ -126,9 +126,8 @@ public sealed class StatusDocumentTests : IDisposable
         {
             await first.StartedAsync();
             listed = await ListBrokenAsync();
-            await HostApi.UntilAsync(() =>
-                Task.FromResult(Directory.GetFiles(archive, "of-node", SearchOption.AllDirectories).Length > 0));
-            first.KillNow();
+            first.Terminate();
+            Assert.Equal(0, (await first.EndedAsync()).ExitCode);
         }
 
         Directory.Delete(Path.Combine(_folder, "data", "status"), recursive: true);
