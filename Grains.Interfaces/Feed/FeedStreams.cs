@@ -23,7 +23,7 @@ public static class FeedStreams
     /// <summary>Chunk proposals.</summary>
     public const string Chunks = "chunks";
 
-    /// <summary>Messages of the agreement: skips on the stream, and what a slot's tally tells by direct call.</summary>
+    /// <summary>Messages of the agreement: skips, also on the stream, and what a slot's tally tells.</summary>
     public const string Votes = "votes";
 
     /// <summary>Frames of the protocol between installations. They go by direct call.</summary>

@@ -13,7 +13,7 @@ namespace Cloud.Silo.Transports;
 
 /// <summary>
 /// What a silo tells the others, without waiting for delivery: by direct call what users wait for, on streams what is
-/// announced and pulled anyway. Safe for several threads.
+/// announced and pulled anyway. Skips go both ways. Safe for several threads.
 /// </summary>
 internal sealed class FeedSender(
     GossipQueues queues,
@@ -34,12 +34,15 @@ internal sealed class FeedSender(
             _sequences[topic] = sequence = _sequences.GetValueOrDefault(topic) + 1;
         }
 
-        if (topic is not (FeedTopic.Chunks or FeedTopic.Votes))
+        if (topic != FeedTopic.Chunks)
         {
-            // A stream polls, and stands still for seconds when the silo dies that hosts its queue.
+            // A stream polls, and stands still for seconds when the silo dies that hosts its queue. After one lost
+            // event it delivers nothing until that has timed out, so it also holds back a skip's repetitions.
             queues.Send(topic, sequence, messages);
         }
-        else
+
+        // The stream also reaches a silo that no tally has named yet.
+        if (topic is FeedTopic.Chunks or FeedTopic.Votes)
         {
             FeedItem item = new(siloName, sequence, messages);
             StreamOf(GrainCalls.NameOf(topic)).OnNextAsync(item).Forget(duties);

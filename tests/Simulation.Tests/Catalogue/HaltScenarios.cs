@@ -96,6 +96,25 @@ public sealed class HaltScenarios
         One with { ContractVersion = version });
 
     [Fact]
+    public void A_proposer_is_silent_while_the_streams_stand_still() => PipelineTest.Run(
+        static async pipeline =>
+        {
+            await BeginAsync(pipeline);
+            pipeline.EndL1Faults();
+            Address silent = pipeline.ProposerOf(Slot + 1);
+            pipeline.RefuseToSign = (key, _) => key == silent;
+            pipeline.Lose = static message => message.Interface == "IStreamConsumer";
+
+            // The next proposer needs a quorum's skips, which come from other silos.
+            await pipeline.Until(
+                () => pipeline.Replica(0).View.Views.NewestCommit?.View.Slot > Slot + 1,
+                pipeline.Timetable.FrameStart(Slot + 6) - pipeline.Now,
+                "a final proposal after the silent slot");
+            await pipeline.SettleAsync();
+        },
+        Setup.On(SimulatedTransport.Clustered));
+
+    [Fact]
     public void A_key_is_restored_between_two_lock_votes_and_no_member_is_spare() => PipelineTest.Run(
         static async pipeline =>
         {
