@@ -259,7 +259,7 @@ internal sealed class SlotDocuments(
                     CheckpointState.Publishing,
 
                 // A locked checkpoint does not need its window.
-                _ when node.Options.Chain.Late is not null && view.Locks.Any(held => held.Checkpoint.Hash == hash) =>
+                _ when node.Options.Chain.Late.IsPossible && view.Locks.Any(held => held.Checkpoint.Hash == hash) =>
                     CheckpointState.Publishing,
                 _ => CheckpointState.Expired,
             };
@@ -321,7 +321,7 @@ internal sealed class SlotDocuments(
             record.ProvenAt,
             record.ProvenIn,
             record.Skipped,
-            record.Lock is not null && node.Options.Chain.Late is { } late
+            record.Lock is not null && node.Options.Chain.Late is { IsPossible: true } late
                 ? node.Timetable.Consensus.SlotStart(late.FirstClosed(record.Slot))
                 : node.Timetable.Deadlines(record.Slot).PublishBy);
     }

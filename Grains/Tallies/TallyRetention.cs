@@ -26,7 +26,7 @@ internal static class TallyRetention
     {
         ConsensusTimetable timetable = rollup.Timetable.Consensus;
         return now < timetable.InclusionEnd(slot)
-            || (services.GetService<LocalReplica>()?.Node is { Options.Chain.Late: { } late } replica
+            || (services.GetService<LocalReplica>()?.Node is { Options.Chain.Late: { IsPossible: true } late } replica
                 && !(needlessThrough(replica.View) >= slot)
 
                 // L1's clock decides about the expiry, and may be behind this one.

@@ -143,8 +143,8 @@ public sealed class RollupNode : IAsyncDisposable
                 {
                     Late = deployment.Rules.TakesLocks
                         ? new LateInclusion(genesis.Committee.SlotsPerEpoch, deployment.ProofWindow)
-                        : null,
-                    MendsData = deployment.Rules.MendsData,
+                        : LateInclusion.None,
+                    AwaitsParent = !deployment.Rules.MendsData,
                 },
             },
             new()

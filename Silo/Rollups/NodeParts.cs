@@ -55,7 +55,6 @@ internal sealed class NodeParts : IAsyncDisposable
         Settings = new RollupSettings(genesis.Context, timetable, genesis.Committee, batches: genesis.Batches)
         {
             LocksNameBlobs = deployment.Rules.LocksNameBlobs,
-            JudgesSkips = deployment.Rules.JudgesSkips,
         };
         Clock = new RollupClock(
             (ulong)genesis.Timing.Genesis.ToUnixTimeSeconds(),

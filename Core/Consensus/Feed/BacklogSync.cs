@@ -38,7 +38,7 @@ internal sealed class BacklogSync(
     {
         while (true)
         {
-            if (replica.Node.Options.Chain.Late is { } late && replica.Node.View.L1Head is not null
+            if (replica.Node.Options.Chain.Late is { IsPossible: true } late && replica.Node.View.L1Head is not null
                 && await replica.Node.FindLockCoverageAsync() is { } coverage)
             {
                 await FetchAsync(coverage, late);

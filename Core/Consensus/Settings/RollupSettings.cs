@@ -53,11 +53,8 @@ public sealed class RollupSettings
     /// <summary>Checks batches and their certificates; null where the rollup has none.</summary>
     public BatchValidator? Batches { get; }
 
-    /// <summary>Whether lock votes name the checkpoint's blobs: from contract version 3.</summary>
+    /// <summary>Whether lock votes name the checkpoint's blobs, so that a chunk needs no proposer's seal.</summary>
     public bool LocksNameBlobs { get; init; }
-
-    /// <summary>Whether a commit and a skip of one view cost stake, so that nodes look for them.</summary>
-    internal bool JudgesSkips { get; init; }
 
     /// <summary>The time between two flashblocks that members attest. Each round writes their ledgers.</summary>
     internal TimeSpan AttestationInterval =>

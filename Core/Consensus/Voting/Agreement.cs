@@ -94,7 +94,7 @@ internal sealed partial class Agreement(
         bool isSyncing = !replica.Node.Synced.IsCompleted;
         ulong? built = pulse.Built;
 
-        // Only contract version 3 takes a checkpoint without any signature of its proposer.
+        // With a lock that names the blobs, L1 takes a checkpoint without any signature of its proposer.
         ChainStanding chain = await replica.Node.FindStandingAsync(rollup.LocksNameBlobs);
         DateTimeOffset time = scope.Now;
         ulong building = Timetable.BuildingSlotAt(time + ConsensusTimetable.ClockTolerance) ?? 0;
@@ -105,8 +105,9 @@ internal sealed partial class Agreement(
             Chain = chain,
             Building = building,
             WindowsOpenFrom = begunOnL1 - Math.Min(begunOnL1, window),
-            ExpiredBefore = replica.Node.Options.Chain.Late?.FirstOpen(building)
-                ?? building - Math.Min(building, window + ConsensusTimetable.LateSlots),
+            ExpiredBefore = replica.Node.Options.Chain.Late is { IsPossible: true } late
+                ? late.FirstOpen(building)
+                : building - Math.Min(building, window + ConsensusTimetable.LateSlots),
             ListensSince = pulse.Now?.ListensSince ?? building,
             FirstAfterStart = Situation.FindFirstAfterStart(pulse.Now, building),
             IsSyncing = isSyncing,

@@ -35,7 +35,7 @@ internal sealed partial class VotingInbox(
     private readonly HashSet<Skip> _skipsKnown = [];
     private readonly List<(Address Member, Skip Signed)> _standIns = [];
     private readonly HashSet<(ViewId View, bool IsCommit)> _checking = [];
-    private readonly SkipWatch? _watch = rollup.JudgesSkips ? new SkipWatch(replica, committees) : null;
+    private readonly SkipWatch _watch = new(replica, committees);
 
     internal SkipBook Skips { get; private set; } = SkipBook.Empty;
 
@@ -67,7 +67,7 @@ internal sealed partial class VotingInbox(
     {
         Offers = Offers.RemoveAll(offer => offer.View.Slot < overdueBefore || chain.Views.Newest?.View >= offer.View);
         Skips = Skips.From(chain.NeededFrom);
-        _watch?.Forget(chain.NeededFrom);
+        _watch.Forget(chain.NeededFrom);
         _standIns.RemoveAll(one => !Skips.Has(one.Member, one.Signed.Range));
     }
 
@@ -117,7 +117,7 @@ internal sealed partial class VotingInbox(
 
             await replica.Node.AgreedAsync(certificate);
             pulse.Wake();
-            await (_watch?.TakeAsync(certificate, committee) ?? Task.CompletedTask);
+            await _watch.TakeAsync(certificate, committee);
         }
         finally
         {
@@ -149,7 +149,7 @@ internal sealed partial class VotingInbox(
         }
 
         pulse.Wake();
-        await (_watch?.TakeAsync(signer, skip) ?? Task.CompletedTask);
+        await _watch.TakeAsync(signer, skip);
     }
 
     [LoggerMessage(1, LogLevel.Warning, "Rejected a certificate of a view in slot {Slot}: {Reason}")]

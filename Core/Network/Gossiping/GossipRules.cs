@@ -60,7 +60,7 @@ internal sealed class GossipRules(
         }
 
         ReplicaView view = replica.Node.View;
-        ulong expired = replica.Node.Options.Chain.Late?.FirstOpen(Timetable.BuildingSlotAt(now) ?? 0) ?? 0;
+        ulong expired = replica.Node.Options.Chain.Late.FirstOpen(Timetable.BuildingSlotAt(now) ?? 0);
         return now <= Timetable.AttestationDeadline(key.Slot + 1)
             || (key.Slot >= view.NeededFrom && key.Topic switch
             {

@@ -17,14 +17,14 @@ public sealed record ChainOptions
     /// <summary>L1 blocks on top of that with a checkpoint after which its chunks are settled, so that they leave memory; null for only where they are final.</summary>
     public ulong? SettleDepth { get; init; }
 
-    /// <summary>Until when L1 takes a locked checkpoint after its window; null on contract version 1.</summary>
-    public LateInclusion? Late { get; init; }
+    /// <summary>Until when L1 takes a locked checkpoint after its window.</summary>
+    public LateInclusion Late { get; init; } = LateInclusion.None;
 
     /// <summary>Slots that the chain may be ahead of L1 on locked checkpoints; 0 where it may not.</summary>
     public ulong BacklogSlots { get; init; }
 
-    /// <summary>Whether L1 takes a checkpoint's data again at any depth, so that no child buries a wrong body.</summary>
-    public bool MendsData { get; init; }
+    /// <summary>Whether a sign-off waits for its parent on L1, since a child could bury a wrong body.</summary>
+    public bool AwaitsParent { get; init; }
 
     /// <summary>L1 blocks that are remembered; a deeper reorganisation means to start again from L1.</summary>
     public int MaxL1Blocks { get; init; } = 1024;

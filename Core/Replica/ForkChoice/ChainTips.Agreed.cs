@@ -33,14 +33,17 @@ public sealed partial class ChainTips
     internal bool IsReplayingKept { get; set; }
 
     /// <summary>The newest block that is final, locked or on L1. Where L1 takes nothing late, only L1 counts.</summary>
-    internal BlockId Committed => _options.Late is null ? Tips.Checkpointed
+    internal BlockId Committed => !PostsLate ? Tips.Checkpointed
         : Final is { } commits && FindHeader(commits.Proposal.Head) is { } final
             && LastBlockOf(final) > Tips.Locked.Number
             ? new BlockId(LastBlockOf(final), final.BlockHash)
             : Tips.Locked;
 
     /// <summary>Whether L1 takes a checkpoint after its window. Without that a commit promises nothing.</summary>
-    internal bool PostsLate => _options.Late is not null;
+    internal bool PostsLate => _options.Late.IsPossible;
+
+    /// <summary>The locks that decide the chain, oldest first. A lock binds only if L1 takes it late.</summary>
+    private IEnumerable<LockCertificate> BindingLocks => PostsLate ? _locks.Values : [];
 
     /// <summary>The newest commit certificate whose chunks are all in the chain.</summary>
     internal ViewCertificate? Final => Views.All.LastOrDefault(
@@ -102,9 +105,8 @@ public sealed partial class ChainTips
         ImmutableArray<ChainChunk> above = Uncertified;
         ImmutableArray<ChainChunk> chunks =
             above is [{ Index: > 0 and var index }, ..] ? ChunksAbove(_topNumber - index) : above;
-        Landmark anchor = _locks.Values.Select(static held => held.Checkpoint).LastOrDefault(
-            header => _options.Late is not null && header.Slot >= L1Tip.NextSlot && !IsRuledOut(header.Hash))
-            is { } locked
+        Landmark anchor = BindingLocks.Select(static held => held.Checkpoint).LastOrDefault(
+            header => header.Slot >= L1Tip.NextSlot && !IsRuledOut(header.Hash)) is { } locked
             ? Landmark.Of(locked)
             : L1Tip;
         Proposal? newest = Views.Newest?.Proposal is { } known && known.View.Slot >= anchor.NextSlot ? known : null;
@@ -141,7 +143,7 @@ public sealed partial class ChainTips
             Unposted = head == _ground.Hash || IsWhollyRuledOut(head) || IsBehindL1
                 ? null
                 : FindFirstAbove(_ground, head)?.Slot ?? _ground.NextSlot,
-            LapsedBefore = IsBehindL1 ? 0 : _options.Late is null ? LandsFrom : _settledL1.Newest?.LandsFrom ?? 0,
+            LapsedBefore = IsBehindL1 ? 0 : PostsLate ? _settledL1.Newest?.LandsFrom ?? 0 : LandsFrom,
             HasWrongBody = _landed.All is [.., { Skipped: SkipReason.UnreadableData }],
             LandsFrom = LandsFrom,
             NeededFrom = NeededFrom,
@@ -242,8 +244,7 @@ public sealed partial class ChainTips
         Proposal? newest = Views.Newest?.Proposal;
         Dictionary<Hash256, CheckpointHeader> children = Lineage(newest?.Head ?? default)
             .TakeWhile(header => header.Slot >= _top.NextSlot).ToDictionary(static header => header.Parent);
-        foreach (LockCertificate held in _locks.Values.Where(
-            held => _options.Late is not null && !IsLost(held.Checkpoint)))
+        foreach (LockCertificate held in BindingLocks.Where(held => !IsLost(held.Checkpoint)))
         {
             children[held.Checkpoint.Parent] = held.Checkpoint;
         }
@@ -271,8 +272,7 @@ public sealed partial class ChainTips
                 step.Parent.Children.Insert(0, step);
             }
 
-            LockCertificate? own = _options.Late is not null && FindLock(header.Slot) is { } held
-                && held.Checkpoint == header
+            LockCertificate? own = PostsLate && FindLock(header.Slot) is { } held && held.Checkpoint == header
                 ? held
                 : null;
             _heldBy = own is null ? null : new BreakReason.LockedOtherwise(own);

@@ -38,7 +38,7 @@ public sealed partial class ChainTips
     private LandedCheckpoint? SoundTip => _landed.All.LastOrDefault(static landed => landed.Skipped is null);
 
     /// <summary>The first slot whose checkpoint L1 can still take, with a lock if its contract takes those.</summary>
-    private ulong PostableFrom => _options.Late is null ? LandsFrom : _lockedFrom;
+    private ulong PostableFrom => PostsLate ? _lockedFrom : LandsFrom;
 
     /// <summary>Whether L1 can never take a checkpoint, or has gone beyond it. False where that is not known.</summary>
     internal bool IsRuledOut(Hash256 checkpoint)
@@ -84,7 +84,7 @@ public sealed partial class ChainTips
     /// <summary>The slots between a checkpoint and its parent; null if the parent is not known.</summary>
     internal SkippedSlots? FindPassed(ulong slot, Hash256 parent) =>
         (parent == _settled.CheckpointHash ? SettledTip.NextSlot : FindHeader(parent)?.Slot + 1) is { } from
-            ? new SkippedSlots(from, slot, _options.Late is null ? new LapsedSlots(0, slot) : LapsedBefore(slot))
+            ? new SkippedSlots(from, slot, PostsLate ? LapsedBefore(slot) : new LapsedSlots(0, slot))
             : null;
 
     /// <summary>On an unknown parent, a checkpoint may pass any slot.</summary>
@@ -95,7 +95,7 @@ public sealed partial class ChainTips
     private SkippedSlots PassedBy(CheckpointHeader header)
     {
         ulong voted = Views.All.FirstOrDefault(known => known.Proposal.Checkpoints.Contains(header))?.View.Slot ?? 0;
-        ulong expired = Math.Min(_lockedFrom, _options.Late?.FirstOpen(Math.Max(voted, header.Slot) + 1) ?? 0);
+        ulong expired = Math.Min(_lockedFrom, _options.Late.FirstOpen(Math.Max(voted, header.Slot) + 1));
         return FindPassed(header.Slot, header.Parent) is not { } passed ? new SkippedSlots(0, header.Slot, default)
             : passed.From < expired && _settledL1.Newest?.LockedFrom < expired ? passed with { Lapsed = default }
             : passed;
@@ -116,7 +116,7 @@ public sealed partial class ChainTips
 
     /// <summary>The slot of a checkpoint's parent if L1 lacks that one, and replaces a body only at its tip.</summary>
     private ulong? FindUnpostedParent(CheckpointHeader header) =>
-        _options is { BacklogSlots: > 0, MendsData: false }
+        _options is { BacklogSlots: > 0, AwaitsParent: true }
         && FindHeader(header.Parent)?.Slot is { } slot && slot >= L1Tip.NextSlot
             ? slot
             : null;
@@ -145,7 +145,7 @@ public sealed partial class ChainTips
             : null;
 
     /// <summary>The locked or certified checkpoints whose messages an inbox lacks, but not their parent's.</summary>
-    private IEnumerable<CheckpointHeader> FirstBeyond(Inbox inbox) => _options.Late is null
+    private IEnumerable<CheckpointHeader> FirstBeyond(Inbox inbox) => !PostsLate
         ? []
         : _locks.Values.Select(static held => held.Checkpoint).Concat(Lineage(Views.Newest?.Proposal.Head ?? default))
             .Where(header => inbox.CountAt(header.InHash) is null && !_displaced.Contains(header.Slot)

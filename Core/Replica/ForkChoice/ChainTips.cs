@@ -145,7 +145,7 @@ public sealed partial class ChainTips
     /// <param name="checkpoint">Hash of its header; zero for the chain's start.</param>
     /// <returns>False for others.</returns>
     public bool IsHeld(in Hash256 checkpoint) =>
-        _options.Late is null || checkpoint == _settled.CheckpointHash || Anchored.ContainsKey(checkpoint);
+        !PostsLate || checkpoint == _settled.CheckpointHash || Anchored.ContainsKey(checkpoint);
 
     /// <summary>The block on which a chunk would stand, for the rules about positions; also one on a side branch.</summary>
     /// <param name="blockHash">Hash of the block.</param>
@@ -267,7 +267,7 @@ public sealed partial class ChainTips
     /// <summary>L1 moved.</summary>
     /// <param name="update">What happened.</param>
     /// <returns>What was done, and what follows.</returns>
-    public ChainStep Observe(L1Update update) => Observe(update, keepsUnpublished: _options.Late is not null);
+    public ChainStep Observe(L1Update update) => Observe(update, keepsUnpublished: PostsLate);
 
     /// <summary>The same from a journal. Earlier releases gave up what had missed its window without a lock.</summary>
     internal ChainStep Observe(L1Update update, bool keepsUnpublished) => update switch
@@ -293,7 +293,7 @@ public sealed partial class ChainTips
         }
 
         // This block can still bring a checkpoint that expires with it.
-        _lockedFrom = _options.Late?.FirstOpen(_timetable.Consensus.SlotAt(block.Timestamp) ?? 0) ?? 0;
+        _lockedFrom = _options.Late.FirstOpen(_timetable.Consensus.SlotAt(block.Timestamp) ?? 0);
         _landed.Begin(block.Id);
         foreach (RollupChange change in block.Changes)
         {
@@ -303,7 +303,7 @@ public sealed partial class ChainTips
         // What the next L1 block can take, which differs for what is locked.
         ConsensusTiming timing = _timetable.Consensus.Timing;
         ulong? next = _timetable.Consensus.SlotAt(block.Timestamp + timing.L1Slot);
-        _lockedFrom = _options.Late?.FirstOpen(next ?? 0) ?? 0;
+        _lockedFrom = _options.Late.FirstOpen(next ?? 0);
         ForgetDerived();
         ForgetExpiredLocks(block.Id);
         _overThrough = next >= (ulong)timing.InclusionWindow ? next - (ulong)timing.InclusionWindow : null;
@@ -457,7 +457,7 @@ public sealed partial class ChainTips
     {
         ForgetDerived();
         if (before.FirstOrDefault(landed => landed.Number >= number && landed.Skipped is null) is { } first
-            && (_options.Late is null || IsLost(first.Header)
+            && (!PostsLate || IsLost(first.Header)
                 || (FindHeader(first.Header.Hash) is null && !IsReplayingKept))
             && first.LastBlock.Number <= Tips.Checkpointed.Number
             && _chain.Find(node => node.Block.Number == first.Header.FirstBlock) is { } node)
@@ -521,7 +521,7 @@ public sealed partial class ChainTips
     /// <summary>A lock whose parent's lock is not here, as after a rebuild, counts once the parent settles.</summary>
     private void AnchorLocks()
     {
-        if (_options.Late is not null && _locks.Values.Any(
+        if (BindingLocks.Any(
             held => LastBlockOf(held.Checkpoint) > Tips.Locked.Number && _held.Contains(held.Checkpoint.BlockHash)))
         {
             Choose(null);

@@ -38,7 +38,7 @@ public sealed partial class ReplicaNode
     /// <summary>The options with room for the rollup's backlog, where locks bind.</summary>
     private static ReplicaOptions WithBacklog(ReplicaOptions options, GenesisConfig genesis)
     {
-        if (genesis.Backlog is not { MaxSlots: var slots } || options.Chain.Late is null)
+        if (genesis.Backlog is not { MaxSlots: var slots } || !options.Chain.Late.IsPossible)
         {
             return options;
         }

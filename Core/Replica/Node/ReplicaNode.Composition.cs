@@ -128,7 +128,7 @@ public sealed partial class ReplicaNode
 
         _verifier = new ChunkVerifier(Senders, time, _work.MaxThreads) { Prefetcher = _prefetcher };
         PoolFollower poolFollower = new(Pool, genesis, Rules, timetable, _journal, _turns, terms);
-        BacklogRules? backlog = options.Chain.Late is null ? null : genesis.Backlog;
+        BacklogRules? backlog = options.Chain.Late.IsPossible ? genesis.Backlog : null;
 
         // Without a backlog a lock can be posted late too, so it must obey the same rules for L1's messages.
         BacklogRules? bounds = backlog ?? (options.ForcedAfter is { } slots ? new(ulong.MaxValue, slots) : null);
@@ -167,7 +167,7 @@ public sealed partial class ReplicaNode
         JournalCompaction compaction = new(
             _journal, _turns, _tree, pending, statuses, Batches, _own.IsIntended, _terms.ToRecords,
             options.CompactAfter,
-            holdsLocks: options.Chain.Late is not null);
+            holdsLocks: options.Chain.Late.IsPossible);
         _storeLane = new WorkLane(_work, _turns);
         SettledBlocks settled = new(
             _tree, storage, _journal, compaction, _turns, _storeLane, _lane, _view, _verdicts, _checkpoints, _attested,
@@ -211,7 +211,7 @@ public sealed partial class ReplicaNode
 
         _driver = new ReplicaDriver(
             genesis, timetable, _turns, _journal, Events, _tree, _view, inbox, _proofs, _checkpoints, _engine, Pool,
-            intake, conditions, _terms, _storedBatches, postsLate: options.Chain.Late is not null);
+            intake, conditions, _terms, _storedBatches, postsLate: options.Chain.Late.IsPossible);
         _newReplay = () => new JournalReplay(
             options.DataFolder, storage, _turns, _journal, _tree, pending, _view, poolFollower, statuses, Senders,
             _engine, _news, _own, _terms, _production, _ingress, _storedBatches, _promises, _driver, terms);

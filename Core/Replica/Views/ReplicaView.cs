@@ -102,7 +102,7 @@ public sealed class ReplicaView
     /// <returns>Null where that block is settled, or in memory.</returns>
     public ParkedChunk? FindParked(ulong number) => ParkedChunk.Find(Parked, number);
 
-    /// <summary>The newest block that is final, locked or on L1; null on version 1, which posts nothing late.</summary>
+    /// <summary>The newest block that is final, locked or on L1; null where L1 takes nothing late.</summary>
     internal BlockId? Committed { get; init; }
 
     /// <summary>The certified proposals that are not below a locked or settled checkpoint.</summary>

@@ -15,7 +15,7 @@ public sealed class WrongBodyTests
     [InlineData(0UL)]
     public void The_child_waits_only_while_version_3_has_its_parent_as_the_tip_with_a_wrong_body(ulong backlog)
     {
-        ChainDriver d = new(new ChainOptions { Late = new LateInclusion(64, 1), BacklogSlots = backlog });
+        ChainDriver d = new(new() { Late = new LateInclusion(64, 1), BacklogSlots = backlog, AwaitsParent = true });
         ImmutableArray<ChainChunk> one = d.Slot(1, 1);
         CheckpointHeader parent = d.Checkpoint(one.AsSpan());
         ImmutableArray<ChainChunk> two = d.Slot(2, 1, one[0]);
@@ -40,7 +40,7 @@ public sealed class WrongBodyTests
     [Fact]
     public void The_child_does_not_wait_where_L1_mends_data_at_any_depth()
     {
-        ChainDriver d = new(new ChainOptions { Late = new LateInclusion(64, 1), BacklogSlots = 50, MendsData = true });
+        ChainDriver d = new(new ChainOptions { Late = new LateInclusion(64, 1), BacklogSlots = 50 });
         ImmutableArray<ChainChunk> one = d.Slot(1, 1);
         CheckpointHeader parent = d.Checkpoint(one.AsSpan());
         ImmutableArray<ChainChunk> two = d.Slot(2, 1, one[0]);
@@ -63,7 +63,7 @@ public sealed class WrongBodyTests
     [Fact]
     public void The_checkpoint_with_the_wrong_body_does_not_wait_because_only_its_lock_replaces_that()
     {
-        ChainDriver d = new(new ChainOptions { Late = new LateInclusion(64, 1), BacklogSlots = 50 });
+        ChainDriver d = new(new() { Late = new LateInclusion(64, 1), BacklogSlots = 50, AwaitsParent = true });
         ImmutableArray<ChainChunk> one = d.Slot(1, 1);
         d.Execute(one.AsSpan());
         d.L1(40, ChainDriver.Landed(1, d.Close(one.AsSpan()), AttestationVerdict.Unreadable));

@@ -108,7 +108,7 @@ public sealed partial class SimulatedL1
         : (State.Landed[^1].Number, State.Landed[^1].Header.Hash, State.Landed[^1].Header.Slot);
 
     /// <summary>Number of the first checkpoint with bad attestations; null for none, and where a better one could not come late.</summary>
-    public ulong? FirstBad => _options.Late is null ? null : State.Landed.Find(CanBeInvalidated)?.Number;
+    public ulong? FirstBad => _options.Late.IsPossible ? State.Landed.Find(CanBeInvalidated)?.Number : null;
 
     private Contract State => _blocks.Count == 0 ? Contract.Empty : _blocks[^1].After;
 
@@ -142,7 +142,7 @@ public sealed partial class SimulatedL1
         ArgumentNullException.ThrowIfNull(publication);
         bool isKnown = _pool.Exists(pending => pending.IsLocked && pending.Publication!.Header == publication.Header)
             || State.Landed.Any(landed => landed.Header == publication.Header && landed.Verdict == AttestationVerdict.Valid);
-        if (_options.Late is not null && !isKnown && _random.NextDouble() >= _options.Lost)
+        if (_options.Late.IsPossible && !isKnown && _random.NextDouble() >= _options.Lost)
         {
             _pool.Add(new Pending(publication, AttestationVerdict.Valid, IsLocked: true) { NamesBlobs = namesBlobs });
         }
@@ -512,7 +512,7 @@ public sealed partial class SimulatedL1
     private static RollupChange.CheckpointLanded? At(Contract contract, ulong number) =>
         contract.Landed.ElementAtOrDefault((int)number - 1);
 
-    private ulong FirstOpenIn(ulong slot) => _options.Late?.FirstOpen(slot) ?? 0;
+    private ulong FirstOpenIn(ulong slot) => _options.Late.FirstOpen(slot);
 
     /// <summary>CheckpointChain.sol, _pruneDue.</summary>
     private bool IsPruneDue(Contract contract, ulong slot) =>

@@ -51,6 +51,6 @@ public sealed record SimulatedL1Options
     /// <summary>Checkpoints after which the ones before are proven, at the next block; 0 for no proofs.</summary>
     public int ProveEvery { get; init; } = 2;
 
-    /// <summary>Until when it takes what is locked; null for a contract that takes nothing late.</summary>
-    public LateInclusion? Late { get; init; } = new(32, 30);
+    /// <summary>Until when it takes what is locked.</summary>
+    public LateInclusion Late { get; init; } = new(32, 30);
 }

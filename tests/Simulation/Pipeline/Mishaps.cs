@@ -179,7 +179,7 @@ internal sealed class Mishaps(SimulatedPipeline pipeline)
     private void StopProvers()
     {
         int epoch = pipeline.Setup.EpochSlots;
-        if ((int?)pipeline.Late?.ProofWindow * epoch is < RunSlots and int slots
+        if (pipeline.Late.IsPossible && (int)pipeline.Late.ProofWindow * epoch is < RunSlots and int slots
             && pipeline.Now >= pipeline.Chain.ProversReturn && Occurs(FaultKind.ProversAway, Rates.ProversAway))
         {
             int away = slots + _random.Next(2 * epoch);

@@ -73,7 +73,7 @@ public sealed class PipelineInvariants
     internal ulong NewestLockVote { get; private set; }
 
     /// <summary>Whether no lock may break. A forgotten checkpoint can land until L1 has a later one for good.</summary>
-    private bool LocksHold => _pipeline.Late is not null && _forgottenThrough is null;
+    private bool LocksHold => _pipeline.Late.IsPossible && _forgottenThrough is null;
 
     internal IReadOnlyList<ReplicaEvent> EventsOf(int silo) => _events.TryGetValue(silo, out List<ReplicaEvent>? events) ? events : [];
 
@@ -212,7 +212,7 @@ public sealed class PipelineInvariants
     internal void CheckNow()
     {
         Check();
-        _broken ??= Judge.CheckAgainst(_pipeline.Chain, locksBind: _pipeline.Late is not null);
+        _broken ??= Judge.CheckAgainst(_pipeline.Chain, locksBind: _pipeline.Late.IsPossible);
         CheckL1();
         foreach (Watcher watcher in _watchers.Values)
         {

@@ -92,7 +92,6 @@ public sealed partial class SimulatedPipeline
         Settings = new RollupSettings(Genesis.Context, Protocol.Time.Timetable.Create(timing, setup.Budgets).OrThrow(), Genesis.Committee, scheme: SimulatedSignatures.Instance, batches: setup.Batches)
         {
             LocksNameBlobs = Rules.LocksNameBlobs,
-            JudgesSkips = Rules.JudgesSkips,
         };
         Invariants = new PipelineInvariants(this);
         Registry = new SimulatedRegistry(Genesis.Committee, Validators, Genesis.Randao);
@@ -221,9 +220,9 @@ public sealed partial class SimulatedPipeline
     /// <summary>The bounds of the contract; null where the chain does not run ahead.</summary>
     internal BacklogRules? Bounds => Rules.LocksNameBlobs ? Setup.Backlog : null;
 
-    /// <summary>Until when the contract takes a locked checkpoint; null where it takes none late.</summary>
-    internal LateInclusion? Late =>
-        Rules.TakesLocks ? new LateInclusion(Setup.EpochSlots, Setup.ProofWindowOf(Seed)) : null;
+    /// <summary>Until when the contract takes a locked checkpoint.</summary>
+    internal LateInclusion Late =>
+        Rules.TakesLocks ? new LateInclusion(Setup.EpochSlots, Setup.ProofWindowOf(Seed)) : LateInclusion.None;
 
     internal SimulatedKeys Keys { get; }
 
@@ -655,7 +654,7 @@ public sealed partial class SimulatedPipeline
             Setup.Replica with
             {
                 Budgets = Setup.Budgets,
-                Chain = Setup.Replica.Chain with { Late = Late, MendsData = Rules.MendsData },
+                Chain = Setup.Replica.Chain with { Late = Late, AwaitsParent = !Rules.MendsData },
             },
             new ReplicaServices
             {
