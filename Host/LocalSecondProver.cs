@@ -42,7 +42,7 @@ internal sealed class LocalSecondProver : IAsyncDisposable
         RollupHost host, LocalL1 l1, RunOptions options, Action<string> say, CancellationToken token)
     {
         Address rollup = host.Deployment.Genesis.Rollup;
-        if (!host.Deployment.Rules.HasProverGroups
+        if (!host.Deployment.Contract.HasRemedies
             || !(await new ProofReader(l1.Client, rollup).ReadTermsAsync(token)).Provers.Contains(Key.Address))
         {
             return !options.SecondProver ? null : throw new RollupStartException(

@@ -3,6 +3,7 @@ using System.CommandLine.Invocation;
 using Cloud.Cli.CommandLine;
 using Cloud.Host;
 using Cloud.L1.JsonRpc;
+using Cloud.Legacy;
 using Cloud.Silo;
 using Cloud.Silo.Runtime;
 
@@ -10,6 +11,7 @@ LineEnds.RemoveFromVariables();
 HomePaths.ExpandInVariables();
 args = [.. LineEnds.RemoveFrom(args).Select(HomePaths.Expand)];
 LoopbackBypass.Install();
+OlderContracts.Register();
 if (SecretUrls.Find(args) is var (secret, instead))
 {
     return Refuse(secret, instead, 2);

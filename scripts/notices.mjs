@@ -59,6 +59,7 @@ const parts = {
     texts: [text(`${lmdb}/COPYRIGHT`), text(`${lmdb}/LICENSE`)],
   }],
   L1: () => [openZeppelin("the rollup's contracts")],
+  Legacy: () => [openZeppelin("the contracts of older rollups")],
   Deployment: () => [
     predeploy('The CREATE2 deployer', '@safe-global/safe-singleton-factory'),
     predeploy('Multicall3', '@eth-optimism/contracts-bedrock'),

@@ -1,7 +1,8 @@
 using System.CommandLine;
 using System.CommandLine.Invocation;
-using Cloud.L1.JsonRpc;
 using Cloud.Cli.CommandLine;
+using Cloud.L1.JsonRpc;
+using Cloud.Legacy;
 using Spectre.Console;
 
 namespace Cloud.Cli.Commands;
@@ -18,6 +19,7 @@ internal static class CloudCommand
     /// <returns>The exit code.</returns>
     public static async Task<int> RunAsync(string[] arguments, IAnsiConsole console, TextWriter output, TextWriter errors, TimeProvider time)
     {
+        OlderContracts.Register();
         Terminal terminal = new(console, output, errors, time);
         if (SecretUrls.Find(arguments) is var (secret, instead))
         {

@@ -65,7 +65,7 @@ internal static class ForceCommand
     private static async Task<int> ForceAsync(
         BridgeSession session, L2Message message, TimeSpan followFor, CancellationToken cancellationToken)
     {
-        if (!session.Rollup.Deployed.Rules.HasPortal)
+        if (!session.Rollup.Deployed.Contract.HasPortal)
         {
             return session.Rollup.Lacks("forced transactions").Report(session.Terminal);
         }

@@ -77,7 +77,7 @@ internal static class RewardCommand
             RollupOnL1 found, Payer paying, ParseResult arguments, CancellationToken cancellationToken)
         {
             (L1Client client, Address contract) = (found.L1.Client, found.Address);
-            Refusal? refusal = !found.Deployed.Rules.TakesLocks
+            Refusal? refusal = !found.Deployed.Late.IsPossible
                 ? found.Lacks("rewards")
                 : await new Wallet(found.L1, paying.Key, terminal.Time)
                     .CheckFundsAsync("the fund", arguments.GetValue(money) ?? default, cancellationToken)

@@ -103,7 +103,7 @@ internal sealed class RollCallCommand
     private async Task<int> RunAsync(
         ParseResult arguments, RollupOnL1 rollup, IL1Signer payer, ulong chainId, CancellationToken token)
     {
-        if (!rollup.Deployed.Rules.IsGoverned)
+        if (!rollup.Deployed.Contract.IsGoverned)
         {
             return rollup.Lacks("a roll call").Report(_terminal);
         }

@@ -90,7 +90,7 @@ internal sealed class RollbackCommand
     private async Task<int> RunAsync(
         ParseResult arguments, RollupOnL1 rollup, RollupDeployment deployment, Payer payer, CancellationToken token)
     {
-        if (!rollup.Deployed.Rules.HasProverGroups)
+        if (!rollup.Deployed.Contract.HasRemedies)
         {
             return (rollup.Lacks("a roll-back") with { Remedy = "nothing was sent" }).Report(_terminal);
         }

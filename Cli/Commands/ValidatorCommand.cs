@@ -280,7 +280,7 @@ internal static class ValidatorCommand
             "register another validator first (cloud validator register), or take that risk with --force",
         ValidatorRefusal.IsNotAllowed =>
             "pay with a key that is on it, or ask the rollup's owner for cloud govern schedule seats PAYER 1 "
-                + "(on contract version 3: cloud govern schedule allow ADDRESS)",
+                + "(on a rollup without seats: cloud govern schedule allow ADDRESS)",
         ValidatorRefusal.IsReplayed => "pay with the withdrawer's key, or leave --key out for a new validator key",
         _ => "try again then",
     };

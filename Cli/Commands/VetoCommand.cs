@@ -14,7 +14,7 @@ namespace Cloud.Cli.Commands;
 /// <summary><c>cloud prove veto</c> and <c>cloud prove lift</c>: a prover's veto, by hand.</summary>
 internal static class VetoCommand
 {
-    private delegate Task<Bytes> Draft(ProofReader reader, ContractRules rules, CancellationToken token);
+    private delegate Task<Bytes> Draft(ProofReader reader, IRollupContract contract, CancellationToken token);
 
     public static Command CreateVeto(Terminal terminal)
     {
@@ -30,7 +30,7 @@ internal static class VetoCommand
             terminal,
             command,
             arguments => (
-                (reader, rules, token) => DraftVetoAsync(reader, rules, arguments.GetValue(number), token),
+                (reader, contract, token) => DraftVetoAsync(reader, contract, arguments.GetValue(number), token),
                 $"vetoed the proof of checkpoint {arguments.GetValue(number)}"));
     }
 
@@ -41,8 +41,8 @@ internal static class VetoCommand
 
     /// <summary>Where there is no such proof, the contract says so.</summary>
     private static async Task<Bytes> DraftVetoAsync(
-        ProofReader reader, ContractRules rules, ulong number, CancellationToken token) => ProofCalls.VetoAt(
-        number, await reader.FindProofEndAsync(number, token).ConfigureAwait(false) ?? default, rules);
+        ProofReader reader, IRollupContract contract, ulong number, CancellationToken token) => contract.Veto(
+        number, await reader.FindProofEndAsync(number, token).ConfigureAwait(false) ?? default);
 
     private static Command WithAction(
         Terminal terminal, Command command, Func<ParseResult, (Draft Draft, string Done)> request)
@@ -81,11 +81,11 @@ internal static class VetoCommand
     {
         DeployedRollup deployed =
             await DeployedRollup.ReadAsync(client, rollup, cancellationToken).ConfigureAwait(false);
-        if (!deployed.Rules.HasVetoes)
+        if (!deployed.Contract.HasVetoes)
         {
             terminal.Fail(
                 $"the rollup {rollup} has contract version {deployed.Version}, which has no veto",
-                "nothing was sent to L1; a veto needs version 3");
+                "nothing was sent to L1; a veto needs a new deployment");
             return ExitCode.Unusable;
         }
 
@@ -93,7 +93,7 @@ internal static class VetoCommand
         Bytes call;
         try
         {
-            call = await request.Draft(new(client, rollup), deployed.Rules, cancellationToken).ConfigureAwait(false);
+            call = await request.Draft(new(client, rollup), deployed.Contract, cancellationToken).ConfigureAwait(false);
         }
         catch (IOException unread)
         {

@@ -17,7 +17,7 @@ internal static class CollectRun
     public static async Task<int> RunAsync(
         BridgeSession session, Address? token, Address to, CancellationToken cancellationToken)
     {
-        if (!session.Rollup.Deployed.Rules.HasTokenClaims)
+        if (!session.Rollup.Deployed.Contract.HasTokenClaims)
         {
             return session.Rollup.Lacks("payments to collect").Report(session.Terminal);
         }

@@ -18,11 +18,11 @@ namespace Cloud.Cli.Funds;
 /// <param name="L1ChainId">Its chain id.</param>
 /// <param name="Address">The rollup contract.</param>
 /// <param name="Deployed">What its deployment fixed.</param>
-/// <param name="Portal">The contract that pays withdrawals; null for version 1, which has none.</param>
+/// <param name="Portal">The contract that pays withdrawals; null for a rollup that has none.</param>
 internal sealed record RollupOnL1(Chain L1, ulong L1ChainId, Address Address, DeployedRollup Deployed, Address? Portal)
 {
     /// <summary>Its token bridge, which need not be deployed yet.</summary>
-    public TokenBridge Bridge { get; } = new(Address, Deployed.Version);
+    public TokenBridge Bridge { get; } = new(Address, Deployed.Contract);
 
     /// <summary>The accounts of its block 0; none where only its address is known.</summary>
     public ImmutableArray<GenesisAccount> GenesisAccounts { get; init; } = [];
@@ -65,12 +65,12 @@ internal sealed record RollupOnL1(Chain L1, ulong L1ChainId, Address Address, De
 
     /// <summary>Whether an address is reserved, and neither the version nor block 0 shows a contract there.</summary>
     public bool MayBeVacant(Address address) => ReservedAddresses.All.Contains(address)
-        && !(address == Withdrawal.MessagePasser && Deployed.Rules.HasPortal)
-        && !(address == FeeRules.VaultAddress && Deployed.Rules.IsGoverned)
+        && !(address == Withdrawal.MessagePasser && Deployed.Contract.HasPortal)
+        && !(address == FeeRules.VaultAddress && Deployed.Contract.IsGoverned)
         && !GenesisAccounts.Any(account => account.Address == address
             && !account.Code.IsEmpty && account.Code != ReservedAddresses.RevertingCode);
 
-    /// <summary>The refusal of something that needs version 2 of the contracts.</summary>
+    /// <summary>The refusal of something that this rollup's contracts lack.</summary>
     public Refusal Lacks(string feature) => new(
         $"the rollup {Address} is of a version without {feature}",
         "nothing was sent; this feature needs a new deployment");
@@ -86,7 +86,7 @@ internal sealed record RollupOnL1(Chain L1, ulong L1ChainId, Address Address, De
     /// <summary>Refuses a deposit on a public L1 while a veto stands: what it buys can be taken back.</summary>
     public async Task<Refusal?> CheckUnvetoedAsync(CancellationToken cancellationToken)
     {
-        if (RollupPlan.IsDevelopmentChain(L1ChainId) || !Deployed.Rules.HasVetoes)
+        if (RollupPlan.IsDevelopmentChain(L1ChainId) || !Deployed.Contract.HasVetoes)
         {
             return null;
         }
@@ -108,14 +108,14 @@ internal sealed record RollupOnL1(Chain L1, ulong L1ChainId, Address Address, De
             return null;
         }
 
-        if (!Deployed.Rules.CommitsToGenesis && ChainId is null)
+        if (!Deployed.Contract.CommitsToGenesis && ChainId is null)
         {
             return new Refusal(
                 "this version of the contracts does not show whether block 0 has ETH that no deposit backs",
                 $"nothing was sent; name the rollup's folder with --data, {BridgeSession.OrSkip}");
         }
 
-        bool isBacked = Deployed.Rules.CommitsToGenesis
+        bool isBacked = Deployed.Contract.CommitsToGenesis
             ? (await L1.ReadAsync(Address, RollupCalls.Query("unbackedEther"), cancellationToken)
                 .ConfigureAwait(false)).IsZero
             : GenesisAccounts.All(static account => account.Balance.IsZero);

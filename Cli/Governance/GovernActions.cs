@@ -86,8 +86,8 @@ internal sealed class GovernActions(Terminal terminal, RollupOnL1 rollup, Govern
 
     /// <summary>Refuses where the council cannot act.</summary>
     public Refusal? CheckCouncil() =>
-        !state.Rules.HasRemedies ? new Refusal(
-            $"contracts of version {state.Rules.Version} have no council",
+        !state.Contract.HasRemedies ? new Refusal(
+            $"contracts of version {state.Contract.Version} have no council",
             "nothing was sent; the owner adds one with cloud govern upgrade --council")
         : state.Council.IsZero ? new Refusal(
             "the rollup has no council", "nothing was sent; the owner names one with cloud govern schedule council")
@@ -207,9 +207,9 @@ internal sealed class GovernActions(Terminal terminal, RollupOnL1 rollup, Govern
         new GovernAction("the end of the pause", state.Calls.Unpause(), Guardian, "Payouts go on.");
 
     /// <summary>Lowers the seats of the sending key, which needs no owner and no delay.</summary>
-    public Checked<GovernAction> LimitSeats(ulong seats) => !state.Rules.HasRemedies
+    public Checked<GovernAction> LimitSeats(ulong seats) => !state.Contract.HasRemedies
         ? new Refusal(
-            $"contracts of version {state.Rules.Version} have no seats",
+            $"contracts of version {state.Contract.Version} have no seats",
             "nothing was sent; run cloud govern upgrade first")
         : new GovernAction(
             "the limit", state.Calls.LimitSeats(seats), null, $"The sender can register {seats} more validators.")

@@ -12,7 +12,7 @@ internal static class GovernReport
     public static IEnumerable<string> Lines(GovernanceState state, GovernanceDetails details) =>
     [
         $"Rollup:    {state.Calls.Rollup}, as of L1 block {state.Block} at {Time(state.Time)}",
-        $"Contracts: version {state.Rules.Version}, with a proof window of {state.ProofWindow} epochs",
+        $"Contracts: version {state.Contract.Version}, with a proof window of {state.ProofWindow} epochs",
         $"Governor:  {state.Calls.Governor}",
         $"Owner:     {Optional(state.Owner) ?? "none: no change can be scheduled"}",
         $"Delay:     {Period(state.Delay)}; a forced withdrawal takes {Period(state.ExitTime)}",
@@ -46,7 +46,7 @@ internal static class GovernReport
         rollup = state.Calls.Rollup.ToString(),
         governor = state.Calls.Governor.ToString(),
         l1Block = state.Block,
-        version = state.Rules.Version,
+        version = state.Contract.Version,
         proofWindow = state.ProofWindow,
         owner = Optional(state.Owner),
         delaySeconds = state.Delay,
@@ -86,7 +86,7 @@ internal static class GovernReport
     };
 
     private static ulong ToReact(GovernanceState state) =>
-        ReactionTime.Of(state.Rules, state.Delay, state.ExitTime, state.MaxPause);
+        ReactionTime.Of(state.Contract, state.Delay, state.ExitTime, state.MaxPause);
 
     private static string? Optional(Address account) => account.IsZero ? null : account.ToString();
 

@@ -82,7 +82,7 @@ internal sealed class UpgradeActions(RollupOnL1 rollup, GovernanceState state, G
     private ScheduledChange? FindRival(GovernedChange change) => state.Pending.FirstOrDefault(pending =>
         pending.Call.Data != state.Calls.Encode(change).Data
         && pending.Changes.Any(part =>
-            ReplacesCode(part) || (part is GovernedChange.SetVerifier && !state.Rules.HasRemedies)));
+            ReplacesCode(part) || (part is GovernedChange.SetVerifier && !state.Contract.HasRemedies)));
 
     /// <summary>
     /// Whether all code is this release's. An artifact has zeros for the values that a constructor
@@ -103,7 +103,7 @@ internal sealed class UpgradeActions(RollupOnL1 rollup, GovernanceState state, G
             }
         }
 
-        return state.Rules.Version == RollupCalls.Version;
+        return state.Contract.Version == RollupCalls.Version;
     }
 
     private async Task<Address> CodeBehindAsync(Address proxy, CancellationToken token) => ContractWord.ToAddress(

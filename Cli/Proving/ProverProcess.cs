@@ -87,7 +87,7 @@ internal static class ProverProcess
         L1Client client = L1Client.Create(l1, time);
         ulong chainId = await AskAsync(client.GetChainIdAsync(cancellationToken), "--l1").ConfigureAwait(false);
         DeployedRollup deployed = await AskAsync(DeployedRollup.ReadAsync(client, rollup, cancellationToken), "--rollup").ConfigureAwait(false);
-        bool hasVetoes = deployed.Rules.HasVetoes;
+        bool hasVetoes = deployed.Contract.HasVetoes;
         if (!hasVetoes && !deployed.Provers.Contains(key.Address))
         {
             throw new SettingException($"the verifier {deployed.Verifier} does not know the prover {key.Address}", "use the key of a prover that the deployment names");
@@ -149,7 +149,7 @@ internal static class ProverProcess
             Provers = deployed.Provers,
             Threshold = deployed.Threshold,
             Clock = deployed.Clock,
-            Version = deployed.Version,
+            Contract = deployed.Contract,
         };
         terminal.Output.WriteLine($"prover {key.Address} of {deployed.Threshold} out of {deployed.Provers.Length}, rollup {rollup} on chain {chainId}, data in {settings.Data.FullName}");
         FolderStore? shares = settings.Shares is { } shared ? new FolderStore(shared.FullName) : null;

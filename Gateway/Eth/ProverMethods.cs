@@ -5,7 +5,7 @@ using Cloud.Settlement.Proving;
 namespace Cloud.Gateway.Eth;
 
 /// <summary>Takes the provers' reports, and refuses transactions that could not be proven.</summary>
-/// <param name="reports">Null on a rollup before contract version 3.</param>
+/// <param name="reports">Null on a rollup without vetoes.</param>
 internal sealed class ProverMethods(ReportBook? reports)
 {
     public IEnumerable<RpcMethod> All() => [new("preconf_submitProverReport", 2, call => new(Submit(call)))];

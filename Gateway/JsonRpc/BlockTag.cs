@@ -18,7 +18,7 @@ internal enum BlockTag
     /// <summary>The newest block that is locked or on L1.</summary>
     Locked,
 
-    /// <summary>The newest block that is final, locked or on L1. Contract version 1 has none.</summary>
+    /// <summary>The newest block that is final, locked or on L1. Only where L1 takes late locks.</summary>
     Committed,
 
     /// <summary>The newest block with the signatures of a quorum.</summary>

@@ -211,7 +211,7 @@ internal sealed partial class OperatorEndpoints
                 + "with cloud validator withdraw."),
             ValidatorOutcome.Refused { Why: ValidatorRefusal.IsNotAllowed } refused => Problems.Forbidden(
                 $"It is refused: {refused.Message}. The rollup's owner admits one with cloud govern schedule seats, "
-                + "or on contract version 3 with cloud govern schedule allow."),
+                + "or on a rollup without seats with cloud govern schedule allow."),
             ValidatorOutcome.Refused refused => Problems.Invalid("address", $"It is refused: {refused.Message}."),
             ValidatorOutcome.Unknown unknown => Problems.NotReady(unknown.Failure.Message),
             ValidatorOutcome.NotDone { Outcome: SenderOutcome.Reverted reverted } => Problems.Invalid("address", $"The contract refused transaction {reverted.Receipt.TransactionHash}."),

@@ -20,7 +20,7 @@ internal sealed class BridgePayments(IL1Client l1, Address rollup, Address porta
         if (_bridge is null && !withdrawal.Data.IsEmpty)
         {
             DeployedRollup deployed = await DeployedRollup.ReadAsync(l1, rollup, token);
-            _bridge = new TokenBridge(rollup, deployed.Version);
+            _bridge = new TokenBridge(rollup, deployed.Contract);
         }
 
         if (_bridge?.ReadWithdrawal(withdrawal) is not { } paid)

@@ -57,7 +57,7 @@ internal sealed class BridgedTokens(IL1Client? l1, Address rollup, TimeProvider 
             return Problems.NotReady($"L1 does not answer: {exception.Message}");
         }
 
-        TokenBridge bridge = _bridge ??= new TokenBridge(rollup, deployed.Version);
+        TokenBridge bridge = _bridge ??= new TokenBridge(rollup, deployed.Contract);
         BridgedPair pair = TokenBridgeGuide.PairOf(bridge, token, answers[0], answers[1], answers[2]);
         return new
         {

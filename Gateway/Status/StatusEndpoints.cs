@@ -296,7 +296,7 @@ internal sealed class StatusEndpoints(
 
     private object ProvingAnswer() =>
         services.GetService<ProvingMonitor>() is not { } monitor
-            ? Problems.NotFound("Challenge periods and vetoes exist from contract version 3 on.")
+            ? Problems.NotFound("This rollup's contracts have no challenge periods and no vetoes.")
             : monitor.Present is { } status ? ProvingDocument.Of(
                 status, services.GetRequiredService<ProverRoster>(), services.GetRequiredService<ReportBook>())
             : Problems.NotReady("L1 is not read yet.");

@@ -27,12 +27,12 @@ internal sealed partial class UpgradeService(
 
     private bool _isOver;
 
-    private ContractRules Rules => watch.State?.Rules ?? deployment.Rules;
+    private IRollupContract Contract => watch.State?.Contract ?? deployment.Contract;
 
     /// <inheritdoc/>
     public IEnumerable<DutyLoop> Loops()
     {
-        if (!Rules.HasRemedies)
+        if (!Contract.HasRemedies)
         {
             LogOutdated(Describe());
         }
@@ -44,20 +44,21 @@ internal sealed partial class UpgradeService(
     public Task<HealthCheckResult> CheckHealthAsync(
         HealthCheckContext context, CancellationToken cancellationToken = default) =>
         Task.FromResult(
-            UpgradeUptake.FindFault(deployment, Rules, watch.State?.ProofWindow ?? deployment.ProofWindow) is { } fault
+            UpgradeUptake.FindFault(deployment, Contract, watch.State?.ProofWindow ?? deployment.ProofWindow)
+                is { } fault
                 ? HealthCheckResult.Degraded(fault)
                 : HealthCheckResult.Healthy(Describe()));
 
-    private string Describe() => Rules.HasRemedies
-        ? $"version {Rules.Version}"
-        : $"version {Rules.Version}, which one proposer can stop for a proof window; the owner should run "
+    private string Describe() => Contract.HasRemedies
+        ? $"version {Contract.Version}"
+        : $"version {Contract.Version}, which one proposer can stop for a proof window; the owner should run "
             + $"cloud govern upgrade for version {RollupCalls.Version}";
 
     private async Task StepAsync(CancellationToken cancellationToken)
     {
         if (_isOver || watch.State is not { } state
-            || UpgradeUptake.FindFault(deployment, state.Rules, state.ProofWindow) is not null
-            || (state.Rules, state.ProofWindow) == (deployment.Rules, deployment.ProofWindow))
+            || UpgradeUptake.FindFault(deployment, state.Contract, state.ProofWindow) is not null
+            || (state.Contract.Version, state.ProofWindow) == (deployment.Version, deployment.ProofWindow))
         {
             return;
         }

@@ -8,7 +8,7 @@ using static System.FormattableString;
 
 namespace Cloud.Silo.Health;
 
-/// <summary>Polls provers and vetoes for alarms, metrics and the status API, from contract version 3 on.</summary>
+/// <summary>Polls provers and vetoes for alarms, metrics and the status API.</summary>
 /// <param name="monitor">What it refreshes.</param>
 /// <param name="roster">Reads what each prover has done.</param>
 /// <param name="reports">What the provers have told this node.</param>

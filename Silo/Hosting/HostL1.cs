@@ -105,7 +105,7 @@ internal sealed class HostL1(RollupHostOptions options, TimeProvider? peerClock)
     public async Task CheckGenesisAsync(RollupDeployment found, CancellationToken cancellationToken)
     {
         Address rollup = found.Genesis.Rollup;
-        if (!IsDown && await GenesisRecord.ReadAsync(Client, rollup, found.Rules, cancellationToken)
+        if (!IsDown && await GenesisRecord.ReadAsync(Client, rollup, found.Contract, cancellationToken)
                 .OrDefaultAsync().ConfigureAwait(false) is { } record
             && record.Contradicts(found.Genesis))
         {
@@ -119,7 +119,7 @@ internal sealed class HostL1(RollupHostOptions options, TimeProvider? peerClock)
     /// <remarks>If L1 does not tell now, or the upgrade settles later, the running node finds that out.</remarks>
     public async Task<RollupDeployment> TakeUpAsync(RollupDeployment found, CancellationToken cancellationToken)
     {
-        if (IsDown || !found.Rules.IsGoverned
+        if (IsDown || !found.Contract.IsGoverned
             || await UpgradeUptake.FindAsync(Client, found, Clock, cancellationToken).OrDefaultAsync()
                 .ConfigureAwait(false) is not { } upgraded)
         {

@@ -115,7 +115,7 @@ internal sealed class HostServices(RollupHostOptions options, SiloOptions silo, 
             WaitsForSilo = () => all.GetRequiredService<SiloNode>().WaitsForSilo,
         });
         services.AddHealthChecks().AddCheck<SyncWatch>(SyncWatch.Name, tags: [HealthEndpoints.ReadyTag]);
-        if (Parts.Deployment.Rules.IsGoverned)
+        if (Parts.Deployment.Contract.IsGoverned)
         {
             services.AddSingleton(
                 all => ActivatorUtilities.CreateInstance<UpgradeService>(all, Parts.Deployment, options.DataFolder));

@@ -35,7 +35,7 @@ internal sealed class L1Check(IL1Client client)
             ? DateTimeOffset.FromUnixTimeSeconds((long)head.Timestamp)
             : null;
 
-    /// <summary>The deadline of forced inclusion, in slots. Contracts have one from version 2.</summary>
+    /// <summary>The deadline of forced inclusion, in slots. Only a rollup with a portal has one.</summary>
     internal async Task<ulong> ForcedAfterAsync(Address rollup)
     {
         const string What = "L1 does not give the rollup's deadline of forced inclusion";

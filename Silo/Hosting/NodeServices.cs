@@ -67,7 +67,7 @@ internal sealed class NodeServices(NodeParts node, NodeRole role, SiloOptions si
             node.Clock,
             node.Publisher?.Queue,
             node.Blobs,
-            node.Deployment.Rules));
+            node.Deployment.Contract));
         services.AddSingleton<ILatePublications>(static services => services.GetRequiredService<ReplicaLocks>());
         services.AddSingleton<ICertificateSource, TallyCertificates>();
         node.Posting.AddPackerTo(services);

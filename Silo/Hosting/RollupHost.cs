@@ -8,6 +8,7 @@ using Cloud.Gateway.Http;
 using Cloud.Gateway.Status;
 using Cloud.L1.Client;
 using Cloud.L1.Keys;
+using Cloud.Legacy;
 using Cloud.Migrations;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Primitives;
@@ -121,6 +122,7 @@ public sealed class RollupHost : IAsyncDisposable
         }
 
         NativeLibraries.LoadForPrecompiles();
+        OlderContracts.Register();
         RollupHost host = new(options);
         try
         {

@@ -11,8 +11,8 @@ using Cloud.L1.Client;
 using Cloud.L1.JsonRpc;
 using Cloud.L1.Keys;
 using Cloud.L1.Transactions;
+using Cloud.Legacy;
 using Cloud.Migrations;
-using Cloud.Protocol.Locks;
 using Cloud.Protocol.Primitives;
 using Cloud.Replica.Blocks;
 using Cloud.Replica.Node;
@@ -91,6 +91,7 @@ public sealed class RollupNode : IAsyncDisposable
     {
         ArgumentNullException.ThrowIfNull(deployment);
         ArgumentNullException.ThrowIfNull(options);
+        OlderContracts.Register();
         options = options with { Alarms = options.Alarms ?? new AlarmRegistry(time) };
         string folder = options.DataFolder;
 
@@ -113,7 +114,7 @@ public sealed class RollupNode : IAsyncDisposable
             unread = await governance.RefreshAsync().ConfigureAwait(false);
         }
 
-        if (deployment.Rules.IsGoverned && !governance.KnowsForks
+        if (deployment.Contract.IsGoverned && !governance.KnowsForks
             && Directory.Exists(Path.Combine(folder, ReplicaFolder)))
         {
             throw new RollupStartException(
@@ -136,15 +137,13 @@ public sealed class RollupNode : IAsyncDisposable
                 RequiresJournal = true,
                 Pool = new PoolOptions { MaxBacklog = RollupCapacity.BacklogOf(genesis) },
                 Feed = role.Feed,
-                ForcedAfter = genesis.Backlog is null && deployment.Rules.HasPortal && !options.StartsWithoutL1
+                ForcedAfter = genesis.Backlog is null && deployment.Contract.HasPortal && !options.StartsWithoutL1
                     ? await new L1Check(client).ForcedAfterAsync(genesis.Rollup).ConfigureAwait(false)
                     : null,
                 Chain = new ReplicaOptions().Chain with
                 {
-                    Late = deployment.Rules.TakesLocks
-                        ? new LateInclusion(genesis.Committee.SlotsPerEpoch, deployment.ProofWindow)
-                        : LateInclusion.None,
-                    AwaitsParent = !deployment.Rules.MendsData,
+                    Late = deployment.Late,
+                    AwaitsParent = deployment.Contract.AwaitsParent,
                 },
             },
             new()

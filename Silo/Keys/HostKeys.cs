@@ -73,10 +73,10 @@ internal sealed class HostKeys : IDisposable
         RollupKeys.LoadOrCreateOn(l1ChainId, file, Math.Max(0, committee - _validators.Length), password)
             .With(_publisher, _validators);
 
-    /// <summary>Refuses a prover key that a contract of version 1 or 2 can never know.</summary>
+    /// <summary>Refuses a prover key that a contract without governance can never know.</summary>
     internal void CheckProver(RollupDeployment deployment)
     {
-        if (!deployment.Rules.IsGoverned && Prover is { } named && named.Address != deployment.Prover)
+        if (!deployment.Contract.IsGoverned && Prover is { } named && named.Address != deployment.Prover)
         {
             throw Wrong(
                 nameof(KeySettings.Prover),

@@ -143,7 +143,7 @@ public sealed partial class L1Duties : HostedDuties
             actions.Add(deposit);
         }
 
-        if (Monitor?.Present is { Terms.Rules.HasRemedies: true, Vetoes: [var lowest, ..] }
+        if (Monitor?.Present is { Terms.Contract.HasRemedies: true, Vetoes: [var lowest, ..] }
             && await _keeper.RevokeAsync(FindRecord(lowest.From - 1), view, cancellationToken).ConfigureAwait(false)
                 is { } revocation)
         {

@@ -22,7 +22,7 @@ internal static class L1Loops
 
     /// <summary>The duties of a follower with a funded key: evidence, and locked checkpoints that L1 lacks.</summary>
     /// <param name="evidence">Slashes those who sign twice.</param>
-    /// <param name="locks">Posts and calls; null on contract version 1, which knows no locks.</param>
+    /// <param name="locks">Posts and calls; null where L1 takes nothing late.</param>
     /// <param name="l1">L1 as this process sees it.</param>
     internal static IEnumerable<DutyLoop> OfWatchtower(EvidenceDuty evidence, LockDuties? locks, RollupL1 l1)
     {

@@ -48,8 +48,7 @@ internal sealed class NodeDuties(NodeParts node, SiloOptions silo, IL1Signer kee
     private EvidenceSenderOptions EvidenceOptions => new()
     {
         Rollup = node.Deployment.Genesis.Rollup,
-        DeploymentBlock = node.Deployment.DeploymentBlock,
-        Version = node.Deployment.Version,
+        Contract = node.Deployment.Contract,
     };
 
     /// <summary>Brings the vault's fees to L1, unless a setting turns that off.</summary>
@@ -82,7 +81,7 @@ internal sealed class NodeDuties(NodeParts node, SiloOptions silo, IL1Signer kee
     /// <param name="expected">The installation's validators, even if no process has their keys.</param>
     public void AddRollCall(IServiceCollection services, ImmutableArray<Address> expected)
     {
-        if (node.Deployment is { Rules.IsGoverned: true, Genesis: var genesis })
+        if (node.Deployment is { Contract.IsGoverned: true, Genesis: var genesis })
         {
             services.AddDuties(all => ActivatorUtilities.CreateInstance<RollCallService>(
                 all,
@@ -127,7 +126,7 @@ internal sealed class NodeDuties(NodeParts node, SiloOptions silo, IL1Signer kee
             new Keeper(_senders.Keeper, deployment.Genesis.Rollup, node.Clock),
             node.Replica,
             OpenEvidence(services),
-            OpenLockDuties(services, TurnsOf(services), IsStakeAtRisk),
+            OpenLockDuties(services, TurnsOf(services), node.Withholding.IsStakeAtRisk),
             OpenRewards(watcher.Client),
             deployment.Portal is { } portal ? new OutputProposer(_senders.Keeper, in portal) : null,
             isPublisher,
@@ -142,11 +141,6 @@ internal sealed class NodeDuties(NodeParts node, SiloOptions silo, IL1Signer kee
             HasUpkeepTurn = hasTurn,
             Monitor = services.GetService<ProvingMonitor>(),
         };
-
-        // On version 2 an unanswered call slashes the proposers, so the keeper stands in for a publisher that fails.
-        bool IsStakeAtRisk(WatcherView view) =>
-            !deployment.Rules.ReservesCalledPlace && view.State.Reservation is { } call
-            && node.Clock.SlotAt(view.Head.Timestamp) >= call.FirstSlot;
     }
 
     private EvidenceDuty OpenEvidence(IServiceProvider services) => new(
@@ -162,7 +156,7 @@ internal sealed class NodeDuties(NodeParts node, SiloOptions silo, IL1Signer kee
     private LockDuties? OpenLockDuties(
         IServiceProvider services, LatePublisherOptions options, Func<WatcherView, bool> postsMissing)
     {
-        if (!node.Deployment.Rules.TakesLocks)
+        if (!node.Deployment.Late.IsPossible)
         {
             return null;
         }

@@ -15,6 +15,7 @@ using Cloud.Replica.Node;
 using Cloud.Settlement.BlobStores;
 using Cloud.Settlement.Publishing;
 using Cloud.Settlement.Rollups;
+using Cloud.Settlement.Slashing;
 using Cloud.Settlement.Watching;
 using Cloud.Silo.Books;
 using Cloud.Silo.Keys;
@@ -54,7 +55,7 @@ internal sealed class NodeParts : IAsyncDisposable
         Timetable timetable = Timetable.Create(genesis.Timing, budgets).OrThrow();
         Settings = new RollupSettings(genesis.Context, timetable, genesis.Committee, batches: genesis.Batches)
         {
-            LocksNameBlobs = deployment.Rules.LocksNameBlobs,
+            LocksNameBlobs = deployment.Contract.LocksNameBlobs,
         };
         Clock = new RollupClock(
             (ulong)genesis.Timing.Genesis.ToUnixTimeSeconds(),
@@ -148,9 +149,9 @@ internal sealed class NodeParts : IAsyncDisposable
 
     public AlarmRegistry Alarms => Options.Alarms!;
 
-    public CallRule? Calls => Deployment.Rules.ReservesCalledPlace
-        ? new CallRule(Clock) { YieldsToRivals = Deployment.Rules.YieldsToRivals }
-        : null;
+    public WithholdingCalls Withholding => WithholdingCalls.Of(Deployment.Contract, Clock);
+
+    public CallRule? Calls => Withholding.Rule;
 
     /// <summary>The L1 blocks after which the draw of a committee counts.</summary>
     /// <remarks>At most those of an epoch. With very short epochs every draw would otherwise count too late.</remarks>
@@ -184,7 +185,7 @@ internal sealed class NodeParts : IAsyncDisposable
                 Context = Deployment.Genesis.Context,
                 Clock = Clock,
                 Calls = Calls,
-                HasVetoes = Deployment.Rules.HasVetoes,
+                HasVetoes = Deployment.Contract.HasVetoes,
                 FindLock = Replica.FindLockAsync,
                 Alarms = Alarms,
                 PollInterval = Options.L1Poll,

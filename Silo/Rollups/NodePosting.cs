@@ -23,13 +23,13 @@ internal sealed class NodePosting(
     private readonly LockedBacklog _backlog = new(replica, blobs);
 
     /// <summary>What the publisher posts besides timely publications; null where no poster runs.</summary>
-    public IBacklog? Backlog => deployment.Rules.TakesLocks && options.DoesL1Duties ? _backlog : null;
+    public IBacklog? Backlog => deployment.Late.IsPossible && options.DoesL1Duties ? _backlog : null;
 
     /// <summary>How long checkpoints wait to save money.</summary>
     public WaitRule Wait =>
         PostDelay.RuleOf(PostsBatches ? options.MaxPostDelay : TimeSpan.Zero, deployment.Genesis.Timing, clock);
 
-    private bool PostsBatches => deployment.Rules.LocksNameBlobs && options.DoesL1Duties;
+    private bool PostsBatches => deployment.Contract.LocksNameBlobs && options.DoesL1Duties;
 
     /// <summary>Lets the process's validators sign batches, and its peers exchange the blobs of locks.</summary>
     public void AddPackerTo(IServiceCollection services)

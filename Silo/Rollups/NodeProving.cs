@@ -28,7 +28,7 @@ internal sealed class NodeProving(RollupDeployment deployment, IL1Signer? own, I
     /// </summary>
     public bool StandsBy => HasVetoes && named is not null;
 
-    private bool HasVetoes => deployment.Rules.HasVetoes;
+    private bool HasVetoes => deployment.Contract.HasVetoes;
 
     private IL1Signer? Key => named ?? own;
 
@@ -80,7 +80,7 @@ internal sealed class NodeProving(RollupDeployment deployment, IL1Signer? own, I
             Provers = [deployment.Prover],
             Threshold = 1,
             Clock = clock,
-            Version = deployment.Version,
+            Contract = deployment.Contract,
         };
         ProverAccount account = new(new ProofReader(client, options.Rollup), sender, L1BlockTime, time)
         {

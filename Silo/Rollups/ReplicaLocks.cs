@@ -25,7 +25,7 @@ namespace Cloud.Silo.Rollups;
 /// <param name="clock">The contract's time.</param>
 /// <param name="queue">What is on its way to L1 with its proposer's signature; null where nobody publishes here.</param>
 /// <param name="blobs">Has the blobs that the local validators have voted for.</param>
-/// <param name="rules">What the contract allows.</param>
+/// <param name="contract">The contract's version.</param>
 internal sealed class ReplicaLocks(
     ReplicaNode replica,
     RollupGrains grains,
@@ -33,7 +33,7 @@ internal sealed class ReplicaLocks(
     RollupClock clock,
     PublicationQueue? queue,
     BlobArchive blobs,
-    ContractRules rules) : ILockedCheckpoints, ILatePublications
+    IRollupContract contract) : ILockedCheckpoints, ILatePublications
 {
     private volatile LockedCheckpoint? _last;
 
@@ -93,7 +93,7 @@ internal sealed class ReplicaLocks(
                 new(header, certificate, chunks, default, DateTimeOffset.MaxValue) { IsForLockVote = true },
                 cancellationToken).ConfigureAwait(false) is PackingOutcome.Packed packed
             && (named is null || named.VersionedHashes.SequenceEqual(packed.VersionedHashes))
-            && (named is null && rules.LocksNameBlobs
+            && (named is null && contract.LocksNameBlobs
                 ? await NameBlobsAsync(locked, tally!.Proposal, new(packed.VersionedHashes), cancellationToken)
                     .ConfigureAwait(false)
                 : locked) is { } complete
@@ -121,7 +121,7 @@ internal sealed class ReplicaLocks(
         bool belongs = next.Checkpoint.Hash == wrong.Record.PayloadHash
             ? wrong == state.Pending || !seen.CanBeInvalidated
             : next.Data is not null && !seen.CanBeInvalidated;
-        return belongs ? new Damage(wrong, next, rules.MendsData && !seen.CanBeInvalidated) : null;
+        return belongs ? new Damage(wrong, next, contract.HasRemedies && !seen.CanBeInvalidated) : null;
     }
 
     /// <summary>Has a local member of the checkpoint's committee sign, through its slashing protection.</summary>

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Cloud.Bench;
 using Cloud.Cli.CommandLine;
+using Cloud.Legacy;
 using Cloud.Load;
 using Cloud.Load.Age;
 using Cloud.Load.Chaos;
@@ -10,6 +11,7 @@ using Cloud.Silo.Runtime;
 using Cloud.Testing.BlobStores;
 using Microsoft.Extensions.Configuration;
 
+OlderContracts.Register();
 Option<int> validators = new("--validators") { Description = "Size of the committee; all of it in this process", DefaultValueFactory = _ => 48 };
 Option<int> tps = new("--tps") { Description = "Transfers a second", DefaultValueFactory = _ => 500 };
 Option<int> seconds = new("--seconds") { Description = "How long the load lasts", DefaultValueFactory = _ => 60 };

@@ -44,7 +44,7 @@ public sealed class KeptPayments(IL1Client l1, TokenBridge bridge, Address porta
             CallOutcome outcome =
                 await l1.CallAsync(query, BlockTag.Of(head), cancellationToken).ConfigureAwait(false);
 
-            // A bridge of contract version 2 keeps nothing, and has no such function.
+            // A bridge without claims keeps nothing, and has no such function.
             UInt256 owed = outcome is CallOutcome.Returned word ? new AbiReader(word.Data.Span).UInt256() : default;
             if (owed < payment.Amount)
             {

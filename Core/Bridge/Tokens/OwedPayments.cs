@@ -4,7 +4,7 @@ using Cloud.Protocol.Primitives;
 namespace Cloud.Bridge.Tokens;
 
 /// <summary>
-/// Calldata of the bridge on L1 for payments that a token or a receiver has refused, from contract version 3 on. The
+/// Calldata of the bridge on L1 for payments that a token or a receiver has refused. The
 /// token zero stands for ether.
 /// </summary>
 public static class OwedPayments

@@ -19,21 +19,21 @@ public sealed class TokenBridge
     private static readonly UInt256 Alias = UInt256.Parse("0x1111000000000000000000000000000000001111");
 
     private readonly Address _sender;
-    private readonly bool _isVersion2;
+    private readonly IRollupContract _contract;
 
     /// <summary>Knows the bridge of a rollup of the newest contract version.</summary>
     /// <param name="rollup">The rollup contract.</param>
     public TokenBridge(in Address rollup)
-        : this(rollup, RollupCalls.Version)
+        : this(rollup, ContractVersions.Newest)
     {
     }
 
     /// <summary>Knows the bridge of a rollup.</summary>
     /// <param name="rollup">The rollup contract.</param>
-    /// <param name="version">Its contract version, which decides the bridge's code and so all addresses.</param>
-    public TokenBridge(in Address rollup, ulong version)
+    /// <param name="contract">Its contract version, which decides the bridge's code and so all addresses.</param>
+    public TokenBridge(in Address rollup, IRollupContract contract)
     {
-        _isVersion2 = !new ContractRules(version).HasTokenClaims;
+        _contract = contract;
         CreationOnL1 = Creation(CodeOf(nameof(ContractArtifact.L1StandardBridge)), new AbiTuple().Add(rollup));
         OnL1 = Created(Deployer, CreationOnL1);
         _sender = Shift(OnL1);
@@ -123,17 +123,11 @@ public sealed class TokenBridge
             .EncodeCall(ContractArtifact.L1StandardBridge.Selector("claimTokens").Span);
     }
 
-    /// <summary>Where a bridged token of contract version 2 keeps an account's balance.</summary>
-    /// <param name="account">The account.</param>
-    /// <returns>The slot.</returns>
-    public static Hash256 SlotOf(in Address account) => Keccak256.Hash(new AbiTuple().Add(account).Add(0UL).Encode());
-
     /// <summary>Where a token of this bridge keeps an account's balance.</summary>
     /// <param name="token">The token on L1.</param>
     /// <param name="account">The account.</param>
     /// <returns>The slot.</returns>
-    public Hash256 BalanceSlot(in Address token, in Address account) =>
-        _isVersion2 ? SlotOf(account) : Keccak256.Hash(new AbiTuple().Add(account).Add(SlotOf(token)).Encode());
+    public Hash256 BalanceSlot(in Address token, in Address account) => _contract.BalanceSlot(token, account);
 
     /// <summary>Reads a deposit of tokens or ether.</summary>
     /// <param name="message">A message of the inbox.</param>
@@ -194,7 +188,7 @@ public sealed class TokenBridge
         return data.Failed ? null : read;
     }
 
-    private ContractArtifact CodeOf(string contract) => ContractArtifact.Load(_isVersion2 ? $"{contract}.2" : contract);
+    private ContractArtifact CodeOf(string name) => _contract.Artifact(name);
 
     private static AbiTuple Describe(in Address token, string name, string symbol, byte decimals) =>
         new AbiTuple().Add(token).AddBytes(Encoding.UTF8.GetBytes(name)).AddBytes(Encoding.UTF8.GetBytes(symbol)).Add((ulong)decimals);

@@ -81,7 +81,7 @@ public static class PortalCalls
     }
 
     /// <summary>Pays a withdrawal's money without its call; only the withdrawal's sender may.</summary>
-    /// <remarks>From contract version 3 on, only where the target still refuses it after a waiting time.</remarks>
+    /// <remarks>A newer portal allows it only where the target still refuses it after a waiting time.</remarks>
     /// <param name="withdrawal">The withdrawal.</param>
     /// <param name="to">Who gets the money.</param>
     /// <returns>Calldata.</returns>

@@ -93,7 +93,7 @@ public sealed class PortalReader
                 : throw new L1Exception(new L1Failure.BadReply(_l1.Endpoint, "eth_call", $"{_portal} is no portal"));
         }
 
-        // A portal of version 2 lacks the function, and has only the delay.
+        // A portal without vetoes lacks the function, and has only the delay.
         UInt256? provenAt = await AskAsync("provenWithdrawals", hash, 1, cancellationToken).ConfigureAwait(false);
         if (provenAt is not { IsZero: false } time)
         {

@@ -32,7 +32,7 @@ public sealed class WithdrawalGuide
     /// <param name="l1">L1.</param>
     /// <param name="rollup">The rollup contract.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
-    /// <returns>Its address; null for a rollup of version 1, which has none.</returns>
+    /// <returns>Its address; null for a rollup that has none.</returns>
     public static async Task<Address?> FindPortalAsync(IL1Client l1, Address rollup, CancellationToken cancellationToken =
         default)
     {

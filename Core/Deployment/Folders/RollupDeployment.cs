@@ -3,6 +3,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using Cloud.Deployment.Genesis;
 using Cloud.L1.Contracts;
+using Cloud.Protocol.Locks;
 using Cloud.Protocol.Primitives;
 using Cloud.Silo.Rollups;
 using Cloud.Storage;
@@ -22,7 +23,7 @@ public sealed record RollupDeployment(ulong L1ChainId, ulong DeploymentBlock, Ha
 {
     private const string File = "rollup.json";
 
-    /// <summary>The contract that pays withdrawals; null for a rollup of version 1, which has none.</summary>
+    /// <summary>The contract that pays withdrawals; null for a rollup that has none.</summary>
     public Address? Portal { get; init; }
 
     /// <summary>See <see cref="RollupPlan.Owner"/>.</summary>
@@ -31,7 +32,7 @@ public sealed record RollupDeployment(ulong L1ChainId, ulong DeploymentBlock, Ha
     /// <summary>See <see cref="RollupPlan.FeeRecipient"/>.</summary>
     public Address? FeeRecipient { get; init; }
 
-    /// <summary>The timelock through which the rollup changes; null before version 3.</summary>
+    /// <summary>The timelock through which the rollup changes; null for an immutable rollup.</summary>
     public Address? Governor { get; init; }
 
     /// <summary>Whether the files came from a peer, so that the folder is a follower's or a joined member's.</summary>
@@ -43,15 +44,19 @@ public sealed record RollupDeployment(ulong L1ChainId, ulong DeploymentBlock, Ha
     /// <summary>The validators of the genesis file whose keys the founder's installation has.</summary>
     internal ImmutableArray<Address> FoundersValidators => [.. Genesis.Validators.SkipLast(OtherValidators)];
 
-    /// <summary>The contract's version when the files were written. Up to 3 it follows from the addresses.</summary>
+    /// <summary>The contract's version when it was stored. Older files show it by their addresses.</summary>
     public ulong Version
     {
-        get => field != 0 ? field : Governor is not null ? 3UL : Portal is not null ? 2UL : 1UL;
-        init => field = new ContractRules(value).HasRemedies ? value : 0;
+        get => field != 0 ? field : ContractVersions
+            .Oldest(one => (Governor is null || one.IsGoverned) && (Portal is null || one.HasPortal)).Version;
+        init => field = value != 0 && ContractVersions.Of(value).HasRemedies ? value : 0;
     }
 
-    /// <summary>What that version allows.</summary>
-    public ContractRules Rules => new(Version);
+    /// <summary>The port of that version.</summary>
+    public IRollupContract Contract => ContractVersions.Of(Version);
+
+    /// <summary>Until when L1 takes a locked checkpoint after its window.</summary>
+    public LateInclusion Late => Contract.LateInclusionOf(Genesis.Committee.SlotsPerEpoch, ProofWindow);
 
     private const string GenesisFileName = "genesis.json";
 
@@ -157,7 +162,7 @@ public sealed record RollupDeployment(ulong L1ChainId, ulong DeploymentBlock, Ha
             }
         }
 
-        if (Rules.HasRemedies)
+        if (Contract.HasRemedies)
         {
             json["version"] = Version;
         }

@@ -17,7 +17,7 @@ public static class GenesisWorld
         return layer.StateRoot;
     }
 
-    /// <summary>The hash of block 0, which a rollup of version 3 has on L1 as <c>genesisHash</c>.</summary>
+    /// <summary>The hash of block 0, which the rollup has on L1 as <c>genesisHash</c>.</summary>
     /// <param name="genesis">The rollup.</param>
     /// <returns>The hash.</returns>
     public static Hash256 HashOf(GenesisConfig genesis) => GenesisBlock.HeaderOf(genesis, RootOf(genesis)).ComputeHash();

@@ -19,14 +19,14 @@ public static class ChangeRules
         return change switch
         {
             GovernedChange.SetStandby or GovernedChange.SetCouncil or GovernedChange.SetSeats or GovernedChange.Eject
-                or GovernedChange.SetTerm { Term: RollupTerm.StandbyDelay } when !state.Rules.HasRemedies =>
-                ($"contracts of version {state.Rules.Version} have no standby, council, seats or ejection",
+                or GovernedChange.SetTerm { Term: RollupTerm.StandbyDelay } when !state.Contract.HasRemedies =>
+                ($"contracts of version {state.Contract.Version} have no standby, council, seats or ejection",
                     "run cloud govern upgrade first"),
-            GovernedChange.SetVerifier { Provers.SecondCount: > 0 } when !state.Rules.HasProverGroups =>
-                ($"contracts of version {state.Rules.Version} cannot roll back what second provers dispute",
+            GovernedChange.SetVerifier { Provers.SecondCount: > 0 } when !state.Contract.HasRemedies =>
+                ($"contracts of version {state.Contract.Version} cannot roll back what second provers dispute",
                     "run cloud govern upgrade first"),
             GovernedChange.Together all => all.Changes
-                .Select(one => Check(one, state with { Rules = RulesAfter(all, state) }))
+                .Select(one => Check(one, state with { Contract = ContractAfter(all, state) }))
                 .FirstOrDefault(static fault => fault is not null),
             GovernedChange.SetVerifier { Provers: { } provers } => Check(provers),
             GovernedChange.SetStandby { Provers: { } provers } => Check(provers),
@@ -53,8 +53,8 @@ public static class ChangeRules
         return first - Math.Min(first, state.ExitTime);
     }
 
-    private static ContractRules RulesAfter(GovernedChange.Together all, GovernanceState state) =>
-        all.Changes is [GovernedChange.UpgradeCore, ..] ? new(RollupCalls.Version) : state.Rules;
+    private static IRollupContract ContractAfter(GovernedChange.Together all, GovernanceState state) =>
+        all.Changes is [GovernedChange.UpgradeCore, ..] ? ContractVersions.Newest : state.Contract;
 
     private static (string, string)? Check(ProverSet set) =>
         set.Provers.Length > MaxProvers || set.Provers.Contains(default)

@@ -15,13 +15,13 @@ public sealed class GovernanceReader(IL1Client client, Address rollup)
     private static readonly TimeSpan NamingLimit = TimeSpan.FromSeconds(10);
 
     /// <summary>Reads the state as of L1's newest block.</summary>
-    /// <returns>The state; null for contract versions 1 and 2, which never change.</returns>
+    /// <returns>The state; null for a rollup without governance, which never changes.</returns>
     public async Task<GovernanceState?> ReadAsync(CancellationToken cancellationToken = default)
     {
         L1Block head = await client.GetHeadAsync(cancellationToken).ConfigureAwait(false);
         PinnedViews views = new(client, rollup, BlockTag.Of(head.Number), cancellationToken);
-        ContractRules rules = new(await views.NumberAsync("VERSION").ConfigureAwait(false));
-        if (!rules.IsGoverned)
+        IRollupContract contract = ContractVersions.Of(await views.NumberAsync("VERSION").ConfigureAwait(false));
+        if (!contract.IsGoverned)
         {
             return null;
         }
@@ -29,11 +29,11 @@ public sealed class GovernanceReader(IL1Client client, Address rollup)
         GovernanceState state = Roles(await views.CallAsync(RollupCalls.Query("governance")).ConfigureAwait(false));
         TreasuryState? treasury = await ReadTreasuryAsync(views, state.Calls).ConfigureAwait(false);
         state = state with { Calls = state.Calls with { Treasury = treasury?.Address }, Treasury = treasury };
-        if (rules.HasRemedies)
+        if (contract.HasRemedies)
         {
             state = WithRemedies(
                 state,
-                await StandbyRole.ReadAsync(views, rules).ConfigureAwait(false),
+                await StandbyRole.ReadAsync(views, contract).ConfigureAwait(false),
                 await views.CallAsync(RollupCalls.Query("council")).ConfigureAwait(false));
         }
 
@@ -43,7 +43,7 @@ public sealed class GovernanceReader(IL1Client client, Address rollup)
         {
             Block = head.Number,
             Time = head.Timestamp,
-            Rules = rules,
+            Contract = contract,
             ProofWindow = (uint)await views.NumberAsync("proofWindow").ConfigureAwait(false),
             Owner = new AbiReader(owner.Span).Address(),
             ExitTime = await views.NumberAsync("exitTime").ConfigureAwait(false),
@@ -62,9 +62,9 @@ public sealed class GovernanceReader(IL1Client client, Address rollup)
     {
         PinnedViews views = new(client, rollup, BlockTag.Of(block), cancellationToken);
         Dictionary<RollupTerm, UInt256> terms = [];
-        ContractRules rules = new(await views.NumberAsync("VERSION").ConfigureAwait(false));
+        IRollupContract contract = ContractVersions.Of(await views.NumberAsync("VERSION").ConfigureAwait(false));
         foreach (RollupTerm term in Enum.GetValues<RollupTerm>()
-            .Where(term => rules.HasRemedies || term != RollupTerm.StandbyDelay))
+            .Where(term => contract.HasRemedies || term != RollupTerm.StandbyDelay))
         {
             Bytes value = await views.CallAsync(RollupCalls.Query("term", (ulong)term)).ConfigureAwait(false);
             terms[term] = new AbiReader(value.Span).UInt256();
@@ -72,7 +72,7 @@ public sealed class GovernanceReader(IL1Client client, Address rollup)
 
         Bytes word = await views.CallAsync(RollupCalls.Query("verifier")).ConfigureAwait(false);
         Address verifier = new AbiReader(word.Span).Address();
-        Address standby = (await StandbyRole.ReadAsync(views, rules).ConfigureAwait(false)).Verifier;
+        Address standby = (await StandbyRole.ReadAsync(views, contract).ConfigureAwait(false)).Verifier;
         return new GovernanceDetails(
             terms.ToImmutableSortedDictionary(),
             verifier,

@@ -16,8 +16,8 @@ public sealed record GovernanceState
     /// <summary>Time of the L1 block.</summary>
     public ulong Time { get; init; }
 
-    /// <summary>What the contract's version allows.</summary>
-    public ContractRules Rules { get; init; } = new(RollupCalls.Version);
+    /// <summary>The contract's version.</summary>
+    public IRollupContract Contract { get; init; } = ContractVersions.Newest;
 
     /// <summary>Epochs after its own in which an epoch may be proven.</summary>
     public uint ProofWindow { get; init; }

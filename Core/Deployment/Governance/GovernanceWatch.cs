@@ -46,7 +46,7 @@ public sealed class GovernanceWatch
     /// <summary>The last reading; null before the first, and where <see cref="IsImmutable"/>.</summary>
     public GovernanceState? State => _state;
 
-    /// <summary>Whether the contract was found to be of version 1 or 2, which never change.</summary>
+    /// <summary>Whether the contract was found to have no governance, so that it never changes.</summary>
     public bool IsImmutable => _schedule.FixedUntil == ulong.MaxValue;
 
     /// <summary>Whether L1 or the file has given the forks. Stored blocks cannot be executed without them.</summary>

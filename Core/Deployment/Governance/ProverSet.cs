@@ -12,8 +12,6 @@ namespace Cloud.Deployment.Governance;
 /// <param name="Threshold">How many of them a proof needs, of both groups together.</param>
 public sealed record ProverSet(ImmutableArray<Address> Provers, ulong Threshold)
 {
-    private const ulong EarlierVersion = 3;
-
     /// <summary>How many provers at the end of the list run the second implementation; 0 for none.</summary>
     public int SecondCount { get; init; }
 
@@ -94,21 +92,17 @@ public sealed record ProverSet(ImmutableArray<Address> Provers, ulong Threshold)
     }
 
     /// <summary>Whether an address is that of these provers' verifier, by this release or by an earlier one.</summary>
-    internal bool IsAt(Address verifier) => verifier == Verifier || verifier == CreationOf(EarlierVersion).Address;
+    internal bool IsAt(Address verifier) => ContractVersions.All.Any(one => CreationOf(one).Address == verifier);
 
-    internal FixedCreation CreationOf(ulong version = RollupCalls.Version) => new("the new verifier", CodeOf(version));
+    internal FixedCreation CreationOf(IRollupContract? contract = null) =>
+        new("the new verifier", CodeOf(contract ?? ContractVersions.Newest));
 
     /// <summary>The verifier's creation code with its arguments.</summary>
-    internal Bytes CodeOf(ulong version)
+    internal Bytes CodeOf(IRollupContract contract)
     {
         AbiTuple provers = Provers.Aggregate(new AbiTuple(), static (list, prover) => list.Add(prover));
-        AbiTuple arguments = new AbiTuple().AddArray(provers).Add(Threshold);
-        if (new ContractRules(version).HasProverGroups)
-        {
-            arguments.Add((ulong)SecondCount).Add((ulong)SecondThreshold);
-        }
-
-        Bytes code = ContractArtifact.Of(version, nameof(ContractArtifact.AttestedVerifier)).CreationCode;
+        AbiTuple arguments = contract.EncodeVerifier(provers, Threshold, (ulong)SecondCount, (ulong)SecondThreshold);
+        Bytes code = contract.Artifact(nameof(ContractArtifact.AttestedVerifier)).CreationCode;
         return (byte[])[.. code.Span, .. arguments.Encode()];
     }
 }

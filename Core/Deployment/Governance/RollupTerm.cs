@@ -36,6 +36,6 @@ public enum RollupTerm
     /// <summary>The same once all provers have signed the proof.</summary>
     ShortChallengePeriod,
 
-    /// <summary>Seconds without a proof after which the standby provers can take over; from version 4.</summary>
+    /// <summary>Seconds without a proof after which the standby provers can take over.</summary>
     StandbyDelay,
 }

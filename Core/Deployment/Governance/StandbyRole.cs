@@ -11,10 +11,10 @@ namespace Cloud.Deployment.Governance;
 /// <param name="IsSwapped">Whether the standby that governance has named is the verifier now.</param>
 internal readonly record struct StandbyRole(Address Verifier, bool IsDue, bool IsTakenOver, bool IsSwapped)
 {
-    /// <summary>Reads the role. Contracts before version 4 have no standby.</summary>
-    internal static async Task<StandbyRole> ReadAsync(PinnedViews views, ContractRules rules)
+    /// <summary>Reads the role. A contract without remedies has no standby.</summary>
+    internal static async Task<StandbyRole> ReadAsync(PinnedViews views, IRollupContract contract)
     {
-        if (!rules.HasRemedies)
+        if (!contract.HasRemedies)
         {
             return default;
         }

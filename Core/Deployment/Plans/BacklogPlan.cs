@@ -1,3 +1,4 @@
+using Cloud.L1.Contracts;
 using Cloud.Protocol.Locks;
 
 namespace Cloud.Deployment.Plans;

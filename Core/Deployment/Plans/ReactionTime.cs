@@ -11,18 +11,15 @@ internal static class ReactionTime
 
     private const ulong Day = 86_400;
 
-    /// <summary>The most by which a chain can be late without holding changes back.</summary>
-    private const ulong MostSlack = 2 * Day;
-
     /// <summary>The time that is left with a pause, and with a chain that is as late as it may be.</summary>
-    /// <param name="rules">The contract's rules.</param>
+    /// <param name="contract">The contract's version.</param>
     /// <param name="delay">The governance delay.</param>
     /// <param name="exitTime">What a forced withdrawal takes.</param>
     /// <param name="maxPause">What a pause lasts.</param>
-    public static ulong Of(ContractRules rules, ulong delay, ulong exitTime, ulong maxPause)
+    public static ulong Of(IRollupContract contract, ulong delay, ulong exitTime, ulong maxPause)
     {
         ulong spare = delay - Math.Min(delay, exitTime + maxPause);
-        return spare - (rules.HasRemedies ? Math.Min(spare / 2, MostSlack) : spare / 2);
+        return spare - contract.SlackOf(spare);
     }
 
     /// <summary>Such as <c>7.8 days</c>, rounded down.</summary>
@@ -30,5 +27,5 @@ internal static class ReactionTime
 
     /// <summary>The fewest whole days of governance delay that leave <see cref="Wanted"/>.</summary>
     internal static ulong DelayFor(RollupParameters parameters) =>
-        (parameters.ExitTime + parameters.MaxPause + MostSlack + Wanted + Day - 1) / Day * Day;
+        (parameters.ExitTime + parameters.MaxPause + NewestContract.MostSlack + Wanted + Day - 1) / Day * Day;
 }

@@ -58,7 +58,7 @@ public sealed record RollupPlan
     /// </summary>
     public TimeSpan? LongestRest
     {
-        get => Rules.PublishesGenesis ? field : null;
+        get => Contract.HasRemedies ? field : null;
         init => field = value is { } rest ? TimeSpan.FromSeconds(Math.Ceiling(rest.TotalSeconds)) : null;
     }
 
@@ -179,14 +179,14 @@ public sealed record RollupPlan
 
     /// <summary>How many validators the payer can add afterwards; null for any number.</summary>
     internal int? PayerSeats =>
-        IsOnPublicL1 && Rules.HasRemedies ? CommitteeSize - Quorum.Of(CommitteeSize) : null;
+        IsOnPublicL1 && Contract.HasRemedies ? CommitteeSize - Quorum.Of(CommitteeSize) : null;
 
     /// <summary>The version of its contracts: this release's, or 3 for a deployment that began with it.</summary>
     internal ulong Version { get; init; } = RollupCalls.Version;
 
-    private ContractRules Rules => new(Version);
+    internal IRollupContract Contract => ContractVersions.Of(Version);
 
-    private PublicPeriods? Periods => IsOnPublicL1 ? PublicPeriods.Of(Rules) : null;
+    private PublicPeriods? Periods => IsOnPublicL1 ? Contract.Periods : null;
 
     private int CommitteeLag => Backlog.CommitteeLag;
 
@@ -268,7 +268,7 @@ public sealed record RollupPlan
         {
             RollupParameters parameters = ParametersFrom(timing.Genesis, default);
             faults.AddRange(Safeguards.Check(parameters));
-            faults.AddRange(Safeguards.CheckRemedies(parameters, Rules));
+            faults.AddRange(Safeguards.CheckRemedies(parameters, Contract));
         }
 
         return faults.ToImmutable();
@@ -284,7 +284,7 @@ public sealed record RollupPlan
         }
 
         IEnumerable<string> risks =
-            Safeguards.Risks(ParametersFrom(DateTimeOffset.UnixEpoch.AddDays(365), default), Rules);
+            Safeguards.Risks(ParametersFrom(DateTimeOffset.UnixEpoch.AddDays(365), default), Contract);
         if (!Safeguards.SecondProvers.IsEmpty && Capacity.MegagasPerSecond > RollupCapacity.SecondProverMegagas)
         {
             risks = risks.Append(
@@ -305,7 +305,7 @@ public sealed record RollupPlan
         RollupParameters parameters = ParametersFrom(DateTimeOffset.UnixEpoch.AddDays(365), default);
         return Safeguards.IsRenounced
             ? null
-            : ReactionTime.Of(Rules, parameters.GovernanceDelay, parameters.ExitTime, parameters.MaxPause);
+            : ReactionTime.Of(Contract, parameters.GovernanceDelay, parameters.ExitTime, parameters.MaxPause);
     }
 
     /// <summary>What this program cannot put into block 0.</summary>
@@ -343,7 +343,7 @@ public sealed record RollupPlan
             Owner = Safeguards.IsRenounced ? default : Owner ?? default,
             UnbackedEther = UnbackedEther,
         };
-        return Safeguards.ApplyTo(parameters, IsOnPublicL1, Rules);
+        return Safeguards.ApplyTo(parameters, IsOnPublicL1, Contract);
     }
 
     private static uint CountIn(TimeSpan time, TimeSpan unit) =>

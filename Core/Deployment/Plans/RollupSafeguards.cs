@@ -88,8 +88,8 @@ public sealed record RollupSafeguards
     /// <summary>Adds these values to parameters that have all others.</summary>
     /// <param name="parameters">The others.</param>
     /// <param name="isPublic">Whether the defaults are those for real money, or short ones for tests.</param>
-    /// <param name="rules">The rules of the contract.</param>
-    internal RollupParameters ApplyTo(RollupParameters parameters, bool isPublic, ContractRules rules)
+    /// <param name="contract">The contract's version.</param>
+    internal RollupParameters ApplyTo(RollupParameters parameters, bool isPublic, IRollupContract contract)
     {
         TimeSpan epoch = TimeSpan.FromSeconds((long)parameters.SlotDuration * parameters.EpochSlots);
         ulong challenge = Math.Max(Seconds(Default(days: 3)), parameters.WithdrawalDelay);
@@ -98,7 +98,7 @@ public sealed record RollupSafeguards
             Stake = Stake ?? parameters.Stake,
             MinCommittee = (uint?)MinCommittee ?? parameters.MinCommittee,
             OpenRegistration = OpenRegistration,
-            AbsenceWindow = Seconds(AbsenceWindow ?? (isPublic ? PublicPeriods.Of(rules).AbsenceWindow : epoch * 4)),
+            AbsenceWindow = Seconds(AbsenceWindow ?? (isPublic ? contract.Periods.AbsenceWindow : epoch * 4)),
             ChallengePeriod =
                 ChallengePeriod is { } given ? Seconds(given) : Math.Min(challenge, parameters.CloseDelay),
             Guardian = Guardian ?? default,
@@ -111,7 +111,7 @@ public sealed record RollupSafeguards
         return guarded with
         {
             GovernanceDelay = GovernanceDelay is { } delay ? Seconds(delay)
-                : isPublic && rules.HasRemedies ? ReactionTime.DelayFor(guarded)
+                : isPublic && contract.HasRemedies ? ReactionTime.DelayFor(guarded)
                 : Math.Max(Seconds(Default(days: 10)), guarded.MinGovernanceDelay),
         };
 
@@ -179,18 +179,18 @@ public sealed record RollupSafeguards
     }
 
     /// <summary>The same for the standby and the council.</summary>
-    internal IEnumerable<string> CheckRemedies(RollupParameters parameters, ContractRules rules)
+    internal IEnumerable<string> CheckRemedies(RollupParameters parameters, IRollupContract contract)
     {
-        if (!rules.HasRemedies && (!StandbyProvers.IsEmpty || Council is not null))
+        if (!contract.HasRemedies && (!StandbyProvers.IsEmpty || Council is not null))
         {
-            yield return $"This deployment began with contracts of version {rules.Version}, which have no standby and "
-                + "no council. Finish it without them, and add them with cloud govern upgrade.";
+            yield return $"This deployment began with contracts of version {contract.Version}, which have no standby "
+                + "and no council. Finish it without them, and add them with cloud govern upgrade.";
             yield break;
         }
 
-        if (!rules.HasProverGroups && !SecondProvers.IsEmpty)
+        if (!contract.HasRemedies && !SecondProvers.IsEmpty)
         {
-            yield return $"This deployment began with contracts of version {rules.Version}, which have no second "
+            yield return $"This deployment began with contracts of version {contract.Version}, which have no second "
                 + "provers. Finish it without them, and add them after cloud govern upgrade.";
         }
 
@@ -239,10 +239,10 @@ public sealed record RollupSafeguards
 
     /// <summary>See <see cref="Silo.Rollups.RollupPlan.Risks"/>.</summary>
     /// <param name="parameters">The result of <see cref="ApplyTo"/>.</param>
-    /// <param name="rules">The rules of the contract.</param>
-    internal IEnumerable<string> Risks(RollupParameters parameters, ContractRules rules)
+    /// <param name="contract">The contract's version.</param>
+    internal IEnumerable<string> Risks(RollupParameters parameters, IRollupContract contract)
     {
-        ulong toReact = ReactionTime.Of(rules, parameters.GovernanceDelay, parameters.ExitTime, parameters.MaxPause);
+        ulong toReact = ReactionTime.Of(contract, parameters.GovernanceDelay, parameters.ExitTime, parameters.MaxPause);
         if (!IsRenounced && toReact < ReactionTime.Wanted)
         {
             yield return $"users have only {ReactionTime.InDays(toReact)} to react to a change; a longer governance "

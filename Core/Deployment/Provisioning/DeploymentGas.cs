@@ -69,7 +69,7 @@ internal sealed record DeploymentGas(
         DeploymentStep.Standby =>
             For(ContractArtifact.AttestedVerifier) + ((1 + (ulong)plan.Safeguards.Standby.Provers.Length) * NewSlot),
         DeploymentStep.Treasury => For(TreasuryCalls.Artifact) + (SlotsOfTreasury * NewSlot),
-        DeploymentStep.Create create => For(ContractArtifact.Of(create.Part, plan.Version)) + create.Part switch
+        DeploymentStep.Create(var part) => For(plan.Contract.Artifact(ContractArtifact.NameOf(part))) + part switch
         {
             // Its second contract needs no transaction of its own.
             RollupPart.RollupFactory => For(ContractArtifact.RollupCreator) - (Creation / 2),

@@ -21,11 +21,10 @@ internal sealed record DeploymentRecord(ulong L1ChainId, Address Payer)
     internal const string FileName = "deploying.json";
     internal const string JournalFileName = "deploying.transactions";
 
-    /// <summary>The version of a record that names none.</summary>
-    private const ulong UnnamedVersion = 3;
-
     /// <summary>The version of its contracts. Parts of two versions do not fit each other.</summary>
     internal ulong Version { get; init; } = RollupCalls.Version;
+
+    internal IRollupContract Contract => ContractVersions.Of(Version);
 
     /// <summary>The L2's chain id, which may have been drawn; null in the record of an earlier release.</summary>
     internal ulong? ChainId { get; init; }
@@ -77,7 +76,7 @@ internal sealed record DeploymentRecord(ulong L1ChainId, Address Payer)
             {
                 Version = json.TryGetProperty("version", out JsonElement version)
                     ? version.GetUInt64()
-                    : UnnamedVersion,
+                    : ContractVersions.Oldest(static one => one.IsGoverned).Version,
                 ChainId = json.TryGetProperty("chainId", out JsonElement id) && id.ValueKind != JsonValueKind.Null
                     ? id.GetUInt64()
                     : null,

@@ -79,7 +79,7 @@ internal sealed class DeploymentRun(
     internal static Hash256 HashOf(RollupPlan plan, RollupKeys keys, long genesis)
     {
         AbiTuple values =
-            plan.ParametersFrom(DateTimeOffset.FromUnixTimeSeconds(genesis), default).ToAbi(plan.Version);
+            plan.Contract.Encode(plan.ParametersFrom(DateTimeOffset.FromUnixTimeSeconds(genesis), default));
         foreach (IL1Signer key in (IL1Signer[])[keys.Publisher, keys.Keeper, keys.Prover, .. keys.Signers])
         {
             values.Add(key.Address);
@@ -247,8 +247,8 @@ internal sealed class DeploymentRun(
     {
         DeploymentStep.Fund fund => new(fund.Receiver(keys), default, fund.Value),
         DeploymentStep.FundDeposits => new(keys.Keeper.Address, default, step.Value),
-        DeploymentStep.Verifier => new(null, plan.Safeguards.ProversWith(keys.Prover.Address).CodeOf(Record.Version)),
-        DeploymentStep.Standby => new(null, plan.Safeguards.Standby.CodeOf(Record.Version)),
+        DeploymentStep.Verifier => new(null, plan.Safeguards.ProversWith(keys.Prover.Address).CodeOf(Record.Contract)),
+        DeploymentStep.Standby => new(null, plan.Safeguards.Standby.CodeOf(Record.Contract)),
         DeploymentStep.Treasury => new(null, TreasuryCalls.Creation(
             Contracts.Rollup, plan.FeeRecipient ?? plan.Owner ?? payer.Address, FeeTerms.Default, Payees())),
         DeploymentStep.Create create => RollupDeployer.PartRequest(Contracts, create.Part, ParametersOf(create.Part)),

@@ -40,7 +40,7 @@ internal abstract record DeploymentStep(string Name, UInt256 Value = default)
             .. Warming(Math.Min(parameters.RingSize, MostWarm)),
             .. plan.Deposits.IsEmpty ? [] : (DeploymentStep[])[new FundDeposits(deposited)],
             .. plan.Deposits.Select((deposit, index) => new Deposit(index, deposit.To, deposit.Value)),
-            .. new ContractRules(plan.Version).PublishesGenesis ? (DeploymentStep[])[new Publish()] : [],
+            .. plan.Contract.HasRemedies ? (DeploymentStep[])[new Publish()] : [],
             .. plan.PayerSeats is { } seats ? (DeploymentStep[])[new LimitSeats(seats)] : [],
             new Draw(),
         ];

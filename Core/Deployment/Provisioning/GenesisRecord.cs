@@ -23,12 +23,12 @@ internal sealed record GenesisRecord(Address Rollup, Hash256 Hash, ulong Publish
         .Add(GenesisPackage.HashOf(genesis)).AddBytes(GenesisPackage.Pack(genesis).Span)
         .EncodeCall(ContractArtifact.Rollup.Selector("publishGenesis").Span);
 
-    /// <summary>Reads the record; null for a rollup that began before version 4, or whose deployer made none.</summary>
+    /// <summary>Reads the record; null for a rollup that began without a place for it, or has made none.</summary>
     internal static async Task<GenesisRecord?> ReadAsync(
-        IL1Client client, Address rollup, ContractRules rules, CancellationToken token)
+        IL1Client client, Address rollup, IRollupContract contract, CancellationToken token)
     {
         PinnedViews views = new(client, rollup, BlockTag.Latest, token);
-        if (!rules.PublishesGenesis)
+        if (!contract.HasRemedies)
         {
             return null;
         }

@@ -31,7 +31,7 @@ public sealed class RollupDeployer
     public Task<SenderOutcome> DeployVerifierAsync(IReadOnlyList<Address> provers, int threshold, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(provers);
-        Bytes code = new ProverSet([.. provers], (ulong)threshold).CodeOf(RollupCalls.Version);
+        Bytes code = new ProverSet([.. provers], (ulong)threshold).CodeOf(ContractVersions.Newest);
         return _sender.SendAsync(new L1Request(null, code), cancellationToken);
     }
 

@@ -78,10 +78,10 @@ internal sealed class CodeUpgrade(RunningCode running, GovernanceState state, Pr
                 ? ($"a proof window of {Window} epochs needs a larger ring of checkpoints", "leave that to the owner")
             : GrowsRing && running.Unproven > MostMoved
                 ? ($"{running.Unproven} unproven checkpoints are too many to move to a larger ring", "prove them first")
-            : !state.Rules.HasRemedies && provers is null
+            : !state.Contract.HasRemedies && provers is null
                 ? ($"the verifier {Former.Verifier} lists no provers, and the new code needs a new verifier",
                     "schedule the provers first")
-            : !state.Rules.HasRemedies && running.AwaitsValidators
+            : !state.Contract.HasRemedies && running.AwaitsValidators
                 ? ($"the rollup waits for its first {Former.MinCommittee} validators, and the new code would start "
                     + "it with fewer", "register them first")
             : usesDelay && !next.HasValidStandbyDelay
@@ -106,7 +106,7 @@ internal sealed class CodeUpgrade(RunningCode running, GovernanceState state, Pr
             yield return $"{name} grows from {Period(from)} to {Period(to)}";
         }
 
-        if (!state.Rules.HasRemedies)
+        if (!state.Contract.HasRemedies)
         {
             yield return "accounts on the allow-list can still pay for any number of validators; after the upgrade, "
                 + "limit each with cloud govern schedule seats";
@@ -123,7 +123,7 @@ internal sealed class CodeUpgrade(RunningCode running, GovernanceState state, Pr
             yield return "the close delay is no longer than the governance delay, so one veto can end the chain";
         }
 
-        ulong toReact = ReactionTime.Of(new(RollupCalls.Version), state.Delay, state.ExitTime, state.MaxPause);
+        ulong toReact = ReactionTime.Of(ContractVersions.Newest, state.Delay, state.ExitTime, state.MaxPause);
         if (IsPublic && toReact < ReactionTime.Wanted)
         {
             yield return $"users have only {ReactionTime.InDays(toReact)} to react to later changes, because the "
@@ -143,17 +143,19 @@ internal sealed class CodeUpgrade(RunningCode running, GovernanceState state, Pr
             contracts = contracts with { Addresses = contracts.Addresses.SetItem(part, code[^1].Address) };
         }
 
-        // From version 3 the call also records the ring's size, so that it cannot run again with another one.
-        Bytes grow = GrowsRing || !state.Rules.HasRemedies ? RollupCalls.Query("growRing", Former.RingSize) : default;
+        // From older code the call also records the ring's size, so that it cannot run again with another one.
+        Bytes grow = GrowsRing || !state.Contract.HasRemedies
+            ? RollupCalls.Query("growRing", Former.RingSize)
+            : default;
         GovernedChange?[] changes =
         [
             new GovernedChange.UpgradeCore(contracts.Addresses[RollupPart.Core], grow),
 
-            // After the core, of which it asks more than version 3 answers.
+            // After the core, of which it asks more than older code answers.
             new GovernedChange.UpgradePortal(contracts.Addresses[RollupPart.PortalCode], default),
 
-            // The verifier of version 3 cannot say whether provers block a proof.
-            state.Rules.HasRemedies ? null : new GovernedChange.SetVerifier(provers!.Verifier, provers),
+            // An older verifier cannot say whether provers block a proof.
+            state.Contract.HasRemedies ? null : new GovernedChange.SetVerifier(provers!.Verifier, provers),
             next.StandbyDelay == Former.StandbyDelay
                 ? null
                 : new GovernedChange.SetTerm(RollupTerm.StandbyDelay, next.StandbyDelay),

@@ -82,7 +82,7 @@ internal sealed record RunningCode(
             ReporterReward = (ushort)Term(RollupTerm.ReporterReward),
             ChallengePeriod = Term(RollupTerm.ChallengePeriod),
             ShortChallengePeriod = Term(RollupTerm.ShortChallengePeriod),
-            StandbyDelay = state.Rules.HasRemedies ? Term(RollupTerm.StandbyDelay) : 0,
+            StandbyDelay = state.Contract.HasRemedies ? Term(RollupTerm.StandbyDelay) : 0,
         };
         ulong validators = await views.NumberAsync("activeCount").ConfigureAwait(false);
         return new RunningCode(

@@ -31,7 +31,7 @@ internal static class UpgradeUptake
         PinnedViews views = At(head.Number);
         (ulong Version, uint Window) newest = await ReadAsync(views).ConfigureAwait(false);
         if (newest == (known.Version, known.ProofWindow)
-            || FindFault(known, new(newest.Version), newest.Window) is not null)
+            || FindFault(known, ContractVersions.Of(newest.Version), newest.Window) is not null)
         {
             return null;
         }
@@ -47,11 +47,11 @@ internal static class UpgradeUptake
 
     /// <summary>Why a process does not take up the version and window that L1 shows; null for no reason.</summary>
     /// <remarks>Both only grow. With a false, shorter window the node would give up locks that L1 takes.</remarks>
-    internal static string? FindFault(RollupDeployment known, ContractRules rules, uint window) =>
-        rules is not { IsGoverned: true, Version: <= RollupCalls.Version }
-            ? $"this release does not know the contracts' version {rules.Version}: upgrade Preconf Cloud"
-        : rules.Version < known.Version || window < known.ProofWindow
-            ? $"L1 shows version {rules.Version} and a proof window of {window} epochs, but the node has version "
+    internal static string? FindFault(RollupDeployment known, IRollupContract contract, uint window) =>
+        contract is not { IsGoverned: true, Version: <= RollupCalls.Version }
+            ? $"this release does not know the contracts' version {contract.Version}: upgrade Preconf Cloud"
+        : contract.Version < known.Version || window < known.ProofWindow
+            ? $"L1 shows version {contract.Version} and a proof window of {window} epochs, but the node has version "
                 + $"{known.Version} and {known.ProofWindow}: check the L1 endpoint, and if it is right, put its "
                 + "values into rollup.json and restart"
         : null;

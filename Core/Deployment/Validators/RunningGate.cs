@@ -20,14 +20,14 @@ internal static class RunningGate
         Address rollup = state.Calls.Rollup;
         GovernanceDetails details =
             await new GovernanceReader(l1, rollup).ReadDetailsAsync(state.Block, token).ConfigureAwait(false);
-        (Address payer, bool canPayerStop) = state.Rules.HasRemedies
+        (Address payer, bool canPayerStop) = state.Contract.HasRemedies
             ? await ReadPayerAsync(l1, state, token).ConfigureAwait(false)
             : default;
         GuardingParties parties = state.IsSwapped
             ? new(state.Owner, details.StandbyProvers, details.Provers, state.Council)
             : new(state.Owner, details.Provers, details.StandbyProvers, state.Council);
         own = payer.IsZero ? own : own with { Others = [.. own.Others, payer] };
-        string first = state.Rules.HasRemedies ? "" : "cloud govern upgrade, and then ";
+        string first = state.Contract.HasRemedies ? "" : "cloud govern upgrade, and then ";
         return
         [
             .. PublicGate.CheckParties(parties, own, isRenounced: state.Owner.IsZero)

@@ -21,7 +21,7 @@ public enum ValidatorRefusal
     /// <summary>The exit delay is not over.</summary>
     IsTooEarly,
 
-    /// <summary>Fewer validators than the floor would be left. Before version 4 no committee is drawn then.</summary>
+    /// <summary>Fewer validators than the floor would be left. Older contracts then draw no committee.</summary>
     WouldStopChain,
 
     /// <summary>The withdrawer is not the payer. Its code could burn the payer's gas and revert, without end.</summary>

@@ -114,7 +114,7 @@ public sealed class ValidatorRegistry(IL1Client client, L1Sender payer, Address 
     public Task<ValidatorOutcome> ForceExitAsync(Address validator, CancellationToken cancellationToken = default) =>
         ExitAsync(validator, needsSpare: false, cancellationToken);
 
-    /// <summary>Contract versions 1 and 2 have no allow-list, and so no answer.</summary>
+    /// <summary>A rollup without governance has no allow-list, and so no answer.</summary>
     private async Task<bool> MayRegisterAsync(Address validator, CancellationToken cancellationToken)
     {
         Bytes call = new AbiTuple().Add(Payer).Add(validator)

@@ -9,7 +9,7 @@ namespace Cloud.Deployment.Validators;
 
 /// <summary>The size of the validator set after all queued joins and exits, beside the least that it may be.</summary>
 /// <param name="Validators">Validators that stay in the set or join it.</param>
-/// <param name="Floor">The term min-committee. Before version 3 it is a whole committee.</param>
+/// <param name="Floor">The term min-committee. Without governance it is a whole committee.</param>
 internal sealed record ValidatorSetSize(ulong Validators, ulong Floor)
 {
     /// <summary>Whether one more exit keeps the floor.</summary>
@@ -25,7 +25,7 @@ internal sealed record ValidatorSetSize(ulong Validators, ulong Floor)
         IL1Client client, Address rollup, ulong block, ulong most, CancellationToken cancellationToken)
     {
         PinnedViews views = new(client, rollup, BlockTag.Of(block), cancellationToken);
-        ulong floor = !new ContractRules(await views.NumberAsync("VERSION").ConfigureAwait(false)).IsGoverned
+        ulong floor = !ContractVersions.Of(await views.NumberAsync("VERSION").ConfigureAwait(false)).IsGoverned
             ? await views.NumberAsync("committeeSize").ConfigureAwait(false)
             : await views.NumberAsync("term", (ulong)RollupTerm.MinCommittee).ConfigureAwait(false);
         ulong count = await views.NumberAsync("validatorCount").ConfigureAwait(false);

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Collections.Frozen;
+using System.Reflection;
 using System.Text;
 using System.Text.Json;
 using Cloud.Protocol.Crypto;
@@ -10,7 +11,7 @@ namespace Cloud.L1.Abi;
 /// <summary>A contract as it was compiled: creation code, and the selectors of its interface.</summary>
 public sealed class ContractArtifact
 {
-    private static readonly ConcurrentDictionary<string, ContractArtifact> Loaded = new(StringComparer.Ordinal);
+    private static readonly ConcurrentDictionary<(Assembly, string), ContractArtifact?> Loaded = new();
 
     private readonly FrozenDictionary<string, Bytes> _functions;
     private readonly FrozenDictionary<string, Hash256> _events;
@@ -79,11 +80,6 @@ public sealed class ContractArtifact
     /// <summary>The timelock through which a rollup changes.</summary>
     public static ContractArtifact Governor => Load("Governor");
 
-    /// <summary>The rollup of version 2, which is one contract.</summary>
-    internal static ContractArtifact RollupVersion2 => Load("Rollup.2");
-
-    internal static ContractArtifact FaultJudgeVersion2 => Load("FaultJudge.2");
-
     internal static ContractArtifact RollupCreator => Load("RollupCreator");
 
     /// <summary>What a creating transaction carries in front of the constructor's arguments.</summary>
@@ -110,28 +106,27 @@ public sealed class ContractArtifact
     public ContractError? Explain(Bytes data) =>
         data.Length >= 4 && _errors.TryGetValue(Hex.Encode(data.Span[..4]), out AbiError? error) ? error.Read(data.Span[4..]) : null;
 
-    internal static ContractArtifact Of(RollupPart part, ulong? version = null) => Of(version, part switch
+    internal static ContractArtifact Of(RollupPart part) => Load(NameOf(part));
+
+    internal static string NameOf(RollupPart part) => part switch
     {
         RollupPart.PortalCode => "Portal",
         RollupPart.Core => "Rollup",
         RollupPart.Portal or RollupPart.Rollup => "UpgradeableProxy",
         _ => part.ToString(),
-    });
+    };
 
-    /// <summary>A contract as a version has it, or null for the newest. Only changed ones have a numbered file.</summary>
-    internal static ContractArtifact Of(ulong? version, string name) => Load(
-        typeof(ContractArtifact).Assembly.GetManifestResourceInfo($"{name}.{version}.json") is null
-            ? name
-            : $"{name}.{version}");
+    internal static ContractArtifact Load(string name) => Find(typeof(ContractArtifact).Assembly, name)
+        ?? throw new InvalidOperationException($"The assembly lacks contracts/artifacts/{name}.json.");
 
-    internal static ContractArtifact Load(string name) => Loaded.GetOrAdd(name, Read);
+    /// <summary>An artifact that an assembly embeds; null if it has none of that name.</summary>
+    internal static ContractArtifact? Find(Assembly assembly, string name) => Loaded.GetOrAdd((assembly, name), Read);
 
-    private static ContractArtifact Read(string name)
+    private static ContractArtifact? Read((Assembly Assembly, string Name) file)
     {
-        using Stream stream = typeof(ContractArtifact).Assembly.GetManifestResourceStream($"{name}.json")
-            ?? throw new InvalidOperationException($"The assembly lacks contracts/artifacts/{name}.json.");
-        using JsonDocument document = JsonDocument.Parse(stream);
-        return new ContractArtifact(document.RootElement);
+        using Stream? stream = file.Assembly.GetManifestResourceStream($"{file.Name}.json");
+        using JsonDocument? document = stream is null ? null : JsonDocument.Parse(stream);
+        return document is null ? null : new ContractArtifact(document.RootElement);
     }
 
     private static string Types(JsonElement entry) => entry.TryGetProperty("inputs", out JsonElement inputs)

@@ -4,7 +4,7 @@ using Cloud.Protocol.Primitives;
 
 namespace Cloud.L1.Contracts;
 
-/// <summary>The calldata that posts several checkpoints together, from contract version 3 on.</summary>
+/// <summary>The calldata that posts several checkpoints together.</summary>
 public static class BatchCalls
 {
     /// <summary>Posts a batch; the transaction carries its blobs.</summary>

@@ -11,7 +11,7 @@ namespace Cloud.L1.Contracts;
 /// <param name="Replaced">The pending tip, where the checkpoint takes its place; null where it comes on top.</param>
 public sealed record CheckpointLock(Committee Committee, BlobAttestations Votes, ReplacedCheckpoint? Replaced = null)
 {
-    /// <summary>Takes a lock's signatures of the blobs if it has them (version 3), and its votes otherwise.</summary>
+    /// <summary>Takes a lock's signatures of the blobs if it has them, and its votes otherwise.</summary>
     /// <param name="certificate">A quorum's votes.</param>
     /// <param name="committee">The committee.</param>
     /// <returns>The same for the contract.</returns>

@@ -6,7 +6,7 @@ using Cloud.Protocol.Primitives;
 
 namespace Cloud.L1.Contracts;
 
-/// <summary>Calldata for a checkpoint with wrong data or a disputed result, from contract version 4.</summary>
+/// <summary>Calldata for a checkpoint with wrong data or a disputed result.</summary>
 internal static class RepairCalls
 {
     /// <summary>Posts the data of a checkpoint again.</summary>

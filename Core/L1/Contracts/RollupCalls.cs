@@ -2,7 +2,6 @@ using System.Buffers.Binary;
 using System.Collections.Immutable;
 using Cloud.L1.Abi;
 using Cloud.Protocol.Committees;
-using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 
 namespace Cloud.L1.Contracts;
@@ -12,9 +11,6 @@ public static class RollupCalls
 {
     /// <summary>The version of the contract that this program deploys.</summary>
     public const ulong Version = 4;
-
-    /// <summary>The oldest version of the contract that this program follows: later ones have all its functions and events, and refuse more.</summary>
-    public const ulong OldestVersion = 1;
 
     /// <summary>Posts a checkpoint; the transaction carries its blobs.</summary>
     /// <param name="parentBlobsHash"><see cref="CheckpointRecord.BlobsHash"/> of the pending tip.</param>
@@ -63,35 +59,6 @@ public static class RollupCalls
             .Add(locked?.Encode() ?? CheckpointLock.None));
     }
 
-    /// <summary>Calls for a locked checkpoint on version 2: the next proposers have to post it, or pay.</summary>
-    /// <param name="parentBlobsHash"><see cref="CheckpointRecord.BlobsHash"/> of the pending tip.</param>
-    /// <param name="header">The checkpoint's header in RLP.</param>
-    /// <param name="depositCount">Messages of the inbox consumed with it and all before it.</param>
-    /// <param name="locked">Shows that a quorum has locked it.</param>
-    /// <returns>Calldata.</returns>
-    public static Bytes CallForCheckpoint(in Hash256 parentBlobsHash, ReadOnlySpan<byte> header, ulong depositCount, CheckpointLock locked)
-    {
-        ArgumentNullException.ThrowIfNull(locked);
-        return new AbiTuple().Add(parentBlobsHash).AddBytes(DataOfCall(header, depositCount, locked.Committee))
-            .Add(locked.Encode()).EncodeCall(ContractArtifact.RollupVersion2.Selector("callForCheckpoint").Span);
-    }
-
-    /// <summary>Slashes a proposer that could have posted a called checkpoint, on version 2.</summary>
-    /// <param name="checkpoint">Its payload hash.</param>
-    /// <param name="slot">A slot in which the checkpoint had to come.</param>
-    /// <param name="committee">The committee of that slot.</param>
-    /// <returns>Calldata.</returns>
-    public static Bytes SlashWithholding(in Hash256 checkpoint, ulong slot, Committee committee)
-    {
-        ArgumentNullException.ThrowIfNull(committee);
-
-        // Seed and size stand in front of the path.
-        byte[] proof = new CommitteeTree(committee).ProposerProof(slot);
-        return new AbiTuple()
-            .Add(checkpoint).Add(committee.ProposerAt(slot)).Add(slot).Add(committee.Seed).Add((ulong)committee.Members.Length).AddBytes(proof.AsSpan(Hash256.Length + 1))
-            .EncodeCall(ContractArtifact.RollupVersion2.Selector("slashWithholding").Span);
-    }
-
     /// <summary>Removes a checkpoint with bad attestations and all after it.</summary>
     /// <param name="accusation">What shows it.</param>
     /// <returns>Calldata.</returns>
@@ -121,19 +88,7 @@ public static class RollupCalls
             .AddArray(members).AddBytes(accusation.Commitment.Span).Add(accusation.Member).AddArray(openings)));
     }
 
-    /// <summary>Proves the checkpoints after the proven one up to a number, on versions 1 and 2.</summary>
-    /// <param name="to">The number.</param>
-    /// <param name="last">That checkpoint.</param>
-    /// <param name="next">The one after it; null where there is none.</param>
-    /// <param name="proof">For the verifier.</param>
-    /// <returns>Calldata.</returns>
-    public static Bytes SubmitProof(ulong to, CheckpointRecord last, CheckpointRecord? next, ReadOnlySpan<byte> proof)
-    {
-        ArgumentNullException.ThrowIfNull(last);
-        return ProofOf(to, last, next, proof).EncodeCall(ContractArtifact.RollupVersion2.Selector("submitProof").Span);
-    }
-
-    /// <summary>Proves the checkpoints after the proven one up to a number, from version 3 on.</summary>
+    /// <summary>Proves the checkpoints after the proven one up to a number.</summary>
     /// <param name="to">The number.</param>
     /// <param name="last">That checkpoint.</param>
     /// <param name="next">The one after it; null where there is none.</param>
@@ -168,43 +123,6 @@ public static class RollupCalls
         return Call("slashEquivocation", new AbiTuple().Add(common).Add(Encode(first)).Add(Encode(second)));
     }
 
-    /// <summary>Slashes who voted to lock a checkpoint that was posted in its window, and has signed a later one that passes it by. Version 2 only.</summary>
-    /// <param name="number">Number of the locked checkpoint, which is proven.</param>
-    /// <param name="locked">The locked checkpoint.</param>
-    /// <param name="vote">The vote to lock it.</param>
-    /// <param name="other">The signature on the later one.</param>
-    /// <param name="kind">What that one says.</param>
-    /// <param name="later">The later checkpoint.</param>
-    /// <param name="below">The one that it stands on.</param>
-    /// <returns>Calldata.</returns>
-    public static Bytes SlashBrokenLock(
-        ulong number, CheckpointRecord locked, CompactSignature vote, CompactSignature other, AttestationKind kind, CheckpointHeader later, CheckpointHeader below)
-    {
-        ArgumentNullException.ThrowIfNull(locked);
-        ArgumentNullException.ThrowIfNull(later);
-        ArgumentNullException.ThrowIfNull(below);
-        Bytes evidence = new AbiTuple()
-            .Add(number).Add(locked.Encode()).Add(Encode(new EquivocatingMessage(locked.PayloadHash, vote))).Add(Encode(new EquivocatingMessage(later.Hash, other))).Add((ulong)kind)
-            .AddBytes(later.Encode()).AddBytes(below.Encode()).EncodeCall(ContractArtifact.FaultJudgeVersion2.Selector("slashBrokenLock").Span);
-        return Call("slash", new AbiTuple().AddBytes(evidence.Span));
-    }
-
-    /// <summary>Slashes a lock voter that denies the vote in its entry of a later slot, on version 2.</summary>
-    /// <param name="slot">Slot of the checkpoint.</param>
-    /// <param name="locked">The checkpoint.</param>
-    /// <param name="vote">The vote to lock it.</param>
-    /// <param name="entry">The entry.</param>
-    /// <returns>Calldata.</returns>
-    public static Bytes SlashFalseEntry(ulong slot, in Hash256 locked, CompactSignature vote, SignedEntry entry)
-    {
-        ArgumentNullException.ThrowIfNull(entry);
-        CompactSignature signature = CompactSignature.From(entry.Signature);
-        Bytes evidence = new AbiTuple()
-            .Add(slot).Add(Encode(new EquivocatingMessage(locked, vote))).Add(entry.Slot).Add(entry.UnlockedFrom).Add(signature.R).Add(signature.Vs)
-            .EncodeCall(ContractArtifact.FaultJudgeVersion2.Selector("slashFalseEntry").Span);
-        return Call("slash", new AbiTuple().AddBytes(evidence.Span));
-    }
-
     /// <summary>Registers a validator; the stake is the transaction's value.</summary>
     /// <param name="withdrawer">Who gets the stake back.</param>
     /// <param name="signature">The validator's, of <see cref="RollupDigests.Registration"/>.</param>
@@ -234,7 +152,7 @@ public static class RollupCalls
     /// <returns>Calldata.</returns>
     public static Bytes Close() => Call("close", new AbiTuple());
 
-    /// <summary>Announces the end of the chain, which <see cref="Close"/> needs from version 4 on.</summary>
+    /// <summary>Announces the end of the chain, which <see cref="Close"/> needs.</summary>
     /// <returns>Calldata.</returns>
     public static Bytes AnnounceClose() => Call("announceClose", new AbiTuple());
 

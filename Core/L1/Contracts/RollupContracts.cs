@@ -12,8 +12,10 @@ internal sealed record RollupContracts(ulong L1ChainId)
 {
     internal static ImmutableArray<RollupPart> Order { get; } = [.. Enum.GetValues<RollupPart>()];
 
-    /// <summary>The version whose code is deployed, 3 or later.</summary>
+    /// <summary>The version whose code is deployed.</summary>
     internal ulong Version { get; init; } = RollupCalls.Version;
+
+    private IRollupContract Contract => ContractVersions.Of(Version);
 
     /// <summary>Where each deployed part is.</summary>
     internal ImmutableDictionary<RollupPart, Address> Addresses { get; init; } =
@@ -58,11 +60,10 @@ internal sealed record RollupContracts(ulong L1ChainId)
                 .Add(Addresses[RollupPart.GovernanceModule]),
             RollupPart.Rollup => ProxyOf(
                 RollupPart.Core,
-                parameters.ToAbi(Version)
-                    .EncodeCall(ContractArtifact.Of(RollupPart.Core, Version).Selector("initialize").Span)),
+                Contract.Encode(parameters).EncodeCall(ArtifactOf(RollupPart.Core).Selector("initialize").Span)),
             _ => WithLinks(parameters),
         };
-        byte[] code = [.. ContractArtifact.Of(part, Version).CreationCode.Span, .. arguments.Encode()];
+        byte[] code = [.. ArtifactOf(part).CreationCode.Span, .. arguments.Encode()];
         if (part != RollupPart.Rollup)
         {
             return (null, code);
@@ -81,11 +82,13 @@ internal sealed record RollupContracts(ulong L1ChainId)
     private static Address AddressOf(ReadOnlySpan<byte> creation) =>
         new(Keccak256.Hash(creation).ToArray().AsSpan(Hash256.Length - Address.Length));
 
+    private ContractArtifact ArtifactOf(RollupPart part) => Contract.Artifact(ContractArtifact.NameOf(part));
+
     private AbiTuple ProxyOf(RollupPart code, Bytes firstCall) =>
         new AbiTuple().Add(Addresses[code]).AddBytes(firstCall.Span);
 
     /// <summary>The structs Parameters and Links, whose fields all have a fixed size and so stand in a row.</summary>
-    private AbiTuple WithLinks(RollupParameters parameters) => parameters.ToAbi(Version)
+    private AbiTuple WithLinks(RollupParameters parameters) => Contract.Encode(parameters)
         .Add(Rollup).Add(Addresses[RollupPart.Portal]).Add(Addresses[RollupPart.AttestationJudge])
         .Add(Addresses[RollupPart.FaultJudge]).Add(Addresses[RollupPart.Governor]);
 }

@@ -13,7 +13,7 @@ public sealed record RollupParameters
     private readonly ulong? _shortChallengePeriod;
     private readonly ulong? _governanceDelay;
 
-    /// <summary>The hash of the L2's block 0. Before version 3: the first checkpoint's parent.</summary>
+    /// <summary>The hash of the L2's block 0. An older rollup has the first checkpoint's parent here.</summary>
     public Hash256 GenesisHash { get; init; }
 
     /// <summary>Chain id of the L2.</summary>
@@ -163,13 +163,6 @@ public sealed record RollupParameters
     public static ulong MinExitDelay(uint slotDuration, uint epochSlots, uint committeeLag, uint proofWindow) =>
         ((ulong)committeeLag + proofWindow + 2) * epochSlots * slotDuration;
 
-    /// <summary>
-    /// The data of one transaction that deploys a rollup of version 2, which needs 69 million gas under Amsterdam.
-    /// <c>Deployment.RollupDeployer.DeployAsync</c> deploys the present version, in smaller transactions.
-    /// </summary>
-    /// <returns>Creation code and arguments.</returns>
-    public Bytes CreationData() => (byte[])[.. ContractArtifact.RollupVersion2.CreationCode.Span, .. ToVersion2Abi().Encode()];
-
     /// <summary>The smallest ring that the contract takes.</summary>
     /// <param name="epochSlots">Slots of an epoch.</param>
     /// <param name="proofWindow">See <see cref="ProofWindow"/>.</param>
@@ -177,18 +170,12 @@ public sealed record RollupParameters
     public static uint MinRingSize(uint epochSlots, uint proofWindow) => (uint)Math.Min(
         System.Numerics.BitOperations.RoundUpToPowerOf2((epochSlots * ((ulong)proofWindow + 2)) + 1), 1U << 31);
 
-    internal AbiTuple ToAbi(ulong version = RollupCalls.Version) => new ContractRules(version).HasRemedies
-        ? ToVersion3Abi().Add(Standby).Add(StandbyDelay).Add(Council)
-        : ToVersion3Abi();
-
-    private AbiTuple ToVersion3Abi() => ToVersion2Abi()
-        .Add(MinCommittee).Add(OpenRegistration ? 1UL : 0UL).Add(Registrar).Add(AbsenceWindow).Add(ChallengePeriod)
-        .Add(ShortChallengePeriod).Add(Owner).Add(GovernanceDelay).Add(Guardian).Add(MaxPause).Add(UnbackedEther)
-        .Add(MaxBacklog);
-
-    private AbiTuple ToVersion2Abi() => new AbiTuple()
+    internal AbiTuple ToAbi() => new AbiTuple()
         .Add(GenesisHash).Add(ChainId).Add(GenesisTime).Add(SlotDuration).Add(EpochSlots).Add(CommitteeSize)
         .Add(CommitteeLag).Add(ChurnLimit).Add(InclusionWindow).Add(ProofWindow).Add(RingSize).Add(Stake)
         .Add(EquivocationPenalty).Add(PublicationPenalty).Add(ReporterReward).Add(ExitDelay).Add(Verifier)
-        .Add(ForcedAfter).Add(WithdrawalDelay).Add(CloseDelay).Add(MaxChunks).Add(CallWindow).Add(WithholdingPenalty);
+        .Add(ForcedAfter).Add(WithdrawalDelay).Add(CloseDelay).Add(MaxChunks).Add(CallWindow).Add(WithholdingPenalty)
+        .Add(MinCommittee).Add(OpenRegistration ? 1UL : 0UL).Add(Registrar).Add(AbsenceWindow).Add(ChallengePeriod)
+        .Add(ShortChallengePeriod).Add(Owner).Add(GovernanceDelay).Add(Guardian).Add(MaxPause).Add(UnbackedEther)
+        .Add(MaxBacklog).Add(Standby).Add(StandbyDelay).Add(Council);
 }

@@ -5,7 +5,7 @@ using Cloud.Protocol.Primitives;
 
 namespace Cloud.L1.Contracts;
 
-/// <summary>Calldata about withholding and false entries, from contract version 3.</summary>
+/// <summary>Calldata about withholding and false entries.</summary>
 public static class SlashingCalls
 {
     /// <summary>Reserves the next place for a locked checkpoint that has missed its inclusion window.</summary>

@@ -161,7 +161,7 @@ public abstract record L1Failure
     {
         /// <inheritdoc/>
         public override string Message => Got is { } got
-            ? $"The contract at {Rollup} is of version {got}; this program follows versions {Contracts.RollupCalls.OldestVersion} to {Expected}. Use the release for that version, or name another deployment."
+            ? $"The contract at {Rollup} is of version {got}; this program follows versions up to {Expected}. Use the release for that version, or name another deployment."
             : $"The contract at {Rollup} is no rollup of this product. Check its address, and that --l1 is on the right chain.";
     }
 

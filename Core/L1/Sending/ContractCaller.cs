@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Cloud.L1.Abi;
 using Cloud.L1.Client;
+using Cloud.L1.Contracts;
 using Cloud.L1.JsonRpc;
 using Cloud.L1.Transactions;
 using Cloud.Protocol.Primitives;
@@ -88,8 +89,7 @@ public sealed class ContractCaller(L1Sender sender, IL1Client client, Address co
 
     private static ContractCallOutcome.Refused Refusal(Bytes data, string message, ContractArtifact? artifact)
     {
-        ContractError? error = (artifact ?? ContractArtifact.Rollup).Explain(data)
-            ?? (artifact is null ? ContractArtifact.RollupVersion2.Explain(data) : null);
+        ContractError? error = artifact is null ? ContractVersions.Explain(data) : artifact.Explain(data);
         return new ContractCallOutcome.Refused(error?.Name ?? "", error?.ToString() ?? message);
     }
 }

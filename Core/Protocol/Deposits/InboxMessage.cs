@@ -23,7 +23,7 @@ public sealed record InboxMessage(ulong Index, Address Sender, Address To, UInt2
     public Hash256? Alias { get; init; }
 
     /// <summary>Unix seconds of the L1 block that queued it. The deadline of forced inclusion counts from it.</summary>
-    /// <remarks>It is 0 in what was stored for a rollup of contract version 1 or 2 by an earlier release.</remarks>
+    /// <remarks>It is 0 in what was stored for a rollup without governance by an earlier release.</remarks>
     public ulong Timestamp { get; init; }
 
     /// <summary>Wei that it brings to L2, where the sender has them before anything else happens.</summary>

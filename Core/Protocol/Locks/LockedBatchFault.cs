@@ -6,7 +6,7 @@ public enum LockedBatchFault
     /// <summary>It has signed.</summary>
     None = 0,
 
-    /// <summary>The rollup posts no batches: its contract is older than version 3, or its locks do not bind.</summary>
+    /// <summary>The rollup posts no batches: its locks name no blobs, or do not bind.</summary>
     NoBatches = 1,
 
     /// <summary>The process does not sign for this member.</summary>

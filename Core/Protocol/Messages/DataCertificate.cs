@@ -4,7 +4,7 @@ using Cloud.Protocol.Rlp;
 
 namespace Cloud.Protocol.Messages;
 
-/// <summary>A quorum's <see cref="DataVote"/>s for the same blobs: the lock that contract version 3 checks.</summary>
+/// <summary>A quorum's <see cref="DataVote"/>s for the same blobs: the lock that the contract checks.</summary>
 /// <param name="Blobs">The blobs.</param>
 /// <param name="Signers">Who signed <see cref="LockedBlobs.MessageOf"/>.</param>
 public sealed record DataCertificate(LockedBlobs Blobs, SignerSet Signers)

@@ -16,7 +16,7 @@ public sealed record LockCertificate(SigningContext Context, CheckpointHeader Ch
     /// <inheritdoc/>
     public static int MaxLength => MessageLimits.MaxCertificateLength;
 
-    /// <summary>The quorum that names the blobs; null before contract version 3, and where locks do not bind.</summary>
+    /// <summary>The quorum that names the blobs; null for a lock whose votes named none.</summary>
     public DataCertificate? Data { get; init; }
 
     /// <summary>What the members signed.</summary>

@@ -7,7 +7,7 @@ using Cloud.Protocol.Rlp;
 
 namespace Cloud.Protocol.Messages;
 
-/// <summary>The blobs in which a checkpoint is locked. Contract version 3 accepts it late in no others.</summary>
+/// <summary>The blobs in which a checkpoint is locked. The contract accepts it late in no others.</summary>
 /// <remarks>Only their hash is signed. The versioned hashes find the blobs in a blob store.</remarks>
 public sealed record LockedBlobs
 {

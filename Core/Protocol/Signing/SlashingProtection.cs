@@ -174,7 +174,7 @@ public sealed class SlashingProtection(SigningDomains domains, int inclusionWind
     }
 
     /// <summary>Whether all that the key has signed off after a slot is among some checkpoints.</summary>
-    /// <remarks>Contract version 2 slashes a lock vote for what another sign-off of the key has passed.</remarks>
+    /// <remarks>An older contract slashes a lock vote for what another sign-off of the key has passed.</remarks>
     internal bool HasSignedOffOnly(ulong after, IEnumerable<CheckpointHeader> chain) => _signed.All(
         one => one.Key.Kind != MessageKind.CheckpointAttestation || one.Key.Slot <= after
             || chain.Any(header => one.Value == domains.Digest(new Statement(one.Key, header.Hash))));

@@ -78,7 +78,7 @@ internal sealed class VotingRules(Address self, VotingState stored, Situation no
 
     /// <summary>Rule 9: whether the member may sign off a closed checkpoint, or vote to lock it.</summary>
     /// <remarks>
-    /// Contract version 2 slashes a key that passes a checkpoint which it has locked, if L1 has that one in time. A
+    /// An older contract slashes a key that passes a checkpoint which it has locked, if L1 has that one in time. A
     /// member that would vote for a restart helps with no lock that the restart would break.
     /// </remarks>
     internal bool MaySignOff(ChainStanding.ClosedCheckpoint closed, ulong lockedBefore) =>

@@ -35,7 +35,7 @@ public sealed class SnapshotInstaller(SnapshotStore store, RollupDeployment depl
         string dataFolder, CancellationToken cancellationToken = default)
     {
         StartFolders folders = StartFolders.OfNode(dataFolder);
-        SnapshotManifest? older = deployment.Rules.HasVetoes && !Directory.Exists(folders.Follower)
+        SnapshotManifest? older = deployment.Contract.HasVetoes && !Directory.Exists(folders.Follower)
             ? await TryInstallOlderAsync(folders with { Replica = null }, cancellationToken).ConfigureAwait(false)
             : null;
         return older is not null && Directory.Exists(folders.Replica)
@@ -150,7 +150,7 @@ public sealed class SnapshotInstaller(SnapshotStore store, RollupDeployment depl
         IAsyncEnumerable<byte[]> parts = AsyncEnumerable.Range(1, manifest.Parts.Length - 1)
             .Select(async (int part, CancellationToken _) =>
                 await store.ReadPartAsync(manifest, part, token).ConfigureAwait(false));
-        if (deployment.Rules.HasVetoes && folders.Replica is not null)
+        if (deployment.Contract.HasVetoes && folders.Replica is not null)
         {
             folders = folders with { Finalized = new BlockId(0, GenesisWorld.HashOf(deployment.Genesis)) };
         }

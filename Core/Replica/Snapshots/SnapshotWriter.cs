@@ -135,7 +135,7 @@ public sealed class SnapshotWriter(
                 Header = Hex.Encode(proven.Header.Encode()),
             };
             SnapshotManifest[] all = [manifest, .. older.Where(other => other.Checkpoint != checkpoint)];
-            List<SnapshotManifest> fallbacks = deployment.Rules.HasVetoes && all.Length > Kept
+            List<SnapshotManifest> fallbacks = deployment.Contract.HasVetoes && all.Length > Kept
                 ? await new ProvenCheckpoints(client, deployment).FindFallbacksAsync(all, token).ConfigureAwait(false)
                 : [];
             SnapshotManifest[] kept = [.. all.Take(Kept).Union(fallbacks)];

@@ -30,7 +30,7 @@ internal record StartPoint(PostedCheckpoint Posted, CheckpointHeader Header)
     /// <exception cref="IOException">L1 does not answer.</exception>
     internal static Task<ulong> FindLastSafeAsync(
         RollupDeployment deployment, IL1Client client, ulong proven, ulong known, ulong now, CancellationToken token) =>
-        deployment.Rules.HasVetoes
+        deployment.Contract.HasVetoes
             ? new ProofReader(client, deployment.Genesis.Rollup).FindLastBeyondVetoAsync(proven, known, now, token)
             : Task.FromResult(proven);
 

@@ -33,7 +33,7 @@ public sealed class RollupAdopter(IL1Client l1)
     public static Adoption.Refused? RefuseMembers(RollupDeployment deployment)
     {
         ArgumentNullException.ThrowIfNull(deployment);
-        return deployment.Rules.LocksNameBlobs ? null : new(
+        return deployment.Contract.LocksNameBlobs ? null : new(
             Invariant($"The rollup {deployment.Genesis.Rollup} has contracts of version {deployment.Version}, ")
                 + "so other installations cannot join its committee.",
             "Follow it with --follow, or ask its operator to host your validator.");
@@ -102,8 +102,8 @@ public sealed class RollupAdopter(IL1Client l1)
             return await PublishedRollup.ReadAsync(l1, rollup, cancellationToken).ConfigureAwait(false) is { } found
                 ? await ConfirmAsync(found, "its genesis file", cancellationToken).ConfigureAwait(false)
                 : new Adoption.Refused(
-                    $"L1 does not have the genesis file of the rollup {rollup}. The rollup began before contract "
-                        + "version 4, or its file is too long for a transaction.",
+                    $"L1 does not have the genesis file of the rollup {rollup}. The rollup began with older "
+                        + "contracts, or its file is too long for a transaction.",
                     "Get genesis.json and rollup.json from the operator, or from a gateway's /peer/ routes.");
         }
         catch (IOException failure)
@@ -220,7 +220,7 @@ public sealed class RollupAdopter(IL1Client l1)
         RollupDeployment deployment, DeployedRollup deployed, CancellationToken token)
     {
         GenesisConfig genesis = deployment.Genesis;
-        if (deployment.Rules.IsGoverned)
+        if (deployment.Contract.IsGoverned)
         {
             deployment = deployment with
             {
@@ -249,12 +249,12 @@ public sealed class RollupAdopter(IL1Client l1)
             : portal != deployment.Portal ? "portal"
             : deployed.Clock != clock ? "timing"
             : GenesisWorld.RootOf(genesis) != deployment.GenesisStateRoot
-                || (deployed.Rules.CommitsToGenesis
+                || (deployed.Contract.CommitsToGenesis
                     && PeerDescription.GenesisHashOf(deployment) != deployed.GenesisHash)
                 ? "block 0"
             : await DiffersAsync("committeeSize", (ulong)genesis.Committee.CommitteeSize).ConfigureAwait(false)
                 ? "committee size"
-            : !deployed.Rules.CommitsToGenesis ? null
+            : !deployed.Contract.CommitsToGenesis ? null
             : await DiffersAsync("maxChunks", (ulong)genesis.Timing.MaxChunksPerSlot).ConfigureAwait(false)
                 ? "number of chunks in a slot"
             : await DiffersAsync("maxBacklog", genesis.Backlog?.MaxSlots ?? 0).ConfigureAwait(false) ? "backlog bound"

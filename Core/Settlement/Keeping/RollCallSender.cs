@@ -12,7 +12,7 @@ namespace Cloud.Settlement.Keeping;
 /// <summary>Sends the steps of a roll call (contracts/src/ValidatorModule.sol). Each is simulated first.</summary>
 /// <param name="payer">Pays for gas; any key.</param>
 /// <param name="client">L1.</param>
-/// <param name="rollup">The rollup contract, of version 3 or later.</param>
+/// <param name="rollup">The rollup contract, which must have a roll call.</param>
 /// <param name="chainId">The L2's chain id.</param>
 public sealed class RollCallSender(L1Sender payer, IL1Client client, Address rollup, ulong chainId)
 {

@@ -7,7 +7,7 @@ using Cloud.Settlement.Watching;
 namespace Cloud.Settlement.LatePublishing;
 
 /// <summary>Replaces, mends or drops a wrong checkpoint, and posts a withheld one. Not thread-safe.</summary>
-/// <remarks>Before contract version 4 only L1's tip can be repaired. Any other stays until the prune.</remarks>
+/// <remarks>Without mends only L1's tip can be repaired. Any other stays until the prune.</remarks>
 /// <param name="poster">Sends what has blobs.</param>
 /// <param name="caller">Sends a drop, which has none.</param>
 /// <param name="locks">Has the data.</param>
@@ -85,7 +85,7 @@ internal sealed class CheckpointRepairer(
             return null;
         }
 
-        // From version 3 on no other checkpoint can land before a called one, so whoever has it posts it.
+        // If its lock names blobs, no other checkpoint can land before a called one, so anybody posts it.
         bool isCalled = next.Data is not null && view.State.Reservation?.PayloadHash == next.Checkpoint.Hash;
         bool yields = options.YieldsToOthers && tip.Block.Number != _minedIn && Drain.IsUnderWay(view, options.Clock);
         if (!isCalled && (yields || !options.IsTurn(current, next.Checkpoint.Slot)))

@@ -41,7 +41,7 @@ public sealed record LockedCheckpoint(LockCertificate Lock, ImmutableArray<Bytes
             : null;
     }
 
-    /// <summary>Looks for damage before it costs anything: contract version 2 takes also blobs that nobody can read.</summary>
+    /// <summary>Looks for damage before it costs anything: an older contract also takes unreadable blobs.</summary>
     /// <param name="domains">The rollup.</param>
     /// <param name="committee">The committee of the checkpoint's epoch.</param>
     /// <returns>What is wrong; null where all is good.</returns>
@@ -68,7 +68,7 @@ public sealed record LockedCheckpoint(LockCertificate Lock, ImmutableArray<Bytes
     internal string? CheckBlobs() =>
         Lock.Data is { } named && !AreBlobsOf(named.Blobs) ? "its blobs are not those that its lock names" : null;
 
-    /// <summary>What L1 calls its blobs. A lock of contract version 2 does not name them.</summary>
+    /// <summary>What L1 calls its blobs. Not every lock names them.</summary>
     internal LockedBlobs HashBlobs() =>
         Lock.Data?.Blobs ?? new([.. Blobs.Select(static blob => KnownBlobs.HashOf(blob.Span)!.Value)]);
 

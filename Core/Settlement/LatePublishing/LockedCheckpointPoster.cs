@@ -17,7 +17,7 @@ namespace Cloud.Settlement.LatePublishing;
 /// <param name="key">Signs header and blobs.</param>
 internal sealed class LockedCheckpointPoster(ContractCaller caller, IL1Signer key)
 {
-    /// <summary>Signs with a validator's key. Version 2 replaces a stranger's wrong blobs only with that.</summary>
+    /// <summary>Signs with a validator's key. Only that replaces wrong blobs if the lock names none.</summary>
     public PublicationSigner Validators { get; init; } = PostingCall.SignerOf(key);
 
     /// <summary>Posts a checkpoint on top of the chain. What is damaged costs nothing.</summary>

@@ -26,10 +26,10 @@ internal sealed class PostingCall(LockedCheckpoint checkpoint, Func<ImmutableArr
 
     public Bytes Calldata => encode([.. Enumerable.Range(1, Parts).Select(BlobsOf)]);
 
-    /// <summary>Signs with any key. On version 2 a validator's key answers for the blobs with its stake.</summary>
+    /// <summary>Signs with any key. For blobs that no lock names, a validator's key answers with its stake.</summary>
     /// <remarks>
     /// The signature of the slot's proposer is also valid without the lock, and has no slashing protection here. So
-    /// from version 3 on a key without stake signs in its place.
+    /// where the lock names the blobs, a key without stake signs in its place.
     /// </remarks>
     public static PublicationSigner SignerOf(IL1Signer key) => async (late, blobsHash, token) =>
     {

@@ -21,7 +21,7 @@ public sealed class PromiseChallenge(SignedPromise promise, SlotOnL1 l1, L1Sende
 {
     private readonly SigningDomains _domains = new(promise.Proof.Context);
     private readonly ContractCaller _caller = new(sender, sender.Client, promise.Proof.Context.Rollup);
-    private readonly WithholdingCalls _withholding = WithholdingCalls.Of(l1.Deployed.Rules, l1.Deployed.Clock);
+    private readonly WithholdingCalls _withholding = WithholdingCalls.Of(l1.Deployed.Contract, l1.Deployed.Clock);
 
     // What a dry run has taken from each stake so far.
     private readonly Dictionary<Address, UInt256> _taken = [];
@@ -69,7 +69,8 @@ public sealed class PromiseChallenge(SignedPromise promise, SlotOnL1 l1, L1Sende
         IEnumerable<SignedStatement> signatures = SignedStatement.In(promise.Proof).Concat(l1.Signatures).Concat(others)
             .Where(signed => IsAbout(signed.Statement.Duty.Slot));
         HashSet<(Address, ContractFault?)> faults = [];
-        foreach (Evidence evidence in Contradictions.In(_domains, signatures).Concat(reported))
+        foreach (Evidence evidence in
+            Contradictions.In(_domains, signatures).Concat(reported.Where(ContractVersions.Newest.Judges)))
         {
             if (ContractFault.Of(evidence) is { } fault && IsAbout(fault.Slot)
                 && evidence.Verify(_domains) is EvidenceVerdict.Proven { Offender: var offender }
@@ -102,10 +103,10 @@ public sealed class PromiseChallenge(SignedPromise promise, SlotOnL1 l1, L1Sende
     {
         LockCertificate locked = promise.Lock ?? throw new InvalidOperationException("The promise has no lock.");
         string what = $"the checkpoint of slot {promise.Slot} cannot be called for";
-        string? obstacle = !l1.Deployed.Rules.TakesLocks ? "contract version 1 knows no locks"
+        string? obstacle = !l1.Deployed.Late.IsPossible ? "this contract knows no locks"
             : locked.Checkpoint.Parent != State.Pending.Record.PayloadHash
                 ? "its parent is not L1's newest checkpoint. Challenge with a proof of the first slot that L1 lacks"
-            : l1.Deployed.Rules.LocksNameBlobs && locked.Data is null ? "the proof lacks the signatures of its blobs"
+            : l1.Deployed.Contract.LocksNameBlobs && locked.Data is null ? "the proof lacks the signatures of its blobs"
             : !_withholding.MayCall(State, locked) ? "a call for its place is on L1 already"
             : null;
         return obstacle is null && _withholding.CallFor(State, locked) is { } call
@@ -134,11 +135,9 @@ public sealed class PromiseChallenge(SignedPromise promise, SlotOnL1 l1, L1Sende
 
     private bool IsAbout(ulong slot) => slot == promise.Slot || slot == promise.SignedIn;
 
-    /// <summary>Version 3 finds the proposer by the parent, which a proof removes from the state.</summary>
     private IEnumerable<(Address Proposer, Bytes Evidence)> FindWithholders() =>
         promise.Lock is { } locked && l1.Deployed.Clock.SlotAt(l1.View.Head.Timestamp) is { } current
-            ? from debtor in _withholding.FindDebtors(
-                l1.Deployed.Rules.ReservesCalledPlace ? l1.WhenPassed ?? State : State, current, locked)
+            ? from debtor in _withholding.FindDebtors(_withholding.ChooseState(State, l1.WhenPassed), current, locked)
               where debtor.Call.PayloadHash == locked.Checkpoint.Hash
               select (debtor.Proposer, debtor.Evidence)
             : [];
@@ -148,19 +147,16 @@ public sealed class PromiseChallenge(SignedPromise promise, SlotOnL1 l1, L1Sende
     {
         string deed = evidence switch
         {
-            Evidence.FalseEntry => $"denied its lock vote in slot {fault.Slot}",
-            Evidence.LockPassedBy => $"signed past its lock of slot {fault.Slot}",
             Evidence.SkippedCommit skipped => $"committed and skipped view {skipped.Index} of slot {fault.Slot}",
             _ => $"signed twice: {evidence.Position}",
         };
-        EvidenceCalls calls = new(sender.Client, Rollup, l1.DeploymentBlock, l1.Deployed.Version);
+        EvidenceCalls calls = new(sender.Client, Rollup);
         string? obstacle = State.FindPunishment(offender, fault.Kind, fault.Slot) is { } paid
                 ? $"it has paid for that in L1 transaction {paid.Transaction}"
-            : !fault.CostsStakeOn(l1.Deployed.Version) ? "this contract takes no stake for that"
-            : !calls.IsRipe(evidence, State) ? "L1 judges that only once the slot's epoch is proven"
+            : !l1.Deployed.Contract.Judges(evidence) ? "this contract takes no stake for that"
             : null;
         EvidenceCall call = obstacle is null
-            ? await calls.PrepareAsync(offender, evidence, l1.View, cancellationToken).ConfigureAwait(false)
+            ? await calls.PrepareAsync(offender, evidence, cancellationToken).ConfigureAwait(false)
             : new EvidenceCall.Useless(obstacle);
         return call switch
         {

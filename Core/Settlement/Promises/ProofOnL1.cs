@@ -23,7 +23,7 @@ internal static class ProofOnL1
     {
         Address rollup = proof.Context.Rollup;
         PinnedViews views = new(client, rollup, BlockTag.Latest, token);
-        ContractRules rules = new(await views.NumberAsync("VERSION").ConfigureAwait(false));
+        IRollupContract contract = ContractVersions.Of(await views.NumberAsync("VERSION").ConfigureAwait(false));
         ulong slots = await views.NumberAsync("epochSlots").ConfigureAwait(false);
         views.Expect(slots is > 0 and <= int.MaxValue);
         Bytes drawn = await views.CallAsync(RollupCalls.Query("committees", proof.Committee?.Epoch ?? 0))
@@ -36,14 +36,14 @@ internal static class ProofOnL1
                 : new AbiReader(drawn.Span).Hash(),
             SlotsPerEpoch = (int)slots,
             StatusesOnL1 = proof.Rungs.OfType<ProofRung.Checkpointed>().FirstOrDefault() is { L1: var anchor }
-                ? await CountStatusesAsync(client, rollup, rules, anchor, token).ConfigureAwait(false)
+                ? await CountStatusesAsync(client, rollup, contract, anchor, token).ConfigureAwait(false)
                 : 0,
         };
     }
 
     /// <summary>Follows the checkpoint's number up to its proof, since a removed checkpoint frees its number.</summary>
     private static async Task<int> CountStatusesAsync(
-        IL1Client client, Address rollup, ContractRules rules, L1Anchor anchor, CancellationToken token)
+        IL1Client client, Address rollup, IRollupContract contract, L1Anchor anchor, CancellationToken token)
     {
         ulong head = (await client.GetHeadAsync(token).ConfigureAwait(false)).Number;
         ProofReader proofs = new(client, rollup);
@@ -76,7 +76,7 @@ internal static class ProofOnL1
         async Task<bool> IsFinalAsync(ulong provenIn) =>
             await client.GetBlockAsync(BlockTag.Finalized, token).ConfigureAwait(false) is { } final
             && final.Number >= provenIn
-            && (!rules.HasVetoes
+            && (!contract.HasVetoes
                 || (await proofs.FindBeyondVetoAsync(number, 0, final.Timestamp, token).ConfigureAwait(false) is { }
                     && !await proofs.WasLiftedAfterAsync(final.Timestamp, token).ConfigureAwait(false)));
     }

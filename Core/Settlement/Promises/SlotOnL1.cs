@@ -31,8 +31,6 @@ public sealed class SlotOnL1
 
     internal DeployedRollup Deployed { get; }
 
-    internal ulong DeploymentBlock { get; private set; }
-
     internal WatcherView View { get; private set; } = null!;
 
     internal Penalties Penalties { get; private set; } = null!;
@@ -133,7 +131,7 @@ public sealed class SlotOnL1
         }
         while (watcher.View is null || watcher.Behind > 0);
 
-        (DeploymentBlock, View) = (deployment, watcher.View);
+        View = watcher.View;
         if (Standing is { } last && last.Number > View.State.Proven.Number && View.State.At(last.Number) != last)
         {
             Standing = null;

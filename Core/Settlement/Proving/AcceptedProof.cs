@@ -2,7 +2,7 @@ using Cloud.Protocol.Primitives;
 
 namespace Cloud.Settlement.Proving;
 
-/// <summary>A proof that a contract of version 3 has accepted.</summary>
+/// <summary>A proof that a contract with vetoes has accepted.</summary>
 /// <param name="From">Number of its first checkpoint.</param>
 /// <param name="To">Number of its last checkpoint.</param>
 /// <param name="PayableAt">The end of its challenge period, in Unix seconds.</param>

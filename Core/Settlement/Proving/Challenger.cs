@@ -105,7 +105,7 @@ internal sealed class Challenger(ProverAccount account, Address rollup, Hold? ho
 
         Hash256 name = await ReadNameAsync(proof, view, cancellationToken).ConfigureAwait(false);
         string unmarked = "";
-        L1Request request = new(rollup, ProofCalls.VetoAt(proof.From, name, terms.Rules))
+        L1Request request = new(rollup, terms.Contract.Veto(proof.From, name))
         {
             Signed = isHold ? Mark : null,
         };

@@ -14,7 +14,7 @@ namespace Cloud.Settlement.Proving;
 /// <param name="chainId">L1's chain id.</param>
 /// <param name="key">This prover's key.</param>
 /// <param name="shares">Where provers put their signatures; null for nowhere. Nobody trusts it.</param>
-/// <param name="account">This prover on L1; null before contract version 3.</param>
+/// <param name="account">This prover on L1; null on a contract without vetoes.</param>
 internal sealed class Endorsement(
     EpochStatement statement,
     ProvingTerms terms,
@@ -119,7 +119,9 @@ internal sealed class Endorsement(
 
     /// <summary>A share holds for one verifier, and is never replaced. Older releases name no verifier.</summary>
     private Hash256 NameOf(Address prover) => Keccak256.Hash(
-        [.. statement.Hash.ToArray(), .. prover.ToArray(), .. terms.Rules.HasRemedies ? terms.Verifier.ToArray() : []]);
+    [
+        .. statement.Hash.ToArray(), .. prover.ToArray(), .. terms.Contract.HasRemedies ? terms.Verifier.ToArray() : [],
+    ]);
 
     private async Task SignAsync(CancellationToken cancellationToken)
     {

@@ -4,7 +4,7 @@ using Cloud.Protocol.Primitives;
 
 namespace Cloud.Settlement.Proving;
 
-/// <summary>Calldata for approvals and vetoes, from contract version 3 on.</summary>
+/// <summary>Calldata for approvals and vetoes.</summary>
 public static class ProofCalls
 {
     /// <summary>Endorses a statement in the caller's name. It goes to the verifier.</summary>
@@ -28,12 +28,7 @@ public static class ProofCalls
     /// <returns>Calldata.</returns>
     public static Bytes LiftVeto() => RollupCalls.Query("liftVeto");
 
-    /// <summary>A veto that hits no other proof of that number, where the contract can tell them apart.</summary>
-    internal static Bytes VetoAt(ulong number, in Hash256 checkpoint, ContractRules rules) => rules.HasNamedVetoes
-        ? new AbiTuple().Add(number).Add(checkpoint).EncodeCall(ContractArtifact.Rollup.Selector("vetoAt").Span)
-        : Veto(number);
-
-    /// <summary>Takes the caller's veto back if the proven tip has this hash. From contract version 4 on.</summary>
+    /// <summary>Takes the caller's veto back if the proven tip has this hash.</summary>
     internal static Bytes LiftVetoAt(in Hash256 provenTip) =>
         new AbiTuple().Add(provenTip).EncodeCall(ContractArtifact.Rollup.Selector("liftVetoAt").Span);
 

@@ -9,7 +9,7 @@ using Cloud.Settlement.Watching;
 
 namespace Cloud.Settlement.Proving;
 
-/// <summary>Reads provers, proofs and vetoes from contract version 3 on, as of L1's newest block.</summary>
+/// <summary>Reads provers, proofs and vetoes, as of L1's newest block.</summary>
 /// <remarks>Each method throws an <see cref="IOException"/> if L1 gives no answer, or a malformed one.</remarks>
 /// <param name="client">L1.</param>
 /// <param name="rollup">The rollup contract.</param>
@@ -42,8 +42,8 @@ public sealed class ProofReader(IL1Client client, Address rollup)
         PinnedViews views = new(client, rollup, BlockTag.Latest, cancellationToken);
         Bytes word = await views.CallAsync(RollupCalls.Query("verifier")).ConfigureAwait(false);
         Address verifier = new AbiReader(word.Span).Address();
-        ContractRules rules = new(await views.NumberAsync("VERSION").ConfigureAwait(false));
-        StandbyRole role = await StandbyRole.ReadAsync(views, rules).ConfigureAwait(false);
+        IRollupContract contract = ContractVersions.Of(await views.NumberAsync("VERSION").ConfigureAwait(false));
+        StandbyRole role = await StandbyRole.ReadAsync(views, contract).ConfigureAwait(false);
         ProverSet provers = await ProversOfAsync(verifier).ConfigureAwait(false);
         ProverSet reserve = await ProversOfAsync(role.Verifier).ConfigureAwait(false);
         return new ProvingTerms(
@@ -53,7 +53,7 @@ public sealed class ProofReader(IL1Client client, Address rollup)
             await views.NumberAsync("term", (ulong)RollupTerm.ChallengePeriod).ConfigureAwait(false),
             await views.NumberAsync("term", (ulong)RollupTerm.ShortChallengePeriod).ConfigureAwait(false))
         {
-            Rules = rules,
+            Contract = contract,
             Set = provers,
             ProofWindow = (uint)await views.NumberAsync("proofWindow").ConfigureAwait(false),
             Standby = role.Verifier.IsZero

@@ -3,7 +3,6 @@ using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.L1.Keys;
 using Cloud.L1.Sending;
-using Cloud.Protocol.Committees;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.BlobStores;
 using Cloud.Settlement.Following;
@@ -13,9 +12,9 @@ namespace Cloud.Settlement.Proving;
 
 /// <summary>An attested prover: it follows L1 and nothing else, executes every epoch again and signs its end. Where enough provers have signed, it proves the epoch on L1. Not safe for several threads.</summary>
 /// <remarks>
-/// Provers find each other's endorsements on L1, or in a store that all of them can reach. From contract version 3 on
-/// a prover also vetoes a proof that it refutes. From version 4 on it objects to a checkpoint that it cannot prove, and
-/// as a standby prover it proves once proofs have stopped.
+/// Provers find each other's endorsements on L1, or in a store that all of them can reach. Where the contract
+/// allows it, a prover also vetoes a proof that it refutes, and objects to a checkpoint that it cannot prove. As a
+/// standby prover it proves once proofs have stopped.
 /// </remarks>
 public sealed class Prover
 {
@@ -45,7 +44,7 @@ public sealed class Prover
     /// <param name="sender">Who pays for proofs; null to submit only what the account has approved on L1.</param>
     /// <param name="options">The rollup and its verifier.</param>
     /// <param name="account">
-    /// The key on L1, from contract version 3 on. With it the verifier is the one that L1 names at the time.
+    /// The key on L1, where the contract has vetoes. With it the verifier is the one that L1 names at the time.
     /// </param>
     public Prover(
         Follower follower,
@@ -68,7 +67,10 @@ public sealed class Prover
         _sender = sender;
         _options = options;
         _account = account;
-        Terms = new ProvingTerms(options.Verifier, options.Provers, options.Threshold, 0, 0);
+        Terms = new ProvingTerms(options.Verifier, options.Provers, options.Threshold, 0, 0)
+        {
+            Contract = options.Contract,
+        };
         if (account is not null)
         {
             _hold = account.Folder is { } folder ? new Hold(account, options.Rollup, folder) : null;
@@ -132,12 +134,12 @@ public sealed class Prover
                 return step with { Warning = doubt };
             }
 
-            if (unprovable is not null && Terms.Rules.YieldsToRivals && _objector is not null)
+            if (unprovable is not null && Terms.Contract.HasRemedies && _objector is not null)
             {
                 await _objector.StepAsync(unprovable, view, Terms, sent, cancellationToken).ConfigureAwait(false);
             }
 
-            if (mayEndorse && _hold is not null && Terms.Rules.HasNamedVetoes && !AwaitsMend(proven, view))
+            if (mayEndorse && _hold is not null && Terms.Contract.HasRemedies && !AwaitsMend(proven, view))
             {
                 await _hold.LiftAsync(view, _follower, sent, cancellationToken).ConfigureAwait(false);
             }
@@ -263,18 +265,11 @@ public sealed class Prover
         };
     }
 
-    private async Task<Bytes> CallOfAsync(
-        EpochStatement statement, Bytes proof, WatcherView view, CancellationToken cancellationToken)
-    {
-        CheckpointRecord? next = view.State.At(statement.To + 1)?.Record;
-        if (!new ContractRules(_options.Version).HasVetoes)
-        {
-            return RollupCalls.SubmitProof(statement.To, statement.Last, next, proof.Span);
-        }
-
-        (Committee committee, BlobAttestations attestations) = await _follower
-            .ReadCertificateAsync(statement.To, _options.Clock.EpochOf(statement.Last.Slot), cancellationToken)
-            .ConfigureAwait(false);
-        return RollupCalls.SubmitProof(statement.To, statement.Last, next, proof.Span, committee, attestations);
-    }
+    private Task<Bytes> CallOfAsync(EpochStatement statement, Bytes proof, WatcherView view, CancellationToken token) =>
+        _options.Contract.SubmitProofAsync(
+            statement.To,
+            statement.Last,
+            view.State.At(statement.To + 1)?.Record,
+            proof,
+            () => _follower.ReadCertificateAsync(statement.To, _options.Clock.EpochOf(statement.Last.Slot), token));
 }

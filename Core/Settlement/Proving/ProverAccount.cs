@@ -2,7 +2,7 @@ using Cloud.L1.Sending;
 
 namespace Cloud.Settlement.Proving;
 
-/// <summary>What a prover needs from contract version 3 on, where it acts on L1 in its own name.</summary>
+/// <summary>What a prover needs on a contract with vetoes, where it acts on L1 in its own name.</summary>
 /// <param name="Reader">Reads the provers, proofs and vetoes.</param>
 /// <param name="Sender">Sends with the prover's own key: the contracts accept approvals and vetoes of no other.</param>
 /// <param name="L1BlockTime">Time between two blocks of L1.</param>

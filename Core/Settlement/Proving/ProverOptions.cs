@@ -26,5 +26,5 @@ public sealed record ProverOptions
     public required RollupClock Clock { get; init; }
 
     /// <summary>The contract's version.</summary>
-    public ulong Version { get; init; } = RollupCalls.Version;
+    public IRollupContract Contract { get; init; } = ContractVersions.Newest;
 }

@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 
 namespace Cloud.Settlement.Proving;
 
-/// <summary>Provers, proofs and vetoes of a contract of version 3, as they were read last.</summary>
+/// <summary>Provers, proofs and vetoes, as they were read last.</summary>
 /// <param name="L1Block">Height of L1's newest block at that time.</param>
 /// <param name="Terms">The provers and the challenge periods.</param>
 /// <param name="Newest">The newest proof; null before the first.</param>

@@ -18,8 +18,8 @@ public sealed record ProvingTerms(
     ulong ChallengePeriod,
     ulong ShortChallengePeriod)
 {
-    /// <summary>What the contract allows at present. It can be upgraded while a prover runs.</summary>
-    internal ContractRules Rules { get; init; }
+    /// <summary>The contract's present version. It can be upgraded while a prover runs.</summary>
+    internal IRollupContract Contract { get; init; } = ContractVersions.Newest;
 
     /// <summary>The contract's proof window in epochs, which an upgrade can raise; null before L1 is read.</summary>
     internal uint? ProofWindow { get; init; }

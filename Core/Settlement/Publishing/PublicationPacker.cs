@@ -19,7 +19,7 @@ public sealed class PublicationPacker(CheckpointReader reader, RollupClock clock
     private readonly Lock _gate = new();
     private (CheckpointHeader Header, CheckpointCertificate? Certificate, Task<Blobs> Blobs)? _last;
 
-    /// <summary>Refuses what would skip a called checkpoint; null before contract version 3.</summary>
+    /// <summary>Refuses what would skip a called checkpoint; null where a call reserves no place.</summary>
     public CallRule? Calls { get; init; }
 
     /// <summary>Packs a checkpoint.</summary>

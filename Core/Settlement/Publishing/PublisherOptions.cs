@@ -28,7 +28,7 @@ public sealed record PublisherOptions
     /// <summary>Most publications that wait or are in flight; more are refused.</summary>
     public int MaxQueue { get; init; } = 64;
 
-    /// <summary>Holds back what would skip a called checkpoint; null before contract version 3.</summary>
+    /// <summary>Holds back what would skip a called checkpoint; null where a call reserves no place.</summary>
     public CallRule? Calls { get; init; }
 
     /// <summary>The locked checkpoints that it also posts; null where it sends only timely publications.</summary>

@@ -5,6 +5,7 @@ using Cloud.L1.Abi;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.L1.JsonRpc;
+using Cloud.Protocol.Locks;
 using Cloud.Protocol.Primitives;
 
 namespace Cloud.Settlement.Rollups;
@@ -19,23 +20,26 @@ public sealed record DeployedRollup(Hash256 GenesisHash, RollupClock Clock, Addr
 {
     private const int MaxProvers = 256;
 
-    /// <summary>The contract's version, from <see cref="RollupCalls.OldestVersion"/> to <see cref="RollupCalls.Version"/>.</summary>
+    /// <summary>The contract's version, up to <see cref="RollupCalls.Version"/>.</summary>
     public ulong Version { get; init; } = RollupCalls.Version;
 
-    /// <summary>What that version allows.</summary>
-    public ContractRules Rules => new(Version);
+    /// <summary>The port of that version.</summary>
+    public IRollupContract Contract => ContractVersions.Of(Version);
+
+    /// <summary>Until when L1 takes a locked checkpoint after its window.</summary>
+    public LateInclusion Late => Contract.LateInclusionOf((int)Clock.EpochSlots, Clock.ProofWindow);
 
     /// <summary>The hash that the first checkpoint names as its parent.</summary>
-    public Hash256 FirstParent => Rules.CommitsToGenesis ? default : GenesisHash;
+    public Hash256 FirstParent => Contract.CommitsToGenesis ? default : GenesisHash;
 
     /// <summary>What L1 records of the genesis file; null for nothing.</summary>
     internal GenesisRecord? GenesisRecord { get; init; }
 
-    /// <summary>Whether L1 commits to another block 0 or to another file. Before version 3 it has neither.</summary>
+    /// <summary>Whether L1 commits to another block 0 or to another file. Older rollups have neither.</summary>
     /// <param name="genesis">The file's content.</param>
     /// <returns>True where the file is not this rollup's.</returns>
     public bool Contradicts(GenesisConfig genesis) => GenesisRecord?.Contradicts(genesis) == true
-        || (Rules.CommitsToGenesis && GenesisWorld.HashOf(genesis) != GenesisHash);
+        || (Contract.CommitsToGenesis && GenesisWorld.HashOf(genesis) != GenesisHash);
 
     /// <summary>Reads a deployment.</summary>
     /// <param name="client">L1.</param>
@@ -50,7 +54,7 @@ public sealed record DeployedRollup(Hash256 GenesisHash, RollupClock Clock, Addr
         for (int i = 0; i < Functions.Length; i++)
         {
             Hash256? word = await ContractWord.ReadAsync(client, rollup, RollupCalls.Query(Functions[i]), cancellationToken).ConfigureAwait(false);
-            if (word is null || (i == 0 && ToUInt64(word.Value) is < RollupCalls.OldestVersion or > RollupCalls.Version))
+            if (word is null || (i == 0 && ToUInt64(word.Value) is 0 or > RollupCalls.Version))
             {
                 throw new L1Exception(new L1Failure.WrongVersion(rollup, RollupCalls.Version, i == 0 && word is { } got ? ToUInt64(got) : null));
             }
@@ -84,7 +88,7 @@ public sealed record DeployedRollup(Hash256 GenesisHash, RollupClock Clock, Addr
                 Version = ToUInt64(words[0]),
             };
         GenesisRecord? record =
-            await GenesisRecord.ReadAsync(client, rollup, deployed.Rules, cancellationToken).ConfigureAwait(false);
+            await GenesisRecord.ReadAsync(client, rollup, deployed.Contract, cancellationToken).ConfigureAwait(false);
         return deployed with { GenesisRecord = record };
     }
 

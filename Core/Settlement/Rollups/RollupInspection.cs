@@ -60,7 +60,7 @@ public sealed record RollupInspection(
         DeployedRollup deployed =
             await DeployedRollup.ReadAsync(client, rollup, cancellationToken).ConfigureAwait(false);
         ImmutableArray<(string, UInt256)>.Builder parameters = ImmutableArray.CreateBuilder<(string, UInt256)>();
-        foreach (string name in NamesOf(deployed.Rules))
+        foreach (string name in NamesOf(deployed.Contract))
         {
             parameters.Add((name, await reading.NumberAsync(RollupCalls.Query(name)).ConfigureAwait(false)));
         }
@@ -91,12 +91,12 @@ public sealed record RollupInspection(
     private static ImmutableArray<string> Names { get; } =
         ["committeeSize", "churnLimit", "ringSize", "requiredStake", "equivocationPenalty", "publicationPenalty", "reporterReward", "exitDelay"];
 
-    private static ImmutableArray<string> NamesOfVersion2 { get; } = ["portal", "forcedAfter", "closeDelay"];
+    private static ImmutableArray<string> NamesOfPortal { get; } = ["portal", "forcedAfter", "closeDelay"];
 
-    private static ImmutableArray<string> NamesOfVersion3 { get; } = ["unbackedEther", "exitTime"];
+    private static ImmutableArray<string> NamesOfGovernance { get; } = ["unbackedEther", "exitTime"];
 
-    private static ImmutableArray<string> NamesOf(ContractRules rules) =>
-        [.. Names, .. rules.TakesLocks ? NamesOfVersion2 : [], .. rules.IsGoverned ? NamesOfVersion3 : []];
+    private static ImmutableArray<string> NamesOf(IRollupContract contract) =>
+        [.. Names, .. contract.HasPortal ? NamesOfPortal : [], .. contract.IsGoverned ? NamesOfGovernance : []];
 
     private static L1Exception Wrong(Address rollup) =>
         new(new L1Failure.WrongVersion(rollup, RollupCalls.Version, null));

@@ -32,10 +32,10 @@ public sealed record RollupL1Options
     /// <summary>Whether blobs are proven while their slot is built: see <see cref="Publishing.EarlyProofs"/>.</summary>
     public bool ProvesEarly { get; init; }
 
-    /// <summary>Refuses to pack what would skip a called checkpoint; null before contract version 3.</summary>
+    /// <summary>Refuses to pack what would skip a called checkpoint; null where a call reserves no place.</summary>
     public CallRule? Calls { get; init; }
 
-    /// <summary>See <see cref="ContractRules.HasVetoes"/>.</summary>
+    /// <summary>See <see cref="IRollupContract.HasVetoes"/>.</summary>
     public bool HasVetoes { get; init; }
 
     /// <summary>Finds the lock of a slot, which can name its blobs; null where no locks are known.</summary>

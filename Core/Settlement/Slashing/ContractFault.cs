@@ -1,4 +1,3 @@
-using Cloud.L1.Contracts;
 using Cloud.Protocol.Messages;
 
 namespace Cloud.Settlement.Slashing;
@@ -22,18 +21,5 @@ public readonly record struct ContractFault(byte Kind, ulong Slot)
         Evidence.FalseEntry entry => new ContractFault(FalseEntry, entry.Slot),
         Evidence.SkippedCommit skipped => new ContractFault(SkippedCommit, skipped.Slot),
         _ => null,
-    };
-
-    /// <summary>Whether a version of the contract can take stake for it.</summary>
-    /// <param name="version">The contract's version.</param>
-    /// <returns>
-    /// False for a broken lock from version 3: a restore or a reorganisation looks the same. False for a skipped commit
-    /// before version 4.
-    /// </returns>
-    public bool CostsStakeOn(ulong version) => Kind switch
-    {
-        BrokenLock => new ContractRules(version).SlashesBrokenLocks,
-        SkippedCommit => new ContractRules(version).JudgesSkips,
-        _ => true,
     };
 }

@@ -9,7 +9,7 @@ using Cloud.Settlement.Watching;
 
 namespace Cloud.Settlement.Slashing;
 
-/// <summary>Brings evidence of contradictory signatures and of broken locks to the contract, which takes stake for it. What L1 shows decides what is left to do, so that nothing is sent twice: not by
+/// <summary>Brings evidence of contradictory signatures to the contract, which takes stake for it. What L1 shows decides what is left to do, so that nothing is sent twice: not by
 /// another process, not after a restart, and again only where L1 took it back. Not safe for several threads.</summary>
 public sealed class EvidenceSender
 {
@@ -29,7 +29,7 @@ public sealed class EvidenceSender
     {
         ArgumentNullException.ThrowIfNull(options);
         _caller = new ContractCaller(sender, client, options.Rollup);
-        _calls = new EvidenceCalls(client, options.Rollup, options.DeploymentBlock, options.Version);
+        _calls = new EvidenceCalls(client, options.Rollup);
         _client = client;
         _options = options;
         _time = time;
@@ -43,7 +43,7 @@ public sealed class EvidenceSender
     /// <param name="evidence">What proves it.</param>
     public void Learn(in Address offender, Evidence evidence)
     {
-        if (ContractFault.Of(evidence) is { } fault && fault.CostsStakeOn(_options.Version))
+        if (ContractFault.Of(evidence) is { } fault && _options.Contract.Judges(evidence))
         {
             _entries.TryAdd((offender, fault), new Entry(evidence, new Retries(_options.FirstRetry, _options.LongestRetry, _time)));
         }
@@ -63,8 +63,7 @@ public sealed class EvidenceSender
             (Address offender, ContractFault fault) = candidate.Key;
 
             // What was mined in a block that the view does not have yet is done; what the view has and L1 took back is due again.
-            if (candidate.Value.IsUseless || view.Head.Number < candidate.Value.MinedIn || view.State.FindPunishment(offender, fault.Kind, fault.Slot) is not null
-                || !_calls.IsRipe(candidate.Value.Evidence, view.State))
+            if (candidate.Value.IsUseless || view.Head.Number < candidate.Value.MinedIn || view.State.FindPunishment(offender, fault.Kind, fault.Slot) is not null)
             {
                 continue;
             }
@@ -102,7 +101,7 @@ public sealed class EvidenceSender
     {
         Duty position = entry.Evidence.Position;
         EvidenceCall call =
-            await _calls.PrepareAsync(offender, entry.Evidence, view, cancellationToken).ConfigureAwait(false);
+            await _calls.PrepareAsync(offender, entry.Evidence, cancellationToken).ConfigureAwait(false);
         if (call is not EvidenceCall.Ready(Bytes evidence, RegisteredValidator validator))
         {
             return call is EvidenceCall.Useless useless
@@ -124,8 +123,7 @@ public sealed class EvidenceSender
                 return new EvidenceStep.Punished(offender, position, mined.Receipt.TransactionHash, slashed?.Amount ?? default);
             case ContractCallOutcome.Refused { Rule: not "AlreadyPunished" } refused:
                 return Forget(offender, entry, refused.Reason);
-            case ContractCallOutcome.Refused when entry.Evidence is Evidence.FalseEntry or Evidence.SkippedCommit
-                && !new ContractRules(_options.Version).SlashesBrokenLocks:
+            case ContractCallOutcome.Refused when entry.Evidence is Evidence.SkippedCommit:
                 // The punishment may be for another slot, and then no view ever shows one for this evidence.
                 return Forget(offender, entry, "it has paid for this false claim already");
             case ContractCallOutcome.Refused other:

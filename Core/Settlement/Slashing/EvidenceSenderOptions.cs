@@ -10,10 +10,7 @@ public sealed record EvidenceSenderOptions
     public required Address Rollup { get; init; }
 
     /// <summary>The contract's version, which decides what costs stake.</summary>
-    public ulong Version { get; init; } = RollupCalls.Version;
-
-    /// <summary>The L1 block that it was deployed in: nothing is looked for before it.</summary>
-    public ulong DeploymentBlock { get; init; }
+    public IRollupContract Contract { get; init; } = ContractVersions.Newest;
 
     /// <summary>Wait after the first attempt that failed; it doubles with each further one.</summary>
     public TimeSpan FirstRetry { get; init; } = TimeSpan.FromSeconds(15);

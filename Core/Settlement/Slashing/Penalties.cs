@@ -6,13 +6,13 @@ namespace Cloud.Settlement.Slashing;
 
 /// <summary>What the contract takes for faults (contracts/src/Stakes.sol).</summary>
 /// <remarks>
-/// A penalty is a share of the validator's deposit. Version 3 does not show deposits, so the present stake stands in.
+/// A penalty is a share of the validator's deposit. The contract does not show deposits, so the stake stands in.
 /// That is exact until the validator's first penalty, and too low afterwards.
 /// </remarks>
 /// <param name="Equivocation">For two contradicting signatures, in basis points.</param>
 /// <param name="Withholding">For skipping a called checkpoint, in basis points.</param>
 /// <param name="Reward">The reporter's share of a penalty, in basis points.</param>
-/// <param name="Deposit">Wei that each validator has deposited; null from version 3, where it can differ.</param>
+/// <param name="Deposit">Wei that each validator has deposited; null where it can differ.</param>
 public sealed record Penalties(ulong Equivocation, ulong Withholding, ulong Reward, UInt256? Deposit = null)
 {
     private const ulong BasisPoints = 10_000;
@@ -35,7 +35,7 @@ public sealed record Penalties(ulong Equivocation, ulong Withholding, ulong Rewa
             Hash256? word = await ContractWord
                 .ReadAsync(client, rollup, RollupCalls.Query(Functions[i]), cancellationToken).ConfigureAwait(false);
 
-            // Version 1 has no penalty for withholding.
+            // A contract without calls has no penalty for withholding.
             words[i] = word is { } value ? UInt256.FromBigEndian(value.ToArray()) : default;
         }
 

@@ -6,9 +6,16 @@ using Cloud.Settlement.Watching;
 
 namespace Cloud.Settlement.Slashing;
 
-/// <summary>From contract version 3: a call reserves the next place, and the proposer that takes it pays.</summary>
-internal sealed class ReservingCalls(RollupClock clock) : WithholdingCalls(clock)
+/// <summary>A call reserves the next place, and the proposer that takes it pays.</summary>
+internal sealed class ReservingCalls(RollupClock clock, CallRule rule) : WithholdingCalls(clock)
 {
+    internal override CallRule Rule => rule;
+
+    internal override bool IsStakeAtRisk(WatcherView view) => false;
+
+    /// <summary>The proposer is found by the parent, which a proof removes from the state.</summary>
+    internal override RollupState ChooseState(RollupState now, RollupState? whenPassed) => whenPassed ?? now;
+
     /// <summary>It costs no honest validator anything, and binds the members of other operators.</summary>
     internal override bool Serves(IReadOnlyCollection<Address> own, RollupState state) =>
         state.Committees.Values.LastOrDefault()?.Members.All(own.Contains) == false;

@@ -95,7 +95,7 @@ internal sealed class StakeAudit(StoredWatcher watcher)
         RegisteredValidator state =
             await RegisteredValidator.ReadAtAsync(client, rollup, validator, at, token).ConfigureAwait(false);
 
-        // Before version 3 all validators have the same deposit.
+        // Without governance all validators have the same deposit.
         if ((state.Status == RegistrationStatus.None ? UInt256.Zero : _terms.Deposit) is { } deposit)
         {
             return LossOf(deposit);

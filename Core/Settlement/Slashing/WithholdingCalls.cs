@@ -11,8 +11,18 @@ internal abstract class WithholdingCalls(RollupClock clock)
 {
     protected RollupClock Clock => clock;
 
-    internal static WithholdingCalls Of(ContractRules rules, RollupClock clock) =>
-        rules.ReservesCalledPlace ? new ReservingCalls(clock) : new Version2Calls(clock);
+    /// <summary>Keeps other checkpoints out of a called one's place; null where a call reserves none.</summary>
+    internal abstract CallRule? Rule { get; }
+
+    internal static WithholdingCalls Of(IRollupContract contract, RollupClock clock) => contract is IOwnCalls own
+        ? own.CallsOn(clock)
+        : new ReservingCalls(clock, new CallRule(clock) { YieldsToRivals = true });
+
+    /// <summary>Whether honest proposers lose stake unless somebody posts the called checkpoint now.</summary>
+    internal abstract bool IsStakeAtRisk(WatcherView view);
+
+    /// <summary>The state in which a call's debtors are found: the present one, or that after its slot.</summary>
+    internal abstract RollupState ChooseState(RollupState now, RollupState? whenPassed);
 
     /// <summary>Whether a call is of use to an installation with these validators.</summary>
     internal abstract bool Serves(IReadOnlyCollection<Address> own, RollupState state);
@@ -30,7 +40,7 @@ internal abstract class WithholdingCalls(RollupClock clock)
     /// <summary>The proposers that have yet to pay for a called checkpoint, each with the call that slashes.</summary>
     /// <param name="state">The contract.</param>
     /// <param name="current">L1's slot.</param>
-    /// <param name="called">The lock of the called checkpoint, which has the evidence on version 3.</param>
+    /// <param name="called">The lock of the called checkpoint, which can have the evidence.</param>
     internal IEnumerable<(CalledCheckpoint Call, Address Proposer, Bytes Evidence)> FindDebtors(
         RollupState state, ulong current, LockCertificate? called) =>
         FindLiable(state, current, called).Where(static debtor => !debtor.Call.Paid.Contains(debtor.Proposer));

@@ -19,7 +19,7 @@ public sealed class WithholdingSender(ContractCaller caller, RollupClock clock, 
     private const ulong Patience = 2;
 
     private readonly HashSet<(Hash256 Checkpoint, Address Proposer)> _useless = [];
-    private readonly WithholdingCalls _calls = WithholdingCalls.Of(new(options.Version), clock);
+    private readonly WithholdingCalls _calls = WithholdingCalls.Of(options.Contract, clock);
     private readonly Retries _retries = new(options.FirstRetry, options.LongestRetry, time);
     private ulong _minedIn;
 

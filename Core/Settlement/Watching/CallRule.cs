@@ -6,13 +6,13 @@ namespace Cloud.Settlement.Watching;
 
 /// <summary>Keeps a proposer from putting its checkpoint in the place of a called one, which costs stake.</summary>
 /// <remarks>
-/// The rule is for contract versions from 3. It reads L1's state alone, so it also protects a validator that has
-/// forgotten the lock and its own vote. An expired call counts too, because a longer proof window revives it.
+/// It reads L1's state alone, so it also protects a validator that has forgotten the lock and its own vote.
+/// An expired call counts too, because a longer proof window revives it.
 /// </remarks>
 /// <param name="clock">The contract's time.</param>
 public sealed class CallRule(RollupClock clock)
 {
-    /// <inheritdoc cref="ContractRules.YieldsToRivals"/>
+    /// <summary>Whether the lock of a rival ends a call after the call's window.</summary>
     public bool YieldsToRivals { get; init; }
 
     /// <summary>The first slot in which L1 no longer accepts a called checkpoint, and its place is free.</summary>

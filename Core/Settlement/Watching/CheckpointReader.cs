@@ -219,7 +219,7 @@ public sealed partial class CheckpointReader(IL1Client client, IBlobSource blobs
             return new CheckpointReading.Invalid(fault, accusation, posting.FindHeader(posted.Record));
         }
 
-        // Contracts before version 3 take no batch, and their older readers do not know its frame.
+        // Older contracts take no batch, and their older readers do not know its frame.
         if (!parent.Record.IsInsideBatch && BlobFrame.IsBatch(first))
         {
             return new CheckpointReading.Unreadable(

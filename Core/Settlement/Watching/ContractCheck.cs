@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Cloud.L1.Abi;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
@@ -20,9 +19,6 @@ namespace Cloud.Settlement.Watching;
 /// <param name="token">Ends the wait.</param>
 internal sealed class ContractCheck(IL1Client client, Address rollup, BlockTag at, CancellationToken token)
 {
-    /// <summary>Calls of other endpoints that are put to the contract. An endpoint could invent any number.</summary>
-    private const int MostProbes = 16;
-
     private static readonly Hash256 CallTopic = ContractArtifact.Rollup.Topic("CheckpointCalled");
     private static readonly Hash256 RegistrationTopic = ContractArtifact.Rollup.Topic("ValidatorRegistered");
 
@@ -189,7 +185,6 @@ internal sealed class ContractCheck(IL1Client client, Address rollup, BlockTag a
     }
 
     /// <summary>A call that another endpoint knows and the contract confirms, which the state lacks; or zero.</summary>
-    /// <remarks>Version 2 keeps its calls by their hashes and cannot list them, so the hash needs a witness.</remarks>
     private async Task<Hash256> FindOthersCallAsync(RollupState state, WatchedBlock[] blocks)
     {
         L1Block[] suspects =
@@ -197,40 +192,11 @@ internal sealed class ContractCheck(IL1Client client, Address rollup, BlockTag a
             .. blocks.Select(static block => block.Header).Where(header =>
                 header.LogsBloom.MayContain(rollup.ToArray()) && header.LogsBloom.MayContain(CallTopic.ToArray())),
         ];
-        if (suspects.Length == 0)
-        {
-            return default;
-        }
-
-        ImmutableArray<L1Log> logs = await client
-            .GetOthersLogsAsync(new LogFilter(rollup, suspects[0].Number, suspects[^1].Number), CallTopic, token)
-            .ConfigureAwait(false);
-        foreach (RollupEvent.CheckpointCalled call in logs.Select(RollupEvent.Read)
-            .OfType<RollupEvent.CheckpointCalled>().Where(call => !Has(state, call.PayloadHash)).Take(MostProbes))
-        {
-            // An older call may be forgotten here, or be from before the log's origin, and anybody can replay it.
-            if (await IsOpenInAsync(call, call.FirstSlot).ConfigureAwait(false)
-                && !await IsOpenInAsync(call, call.FirstSlot - 1).ConfigureAwait(false)
-                && NumberIn(await AskAsync("genesisTime").ConfigureAwait(false))
-                    + (call.FirstSlot * NumberIn(await AskAsync("slotDuration").ConfigureAwait(false)))
-                    > suspects[0].Timestamp)
-            {
-                return call.PayloadHash;
-            }
-        }
-
-        return default;
-    }
-
-    /// <summary>Whether version 2 has a call whose window has a slot. The window begins in the slot after it.</summary>
-    private async Task<bool> IsOpenInAsync(RollupEvent.CheckpointCalled call, ulong slot)
-    {
-        // A slashing without a proposer always reverts, and with this error only outside of a call's window.
-        Bytes probe = new AbiTuple().Add(call.PayloadHash).Add(default(Address)).Add(slot)
-            .Add(default(Hash256)).Add(0UL).AddBytes([])
-            .EncodeCall(ContractArtifact.RollupVersion2.Selector("slashWithholding").Span);
-        return await CallAsync(probe).ConfigureAwait(false) is CallOutcome.Reverted reverted
-            && ContractArtifact.RollupVersion2.Explain(reverted.Data) is { Name: not "NotWithheld" };
+        return suspects.Length > 0 && NumberIn(await AskAsync("VERSION").ConfigureAwait(false)) is { } version
+            ? await ContractVersions.Of(version)
+                .FindUnlistedCallAsync(client, rollup, at, suspects, called => Has(state, called), token)
+                .ConfigureAwait(false)
+            : default;
     }
 
     /// <summary>What a view returns; nothing where it reverts, as an older version's does.</summary>

@@ -23,7 +23,7 @@ internal sealed class PartSearch(IL1Client client, IBlobSource blobs, Address ro
     // A reader that waits asks again at each poll, and must not repeat the work.
     private volatile Attempt? _last;
 
-    /// <summary>Asks the calldata, the event of version 4, whoever has kept the list, and older events.</summary>
+    /// <summary>Asks the calldata, the event with all blobs, whoever has kept the list, and older events.</summary>
     /// <returns>Versioned hashes in order; none where its own blobs are all.</returns>
     internal async Task<Hashes> FindAsync(
         PostedCheckpoint posted, L1TransactionData transaction, CancellationToken token)

@@ -21,7 +21,7 @@ internal sealed class Revocations(ImmutableArray<(ulong Kept, ulong Block, ulong
     /// <summary>The Unix time of the last one; 0 for none.</summary>
     internal ulong LastTime => all.IsEmpty ? 0 : all[^1].Time;
 
-    /// <summary>Asks the contract at L1's newest block. Only one before version 4 may give no list.</summary>
+    /// <summary>Asks the contract at L1's newest block. Only one without remedies may give no list.</summary>
     internal static async Task<Revocations> ReadAsync(
         IL1Client client, Address rollup, CancellationToken token)
     {
@@ -29,7 +29,7 @@ internal sealed class Revocations(ImmutableArray<(ulong Kept, ulong Block, ulong
         L1Call call = new(rollup, RollupCalls.Query("revocations"));
         Bytes answer = await views.TryCallAsync(call).ConfigureAwait(false);
         bool isOlder = answer.IsEmpty
-            && !new ContractRules(await views.NumberAsync("VERSION").ConfigureAwait(false)).HasRemedies;
+            && !ContractVersions.Of(await views.NumberAsync("VERSION").ConfigureAwait(false)).HasRemedies;
         if (answer.IsEmpty && !isOlder)
         {
             answer = await views.TryCallAsync(call).ConfigureAwait(false);

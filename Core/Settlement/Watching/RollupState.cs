@@ -42,7 +42,7 @@ public sealed record RollupState
     /// <summary>Locked checkpoints that somebody has called for and that are not here, oldest first.</summary>
     public ImmutableList<CalledCheckpoint> Calls { get; private init; } = [];
 
-    /// <summary>The call that reserves the place after <see cref="Pending"/> on version 3; null for none.</summary>
+    /// <summary>The call that reserves the place after <see cref="Pending"/>; null for none.</summary>
     public CalledCheckpoint? Reservation => IsReserved ? Calls[^1] : null;
 
     /// <summary>Whether the pending tip has stayed since the last call.</summary>

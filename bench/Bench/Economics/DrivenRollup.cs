@@ -249,7 +249,7 @@ internal sealed class DrivenRollup : IDisposable
             Provers = [.. ProverKeys.Select(static one => one.Address)],
             Threshold = (ProverKeys.Length / 2) + 1,
             Clock = Clock,
-            Version = _deployment.Version,
+            Contract = _deployment.Contract,
         };
         ProverAccount account =
             new(new ProofReader(_client, Genesis.Rollup), sender, Genesis.Timing.L1Slot, TimeProvider.System);

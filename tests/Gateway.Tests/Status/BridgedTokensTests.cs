@@ -4,6 +4,7 @@ using Cloud.Bridge.Tokens;
 using Cloud.Gateway.Status;
 using Cloud.Gateway.Status.Documents;
 using Cloud.L1.Client;
+using Cloud.L1.Contracts;
 using Cloud.L1.JsonRpc;
 using Cloud.Protocol.Primitives;
 using Microsoft.AspNetCore.Http;
@@ -27,7 +28,7 @@ public sealed class BridgedTokensTests
     {
         await FindAsync(0, Dollars);
         int calls = _l1.Calls;
-        TokenBridge bridge = new(default, 3);
+        TokenBridge bridge = new(default, ContractVersions.Of(3));
         for (int token = 1; token < 100; token++)
         {
             _time.Advance(TimeSpan.FromMilliseconds(100));

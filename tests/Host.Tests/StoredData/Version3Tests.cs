@@ -5,6 +5,7 @@ using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.L1.JsonRpc;
 using Cloud.L1.Sending;
+using Cloud.Legacy;
 using Cloud.Protocol.Primitives;
 using Cloud.Settlement.LatePublishing;
 using Cloud.Settlement.Rollups;
@@ -71,7 +72,7 @@ public sealed class Version3Tests : IDisposable
 
         await rpc.CallAsync("anvil_setBalance", [publisher, "0x0"], Cancel);
         LatePublication called = await AwaitLateAsync();
-        Bytes call = RollupCalls.CallForCheckpoint(
+        Bytes call = Version2Calls.CallForCheckpoint(
             called.ParentBlobsHash,
             called.Checkpoint.Header.Encode(),
             called.DepositCount,

@@ -253,7 +253,7 @@ public sealed class BridgePaymentTests : IAsyncDisposable
     private async Task OpenAsync(int version = TestRollup.Newest)
     {
         _chains = await TwoChains.StartAsync(p => p with { CloseDelay = CloseDelay, Guardian = User }, version);
-        _bridge = new TokenBridge(_chains.Rollup.Address, (ulong)version);
+        _bridge = new TokenBridge(_chains.Rollup.Address, _chains.Rollup.Contract);
         Bytes description = TokenBridge.CreateToken(default, "Token", "TOK", 6);
         Bytes creation = (byte[])[.. ContractArtifact.BridgedToken.CreationCode.Span, .. description.Span[4..]];
         _token = (await _chains.L1.SendAsync(null, creation)).ContractAddress!.Value;

@@ -182,7 +182,7 @@ public sealed class ModuleTests(Anvil anvil)
     [Fact]
     public void The_code_that_rollups_in_use_depend_on_is_that_of_version_2()
     {
-        TokenBridge bridge = new(Anvil.Rich, 2);
+        TokenBridge bridge = new(Anvil.Rich, ContractVersions.Of(2));
         Assert.Equal(ReleasedContracts.CreationCode("L1StandardBridge", 2).Span, bridge.CreationOnL1.Span[32..^32]);
         Assert.Equal(ReleasedContracts.CreationCode("L2StandardBridge", 2).Span, bridge.CreationOnL2.Span[32..^32]);
         Assert.Equal(ReleasedContracts.CreationCode("MessagePasser", 2), ContractArtifact.MessagePasser.CreationCode);

@@ -1,5 +1,6 @@
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
+using Cloud.Legacy;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
@@ -133,17 +134,17 @@ public sealed class WithholdingTests(Anvil anvil, ITestOutputHelper output)
         TestRollup rollup = await TestRollup.StartAsync(anvil, 48, 0, p => p with { CallWindow = 3 }, version: 2);
         CheckpointHeader header = rollup.Header(1);
         CheckpointLock locked = CheckpointLock.Of(rollup.Lock(header), rollup.CommitteeOf(1));
-        Bytes call = RollupCalls.CallForCheckpoint(rollup.Tip.BlobsHash, header.Encode(), 0, locked);
+        Bytes call = Version2Calls.CallForCheckpoint(rollup.Tip.BlobsHash, header.Encode(), 0, locked);
         await rollup.GoToSlotAsync(1);
         Assert.Equal("StillTime(currentSlot: 1, lastSlot: 1)", (await rollup.RevertAsync(call)).ToString());
         await rollup.GoToSlotAsync(2);
-        Bytes few = RollupCalls.CallForCheckpoint(rollup.Tip.BlobsHash, header.Encode(), 0, CheckpointLock.Of(rollup.Lock(header, 32), rollup.CommitteeOf(1)));
+        Bytes few = Version2Calls.CallForCheckpoint(rollup.Tip.BlobsHash, header.Encode(), 0, CheckpointLock.Of(rollup.Lock(header, 32), rollup.CommitteeOf(1)));
         Assert.Equal("TooFewVotes(votes: 32, quorum: 33)", (await rollup.RevertAsync(few)).ToString());
         L1Receipt called = await rollup.SendAsync(call);
         Assert.Equal(new RollupEvent.CheckpointCalled(header.Hash, 1, 3, 5), RollupEvent.Read(Assert.Single(called.Logs)));
         Assert.Equal($"AlreadyCalled(payloadHash: {header.Hash})", (await rollup.RevertAsync(call)).ToString());
 
-        Bytes Slash(ulong slot) => RollupCalls.SlashWithholding(header.Hash, slot, rollup.CommitteeOf(slot));
+        Bytes Slash(ulong slot) => Version2Calls.SlashWithholding(header.Hash, slot, rollup.CommitteeOf(slot));
         await rollup.GoToSlotAsync(5);
         Assert.Equal("StillTime(currentSlot: 5, lastSlot: 5)", (await rollup.RevertAsync(Slash(3))).ToString());
         await rollup.GoToSlotAsync(6);
@@ -175,23 +176,23 @@ public sealed class WithholdingTests(Anvil anvil, ITestOutputHelper output)
         TestRollup rollup = await TestRollup.StartAsync(anvil, change: p => p with { CallWindow = 2 }, version: 2);
         CheckpointHeader header = rollup.Header(1);
         CheckpointLock locked = CheckpointLock.Of(rollup.Lock(header), rollup.CommitteeOf(1));
-        Bytes call = RollupCalls.CallForCheckpoint(rollup.Tip.BlobsHash, header.Encode(), 0, locked);
+        Bytes call = Version2Calls.CallForCheckpoint(rollup.Tip.BlobsHash, header.Encode(), 0, locked);
         CheckpointHeader orphan = rollup.Header(1, parent: header.Hash);
-        Bytes early = RollupCalls.CallForCheckpoint(rollup.Tip.BlobsHash, orphan.Encode(), 0, CheckpointLock.Of(rollup.Lock(orphan), rollup.CommitteeOf(1)));
+        Bytes early = Version2Calls.CallForCheckpoint(rollup.Tip.BlobsHash, orphan.Encode(), 0, CheckpointLock.Of(rollup.Lock(orphan), rollup.CommitteeOf(1)));
         await rollup.GoToSlotAsync(2);
         Assert.Equal("ParentMismatch(number: 0)", (await rollup.RevertAsync(early)).ToString());
         await rollup.SendAsync(call);
         await rollup.GoToSlotAsync(4);
         await rollup.SendAsync(rollup.ProposeWith(header, Sidecars.One.VersionedHashes, TestRollup.Key("stranger"), locked), sidecar: Sidecars.One);
         await rollup.GoToSlotAsync(5);
-        Assert.Equal("NotWithheld", (await rollup.RevertAsync(RollupCalls.SlashWithholding(header.Hash, 3, rollup.CommitteeOf(3)))).Name);
+        Assert.Equal("NotWithheld", (await rollup.RevertAsync(Version2Calls.SlashWithholding(header.Hash, 3, rollup.CommitteeOf(3)))).Name);
         Assert.Equal("SlotNotAfterTip", (await rollup.RevertAsync(call)).Name);
 
         // The last of them could not post it any more.
         TestRollup late = await TestRollup.StartAsync(anvil, change: p => p with { CallWindow = 2 }, version: 2);
         header = late.Header(1);
         await late.GoToSlotAsync(6);
-        call = RollupCalls.CallForCheckpoint(late.Tip.BlobsHash, header.Encode(), 0, CheckpointLock.Of(late.Lock(header), late.CommitteeOf(1)));
+        call = Version2Calls.CallForCheckpoint(late.Tip.BlobsHash, header.Encode(), 0, CheckpointLock.Of(late.Lock(header), late.CommitteeOf(1)));
         Assert.Equal("SlotClosed(slot: 1, currentSlot: 6)", (await late.RevertAsync(call)).ToString());
     }
 

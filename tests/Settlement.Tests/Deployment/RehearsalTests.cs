@@ -53,7 +53,7 @@ public sealed class RehearsalTests
         Assert.Equal(
             rollup.Parameters.Verifier, Created(await deployer.DeployVerifierAsync([payer.Address], 1, Cancel)));
         return Created(await (rollup.Version == 2
-            ? payer.SendAsync(new L1Request(null, rollup.Parameters.CreationData()), Cancel)
+            ? payer.SendAsync(new L1Request(null, ReleasedContracts.CreationData(2, rollup.Parameters)), Cancel)
             : deployer.DeployAsync(rollup.Parameters, Cancel)));
 
         static Address Created(SenderOutcome outcome) =>

@@ -278,7 +278,7 @@ public sealed class ResumedDeploymentTests : IAsyncLifetime
         Assert.Equal((UInt256)(ulong)saved.Genesis.Timing.Genesis.ToUnixTimeSeconds(), await AskAsync("genesisTime"));
         Assert.NotEqual(UInt256.Zero, await AskAsync("committees", (ulong)await AskAsync("currentEpoch")));
         Assert.Empty(Directory.GetFiles(_folder.Path, "deploying*"));
-        if (saved.Rules.PublishesGenesis)
+        if (saved.Contract.HasRemedies)
         {
             Adoption fromL1 = await new RollupAdopter(_anvil.Client).AdoptFromL1Async(saved.Genesis.Rollup, Cancel);
             RollupDeployment read = Assert.IsType<Adoption.Adopted>(fromL1).Deployment;

@@ -125,7 +125,7 @@ public sealed class UpgradeCommandTests(Anvil anvil) : IClassFixture<Anvil>
         // An endpoint that shows a shorter window than the process has is not believed.
         known = upgraded with { ProofWindow = upgraded.ProofWindow + 1 };
         Assert.Null(await FindAsync());
-        string? fault = UpgradeUptake.FindFault(known, upgraded.Rules, upgraded.ProofWindow);
+        string? fault = UpgradeUptake.FindFault(known, upgraded.Contract, upgraded.ProofWindow);
         Assert.Contains("check the L1 endpoint", fault, StringComparison.Ordinal);
 
         async Task<RollupDeployment?> FindAsync() => await UpgradeUptake.FindAsync(

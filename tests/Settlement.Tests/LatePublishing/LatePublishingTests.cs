@@ -368,7 +368,7 @@ public sealed class LatePublishingTests : IAsyncLifetime, ILockedCheckpoints
     private WithholdingSender Slasher(ImmutableArray<Address> own) => new(
         new ContractCaller(Sender("stranger"), _anvil.Client, _rollup.Address),
         Clock,
-        new EvidenceSenderOptions { Rollup = _rollup.Address, Version = (ulong)_rollup.Version },
+        new EvidenceSenderOptions { Rollup = _rollup.Address, Contract = _rollup.Contract },
         _time)
     {
         OwnValidators = () => own,

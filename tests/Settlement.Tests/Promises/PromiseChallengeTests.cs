@@ -53,6 +53,7 @@ public sealed class PromiseChallengeTests : IAsyncLifetime
     [Theory]
     [InlineData(1)]
     [InlineData(3)]
+    [InlineData(TestRollup.Newest)]
     public async Task A_second_certificate_costs_what_the_status_and_the_dry_run_say_and_only_once(int version)
     {
         await StartAsync(version);
@@ -185,7 +186,7 @@ public sealed class PromiseChallengeTests : IAsyncLifetime
     private static void AssertFruitless(string reason, ChallengeStep step) =>
         Assert.Contains(reason, Assert.IsType<ChallengeStep.Fruitless>(step).Reason, StringComparison.Ordinal);
 
-    private async Task StartAsync(int version = 3)
+    private async Task StartAsync(int version = TestRollup.Newest)
     {
         _rollup = await TestRollup.StartAsync(_anvil, change: p => p with { CallWindow = 2 }, version: version);
         _chain = new TestChain(new TestBlockRules(_rollup.Parameters.GenesisTime, _rollup.Parameters.SlotDuration));

@@ -48,9 +48,9 @@ public sealed class FalseRootTests(Anvil anvil) : IClassFixture<Anvil>, IDisposa
     }
 
     [Fact]
-    public async Task On_version_3_one_proposer_and_all_prover_keys_get_nothing_without_a_quorum()
+    public async Task One_proposer_and_all_prover_keys_get_nothing_without_a_quorum()
     {
-        await StartAsync(version: 3, attesters: 0);
+        await StartAsync(TestRollup.Newest, attesters: 0);
         byte[] proof = await Rollup.ProofAsync(2, signers: 3);
         foreach (int attesters in (int[])[0, 1, 2])
         {
@@ -64,7 +64,7 @@ public sealed class FalseRootTests(Anvil anvil) : IClassFixture<Anvil>, IDisposa
     [Fact]
     public async Task A_quorum_with_too_few_provers_gets_nothing()
     {
-        await StartAsync(version: 3, attesters: 4);
+        await StartAsync(TestRollup.Newest, attesters: 4);
         byte[] proof = await Rollup.ProofAsync(2, signers: 1);
 
         // The same prover counts once, though it both signs and approves.
@@ -78,7 +78,7 @@ public sealed class FalseRootTests(Anvil anvil) : IClassFixture<Anvil>, IDisposa
     [Fact]
     public async Task A_quorum_with_enough_provers_is_paid_after_the_challenge_period_if_nobody_vetoes()
     {
-        await StartAsync(version: 3, attesters: 3);
+        await StartAsync(TestRollup.Newest, attesters: 3);
         await _scene.ProveBlindlyAsync();
         await ProveTheftAsync();
         await _scene.WaitAsync(ShortPeriod);

@@ -124,7 +124,7 @@ internal sealed class ProvingScene : IDisposable
     /// <summary>Deploys a verifier of this release.</summary>
     public static async Task<Address> DeployVerifierAsync(Anvil anvil, ulong threshold, params int[] provers)
     {
-        Bytes creation = new ProverSet([.. provers.Select(AddressOf)], threshold).CodeOf(RollupCalls.Version);
+        Bytes creation = new ProverSet([.. provers.Select(AddressOf)], threshold).CodeOf(ContractVersions.Newest);
         return (await anvil.SendAsync(null, creation)).ContractAddress!.Value;
     }
 

@@ -143,7 +143,7 @@ public sealed class StandbyTests(Anvil anvil) : IClassFixture<Anvil>
         // A signature for the former verifier neither counts, nor keeps the new one out of the folder.
         Assert.Equal(1, (await StepAsync(second)).Shares);
         Assert.IsType<SenderOutcome.Mined>((await StepAsync(first)).Submitted);
-        Assert.Equal((verifier, 4UL), (first.Terms.Verifier, first.Terms.Rules.Version));
+        Assert.Equal((verifier, 4UL), (first.Terms.Verifier, first.Terms.Contract.Version));
         Assert.Equal([ProverAction.Confirmation], Mined(await StepAsync(scene.Open(2, sharesFolder: true))));
 
         await scene.PostAsync(WithRoot(scene.Build((epoch + 1) * EpochSlots), Keccak256.Hash([1])));

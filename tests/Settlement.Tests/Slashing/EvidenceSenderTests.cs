@@ -55,87 +55,16 @@ public sealed class EvidenceSenderTests : IAsyncLifetime
         Assert.Null(await restarted.TickAsync(view, Cancel));
     }
 
-    [Fact]
-    public async Task A_denied_vote_is_sent_once_its_slot_is_proven_skipped_and_dropped_if_it_can_cost_nothing()
-    {
-        Follow(await TestRollup.StartAsync(_anvil));
-        EvidenceSender sender = await SenderAsync();
-        await _rollup.ProposeInAsync(1);
-        await _rollup.SendAsync(_rollup.SubmitProof(1, _rollup.Tip, null, await _rollup.ProofAsync(1)));
-        await _rollup.ProposeInAsync(4);
-        await _rollup.ProposeInAsync(5);
-        Deny(slot: 2, unlockedFrom: 2);
-        Assert.Null(await sender.TickAsync(await ViewAsync(), Cancel));
-
-        await _rollup.SendAsync(_rollup.SubmitProof(3, _rollup.Tip, null, await _rollup.ProofAsync(3)));
-        Assert.Equal(Penalty, Assert.IsType<EvidenceStep.Punished>(await TickAsync()).Amount);
-        Deny(slot: 3, unlockedFrom: 2);
-        Assert.Contains("already", await ReasonAsync(), StringComparison.Ordinal);
-        foreach (ulong onL1 in (ulong[])[1, 4, 5])
-        {
-            Deny(onL1, unlockedFrom: 1);
-            Assert.Contains("not skipped", await ReasonAsync(), StringComparison.Ordinal);
-        }
-
-        // The gap above checkpoint 0 begins with slot 0.
-        Deny(slot: 0, unlockedFrom: 0);
-        Assert.IsType<EvidenceStep.Punished>(await TickAsync());
-        Assert.Null(await TickAsync());
-        Assert.Equal(0, sender.Waiting);
-
-        void Deny(ulong slot, ulong unlockedFrom) => sender.Learn(Offender, new Evidence.FalseEntry(
-            _rollup.Context,
-            slot,
-            One,
-            Sign(new Statement(Duty.CheckpointAttestation(slot, AttestationKind.Locked), One)),
-            new SignedEntry(9, unlockedFrom, Sign(SignedEntry.StatementOf(9, unlockedFrom)))));
-
-        async Task<EvidenceStep?> TickAsync() => await sender.TickAsync(await ViewAsync(), Cancel);
-
-        async Task<string> ReasonAsync() => Assert.IsType<EvidenceStep.Useless>(await TickAsync()).Reason;
-    }
-
-    [Fact]
-    public async Task On_version_2_a_vote_to_lock_that_its_signer_denies_later_costs_stake()
-    {
-        Follow(await TestRollup.DeployAsync(_anvil, version: 2));
-        EvidenceSender sender = await SenderAsync();
-        Duty vote = Duty.CheckpointAttestation(7, AttestationKind.Locked);
-        sender.Learn(Offender, new Evidence.FalseEntry(_rollup.Context, 7, One, Sign(new Statement(vote, One)), new SignedEntry(9, 5, Sign(SignedEntry.StatementOf(9, 5)))));
-        EvidenceStep.Punished punished = Assert.IsType<EvidenceStep.Punished>(await sender.TickAsync(await ViewAsync(), Cancel));
-        Assert.Equal((Offender, vote, Penalty), (punished.Offender, punished.Position, punished.Amount));
-        Assert.Null(await sender.TickAsync(await ViewAsync(), Cancel));
-
-        // An entry that says the truth proves nothing, whoever brings it.
-        sender.Learn(Offender, new Evidence.FalseEntry(_rollup.Context, 6, One, Sign(new Statement(Duty.CheckpointAttestation(6, AttestationKind.Locked), One)), new SignedEntry(9, 7, Sign(SignedEntry.StatementOf(9, 7)))));
-        Assert.Contains("EntryIsTrue", Assert.IsType<EvidenceStep.Useless>(await sender.TickAsync(await ViewAsync(), Cancel)).Reason, StringComparison.Ordinal);
-    }
-
     [Theory]
     [InlineData(2)]
-    [InlineData(3)]
-    public async Task Passing_a_lock_by_is_sent_to_version_2_only_once_the_locked_checkpoint_is_proven(int version)
+    [InlineData(TestRollup.Newest)]
+    public async Task A_denied_lock_vote_is_not_sent_because_only_earlier_releases_sign_entries(int version)
     {
-        Follow(await TestRollup.StartAsync(_anvil, version: version));
-        CheckpointHeader below = _rollup.Header(1);
-        await _rollup.ProposeInAsync(1);
-        CheckpointHeader locked = _rollup.Header(2);
-        await _rollup.ProposeInAsync(2);
-        CheckpointHeader later = _rollup.Header(3, parent: below.Hash);
-        SignerSet votes = SignerSet.Of([KeyValuePair.Create(0, Sign(new Statement(Duty.CheckpointAttestation(2, AttestationKind.Locked), locked.Hash)))]);
-        LockCertificate held = new(_rollup.Context, locked, votes);
+        Follow(await TestRollup.DeployAsync(_anvil, version: version));
         EvidenceSender sender = await SenderAsync();
-        sender.Learn(Offender, new Evidence.LockPassedBy(held, later, below, Sign(new Statement(Duty.CheckpointAttestation(3, AttestationKind.Executed), later.Hash))));
-        Assert.Null(await sender.TickAsync(await ViewAsync(), Cancel));
-
-        await _rollup.SendAsync(_rollup.SubmitProof(2, _rollup.Tip, null, await _rollup.ProofAsync(2)));
-        if (version == 2)
-        {
-            EvidenceStep.Punished punished =
-                Assert.IsType<EvidenceStep.Punished>(await sender.TickAsync(await ViewAsync(), Cancel));
-            Assert.Equal((Offender, Penalty), (punished.Offender, punished.Amount));
-        }
-
+        Signature vote = Sign(new Statement(Duty.CheckpointAttestation(7, AttestationKind.Locked), One));
+        SignedEntry entry = new(9, 5, Sign(SignedEntry.StatementOf(9, 5)));
+        sender.Learn(Offender, new Evidence.FalseEntry(_rollup.Context, 7, One, vote, entry));
         Assert.Null(await sender.TickAsync(await ViewAsync(), Cancel));
         Assert.Equal(0, sender.Waiting);
     }
@@ -240,8 +169,8 @@ public sealed class EvidenceSenderTests : IAsyncLifetime
         Assert.Null(await sender.TickAsync(await ViewAsync(), Cancel));
         Assert.Equal(0, sender.Waiting);
 
-        EvidenceCall call = await new EvidenceCalls(_anvil.Client, _rollup.Address, 0, version: 4)
-            .PrepareAsync(Offender, SkippedCommit(slot: 7), await ViewAsync(), Cancel);
+        EvidenceCall call = await new EvidenceCalls(_anvil.Client, _rollup.Address)
+            .PrepareAsync(Offender, SkippedCommit(slot: 7), Cancel);
         Assert.False((await _anvil.SendAsync(_rollup.Address, Assert.IsType<EvidenceCall.Ready>(call).Data)).Succeeded);
     }
 
@@ -291,7 +220,7 @@ public sealed class EvidenceSenderTests : IAsyncLifetime
     {
         await _anvil.AskAsync("anvil_setBalance", TestKeys.Signer("reporter").Address.ToString(), "0x56bc75e2d63100000");
         L1Sender sender = new(_anvil.Client, TestKeys.Signer("reporter"), Anvil.ChainId, TimeSpan.FromSeconds(30), TimeSpan.FromMilliseconds(2), TimeProvider.System) { FeeCap = feeCap };
-        EvidenceSenderOptions options = new() { Rollup = _rollup.Address, Version = (ulong)_rollup.Version };
+        EvidenceSenderOptions options = new() { Rollup = _rollup.Address, Contract = _rollup.Contract };
         return new EvidenceSender(sender, _anvil.Client, options, _time);
     }
 }

@@ -3,6 +3,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using Cloud.L1.Abi;
 using Cloud.L1.Client;
+using Cloud.L1.Contracts;
 using Cloud.L1.JsonRpc;
 using Cloud.L1.Transactions;
 using Cloud.Protocol.Crypto;
@@ -163,8 +164,7 @@ public sealed class Anvil : IAsyncLifetime
     {
         CallOutcome outcome = await Client.CallAsync(call, BlockTag.Latest, TestContext.Current.CancellationToken);
         CallOutcome.Reverted reverted = Assert.IsType<CallOutcome.Reverted>(outcome);
-        ContractError? error = ContractArtifact.Rollup.Explain(reverted.Data)
-            ?? ContractArtifact.RollupVersion2.Explain(reverted.Data);
+        ContractError? error = ContractVersions.Explain(reverted.Data);
         Assert.True(error is not null, $"no known error: {reverted.Data} {reverted.Message}");
         return error;
     }

@@ -9,6 +9,7 @@ namespace Cloud.Settlement.Tests.Support;
 internal static class ReleasedContracts
 {
     private const int ParametersOfVersion1 = 17;
+    private const int ParametersOfVersion2 = 23;
 
     public static JsonElement Artifact(string contract, int version)
     {
@@ -23,12 +24,9 @@ internal static class ReleasedContracts
     /// <summary>The data of the one transaction that deploys a rollup of version 1 or 2.</summary>
     public static Bytes CreationData(int version, RollupParameters parameters)
     {
-        if (version == 2)
-        {
-            return parameters.CreationData();
-        }
-
-        ReadOnlySpan<byte> arguments = parameters.CreationData().Span[CreationCode("Rollup", 2).Length..];
-        return (byte[])[.. CreationCode("Rollup", version).Span, .. arguments[..(ParametersOfVersion1 * 32)]];
+        // Each version has added its parameters at the end.
+        int words = version == 1 ? ParametersOfVersion1 : ParametersOfVersion2;
+        byte[] arguments = ContractVersions.Of(3).Encode(parameters).Encode();
+        return (byte[])[.. CreationCode("Rollup", version).Span, .. arguments.AsSpan(0, words * 32)];
     }
 }

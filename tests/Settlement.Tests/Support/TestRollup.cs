@@ -4,6 +4,7 @@ using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.L1.JsonRpc;
 using Cloud.L1.Transactions;
+using Cloud.Legacy;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Locks;
@@ -58,6 +59,8 @@ public sealed class TestRollup
     internal RollupContracts Contracts { get; private init; } = new(Anvil.ChainId);
 
     public int Version { get; private init; } = Newest;
+
+    public IRollupContract Contract => ContractVersions.Of((ulong)Version);
 
     /// <summary>Whether calls go through a contract that takes them in a form of its own.</summary>
     public bool IsWrapped { get; set; }
@@ -379,7 +382,7 @@ public sealed class TestRollup
     /// <summary>The calldata of a proof for this rollup's version, with a quorum's attestations or so many.</summary>
     public Bytes SubmitProof(ulong to, CheckpointRecord last, CheckpointRecord? next, byte[] proof, int? signers = null) =>
         Version < 3
-            ? RollupCalls.SubmitProof(to, last, next, proof)
+            ? Version2.SubmitProof(to, last, next, proof)
             : RollupCalls.SubmitProof(
                 to, last, next, proof, CommitteeOf(last.Slot), Attest(last.Slot, last.PayloadHash, signers));
 
@@ -393,7 +396,7 @@ public sealed class TestRollup
         }
 
         byte[] arguments = new AbiTuple().AddArray(addresses).Add((UInt256)2).Add(0UL).Add(0UL).Encode();
-        Bytes code = ContractArtifact.Of((ulong)version, "AttestedVerifier").CreationCode;
+        Bytes code = ContractVersions.Of((ulong)version).Artifact("AttestedVerifier").CreationCode;
         L1Receipt verifier = await anvil.SendAsync(null, (byte[])[.. code.Span, .. arguments]);
         const uint Slot = 1000;
         const uint Epoch = 4;

@@ -4,6 +4,7 @@ using Cloud.L1.Abi;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.L1.JsonRpc;
+using Cloud.Legacy;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
@@ -24,7 +25,7 @@ public sealed class FalseEventTests(Anvil anvil)
     [InlineData(true, "no committee of epoch 0")]
     public async Task A_past_committee_that_is_false_or_left_out_is_found(bool isLeftOut, string difference)
     {
-        (TestRollup rollup, WatcherOptions options) = await StartAsync(version: 3);
+        (TestRollup rollup, WatcherOptions options) = await StartAsync();
         await rollup.ProposeInAsync(1);
         await rollup.SetUpAtAsync(rollup.Parameters.EpochSlots);
         await anvil.AskAsync("anvil_mine", 40, 0);
@@ -56,7 +57,7 @@ public sealed class FalseEventTests(Anvil anvil)
     [Fact]
     public async Task Past_committees_are_compared_although_L1_drops_its_state_while_a_range_is_read()
     {
-        (_, WatcherOptions options) = await StartAsync(version: 3);
+        (_, WatcherOptions options) = await StartAsync();
         await anvil.AskAsync("anvil_mine", 40, 0);
         InterruptedRpc pruning = new(anvil.Rpc, async (method, parameters) =>
         {
@@ -80,7 +81,7 @@ public sealed class FalseEventTests(Anvil anvil)
     [Fact]
     public async Task A_drawing_that_leaves_the_chain_while_it_is_compared_is_no_lie()
     {
-        (TestRollup rollup, WatcherOptions options) = await StartAsync(version: 3);
+        (TestRollup rollup, WatcherOptions options) = await StartAsync();
         bool replaces = false;
         InterruptedRpc honest = new(anvil.Rpc, async (method, parameters) =>
         {
@@ -109,7 +110,7 @@ public sealed class FalseEventTests(Anvil anvil)
     [Fact]
     public async Task An_invented_punishment_is_found()
     {
-        (TestRollup rollup, WatcherOptions options) = await StartAsync(version: 3);
+        (TestRollup rollup, WatcherOptions options) = await StartAsync();
         RollupWatcher watcher = new(anvil.Client, options);
         await PollAsync(watcher, () => watcher.View is not null);
         Hash256 member = new(new AbiTuple().Add(rollup.CommitteeOf(0).Members[0]).Encode());
@@ -135,7 +136,7 @@ public sealed class FalseEventTests(Anvil anvil)
         RollupWatcher watcher = new(anvil.Client, options);
         await PollAsync(watcher, () => watcher.View is not null);
         CheckpointHeader header = rollup.Header(1);
-        await rollup.SendAsync(RollupCalls.CallForCheckpoint(
+        await rollup.SendAsync(Version2Calls.CallForCheckpoint(
             rollup.Tip.BlobsHash, header.Encode(), 0, CheckpointLock.Of(rollup.Lock(header), rollup.CommitteeOf(1))));
         L1Block called = await anvil.HeadAsync();
         await rollup.GoToSlotAsync(3);
@@ -166,7 +167,7 @@ public sealed class FalseEventTests(Anvil anvil)
         }
     }
 
-    private async Task<(TestRollup Rollup, WatcherOptions Options)> StartAsync(int version)
+    private async Task<(TestRollup Rollup, WatcherOptions Options)> StartAsync(int version = TestRollup.Newest)
     {
         ulong before = (await anvil.HeadAsync()).Number;
         TestRollup rollup = await TestRollup.StartAsync(anvil, version: version);

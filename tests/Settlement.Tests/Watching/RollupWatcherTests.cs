@@ -3,6 +3,7 @@ using Cloud.L1.Abi;
 using Cloud.L1.Client;
 using Cloud.L1.Contracts;
 using Cloud.L1.JsonRpc;
+using Cloud.Legacy;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
@@ -427,7 +428,7 @@ public sealed class RollupWatcherTests(Anvil anvil)
         await rollup.GoToSlotAsync(2);
         CheckpointHeader header = rollup.Header(1);
         await rollup.SendAsync(version == 2
-            ? RollupCalls.CallForCheckpoint(
+            ? Version2Calls.CallForCheckpoint(
                 rollup.Tip.BlobsHash, header.Encode(), 0, CheckpointLock.Of(rollup.Lock(header), rollup.CommitteeOf(1)))
             : SlashingCalls.CallForCheckpoint(
                 rollup.Tip.BlobsHash, 0, rollup.Lock(header, blobs: Sidecars.One), rollup.CommitteeOf(1)));
@@ -456,7 +457,7 @@ public sealed class RollupWatcherTests(Anvil anvil)
     private L1Client ClientOf(LyingRpc liar) =>
         new(new FailoverJsonRpc([liar, anvil.Rpc], 4, TimeSpan.FromMilliseconds(1), TimeSpan.FromHours(1), new InstantTime()));
 
-    private async Task<(TestRollup Rollup, WatcherOptions Options)> StartAsync(int version = 3)
+    private async Task<(TestRollup Rollup, WatcherOptions Options)> StartAsync(int version = TestRollup.Newest)
     {
         ulong before = (await anvil.HeadAsync()).Number;
         TestRollup rollup = await TestRollup.StartAsync(anvil, version: version);

@@ -507,7 +507,7 @@ public sealed partial class SimulatedL1
     }
 
     private bool HasLapsed(Contract contract, ulong slot) =>
-        _options.Rules.YieldsToRivals && slot > contract.Call?.LastSlot;
+        _options.Contract.HasRemedies && slot > contract.Call?.LastSlot;
 
     private static RollupChange.CheckpointLanded? At(Contract contract, ulong number) =>
         contract.Landed.ElementAtOrDefault((int)number - 1);

@@ -31,7 +31,7 @@ public sealed record SimulatedL1Options
     public double Rewrites { get; init; }
 
     /// <summary>What the contract allows.</summary>
-    public ContractRules Rules { get; init; } = new(RollupCalls.Version);
+    public IRollupContract Contract { get; init; } = ContractVersions.Newest;
 
     /// <summary>How long a proof can be vetoed; null for a contract without vetoes.</summary>
     public TimeSpan? ChallengePeriod { get; init; }

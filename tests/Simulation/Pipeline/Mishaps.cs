@@ -106,7 +106,7 @@ internal sealed class Mishaps(SimulatedPipeline pipeline)
         }
 
         // The nodes may have lost a called checkpoint. Where no lock ends a call, they would wait until it expires.
-        while (_called is var (held, data) && !pipeline.Rules.YieldsToRivals)
+        while (_called is var (held, data) && !pipeline.Contract.HasRemedies)
         {
             if (pipeline.Chain.Called == held.Checkpoint)
             {

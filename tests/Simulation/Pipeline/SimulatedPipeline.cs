@@ -11,6 +11,7 @@ using Cloud.Grains.Interfaces;
 using Cloud.Grains.Interfaces.Feed;
 using Cloud.Grains.State;
 using Cloud.L1.Contracts;
+using Cloud.Legacy;
 using Cloud.Protocol.Committees;
 using Cloud.Protocol.Crypto;
 using Cloud.Protocol.Locks;
@@ -61,6 +62,7 @@ public sealed partial class SimulatedPipeline
 
     internal SimulatedPipeline(ulong seed, PipelineSetup setup)
     {
+        OlderContracts.Register();
         Setup = setup;
         Seed = seed;
         DateTimeOffset start = new SimulationOptions().Start;
@@ -91,7 +93,7 @@ public sealed partial class SimulatedPipeline
             : Genesis;
         Settings = new RollupSettings(Genesis.Context, Protocol.Time.Timetable.Create(timing, setup.Budgets).OrThrow(), Genesis.Committee, scheme: SimulatedSignatures.Instance, batches: setup.Batches)
         {
-            LocksNameBlobs = Rules.LocksNameBlobs,
+            LocksNameBlobs = Contract.LocksNameBlobs,
         };
         Invariants = new PipelineInvariants(this);
         Registry = new SimulatedRegistry(Genesis.Committee, Validators, Genesis.Randao);
@@ -214,15 +216,14 @@ public sealed partial class SimulatedPipeline
     /// <summary>Who makes deposits. It is no user, because a deposit uses up a nonce of its sender.</summary>
     internal Address Depositor => AddressOf(Setup.Users);
 
-    /// <summary>What the contract allows.</summary>
-    internal ContractRules Rules => new((ulong)Setup.ContractVersion);
+    /// <summary>The contract's version.</summary>
+    internal IRollupContract Contract => ContractVersions.Of((ulong)Setup.ContractVersion);
 
     /// <summary>The bounds of the contract; null where the chain does not run ahead.</summary>
-    internal BacklogRules? Bounds => Rules.LocksNameBlobs ? Setup.Backlog : null;
+    internal BacklogRules? Bounds => Contract.LocksNameBlobs ? Setup.Backlog : null;
 
     /// <summary>Until when the contract takes a locked checkpoint.</summary>
-    internal LateInclusion Late =>
-        Rules.TakesLocks ? new LateInclusion(Setup.EpochSlots, Setup.ProofWindowOf(Seed)) : LateInclusion.None;
+    internal LateInclusion Late => Contract.LateInclusionOf(Setup.EpochSlots, Setup.ProofWindowOf(Seed));
 
     internal SimulatedKeys Keys { get; }
 
@@ -610,10 +611,10 @@ public sealed partial class SimulatedPipeline
             Setup.L1 with
             {
                 Seed = (int)(Seed & 0x7fffffff),
-                Rules = Rules,
+                Contract = Contract,
                 ForcedAfter = Bounds?.ForcedAfter,
                 Late = Late,
-                ChallengePeriod = Rules.HasVetoes ? Setup.Slot : null,
+                ChallengePeriod = Contract.HasVetoes ? Setup.Slot : null,
             });
         return _l1 ??= new SimulatedL1Adapter(_chain, Timetable, _context.Time, Invariants.OnPublished)
         {
@@ -654,7 +655,7 @@ public sealed partial class SimulatedPipeline
             Setup.Replica with
             {
                 Budgets = Setup.Budgets,
-                Chain = Setup.Replica.Chain with { Late = Late, AwaitsParent = !Rules.MendsData },
+                Chain = Setup.Replica.Chain with { Late = Late, AwaitsParent = Contract.AwaitsParent },
             },
             new ReplicaServices
             {

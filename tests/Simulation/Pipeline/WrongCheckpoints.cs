@@ -25,7 +25,7 @@ internal sealed class WrongCheckpoints(SimulatedPipeline pipeline)
     /// <summary>Once in each slot, while it is built.</summary>
     internal void Step(ulong slot)
     {
-        if (!pipeline.Rules.HasRemedies)
+        if (!pipeline.Contract.HasRemedies)
         {
             return;
         }

@@ -1,12 +1,10 @@
-using Cloud.L1.Contracts;
-
-namespace Cloud.Deployment.Plans;
+namespace Cloud.L1.Contracts;
 
 /// <summary>The default periods on a public L1 that differ between versions of the contract.</summary>
 /// <param name="ProofWindow">Time in which an epoch may be proven.</param>
 /// <param name="CloseDelay">Leaves the owner a week to notice, beside the 16 days that a remedy takes.</param>
 /// <param name="AbsenceWindow">Time in which a validator answers a report. The present one outlasts a weekend.</param>
-internal sealed record PublicPeriods(TimeSpan ProofWindow, TimeSpan CloseDelay, TimeSpan AbsenceWindow)
+public sealed record PublicPeriods(TimeSpan ProofWindow, TimeSpan CloseDelay, TimeSpan AbsenceWindow)
 {
     /// <summary>Time for which L1 keeps blobs.</summary>
     internal static TimeSpan BlobRetention { get; } = TimeSpan.FromDays(18);
@@ -14,10 +12,6 @@ internal sealed record PublicPeriods(TimeSpan ProofWindow, TimeSpan CloseDelay, 
     /// <summary>Those of a new rollup.</summary>
     internal static PublicPeriods Present { get; } =
         new(TimeSpan.FromDays(7), TimeSpan.FromDays(30), TimeSpan.FromDays(4));
-
-    /// <summary>An unfinished deployment of version 3 has paid for parts that hold the periods of its time.</summary>
-    internal static PublicPeriods Of(ContractRules rules) =>
-        rules.HasRemedies ? Present : new(TimeSpan.FromDays(2), TimeSpan.FromDays(14), TimeSpan.FromDays(1));
 
     /// <summary>Seconds without a proof after which a standby takes over, where nobody has chosen them.</summary>
     /// <remarks>
