@@ -65,7 +65,7 @@ public sealed class AgreedChainTests
     [Fact]
     public void Where_L1_takes_nothing_late_only_L1_commits()
     {
-        ChainDriver plain = new();
+        ChainDriver plain = new(new ChainOptions { Late = LateInclusion.None });
         plain.Execute(_one.AsSpan());
         CheckpointHeader header = plain.Close(_one.AsSpan());
         Assert.Equal(0UL, plain.Tips.Committed.Number);

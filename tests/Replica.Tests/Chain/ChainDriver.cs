@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Primitives;
 using Cloud.Protocol.Tests.Support;
@@ -16,10 +17,14 @@ internal sealed class ChainDriver
 
     internal ChainDriver(ChainOptions? options = null, int members = 4)
     {
+        options ??= new ChainOptions { Late = ExpiresWithWindow };
         Rollup = new TestRollup(members);
         Tips = new ChainTips(Rollup.Timetable, new ChainStart(new BlockId(0, TestRollup.Digest("genesis block"))), options);
         Now = Rollup.Timetable.Consensus.FrameStart(0);
     }
+
+    /// <summary>The newest contract's rules, with a lock that expires as its window of one slot ends.</summary>
+    internal static LateInclusion ExpiresWithWindow { get; } = new(SlotsPerEpoch: 1, ProofWindow: 0);
 
     internal TestRollup Rollup { get; }
 

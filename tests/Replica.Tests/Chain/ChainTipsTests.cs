@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Cloud.Protocol.Attesting;
+using Cloud.Protocol.Locks;
 using Cloud.Protocol.Messages;
 using Cloud.Protocol.Tests.Support;
 using Cloud.Replica.ForkChoice;
@@ -362,20 +363,22 @@ public sealed class ChainTipsTests
     [Fact]
     public void Case_48_an_epoch_without_proof_goes_with_all_that_stands_on_it()
     {
-        ImmutableArray<ChainChunk> one = _d.Slot(1, 1);
-        ImmutableArray<ChainChunk> two = _d.Slot(2, 1, one[0]);
-        ImmutableArray<ChainChunk> three = _d.Slot(3, 1, two[0]);
-        _d.Execute(one[0], two[0]);
-        CheckpointHeader first = _d.Close(one.AsSpan());
-        CheckpointHeader second = _d.Close(two.AsSpan(), first.Hash);
-        _d.L1(36, ChainDriver.Landed(1, first), new RollupChange.EpochProven(1));
-        _d.L1(72, ChainDriver.Landed(2, second));
-        _d.Execute(three[0]);
-        L1BlockRef block = _d.L1(84, new RollupChange.ChainPruned(1));
-        Assert.Equal(one[0].Block, _d.Tips.Tips.Proposed);
-        Assert.Equal(one[0].Block, _d.Tips.Tips.Proven);
-        Assert.Equal([2UL, 3UL], _d.Pruned.Select(pruned => pruned.Slot));
-        Assert.All(_d.Pruned, pruned => Assert.Equal(new BreakReason.EpochUnproven(1, block), pruned.Reason));
+        // The pruned checkpoints have not expired here, so only a contract without late postings loses them.
+        ChainDriver d = new(new ChainOptions { Late = LateInclusion.None });
+        ImmutableArray<ChainChunk> one = d.Slot(1, 1);
+        ImmutableArray<ChainChunk> two = d.Slot(2, 1, one[0]);
+        ImmutableArray<ChainChunk> three = d.Slot(3, 1, two[0]);
+        d.Execute(one[0], two[0]);
+        CheckpointHeader first = d.Close(one.AsSpan());
+        CheckpointHeader second = d.Close(two.AsSpan(), first.Hash);
+        d.L1(36, ChainDriver.Landed(1, first), new RollupChange.EpochProven(1));
+        d.L1(72, ChainDriver.Landed(2, second));
+        d.Execute(three[0]);
+        L1BlockRef block = d.L1(84, new RollupChange.ChainPruned(1));
+        Assert.Equal(one[0].Block, d.Tips.Tips.Proposed);
+        Assert.Equal(one[0].Block, d.Tips.Tips.Proven);
+        Assert.Equal([2UL, 3UL], d.Pruned.Select(pruned => pruned.Slot));
+        Assert.All(d.Pruned, pruned => Assert.Equal(new BreakReason.EpochUnproven(1, block), pruned.Reason));
     }
 
     [Fact]

@@ -17,6 +17,7 @@ using Cloud.Replica.Options;
 using Cloud.Replica.Production;
 using Cloud.Replica.Statuses;
 using Cloud.Replica.Sync;
+using Cloud.Replica.Tests.Chain;
 using Cloud.Replica.Views;
 using Cloud.Replica.Work;
 using Cloud.Simulation.Doubles;
@@ -67,6 +68,9 @@ internal sealed class TestNode : IFlashblockPublisher
 
         // Chunks come alone here, and nobody waits for their flashblocks.
         options ??= new ReplicaOptions { Feed = new FeedOptions { SealedPatience = TimeSpan.Zero } };
+        options = options.Chain.Late.IsPossible
+            ? options
+            : options with { Chain = options.Chain with { Late = ChainDriver.ExpiresWithWindow } };
         return new TestNode(rollup, time, storage, journal, await ReplicaNode.OpenAsync(rollup.Genesis, options, services));
     }
 
