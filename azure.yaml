@@ -7,8 +7,12 @@ infra:
   path: infra
   module: main
 # Silos are not azd services: deploying a second revision beside a running silo would give two processes one endpoint and one signer.
-# The first provision lays the foundations; the hook builds the image; put-rollup.sh fills the vaults; the next provision starts silos and gateways from the image's digest.
+# The first provision lays the foundations; the hook builds the image; put-rollup.sh fills the vaults; upgrade.mjs starts or replaces silos and gateways.
 hooks:
+  preprovision:
+    shell: sh
+    run: node infra/check-provision.mjs
+    interactive: true
   postprovision:
     shell: sh
     run: ./infra/build-image.sh

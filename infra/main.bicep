@@ -12,6 +12,15 @@ param location string
 @description('Image by digest: REGISTRY/preconf-cloud@sha256:DIGEST. Empty: only the foundations are laid.')
 param siloImage string = ''
 
+@description('The cluster format of the image. build-image.sh sets it.')
+param siloFormat string = ''
+
+@description('NAME:VERSION of each secret, separated by commas. put-rollup.sh sets it.')
+param secretVersions string = ''
+
+@description('A hash of what the apps are made from. upgrade.mjs sets it, and tells old apps from new ones by it.')
+param appsStamp string = ''
+
 @minValue(3)
 @maxValue(9)
 @description('Number of silos. Each is an app of its own with one replica.')
@@ -19,7 +28,7 @@ param siloCount int = 3
 
 @minValue(0)
 @maxValue(900)
-@description('Added to every silo port. An upgrade starts replacement silos on other ports, waits until they are active, and then drains the former ones.')
+@description('Added to every silo port. upgrade.mjs sets it, to 0 and 100 in turn.')
 param firstPort int = 0
 
 @minValue(1)
@@ -39,6 +48,8 @@ param blockHistory int = 43200
 var abbreviations = loadJsonContent('abbreviations.json')
 var token = toLower(uniqueString(subscription().id, environmentName, location))
 var tags = { 'azd-env-name': environmentName }
+var appTags = union(tags, { 'preconf-stamp': appsStamp, 'preconf-format': siloFormat })
+var appPrefix = '${abbreviations.appContainerApps}${token}'
 
 resource group 'Microsoft.Resources/resourceGroups@2024-03-01' = {
   name: '${abbreviations.resourcesResourceGroups}${environmentName}'
@@ -152,13 +163,24 @@ module environment 'core/environment.bicep' = {
   }
 }
 
+module dns 'core/dns.bicep' = {
+  name: 'dns'
+  scope: group
+  params: {
+    tags: tags
+    domain: environment.outputs.domain
+    address: environment.outputs.staticIp
+    networkId: environment.outputs.networkId
+  }
+}
+
 module silos 'app/silos.bicep' = if (!empty(siloImage)) {
   name: 'silos'
   scope: group
   params: {
     location: location
-    tags: tags
-    namePrefix: '${abbreviations.appContainerApps}${token}'
+    tags: appTags
+    namePrefix: appPrefix
     image: siloImage
     count: siloCount
     firstPort: firstPort
@@ -172,6 +194,7 @@ module silos 'app/silos.bicep' = if (!empty(siloImage)) {
     blockHistory: blockHistory
     rollupVaultUri: rollupVault.outputs.uri
     keysVaultUri: keysVault.outputs.uri
+    secretVersions: secretVersions
     clusterId: environmentName
   }
 }
@@ -181,8 +204,8 @@ module gateways 'app/gateways.bicep' = if (!empty(siloImage)) {
   scope: group
   params: {
     location: location
-    tags: tags
-    namePrefix: '${abbreviations.appContainerApps}${token}'
+    tags: appTags
+    namePrefix: appPrefix
     image: siloImage
     count: gatewayCount
     trustedProxies: trustedProxies
@@ -196,6 +219,7 @@ module gateways 'app/gateways.bicep' = if (!empty(siloImage)) {
     archiveEndpoint: archive.outputs.blobEndpoint
     blockHistory: blockHistory
     rollupVaultUri: rollupVault.outputs.uri
+    secretVersions: secretVersions
     clusterId: environmentName
   }
 }
@@ -205,6 +229,13 @@ output AZURE_CONTAINER_REGISTRY_NAME string = registry.outputs.name
 output AZURE_RESOURCE_GROUP string = group.name
 output ROLLUP_VAULT_NAME string = rollupVault.outputs.name
 output KEYS_VAULT_NAME string = keysVault.outputs.name
-output GATEWAY_ADDRESSES array = empty(siloImage) ? [] : gateways.outputs.addresses
+// Both sets of ports, so that an upgrade needs no change of the balancer.
+output GATEWAY_ADDRESSES array = map(
+  concat(range(0, gatewayCount), range(100, gatewayCount)),
+  number => 'https://${appPrefix}-gw${number}.${environment.outputs.domain}'
+)
+output APPS_STATIC_IP string = environment.outputs.staticIp
+output BALANCER_SUBNET_ID string = environment.outputs.balancerSubnetId
+output OPERATOR_SUBNET_ID string = environment.outputs.operatorSubnetId
 output STORAGE_BLOB_ENDPOINT string = storage.outputs.blobEndpoint
 output ARCHIVE_BLOB_ENDPOINT string = archive.outputs.blobEndpoint

@@ -1,5 +1,6 @@
 #!/bin/sh
 # Puts what `cloud deploy` made into the vaults from which silos and gateways get it at their start: put-rollup.sh DATA.
+# Running apps keep the versions that they have, until upgrade.mjs replaces them.
 # Whoever runs it needs the role Key Vault Secrets Officer on both vaults.
 set -eu
 data=${1:?usage: put-rollup.sh DATA, the data folder of cloud deploy}
@@ -27,9 +28,11 @@ if [ "$size" -gt 100000 ]; then
   exit 1
 fi
 split -b $((size / 4)) "$values/genesis" "$values/part"
+versions=
 put() {
   # By file, since arguments can be read by every user of the machine.
-  az keyvault secret set --vault-name "$1" --name "$2" --file "$3" --encoding utf-8 --output none
+  id=$(az keyvault secret set --vault-name "$1" --name "$2" --file "$3" --encoding utf-8 --query id --output tsv)
+  versions=$versions,$2:${id##*/}
 }
 put "$ROLLUP_VAULT_NAME" rollup "$data/rollup.json"
 put "$ROLLUP_VAULT_NAME" genesis1 "$values/partaa"
@@ -41,3 +44,6 @@ put "$ROLLUP_VAULT_NAME" beacon "$values/beacon"
 put "$ROLLUP_VAULT_NAME" operator "$values/operator"
 put "$KEYS_VAULT_NAME" keys "$data/keys.json"
 put "$KEYS_VAULT_NAME" password "$values/password"
+# All at once, so that an interrupted run leaves no mix of old and new secrets.
+azd env set SECRET_VERSIONS "${versions#,}" --cwd "$(dirname "$0")/.."
+echo "the secrets are stored; infra/upgrade.mjs starts apps with them"

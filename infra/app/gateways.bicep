@@ -14,7 +14,11 @@ param blobEndpoint string
 param archiveEndpoint string
 param blockHistory int
 param rollupVaultUri string
+param secretVersions string
 param clusterId string
+
+// Azure restarts every app within half an hour when a secret that it names without a version changes.
+var versions = toObject(split(secretVersions, ','), pair => split(pair, ':')[0], pair => split(pair, ':')[1])
 
 // A gateway is a member of the cluster that hosts none of the rollup's grains and holds no key. As a member it needs ports of its own, so that more of them are more apps and not more replicas of one.
 resource gateways 'Microsoft.App/containerApps@2024-03-01' = [for i in range(0, count): {
@@ -37,14 +41,14 @@ resource gateways 'Microsoft.App/containerApps@2024-03-01' = [for i in range(0, 
         }
       ]
       secrets: [
-        { name: 'rollup', keyVaultUrl: '${rollupVaultUri}secrets/rollup', identity: identityId }
-        { name: 'genesis1', keyVaultUrl: '${rollupVaultUri}secrets/genesis1', identity: identityId }
-        { name: 'genesis2', keyVaultUrl: '${rollupVaultUri}secrets/genesis2', identity: identityId }
-        { name: 'genesis3', keyVaultUrl: '${rollupVaultUri}secrets/genesis3', identity: identityId }
-        { name: 'genesis4', keyVaultUrl: '${rollupVaultUri}secrets/genesis4', identity: identityId }
-        { name: 'l1', keyVaultUrl: '${rollupVaultUri}secrets/l1', identity: identityId }
-        { name: 'beacon', keyVaultUrl: '${rollupVaultUri}secrets/beacon', identity: identityId }
-        { name: 'operator', keyVaultUrl: '${rollupVaultUri}secrets/operator', identity: identityId }
+        { name: 'rollup', keyVaultUrl: '${rollupVaultUri}secrets/rollup/${versions.rollup}', identity: identityId }
+        { name: 'genesis1', keyVaultUrl: '${rollupVaultUri}secrets/genesis1/${versions.genesis1}', identity: identityId }
+        { name: 'genesis2', keyVaultUrl: '${rollupVaultUri}secrets/genesis2/${versions.genesis2}', identity: identityId }
+        { name: 'genesis3', keyVaultUrl: '${rollupVaultUri}secrets/genesis3/${versions.genesis3}', identity: identityId }
+        { name: 'genesis4', keyVaultUrl: '${rollupVaultUri}secrets/genesis4/${versions.genesis4}', identity: identityId }
+        { name: 'l1', keyVaultUrl: '${rollupVaultUri}secrets/l1/${versions.l1}', identity: identityId }
+        { name: 'beacon', keyVaultUrl: '${rollupVaultUri}secrets/beacon/${versions.beacon}', identity: identityId }
+        { name: 'operator', keyVaultUrl: '${rollupVaultUri}secrets/operator/${versions.operator}', identity: identityId }
       ]
       ingress: {
         external: true
@@ -109,11 +113,12 @@ resource gateways 'Microsoft.App/containerApps@2024-03-01' = [for i in range(0, 
           probes: [
             // The platform routes no port of an app that is not ready. A member needs its peers to become ready, and
             // while it drains, so this asks only whether Orleans listens. A startup probe would delay that too.
+            // Four minutes, because Azure restarts an app that fails it, and a snapshot is installed first.
             {
               type: 'Readiness'
               tcpSocket: { port: 12111 + firstPort + i }
-              periodSeconds: 1
-              failureThreshold: 10
+              periodSeconds: 8
+              failureThreshold: 30
             }
             // Six minutes, because a process that installs a snapshot does not answer yet.
             {
@@ -149,5 +154,3 @@ resource gateways 'Microsoft.App/containerApps@2024-03-01' = [for i in range(0, 
     }
   }
 }]
-
-output addresses array = [for i in range(0, count): 'https://${gateways[i].properties.configuration.ingress.fqdn}']

@@ -14,7 +14,11 @@ param archiveEndpoint string
 param blockHistory int
 param rollupVaultUri string
 param keysVaultUri string
+param secretVersions string
 param clusterId string
+
+// Azure restarts every app within half an hour when a secret that it names without a version changes.
+var versions = toObject(split(secretVersions, ','), pair => split(pair, ':')[0], pair => split(pair, ':')[1])
 
 // Each silo listens on ports of its own and advertises them at the environment's one address, so that no two silos share an endpoint.
 resource silos 'Microsoft.App/containerApps@2024-03-01' = [for i in range(0, count): {
@@ -37,15 +41,16 @@ resource silos 'Microsoft.App/containerApps@2024-03-01' = [for i in range(0, cou
         }
       ]
       secrets: [
-        { name: 'rollup', keyVaultUrl: '${rollupVaultUri}secrets/rollup', identity: identityId }
-        { name: 'genesis1', keyVaultUrl: '${rollupVaultUri}secrets/genesis1', identity: identityId }
-        { name: 'genesis2', keyVaultUrl: '${rollupVaultUri}secrets/genesis2', identity: identityId }
-        { name: 'genesis3', keyVaultUrl: '${rollupVaultUri}secrets/genesis3', identity: identityId }
-        { name: 'genesis4', keyVaultUrl: '${rollupVaultUri}secrets/genesis4', identity: identityId }
-        { name: 'l1', keyVaultUrl: '${rollupVaultUri}secrets/l1', identity: identityId }
-        { name: 'beacon', keyVaultUrl: '${rollupVaultUri}secrets/beacon', identity: identityId }
-        { name: 'keys', keyVaultUrl: '${keysVaultUri}secrets/keys', identity: identityId }
-        { name: 'password', keyVaultUrl: '${keysVaultUri}secrets/password', identity: identityId }
+        { name: 'rollup', keyVaultUrl: '${rollupVaultUri}secrets/rollup/${versions.rollup}', identity: identityId }
+        { name: 'genesis1', keyVaultUrl: '${rollupVaultUri}secrets/genesis1/${versions.genesis1}', identity: identityId }
+        { name: 'genesis2', keyVaultUrl: '${rollupVaultUri}secrets/genesis2/${versions.genesis2}', identity: identityId }
+        { name: 'genesis3', keyVaultUrl: '${rollupVaultUri}secrets/genesis3/${versions.genesis3}', identity: identityId }
+        { name: 'genesis4', keyVaultUrl: '${rollupVaultUri}secrets/genesis4/${versions.genesis4}', identity: identityId }
+        { name: 'l1', keyVaultUrl: '${rollupVaultUri}secrets/l1/${versions.l1}', identity: identityId }
+        { name: 'beacon', keyVaultUrl: '${rollupVaultUri}secrets/beacon/${versions.beacon}', identity: identityId }
+        { name: 'operator', keyVaultUrl: '${rollupVaultUri}secrets/operator/${versions.operator}', identity: identityId }
+        { name: 'keys', keyVaultUrl: '${keysVaultUri}secrets/keys/${versions.keys}', identity: identityId }
+        { name: 'password', keyVaultUrl: '${keysVaultUri}secrets/password/${versions.password}', identity: identityId }
       ]
       ingress: {
         external: true
@@ -97,6 +102,7 @@ resource silos 'Microsoft.App/containerApps@2024-03-01' = [for i in range(0, cou
             { name: 'PRECONF_L1_BEACON', secretRef: 'beacon' }
             { name: 'PRECONF_BLOBS', value: '${archiveEndpoint}checkpoints' }
             { name: 'PRECONF_KEY_PASSWORD', secretRef: 'password' }
+            { name: 'Gateway__Keys__OperatorKey', secretRef: 'operator' }
             { name: 'Silo__Role', value: 'Silo' }
             { name: 'Silo__ClusterId', value: clusterId }
             { name: 'Silo__GrainStorage', value: 'Azure' }
@@ -109,11 +115,12 @@ resource silos 'Microsoft.App/containerApps@2024-03-01' = [for i in range(0, cou
           probes: [
             // The platform routes no port of an app that is not ready. A member needs its peers to become ready, and
             // while it drains, so this asks only whether Orleans listens. A startup probe would delay that too.
+            // Four minutes, because Azure restarts an app that fails it, and a snapshot is installed first.
             {
               type: 'Readiness'
               tcpSocket: { port: 11111 + firstPort + i }
-              periodSeconds: 1
-              failureThreshold: 10
+              periodSeconds: 8
+              failureThreshold: 30
             }
             // Six minutes, because a process that installs a snapshot does not answer yet.
             {

@@ -23,6 +23,16 @@ resource network 'Microsoft.Network/virtualNetworks@2024-01-01' = {
           ]
         }
       }
+      // An Application Gateway needs a subnet to itself.
+      {
+        name: 'balancer'
+        properties: { addressPrefix: '10.40.2.0/24' }
+      }
+      // For the machine that runs upgrade.mjs, which must reach the apps.
+      {
+        name: 'operators'
+        properties: { addressPrefix: '10.40.3.0/27' }
+      }
     ]
   }
 }
@@ -64,3 +74,7 @@ resource logs 'Microsoft.Insights/diagnosticSettings@2021-05-01-preview' = {
 
 output id string = environment.id
 output staticIp string = environment.properties.staticIp
+output domain string = environment.properties.defaultDomain
+output networkId string = network.id
+output balancerSubnetId string = network.properties.subnets[1].id
+output operatorSubnetId string = network.properties.subnets[2].id

@@ -8,6 +8,8 @@ x-process: &process
   image: ${IMAGE:?the image that the Dockerfile makes}
   restart: always
   depends_on:
+    files:
+      condition: service_completed_successfully
     tables:
       condition: service_completed_successfully
   stop_grace_period: 60s
@@ -20,6 +22,7 @@ x-settings: &settings
   Silo__StorageConnection: Host=database;Username=preconf;Password=${DATABASE_PASSWORD:?any long word};Database=preconf;SSL Mode=Disable
   Silo__ClusterId: ${CLUSTER:-main}
   Silo__ServiceId: ${CLUSTER:-main}
+  Gateway__Keys__OperatorKey: ${OPERATOR_KEY:-}
 
 x-silo: &silo
   <<: *process
@@ -40,7 +43,8 @@ services:
     volumes: [database:/var/lib/postgresql/data]
     networks: [cluster]
     healthcheck:
-      test: [CMD, pg_isready, -U, preconf]
+      # Over TCP: at its first start the image runs a temporary server, which has only the socket.
+      test: [CMD, pg_isready, -h, 127.0.0.1, -U, preconf]
       interval: 2s
 
   # Makes what the database lacks, and ends.
@@ -54,15 +58,31 @@ services:
         condition: service_healthy
     networks: [cluster]
 
+  # Only whoever deployed can read keys.json, so root copies the files for the image's user, and ends.
+  files:
+    image: ${IMAGE}
+    user: "0:0"
+    entrypoint:
+      - sh
+      - -ec
+      - |
+        install -o 1654 -g 1654 -m 600 /rollup/rollup.json /rollup/genesis.json /rollup/keys.json /silo-files/
+        install -o 1654 -g 1654 -m 600 /rollup/rollup.json /rollup/genesis.json /gateway-files/
+    volumes:
+      - ${ROLLUP:?the rollup's folder}:/rollup:ro
+      - silo-files:/silo-files
+      - gateway-files:/gateway-files
+    network_mode: none
+
   silo-1:
     <<: *silo
-    volumes: ["silo-1:/data", "${ROLLUP:?the rollup's folder}:/rollup:ro"]
+    volumes: ["silo-1:/data", "silo-files:/rollup:ro"]
   silo-2:
     <<: *silo
-    volumes: ["silo-2:/data", "${ROLLUP}:/rollup:ro"]
+    volumes: ["silo-2:/data", "silo-files:/rollup:ro"]
   silo-3:
     <<: *silo
-    volumes: ["silo-3:/data", "${ROLLUP}:/rollup:ro"]
+    volumes: ["silo-3:/data", "silo-files:/rollup:ro"]
 
   gateway:
     <<: *process
@@ -70,12 +90,8 @@ services:
     environment:
       <<: *settings
       Silo__Role: Gateway
-      Gateway__Keys__OperatorKey: ${OPERATOR_KEY:-}
-    # Only these two files, so that the process that faces the network cannot read keys.json.
-    volumes:
-      - gateway:/data
-      - ${ROLLUP}/rollup.json:/rollup/rollup.json:ro
-      - ${ROLLUP}/genesis.json:/rollup/genesis.json:ro
+    # A volume of its own, so that the process that faces the network cannot read keys.json.
+    volumes: ["gateway:/data", "gateway-files:/rollup:ro"]
     ports: ["127.0.0.1:${PORT:-8080}:8080"]
 
 networks:
@@ -83,6 +99,8 @@ networks:
 
 volumes:
   database:
+  silo-files:
+  gateway-files:
   silo-1:
   silo-2:
   silo-3:

@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
+import { portSets } from '../upgrade/plan.mjs';
 
 const infra = fileURLToPath(new URL('..', import.meta.url));
 const root = join(infra, '..');
@@ -128,7 +129,7 @@ test('keys reach silos by their vault and nobody else, and what an app mounts is
   for (const { file } of apps) {
     const text = read('app', file);
     const known = new Set();
-    for (const [, name, vault, secret] of text.matchAll(/name: '(\w+)', keyVaultUrl: '\$\{(\w+)\}secrets\/(\w+)', identity: identityId/g)) {
+    for (const [, name, vault, secret] of text.matchAll(/name: '(\w+)', keyVaultUrl: '\$\{(\w+)\}secrets\/(\w+)\/\$\{versions\.\3\}', identity: identityId/g)) {
       known.add(name);
       assert.ok(put.includes(`put "$${vaults[vault]}" ${secret} `), `put-rollup.sh fills ${secret}`);
     }
@@ -144,6 +145,28 @@ test('keys reach silos by their vault and nobody else, and what an app mounts is
   assert.match(ignored, /keys\.json/);
 });
 
+test('the network resolves every app, and has room for a balancer', () => {
+  const dns = read('core', 'dns.bicep');
+  for (const line of ['name: domain', 'virtualNetwork: { id: networkId }', "name: '*'", 'ipv4Address: address']) {
+    assert.ok(dns.includes(line), line);
+  }
+  const main = read('main.bicep');
+  assert.match(main, /domain: environment\.outputs\.domain\s+address: environment\.outputs\.staticIp/);
+  assert.match(main, /^output APPS_STATIC_IP string = environment\.outputs\.staticIp$/m);
+  const subnets = [...read('core', 'environment.bicep').matchAll(/name: '(\w+)'\s+properties: {\s+addressPrefix/g)];
+  assert.deepEqual(subnets.map(([, name]) => name), ['apps', 'balancer', 'operators']);
+});
+
+test('the templates name and tag the apps as the upgrade expects, and a balancer gets both sets', () => {
+  const main = read('main.bicep');
+  assert.ok(main.includes(`concat(${portSets.map((first) => `range(${first}, gatewayCount)`).join(', ')})`));
+  assert.ok(main.includes("'https://${appPrefix}-gw${number}."));
+  assert.ok(read('app', 'gateways.bicep').includes("name: '${namePrefix}-gw${firstPort + i}'"));
+  assert.ok(main.includes("{ 'preconf-stamp': appsStamp, 'preconf-format': siloFormat }"));
+  assert.equal(main.match(/tags: appTags\s+namePrefix: appPrefix/g).length, 2);
+  assert.match(read('main.parameters.json'), /SILO_COUNT=3}.*GATEWAY_COUNT=2}/s);
+});
+
 test('vaults give by role alone, and cannot be purged', () => {
   const vault = read('core', 'vault.bicep');
   for (const line of ['enableRbacAuthorization: true', 'enableSoftDelete: true', 'enablePurgeProtection: true', '4633458b-17de-408a-b874-0445c86b69e6']) {
@@ -152,14 +175,15 @@ test('vaults give by role alone, and cannot be purged', () => {
   assert.equal(spawnSync('sh', ['-n', join(infra, 'put-rollup.sh')]).status, 0);
 });
 
-test('put-rollup.sh refuses keys that lie open, and gives no secret as an argument', () => {
+test('put-rollup.sh refuses keys that lie open, gives no secret as an argument, and records the versions', () => {
   const folder = mkdtempSync(join(tmpdir(), 'infra-'));
   try {
     for (const file of ['rollup.json', 'genesis.json', 'keys.json']) {
       writeFileSync(join(folder, file), '{}');
     }
     const calls = join(folder, 'calls');
-    writeFileSync(join(folder, 'az'), `#!/bin/sh\necho "$@" >>'${calls}'\n`, { mode: 0o755 });
+    writeFileSync(join(folder, 'az'), `#!/bin/sh\necho "$@" >>'${calls}'\necho "https://vault/secrets/$7/v-$7"\n`, { mode: 0o755 });
+    writeFileSync(join(folder, 'azd'), `#!/bin/sh\necho "$@" >>'${calls}'\n`, { mode: 0o755 });
     const environment = { ...process.env, PATH: `${folder}:${process.env.PATH}`, ROLLUP_VAULT_NAME: 'rv', KEYS_VAULT_NAME: 'kv', PRECONF_L1: 'https://l1/token', PRECONF_L1_BEACON: 'https://beacon/token', PRECONF_KEY_PASSWORD: 'hidden-password', PRECONF_OPERATOR_KEY: 'hidden-operator' };
     const run = () => spawnSync('sh', [join(infra, 'put-rollup.sh'), folder], { env: environment, encoding: 'utf8' });
     const open = run();
@@ -170,6 +194,8 @@ test('put-rollup.sh refuses keys that lie open, and gives no secret as an argume
     const given = readFileSync(calls, 'utf8');
     assert.doesNotMatch(given, /hidden|token/);
     assert.deepEqual([...given.matchAll(/--vault-name (\w+) --name (\w+)/g)].map(([, vault, name]) => `${vault} ${name}`), ['rv rollup', 'rv genesis1', 'rv genesis2', 'rv genesis3', 'rv genesis4', 'rv l1', 'rv beacon', 'rv operator', 'kv keys', 'kv password']);
+    const versions = [...given.matchAll(/--name (\w+)/g)].map(([, name]) => `${name}:v-${name}`);
+    assert.ok(given.trim().split('\n').at(-1).startsWith(`env set SECRET_VERSIONS ${versions.join(',')} `), given);
   } finally {
     rmSync(folder, { recursive: true });
   }
@@ -183,6 +209,7 @@ test('a genesis with much code fits into the secrets, and each app puts it toget
   writeFileSync(join(folder, 'rollup.json'), '{}');
   writeFileSync(join(folder, 'keys.json'), '{"sealed":"AA=="}');
   writeFileSync(join(folder, 'az'), `#!/bin/sh\ncp "$9" '${vault}'/"$7"\n`, { mode: 0o755 });
+  writeFileSync(join(folder, 'azd'), '#!/bin/sh\n', { mode: 0o755 });
   const env = { PATH: `${folder}:${process.env.PATH}` };
   for (const [, name] of read('put-rollup.sh').matchAll(/\$\{([A-Z][A-Z1_]+):\?/g)) env[name] = 'x';
   const put = (bytes) => {
@@ -221,9 +248,12 @@ for (const { file, role } of apps) test(`${file}: each app is one replica of its
   assert.match(silos, /type: 'UserAssigned'/);
   assert.deepEqual([...silos.matchAll(/type: '(Startup|Readiness|Liveness)'/g)].map(([, kind]) => kind), ['Readiness', 'Liveness']);
   assert.match(silos, /terminationGracePeriodSeconds: 60/);
-  // The service's limits (Microsoft.App, ContainerAppProbe).
-  for (const [, name, value] of silos.matchAll(/(periodSeconds|failureThreshold): (\d+)/g)) {
-    assert.ok(Number(value) <= { periodSeconds: 240, failureThreshold: 10 }[name], `${name} is ${value}`);
+  assert.ok(silos.includes("{ name: 'Gateway__Keys__OperatorKey', secretRef: 'operator' }"), 'it can be drained');
+  const probes = silos.matchAll(/type: '(Readiness|Liveness)'.*?periodSeconds: (\d+)\s+failureThreshold: (\d+)/gs);
+  for (const [, kind, period, tries] of probes) {
+    // Azure has refused more tries, with ContainerAppProbeFailureThresholdOutOfRange.
+    assert.ok(period <= 240 && tries <= 30, kind);
+    assert.ok(period * tries >= 240, `${kind} allows minutes`);
   }
   const health = readFileSync(join(root, 'Gateway', 'Health', 'HealthEndpoints.cs'), 'utf8');
   for (const [, path] of silos.matchAll(/path: '(\/health\/\w+)'/g)) {
@@ -252,7 +282,7 @@ test('parameters of the file are those of the template, and all resources are ta
   for (const [, name] of main.matchAll(/abbreviations\.(?!json)(\w+)/g)) {
     assert.ok(name in JSON.parse(read('abbreviations.json')), name);
   }
-  assert.equal((main.match(/^module /gm) ?? []).length, (main.match(/^ {4}tags: tags$/gm) ?? []).length);
+  assert.equal((main.match(/^module /gm) ?? []).length, (main.match(/^ {4}tags: (tags|appTags)$/gm) ?? []).length);
 });
 
 test('the image has the program and runs it without privileges', () => {
@@ -298,12 +328,14 @@ test('the compose file is right, and gives keys to silos only', { skip: !has('do
   const { status, stdout, stderr } = spawnSync('docker-compose', ['-f', join(infra, 'machine', 'compose.yaml'), 'config', '--format', 'json'], { encoding: 'utf8', env: { ...process.env, ...variables } });
   assert.equal(status, 0, stderr);
   const { services } = JSON.parse(stdout);
-  const members = Object.entries(services).filter(([, service]) => service.environment.Silo__Role !== undefined);
+  const members = Object.entries(services).filter(([, service]) => service.environment?.Silo__Role !== undefined);
   assert.deepEqual(members.map(([name]) => name).sort(), ['gateway', 'silo-1', 'silo-2', 'silo-3']);
   for (const [name, service] of members) {
     const isSilo = service.environment.Silo__Role === 'Silo';
     assert.equal(service.entrypoint.join(' ').includes('keys.json'), isSilo, name);
-    assert.equal(service.volumes.some(({ source }) => source === '/rollup'), isSilo, name);
+    assert.equal(service.volumes.some(({ source }) => source === 'silo-files'), isSilo, name);
+    assert.ok(service.volumes.every(({ type }) => type === 'volume'), name);
+    assert.ok('Gateway__Keys__OperatorKey' in service.environment, name);
     assert.equal(service.environment.PRECONF_KEY_PASSWORD !== undefined, isSilo, name);
     assert.equal(service.environment.PRECONF_BLOBS, 's3://blobs', name);
     assert.ok((service.ports ?? []).every((port) => port.host_ip === '127.0.0.1'), name);
